@@ -56,7 +56,11 @@ func (n *Node) Schedulable() bool {
 
 // FeatureLevel is this program's: it rises with every version that brings commands
 // or fields which older ones do not know, or that applies commands in another way.
-const FeatureLevel = 3
+const FeatureLevel = 4
+
+// LevelRecovery is the feature level of the commands and fields that protect and recover data: adoption of volumes,
+// scheduled backups of the state, and failover settings.
+const LevelRecovery = 4
 
 // Settings is what the whole cluster shares. It is written once at bootstrap;
 // only operators change it later.

@@ -55,11 +55,15 @@ func newDecoding() cbor.DecMode {
 
 // encodeCommand is what a proposer puts into the log.
 func encodeCommand(c Command) ([]byte, error) {
+	t := typeOf(c)
+	if t == typeUnknown {
+		return nil, fmt.Errorf("encode command %T: it is not in the registry", c)
+	}
 	body, err := encoding.Marshal(c)
 	if err != nil {
 		return nil, fmt.Errorf("encode command %T: %w", c, err)
 	}
-	return encoding.Marshal(entry{Version: entryVersion, Type: c.Type(), Body: body})
+	return encoding.Marshal(entry{Version: entryVersion, Type: t, Body: body})
 }
 
 // decodeCommand is the inverse of encodeCommand.

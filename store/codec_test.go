@@ -81,7 +81,7 @@ func TestTextThatCannotBeReadBackIsRefused(t *testing.T) {
 func TestEveryCommandTypeIsKnownAndRoundTrips(t *testing.T) {
 	seen := map[CommandType]bool{}
 	for _, c := range everyCommand() {
-		seen[c.Type()] = true
+		seen[typeOf(c)] = true
 		data, err := encodeCommand(c)
 		if err != nil {
 			t.Fatal(err)
@@ -102,7 +102,7 @@ func TestEveryCommandTypeIsKnownAndRoundTrips(t *testing.T) {
 		if !seen[i] {
 			t.Errorf("command type %d is not in everyCommand", i)
 		}
-		if c := newCommand(i); c == nil || c.Type() != i {
+		if c := newCommand(i); c == nil || typeOf(c) != i {
 			t.Errorf("newCommand(%d) gives %T", i, c)
 		}
 	}

@@ -11,8 +11,6 @@ import (
 // proposer. What apply refuses comes back from Propose as a *cluster.Error and
 // has changed nothing.
 type Command interface {
-	// Type is the command's number in the log; never reused, never renumbered.
-	Type() CommandType
 	// apply writes to d. It must not read clocks, random numbers or maps in map
 	// order, must not block, and must leave nothing half done when it returns an
 	// error: the draft is then thrown away.

@@ -12,23 +12,6 @@ type SetDNSAccount struct {
 // RemoveDNSAccount forgets the account. The certificate stays until its renewal would be due.
 type RemoveDNSAccount struct{ By }
 
-// newDNSCommand is newCommand's part about DNS providers.
-func newDNSCommand(t CommandType) Command {
-	switch t {
-	case typeSetDNSAccount:
-		return &SetDNSAccount{}
-	case typeRemoveDNSAccount:
-		return &RemoveDNSAccount{}
-	}
-	return nil
-}
-
-// Type implements Command.
-func (c SetDNSAccount) Type() CommandType { return typeSetDNSAccount }
-
-// Type implements Command.
-func (c RemoveDNSAccount) Type() CommandType { return typeRemoveDNSAccount }
-
 func (c SetDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 	a := c.Account
 	if err := a.Validate(); err != nil {

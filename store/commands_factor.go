@@ -47,38 +47,6 @@ type RemovePasskey struct {
 	ID   []byte
 }
 
-// newFactorCommand is newCommand's part about how people prove who they are.
-func newFactorCommand(t CommandType) Command {
-	switch t {
-	case typeSetCodes:
-		return &SetCodes{}
-	case typeLogIn:
-		return &LogIn{}
-	case typeResetLogin:
-		return &ResetLogin{}
-	case typeAddPasskey:
-		return &AddPasskey{}
-	case typeRemovePasskey:
-		return &RemovePasskey{}
-	}
-	return newProviderCommand(t)
-}
-
-// Type implements Command.
-func (c SetCodes) Type() CommandType { return typeSetCodes }
-
-// Type implements Command.
-func (c LogIn) Type() CommandType { return typeLogIn }
-
-// Type implements Command.
-func (c ResetLogin) Type() CommandType { return typeResetLogin }
-
-// Type implements Command.
-func (c AddPasskey) Type() CommandType { return typeAddPasskey }
-
-// Type implements Command.
-func (c RemovePasskey) Type() CommandType { return typeRemovePasskey }
-
 func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 	old, err := d.State().User(c.Name)
 	if err != nil {

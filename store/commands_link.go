@@ -25,12 +25,6 @@ type UnlinkApp struct {
 	App, To cluster.AppName
 }
 
-// Type implements Command.
-func (c LinkApp) Type() CommandType { return typeLinkApp }
-
-// Type implements Command.
-func (c UnlinkApp) Type() CommandType { return typeUnlinkApp }
-
 func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	app, err := liveApp(d, c.App)
 	if err != nil {

@@ -33,28 +33,6 @@ type SignIn struct {
 	Token    cluster.Token  // the browser's; it is not kept if the person has no role any more
 }
 
-// newProviderCommand is newCommand's part about identity providers.
-func newProviderCommand(t CommandType) Command {
-	switch t {
-	case typeSetProvider:
-		return &SetProvider{}
-	case typeRemoveProvider:
-		return &RemoveProvider{}
-	case typeSignIn:
-		return &SignIn{}
-	}
-	return newDNSCommand(t)
-}
-
-// Type implements Command.
-func (c SetProvider) Type() CommandType { return typeSetProvider }
-
-// Type implements Command.
-func (c RemoveProvider) Type() CommandType { return typeRemoveProvider }
-
-// Type implements Command.
-func (c SignIn) Type() CommandType { return typeSignIn }
-
 func (c SetProvider) apply(d *cluster.Draft) (Outcome, error) {
 	p := c.Provider
 	if err := p.Validate(); err != nil {

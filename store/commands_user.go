@@ -50,38 +50,6 @@ type ForgetTokens struct {
 	IDs []cluster.TokenID
 }
 
-// newUserCommand is newCommand's part about people.
-func newUserCommand(t CommandType) Command {
-	switch t {
-	case typeCreateUser:
-		return &CreateUser{}
-	case typeUpdateUser:
-		return &UpdateUser{}
-	case typeRemoveUser:
-		return &RemoveUser{}
-	case typeSetPassword:
-		return &SetPassword{}
-	case typeForgetTokens:
-		return &ForgetTokens{}
-	}
-	return newFactorCommand(t)
-}
-
-// Type implements Command.
-func (c CreateUser) Type() CommandType { return typeCreateUser }
-
-// Type implements Command.
-func (c UpdateUser) Type() CommandType { return typeUpdateUser }
-
-// Type implements Command.
-func (c RemoveUser) Type() CommandType { return typeRemoveUser }
-
-// Type implements Command.
-func (c SetPassword) Type() CommandType { return typeSetPassword }
-
-// Type implements Command.
-func (c ForgetTokens) Type() CommandType { return typeForgetTokens }
-
 func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
 	u := c.User
 	if err := u.Validate(); err != nil {

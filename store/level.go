@@ -7,24 +7,10 @@ import (
 	"paas/cluster"
 )
 
-// levelOf is the feature level from which on every server knows a command. Servers
-// are upgraded one after the other: one that meets a command in its log that it does
-// not know stops, so none is proposed before all can read it. Level 2 brought
-// clusters of several hosts, and the command that raises the level comes before it.
-func levelOf(t CommandType) int {
-	switch {
-	case t < typeCreateVolume || t == typeRaiseFeatureLevel:
-		return 1
-	case t < typeRaiseFeatureLevel:
-		return 2
-	}
-	return 3
-}
-
 // levelNeeded is levelOf, and more for a command whose fields say what an older server
 // cannot do. Fields that it can do without are left out for it: see readable.
 func levelNeeded(c Command) int {
-	level := levelOf(c.Type())
+	level := levelOf(typeOf(c))
 	if r, ok := c.(CreateRelease); ok {
 		for _, p := range r.Processes { // any of them: order does not matter
 			if p.Protocol != cluster.ProtocolHTTP1 {

@@ -85,42 +85,20 @@ var addedFields = map[string]string{
 	"cluster.Release.prebuilt":         "only a CreateRelease with it fills it",
 }
 
-// levels are the commands by the feature level from which on they may be proposed. What
-// came after the first release needs level 3 or more: raise cluster.FeatureLevel when a
-// release brings the first of a level, and say so in levelOf.
-var levels = map[int][]Command{
-	1: {Bootstrap{}, CreateApp{}, UpdateApp{}, DestroyApp{}, ChangeConfig{}, Scale{}, Restart{}, CreateRelease{}, Rollback{}, StartBuild{}, FinishBuild{},
-		ApplyPlan{}, Observe{}, RegisterNode{}, SetNodeState{}, AddDomain{}, RemoveDomain{}, CreateToken{}, ExchangeToken{}, RevokeToken{},
-		PutFile{}, DeleteFile{}, AcquireLock{}, ReleaseLock{}, Audit{}, RaiseFeatureLevel{}},
-	2: {CreateVolume{}, AttachVolume{}, DetachVolume{}, DestroyVolume{}, ForgetVolumes{}, CreateJoin{}, RedeemJoin{}, RevokeJoin{},
-		RemoveNode{}, ScheduleNode{}, LabelNode{}, MoveRefs{}, BeginCommand{}},
-	3: {PutCertificate{}, RemoveCertificate{}, SetAutoscale{}, Rescale{}, SetTraffic{}, Stop{}, SetMaintenance{}, RenameApp{}, LinkApp{}, UnlinkApp{}, CreateService{},
-		SetLogins{}, SetStandby{}, MovePair{}, BeginUpgrade{}, MoveUpgrade{}, SetBackupKey{}, SetBucket{}, KeepArchive{}, NoteRehearsal{}, RemoveArchive{}, BeginVolume{}, FinishVolume{},
-		SetAlertRule{}, SwitchAlertRule{}, RemoveAlertRule{}, SetAlertTarget{}, RemoveAlertTarget{}, SilenceAlerts{}, ChangeAlerts{}, NoteAlertsTold{}, NoteBackup{}, AddDrain{}, RemoveDrain{},
-		CreateUser{}, UpdateUser{}, RemoveUser{}, SetPassword{}, ForgetTokens{}, SetCodes{}, LogIn{}, ResetLogin{}, SetProvider{}, RemoveProvider{}, SignIn{}, AddPasskey{}, RemovePasskey{}, SetDNSAccount{}, RemoveDNSAccount{}},
-}
-
-// releasedCommands counts the types that the first release knows: their numbers are 1 to it.
-const releasedCommands = 39
-
+// TestEveryCommandHasItsLevel keeps a new command out of the levels of released versions, whose servers would stop at it.
 func TestEveryCommandHasItsLevel(t *testing.T) {
-	listed := map[CommandType]int{}
-	for level, commands := range levels {
-		for _, c := range commands {
-			listed[c.Type()] = level
-		}
-	}
 	for i := typeUnknown + 1; i < typesEnd; i++ {
-		level, ok := listed[i]
+		least, most := 4, cluster.FeatureLevel
 		switch {
-		case !ok:
-			t.Errorf("%T is in no level: servers of the last release stop when they read it", newCommand(i))
-		case level != levelOf(i):
-			t.Errorf("%T: levelOf says %d, want %d", newCommand(i), levelOf(i), level)
-		case i > releasedCommands && level < 3:
-			t.Errorf("%T has level %d, which servers have that do not know it", newCommand(i), level)
-		case level > cluster.FeatureLevel:
-			t.Errorf("%T needs level %d, and no server ever has more than %d", newCommand(i), level, cluster.FeatureLevel)
+		case i <= 25 || i == 39:
+			least, most = 1, 1
+		case i < 39: // f6c8638
+			least, most = 2, 2
+		case i <= 88: // fe16b46
+			least, most = 3, 3
+		}
+		if level := levelOf(i); level < least || level > most {
+			t.Errorf("%T has level %d, want %d to %d", newCommand(i), level, least, most)
 		}
 	}
 }
