@@ -14,7 +14,9 @@ import (
 	"paas/cluster"
 )
 
-//go:embed *.toml
+// files has one directory per kind. Its files are merged into one Recipe.
+//
+//go:embed */*.toml
 var files embed.FS
 
 const (
@@ -57,7 +59,7 @@ func Kinds() []string {
 	entries, _ := files.ReadDir(".") // the folder is part of the program
 	var kinds []string
 	for _, e := range entries {
-		kinds = append(kinds, strings.TrimSuffix(e.Name(), ".toml"))
+		kinds = append(kinds, e.Name())
 	}
 	return kinds
 }
@@ -66,8 +68,11 @@ func Kinds() []string {
 var recipes = sync.OnceValues(func() (all []*Recipe, err error) {
 	for _, kind := range Kinds() {
 		r := &Recipe{Kind: kind}
-		if _, err := toml.DecodeFS(files, kind+".toml", r); err != nil {
-			return nil, fmt.Errorf("read the recipe of %s: %w", kind, err)
+		parts, _ := files.ReadDir(kind) // embedded, so it cannot fail
+		for _, part := range parts {
+			if _, err := toml.DecodeFS(files, kind+"/"+part.Name(), r); err != nil {
+				return nil, fmt.Errorf("read the recipe of %s: %w", kind, err)
+			}
 		}
 		all = append(all, r)
 	}
