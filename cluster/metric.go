@@ -48,6 +48,11 @@ const (
 	MetricServiceLongestQuery     = "paas_service_longest_query_seconds"
 	MetricServiceLag              = "paas_service_standby_lag_seconds"
 	MetricServiceStandby          = "paas_service_standby_in_step"
+	MetricServiceWritable         = "paas_service_writable"
+	MetricServiceFailover         = "paas_service_failover_timestamp_seconds"
+	MetricServicePaused           = "paas_service_failover_paused"
+	MetricVolumeMissing           = "paas_volume_missing"
+	MetricArchiveGap              = "paas_volume_backup_gap"
 	MetricArchiveOverdue          = "paas_volume_backup_overdue_seconds"
 	MetricArchiveUnreadable       = "paas_volume_backup_unreadable"
 	MetricArchiveUncopied         = "paas_volume_backup_uncopied"
@@ -63,6 +68,7 @@ const (
 	MetricCertificateExpiry  = "paas_certificate_expiry_timestamp_seconds"
 	MetricCertificateLife    = "paas_certificate_life_seconds"
 	MetricBackupTime         = "paas_backup_timestamp_seconds"
+	MetricBackupFailed       = "paas_backup_failed"
 	MetricRaftLeader         = "paas_raft_leader"
 	MetricRaftIndex          = "paas_raft_applied_index"
 	MetricServers            = "paas_servers"
@@ -123,6 +129,11 @@ var metrics = []Metric{
 	{MetricServiceLongestQuery, "gauge", "Age of the oldest query that runs"},
 	{MetricServiceLag, "gauge", "Time by which a standby is behind"},
 	{MetricServiceStandby, "gauge", "1 if the standby can take over, else 0"},
+	{MetricServiceWritable, "gauge", "1 if a test write to a database committed, else 0"},
+	{MetricServiceFailover, "gauge", "Unix time of a database's last unplanned failover"},
+	{MetricServicePaused, "gauge", "1 while a database's automatic failover is paused, else 0"},
+	{MetricVolumeMissing, "gauge", "1 if a volume that was written is missing or empty on its node, else 0"},
+	{MetricArchiveGap, "gauge", "1 if point-in-time recovery has a recent gap, else 0"},
 	{MetricArchiveOverdue, "gauge", "Time since a scheduled backup of a service or a volume was due"},
 	{MetricArchiveUnreadable, "gauge", "1 if the last rehearsal of a backup failed, else 0"},
 	{MetricArchiveUncopied, "gauge", "1 if a server or the bucket does not take backups, else 0"},
@@ -138,6 +149,7 @@ var metrics = []Metric{
 	{MetricCertificateExpiry, "gauge", "Unix time at which a certificate ends"},
 	{MetricCertificateLife, "gauge", "How long a certificate is good from its beginning to its end"},
 	{MetricBackupTime, "gauge", "Unix time of the newest backup; without one, of the cluster's beginning"},
+	{MetricBackupFailed, "gauge", "1 if the last scheduled backup of the cluster state failed, else 0"},
 	{MetricRaftLeader, "gauge", "1 on the server that leads"},
 	{MetricRaftIndex, "counter", "Commands that the server has applied"},
 	{MetricServers, "gauge", "Servers that vote"},
