@@ -48,7 +48,9 @@ type ChangeTraffic struct {
 	Deny     *[]string        `json:"deny,omitempty" doc:"Addresses that may not ask"`
 	Rate     *string          `json:"rate,omitempty" doc:"Requests of one address, such as 20/s, 100/m or 1000/h"`
 	Sticky   *bool            `json:"sticky,omitempty" doc:"Whether a browser stays with the replica that answered it"`
-	Cache    *bool            `json:"cache,omitempty" doc:"Whether routers keep answers that are for all visitors"`
+	Cache    *bool            `json:"cache,omitempty" doc:"true caches all responses that are marked for shared caches, false none"`
+	// DefaultCache goes without Cache.
+	DefaultCache bool `json:"default_cache,omitempty" doc:"Cache only static sites and responses marked public and immutable"`
 }
 
 type changeTrafficInput struct {

@@ -35,6 +35,10 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	if res.Processes, err = s.Processes(runs, facts); err != nil {
 		return nil, err
 	}
+	if web, ok := res.Processes[cluster.ProcessWeb]; ok && runs == detect.MethodStatic && web.ReservedBytes == 0 {
+		web.ReservedBytes = web.MemoryBytes // the same reservation, stated so that Release.Static knows the site
+		res.Processes[cluster.ProcessWeb] = web
+	}
 	if s.Manifest.Build.SPA != nil && runs != detect.MethodStatic {
 		j.warn("paas.toml: spa has no effect, because the app is no static site")
 	}

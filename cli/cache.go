@@ -12,7 +12,7 @@ import (
 )
 
 func cacheVerb() *verb {
-	return &verb{name: "cache", group: groupChange, summary: "answers that routers keep for all visitors", flags: appFlags(),
+	return &verb{name: "cache", group: groupChange, summary: "show or purge the HTTP response cache", flags: appFlags(),
 		examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},
 		verbs: []*verb{
 			{name: "list", aliases: []string{"ls"}, summary: "show how much is kept of each app, and how often it is used", needs: needsServer, run: listCaches, flags: appFlags(),
@@ -42,9 +42,9 @@ func listCaches(ctx context.Context, in *invocation) error {
 	}
 	return in.print(report, func(o *output) {
 		if len(report.Apps) == 0 && only {
-			o.notef("%s has no answers for all visitors: those with Cache-Control: s-maxage=… or public, max-age=…\n", in.app)
+			o.notef("%s has no cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on -a %[1]s\n", in.app)
 		} else if len(report.Apps) == 0 {
-			o.notef("No app has answers for all visitors: those with Cache-Control: s-maxage=… or public, max-age=…\n")
+			o.notef("No app has cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on\n")
 		} else {
 			o.table([]string{"APP", "ANSWERS", "SIZE", "HITS", "FROM REPLICAS", "HIT RATE"}, cacheRows(report.Apps))
 		}

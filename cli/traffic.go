@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -23,7 +24,7 @@ func trafficVerb() *verb {
 					&cli.StringSliceFlag{Name: "deny", Usage: "refuse these `ADDRESSES`, also if --allow has them"},
 					&cli.StringFlag{Name: "rate", Usage: "let each client address send `N/TIME` requests: 20/s, 100/m or 1000/h"},
 					&cli.BoolFlag{Name: "sticky", Usage: "keep a browser at the replica that answered it"},
-					&cli.StringFlag{Name: "cache", Usage: "`on` or off: whether routers keep answers that are for all visitors"},
+					&cli.StringFlag{Name: "cache", Usage: "`on` caches all responses that are marked for shared caches, off none"},
 				}, examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
 			{name: "unset", aliases: []string{"rm"}, summary: "take rules away", args: "RULE...", takes: oneOrMore, needs: needsApp, changes: true, run: unsetTraffic,
 				about: "RULE is one of: " + strings.Join(trafficWords, ", ") + ".", examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
@@ -55,6 +56,8 @@ func trafficFields(t *cluster.TrafficRules) (fields [][2]string) {
 	}
 	if t.Uncached {
 		kept = "off"
+	} else if t.Cached {
+		kept = "on"
 	}
 	for _, f := range [][2]string{{"basic-auth", t.User}, {"allow", strings.Join(t.Allow, ", ")}, {"deny", strings.Join(t.Deny, ", ")}, {"rate", t.Rate.String()}, {"sticky", sticky}, {"cache", kept}} {
 		if f[1] != "" {
@@ -124,8 +127,7 @@ func unsetTraffic(ctx context.Context, in *invocation) error {
 		case "sticky":
 			change.Sticky = new(bool)
 		case "cache":
-			on := true
-			change.Cache = &on
+			change.DefaultCache = true
 		default:
 			return cluster.Invalid("rule", "there is no rule %q", word).Because("rules are %s", strings.Join(trafficWords, ", ")).WithHint("see what the app has: paas traffic")
 		}
@@ -135,6 +137,10 @@ func unsetTraffic(ctx context.Context, in *invocation) error {
 
 func (in *invocation) changeTraffic(ctx context.Context, change api.ChangeTraffic) error {
 	now, err := in.client.ChangeTraffic(ctx, in.app, change)
+	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.Contains(e.Reason, "default_cache is not known") {
+		change.DefaultCache, change.Cache = false, new(true) // on is the default of servers without that field
+		now, err = in.client.ChangeTraffic(ctx, in.app, change)
+	}
 	if err != nil {
 		return err
 	}

@@ -179,6 +179,8 @@ type Route struct {
 	Upstreams []Upstream `json:"upstreams,omitempty"` // sorted by allocation; empty: no healthy replica
 	// Edition is that of the app's current release, whose answers may be in caches while no replica runs; 0: none.
 	Edition int64 `json:"edition,omitempty"`
+	// Static says that only static sites answer, so that routers cache their files without an opt-in.
+	Static bool `json:"static,omitempty"`
 	// Internal asks for a certificate of the cluster's own edge CA instead of ACME.
 	Internal bool `json:"internal"`
 	// Certificate is the uploaded one to serve; "": the router gets one itself.

@@ -28,6 +28,9 @@ type TrafficRules struct {
 	Sticky bool `json:"sticky,omitempty"`
 	// Uncached lets every request reach a replica, also those that a router could answer from its cache.
 	Uncached bool `json:"uncached,omitempty"`
+	// Cached lets routers store every response that is marked for shared caches. By default they store only the files
+	// of static sites and responses marked public and immutable. It is stored from LevelRecovery on.
+	Cached bool `json:"cached,omitempty"`
 }
 
 // MaxPrefixes bounds each list of addresses: routers go through it for each request.
@@ -64,6 +67,9 @@ func (t TrafficRules) With(was, now TrafficRules) TrafficRules {
 		if !reflect.DeepEqual(old.Field(i).Interface(), changed.Field(i).Interface()) {
 			to.Field(i).Set(changed.Field(i))
 		}
+	}
+	if was.Cached != now.Cached || was.Uncached != now.Uncached { // both fields are one setting
+		t.Cached, t.Uncached = now.Cached, now.Uncached
 	}
 	t.User, t.PasswordHash = "", ""
 	return t
@@ -114,11 +120,17 @@ func (t TrafficRules) words() (all []string) {
 	if t.Uncached {
 		all = append(all, "no cache")
 	}
+	if t.Cached {
+		all = append(all, "cache on")
+	}
 	return all
 }
 
 // Validate refuses rules that routers could not apply. It does not ask for a password.
 func (t *TrafficRules) Validate() error {
+	if t.Cached && t.Uncached {
+		return Invalid("cache", "the cache cannot be both on and off")
+	}
 	if t.User != "" {
 		if err := UserName(t.User).Validate(); err != nil {
 			return err

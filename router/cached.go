@@ -106,7 +106,7 @@ func (r *Router) visit(ex *exchange, q *request) *visit {
 	if edition == 0 {
 		return nil
 	}
-	v := &visit{r: r, ex: ex, q: q, load: ex.load, asked: cache.ReadRequest(q.out), scope: cache.Scope{App: rt.App, Edition: edition},
+	v := &visit{r: r, ex: ex, q: q, load: ex.load, asked: cache.ReadRequest(q.out), scope: rt.scope(edition),
 		purges: ex.load.cached.purges.Load(), changed: r.cache.flights.changed.Load()}
 	v.key = ex.address(make([]byte, 0, 128), q.out)
 	return v
@@ -146,8 +146,17 @@ func (r *Router) outdate(ex *exchange, q *request) {
 	key := ex.address(nil, q.out)
 	for _, edition := range rt.editions {
 		r.cache.flights.change(edition, key)
-		r.cache.store.Forget(cache.Scope{App: rt.App, Edition: edition}, key)
+		r.cache.store.Forget(rt.scope(edition), key)
 	}
+}
+
+// scope returns where the responses of one release are stored, and under which policy.
+func (rt *route) scope(edition int64) cache.Scope {
+	s := cache.Scope{App: rt.App, Edition: edition}
+	if rt.Static || rt.Traffic != nil && rt.Traffic.Cached {
+		s.Policy = cache.Shared
+	}
+	return s
 }
 
 // editions are those of the releases that serve, one for each replica if they differ.
@@ -257,9 +266,9 @@ func (t *table) serves() func(cache.Scope) bool {
 	all := sync.OnceValue(func() map[cache.Scope]bool { // most tables come while nothing is kept
 		all := make(map[cache.Scope]bool, len(t.routes))
 		for _, rt := range t.routes {
-			all[cache.Scope{App: rt.App, Edition: rt.Edition}] = true
+			all[rt.scope(rt.Edition)] = true
 			for _, edition := range rt.editions {
-				all[cache.Scope{App: rt.App, Edition: edition}] = true
+				all[rt.scope(edition)] = true
 			}
 		}
 		return all

@@ -39,10 +39,17 @@ func startCached(t *testing.T, change func(*Config), h http.HandlerFunc) *cached
 		(*a.answer.Load())(w, r)
 	}))
 	a.up.Edition = 1
-	a.SetTable(tableOf(1, routeTo("a.localhost", a.up)))
+	a.SetTable(tableOf(1, cachedRoute("a.localhost", a.up)))
 	get(t, a.client(t), "https://a.localhost/first")
 	a.rest(t)
 	return a
+}
+
+// cachedRoute is routeTo for an app that has turned the cache on.
+func cachedRoute(host string, ups ...cluster.Upstream) cluster.Route {
+	rt := routeTo(host, ups...)
+	rt.Traffic = &cluster.TrafficRules{Cached: true}
+	return rt
 }
 
 // ask sends a GET with fields, "Name: value" each.
@@ -102,7 +109,8 @@ func TestCacheSharesOnlyWhatIsForAll(t *testing.T) {
 		{"Cache-Control: s-maxage=60\nSet-Cookie: a=b", "", false},
 		{"Cache-Control: s-maxage=60\nVary: *", "", false},
 		{"Cache-Control: s-maxage=60\nVary: Cookie", "Cookie: a=b", false},
-		{"Cache-Control: s-maxage=60", "Cookie: a=b", true},
+		{"Cache-Control: s-maxage=60", "Cookie: a=b", false},
+		{"Cache-Control: public, s-maxage=60", "Cookie: a=b", true},
 		{"Cache-Control: s-maxage=60", "Authorization: Basic x", false},
 		{"Cache-Control: public, s-maxage=60", "Authorization: Basic x", true},
 		{"Cache-Control: s-maxage=60", "Cache-Control: no-store", false},
@@ -122,6 +130,59 @@ func TestCacheSharesOnlyWhatIsForAll(t *testing.T) {
 			if resp.Header.Get("Paas-Cache-Control") != "" && tt.shared {
 				t.Errorf("%s: %q: clients see the field for the router", proto, tt.answer)
 			}
+		}
+	}
+}
+
+// TestCacheDoesNotBypassLogins uses an app that responds like Next.js does for a prerendered page behind a middleware.
+func TestCacheDoesNotBypassLogins(t *testing.T) {
+	a := startCached(t, nil, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Cookie") == "" && r.Header.Get("X-Api-Key") == "" {
+			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		w.Header().Set("Cache-Control", "s-maxage=31536000")
+	})
+	c := a.client(t)
+	stranger := func(path string) int {
+		resp, _ := a.ask(t, c, path)
+		return resp.StatusCode
+	}
+	a.ask(t, c, "/cookie", "Cookie: session=1")
+	if got := stranger("/cookie"); got != http.StatusUnauthorized {
+		t.Errorf("with the cache on, a stranger gets %d after a member's request", got)
+	}
+	a.ask(t, c, "/key", "X-Api-Key: 1")
+	if got := stranger("/key"); got != http.StatusOK {
+		t.Fatalf("with the cache on, a response to a request without a cookie was not stored: %d", got)
+	}
+	a.SetTable(tableOf(2, routeTo("a.localhost", a.up)))
+	a.ask(t, c, "/key", "X-Api-Key: 1")
+	if got := stranger("/key"); got != http.StatusUnauthorized || a.cache.store.Sizes()["app"].Entries > 0 {
+		t.Errorf("back at the default, a stranger gets %d, and the cache holds %v", got, a.cache.store.Sizes())
+	}
+}
+
+func TestCacheByDefault(t *testing.T) {
+	a := startCached(t, nil, nil)
+	c := a.client(t)
+	for i, tt := range []struct {
+		header         string
+		static, stored bool
+	}{
+		{"Cache-Control: public, max-age=60, immutable", false, true},
+		{"Cache-Control: max-age=60, immutable", false, false},
+		{"Cache-Control: public, max-age=60", false, false},
+		{"Paas-Cache-Control: public, max-age=60", false, false}, // a login proxy in front of a static site
+		{"Paas-Cache-Control: public, max-age=60", true, true},
+	} {
+		rt := routeTo("a.localhost", a.up)
+		rt.Static = tt.static
+		a.SetTable(tableOf(uint64(2+i), rt))
+		a.set(a.counting(tt.header))
+		a.ask(t, c, fmt.Sprint("/", i), "Cookie: a=b")
+		if _, body := a.ask(t, c, fmt.Sprint("/", i)); (body == "1") != tt.stored {
+			t.Errorf("%q, static %v: stored must be %v", tt.header, tt.static, tt.stored)
 		}
 	}
 }
@@ -178,26 +239,28 @@ func TestCacheFollowsReleases(t *testing.T) {
 	if got := seen(5); got["old"] != 5 {
 		t.Errorf("before: %v", got)
 	}
-	a.SetTable(tableOf(2, routeTo("a.localhost", a.up, next)))
+	a.SetTable(tableOf(2, cachedRoute("a.localhost", a.up, next)))
 	if got := seen(200); got["old"] < 50 || got["new"] < 50 {
 		t.Errorf("both serve, and are seen as %v", got)
 	}
-	a.SetTable(tableOf(3, withCanary(10, a.up, next)))
+	canary := withCanary(10, a.up, next)
+	canary.Traffic = &cluster.TrafficRules{Cached: true}
+	a.SetTable(tableOf(3, canary))
 	if got := seen(400); got["new"] < 30 || got["new"] > 50 {
 		t.Errorf("a canary with a tenth of the requests is seen as %v", got)
 	}
-	a.SetTable(tableOf(4, routeTo("a.localhost", next)))
+	a.SetTable(tableOf(4, cachedRoute("a.localhost", next)))
 	if got := seen(50); got["new"] != 50 {
 		t.Errorf("after: %v", got)
 	}
-	uncached := routeTo("a.localhost", a.up)
+	uncached := cachedRoute("a.localhost", a.up)
 	uncached.Traffic = &cluster.TrafficRules{Uncached: true}
 	a.SetTable(tableOf(5, uncached))
 	before := a.asked.Load()
 	if seen(5); a.asked.Load() != before+5 {
 		t.Errorf("without a cache the app was asked %d times for 5 requests", a.asked.Load()-before)
 	}
-	other := routeTo("a.localhost", a.up)
+	other := cachedRoute("a.localhost", a.up)
 	other.App, other.Upstreams[0].Edition = "other", 2
 	a.SetTable(tableOf(6, other))
 	if got := seen(5); got["old"] != 5 {
@@ -214,7 +277,7 @@ func TestCacheAnswersForSleepingApps(t *testing.T) {
 	a.set(a.counting("Cache-Control: s-maxage=60"))
 	c := a.client(t)
 	a.ask(t, c, "/")
-	asleep := routeTo("a.localhost")
+	asleep := cachedRoute("a.localhost")
 	asleep.Edition, asleep.Idle, asleep.Wakes = 1, true, true
 	a.SetTable(tableOf(2, asleep))
 	if resp, body := a.ask(t, c, "/"); resp.StatusCode != 200 || body != "1" || len(a.Status().Waiting) > 0 {
@@ -238,7 +301,7 @@ func TestCacheAsksOnceForMany(t *testing.T) {
 		_, _ = io.WriteString(w, "page")
 	})
 	inBubble(t, app, func(t *testing.T, b *bubble) {
-		b.r.SetTable(tableOf(2, routeTo("a.localhost", cluster.Upstream{Allocation: "a-1", Zone: "a", Edition: 1})))
+		b.r.SetTable(tableOf(2, cachedRoute("a.localhost", cluster.Upstream{Allocation: "a-1", Zone: "a", Edition: 1})))
 		c := b.client(t, "h2")
 		get(t, c, "https://a.localhost/first")
 		var all sync.WaitGroup
@@ -509,13 +572,13 @@ func BenchmarkCached(b *testing.B) {
 			replica, do := child(b)
 			replica.Edition = 1
 			r := start(b, newStore(b), nil)
-			r.SetTable(tableOf(1, routeTo("a.localhost", replica)))
+			r.SetTable(tableOf(1, cachedRoute("a.localhost", replica)))
 			head := "GET / HTTP/1.1\r\nHost: a.localhost\r\n\r\n"
 			asked := cache.ReadRequest([]byte(head))
 			e := cache.NewEntry(&wire.Head{Status: 200, Line: []byte("200 OK"), Fields: []wire.Field{{Name: []byte("Cache-Control"), Value: []byte("s-maxage=3600")}}},
 				&asked, cache.Terms{Born: time.Now(), Fresh: time.Hour}, "Fri, 02 Jan 2026 03:04:05 GMT")
 			e.Complete(make([]byte, 1000))
-			r.cache.store.Put(cache.Scope{App: "app", Edition: 1}, "https://a.localhost/", e)
+			r.cache.store.Put(cache.Scope{App: "app", Edition: 1, Policy: cache.Shared}, "https://a.localhost/", e)
 			r.loads["app"].cached.shares.Store(true)
 			run := func(n int) {
 				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.ca.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2"})

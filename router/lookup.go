@@ -128,7 +128,7 @@ func (v *visit) take(a reply, old *cache.Entry) reply {
 	if h.Status == http.StatusNotModified && old != nil {
 		return v.renew(a, old, now)
 	}
-	terms, ok := cache.Judge(h, &v.asked, now)
+	terms, ok := cache.Judge(h, &v.asked, v.scope.Policy, now)
 	if !ok || string(v.q.method) != http.MethodGet {
 		v.flight.pass(now)
 		v.note(h, cachePass, statusPassed)
@@ -145,7 +145,7 @@ func (v *visit) take(a reply, old *cache.Entry) reply {
 
 // renew keeps an entry that the app has confirmed.
 func (v *visit) renew(a reply, old *cache.Entry, now time.Time) reply {
-	e, ok := old.Renewed(a.head(), &v.asked, now, *v.r.clock.date.Load())
+	e, ok := old.Renewed(a.head(), &v.asked, v.scope.Policy, now, *v.r.clock.date.Load())
 	a.done(v.q.pace.off())
 	if !ok {
 		v.r.cache.store.Forget(v.scope, v.key)

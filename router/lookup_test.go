@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"paas/cluster"
 )
 
 func TestCacheTellsVariantsApartAfterEarlyHints(t *testing.T) {
@@ -110,7 +112,9 @@ func TestOldAnswersHideNoErrorsOfACanary(t *testing.T) {
 			_, _ = io.WriteString(w, "page")
 		}))
 		up.Edition = 2
-		r.SetTable(tableOf(1, withCanary(50, up)))
+		rt := withCanary(50, up)
+		rt.Traffic = &cluster.TrafficRules{Cached: true}
+		r.SetTable(tableOf(1, rt))
 		c := &cachedApp{running: r}
 		for range 2 {
 			c.ask(t, r.client(t), "/")

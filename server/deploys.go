@@ -250,6 +250,7 @@ func (d *deployer) makeRelease(ctx context.Context, r *report, j job, app *clust
 	if err != nil {
 		return err
 	}
+	made.Processes = storableTraffic(d.store.State(), r, made.Processes)
 	if err := ctx.Err(); err != nil {
 		return context.Cause(ctx)
 	}

@@ -63,6 +63,10 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	if err := changeRules(&info.TrafficRules, &in); err != nil {
 		return nil, err
 	}
+	early := info.Cached && st.Settings().FeatureLevel < cluster.LevelRecovery
+	if early {
+		info.Cached = false
+	}
 	if in.User != nil || in.Password != "" {
 		if info.Password, err = s.protect(ctx, &info.TrafficRules, in.Password); err != nil {
 			return nil, err
@@ -72,7 +76,27 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)
+	if early {
+		info.Notes = append(info.Notes, cacheTooEarly+"repeat this command then")
+	}
 	return info, nil
+}
+
+// cacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
+const cacheTooEarly = "the cache keeps its default until all servers are upgraded: "
+
+// storableTraffic returns processes without an opt-in to the cache while older servers could not read it.
+func storableTraffic(st *cluster.State, r *report, all map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
+	web := all[cluster.ProcessWeb]
+	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
+		return all
+	}
+	r.warn(cacheTooEarly + "deploy again then")
+	rules := *web.Traffic
+	rules.Cached = false
+	web.Traffic, all = &rules, cluster.CloneConfig(all)
+	all[cluster.ProcessWeb] = web
+	return all
 }
 
 // notesOn says what surprises people about a change of rules.
@@ -114,8 +138,13 @@ func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error)
 	if in.Sticky != nil {
 		rules.Sticky = *in.Sticky
 	}
-	if in.Cache != nil {
-		rules.Uncached = !*in.Cache
+	switch {
+	case in.Cache != nil && in.DefaultCache:
+		return cluster.Invalid("cache", "the cache was not changed").Because("cache and default_cache exclude each other")
+	case in.Cache != nil:
+		rules.Cached, rules.Uncached = *in.Cache, !*in.Cache
+	case in.DefaultCache:
+		rules.Cached, rules.Uncached = false, false
 	}
 	return rules.Validate()
 }

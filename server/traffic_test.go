@@ -107,3 +107,35 @@ func TestChangesOfRulesAtOnceAreAllKept(t *testing.T) {
 		t.Errorf("rules are %+v, %v", info, err)
 	}
 }
+
+func TestCacheSetting(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.createApp("blog")
+	for _, c := range []struct {
+		change api.ChangeTraffic
+		want   cluster.TrafficRules
+	}{
+		{api.ChangeTraffic{Cache: new(true)}, cluster.TrafficRules{Cached: true}},
+		{api.ChangeTraffic{Cache: new(false)}, cluster.TrafficRules{Uncached: true}},
+		{api.ChangeTraffic{DefaultCache: true}, cluster.TrafficRules{}},
+	} {
+		if got, err := h.client.ChangeTraffic(t.Context(), "blog", c.change); err != nil || !got.Equal(c.want) {
+			t.Errorf("got %+v, %v; want %+v", got, err, c.want)
+		}
+	}
+	_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(true), DefaultCache: true})
+	wantKind(t, err, cluster.KindInvalid, "cache")
+}
+
+func TestCacheOptInWaitsForOlderServers(t *testing.T) {
+	asked := map[cluster.ProcessType]cluster.Process{cluster.ProcessWeb: {Traffic: &cluster.TrafficRules{Cached: true, Sticky: true}}}
+	for level, stored := range map[int]bool{cluster.LevelRecovery - 1: false, cluster.LevelRecovery: true} {
+		warned := false
+		st := (&cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: level}}).State()
+		got := storableTraffic(st, newReport(func(api.Progress) { warned = true }), asked)[cluster.ProcessWeb].Traffic
+		if got.Cached != stored || !got.Sticky || warned == stored {
+			t.Errorf("level %d: %+v, warned %v", level, got, warned)
+		}
+	}
+}

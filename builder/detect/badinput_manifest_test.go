@@ -109,6 +109,7 @@ var manifestColumns = map[string]column{
 	"Processes.Traffic.Rate.Requests": text("[process.web.traffic]\nrate = %s\n", never, nil),
 	"Processes.Traffic.Rate.Per":      text("[process.web.traffic]\nrate = %s\n", never, nil),
 	"Processes.Traffic.Uncached":      text("[process.web.traffic]\ncache = %s\n", never, nil, "true"),
+	"Processes.Traffic.Cached":        text("[process.web.traffic]\ncache = %s\n", never, nil, "true"),
 	"Processes.Traffic.Sticky":        text("[process.web.traffic]\nsticky = %s\n", never, nil, "true"),
 	"Processes.Autoscale.Idle":        text("[process.web.autoscale]\nidle = %s\n", never, nil),
 }

@@ -14,7 +14,8 @@ func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRule
 	t.only("allow", "deny", "rate", "sticky", "cache")
 	rules := &cluster.TrafficRules{Allow: t.prefixes("allow"), Deny: t.prefixes("deny"), Sticky: t.truth("sticky")}
 	if _, there := t.values["cache"]; there {
-		rules.Uncached = !t.truth("cache")
+		rules.Cached = t.truth("cache")
+		rules.Uncached = !rules.Cached
 	}
 	if text := t.text("rate"); text != "" {
 		rate, err := cluster.ParseRate(text)

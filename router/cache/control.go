@@ -17,8 +17,8 @@ const longest = 365 * 24 * time.Hour
 // control holds the directives of all Cache-Control fields of a head (RFC 9111, 5.2; RFC 5861). Those
 // that name single fields count for the whole answer, which is stricter.
 type control struct {
-	public, private, noStore, noCache, mustRevalidate     bool
-	maxAge, sharedAge, whileRevalidate, ifError, minFresh time.Duration
+	public, immutable, private, noStore, noCache, mustRevalidate bool
+	maxAge, sharedAge, whileRevalidate, ifError, minFresh        time.Duration
 }
 
 func newControl() control {
@@ -33,6 +33,8 @@ func (c *control) add(list []byte) {
 		switch {
 		case is(name, "public"):
 			c.public = true
+		case is(name, "immutable"):
+			c.immutable = true
 		case is(name, "private"):
 			c.private = true
 		case is(name, "no-store"):

@@ -2,6 +2,7 @@ package cache
 
 import (
 	"bytes"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -115,23 +116,26 @@ func (e *Entry) fits(r *Request) bool {
 	return true
 }
 
-// Renewed is e after the app said with 304 that it is still good (RFC 9111, 4.3.4): with the fields of that answer in
-// place of its own. ok is false if it may not be kept any longer.
-func (e *Entry) Renewed(h *wire.Head, r *Request, now time.Time, date string) (n *Entry, ok bool) {
-	merged := wire.Head{Status: e.Status, Dated: h.Dated}
-	for _, f := range e.Fields {
-		if f.Kind != wire.Date && f.Kind != wire.Length && h.Get(strings.ToLower(string(f.Name))) == nil {
-			merged.Fields = append(merged.Fields, f)
-		}
-	}
+// Renewed returns e with its headers updated from a 304 response (RFC 9111, 3.2 and 4.3.4). ok is false if it may
+// not be stored any longer.
+func (e *Entry) Renewed(h *wire.Head, r *Request, p Policy, now time.Time, date string) (n *Entry, ok bool) {
+	var updates []wire.Field
 	for _, f := range h.Fields {
+		// The stored body stays, and so do the headers that describe its bytes.
 		if h.Passes(f) && f.Kind != wire.Length && !f.Is("content-encoding") && !f.Is("content-type") {
+			updates = append(updates, f)
+		}
+	}
+	merged := wire.Head{Status: e.Status, Line: e.Line, Dated: h.Dated}
+	for _, f := range e.Fields {
+		replaced := slices.ContainsFunc(updates, func(u wire.Field) bool { return bytes.EqualFold(u.Name, f.Name) })
+		if f.Kind != wire.Date && f.Kind != wire.Length && !replaced {
 			merged.Fields = append(merged.Fields, f)
 		}
 	}
-	t, ok := Judge(&merged, r, now)
-	n = &Entry{Terms: t, Status: e.Status, Line: e.Line, vary: e.vary}
-	n.keep(&merged, date)
+	merged.Fields = append(merged.Fields, updates...)
+	t, ok := Judge(&merged, r, p, now)
+	n = NewEntry(&merged, r, t, date)
 	n.Complete(e.Body)
 	return n, ok
 }

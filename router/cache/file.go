@@ -27,11 +27,13 @@ type description struct {
 	Line    []byte          `cbor:"6,keyasint"`
 	Fields  [][2][]byte     `cbor:"7,keyasint"`
 	Vary    []criterion     `cbor:"8,keyasint"`
+	Policy  Policy          `cbor:"9,keyasint"`
 }
 
 func encode(c copied) ([]byte, error) {
 	e := c.entry
-	d := description{App: c.scope.App, Edition: c.scope.Edition, Key: c.key, Terms: e.Terms, Status: e.Status, Line: e.Line, Vary: e.vary}
+	d := description{App: c.scope.App, Edition: c.scope.Edition, Policy: c.scope.Policy,
+		Key: c.key, Terms: e.Terms, Status: e.Status, Line: e.Line, Vary: e.vary}
 	for _, f := range e.Fields {
 		d.Fields = append(d.Fields, [2][]byte{f.Name, f.Value})
 	}
@@ -72,7 +74,7 @@ func decode(b []byte) (copied, error) {
 		e.Fields = append(e.Fields, wire.Field{Name: f[0], Value: f[1], Kind: wire.KindOf(f[0])})
 	}
 	e.note()
-	return copied{Scope{d.App, d.Edition}, d.Key, e}, nil
+	return copied{Scope{d.App, d.Edition, d.Policy}, d.Key, e}, nil
 }
 
 // codings are those that the entry was chosen by; "" if it was not.

@@ -21,41 +21,52 @@ type Terms struct {
 	Fresh, Stale, IfError time.Duration
 }
 
-// Judge reads the terms of an answer that came at now; ok is false if no other client may get it. An app has
-// to say that all may have it, by s-maxage, by public with a time, or by the targeted field.
-func Judge(h *wire.Head, r *Request, now time.Time) (t Terms, ok bool) {
+// Policy selects the responses of an app that may be stored.
+type Policy uint8
+
+const (
+	// ImmutableOnly, the default, stores only responses marked both public and immutable. Frameworks send s-maxage
+	// for pages that their own middleware guards, and a cache in front of the middleware would bypass it.
+	ImmutableOnly Policy = iota
+	// Shared stores every response that is marked for shared caches.
+	Shared
+)
+
+// Judge reads the terms of a response that arrived at now; ok is false if it must not be stored. The app has to mark
+// it for shared caches: by s-maxage, by public with a lifetime, or by the targeted header. The response to a request
+// with Cookie or Authorization has to say public.
+func Judge(h *wire.Head, r *Request, p Policy, now time.Time) (t Terms, ok bool) {
 	if r.Unsuited || !keeps(h.Status) {
 		return t, false
 	}
 	general, own := newControl(), newControl()
-	aimed, expires, date, age := false, []byte(nil), []byte(nil), []byte(nil)
+	aimed, times := false, timeFields{}
 	for _, f := range h.Fields {
 		switch {
 		case f.Kind == wire.Trailer, f.Is("set-cookie"), f.Is("content-range"), f.Is("content-type") && events(f.Value):
 			return t, false
-		case f.Kind == wire.Date:
-			date = f.Value
 		case f.Is("cache-control"):
 			general.add(f.Value)
 		case f.Is(Targeted):
 			aimed = true
 			own.add(f.Value)
-		case f.Is("expires"):
-			expires = f.Value
-		case f.Is("age"):
-			age = f.Value
 		case f.Is("vary") && (wire.Names(f.Value, "*") || r.cookies && wire.Names(f.Value, "cookie")): // a cookie is one visitor's
 			return t, false
+		default:
+			times.add(f)
 		}
 	}
 	c := general
 	if aimed {
-		c, expires = own, nil
+		c = own
 	}
-	if c.private || c.noStore || c.noCache || r.authorized && !c.public {
+	switch {
+	case c.private, c.noStore, c.noCache:
+		return t, false
+	case !c.public && (r.authorized || r.cookies), p == ImmutableOnly && !(c.public && c.immutable):
 		return t, false
 	}
-	t.Born = born(date, age, now)
+	t.Born = times.born(now)
 	switch {
 	case c.sharedAge != unsaid:
 		t.Fresh = c.sharedAge
@@ -63,10 +74,8 @@ func Judge(h *wire.Head, r *Request, now time.Time) (t Terms, ok bool) {
 		return t, false
 	case c.maxAge != unsaid:
 		t.Fresh = c.maxAge
-	case expires != nil:
-		if at, err := http.ParseTime(string(expires)); err == nil {
-			t.Fresh = min(max(0, at.Sub(t.Born)), longest)
-		}
+	case !aimed:
+		t.Fresh = times.lifetime(t.Born, now)
 	}
 	if !c.mustRevalidate {
 		t.Stale, t.IfError = max(0, c.whileRevalidate), max(0, c.ifError)
@@ -89,18 +98,6 @@ func keeps(status int) bool {
 		return true
 	}
 	return false
-}
-
-// born works out when an answer was made (RFC 9111, 4.2.3). Another cache may have had it for a while.
-func born(date, age []byte, now time.Time) time.Time {
-	old := time.Duration(0)
-	if at, err := http.ParseTime(string(date)); err == nil {
-		old = max(0, now.Sub(at)-time.Second) // a date has no fractions
-	}
-	if n, ok := number(age); ok {
-		old = max(old, time.Duration(min(n, int64(longest/time.Second)))*time.Second)
-	}
-	return now.Add(-min(old, longest))
 }
 
 // MayShare reports whether an answer looks like one that Judge lets others have. It is quick, for apps that

@@ -41,6 +41,18 @@ func TestJudgeReadsTimes(t *testing.T) {
 		{"Cache-Control: public, max-age=10\nDate: " + at(time.Hour), 10 * time.Second, 0, 0, true},
 		{"Cache-Control: public\nExpires: " + at(9*time.Second) + "\nDate: " + at(0), 9 * time.Second, 0, 0, true},
 		{"Cache-Control: public\nExpires: 0", 0, 0, 0, false},
+		{"Cache-Control: public\nExpires: " + at(9*time.Second) + "\nDate: " + at(0) + "\nAge: 4", 5 * time.Second, 0, 0, true},
+		{"Cache-Control: public\nExpires: " + at(9*time.Second) + "\nAge: 9", 0, 0, 0, false},
+		{"Cache-Control: public\nExpires: " + at(9*time.Second) + "\nDate: " + at(-6*time.Second), 9 * time.Second, 0, 0, true},
+		{"Cache-Control: public\nExpires: " + at(time.Minute) + "\nDate: " + at(time.Hour), 0, 0, 0, false},
+		{"Cache-Control: public\nExpires: " + at(time.Minute) + "\nExpires: " + at(time.Hour), 0, 0, 0, false},
+		{"Cache-Control: public\nExpires: Friday, 01-May-26 12:00:09 GMT", 9 * time.Second, 0, 0, true},
+		{"Cache-Control: public\nExpires: Fri May  1 12:00:09 2026", 9 * time.Second, 0, 0, true},
+		{"Cache-Control: public\nExpires: Sat, 02 May 2026 2:00:09 GMT", 0, 0, 0, false},
+		{"Cache-Control: public\nExpires: Sat, 02  May  2026 12:00:09 GMT", 0, 0, 0, false},
+		{"Cache-Control: public, max-age=10\nAge: 20, 0", 0, 0, 0, false},
+		{"Cache-Control: public, max-age=10\nAge: 20\nAge: 0", 0, 0, 0, false},
+		{"Cache-Control: public, max-age=10\nAge: 0, 20", 10 * time.Second, 0, 0, true},
 		{"Expires: " + at(9*time.Second), 0, 0, 0, false},
 		{"Cache-Control: public, max-age=10, max-age=5", 5 * time.Second, 0, 0, true},
 		{`Cache-Control: public, max-age="7"`, 7 * time.Second, 0, 0, true},
@@ -57,14 +69,14 @@ func TestJudgeReadsTimes(t *testing.T) {
 		{"Cache-Control: s-maxage=60\nTrailer: Digest", 0, 0, 0, false},
 		{"Cache-Control: s-maxage=60\nContent-Range: bytes 0-1/2", 0, 0, 0, false},
 	} {
-		terms, ok := Judge(answer(t, "200 OK", strings.Split(tt.fields, "\n")...), request(), now)
+		terms, ok := Judge(answer(t, "200 OK", strings.Split(tt.fields, "\n")...), request(), Shared, now)
 		left := max(0, terms.Fresh-now.Sub(terms.Born))
 		if ok != tt.ok || ok && (left != tt.left || terms.Stale != tt.stale || terms.IfError != tt.error) {
 			t.Errorf("%q: %v, fresh for %s, stale for %s, %s after errors", tt.fields, ok, left, terms.Stale, terms.IfError)
 		}
 	}
 	for _, status := range []string{"206 Partial Content", "304 Not Modified", "500 Internal Server Error", "503 Service Unavailable", "201 Created"} {
-		if _, ok := Judge(answer(t, status, "Cache-Control: s-maxage=60"), request(), now); ok {
+		if _, ok := Judge(answer(t, status, "Cache-Control: s-maxage=60"), request(), Shared, now); ok {
 			t.Errorf("%s is kept", status)
 		}
 	}
@@ -84,7 +96,7 @@ func TestJudgeNeedsAWord(t *testing.T) {
 		}
 		r := request()
 		if authorized {
-			r = request("Authorization: Basic x")
+			r = request(rapid.SampledFrom([]string{"Authorization: Basic x", "Cookie: session=1"}).Draw(t, "login"))
 		}
 		has := map[string]bool{}
 		for _, w := range said {
@@ -92,13 +104,34 @@ func TestJudgeNeedsAWord(t *testing.T) {
 		}
 		want := (has["s-maxage=60"] || has["public"] && (has["max-age=60"] || has["stale-while-revalidate=9"] && !has["must-revalidate"])) &&
 			!has["private"] && !has["no-store"] && !has["no-cache"] && !cookie && (!authorized || has["public"])
-		if _, ok := Judge(h, r, now); ok != want {
+		if _, ok := Judge(h, r, ImmutableOnly, now); ok != (want && has["public"] && has["immutable"]) {
+			t.Fatalf("%v, cookie %v, authorized %v: kept by default %v", said, cookie, authorized, ok)
+		}
+		if _, ok := Judge(h, r, Shared, now); ok != want {
 			t.Fatalf("%v, cookie %v, authorized %v: kept %v", said, cookie, authorized, ok)
 		}
 		if want && !MayShare(h) {
 			t.Fatalf("%v is overlooked", said)
 		}
 	})
+}
+
+func TestRenewalKeepsTheHeadersOfTheBody(t *testing.T) {
+	now := time.Now()
+	old := NewEntry(answer(t, "200 OK", "Cache-Control: public, max-age=2", "Content-Type: text/css", "Content-Encoding: gzip", "X-Hop: stored"), request(), Terms{}, "")
+	old.Complete([]byte("body"))
+	update := answer(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html", "Content-Encoding: gzip", "Content-Length: 0",
+		"Connection: X-Hop", "X-Hop: 304", "Vary: Origin")
+	e, ok := old.Renewed(update, request("Origin: a"), Shared, now, "")
+	if !ok || e.Fresh != 9*time.Second || e.fits(request("Origin: b")) {
+		t.Errorf("renewed: %v, fresh for %s, varies by %v", ok, e.Fresh, e.vary)
+	}
+	got := wire.Head{Fields: e.Fields}
+	for name, want := range map[string]string{"content-type": "text/css", "content-encoding": "gzip", "content-length": "4", "cache-control": "public, max-age=9", "x-hop": "stored"} {
+		if string(got.Get(name)) != want {
+			t.Errorf("%s is %q, want %q", name, got.Get(name), want)
+		}
+	}
 }
 
 func TestEntryAt(t *testing.T) {

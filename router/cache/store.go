@@ -12,6 +12,8 @@ type Scope struct {
 	App cluster.AppName
 	// Edition tells the release from all others, those of earlier apps of that name included.
 	Edition int64
+	// Policy is the one that admitted the entries, so that none is served after the app changes to a stricter one.
+	Policy Policy
 }
 
 // maxVariants bounds the entries of one address, for apps that answer each browser in another way.

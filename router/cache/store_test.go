@@ -2,6 +2,7 @@ package cache
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -27,7 +28,7 @@ func TestStoreKeepsItsLimit(t *testing.T) {
 		s := NewStore(64<<10, nil)
 		reserved := []int64{}
 		for i := range rapid.IntRange(1, 200).Draw(rt, "steps") {
-			scope := Scope{cluster.AppName(rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "app")), int64(rapid.IntRange(1, 2).Draw(rt, "edition"))}
+			scope := Scope{cluster.AppName(rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "app")), int64(rapid.IntRange(1, 2).Draw(rt, "edition")), Shared}
 			key := fmt.Sprintf("https://x/%d", rapid.IntRange(0, 9).Draw(rt, "key"))
 			switch rapid.IntRange(0, 9).Draw(rt, "step") {
 			default:
@@ -120,7 +121,7 @@ func await(t *testing.T, what string, cond func() bool) {
 
 // TestDiskServesNothingDamaged: every changed byte and every cut is noticed, and the file goes.
 func TestDiskServesNothingDamaged(t *testing.T) {
-	dir, scope, key := t.TempDir(), Scope{"a", 1}, "https://a/"
+	dir, scope, key := t.TempDir(), Scope{"a", 1, Shared}, "https://a/"
 	d, _ := startDisk(t, dir, 1<<20, func(Scope) bool { return true })
 	path := filepath.Join(dir, shelfName(scope), fileName(key, ""))
 	rapid.Check(t, func(rt *rapid.T) {
@@ -149,11 +150,23 @@ func TestDiskServesNothingDamaged(t *testing.T) {
 	})
 }
 
+func TestDiskDropsEntriesOfEarlierRules(t *testing.T) {
+	old := filepath.Join(t.TempDir(), "a.1")
+	if err := errors.Join(os.Mkdir(old, 0o700), os.WriteFile(filepath.Join(old, fileName("https://a/", "")), []byte("entry"), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	d, _ := startDisk(t, filepath.Dir(old), 1<<20, func(Scope) bool { return true })
+	await(t, "the directory to go", func() bool { _, err := os.Stat(old); return os.IsNotExist(err) })
+	if d.Files() != 0 {
+		t.Errorf("it has %d files", d.Files())
+	}
+}
+
 func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 	dir := t.TempDir()
 	d, stop := startDisk(t, dir, 100<<10, func(Scope) bool { return true })
 	for i := range 100 {
-		d.save(Scope{"a", int64(1 + i%2)}, fmt.Sprint("https://a/", i), entryOf(t, string(make([]byte, 5000))))
+		d.save(Scope{"a", int64(1 + i%2), Shared}, fmt.Sprint("https://a/", i), entryOf(t, string(make([]byte, 5000))))
 	}
 	await(t, "all to be written", func() bool { d.mu.Lock(); defer d.mu.Unlock(); return len(d.waiting) == 0 && d.used > 80<<10 })
 	if n := d.Files(); n > 20 || n < 10 {
@@ -175,7 +188,7 @@ func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 // TestPurgeReachesWhatIsBeingRead: an answer that comes from the disk while it is purged does not stay in memory.
 func TestPurgeReachesWhatIsBeingRead(t *testing.T) {
 	d, _ := startDisk(t, t.TempDir(), 1<<20, func(Scope) bool { return true })
-	s, scope, key := NewStore(1<<20, d), Scope{"a", 1}, "https://a/"
+	s, scope, key := NewStore(1<<20, d), Scope{"a", 1, Shared}, "https://a/"
 	for round := range 100 {
 		d.save(scope, key, entryOf(t, string(make([]byte, 50000))))
 		await(t, "the file", func() bool { return d.Files() == 1 })
@@ -195,7 +208,7 @@ func TestPurgeReachesWhatIsBeingRead(t *testing.T) {
 // TestOlderAnswersStayAway: an answer that is not worth a file takes the place of one that was.
 func TestOlderAnswersStayAway(t *testing.T) {
 	d, _ := startDisk(t, t.TempDir(), 1<<20, func(Scope) bool { return true })
-	s, scope, key := NewStore(1<<20, d), Scope{"a", 1}, "https://a/"
+	s, scope, key := NewStore(1<<20, d), Scope{"a", 1, Shared}, "https://a/"
 	s.Put(scope, key, entryOf(t, "old"))
 	await(t, "the file", func() bool { return d.Files() == 1 })
 	brief := entryOf(t, "new")
@@ -217,7 +230,7 @@ func TestNothingWaitsForABrokenDisk(t *testing.T) {
 	}
 	d := NewDisk(dir, 1<<20, 100<<10, slog.New(slog.DiscardHandler))
 	for i := range 1000 {
-		d.save(Scope{"a", 1}, fmt.Sprint("https://a/", i), entryOf(t, ""))
+		d.save(Scope{"a", 1, Shared}, fmt.Sprint("https://a/", i), entryOf(t, ""))
 	}
 	if n := len(d.waiting); n > 100 {
 		t.Errorf("%d redirects wait, which take about 1 kB each; the limit is 100 kB", n)
@@ -225,7 +238,7 @@ func TestNothingWaitsForABrokenDisk(t *testing.T) {
 	if err := d.Run(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
-	d.save(Scope{"a", 1}, "https://a/", entryOf(t, "x"))
+	d.save(Scope{"a", 1, Shared}, "https://a/", entryOf(t, "x"))
 	if n := len(d.waiting); n > 0 {
 		t.Errorf("%d answers wait for a directory that cannot be opened", n)
 	}

@@ -28,7 +28,7 @@ func route(listen, to string) error {
 	if err != nil {
 		return err
 	}
-	rt := cluster.Route{Host: "localhost", App: "app", Internal: true, Edition: 1}
+	rt := cluster.Route{Host: "localhost", App: "app", Internal: true, Edition: 1, Static: true}
 	for _, address := range strings.Split(to, ",") {
 		rt.Upstreams = append(rt.Upstreams, cluster.Upstream{Allocation: cluster.AllocationID(address), Node: "peers", Zone: "a", Address: address, Edition: 1})
 	}
