@@ -41,7 +41,7 @@ func (d *Draft) PutSettings(s Settings) { d.s.settings = s }
 func (d *Draft) PutApp(a App) { a.Index = d.s.index; d.s.apps = d.s.apps.set(a.Name, &a) }
 
 // RemoveApp drops an app with its releases, builds, deployments, domains, drains, allocations,
-// refs and people's roles in it. Its volumes stay.
+// refs, silences and the roles in it. Its volumes stay.
 func (d *Draft) RemoveApp(name AppName) {
 	s := d.State()
 	for r := range s.Releases(name) {
@@ -67,6 +67,7 @@ func (d *Draft) RemoveApp(name AppName) {
 		}
 	}
 	d.removeRoles(name)
+	d.releaseName(name)
 	d.s.repositories = d.s.repositories.del(name)
 	d.s.apps = d.s.apps.del(name)
 }

@@ -58,6 +58,8 @@ type OutputSearch struct {
 	Query    string         `json:"query,omitempty"` // in LogsQL
 	// Last chooses the newest N lines; 0 chooses all.
 	Last int `json:"last,omitempty"`
+	// AppsSince hides the lines that each of these names got before a time. Servers set it; the API does not have it.
+	AppsSince map[AppName]time.Time `json:"apps_since,omitempty"`
 }
 
 // Validate reports why q cannot be searched for. Whether Query can be read is for the database

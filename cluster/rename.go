@@ -97,6 +97,7 @@ func without(names []AppName, name AppName) []AppName {
 func (d *Draft) RenameApp(app App, to AppName) {
 	from := app.Name
 	d.ForgetFormerName(to)
+	d.ClaimName(to)
 	if app.FixedKey = app.Key(); app.FixedKey == AppKey(to) {
 		app.FixedKey = ""
 	}
@@ -223,14 +224,13 @@ func (d *Draft) renameRights(from, to AppName) {
 // renameRecords is RenameApp for the audit and for alerts.
 func (d *Draft) renameRecords(from, to AppName) {
 	s := d.State()
-	if s.events.tree != nil {
-		it := s.events.tree.Root().Iterator()
-		for k, e, ok := it.Next(); ok; k, e, ok = it.Next() {
-			if e.App == from {
-				now := *e
-				now.App = to
-				d.s.events = d.s.events.set(string(k), &now)
-			}
+	d.moveEvents(from, to)
+	for a := range s.Alerts() {
+		if a.Labels["app"] == string(from) && s.settings.FeatureLevel >= LevelRecovery {
+			now := *a
+			now.Labels = CloneConfig(a.Labels)
+			now.Labels["app"] = string(to)
+			d.PutAlert(now)
 		}
 	}
 	for r := range s.alertRules.all() {

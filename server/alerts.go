@@ -151,6 +151,9 @@ func (a *alerter) conditions(ctx context.Context, query string, now time.Time, b
 		if c.Labels == nil {
 			c.Labels = map[string]string{}
 		}
+		if app := c.Labels["app"]; app != "" { // the query may look back to before a rename
+			c.Labels["app"] = string(a.called(cluster.AppName(app)))
+		}
 		for _, p := range s.Points {
 			if i := int((now.Sub(p.At) + step/2) / step); i >= 0 && i < len(c.Held) {
 				c.Held[i], c.Value = true, p.Value
@@ -161,7 +164,25 @@ func (a *alerter) conditions(ctx context.Context, query string, now time.Time, b
 	slices.SortFunc(all, func(a, b scheduler.Condition) int {
 		return cluster.CompareNames(cluster.LabelText(a.Labels), cluster.LabelText(b.Labels))
 	})
-	return all, nil
+	return mergedConditions(all), nil
+}
+
+// mergedConditions joins neighbors with equal labels: the series of an app before and after a rename.
+func mergedConditions(sorted []scheduler.Condition) (all []scheduler.Condition) {
+	for _, c := range sorted {
+		if len(all) == 0 || !maps.Equal(all[len(all)-1].Labels, c.Labels) {
+			all = append(all, c)
+			continue
+		}
+		last := &all[len(all)-1]
+		if c.Held[0] {
+			last.Value = c.Value
+		}
+		for i, held := range c.Held {
+			last.Held[i] = last.Held[i] || held
+		}
+	}
+	return all
 }
 
 // firing lists the alerts that fire, the worst first.

@@ -22,12 +22,14 @@ type databaseService struct {
 	scripts  scripts
 	archives *archives
 	cares    sync.Map // *serviceCare by the service's name
+	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
+	creations *queue
 }
 
 // newDatabases makes the parts for services and backups.
 func (s *Server) newDatabases(d *deployer, sessions *mesh.SessionServer) *databaseService {
 	run := scripts{s.control, sessions}
-	databases := &databaseService{deployer: d, scripts: run, archives: &archives{scripts: run, peers: s.peers, keepers: map[cluster.ArchiveID]*archiveKeeper{}}}
+	databases := &databaseService{deployer: d, scripts: run, creations: newQueue(), archives: &archives{scripts: run, peers: s.peers, keepers: map[cluster.ArchiveID]*archiveKeeper{}}}
 	s.measured.databases = databases.readings
 	return databases
 }
@@ -89,7 +91,26 @@ func planNameOf(st *cluster.State, name cluster.AppName) string {
 }
 
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
+// Other creations of the name wait until the job's live or failed was called.
 func (s *databaseService) creation(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
+	what := "the creation of " + string(in.Name) + " by " + s.by(ctx).Actor
+	leave, err := s.creations.enter(ctx, in.Name, what, func(ahead string) { r.step("Waiting for %s", ahead) })
+	if err != nil {
+		return job{}, err
+	}
+	j, err := s.recordService(ctx, r, in, twin)
+	if err != nil {
+		leave()
+		return job{}, err
+	}
+	live, undo, done := j.live, j.failed, sync.OnceFunc(leave)
+	j.live = func() error { done(); return live() }
+	j.failed = func() { undo(); done() }
+	return j, nil
+}
+
+// recordService is creation for the request whose turn it is.
+func (s *databaseService) recordService(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
 		return job{}, err

@@ -41,7 +41,7 @@ type drainService struct {
 
 // runningDrain is a drain as it is in the state, with its pump.
 type runningDrain struct {
-	of   *cluster.Drain
+	of   *cluster.Drain // as it was when the pump started: see current
 	pump *drain.Pump
 	stop context.CancelFunc
 }
@@ -72,7 +72,7 @@ func (s *drainService) settle(ctx context.Context, st *cluster.State, running *s
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, r := range s.pumps { // each is stopped by itself: order does not matter
-		if d, err := st.Drain(name); err != nil || !d.CreatedAt.Equal(r.of.CreatedAt) {
+		if r.current(st) == nil {
 			r.stop()
 			delete(s.pumps, name)
 		}
@@ -112,12 +112,22 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	return drain.New(&t, outgoing.Guard{Inside: d.Inside, Ports: s.ports})
 }
 
+// current returns the record of the drain in st, which has its app's present name; nil if it was removed.
+func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
+	if d, err := st.Drain(r.of.Name); err == nil && d.CreatedAt.Equal(r.of.CreatedAt) {
+		return d
+	}
+	return nil
+}
+
 // take hands lines to the drains that want them. It never waits for a target.
 func (s *drainService) take(streams []cluster.OutputStream) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	st := s.store.State()
 	for _, r := range s.pumps { // each has its own queue: order does not matter
-		if r.of.Measures() {
+		d := r.current(st)
+		if d == nil || d.Measures() {
 			continue
 		}
 		var lines []drain.Line
@@ -131,7 +141,7 @@ func (s *drainService) take(streams []cluster.OutputStream) {
 					source = stream.Labels[i+1]
 				}
 			}
-			if !r.of.Takes(cluster.AppName(app), cluster.OutputSource(source)) {
+			if !d.Takes(cluster.AppName(app), cluster.OutputSource(source)) {
 				continue
 			}
 			for _, l := range stream.Lines {
@@ -148,14 +158,16 @@ func (s *drainService) take(streams []cluster.OutputStream) {
 func (s *drainService) measured(moments []telemetry.Moment) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
+	st := s.store.State()
 	for _, r := range s.pumps { // each has its own queue: order does not matter
-		if !r.of.Measures() {
+		d := r.current(st)
+		if d == nil || !d.Measures() {
 			continue
 		}
 		var lines []drain.Line
 		for _, m := range moments {
 			for i := range m.Readings {
-				if r.of.App == "" || r.of.App == cluster.AppName(labelOf(m.Readings[i].Labels, "app")) {
+				if d.App == "" || d.App == cluster.AppName(labelOf(m.Readings[i].Labels, "app")) {
 					lines = append(lines, drain.Measured(&m.Readings[i], time.UnixMilli(m.At)))
 				}
 			}

@@ -24,7 +24,7 @@ func (s *eventService) Events(ctx context.Context, app cluster.AppName, limit in
 	}
 	sees, out := sight(ctx, app), []cluster.Event{}
 	for e := range st.EventsSince(0) {
-		if sees(e) {
+		if sees(st, e) {
 			out = append(out, toldTo(ctx, e))
 		}
 	}
@@ -48,7 +48,7 @@ func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, si
 		st := s.store.State()
 		for e := range st.EventsSince(since) {
 			since = e.Index
-			if !sees(e) {
+			if !sees(st, e) {
 				continue
 			}
 			if err := send(toldTo(ctx, e)); err != nil {
@@ -82,11 +82,18 @@ func lost(st *cluster.State, since uint64) (cluster.Event, bool) {
 }
 
 // sight says which events the caller asked for and may see.
-func sight(ctx context.Context, app cluster.AppName) func(*cluster.Event) bool {
+func sight(ctx context.Context, app cluster.AppName) func(*cluster.State, *cluster.Event) bool {
 	actor := api.ActorFrom(ctx)
-	return func(e *cluster.Event) bool {
-		return (app == "" || e.App == app) && actor.May(cluster.RoleViewer, e.App)
+	everywhere := actor.May(cluster.RoleViewer, "")
+	return func(st *cluster.State, e *cluster.Event) bool {
+		return (app == "" || e.App == app) && (everywhere || actor.May(cluster.RoleViewer, e.App) && !inherited(st, e))
 	}
+}
+
+// inherited reports whether e belongs to an earlier app of the same name, which an older server did not tell apart.
+func inherited(st *cluster.State, e *cluster.Event) bool {
+	app, err := st.App(e.App)
+	return err == nil && e.At.Before(app.CreatedAt)
 }
 
 // toldTo is e as the caller may know it: where people work from is for operators.

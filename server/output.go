@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"slices"
 	"strconv"
@@ -62,6 +63,7 @@ func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, line
 	st := m.store.State()
 	for i := range streams {
 		renameLabel(st, streams[i].Labels) // the host may not have heard of a new name
+		followContainer(st, streams[i].Labels)
 		if n, err := st.Node(node); err == nil {
 			streams[i].Labels = append(streams[i].Labels, "node", n.Name)
 		}
@@ -74,6 +76,23 @@ func renameLabel(st *cluster.State, labels []string) {
 	for i := 0; i+1 < len(labels); i += 2 {
 		if labels[i] == "app" {
 			labels[i+1] = string(st.Called(cluster.AppName(labels[i+1])))
+		}
+	}
+}
+
+// followContainer corrects the app in the labels of a container whose app was renamed, if another app has taken the
+// old name before the host heard of it.
+func followContainer(st *cluster.State, labels []string) {
+	container, at := labelOf(labels, "container"), slices.Index(labels, "app")+1
+	if container == "" || at%2 == 0 || at == len(labels) {
+		return
+	}
+	for _, all := range []iter.Seq[*cluster.Allocation]{st.AllocationsOf(cluster.AppName(labels[at])), st.Allocations()} {
+		for a := range all {
+			if a.Observed.ContainerID == container && (string(a.App) == labels[at] || string(a.StartedAs) == labels[at]) {
+				labels[at] = string(a.App)
+				return
+			}
 		}
 	}
 }
@@ -271,6 +290,9 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 		}
 	}
 	q.Apps = st.WithFormer(q.Apps)
+	if !actor.May(cluster.RoleDeveloper, "") { // older lines are those of other apps that had these names
+		q.AppsSince = st.NamedAt(q.Apps)
+	}
 	return s.search(ctx, q, func(f map[string]string) error {
 		l := lineOf(f)
 		l.App = st.Called(l.App)

@@ -99,7 +99,7 @@ func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster
 	if err != nil {
 		return nil, err
 	}
-	rights := p.RightsOf(had, who.Groups, who.Email)
+	rights := st.RightsAtSignIn(p, had, who.Groups, who.Email)
 	if rights.Highest() == cluster.RoleNone && had.Highest() == cluster.RoleNone {
 		return nil, noRole(st, p, who)
 	}

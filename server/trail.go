@@ -131,6 +131,13 @@ func (m *measurements) count(events []*cluster.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, e := range events {
+		switch e.Action {
+		case "app.destroyed":
+			delete(m.happened, e.App)
+			continue
+		case "app.renamed":
+			delete(m.happened, cluster.AppName(e.Before))
+		}
 		if m.happened[e.App] == nil {
 			m.happened[e.App] = map[string]int{}
 		}

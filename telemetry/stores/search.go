@@ -244,6 +244,11 @@ func conditionsOf(q cluster.OutputSearch) ([]string, error) {
 	if len(labels) > 0 {
 		all = append(all, "{"+strings.Join(labels, ",")+"}")
 	}
+	for app, since := range q.AppsSince { // all conditions hold: order does not matter
+		if since.After(q.Since) {
+			all = append(all, "!(app:="+strconv.Quote(string(app))+" _time:<"+since.UTC().Format("2006-01-02T15:04:05.000000000Z")+")")
+		}
+	}
 	if q.Release > 0 {
 		all = append(all, "release:="+strconv.Quote(q.Release.String()))
 	}

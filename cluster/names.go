@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"slices"
+	"time"
+)
+
+// releaseName removes the SSO group roles and the silences of an app that is gone, so that they do not apply to the
+// next app of that name. It does nothing below LevelRecovery, because older servers keep them.
+func (d *Draft) releaseName(name AppName) {
+	if d.s.settings.FeatureLevel < LevelRecovery {
+		return
+	}
+	inApp := func(g GroupRole) bool { return g.App == name }
+	if p := d.s.provider; p != nil && slices.ContainsFunc(p.Groups, inApp) {
+		now := *p
+		now.Groups = slices.DeleteFunc(slices.Clone(p.Groups), inApp)
+		d.PutProvider(&now)
+	}
+	for x := range d.State().Silences() {
+		if x.Labels["app"] == string(name) {
+			d.s.silences = d.s.silences.del(x.key())
+		}
+	}
+}
+
+// ClaimName prepares a free name for a new or renamed app. It removes what older servers left of an earlier app, and
+// makes that app's events the cluster's, which users with a role only in the new app cannot see. It does nothing
+// below LevelRecovery.
+func (d *Draft) ClaimName(name AppName) {
+	if d.s.settings.FeatureLevel >= LevelRecovery {
+		d.releaseName(name)
+		d.moveEvents(name, "")
+	}
+}
+
+// moveEvents gives the events of one app to another one, or with "" to the cluster.
+func (d *Draft) moveEvents(from, to AppName) {
+	if d.s.events.tree == nil {
+		return
+	}
+	it := d.s.events.tree.Root().Iterator()
+	for k, e, ok := it.Next(); ok; k, e, ok = it.Next() {
+		if e.App == from {
+			now := *e
+			now.App = to
+			d.s.events = d.s.events.set(string(k), &now)
+		}
+	}
+}
+
+// RightsAtSignIn is Provider.RightsOf, except that a group gives no role in an app that was created after the provider
+// was set. Such a group was meant for an earlier app of that name, and an older server left it behind.
+func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email string) Rights {
+	current := *p
+	current.Groups = slices.Clone(p.Groups)
+	for i, g := range p.Groups {
+		if a, ok := s.apps.get(g.App); ok && a.CreatedAt.After(p.CreatedAt) {
+			current.Groups[i].Role = RoleNone // the entry stays, and so revokes what it gave before
+		}
+	}
+	return current.RightsOf(had, groups, email)
+}
+
+// NamedAt returns since when each of the names, current or former, has belonged to the app that has it now. For a
+// rename whose event is no longer kept, that is the app's creation. Names of no app are left out.
+func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
+	since := map[AppName]time.Time{}
+	for _, name := range names {
+		if a, ok := s.apps.get(s.Called(name)); ok {
+			since[name] = a.CreatedAt
+		}
+	}
+	for e := range s.events.all() {
+		name := AppName(e.Target)
+		if at, ok := since[name]; ok && e.Action == "app.renamed" && e.At.After(at) {
+			since[name] = e.At
+		}
+	}
+	return since
+}
