@@ -12,7 +12,7 @@ import (
 // too: it goes only when somebody destroys exactly this volume.
 //
 // Its data never moves: a move makes another volume. Node is set once, at its creation or by the first
-// placement, and no command changes it: a replica with a volume can be started
+// placement, and changes only if another node turns out to have the data: a replica with a volume can be started
 // nowhere else. That is its fence. A node that is cut off goes on serving from its
 // volume as it does without any (serving does not depend on the control plane), for
 // no replacement is placed while one allocation that holds the volume may be alive
@@ -35,6 +35,9 @@ type Volume struct {
 	Written bool `json:"written,omitempty"`
 	// Incomplete says that data is being copied into it, or that the copy broke off. No replica gets it.
 	Incomplete bool `json:"incomplete,omitempty"`
+	// Resumes is the process type that is stopped for a move into this incomplete volume. It starts again when the
+	// move is finished or rolled back.
+	Resumes ProcessType `json:"resumes,omitempty"`
 	// Destroyed is set when somebody destroyed it: no name leads to it any more, and
 	// its record goes when its node says that the data is gone.
 	Destroyed bool `json:"destroyed,omitempty"`
@@ -55,6 +58,10 @@ type Mount struct {
 	Path   string     `json:"path"`
 	// Fresh says that no replica had the volume before: the node may make it.
 	Fresh bool `json:"fresh,omitempty"`
+	// Born is Volume.Born, and Database says that the volume is a service's. Both are set only in what is sent to
+	// nodes, and are zero if an older server sent it.
+	Born     int64 `json:"-" cbor:"born,omitempty"`
+	Database bool  `json:"-" cbor:"database,omitempty"`
 }
 
 // Holds reports whether a has the volume mounted, or will.

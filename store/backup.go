@@ -3,6 +3,7 @@ package store
 import (
 	"bytes"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -110,16 +111,46 @@ func RestoreBackup(dir string, node cluster.NodeID, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(seed(st, c, withUnconfirmedPairs(withoutServers(s, node))), st.close()); err != nil {
+	if err := errors.Join(seed(st, c, restored(s, node)), st.close()); err != nil {
 		return fmt.Errorf("restore backup: %w", err)
 	}
 	return nil
 }
 
+// restored returns the state with which node continues from a backup of s.
+func restored(s *cluster.State, node cluster.NodeID) *cluster.State {
+	return withNewSequence(withoutCopies(withUnconfirmedPairs(withoutServers(s, node))), node)
+}
+
+// withNewSequence skips the IDs that the cluster may have given out since the backup, because hosts may still have
+// volumes and containers with them. The distance is drawn from node, which is random, so that two restores of one
+// backup continue at different numbers, whatever the clocks say.
+func withNewSequence(s *cluster.State, node cluster.NodeID) *cluster.State {
+	const least, spread = 1_000_000_000, 1_000_000_000_000
+	sum := sha256.Sum256([]byte(node))
+	d := s.Draft(s.Index())
+	d.SkipSequence(s.Sequence() + least + binary.BigEndian.Uint64(sum[:])%spread)
+	return d.State()
+}
+
+// withoutCopies forgets incomplete volumes. The leader would destroy them, but a copy may have been finished and used
+// since the backup. Without a record it is an orphan.
+func withoutCopies(s *cluster.State) *cluster.State {
+	d := s.Draft(s.Index())
+	for v := range s.Volumes() {
+		if v.Incomplete && !v.Destroyed {
+			d.RemoveVolume(v)
+			By{Actor: "paas", At: v.CreatedAt}.resume(d, v)
+		}
+	}
+	return d.State()
+}
+
 // withoutServers drops the servers of the cluster that a backup is of, and ends the
 // builds that they had under way: a restore is for the day on which they are gone,
 // and none of them but node may come back as who it was. What ran on them is
-// replaced and forgotten. Hosts that are agents only stay.
+// replaced and forgotten. Hosts that are agents only stay. Volumes keep the ID of their
+// node until a host reports them.
 func withoutServers(s *cluster.State, node cluster.NodeID) *cluster.State {
 	d := s.Draft(s.Index())
 	for n := range s.Nodes() {

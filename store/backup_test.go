@@ -24,7 +24,7 @@ func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
 	if err := WriteBackup(&backup, s.State()); err != nil {
 		t.Fatal(err)
 	}
-	want := stateBytes(t, s.State())
+	want := stateBytes(t, withNewSequence(s.State(), nodeB))
 	s.propose(t, CreateApp{By: by(4), Name: "later"})
 
 	dir := filepath.Join(t.TempDir(), "new")

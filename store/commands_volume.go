@@ -37,7 +37,7 @@ type DetachVolume struct {
 
 // DestroyVolume ends a volume and its data for good. It is refused while the volume
 // is attached or a replica may still write to it. The record stays, nameless, until
-// the node says that the data is gone.
+// the node says that the data is gone. For the target of a move, this rolls the move back.
 type DestroyVolume struct {
 	By
 	App  cluster.AppName
@@ -64,9 +64,8 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("volume_exists", "app %s has a volume %s already", c.App, c.Name).
 			WithHint("choose another name, or attach it: paas volumes attach " + string(c.Name) + " /data -a " + string(c.App))
 	}
-	if n := len(slices.Collect(s.VolumesOf(c.App))); n >= cluster.MaxVolumes {
-		return Outcome{}, cluster.Conflict("volume_limit", "app %s has %d volumes", c.App, n).Because("the limit is %d", cluster.MaxVolumes).
-			WithHint("list them with: paas volumes -a " + string(c.App))
+	if err := belowVolumeLimit(s, c.App); err != nil {
+		return Outcome{}, err
 	}
 	if c.Node != "" {
 		n, err := s.Node(c.Node)
@@ -78,7 +77,7 @@ func (c CreateVolume) apply(d *cluster.Draft) (Outcome, error) {
 				WithHint("see which do with: paas nodes")
 		}
 	}
-	d.PutVolume(cluster.Volume{ID: cluster.VolumeID(fmt.Sprintf("vol-%d", d.NextSequence())), App: c.App, Name: c.Name, Node: c.Node,
+	d.PutVolume(cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: c.Name, Node: c.Node,
 		CreatedAt: c.At, CreatedBy: c.Actor})
 	c.event(d, cluster.Event{Action: "volume.created", App: c.App, Target: string(c.Name), Text: fmt.Sprintf("volume %s created", c.Name)})
 	return Outcome{}, nil
@@ -145,7 +144,7 @@ func (c AttachVolume) check(s *cluster.State, app *cluster.App, v *cluster.Volum
 	if v.Node != "" {
 		if _, err := s.Node(v.Node); err != nil {
 			return refused.Because("its data is on node %s, which was removed from the cluster", v.Node).
-				WithHint(fmt.Sprintf("forget it and make a new one: paas volumes destroy %s -a %s", v.Name, c.App))
+				WithHint(fmt.Sprintf("let that host join again, or forget the volume: paas volumes destroy %s -a %s", v.Name, c.App))
 		}
 	}
 	others := s.AttachedTo(c.App, c.Process)
@@ -211,10 +210,14 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		text += fmt.Sprintf("; what node %s has of it stays there: the node is no member any more", found.Node)
 	default:
 		v := *found
-		v.Destroyed = true
+		v.Destroyed, v.Resumes = true, ""
 		d.PutVolume(v)
 	}
+	if found.Resumes != "" {
+		text = fmt.Sprintf("the move into volume %s was rolled back", found.Name)
+	}
 	c.event(d, cluster.Event{Action: "volume.destroyed", App: c.App, Target: string(c.Name), Text: text})
+	c.resume(d, found)
 	return Outcome{}, nil
 }
 

@@ -14,6 +14,15 @@ type BeginVolume struct {
 	Node cluster.NodeID
 }
 
+// BeginMove begins to move volume Name: it makes the incomplete volume To on Node, and stops the process type that has
+// Name. FinishVolume finishes the move and RollBackCopy undoes it. Both start the process type again.
+type BeginMove struct {
+	By
+	App      cluster.AppName
+	Name, To cluster.VolumeName
+	Node     cluster.NodeID
+}
+
 // FinishVolume records that an incomplete volume has all its data. With Replaces it takes over that
 // volume's name and attachment, and leaves its own name to it. That is refused while a replica has that volume.
 type FinishVolume struct {
@@ -21,6 +30,22 @@ type FinishVolume struct {
 	App      cluster.AppName
 	Name     cluster.VolumeName
 	Replaces cluster.VolumeName
+}
+
+// RollBackCopy destroys a volume if it is still incomplete. It goes by the ID, because a move that was finished
+// meanwhile has given the name to the volume with the old data.
+type RollBackCopy struct {
+	By
+	App cluster.AppName
+	ID  cluster.VolumeID
+}
+
+func (c RollBackCopy) apply(d *cluster.Draft) (Outcome, error) {
+	v := d.State().VolumeByID(c.App, c.ID)
+	if v == nil || !v.Incomplete || v.Destroyed {
+		return Outcome{}, errUnchanged
+	}
+	return DestroyVolume{By: c.By, App: c.App, Name: v.Name}.apply(d)
 }
 
 func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
@@ -35,6 +60,36 @@ func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
+func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
+	v, err := d.State().Volume(c.App, c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	for other := range d.State().VolumesOf(c.App) {
+		if v.Attached() && other.Resumes == v.Process {
+			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).Because("it is being moved already").
+				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
+		}
+	}
+	if _, err := (BeginVolume{By: c.By, App: c.App, Name: c.To, Node: c.Node}).apply(d); err != nil {
+		return Outcome{}, err
+	}
+	app, err := liveApp(d, c.App)
+	if err != nil || !v.Attached() || app.Current == 0 || app.Stops(v.Process) {
+		return Outcome{}, err
+	}
+	changeVolume(d, c.App, c.To, func(to *cluster.Volume) { to.Resumes = v.Process })
+	return Stop{By: c.By, App: c.App, Types: []cluster.ProcessType{v.Process}}.apply(d)
+}
+
+// resume starts the process type that was stopped for a move into v.
+func (b By) resume(d *cluster.Draft, v *cluster.Volume) {
+	if v.Resumes != "" {
+		// Stop changes nothing if it fails: the app is gone, or the process type was started meanwhile.
+		_, _ = Stop{By: b, App: v.App, Types: []cluster.ProcessType{v.Resumes}, Start: true}.apply(d)
+	}
+}
+
 func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 	v, err := d.State().Volume(c.App, c.Name)
 	if err != nil {
@@ -43,7 +98,8 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if !v.Incomplete {
 		return Outcome{}, cluster.Conflict("volume_exists", "the copy was given up").Because("another volume has taken the name %s", c.Name)
 	}
-	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete, v.Written = false, true })
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete, v.Written, v.Resumes = false, true, "" })
+	c.resume(d, v)
 	if c.Replaces == "" {
 		return Outcome{}, nil
 	}

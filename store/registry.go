@@ -94,6 +94,12 @@ const (
 	typeRemoveArchive
 	typeBeginVolume
 	typeFinishVolume
+	typeReattachVolume
+	typeAdoptVolume
+	typeDestroyOrphan
+	typeAcceptVolumeLoss
+	typeBeginMove
+	typeRollBackCopy
 	typesEnd // keep last
 )
 
@@ -191,6 +197,12 @@ var registry = [typesEnd]struct {
 	typeRemoveArchive:     {RemoveArchive{}, 3},
 	typeBeginVolume:       {BeginVolume{}, 3},
 	typeFinishVolume:      {FinishVolume{}, 3},
+	typeReattachVolume:    {ReattachVolume{}, 4},
+	typeAdoptVolume:       {AdoptVolume{}, 4},
+	typeDestroyOrphan:     {DestroyOrphan{}, 4},
+	typeAcceptVolumeLoss:  {AcceptVolumeLoss{}, 4},
+	typeBeginMove:         {BeginMove{}, 4},
+	typeRollBackCopy:      {RollBackCopy{}, 4},
 }
 
 // commandTypes is the inverse of registry.

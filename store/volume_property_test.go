@@ -12,7 +12,7 @@ func (g *commands) volume() cluster.VolumeName {
 
 func (g *commands) drawVolume() Command {
 	app, name := g.app(), g.volume()
-	switch rapid.IntRange(0, 7).Draw(g.t, "volume command") {
+	switch rapid.IntRange(0, 11).Draw(g.t, "volume command") {
 	case 0:
 		return CreateVolume{By: g.by(), App: app, Name: name, Node: pick(g.t, "pin", "", nodeA, nodeB)}
 	case 1, 2, 3:
@@ -23,8 +23,28 @@ func (g *commands) drawVolume() Command {
 		return DestroyVolume{By: g.by(), App: app, Name: name}
 	case 6:
 		return ForgetVolumes{By: g.by(), Node: g.node(), Volumes: []cluster.VolumeID{cluster.VolumeID(g.id("vol")), cluster.VolumeID(g.id("vol"))}}
+	case 7, 8, 9:
+		return g.drawVolumeRecovery(app, name)
 	}
 	return CreateVolume{By: g.by(), App: app, Name: name}
+}
+
+func (g *commands) drawVolumeRecovery(app cluster.AppName, name cluster.VolumeName) Command {
+	id := cluster.VolumeID(g.id("vol"))
+	held := cluster.HeldVolume{ID: id, App: g.app(), Name: g.volume(), Born: pick[int64](g.t, "born", 0, 7)}
+	switch rapid.IntRange(0, 5).Draw(g.t, "recovery command") {
+	case 0:
+		return ReattachVolume{By: g.by(), App: app, ID: id, From: pick(g.t, "from", "", nodeA, nodeB), To: g.node(), Written: true}
+	case 1:
+		return AdoptVolume{By: g.by(), App: app, Name: name, Node: g.node(), Held: held}
+	case 2:
+		return DestroyOrphan{By: g.by(), Node: g.node(), Held: held}
+	case 3:
+		return AcceptVolumeLoss{By: g.by(), App: app, ID: id}
+	case 4:
+		return BeginMove{By: g.by(), App: app, Name: name, To: g.volume(), Node: g.node()}
+	}
+	return RollBackCopy{By: g.by(), App: app, ID: id}
 }
 
 // checkVolumes: a volume has one user at a time, where its data is; it stays where
@@ -42,9 +62,7 @@ func checkVolumes(rt *rapid.T, before, after *cluster.State, c Command) {
 			users[m.Volume] = a.ID
 		}
 	}
-	now := map[cluster.VolumeID]*cluster.Volume{}
 	for v := range after.Volumes() {
-		now[v.ID] = v
 		if a := after.HolderOf(v); a != nil && a.Node != v.Node {
 			rt.Fatalf("%T: volume %s is on %s, its user on %s", c, v.ID, v.Node, a.Node)
 		}
@@ -53,10 +71,19 @@ func checkVolumes(rt *rapid.T, before, after *cluster.State, c Command) {
 		}
 	}
 	for old := range before.Volumes() {
-		v := now[old.ID]
+		v := after.VolumeByID(old.App, old.ID)
+		if rename, ok := c.(RenameApp); ok && v == nil {
+			v = after.VolumeByID(rename.To, old.ID)
+		}
 		_, destroys := c.(DestroyVolume)
 		_, forgets := c.(ForgetVolumes)
+		if _, rollsBack := c.(RollBackCopy); rollsBack && old.Incomplete {
+			destroys = true
+		}
+		lost, _ := c.(AcceptVolumeLoss)
+		found, _ := c.(ReattachVolume)
 		switch {
+		case v == nil && lost.ID == old.ID, v != nil && found.ID == old.ID && v.Node == found.To:
 		case v == nil && !(destroys && old.Node == "") && !(forgets && old.Destroyed):
 			rt.Fatalf("%T ended volume %s", c, old.ID)
 		case v == nil:

@@ -1,0 +1,7 @@
+package cluster
+
+// Sequence returns the last number that an ID got.
+func (s *State) Sequence() uint64 { return s.sequence }
+
+// SkipSequence makes NextSequence continue above n.
+func (d *Draft) SkipSequence(n uint64) { d.s.sequence = max(d.s.sequence, n) }
