@@ -41,6 +41,7 @@ type Agent struct {
 	board        *board
 	origins      *origins // nil without Apps
 	reconciler   *reconciler
+	inventory    *inventory
 	calls        *calls
 	space        *spaceWatch
 	meter        *meter
@@ -188,7 +189,7 @@ func (a *Agent) remember(rt engine.Runtime) error {
 	}
 	a.tunnels = newTunnels(a.hosts.member, confirm, tunnelsFor(hostMemory()), a.log)
 	a.tunnels.gateway = a.gateway
-	a.meter = newMeter()
+	a.meter, a.inventory = newMeter(), newInventory()
 	archive, life := newArchive(), randomName()
 	var out *outputs
 	if a.config.Apps || a.config.Router != nil {
@@ -198,9 +199,10 @@ func (a *Agent) remember(rt engine.Runtime) error {
 		}
 	}
 	a.reconciler = newReconciler(&shared{cluster: a.config.Cluster, life: life, runtime: rt, probe: checkReplica, board: a.board, archive: archive,
-		registry: a.endpoint, listening: listeningPorts, starts: make(chan struct{}, startLimit(goruntime.NumCPU())), users: newUsers(), pins: newPins(), meter: a.meter, outputs: out, log: a.log}, set)
+		registry: a.endpoint, listening: listeningPorts, starts: make(chan struct{}, startLimit(goruntime.NumCPU())), users: newUsers(), pins: newPins(),
+		volumesChanged: a.inventory.dirty, meter: a.meter, outputs: out, log: a.log}, set)
 	a.life, a.meter.assignment = life, a.reconciler.assignment
-	a.calls = &calls{cluster: a.config.Cluster, life: life, runtime: rt, board: a.board, archive: archive,
+	a.calls = &calls{cluster: a.config.Cluster, life: life, runtime: rt, board: a.board, archive: archive, volumesChanged: a.inventory.dirty,
 		assignment: a.reconciler.assignment, registry: a.endpoint, pins: a.reconciler.shared.pins, outputs: out}
 	return nil
 }
@@ -279,6 +281,7 @@ func (a *Agent) Run(ctx context.Context) error {
 func (a *Agent) runApps(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return a.reconciler.watch(ctx) })
+	g.Go(func() error { return a.inventory.run(ctx, a.reconciler.shared.runtime.Volumes, a.log) })
 	g.Go(func() error {
 		return a.reconciler.run(ctx, func() { a.once.Do(func() { close(a.settled) }) })
 	})

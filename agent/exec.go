@@ -13,6 +13,8 @@ import (
 
 // calls is what the agent does for its server: mesh.NodeCalls.
 type calls struct {
+	volumesChanged chan struct{} // see shared
+
 	cluster    cluster.ClusterID
 	life       string
 	runtime    engine.Runtime

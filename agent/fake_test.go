@@ -283,7 +283,22 @@ func (f *fakeRuntime) Remove(_ context.Context, id string) error {
 	return nil
 }
 
-func (f *fakeRuntime) DestroyVolume(_ context.Context, id cluster.VolumeID) error {
+func (f *fakeRuntime) ListVolumes(context.Context) ([]cluster.HeldVolume, error) {
+	if err := f.lock(); err != nil {
+		return nil, err
+	}
+	defer f.mu.Unlock()
+	out := []cluster.HeldVolume{}
+	for _, id := range slices.Sorted(maps.Keys(f.volumes)) {
+		if f.volumes[id] {
+			out = append(out, cluster.HeldVolume{ID: id})
+		}
+	}
+	return out, nil
+}
+
+func (f *fakeRuntime) DestroyVolume(_ context.Context, ref cluster.VolumeRef) error {
+	id := ref.Volume
 	if err := f.lock(); err != nil {
 		return err
 	}

@@ -154,13 +154,25 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 		return nothing, nil
 	}
 	if err != nil {
-		r.outside = false
-		r.obs.Reason, r.obs.ExitCode, r.obs.OOM = "cannot start: "+oneLine(err.Error()), c.ExitCode, false
-		return exited, nil
+		return r.refused(c, err), nil
 	}
 	r.see(c)
 	wake(r.poke) // it may have ended already
 	return containerStarted, nil
+}
+
+// refused records that a container did not start. Waiting for a missing volume counts as one failure.
+func (r *replica) refused(c engine.Container, err error) happening {
+	reason := "cannot start: " + oneLine(err.Error())
+	if errors.Is(err, engine.ErrNoVolume) {
+		r.backoff = min(r.backoff, volumeRetry)
+		if r.phase == phaseBackoff && r.obs.Reason == reason {
+			return nothing
+		}
+	}
+	r.outside = false
+	r.obs.Reason, r.obs.ExitCode, r.obs.OOM = reason, c.ExitCode, false
+	return exited
 }
 
 // start creates, starts and inspects a container.

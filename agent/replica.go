@@ -25,6 +25,8 @@ const (
 	backoffReset = time.Minute
 	// engineRetry is how often a replica tries again what an absent engine refused.
 	engineRetry = 500 * time.Millisecond
+	// volumeRetry is how often a replica looks for a volume that is missing.
+	volumeRetry = 5 * time.Second
 	// evidenceLines is how much of a failed replica's output is reported.
 	evidenceLines = 20
 	// fetchTries is how often an image is asked for before the replica fails, when
@@ -44,13 +46,15 @@ type shared struct {
 	listening func(pid int) []string
 	// starts bounds how many containers start at once: starting is what saturates a
 	// host, and the session's heartbeats must get through.
-	starts  chan struct{}
-	users   *users // of volumes
-	pins    *pins  // of images
-	watched watchClock
-	meter   *meter
-	outputs *outputs // nil: none is kept
-	log     *slog.Logger
+	starts chan struct{}
+	users  *users // of volumes
+	pins   *pins  // of images
+	// volumesChanged asks the inventory to look again; nil without one.
+	volumesChanged chan struct{}
+	watched        watchClock
+	meter          *meter
+	outputs        *outputs // nil: none is kept
+	log            *slog.Logger
 }
 
 // replica owns one allocation on this node: one goroutine, one phase. Others
@@ -251,6 +255,9 @@ func running(p phase) bool {
 func (r *replica) publish(log []string) {
 	r.obs.State = r.phase.state()
 	r.board.put(mesh.Observed{ID: r.assignment().ID, Observation: r.obs, Log: log})
+	if len(r.assignment().Mounts) > 0 {
+		wake(r.volumesChanged)
+	}
 }
 
 // patiently repeats f while the engine is not there; what is known stays true

@@ -147,6 +147,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 		return welcomed, fmt.Errorf("server %s belongs to cluster %q", server, got)
 	}
 	a.welcome(s.Welcome())
+	a.inventory.resend()
 	a.certificates.session.Store(s)
 	defer a.certificates.session.CompareAndSwap(s, nil)
 	a.log.Info("session begun", "server", server)
@@ -159,7 +160,8 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 
 // heartbeat is what this node says of itself every second.
 func (a *Agent) heartbeat() mesh.Heartbeat {
-	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.takeFetching(), Usage: a.meter.take(), Readings: a.meter.takeReadings()}
+	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.takeFetching(), Usage: a.meter.take(), Readings: a.meter.takeReadings(),
+		Volumes: a.inventory.take()}
 }
 
 // dial connects to a server and proves who both are.

@@ -4,6 +4,8 @@ package agent
 
 import (
 	"context"
+	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -111,13 +113,13 @@ func TestDockerVolumesOfOthersAreLetBe(t *testing.T) {
 	if _, err := h.d.Create(t.Context(), s); err == nil || !strings.Contains(err.Error(), "somebody else's") {
 		t.Errorf("create: %v", err)
 	}
-	if err := h.d.DestroyVolume(t.Context(), "vol-1"); err != nil {
+	if err := h.d.DestroyVolume(t.Context(), byID("vol-1")); err != nil {
 		t.Errorf("destroy: %v", err)
 	}
 	if _, err := h.client.VolumeInspect(t.Context(), name); err != nil {
 		t.Errorf("the other's volume: %v", err)
 	}
-	if err := h.d.DestroyVolume(t.Context(), ""); err == nil {
+	if err := h.d.DestroyVolume(t.Context(), byID("")); err == nil {
 		t.Error("every volume was destroyed")
 	}
 }
@@ -140,5 +142,62 @@ func TestDockerAContainerWithTheVolumeEndsFirst(t *testing.T) {
 	h.said(o.ContainerID, "started 2 times")
 	if c, err := h.d.Inspect(t.Context(), id); err == nil && c.FinishedAt.After(o.StartedAt) {
 		t.Errorf("both ran, %s after the beginning", time.Since(begun))
+	}
+}
+
+// TestDockerAVolumeWithARepeatedIDIsAnotherOne plays what an older version's restore left: two apps with one ID.
+func TestDockerAVolumeWithARepeatedIDIsAnotherOne(t *testing.T) {
+	h := newHost(t)
+	payroll, notes := h.keeper("a-1", "fresh"), h.keeper("a-2", "fresh")
+	notes.App, notes.Mounts[0].Born = "notes", 7
+	for _, a := range []mesh.Assignment{payroll, notes} {
+		h.begin(setOf(a))
+		h.said(h.await(a.ID, cluster.AllocationHealthy).Observation.ContainerID, "started 1 times")
+		h.stop()
+	}
+	gone := setOf()
+	gone.Destroyed, gone.DestroyedRefs = []cluster.VolumeID{"vol-1"}, []cluster.VolumeRef{{App: "notes", Mount: notes.Mounts[0]}}
+	h.begin(gone)
+	soon(t, "the volume of notes is destroyed", func() bool { return len(h.m.shared.board.takeGone()) > 0 })
+	if err := h.d.DestroyVolume(t.Context(), gone.DestroyedRefs[0]); err != nil { // a new leader asks again
+		t.Fatal(err)
+	}
+	if left, err := h.d.ListVolumes(t.Context()); err != nil || len(left) != 1 || left[0].App != payroll.App {
+		t.Errorf("left: %+v, %v", left, err)
+	}
+}
+
+// TestDockerAnEmptyVolumeIsUsedOnlyIfItsAppEmptiedIt needs access to Docker's data directory.
+func TestDockerAnEmptyVolumeIsUsedOnlyIfItsAppEmptiedIt(t *testing.T) {
+	if os.Geteuid() != 0 {
+		t.Skip("only root sees the directories of volumes")
+	}
+	h, ctx := newHost(t), t.Context()
+	a := h.keeper("a-1", "fresh")
+	run := func(script string) error {
+		a.Process.Command = []string{"sh", "-c", script}
+		id, err := h.d.Create(ctx, engine.Spec{Cluster: h.cluster, Assignment: a, Image: engine.ImageRef{Image: h.image}})
+		if err != nil {
+			return err
+		}
+		a.Mounts[0].Fresh, err = false, h.d.Start(ctx, id)
+		soon(t, "it ends", func() bool { return !h.inspect(id).State.Running })
+		return errors.Join(err, h.d.Remove(ctx, id))
+	}
+	if err := errors.Join(run("true"), run("touch /data/file"), run("rm /data/file"), run("true")); err != nil {
+		t.Fatalf("an app that leaves its volume empty: %v", err)
+	}
+	database := a.Mounts[0]
+	database.Database = true
+	if _, err := h.d.VolumeDir(ctx, a.App, database); !errors.Is(err, engine.ErrNoVolume) {
+		t.Errorf("an emptied database: %v", err)
+	}
+	dir, err := h.d.VolumeDir(ctx, a.App, a.Mounts[0])
+	if err := errors.Join(err, run("touch /data/file"), os.Remove(dir+"/file")); err != nil {
+		t.Fatal(err)
+	}
+	_, copying := h.d.VolumeDir(ctx, a.App, a.Mounts[0])
+	if starting := run("true"); !errors.Is(starting, engine.ErrNoVolume) || !errors.Is(copying, engine.ErrNoVolume) {
+		t.Errorf("emptied from outside: start: %v; copy: %v", starting, copying)
 	}
 }

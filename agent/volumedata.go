@@ -20,6 +20,7 @@ func (c *calls) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Termin
 	if c.runtime.VolumeData == nil {
 		return 0, errNoApps
 	}
+	defer wake(c.volumesChanged)
 	dir, err := c.runtime.VolumeData.VolumeDir(ctx, in.App, in.Volume)
 	switch {
 	case err != nil:

@@ -185,7 +185,12 @@ func (m *reconciler) destroyVolumes(ctx context.Context, set *mesh.AssignmentSet
 }
 
 func (m *reconciler) destroyVolume(ctx context.Context, set *mesh.AssignmentSet, id cluster.VolumeID) {
-	err := m.shared.runtime.Volumes.DestroyVolume(ctx, id)
+	ref := cluster.VolumeRef{Mount: cluster.Mount{Volume: id}} // all that an older server says
+	if i := slices.IndexFunc(set.DestroyedRefs, func(r cluster.VolumeRef) bool { return r.Volume == id }); i >= 0 {
+		ref = set.DestroyedRefs[i]
+	}
+	err := m.shared.runtime.Volumes.DestroyVolume(ctx, ref)
+	wake(m.shared.volumesChanged)
 	switch {
 	case err == nil:
 		m.log.Info("volume destroyed", "volume", id)

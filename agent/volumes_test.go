@@ -1,11 +1,15 @@
 package agent
 
 import (
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"paas/agent/engine"
 	"paas/api/mesh"
@@ -17,6 +21,11 @@ func keeping(id cluster.AllocationID, command ...string) mesh.Assignment {
 	a := assignment(id, command...)
 	a.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
 	return a
+}
+
+// byID identifies a volume as an older server does.
+func byID(id cluster.VolumeID) cluster.VolumeRef {
+	return cluster.VolumeRef{Mount: cluster.Mount{Volume: id}}
 }
 
 // alone fails if two containers ever ran with one volume.
@@ -187,5 +196,49 @@ func TestAReplicaNeverBeginsAnewWhatWasThere(t *testing.T) {
 		if o := n.last().Observation; o.State != cluster.AllocationHealthy {
 			t.Errorf("it is %s: %s", o.State, o.Reason)
 		}
+	})
+}
+
+// Waiting for a disk is no crash loop: it is reported once, and ends soon after the disk is back.
+func TestAReplicaWaitsQuietlyForItsVolume(t *testing.T) {
+	inBubble(t, func(n *node) {
+		a := keeping("a-1", sleeps...)
+		a.Mounts[0].Fresh = false
+		n.begin(setOf(a))
+		defer func() { n.stop() }()
+		time.Sleep(time.Hour)
+		n.saw("0s backoff  cannot start: " + engine.ErrNoVolume.Error())
+		n.fake.mu.Lock()
+		n.fake.volumes["vol-1"] = true
+		n.fake.mu.Unlock()
+		time.Sleep(volumeRetry + time.Second)
+		if o := n.last().Observation; o.State != cluster.AllocationHealthy {
+			t.Errorf("it is %s: %s", o.State, o.Reason)
+		}
+	})
+}
+
+func TestVolumesAreReportedOncePerSessionAndChange(t *testing.T) {
+	inBubble(t, func(n *node) {
+		v := newInventory()
+		go func() { _ = v.run(n.t.Context(), n.fake, slog.New(slog.DiscardHandler)) }()
+		reports := func(what string, want *mesh.VolumeReport) {
+			t.Helper()
+			time.Sleep(pollInterval + time.Second)
+			if d := cmp.Diff(want, v.take(), cmpopts.EquateEmpty()); d != "" {
+				t.Errorf("%s (-want +got):\n%s", what, d)
+			}
+		}
+		reports("at first", &mesh.VolumeReport{})
+		reports("unchanged", nil)
+		n.fake.mu.Lock()
+		n.fake.volumes["vol-1"] = true
+		n.fake.mu.Unlock()
+		one := &mesh.VolumeReport{Held: []cluster.HeldVolume{{ID: "vol-1"}}}
+		reports("a new volume", one)
+		v.resend()
+		reports("a new session", one)
+		n.fake.setDown()
+		reports("without the engine", &mesh.VolumeReport{Unknown: true})
 	})
 }

@@ -235,13 +235,14 @@ const removeWait = 10 * time.Second
 
 // Remove implements Containers.
 func (d *Docker) Remove(ctx context.Context, id string) error {
-	_, err := d.inspect(ctx, id)
+	in, err := d.inspect(ctx, id)
 	if errors.Is(err, ErrNoContainer) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
+	d.markVolumes(ctx, labelled(in.ID, in.Config.Labels).Volumes)
 	err = d.client().ContainerRemove(ctx, id, dockercontainer.RemoveOptions{Force: true, RemoveVolumes: true})
 	switch {
 	case err == nil || cerrdefs.IsNotFound(err):

@@ -4,11 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/docker/docker/api/types/mount"
 	"github.com/docker/docker/api/types/volume"
 
+	"paas/agent/volumemark"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -24,39 +29,121 @@ func volumeMounts(s Spec) []mount.Mount {
 	return out
 }
 
-// ensureVolume makes a volume that never was, and looks for one that was: an engine
+// ensureVolume makes a volume that never was, and checks one that was: an engine
 // that has lost it, or whose disk is not mounted, must not begin with an empty one. It
 // returns what the engine calls the volume, which is the same after its app was renamed.
 func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (name string, err error) {
-	name = s.volumeName(m)
-	found, err := d.client().VolumeInspect(ctx, name)
-	switch {
-	case err == nil:
-		if found.Labels[labelCluster] != string(d.cluster) || found.Labels[labelVolume] != string(m.Volume) {
-			return "", fmt.Errorf("docker volume %s is somebody else's", name)
-		}
-		return name, nil
-	case !cerrdefs.IsNotFound(err):
-		return "", d.engineError(err)
-	}
-	all, err := d.ownVolumes(ctx, m.Volume)
+	found, err := d.findVolume(ctx, cluster.VolumeRef{App: s.Assignment.App, Mount: m})
 	switch {
 	case err != nil:
 		return "", err
-	case len(all) > 0:
-		return all[0].Name, nil
+	case found != nil:
+		if content, _ := d.content(ctx, found); content.Lacks(m) { // ListVolumes reports a mark that cannot be saved
+			return "", lostVolume(s.Assignment.App, m)
+		}
+		return found.Name, nil
 	case !m.Fresh:
-		return "", fmt.Errorf("%w: volume %s, docker volume %s", ErrNoVolume, m.Name, name)
+		return "", lostVolume(s.Assignment.App, m)
 	}
-	_, err = d.client().VolumeCreate(ctx, volume.CreateOptions{Name: name, Driver: "local", Labels: s.volumeLabels(m)})
-	return name, d.engineError(err)
+	name = s.volumeName(m)
+	if _, err := d.client().VolumeInspect(ctx, name); err == nil {
+		return "", fmt.Errorf("docker volume %s is somebody else's", name)
+	} else if !cerrdefs.IsNotFound(err) {
+		return "", d.engineError(err)
+	}
+	made, err := d.client().VolumeCreate(ctx, volume.CreateOptions{Name: name, Driver: "local", Labels: s.volumeLabels(m)})
+	if err != nil {
+		return "", d.engineError(err)
+	}
+	return name, volumemark.Begin(made.Mountpoint)
+}
+
+// lostVolume is an ErrNoVolume that names the ways out. It has to fit the reason of an observation.
+func lostVolume(app cluster.AppName, m cluster.Mount) error {
+	name, restore := string(m.Name), "volumes restore"
+	if m.Database {
+		name, restore = string(m.Volume), "services restore" // a failover may have swapped the names
+	}
+	return fmt.Errorf("volume %s is missing or empty: %w. Mount its disk again, use a backup (paas %s), or start empty: %s",
+		name, ErrNoVolume, restore, cluster.AcceptLossAdvice(app, name))
+}
+
+// findVolume returns the volume that ref means; nil if the engine does not have it.
+func (d *Docker) findVolume(ctx context.Context, ref cluster.VolumeRef) (*volume.Volume, error) {
+	if err := ref.Volume.Validate(); err != nil {
+		return nil, err // an empty ID would be every volume
+	}
+	all, err := d.ownVolumes(ctx, ref.Volume)
+	var held []cluster.HeldVolume
+	for _, v := range all {
+		held = append(held, heldVolume(v))
+	}
+	if i := ref.Find(held); i >= 0 {
+		return all[i], nil
+	}
+	return nil, err
+}
+
+func heldVolume(v *volume.Volume) cluster.HeldVolume {
+	born, _ := strconv.ParseInt(v.Labels[labelBorn], 10, 64) // 0 without the label
+	return cluster.HeldVolume{ID: cluster.VolumeID(v.Labels[labelVolume]), App: cluster.AppName(v.Labels[labelApp]),
+		Name: cluster.VolumeName(v.Labels[labelName]), Born: born, DockerName: v.Name}
+}
+
+// ListVolumes returns the cluster's volumes on this engine, ordered by their Docker names.
+func (d *Docker) ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error) {
+	all, err := d.ownVolumes(ctx, "")
+	if err != nil {
+		return nil, err
+	}
+	out := []cluster.HeldVolume{}
+	for _, v := range all {
+		held := heldVolume(v)
+		content, unsaved := d.content(ctx, v)
+		held.Content, err = content, errors.Join(err, unsaved)
+		out = append(out, held)
+	}
+	return out, err
+}
+
+func (d *Docker) content(ctx context.Context, v *volume.Volume) (cluster.VolumeContent, error) {
+	return volumemark.Look(v.Mountpoint, func() time.Time { return d.usedUntil(ctx, heldVolume(v).ID) })
+}
+
+// markVolumes updates marks before a container is removed, because only that shows whether it emptied a volume.
+func (d *Docker) markVolumes(ctx context.Context, ids []cluster.VolumeID) {
+	for _, id := range ids {
+		all, _ := d.ownVolumes(ctx, id) // an old mark can only make a start be refused
+		for _, v := range all {
+			_, _ = d.content(ctx, v)
+		}
+	}
+}
+
+// exitUnseen is the exit code that Docker gives a container that it finds dead, as after a power cut. The time of
+// such an exit is that of Docker's start.
+const exitUnseen = 255
+
+// usedUntil returns the last moment at which a container is known to have run with a volume; zero if there is none.
+func (d *Docker) usedUntil(ctx context.Context, id cluster.VolumeID) (until time.Time) {
+	all, _ := d.List(ctx) // without the list nothing is known
+	for _, listed := range all {
+		if !slices.Contains(listed.Volumes, id) {
+			continue
+		}
+		switch c, err := d.Inspect(ctx, listed.ID); {
+		case err != nil:
+		case c.Running:
+			return time.Now()
+		case c.ExitCode != exitUnseen && c.FinishedAt.After(until):
+			until = c.FinishedAt
+		}
+	}
+	return until
 }
 
 // VolumeDir implements VolumeData.
 func (d *Docker) VolumeDir(ctx context.Context, app cluster.AppName, m cluster.Mount) (string, error) {
-	if err := errors.Join(m.Volume.Validate(), d.negotiate(ctx)); err != nil {
-		return "", err
-	}
 	name, err := d.ensureVolume(ctx, Spec{Cluster: d.cluster, Assignment: mesh.Assignment{App: app}}, m)
 	if err != nil {
 		return "", err
@@ -96,25 +183,19 @@ func (d *Docker) ownVolumes(ctx context.Context, id cluster.VolumeID) ([]*volume
 	if err != nil {
 		return nil, d.engineError(err)
 	}
-	return list.Volumes, nil
+	all := slices.DeleteFunc(list.Volumes, func(v *volume.Volume) bool { return v.Labels[labelCluster] != string(d.cluster) })
+	slices.SortFunc(all, func(a, b *volume.Volume) int { return strings.Compare(a.Name, b.Name) })
+	return all, nil
 }
 
-// DestroyVolume implements Volumes.
-func (d *Docker) DestroyVolume(ctx context.Context, id cluster.VolumeID) error {
-	if err := id.Validate(); err != nil {
-		return err // an empty one would be every volume
-	}
-	all, err := d.ownVolumes(ctx, id)
-	if err != nil {
+// DestroyVolume removes the volume that ref means, and no other one with its ID.
+func (d *Docker) DestroyVolume(ctx context.Context, ref cluster.VolumeRef) error {
+	found, err := d.findVolume(ctx, ref)
+	if found == nil {
 		return err
 	}
-	for _, v := range all {
-		if v.Labels[labelVolume] != string(id) || v.Labels[labelCluster] != string(d.cluster) {
-			continue // whatever the engine thinks of filters
-		}
-		if err := d.client().VolumeRemove(ctx, v.Name, noForce); err != nil && !cerrdefs.IsNotFound(err) {
-			return d.engineError(err)
-		}
+	if err := d.client().VolumeRemove(ctx, found.Name, noForce); err != nil && !cerrdefs.IsNotFound(err) {
+		return d.engineError(err)
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ var (
 	// ErrNoImage: neither the engine nor the registry has the image, for good.
 	ErrNoImage = errors.New("no such image")
 	// ErrNoVolume: the data of a volume that a replica had before is not here.
-	ErrNoVolume = errors.New("the data of a volume is not on this host")
+	ErrNoVolume = errors.New("its data is not on this host")
 )
 
 // Runtime is an engine, by what it is asked for.
@@ -72,7 +72,7 @@ type Containers interface {
 	Inspect(ctx context.Context, id string) (Container, error)
 	// Create makes a container and its place in the cluster's network. A leftover of
 	// the same name is removed first. Its volumes are made if they are fresh; one that
-	// is not and is not there is ErrNoVolume.
+	// is not there, or has lost its data, is ErrNoVolume.
 	Create(ctx context.Context, s Spec) (id string, err error)
 	Start(ctx context.Context, id string) error
 	// Stop sends the stop signal, after grace SIGKILL, and returns when the container
@@ -88,7 +88,10 @@ type Containers interface {
 type Volumes interface {
 	// DestroyVolume removes a volume with its data. One that is gone is no error; one
 	// that a container has, running or not, is.
-	DestroyVolume(ctx context.Context, id cluster.VolumeID) error
+	DestroyVolume(ctx context.Context, ref cluster.VolumeRef) error
+	// ListVolumes returns all volumes in a fixed order, and updates their marks. The list is nil only if the engine
+	// could not be asked. An error next to a list is about a mark.
+	ListVolumes(ctx context.Context) ([]cluster.HeldVolume, error)
 }
 
 // VolumeData reaches the files of volumes. It needs root on the engine's host.
@@ -272,6 +275,7 @@ const (
 	labelOneOff     = "paas.oneoff"
 	labelVolume     = "paas.volume"  // of a volume: its ID
 	labelVolumes    = "paas.volumes" // of a container: those that it has
+	labelBorn       = "paas.born"    // of a volume: cluster.Volume.Born
 	labelName       = "paas.name"    // of a volume: for people
 )
 
@@ -310,7 +314,8 @@ func (s Spec) volumeName(m cluster.Mount) string {
 
 // volumeLabels are that volume's.
 func (s Spec) volumeLabels(m cluster.Mount) map[string]string {
-	return map[string]string{labelCluster: string(s.Cluster), labelApp: string(s.Assignment.App), labelName: string(m.Name), labelVolume: string(m.Volume)}
+	return map[string]string{labelCluster: string(s.Cluster), labelApp: string(s.Assignment.App), labelName: string(m.Name), labelVolume: string(m.Volume),
+		labelBorn: strconv.FormatInt(m.Born, 10)}
 }
 
 // short is the part of a cluster's ID that names carry.

@@ -51,6 +51,8 @@ type Heartbeat struct {
 	Usage *cluster.Usage
 	// Readings are what is kept of the host and its apps, every cluster.ReadingInterval.
 	Readings []cluster.Reading
+	// Volumes is set once in each session, and when it has changed. Older agents never send it.
+	Volumes *VolumeReport
 }
 
 // Welcome is the server's answer to Hello.
@@ -110,6 +112,8 @@ type AssignmentSet struct {
 	// Destroyed are the volumes whose data is to be removed: exactly these, and as soon
 	// as nothing uses them. A volume that is named nowhere stays.
 	Destroyed []cluster.VolumeID
+	// DestroyedRefs identifies them more exactly. Older servers do not send it.
+	DestroyedRefs []cluster.VolumeRef `cbor:",omitempty"`
 }
 
 // Assignment is an allocation with all that its agent needs to run it.

@@ -168,7 +168,8 @@ func (s *AgentSession) talk(ctx context.Context) error {
 			return ctx.Err()
 		case <-tick.C:
 			says := s.beat()
-			err = s.control.WriteMessage(ctx, message{Heartbeat: true, Space: says.Space, Fetching: says.Fetching, Usage: says.Usage, Readings: says.Readings})
+			err = s.control.WriteMessage(ctx, message{Heartbeat: true, Space: says.Space, Fetching: says.Fetching, Usage: says.Usage, Readings: says.Readings,
+				Volumes: says.Volumes})
 		case <-s.wake:
 			err = s.flush(ctx)
 		}

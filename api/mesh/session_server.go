@@ -227,7 +227,7 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 			}
 			return fmt.Errorf("listen to the node: %w", err)
 		}
-		s.events.NodeAlive(node, Heartbeat{Space: m.Space, Fetching: m.Fetching, Usage: m.Usage, Readings: m.Readings})
+		s.events.NodeAlive(node, Heartbeat{Space: m.Space, Fetching: m.Fetching, Usage: m.Usage, Readings: m.Readings, Volumes: m.Volumes})
 		if m.Router != nil {
 			m.Router.Node = node
 			in.route(*m.Router)

@@ -49,6 +49,7 @@ type message struct {
 	Fetching []cluster.AllocationID `cbor:"12,keyasint,omitempty"`
 	Usage    *cluster.Usage         `cbor:"13,keyasint,omitempty"`
 	Readings []cluster.Reading      `cbor:"14,keyasint,omitempty"`
+	Volumes  *VolumeReport          `cbor:"15,keyasint,omitempty"`
 }
 
 // yamuxConfig tunes the multiplexer. The agent's pings find a dead server; a dead

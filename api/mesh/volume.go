@@ -6,6 +6,13 @@ import (
 	"paas/cluster"
 )
 
+// VolumeReport lists all volumes of the cluster that a node has.
+type VolumeReport struct {
+	Held []cluster.HeldVolume `cbor:"1,keyasint,omitempty"`
+	// Unknown says that the node's engine does not respond.
+	Unknown bool `cbor:"2,keyasint,omitempty"`
+}
+
 // VolumeRequest reads or fills a volume, whether or not a replica has it. The data travels as a tar (agent/snapshot).
 type VolumeRequest struct {
 	App cluster.AppName

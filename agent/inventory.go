@@ -1,0 +1,74 @@
+package agent
+
+import (
+	"context"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"paas/agent/engine"
+	"paas/api/mesh"
+)
+
+// inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.
+// It is safe for concurrent use.
+type inventory struct {
+	dirty chan struct{} // capacity 1: list them again
+
+	mu     sync.Mutex
+	newest *mesh.VolumeReport // nil before the first list; guarded by mu
+	sent   bool               // the current session has newest; guarded by mu
+}
+
+func newInventory() *inventory { return &inventory{dirty: make(chan struct{}, 1)} }
+
+// run lists the volumes regularly and when asked to, until ctx ends.
+func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.Logger) error {
+	for warned := false; ; {
+		limited, cancel := context.WithTimeout(ctx, pollInterval)
+		held, err := volumes.ListVolumes(limited)
+		cancel()
+		wait := pollInterval
+		switch {
+		case held == nil: // the engine's watcher says that it is gone
+			wait = time.Second
+		case err != nil && !warned:
+			log.Warn("a volume's mark was not saved, so its loss may go unnoticed", "err", err)
+		}
+		warned = held != nil && err != nil
+		v.put(&mesh.VolumeReport{Held: held, Unknown: held == nil})
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-v.dirty:
+		case <-time.After(wait):
+		}
+	}
+}
+
+func (v *inventory) put(r *mesh.VolumeReport) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.newest == nil || v.newest.Unknown != r.Unknown || !slices.Equal(v.newest.Held, r.Held) {
+		v.newest, v.sent = r, false
+	}
+}
+
+// take returns the list if the session does not have it yet, or nil.
+func (v *inventory) take() *mesh.VolumeReport {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.sent {
+		return nil
+	}
+	v.sent = true
+	return v.newest
+}
+
+// resend makes take return the list again, for a new session.
+func (v *inventory) resend() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.sent = false
+}

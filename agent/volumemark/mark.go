@@ -1,0 +1,134 @@
+package volumemark
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"paas/cluster"
+	"paas/identity"
+)
+
+const markFile = "paas-mark.json"
+
+// mark is what was last seen of a volume while all was well.
+type mark struct {
+	Directory directory             `json:"directory"`
+	Content   cluster.VolumeContent `json:"content"`
+}
+
+// directory identifies one across restarts, which a device number does not survive.
+type directory struct {
+	Inode uint64 `json:"inode"`
+	Born  int64  `json:"born"` // Unix nanoseconds; 0 if the file system does not record it
+}
+
+// sight is a volume's directory as it is now.
+type sight struct {
+	directory
+	changed time.Time
+	empty   bool
+}
+
+// Begin marks the directory of a volume that was just created. It does nothing without access to it.
+func Begin(dir string) error {
+	now, err := see(dir)
+	if err != nil {
+		return nil
+	}
+	return write(dir, mark{now.directory, cluster.ContentUnused})
+}
+
+// Look returns the content of the volume in dir, and updates its mark. usedUntil returns the last moment at which a
+// container is known to have run with the volume: what emptied the directory until then counts as the app.
+// The content is valid also if the mark could not be written. It is safe for concurrent use.
+func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error) {
+	if _, err := os.Stat(filepath.Dir(dir)); err != nil || !filepath.IsAbs(dir) {
+		return cluster.ContentUnknown, nil // paas is not root, or the engine runs in a virtual machine
+	}
+	now, err := see(dir)
+	if errors.Is(err, fs.ErrPermission) {
+		return cluster.ContentUnknown, nil
+	}
+	if err != nil {
+		return cluster.ContentLost, nil
+	}
+	last := read(dir)
+	next := mark{now.directory, judge(last, now, usedUntil)}
+	beginning := last == mark{} && now.empty && time.Since(now.changed) < time.Minute // Begin may be at work
+	if next == last || next.Content == cluster.ContentLost || beginning {
+		return next.Content, nil
+	}
+	return next.Content, write(dir, next)
+}
+
+// judge compares a directory with its mark, which is zero for a volume of an older version.
+func judge(last mark, now sight, usedUntil func() time.Time) cluster.VolumeContent {
+	switch {
+	case !now.empty:
+		return cluster.ContentData // also in another directory: an operator may have copied it to a new disk
+	case last == mark{}:
+		return cluster.ContentEmptied
+	case last.Directory != now.directory:
+		return cluster.ContentLost
+	case last.Content != cluster.ContentData:
+		return last.Content
+	case now.changed.After(usedUntil()):
+		return cluster.ContentLost
+	}
+	return cluster.ContentEmptied
+}
+
+func see(dir string) (sight, error) {
+	f, err := os.Open(dir)
+	if err != nil {
+		return sight{}, err
+	}
+	defer f.Close()
+	names, err := f.Readdirnames(2)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return sight{}, err
+	}
+	var stat unix.Stat_t
+	if err := unix.Fstat(int(f.Fd()), &stat); err != nil {
+		return sight{}, err
+	}
+	s := sight{directory: directory{Inode: stat.Ino}, changed: time.Unix(stat.Ctim.Unix())}
+	s.empty = len(names) == 0 || slices.Equal(names, []string{"lost+found"}) // of a new file system
+	var more unix.Statx_t
+	if unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &more) == nil && more.Mask&unix.STATX_BTIME != 0 {
+		s.Born = time.Unix(more.Btime.Sec, int64(more.Btime.Nsec)).UnixNano()
+	}
+	return s, nil
+}
+
+// read returns the mark; zero if there is none. A damaged one matches no directory.
+func read(dir string) (m mark) {
+	data, err := os.ReadFile(filepath.Join(filepath.Dir(dir), markFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return mark{}
+	}
+	if err != nil || json.Unmarshal(data, &m) != nil {
+		return mark{Content: cluster.ContentData}
+	}
+	return m
+}
+
+func write(dir string, m mark) error {
+	data, err := json.Marshal(m)
+	if err == nil {
+		err = identity.WriteFile(filepath.Join(filepath.Dir(dir), markFile), data)
+	}
+	if err != nil {
+		return fmt.Errorf("mark volume: %w", err)
+	}
+	return nil
+}
