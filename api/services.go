@@ -23,7 +23,7 @@ type Services struct {
 	Runs         RunService
 	Domains      DomainService
 	Certificates CertificateService
-	Volumes      VolumeService
+	Volumes      VolumeServices
 	Links        LinkService
 	Databases    DatabaseService
 	Backups      BackupService

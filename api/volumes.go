@@ -44,6 +44,7 @@ type VolumeInfo struct {
 	NodeGone bool   `json:"node_gone,omitempty"` // removed from the cluster: its data is out of reach
 	NodeDown bool   `json:"node_down,omitempty"`
 	UsedBy   string `json:"used_by,omitempty"`  // "web.1"; empty: no replica
+	Missing  bool   `json:"missing,omitempty"`  // it was written, and its node reports that the data is not there
 	AppGone  bool   `json:"app_gone,omitempty"` // destroyed; its volumes stay
 }
 
@@ -69,7 +70,8 @@ type destroyVolumeInput struct {
 	Confirm cluster.VolumeName `query:"confirm" required:"true" doc:"The volume's name again"`
 }
 
-func addVolumeRoutes(t *table, s VolumeService) {
+func addVolumeRoutes(t *table, s VolumeServices) {
+	addVolumeRecoveryRoutes(t, s)
 	handle(t, spec{method: http.MethodGet, path: "/v1/volumes", name: "list-all-volumes", summary: "List the volumes that the caller may see",
 		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]VolumeInfo, error) { return list(s.Volumes(ctx, "")) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes", name: "list-volumes", summary: "List an app's volumes",

@@ -51,6 +51,7 @@ var goodLines = map[string][]string{
 	"services": {}, "services list": {}, "services create": {"postgres", "blog"}, "services info": {"db"}, "services console": {"db"}, "services logs": {"db"},
 	"services backup": {"db"}, "services backups": {"db"}, "services restore": {"db", "copy"}, "services standby": {"db", "on"}, "services fail-over": {"db"}, "services rotate": {"db"}, "services queries": {"db"},
 	"volumes backup": {"data", "--verify"}, "volumes backups": {}, "volumes restore": {"data", "copy"}, "volumes clone": {"spare", "copy"}, "volumes move": {"data"},
+	"volumes orphans": {}, "volumes adopt": {"vol-12", "extra"}, "volumes destroy-orphan": {"vol-12", "--confirm=vol-12"}, "volumes accept-loss": {"data", "--confirm=data"},
 	"backup storage": {}, "backup storage show": {}, "backup storage set": {"http://127.0.0.1", "--key-id=id", "--secret=hunter2"}, "backup storage remove": {}, "backup storage key": {},
 	"services scale": {"db", "--plan=tiny"}, "services upgrade": {"db"}, "services export": {"db", "file"}, "services import": {"db", "file"}, "services destroy": {"db", "--confirm=db"},
 	"telemetry-stores": {"--memory=1"},

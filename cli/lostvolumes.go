@@ -26,12 +26,16 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 	return commands
 }
 
-// judgeVolumes names the apps whose volume nobody reaches any more.
+// judgeVolumes names the apps whose volume is out of reach, or has lost its data.
 func judgeVolumes(all []api.VolumeInfo) (out []finding) {
 	for _, v := range all {
 		if v.NodeGone && v.Attached() {
 			out = append(out, finding{Check: "volumes", State: "broken", Do: "run it elsewhere, without that data: " + cluster.DetachAdvice(v.App, v.Name),
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})
+		}
+		if v.Missing {
+			out = append(out, finding{Check: "volumes", State: "broken", Do: waysOutOfLoss(&v),
+				Text: fmt.Sprintf("volume %s of app %s is missing or empty on %s", v.Name, v.App, v.NodeName)})
 		}
 	}
 	return out

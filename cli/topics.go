@@ -153,7 +153,8 @@ what hosts wait for
   paas volumes create data              a directory on one node
   paas volumes attach data /data        web finds it there; --process TYPE for others
   paas volumes detach data              the data stays
-  paas volumes destroy data             and only this removes the data
+  paas volumes destroy data             deletes the data
+  paas volumes orphans                  volumes that nodes have and no app does
 
   A volume has one user at a time: its process type has one replica at most, always on
   the volume's node, and a release, a config change or a restart stops it before it
@@ -163,6 +164,9 @@ what hosts wait for
   While its node is down the replica waits: its data is nowhere else. Keep what must
   survive a host in a database that copies itself, and back volumes up from within:
   paas exec web.1 -- tar -C /data -cz . > data.tar.gz
+
+  A volume that had data never starts empty: its replica waits until the disk is back,
+  or until you run paas volumes accept-loss NAME.
 
   An empty volume begins with what the image has at its path. Release commands and
   paas run get no volumes; paas exec does.

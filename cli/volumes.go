@@ -31,7 +31,7 @@ func volumesVerb() *verb {
 					"removal of the node. The name has to be typed again, or given with --confirm.",
 				flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
 				examples: []string{"paas volumes destroy data --confirm data"}},
-		}, volumeDataVerbs()...)}
+		}, append(volumeDataVerbs(), volumeRecoveryVerbs()...)...)}
 }
 
 func attachVerb() *verb {
@@ -72,6 +72,9 @@ func listVolumes(ctx context.Context, in *invocation) error {
 			rows = append(rows, []string{string(v.App), string(v.Name), attachedTo(&v), v.Path, volumeNode(&v), o.state(volumeState(&v))})
 		}
 		o.table([]string{"APP", "VOLUME", "PROCESS", "PATH", "NODE", "STATE"}, rows)
+		for _, v := range list {
+			adviseOnLoss(o, &v)
+		}
 	})
 }
 
@@ -102,6 +105,8 @@ func volumeState(v *api.VolumeInfo) (glyph, string) {
 		return bad, "out of reach"
 	case v.NodeDown:
 		return bad, "waits for its node"
+	case v.Missing:
+		return bad, "its data is missing"
 	case v.Incomplete:
 		return busy, "its copy is not complete"
 	case v.UsedBy != "" && v.Attached():
@@ -129,6 +134,7 @@ func showVolume(ctx context.Context, in *invocation) error {
 		g, word := volumeState(v)
 		o.fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.state(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
 			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
+		adviseOnLoss(o, v)
 	})
 }
 

@@ -50,8 +50,11 @@ func newAssigner(c *control) *assigner {
 		envs: map[*cluster.Release]map[string]cluster.Redacted{}}
 }
 
-// Run takes over each state, and so wakes who waits, until ctx ends.
+// Run keeps the assignments of nodes, and the records of their volumes, up to date until ctx ends.
 func (a *assigner) Run(ctx context.Context) error {
+	var volumes sync.WaitGroup
+	defer volumes.Wait()
+	volumes.Go(func() { a.keepVolumes(ctx) })
 	for {
 		st := a.store.State()
 		a.mu.Lock()
@@ -76,7 +79,7 @@ func (a *assigner) desired(st *cluster.State, node cluster.NodeID) (mesh.Desired
 	if n.changed == nil {
 		n.changed = make(chan struct{})
 	}
-	set, err := a.set(n)
+	set, err := a.set(node, n)
 	all := mesh.Desired{Assignments: set, Roster: a.roster}
 	if a.routers[node] {
 		all.Routes = a.table
@@ -121,11 +124,16 @@ func (n *station) reassign() {
 // set returns the node's assignments; the one from before while they are the same.
 // Allocations and releases are of one state: an older one may not have the release
 // of a new allocation.
-func (a *assigner) set(n *station) (*mesh.AssignmentSet, error) {
-	if n.set != nil {
+func (a *assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, error) {
+	if n.set != nil && !slices.ContainsFunc(n.set.Assignments, a.writtenSince) {
 		return n.set, nil
 	}
 	set := &mesh.AssignmentSet{Index: a.state.Index(), Destroyed: n.destroyed}
+	if len(n.destroyed) > 0 {
+		for _, v := range a.state.DestroyedOn(node) {
+			set.DestroyedRefs = append(set.DestroyedRefs, a.state.RefOf(v))
+		}
+	}
 	for _, app := range slices.Sorted(maps.Keys(n.allocations)) {
 		for _, x := range n.allocations[app] {
 			rel, err := a.state.Release(x.App, x.Release)
@@ -136,7 +144,7 @@ func (a *assigner) set(n *station) (*mesh.AssignmentSet, error) {
 			if err != nil {
 				return nil, err
 			}
-			one.ID, one.Desired, one.Mounts = x.ID, x.Desired, x.Mounts
+			one.ID, one.Desired, one.Mounts = x.ID, x.Desired, a.mounts(x)
 			if s := a.shares[app]; s != nil && s.app.Service != nil && len(x.Mounts) > 0 && x.Mounts[0].Name == s.app.Service.StandbyVolume() {
 				one.Env[services.StandbyVariable] = "yes"
 			}
@@ -148,6 +156,30 @@ func (a *assigner) set(n *station) (*mesh.AssignmentSet, error) {
 	}
 	n.set = set
 	return set, nil
+}
+
+// mounts returns those of an allocation, with what the state knows of their volumes now.
+func (a *assigner) mounts(x *cluster.Allocation) []cluster.Mount {
+	mounts := slices.Clone(x.Mounts)
+	for i, m := range mounts {
+		if v := a.state.VolumeByID(x.App, m.Volume); v != nil {
+			now := a.state.RefOf(v)
+			mounts[i].Fresh, mounts[i].Born, mounts[i].Database = m.Fresh && now.Fresh, now.Born, now.Database
+		}
+	}
+	return mounts
+}
+
+// writtenSince reports whether x has a fresh mount of a volume that is written now. An agent remembers that itself,
+// so it wakes nobody, but one that has lost its memory must not be allowed to create the volume again.
+func (a *assigner) writtenSince(x mesh.Assignment) bool {
+	return slices.ContainsFunc(x.Mounts, func(m cluster.Mount) bool {
+		if !m.Fresh {
+			return false
+		}
+		v := a.state.VolumeByID(x.App, m.Volume)
+		return v != nil && v.Written
+	})
 }
 
 // oneOff is an assignment beside the app's formation.

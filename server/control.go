@@ -31,6 +31,7 @@ type control struct {
 	misfits *misfits
 	book    *book
 	tenure  *tenure
+	volumes volumeMemory
 	public  string // host:port of the listener for others, in URLs
 	// ports returns where the cluster's hosts listen for each other.
 	ports func() []netip.AddrPort

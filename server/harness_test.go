@@ -455,6 +455,7 @@ func (s *stubImages) Build(ctx context.Context, r builder.Request) (*builder.Res
 //
 // As a release or one-off command: "ok", "exit CODE", "hang", "echo", "env KEY".
 type stubAgent struct {
+	disk *stubDisk
 	t    testing.TB
 	node *identity.Node // nil: the server's own
 	zone string
@@ -477,7 +478,7 @@ type stubReplica struct {
 }
 
 func newStubAgent(t testing.TB) *stubAgent {
-	return &stubAgent{t: t, have: map[cluster.AllocationID]*stubReplica{}, open: map[string]bool{}}
+	return &stubAgent{t: t, disk: &stubDisk{}, have: map[cluster.AllocationID]*stubReplica{}, open: map[string]bool{}}
 }
 
 // run keeps a session with s until ctx ends.
@@ -500,7 +501,7 @@ func (a *stubAgent) connect(ctx context.Context, s *Server) error {
 	if err != nil {
 		return err
 	}
-	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Logger: slog.New(slog.DiscardHandler), Hello: mesh.Hello{
+	sess, err := mesh.NewAgentSession(ctx, mesh.SessionConfig{Conn: conn, Calls: a, Heartbeat: a.disk.heartbeat, Volume: a.disk.copy, Logger: slog.New(slog.DiscardHandler), Hello: mesh.Hello{
 		Node: cluster.Node{ID: node.ID, Name: name, Zone: zone, Router: a.node == nil, Apps: true, Address: s.Addr().String(),
 			FeatureLevel: cluster.FeatureLevel, Arch: "amd64", MemoryBytes: 1 << 30, CPUMilli: 4000},
 		Observed: a.observed(nil)}})
@@ -522,6 +523,9 @@ func (a *stubAgent) connect(ctx context.Context, s *Server) error {
 		a.telling.Lock()
 		defer a.telling.Unlock()
 		if d.Assignments != nil {
+			if gone := a.disk.follow(d.Assignments); len(gone) > 0 {
+				_ = sess.ReportGone(gone)
+			}
 			_ = sess.Report(a.reconcile(d.Assignments.Assignments))
 		}
 		if d.Routes != nil {

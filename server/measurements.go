@@ -140,7 +140,7 @@ func (m *measurements) collect(ctx context.Context) error {
 
 // readState adds what the state says, and forgets hosts that were removed or are down.
 func (m *measurements) readState(st *cluster.State, now time.Time) {
-	readings := slices.Concat(stateReadings(st, m.self), m.expiries.readings(st), m.databases())
+	readings := slices.Concat(stateReadings(st, m.self), m.volumes.readings(st), m.expiries.readings(st), m.databases())
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	readings = append(readings, m.eventReadings()...)

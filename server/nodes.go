@@ -90,6 +90,7 @@ func (f *fleet) lose(ctx context.Context, by store.By, node cluster.NodeID, gone
 	if !awaited {
 		return nil
 	}
+	f.volumes.removed(f.store.State(), node, gone)
 	_, err := f.store.Propose(ctx, store.ForgetVolumes{By: by, Node: node, Volumes: gone})
 	return err
 }
@@ -182,6 +183,9 @@ func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 		f.loads.heard(node, says.Usage, time.Now())
 		f.canaries.heard(node, says.Usage.Canaries)
 	}
+	if says.Volumes != nil {
+		f.volumes.heard(node, says.Volumes)
+	}
 	if says.Readings != nil {
 		f.measured(node, says.Readings, time.Now())
 	}
@@ -232,6 +236,7 @@ func (f *fleet) forget() {
 	clear(f.alive)
 	clear(f.routers)
 	clear(f.fetched)
+	f.volumes.forget()
 	f.evidence.forget()
 	f.loads.forget()
 	f.canaries.forget()

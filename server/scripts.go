@@ -111,7 +111,7 @@ func (s scripts) readVolume(ctx context.Context, v *cluster.Volume, to io.Writer
 	if !v.Written {
 		return fmt.Errorf("volume %s has no data yet", v.Name)
 	}
-	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: cluster.Mount{Volume: v.ID, Name: v.Name}}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
+	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.store.State().RefOf(v).Mount}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
 }
 
 // piped lets consume read what produce writes. It returns the error of the one that failed first.

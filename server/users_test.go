@@ -245,7 +245,8 @@ viewer app: list-backups
 owner cluster: get-backup-storage set-backup-storage remove-backup-storage reveal-backup-key
 operator cluster: set-alert-target remove-alert-target test-alert-targets set-alert-rule check-alert-rule switch-alert-rule remove-alert-rule silence-alerts
 operator cluster: add-certificate remove-certificate show-dns-account set-dns-account remove-dns-account list-joins create-join revoke-join update-node remove-node
-operator app: destroy-app rename-app destroy-volume
+operator app: destroy-app rename-app destroy-volume accept-volume-loss
+owner cluster: list-orphaned-volumes adopt-volume destroy-orphaned-volume
 owner cluster: export backup list-users create-user update-user remove-user invite-user reset-login show-provider set-provider remove-provider
 owner cluster own: list-tokens create-token revoke-token
 owner app: set-access remove-access

@@ -29,7 +29,7 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 	}
 	for v := range all {
 		if !v.Destroyed && actor.May(cluster.RoleViewer, v.App) {
-			out = append(out, *volumeInfo(st, v))
+			out = append(out, *s.info(st, v))
 		}
 	}
 	if name != "" && len(out) == 0 {
@@ -40,9 +40,9 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 	return out, nil
 }
 
-// volumeInfo is a volume with what people ask about it.
-func volumeInfo(st *cluster.State, v *cluster.Volume) *api.VolumeInfo {
-	in := &api.VolumeInfo{Volume: *v}
+// info is a volume with what people ask about it.
+func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeInfo {
+	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.missing(st, v)}
 	if v.Node != "" {
 		in.NodeName = nodeName(st, v.Node)
 		n, err := st.Node(v.Node)
@@ -66,7 +66,7 @@ func (s *volumeService) Volume(ctx context.Context, app cluster.AppName, name cl
 	if err != nil {
 		return nil, noVolume(st, app, err)
 	}
-	return volumeInfo(st, v), nil
+	return s.info(st, v), nil
 }
 
 // noVolume is about the app if there is none of that name either.
@@ -130,7 +130,7 @@ func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cl
 	if err != nil {
 		return nil, err
 	}
-	return volumeInfo(st, v), nil
+	return s.info(st, v), nil
 }
 
 // AttachVolume implements api.VolumeService.
@@ -174,15 +174,13 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 	if n, err := st.Node(v.Node); err != nil || n.State == cluster.NodeDown {
 		return nil // nobody is there to wait for
 	}
+	return s.awaitRemoval(ctx, app, v.ID)
+}
+
+// awaitRemoval waits a while for a node to remove the data of a destroyed volume.
+func (s *volumeService) awaitRemoval(ctx context.Context, app cluster.AppName, id cluster.VolumeID) error {
 	waiting, cancel := context.WithTimeout(ctx, removalWait)
 	defer cancel()
-	_ = s.until(waiting, func(st *cluster.State) (bool, error) { // what takes longer goes on
-		for left := range st.VolumesOf(app) {
-			if left.ID == v.ID {
-				return false, nil
-			}
-		}
-		return true, nil
-	})
+	_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.VolumeByID(app, id) == nil, nil }) // what takes longer goes on
 	return ctx.Err()
 }

@@ -39,20 +39,31 @@ func (a *archives) CopyVolume(ctx context.Context, app cluster.AppName, name clu
 		if err != nil {
 			return "", err
 		}
-		if _, err := a.store.Propose(ctx, store.BeginVolume{By: a.by(ctx), App: app, Name: in.Name, Node: node}); err != nil {
+		var begin store.Command = store.BeginVolume{By: a.by(ctx), App: app, Name: in.Name, Node: node}
+		if in.Action == api.CopyMove {
+			begin = store.BeginMove{By: a.by(ctx), App: app, Name: name, To: in.Name, Node: node}
+			finish.Replaces, text = name, fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", name, nodeName(st, node), in.Name)
+		}
+		defer a.volumes.copying(app, in.Name)()
+		if _, err := a.store.Propose(ctx, begin); err != nil {
 			return "", err
 		}
-		defer a.dropIncomplete(ctx, app, in.Name)
+		target, err := a.store.State().Volume(app, in.Name)
+		if err != nil {
+			return "", err
+		}
+		defer func() {
+			ctx, cancel := aside(ctx)
+			defer cancel()
+			_ = a.rollBackCopy(ctx, target) // keepVolumes tries again, on whichever server leads
+		}()
 		if in.Action == api.CopyMove {
-			finish.Replaces, text = name, fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", name, nodeName(st, node), in.Name)
-			start, err := a.vacate(ctx, r, v)
-			defer start()
-			if err != nil {
+			if err := a.awaitUnused(ctx, r, v); err != nil {
 				return "", err
 			}
 		}
 		r.step("Copying %s to %s", name, nodeName(st, node))
-		return text, a.fillVolume(ctx, finish, source)
+		return text, a.fillVolume(ctx, target, finish, source)
 	})
 }
 
@@ -114,49 +125,39 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 	return nil
 }
 
-// vacate stops the replica that has a volume. start undoes that, also after an error.
-func (a *archives) vacate(ctx context.Context, r *report, v *cluster.Volume) (start func(), err error) {
-	start = func() {}
-	if app, err := a.store.State().App(v.App); err == nil && v.Attached() && app.Current != 0 && !app.Stops(v.Process) {
+// awaitUnused waits until the replica that has a volume has stopped.
+func (a *archives) awaitUnused(ctx context.Context, r *report, v *cluster.Volume) error {
+	if a.store.State().HolderOf(v) != nil {
 		r.step("Stopping %s", v.Process)
-		stop := store.Stop{By: a.by(ctx), App: v.App, Types: []cluster.ProcessType{v.Process}}
-		start = func() {
-			ctx, cancel := aside(ctx)
-			defer cancel()
-			stop.By, stop.Start = a.by(ctx), true
-			if _, err := a.store.Propose(ctx, stop); err != nil {
-				r.warn(fmt.Sprintf("%s stays stopped; start it: paas ps start %[1]s -a %s", v.Process, v.App))
-			}
-		}
-		if _, err := a.store.Propose(ctx, stop); err != nil {
-			return start, err
-		}
 	}
-	return start, a.until(ctx, func(st *cluster.State) (bool, error) {
+	return a.until(ctx, func(st *cluster.State) (bool, error) {
 		_, away := a.sessions.Node(v.Node)
 		return st.HolderOf(v) == nil, away
 	})
 }
 
-func (a *archives) fillVolume(ctx context.Context, finish store.FinishVolume, source func(context.Context, io.Writer) error) error {
-	v, err := a.store.State().Volume(finish.App, finish.Name)
+func (a *archives) fillVolume(ctx context.Context, v *cluster.Volume, finish store.FinishVolume, source func(context.Context, io.Writer) error) error {
+	request := mesh.VolumeRequest{App: v.App, Volume: a.store.State().RefOf(v).Mount}
+	err := piped(ctx, source, func(in io.Reader) error {
+		return a.sessions.Volume(ctx, v.Node, request, &mesh.Bytes{In: in, Out: io.Discard})
+	})
 	if err != nil {
 		return err
 	}
-	err = piped(ctx, source, func(in io.Reader) error {
-		return a.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: cluster.Mount{Volume: v.ID, Name: v.Name, Fresh: true}}, &mesh.Bytes{In: in, Out: io.Discard})
-	})
-	if finish.By = a.by(ctx); err == nil {
-		_, err = a.store.Propose(ctx, finish)
+	if now := a.store.State().VolumeByID(v.App, v.ID); now == nil || now.Destroyed {
+		return fmt.Errorf("volume %s was destroyed during the copy", v.Name)
 	}
+	finish.By = a.by(ctx)
+	_, err = a.store.Propose(ctx, finish)
 	return err
 }
 
-// dropIncomplete destroys a volume whose copy broke off.
-func (a *archives) dropIncomplete(ctx context.Context, app cluster.AppName, name cluster.VolumeName) {
-	ctx, cancel := aside(ctx)
-	defer cancel()
-	if v, err := a.store.State().Volume(app, name); err == nil && v.Incomplete {
-		_, _ = a.store.Propose(ctx, store.DestroyVolume{By: a.by(ctx), App: app, Name: name}) // else it stays, marked as incomplete
+// rollBackCopy destroys the target of a copy if that is still incomplete, which also restarts what a move has stopped.
+func (c *control) rollBackCopy(ctx context.Context, target *cluster.Volume) error {
+	v := c.store.State().VolumeByID(target.App, target.ID)
+	if v == nil || !v.Incomplete || v.Destroyed {
+		return nil
 	}
+	_, err := c.store.Propose(ctx, store.RollBackCopy{By: c.by(ctx), App: v.App, ID: v.ID})
+	return err
 }

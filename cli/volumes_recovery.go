@@ -1,0 +1,119 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+func volumeRecoveryVerbs() []*verb {
+	node := func() cli.Flag { return &cli.StringFlag{Name: "node", Usage: "the `NODE` that has it, if several do"} }
+	return []*verb{
+		{name: "orphans", summary: "list volumes that nodes have and no app does", needs: needsServer, run: listOrphans,
+			about:    "Most orphans were created after the backup that the cluster state was restored from.",
+			examples: []string{"paas volumes orphans"}},
+		{name: "adopt", summary: "give an orphaned volume to an app", args: "ID [NAME]", takes: arity{1, 2}, needs: needsApp, changes: true, run: adoptVolume,
+			about: "The volume keeps its data and its node. The app does not have to exist yet.",
+			flags: []cli.Flag{node()}, examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
+		{name: "destroy-orphan", summary: "delete an orphaned volume and its data", args: "ID", takes: one, needs: needsServer, changes: true, run: destroyOrphan,
+			flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "the volume's `ID` again"}},
+			examples: []string{"paas volumes destroy-orphan vol-12 --confirm vol-12"}},
+		{name: "accept-loss", summary: "replace a lost volume with an empty one", args: "NAME", takes: one, needs: needsApp, changes: true, run: acceptVolumeLoss,
+			about: "A replica does not start while the data of its volume is missing. This command lets it start\n" +
+				"empty. It deletes nothing: if the data returns, it is listed by paas volumes orphans.\nNAME may also be the volume's ID.",
+			flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
+			examples: []string{"paas volumes accept-loss data --confirm data"}},
+	}
+}
+
+// adviseOnLoss names the ways out for a volume whose data is missing.
+func adviseOnLoss(o *output, v *api.VolumeInfo) {
+	if v.Missing {
+		o.warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, waysOutOfLoss(v))
+	}
+}
+
+func waysOutOfLoss(v *api.VolumeInfo) string {
+	return "mount its disk again, restore a backup, or start empty: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+}
+
+func listOrphans(ctx context.Context, in *invocation) error {
+	list, err := in.client.OrphanedVolumes(ctx)
+	if err != nil {
+		return err
+	}
+	return in.print(list, func(o *output) {
+		if len(list) == 0 {
+			o.notef("No orphaned volumes.\n")
+			return
+		}
+		var rows [][]string
+		for _, v := range list {
+			copyOf := "-"
+			if c := v.CopyOf; c != nil {
+				copyOf = fmt.Sprintf("%s of %s on %s", c.Name, c.App, volumeNode(c))
+			}
+			rows = append(rows, []string{string(v.ID), v.NodeName, string(v.App), string(v.Name), cmp.Or(string(v.Content), "unknown"), copyOf})
+		}
+		o.table([]string{"ID", "NODE", "APP", "VOLUME", "CONTENT", "COPY OF"}, rows)
+		o.next(fmt.Sprintf("paas volumes adopt %s -a %s", list[0].ID, list[0].App))
+	})
+}
+
+func adoptVolume(ctx context.Context, in *invocation) error {
+	wish := api.AdoptVolume{App: in.app, Node: in.String("node")}
+	if len(in.args) > 1 {
+		wish.Name = cluster.VolumeName(in.arg(1))
+	}
+	v, err := in.client.AdoptVolume(ctx, cluster.VolumeID(in.arg(0)), wish)
+	if err != nil {
+		return err
+	}
+	return in.print(v, func(o *output) {
+		o.done("%s on node %s is now volume %s of app %s", v.ID, v.NodeName, v.Name, v.App)
+		switch {
+		case v.AppGone:
+			o.notef("  app %s does not exist: create it, or a service of that name with --reuse\n", v.App)
+		case !v.Attached():
+			o.next(fmt.Sprintf("paas volumes attach %s /data -a %s", v.Name, v.App))
+		}
+	})
+}
+
+func destroyOrphan(ctx context.Context, in *invocation) error {
+	id := cluster.VolumeID(in.arg(0))
+	if err := id.Validate(); err != nil {
+		return err
+	}
+	if err := in.confirmName(ctx, string(id), "this permanently deletes orphaned volume "+string(id)+" and its data"); err != nil {
+		return err
+	}
+	if err := in.client.DestroyOrphanedVolume(ctx, id, in.String("node"), id); err != nil {
+		return err
+	}
+	return in.print(struct {
+		ID        cluster.VolumeID `json:"id"`
+		Destroyed bool             `json:"destroyed"`
+	}{id, true}, func(o *output) { o.done("orphaned volume %s is destroyed", id) })
+}
+
+func acceptVolumeLoss(ctx context.Context, in *invocation) error {
+	name := cluster.VolumeName(in.arg(0))
+	if err := in.confirmName(ctx, string(name), fmt.Sprintf("this replaces volume %s of app %s with an empty one", name, in.app)); err != nil {
+		return err
+	}
+	v, err := in.client.AcceptVolumeLoss(ctx, in.app, name, api.AcceptVolumeLoss{Confirm: name})
+	if err != nil {
+		return err
+	}
+	return in.print(v, func(o *output) {
+		o.done("volume %s starts empty", v.Name)
+		o.notef("  to restore a backup from before the loss, name its time with --to\n")
+		o.next("paas ps -a " + string(v.App))
+	})
+}

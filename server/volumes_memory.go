@@ -1,0 +1,113 @@
+package server
+
+import (
+	"maps"
+	"slices"
+	"sync"
+
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/scheduler"
+)
+
+// volumeMemory holds what the leader knows of volumes apart from the state. The zero value is ready for use, and it
+// is safe for concurrent use.
+type volumeMemory struct {
+	mu      sync.Mutex
+	reports map[cluster.NodeID]*mesh.VolumeReport // guarded by mu, as is the rest; a report is never changed
+	copies  map[copyTarget]int                    // how many requests of this server are filling a volume
+}
+
+type copyTarget struct {
+	app  cluster.AppName
+	name cluster.VolumeName
+}
+
+func (m *volumeMemory) heard(node cluster.NodeID, r *mesh.VolumeReport) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.reports == nil {
+		m.reports = map[cluster.NodeID]*mesh.VolumeReport{}
+	}
+	m.reports[node] = r
+}
+
+// removed drops destroyed volumes from a node's report, or they would be orphans until its next one.
+func (m *volumeMemory) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, v := range st.DestroyedOn(node) {
+		if r := m.reports[node]; r != nil && slices.Contains(gone, v.ID) {
+			if i := st.RefOf(v).Find(r.Held); i >= 0 {
+				m.reports[node] = &mesh.VolumeReport{Held: slices.Delete(slices.Clone(r.Held), i, i+1)}
+			}
+		}
+	}
+}
+
+// forget drops the reports of an earlier tenure.
+func (m *volumeMemory) forget() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	clear(m.reports)
+}
+
+// holdings returns the reports of members. A node whose engine does not respond counts as holding nothing.
+func (m *volumeMemory) holdings(st *cluster.State) scheduler.Holdings {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.reports, func(id cluster.NodeID, _ *mesh.VolumeReport) bool { return st.WasRemoved(id) })
+	all := scheduler.Holdings{}
+	for id, r := range m.reports {
+		all[id] = r.Held
+	}
+	return all
+}
+
+// missing reports whether the node of a written volume has said that it lacks the data.
+func (m *volumeMemory) missing(st *cluster.State, v *cluster.Volume) bool {
+	m.mu.Lock()
+	r := m.reports[v.Node]
+	m.mu.Unlock()
+	return r != nil && !r.Unknown && scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
+}
+
+func (m *volumeMemory) readings(st *cluster.State) (all []cluster.Reading) {
+	for v := range st.Volumes() {
+		if v.Written && !v.Destroyed {
+			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
+			r.Add(cluster.MetricVolumeMissing, truth(m.missing(st, v)))
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// copying notes that a request fills a volume, until done is called.
+func (m *volumeMemory) copying(app cluster.AppName, name cluster.VolumeName) (done func()) {
+	target := copyTarget{app, name}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.copies == nil {
+		m.copies = map[copyTarget]int{}
+	}
+	m.copies[target]++
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		if m.copies[target]--; m.copies[target] == 0 {
+			delete(m.copies, target)
+		}
+	}
+}
+
+// abandoned reports whether v is the target of a copy that no request works on. An incomplete volume that is attached
+// is that of a service which is being restored, and is not meant.
+func (m *volumeMemory) abandoned(v *cluster.Volume) bool {
+	if !v.Incomplete || v.Destroyed || v.Attached() {
+		return false
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.copies[copyTarget{v.App, v.Name}] == 0
+}

@@ -1,0 +1,231 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"net/netip"
+	"reflect"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
+	"paas/scripts/heldport"
+	"paas/store"
+)
+
+// stubDisk holds the volumes of a stubAgent.
+type stubDisk struct {
+	mu   sync.Mutex
+	held []cluster.HeldVolume // guarded by mu
+}
+
+func (d *stubDisk) with(f func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	f()
+}
+
+func (d *stubDisk) heartbeat() (says mesh.Heartbeat) {
+	d.with(func() { says.Volumes = &mesh.VolumeReport{Held: slices.Clone(d.held)} })
+	return says
+}
+
+// create makes a fresh volume. The caller holds mu.
+func (d *stubDisk) create(app cluster.AppName, m cluster.Mount) {
+	if m.Fresh && (cluster.VolumeRef{App: app, Mount: m}).Find(d.held) < 0 {
+		d.held = append(d.held, cluster.HeldVolume{ID: m.Volume, App: app, Name: m.Name, Born: m.Born, Content: cluster.ContentData})
+	}
+}
+
+// follow creates and removes volumes as a set demands.
+func (d *stubDisk) follow(set *mesh.AssignmentSet) (gone []cluster.VolumeID) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, a := range set.Assignments {
+		for _, m := range a.Mounts {
+			d.create(a.App, m)
+		}
+	}
+	for _, ref := range set.DestroyedRefs {
+		if i := ref.Find(d.held); i >= 0 {
+			d.held = slices.Delete(d.held, i, i+1)
+		}
+	}
+	return set.Destroyed
+}
+
+func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Terminal) (int, error) {
+	if !in.Volume.Fresh {
+		return 0, nil
+	}
+	d.with(func() { d.create(in.App, in.Volume) })
+	_, err := io.Copy(io.Discard, mesh.Input(ctx, t))
+	return 0, err
+}
+
+// giveVolume attaches a new volume to web of blog, and returns it when a replica uses it.
+func (h *host) giveVolume(name cluster.VolumeName) *api.VolumeInfo {
+	h.t.Helper()
+	_, err := h.client.CreateVolume(h.t.Context(), "blog", api.CreateVolume{Name: name, Node: h.name})
+	if err == nil {
+		_, err = h.client.AttachVolume(h.t.Context(), "blog", name, api.AttachVolume{Path: "/" + string(name)})
+	}
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	return h.awaitVolume(name, "is used", inUse)
+}
+
+func inUse(v *api.VolumeInfo) bool { return v.Written && v.UsedBy != "" && !v.Missing }
+
+func (h *host) awaitVolume(name cluster.VolumeName, what string, cond func(*api.VolumeInfo) bool) (v *api.VolumeInfo) {
+	h.t.Helper()
+	h.await("volume "+string(name)+" "+what, func() bool {
+		var err error
+		v, err = h.client.Volume(h.t.Context(), "blog", name)
+		return err == nil && cond(v)
+	})
+	return v
+}
+
+func (h *host) awaitOrphans(want ...cluster.VolumeID) {
+	h.t.Helper()
+	h.await("the orphans are listed", func() bool {
+		all, err := h.client.OrphanedVolumes(h.t.Context())
+		return err == nil && slices.EqualFunc(all, want, func(o api.OrphanedVolume, id cluster.VolumeID) bool { return o.ID == id })
+	})
+}
+
+func TestARestoreReattachesVolumesAndListsOrphans(t *testing.T) {
+	t.Parallel()
+	h, ctx := newHost(t), t.Context()
+	h.createApp("blog")
+	h.mustDeploy("blog", procfile("web: ok\n"))
+	before := h.giveVolume("data")
+	backup, _ := h.backup(false)
+	later, junk := h.giveVolume("later"), h.giveVolume("junk")
+
+	h.stop()
+	h.dir, h.listen = h.dir+"-restored", heldport.Address(t)
+	if _, err := Restore(ctx, h.dir, testPassphrase, bytes.NewReader(backup)); err != nil {
+		t.Fatal(err)
+	}
+	h.start()
+	if v := h.awaitVolume("data", "is used again", inUse); v.ID != before.ID || v.Node == before.Node {
+		t.Errorf("after the restore: %+v", v)
+	}
+	h.awaitOrphans(later.ID, junk.ID)
+	if v, err := h.client.AdoptVolume(ctx, later.ID, api.AdoptVolume{App: "blog"}); err != nil || v.Name != "later" || v.Missing {
+		t.Fatalf("adopt: %+v, %v", v, err)
+	}
+	wantKind(t, h.client.DestroyOrphanedVolume(ctx, later.ID, "", later.ID), cluster.KindNotFound, "volume")
+	wantKind(t, h.client.DestroyOrphanedVolume(ctx, junk.ID, "", later.ID), cluster.KindInvalid, "confirm")
+	if err := h.client.DestroyOrphanedVolume(ctx, junk.ID, "", junk.ID); err != nil {
+		t.Fatal(err)
+	}
+	h.awaitOrphans()
+	if held := h.agent.disk.heartbeat().Volumes.Held; len(held) != 2 {
+		t.Errorf("the node has %+v", held)
+	}
+}
+
+func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
+	t.Parallel()
+	h, ctx := newHost(t), t.Context()
+	h.createApp("blog")
+	h.mustDeploy("blog", procfile("web: ok\n"))
+	lost := h.giveVolume("data")
+	_, err := h.client.AcceptVolumeLoss(ctx, "blog", "data", api.AcceptVolumeLoss{Confirm: "data"})
+	wantKind(t, err, cluster.KindConflict, "volume_used")
+
+	h.agent.disk.with(func() { h.agent.disk.held[0].Content = cluster.ContentLost })
+	h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
+	want := cluster.Reading{Labels: []string{"app", "blog", "volume", "data"}}
+	want.Add(cluster.MetricVolumeMissing, 1)
+	if got := h.server.volumes.readings(h.server.store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
+		t.Errorf("readings: %+v", got)
+	}
+	id := cluster.VolumeName(lost.ID)
+	if _, err := h.client.AcceptVolumeLoss(ctx, "blog", id, api.AcceptVolumeLoss{Confirm: id}); err != nil {
+		t.Fatal(err)
+	}
+	h.awaitVolume("data", "starts empty", inUse)
+	h.awaitOrphans(lost.ID)
+}
+
+// withTwoNodes returns a server whose node runs blog with the volume data, and another node.
+func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, other *host) {
+	t.Helper()
+	h = newHost(t)
+	h.createApp("blog")
+	by := store.By{Actor: "ann", At: time.Now()}
+	for _, c := range []store.Command{store.CreateVolume{By: by, App: "blog", Name: "data"}, store.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
+		if _, err := h.server.store.Propose(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h.mustDeploy("blog", procfile(process))
+	node, _, err := api.Enter(t.Context(), h.joinString(identity.RoleAgent), newKey(t), api.JoinRequest{Role: identity.RoleAgent, Name: "other", Zone: "a",
+		Address: "10.9.8.7:7443", Apps: true, IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	other = &host{t: t, server: h.server, agent: newStubAgent(t)}
+	other.agent.node, other.agent.zone = node, "a"
+	other.startAgent()
+	t.Cleanup(other.stopAgent)
+	h.await("the other node is up", func() bool {
+		st := h.server.store.State()
+		n, err := st.Node(node.ID)
+		return err == nil && n.State == cluster.NodeUp && st.Settings().FeatureLevel >= cluster.LevelRecovery
+	})
+	return h, h.awaitVolume("data", "is used", inUse), other
+}
+
+func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
+	t.Parallel()
+	h, before, other := withTwoNodes(t, "web: ok\n")
+	wish := api.CopyVolume{Action: api.CopyMove, Name: "data-old", Node: string(other.agent.node.ID)}
+	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", wish, func(api.Progress) {}); err != nil {
+		t.Fatal(err)
+	}
+	h.awaitVolume("data", "is used on the other node", func(v *api.VolumeInfo) bool { return inUse(v) && v.Node == other.agent.node.ID })
+	h.awaitVolume("data-old", "stays", func(v *api.VolumeInfo) bool { return v.ID == before.ID })
+}
+
+// TestANewLeaderRollsBackACopy loses the leader, and the request with it, in each phase of a move and during a clone.
+func TestANewLeaderRollsBackACopy(t *testing.T) {
+	for phase, process := range map[string]string{"stopping": "web: linger gate\n", "copying": "web: ok\n", "cloning": "web: ok\n"} {
+		t.Run(phase, func(t *testing.T) {
+			t.Parallel()
+			h, before, other := withTwoNodes(t, process)
+			var begin store.Command = store.BeginMove{By: platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
+			if phase == "cloning" {
+				begin = store.BeginVolume{By: platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
+			}
+			h.server.volumes.copying("blog", "copy") // of a request that never ends
+			if _, err := h.server.store.Propose(t.Context(), begin); err != nil {
+				t.Fatal(err)
+			}
+			h.awaitVolume("data", "is in that phase", func(v *api.VolumeInfo) bool { return (v.UsedBy == "") == (phase == "copying") })
+			other.stopAgent()
+			h.restart()
+			h.agent.release("gate")
+			h.await("the copy is rolled back", func() bool {
+				st := h.server.store.State()
+				app, _ := st.App("blog")
+				_, gone := st.Volume("blog", "copy")
+				return app != nil && gone != nil && !app.Stops("web") && st.Member("blog", "web") != nil
+			})
+			if v := h.awaitVolume("data", "is used again", inUse); v.ID != before.ID {
+				t.Errorf("after the rollback: %+v", v)
+			}
+		})
+	}
+}
