@@ -91,6 +91,7 @@ var variables = map[string]string{
 	"api/mesh.encMode":    "an immutable CBOR mode; making one per message costs more than the message",
 	"api/mesh.decMode":    "an immutable CBOR mode; making one per message costs more than the message",
 	"store.encoding":      "an immutable CBOR mode: one encoding for log, snapshot and backup",
+	"store.commandTypes":  "the inverse of the registry, computed once and never written",
 	"store.decoding":      "an immutable CBOR mode: one encoding for log, snapshot and backup",
 	"cli.version":         "set by the linker (Makefile)",
 	"router/wire.classes": "a table of all bytes, computed once and never written",

@@ -52,6 +52,8 @@ type AppInfo struct {
 	Wanted     int                 `json:"wanted"`
 	Deployment *cluster.Deployment `json:"deployment,omitempty"` // the active one
 	Release    *cluster.Release    `json:"release,omitempty"`    // the current one
+	// WriteError says why the primary of a service does not commit writes. It does not count as healthy then.
+	WriteError string `json:"write_error,omitempty"`
 	// Last is the newest deployment that has ended.
 	Last *cluster.Deployment `json:"last_deployment,omitempty"`
 }

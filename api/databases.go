@@ -52,14 +52,16 @@ const (
 	StandbySync     = "sync"
 	StandbyOff      = "off"
 	StandbyFailOver = "fail-over"
+	StandbyPause    = "pause"
+	StandbyResume   = "resume"
 	UpgradeBegin    = "begin"
 	UpgradeSwitch   = "switch"
 	UpgradeFinish   = "finish"
 )
 
-// ChangeStandby adds, changes or removes a standby, or lets it take over.
+// ChangeStandby adds, changes or removes a standby, lets it take over, or pauses automatic failover.
 type ChangeStandby struct {
-	Action     string `json:"action" enum:"async,sync,off,fail-over"`
+	Action     string `json:"action" enum:"async,sync,off,fail-over,pause,resume"`
 	Node       string `json:"node,omitempty" doc:"Name or ID of the host for a new standby"`
 	AcceptLoss bool   `json:"accept_loss,omitempty" doc:"Fail over to a standby that is not in step, or remove one that may have the newest data"`
 }

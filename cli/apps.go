@@ -99,6 +99,8 @@ func appState(a *api.AppInfo) (glyph, string) {
 		return idle, "stopped"
 	case a.Wanted == 0:
 		return idle, "scaled to zero"
+	case a.WriteError != "":
+		return bad, "down"
 	case a.Healthy >= a.Wanted:
 		return good, "healthy"
 	case a.Healthy+a.Starting >= a.Wanted:

@@ -183,6 +183,30 @@ func showService(ctx context.Context, in *invocation, s service) error {
 	})
 }
 
+// healthFields returns the lines about faults and failovers that apply to a service.
+func (s service) healthFields() (fields [][2]string) {
+	if s.WriteError != "" {
+		fields = append(fields, [2]string{"Writes", "fail: " + oneLine(s.WriteError)})
+	}
+	if s.Release != nil && s.recipe.Outdated(*s.Service, s.Release) {
+		fields = append(fields, [2]string{"Scripts", "from another version of paas; to renew them: paas services upgrade " + string(s.Name)})
+	}
+	p := s.Pair
+	if p == nil {
+		return fields
+	}
+	if p.Paused {
+		fields = append(fields, [2]string{"Failover", fmt.Sprintf("paused; to resume it: paas services fail-over %s --resume", s.Name)})
+	}
+	if p.LeaseTime() > cluster.PairLease {
+		fields = append(fields, [2]string{"Lease", p.LeaseTime().String() + ", because the hosts are slow"})
+	}
+	if f := p.Failover; f != nil {
+		fields = append(fields, [2]string{"Last failover", f.At.UTC().Format(time.DateTime) + " UTC; " + f.String()})
+	}
+	return fields
+}
+
 // dataFields says where a service's data and its copies are.
 func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo) [][2]string {
 	fields := [][2]string{{"Data", "-"}, {"Standby", "none"}}
@@ -193,6 +217,7 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 			fields[1][1] = fmt.Sprintf("on node %s: %s", volumeNode(&v), s.Pair)
 		}
 	}
+	fields = append(fields, s.healthFields()...)
 	if u := s.Upgrade; u != nil && u.Serves {
 		fields = append(fields, [2]string{"Upgrade", fmt.Sprintf("this service serves; %s is %s", u.Other, u.Phase)})
 	} else if u != nil {

@@ -35,7 +35,10 @@ func serviceCareVerbs() []*verb {
 			run: onService(changeStandby), flags: taskFlags(syncFlag(), dataNodeFlag(), &cli.BoolFlag{Name: "accept-loss", Usage: "remove it also if it may have the newest data"}),
 			about: "A synchronous standby stays one until --sync=false.", examples: []string{"paas services standby db on --sync"}},
 		{name: "fail-over", aliases: []string{"failover"}, summary: "let the standby take over", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(changeStandby),
-			flags: taskFlags(&cli.BoolFlag{Name: "accept-loss", Usage: "also if the standby is not in step"}), examples: []string{"paas services fail-over db"}},
+			flags: taskFlags(&cli.BoolFlag{Name: "accept-loss", Usage: "also if the standby is not in step"},
+				&cli.BoolFlag{Name: api.StandbyPause, Usage: "turn automatic failover off instead, for maintenance"},
+				&cli.BoolFlag{Name: api.StandbyResume, Usage: "turn automatic failover on again"}),
+			examples: []string{"paas services fail-over db", "paas services fail-over db --pause"}},
 		{name: "upgrade", summary: "move to the newest image, or to another major version", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(upgradeService),
 			about: "Without flags the service restarts on the newest image of its major version, the standby first.\nA major upgrade has three steps: --version, --switch, --finish.",
 			flags: taskFlags(&cli.StringFlag{Name: "version", Usage: "copy it to a new service of this major `VERSION`, which follows it"},
@@ -69,6 +72,12 @@ func restoreService(ctx context.Context, in *invocation) (err error) {
 func changeStandby(ctx context.Context, in *invocation, s service) error {
 	wish := api.ChangeStandby{Node: in.String("node"), AcceptLoss: in.Bool("accept-loss")}
 	switch {
+	case in.Bool(api.StandbyPause) && in.Bool(api.StandbyResume), wish.AcceptLoss && (in.Bool(api.StandbyPause) || in.Bool(api.StandbyResume)):
+		return cluster.Invalid("standby", "the standby was not changed").WithHint("give only one of --pause, --resume and --accept-loss")
+	case in.Bool(api.StandbyPause):
+		wish.Action = api.StandbyPause
+	case in.Bool(api.StandbyResume):
+		wish.Action = api.StandbyResume
 	case len(in.args) == 1:
 		wish.Action = api.StandbyFailOver
 	case in.arg(1) == "off":

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"time"
 )
@@ -16,6 +18,97 @@ type Pair struct {
 	Version int64 `json:"version"`
 	// Copy rises when the standby has to copy all data again.
 	Copy int64 `json:"copy,omitempty"`
+
+	// The remaining fields are set from LevelRecovery on.
+
+	// Seeded says that the standby has had a copy of the data. From then on a primary without data is refused.
+	Seeded bool `json:"seeded,omitempty"`
+	// Forced says that the standby takes over although it was not in step.
+	Forced bool `json:"forced,omitempty"`
+	// Paused turns automatic failover off.
+	Paused bool `json:"paused,omitempty"`
+	// Lease is the length of the primary's lease. Fence is the longest lease that may still be in force: it
+	// exceeds Lease until the primary has confirmed a shorter one. Zero means PairLease.
+	Lease time.Duration `json:"lease,omitempty"`
+	Fence time.Duration `json:"fence,omitempty"`
+	// Failover is the last unplanned failover, or nil.
+	Failover *Failover `json:"failover,omitempty"`
+}
+
+// Failover records an unplanned failover and what it lost.
+type Failover struct {
+	At time.Time `json:"at"`
+	// Version is the pair's version at which the standby was promoted; 0 after a later promotion.
+	Version int64 `json:"version"`
+	// Lossless says that the standby had every acknowledged commit.
+	Lossless bool `json:"lossless,omitempty"`
+	// LastCommit is the time of the newest commit that the standby had; zero if unknown.
+	LastCommit time.Time `json:"last_commit,omitzero"`
+	// LostBytes is a lower bound of the log that only the former primary has.
+	LostBytes int64 `json:"lost_bytes,omitempty"`
+	// Counted says that the former primary has returned, and has found LostCommits commits that only it has.
+	Counted     bool  `json:"counted,omitempty"`
+	LostCommits int64 `json:"lost_commits,omitempty"`
+}
+
+// String describes the loss.
+func (f *Failover) String() string {
+	switch {
+	case f.Counted && f.LostCommits == 0:
+		return "no commit was lost"
+	case f.Counted && f.Lossless:
+		return fmt.Sprintf("commits that were still waiting for the standby and were discarded: %d", f.LostCommits)
+	case f.Counted:
+		return fmt.Sprintf("commits lost: %d", f.LostCommits)
+	case f.Lossless:
+		return "the standby had every confirmed commit"
+	}
+	text := "the last commits may be lost"
+	if !f.LastCommit.IsZero() {
+		text = "commits after " + f.LastCommit.UTC().Format(time.DateTime) + " UTC may be lost"
+	}
+	if f.LostBytes > 0 {
+		text += fmt.Sprintf(" (at least %d bytes of log)", f.LostBytes)
+	}
+	return text
+}
+
+// LeaseTime returns the length of the primary's lease.
+func (p *Pair) LeaseTime() time.Duration { return cmp.Or(p.Lease, PairLease) }
+
+// FenceTime returns the longest lease that may be in force.
+func (p *Pair) FenceTime() time.Duration { return max(p.Fence, p.LeaseTime()) }
+
+// Renewed returns p with a higher Version. Versions follow the clock, so they also rise from one standby to the next.
+func (p Pair) Renewed(at time.Time) *Pair {
+	p.Version = max(p.Version+1, at.UnixMilli())
+	return &p
+}
+
+// Moved returns p in a phase, with a Version above after. A move from PairAlone to itself orders a new copy.
+func (p Pair) Moved(phase PairPhase, at time.Time, after int64) *Pair {
+	p.Version = max(p.Version, after)
+	next := p.Renewed(at)
+	next.Phase, next.Since = phase, at
+	switch {
+	case phase == PairAlone && p.Phase == PairAlone:
+		next.Copy = next.Version
+	case phase == PairPromoting:
+		next.Copy = 0
+	}
+	return next
+}
+
+// Recorded returns next, which follows p, with the fields of LevelRecovery that derive from the move.
+func (p *Pair) Recorded(next Pair) *Pair {
+	next.Seeded = p.IsSeeded() || next.IsSeeded()
+	next.Forced = next.Phase == PairFencing && (p.Phase == PairAlone || p.Phase == PairJoining)
+	return &next
+}
+
+// IsSeeded reports whether the standby has had a copy of the data. Records from before LevelRecovery lack Seeded.
+func (p *Pair) IsSeeded() bool {
+	return p.Seeded || p.Phase == PairJoining || p.Phase == PairInStep || p.Phase.ChangesPrimary()
 }
 
 // PairPhase says how far primary and standby depend on each other.
@@ -35,7 +128,7 @@ const (
 	PairUnconfirmed PairPhase = "unconfirmed"
 )
 
-// PairLease is the time for which a primary with a standby in step runs without news that it is still the primary.
+// PairLease is the shortest lease: the time for which a primary whose standby can take over runs unconfirmed.
 const PairLease = 4 * time.Second
 
 // pairSteps lists the phases that may follow each one. Only a person moves a pair from alone or joining to fencing,
@@ -70,7 +163,7 @@ func (p *Pair) String() string {
 	case p.Phase == PairUnconfirmed:
 		return "unknown since the cluster's restore, until both databases answer"
 	case p.Phase == PairEnding:
-		return "is being removed"
+		return "is removed as soon as the primary confirms it"
 	case p.Phase.ChangesPrimary():
 		return "is taking over"
 	}

@@ -60,6 +60,7 @@ type replica struct {
 	leaving bool      // this plan ends it
 	balks   bool      // it does not get a container where it is
 	stuck   bool      // it balks, and could run elsewhere
+	paired  bool      // it is a primary or its standby
 }
 
 // view looks at an app. It is not ok when the release that should run is
@@ -106,7 +107,7 @@ func (p *pass) look(v *appView, a *cluster.Allocation) replica {
 		rel, _ = p.state.Release(a.App, a.Release)
 		v.releases[a.Release] = rel
 	}
-	r := replica{a: a, node: p.world.node(a.Node)}
+	r := replica{a: a, node: p.world.node(a.Node), paired: v.app.Pair != nil}
 	if rel != nil {
 		r.rollout, r.failed = rel.Rollout, rel.State == cluster.ReleaseFailed
 	}
@@ -225,8 +226,9 @@ func (r *replica) evicted() bool {
 // sound reports whether r may keep its slot.
 func (r *replica) sound() bool { return r.fresh && r.present() && !r.evicted() && !r.ailing() }
 
-// ailing reports whether r runs but should be replaced, as its agent says.
-func (r *replica) ailing() bool { return r.a.Observed.Ailing }
+// ailing reports whether r runs but should be replaced, as its agent says. A member of a pair does not
+// listen while it waits for its role or copies data, and a replacement would only start that over.
+func (r *replica) ailing() bool { return r.a.Observed.Ailing && !r.paired }
 
 // healthy reports whether r's check passes.
 func (r *replica) healthy() bool { return r.a.Observed.State == cluster.AllocationHealthy }

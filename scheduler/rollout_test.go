@@ -358,6 +358,27 @@ func TestCrashedOldReplicaDoesNotBlockTheFix(t *testing.T) {
 	wantRuns(t, s, "web.1 v2", "web.2 v2", "web.3 v2")
 }
 
+// A database that copies its primary does not listen, however long that takes.
+func TestMembersOfAPairAreNotReplacedForFailingChecks(t *testing.T) {
+	s := newSim(t)
+	s.node("node-1", "a", memory(1000))
+	name := s.app("db", formation{"web": 1})
+	s.deploy(name, fine, "web")
+	s.settle()
+	s.change(func(d *cluster.Draft) {
+		found, _ := d.State().App(name)
+		app := *found
+		app.Service, app.Pair = &cluster.Service{Kind: "web"}, &cluster.Pair{}
+		d.PutApp(app)
+	})
+	o := s.find(name, "web.1").Observed
+	o.State, o.HealthySince, o.Ailing = cluster.AllocationUnhealthy, time.Time{}, true
+	s.observe(s.find(name, "web.1"), o)
+	if p := s.decide(); !p.Empty() {
+		t.Errorf("the plan is %+v", p)
+	}
+}
+
 // What ails is replaced before it goes; while its replacement does not get well
 // either, it stays, and tries come slower and slower.
 func TestAilingReplicasAreReplacedFirst(t *testing.T) {

@@ -159,6 +159,11 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 			in.Starting++
 		}
 	}
+	if app.Service != nil {
+		if in.WriteError = s.writeError(st, app); in.WriteError != "" {
+			in.Healthy--
+		}
+	}
 	if rel, err := st.Release(app.Name, app.Current); err == nil {
 		in.Release = rel
 		for t := range rel.Processes {

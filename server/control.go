@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/writecheck"
 	"paas/store"
 )
 
@@ -38,6 +39,8 @@ type control struct {
 	// caughtUp is closed when this server has applied all that was committed before
 	// it started: until then its state may be older than what was acknowledged.
 	caughtUp <-chan struct{}
+	// writeChecks holds the results of test writes to databases while this server leads.
+	writeChecks writecheck.Results
 }
 
 // by says for the store who ctx acts for, and which request it is.

@@ -24,6 +24,7 @@ type databaseService struct {
 	cares    sync.Map // *serviceCare by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
 	creations *queue
+	watchers  sync.Map // *pairs.Watcher by the service's name
 }
 
 // newDatabases makes the parts for services and backups.

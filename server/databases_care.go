@@ -33,7 +33,7 @@ func (s *databaseService) careOf(name cluster.AppName) *serviceCare {
 }
 
 func (s *databaseService) part() part {
-	return part{leading: []layer{{"services", s.Run}, {"standbys", s.scripts.watchPairs}}}
+	return part{leading: []layer{{"services", s.Run}, {"standbys", s.watchPairs}}}
 }
 
 // Run keeps the logins, measurements and upgrades of all services up to date until ctx ends.
@@ -53,6 +53,7 @@ func (s *databaseService) Run(ctx context.Context) error {
 		jobs.Go(func() {
 			s.repeat(ctx, time.Second, name, "an upgrade did not go on", func(ctx context.Context) error { return s.settleUpgrade(ctx, name) })
 		})
+		s.checkWrites(ctx, name, &jobs)
 		s.repeat(ctx, measureEvery, name, "a service was not measured", func(ctx context.Context) error { return s.measure(ctx, name) })
 	})
 }
@@ -70,16 +71,13 @@ func (s *databaseService) measure(ctx context.Context, name cluster.AppName) err
 			r.Add(metric, value)
 		}
 	}
-	if app, err := s.store.State().App(name); err == nil && app.Pair != nil {
-		r.Add(cluster.MetricServiceStandby, truth(app.Pair.Phase == cluster.PairInStep))
-	}
 	s.careOf(name).measured.Store(r)
 	return err
 }
 
 // readings returns the newest measurements of all services and backups.
 func (s *databaseService) readings() []cluster.Reading {
-	all := s.archives.readings()
+	all := append(s.archives.readings(), s.healthReadings(s.store.State())...)
 	for _, care := range s.cares.Range {
 		if r := care.(*serviceCare).measured.Load(); r != nil {
 			all = append(all, *r)

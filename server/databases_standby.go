@@ -2,14 +2,17 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/services"
+	"paas/services/failover"
 	"paas/store"
 )
 
@@ -20,9 +23,14 @@ func (s *databaseService) ChangeStandby(ctx context.Context, name cluster.AppNam
 		switch {
 		case err != nil:
 			return "", err
+		case in.Action == api.StandbyPause || in.Action == api.StandbyResume:
+			return s.pauseFailover(ctx, name, in.Action)
 		case app.Pair != nil && app.Pair.Phase == cluster.PairUnconfirmed && !in.AcceptLoss:
-			return "", cluster.Conflict("standby", "the standby of %s was not changed", name).Because("the cluster was restored, and a database that has not answered may have the newest data").
-				WithHint(fmt.Sprintf("start both hosts; see which: paas services info %s\nor give up the standby's data: paas services standby %[1]s off --accept-loss\nor the primary's: paas services fail-over %[1]s --accept-loss", name))
+			return "", cluster.Conflict("standby", "the standby of %s was not changed", name).
+				Because("the cluster was restored, and a database that has not responded may have the newest data").
+				WithHint(fmt.Sprintf("start both hosts; see which: paas services info %s\n"+
+					"or give up the standby's data: paas services standby %[1]s off --accept-loss\n"+
+					"or the primary's: paas services fail-over %[1]s --accept-loss", name))
 		case in.Action == api.StandbyAsync || in.Action == api.StandbySync:
 			return fmt.Sprintf("the standby of %s is in step", name), s.addStandby(ctx, r, name, in)
 		case app.Pair == nil:
@@ -30,15 +38,38 @@ func (s *databaseService) ChangeStandby(ctx context.Context, name cluster.AppNam
 		case in.Action == api.StandbyFailOver:
 			return s.failOver(ctx, r, app, in)
 		}
-		r.step("Telling the primary to go on alone")
-		if app.Pair.Phase != cluster.PairEnding {
-			if err := s.scripts.movePair(ctx, app, cluster.PairEnding, ""); err != nil {
-				return "", err
-			}
-		}
-		_, err = s.awaitApp(ctx, name, func(app *cluster.App) bool { return app.Pair == nil })
-		return fmt.Sprintf("%s has no standby any more; to destroy its data: paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()), err
+		return s.removeStandby(ctx, r, app, in.AcceptLoss)
 	})
+}
+
+// removeStandby waits for the primary to confirm the removal, unless the primary does not run.
+func (s *databaseService) removeStandby(ctx context.Context, r *report, app *cluster.App, acceptLoss bool) (string, error) {
+	w := s.watcherOf(app.Name)
+	primaryRuns := func(app *cluster.App) bool {
+		return s.reachable(app, app.Service.Process()) && w.View().Primary.Status.State != failover.Empty
+	}
+	if err := failover.MayRemove(app.Name, app.Pair, primaryRuns(app), acceptLoss); err != nil {
+		return "", err
+	}
+	r.step("Telling the primary to continue alone")
+	if app.Pair.Phase != cluster.PairEnding {
+		if err := s.movePair(ctx, app, failover.Step{Phase: cluster.PairEnding, After: w.View().NewestOrder()}); err != nil {
+			return "", err
+		}
+	}
+	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, time.Minute))
+	defer cancel()
+	now, err := s.awaitApp(patient, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
+	switch {
+	case err != nil && !errors.Is(err, context.DeadlineExceeded):
+		return "", err
+	case err != nil || now.Pair != nil:
+		r.warn(fmt.Sprintf("the primary has not confirmed it. To serve from the standby instead: "+
+			"paas services fail-over %s --accept-loss", app.Name))
+		return fmt.Sprintf("the standby of %s is stopped, and is removed when the primary is back", app.Name), nil
+	}
+	return fmt.Sprintf("%s has no standby any more; to destroy its data: paas volumes destroy %s -a %[1]s",
+		app.Name, app.Service.StandbyVolume()), nil
 }
 
 // awaitApp waits until done accepts an app.
@@ -81,11 +112,33 @@ func (s *databaseService) addStandby(ctx context.Context, r *report, name cluste
 		r.warn("with fewer than three servers, the database stops when a server is lost that runs its primary or its standby")
 	}
 	r.step("Waiting for the standby on %s to catch up", nodeName(st, node))
-	app, err = s.awaitApp(ctx, name, func(app *cluster.App) bool { return app.Pair == nil || app.Pair.Phase == cluster.PairInStep })
-	if err == nil && app.Pair == nil {
-		return errNoPair
+	return s.awaitInStep(ctx, name)
+}
+
+var errNoPair = errors.New("the service has no standby")
+
+// awaitInStep waits until a standby can take over, or cannot ever.
+func (s *databaseService) awaitInStep(ctx context.Context, name cluster.AppName) error {
+	for {
+		st := s.store.State()
+		app, err := st.App(name)
+		switch v := s.watcherOf(name).View(); {
+		case err != nil:
+			return err
+		case app.Pair == nil:
+			return errNoPair
+		case app.Pair.Phase == cluster.PairInStep:
+			return nil
+		case v.Pair != nil && v.Is(v.Standby, failover.Standby) && v.Mismatched():
+			return cluster.Conflict("standby", "the standby of %s does not follow the primary", name).
+				Because("its volume holds another database, which paas does not overwrite").
+				WithHint(fmt.Sprintf("serve that data: paas services fail-over %s --accept-loss\n"+
+					"or give it up: paas services standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
+		}
+		if err := s.newer(ctx, st, time.Second); err != nil {
+			return err
+		}
 	}
-	return err
 }
 
 // standbyNodeOf returns the node that has a standby's data already, else the one that was asked for, else the best one.
@@ -126,40 +179,4 @@ func nodeBeside(st *cluster.State, primary cluster.NodeID, plan services.Plan, a
 			WithHint("add a host: paas join create")
 	}
 	return node, nil
-}
-
-func (s *databaseService) failOver(ctx context.Context, r *report, app *cluster.App, in api.ChangeStandby) (string, error) {
-	st, refused := s.store.State(), cluster.Conflict("standby", "the standby of %s did not take over", app.Name)
-	standby, phase := st.Member(app.Name, app.Service.Standby()), cluster.PairSwitching
-	back := app.Pair.Phase == cluster.PairPromoting || app.Pair.Phase == cluster.PairUnconfirmed // the standby may be a former primary, which is stopped
-	if standby == nil || standby.Observed.State != cluster.AllocationHealthy && !back {
-		return "", refused.Because("it does not run").WithHint(fmt.Sprintf("see why: paas ps %s\nor go on from a backup: paas services restore %[1]s NEW", app.Name))
-	}
-	if _, err := s.scripts.sessions.Node(standby.Node); err != nil {
-		return "", err
-	}
-	if app.Pair.Phase != cluster.PairInStep {
-		if phase = cluster.PairFencing; !in.AcceptLoss {
-			return "", refused.Because("it is not in step, and may lack commits").WithHint("see since when: paas events -a " + string(app.Name) + "\nwait for it, or give those commits up: add --accept-loss")
-		}
-	}
-	if back {
-		phase = cluster.PairPromoting
-	}
-	r.step("Stopping the primary, and promoting the standby")
-	if err := s.scripts.movePair(ctx, app, phase, "the standby was asked to take over"); err != nil {
-		return "", err
-	}
-	fenced := false
-	now, err := s.awaitApp(ctx, app.Name, func(app *cluster.App) bool {
-		fenced = fenced || app.Pair != nil && app.Pair.Phase == cluster.PairFencing
-		return app.Pair == nil || !app.Pair.Phase.ChangesPrimary()
-	})
-	if fenced && !app.Pair.Sync {
-		r.warn("the primary did not stop in order, so its last commits may be missing")
-	}
-	if err == nil && now.Service.Swapped == app.Service.Swapped {
-		err = refused.Because("it did not get all of the primary's log").WithHint("see why: paas services logs " + string(app.Name))
-	}
-	return fmt.Sprintf("the primary of %s is on %s now", app.Name, nodeName(st, standby.Node)), err
 }

@@ -91,7 +91,7 @@ func (s *nodeService) detail(st *cluster.State, n *cluster.Node) *api.NodeDetail
 		reserve(&d.NodeInfo, st, a)
 		r := api.NodeReplica{AllocationInfo: api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: n.Name, Zone: n.Zone}}
 		if n.Draining {
-			r.Stays = s.stays(a)
+			r.Stays = s.stays(st, a)
 		}
 		d.Replicas = append(d.Replicas, r)
 	}
@@ -99,12 +99,16 @@ func (s *nodeService) detail(st *cluster.State, n *cluster.Node) *api.NodeDetail
 }
 
 // stays says why a replica does not leave its draining node; nil if it is on its way.
-func (s *nodeService) stays(a *cluster.Allocation) []string {
+func (s *nodeService) stays(st *cluster.State, a *cluster.Allocation) []string {
 	switch {
 	case a.Desired != cluster.DesiredRun:
 		return nil
 	case len(a.Mounts) > 0:
-		return []string{"its data is on this node: volume " + string(a.Mounts[0].Name)}
+		if app, err := st.App(a.App); err == nil && app.Pair != nil &&
+			(app.Pair.Phase.ChangesPrimary() || app.Pair.Phase == cluster.PairInStep && st.PrimaryDrains(a)) {
+			return nil // the roles are being swapped
+		}
+		return []string{"its data is on this node: volume " + string(st.MountedVolume(a).Name)}
 	}
 	return s.misfits.whyNot(a)
 }
@@ -220,7 +224,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			return nil
 		}
 		if w.misfits.at() == st.Index() && stuck(st, d) {
-			return unmoved(d)
+			return unmoved(st, d)
 		}
 		select {
 		case <-w.store.Changed(st.Index()):
@@ -277,12 +281,12 @@ func stuck(st *cluster.State, d *api.NodeDetail) bool {
 }
 
 // unmoved says of each replica that is left why it can go nowhere.
-func unmoved(d *api.NodeDetail) error {
+func unmoved(st *cluster.State, d *api.NodeDetail) error {
 	hint := "they serve on, and leave as soon as there is room"
 	var held []string
 	for i := range d.Replicas {
 		if a := &d.Replicas[i].Allocation; len(a.Mounts) > 0 {
-			held = append(held, cluster.DetachAdvice(a.App, a.Mounts[0].Name))
+			held = append(held, st.EvacuationAdvice(st.MountedVolume(a)))
 		}
 	}
 	switch {
@@ -290,10 +294,9 @@ func unmoved(d *api.NodeDetail) error {
 		hint = "they serve on here"
 		fallthrough
 	case len(held) > 0:
-		hint += "; what has a volume leaves only without it: back its data up, then " + strings.Join(held, " and ") +
-			" (it starts elsewhere with no data, which stays on " + d.Name + ")"
+		hint += "; to move those with a volume:\n" + strings.Join(held, "\n")
 	}
 	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s can go nowhere", plural(len(d.Replicas), "replica", "replicas"), d.Name).
 		Because("%s", whyEach(d.Replicas)).
-		WithHint(hint + "; give up with: paas nodes uncordon " + d.Name)
+		WithHint(hint + "\ngive up with: paas nodes uncordon " + d.Name)
 }

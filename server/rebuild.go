@@ -41,6 +41,9 @@ func (s *buildService) again(app *cluster.App, since time.Time) (job, error) {
 	j := job{app: app.Name, commit: rel.Commit, description: "Rebuild of " + rel.Version.String(), renew: since, serves: rel.Image}
 	if app.Service != nil {
 		j.plan = new(services.PlanOf(*app.Service, rel))
+		if recipe, err := services.Find(app.Service.Kind); err == nil && recipe.Outdated(*app.Service, rel) {
+			j.serves = cluster.Image{} // the same image is released again, with this version's scripts
+		}
 	}
 	switch pushed, prebuilt := keptSource(st, rel); {
 	case prebuilt != "":

@@ -26,7 +26,7 @@ func TestWhatAVolumeHoldsIsToldHowToLeave(t *testing.T) {
 	} {
 		d := &api.NodeDetail{NodeInfo: api.NodeInfo{Node: cluster.Node{Name: "h3"}}, Replicas: c.on}
 		var e *cluster.Error
-		if !errors.As(unmoved(d), &e) {
+		if !errors.As(unmoved(&cluster.State{}, d), &e) {
 			t.Fatal("no error")
 		}
 		if room, detach := strings.Contains(e.Hint, "room"), strings.Contains(e.Hint, "paas volumes detach data -a own"); room != c.room || detach != c.detach {
@@ -57,7 +57,7 @@ func TestReplicasOfADrainingNodeSayWhyTheyStay(t *testing.T) {
 		"it has a volume": {replica("blog", 1, func(a *cluster.Allocation) { a.Mounts = []cluster.Mount{{Name: "data"}} }),
 			"its data is on this node: volume data"},
 	} {
-		if got := strings.Join(s.stays(c.a), "; "); got != c.want {
+		if got := strings.Join(s.stays(&cluster.State{}, c.a), "; "); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

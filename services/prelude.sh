@@ -4,10 +4,13 @@ state=$(printf %s "$PEER_PASSWORD" | sha256sum)
 state=$path/.paas-${state:0:12}
 shared=/dev/shm/paas
 fail() { echo "$*" >&2; exit 1; }
+# refuse ends a start script that cannot take its role. The container stays, so that it can get another order.
+wrong_role=78
+refuse() { echo "paas: $*" >&2; exit "$wrong_role"; }
 # result tells paas the outcome of a script whose output is data.
 result() { echo "= $*" >&2; }
 # save replaces a file with its input, durably.
-save() { cat >"$1.new"; sync "$1.new"; mv "$1.new" "$1"; sync "${1%/*}"; }
+save() { cat >"$1.new" && sync "$1.new" && mv "$1.new" "$1" && sync "${1%/*}"; }
 # scratch enters a folder that is removed at the end. It removes those that killed scripts left.
 scratch() {
   for left in "/tmp/paas-$1".*; do [ -d "/proc/${left##*.}" ] || rm -rf "$left"; done
@@ -26,6 +29,7 @@ join_parts() {
 # clock sets $now to the hundredths of a second since the host started. They count while it is suspended, too.
 clock() { read -r now _ </proc/uptime; now=$((10#${now/./})); }
 # read_role sets $ordered, $role and $copy to the last order. Without one, a standby's volume waits.
+# For the role free, $copy is 1 if the service has a standby.
 read_role() {
   ordered=0 role=${PAAS_STANDBY:+stop} copy=0
   role=${role:-free}
@@ -33,3 +37,6 @@ read_role() {
 }
 # share replaces a small file that the supervisor and the leader's shell pass news in.
 share() { echo "$2" >"$shared-$1.$BASHPID"; mv "$shared-$1.$BASHPID" "$shared-$1"; }
+# Recipes may override these: the title of processes that only send the log, and whether commits wait for the standby.
+sender=
+stalled() { false; }

@@ -12,6 +12,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"paas/cluster"
+	"paas/services/failover"
 )
 
 // files has one directory per kind. Its files are merged into one Recipe.
@@ -125,9 +126,7 @@ func (r *Recipe) UserAfter(user string) string {
 }
 
 const (
-	// stopTime lets a database write what it has in memory.
-	stopTime = 2 * time.Minute
-	// recoveryTime lets it replay its log after a crash.
+	// recoveryTime lets a database replay its log after a crash.
 	recoveryTime = 30 * time.Minute
 	// copyTime lets a standby copy its primary.
 	copyTime = 24 * time.Hour
@@ -136,10 +135,16 @@ const (
 // Release returns the process table and the rollout of a service.
 func (r *Recipe) Release(s cluster.Service, plan Plan) (map[cluster.ProcessType]cluster.Process, cluster.Rollout) {
 	process := cluster.Process{Command: r.shell(s, supervise, strconv.FormatInt(plan.MemoryBytes>>20, 10)), Port: r.Port, MemoryBytes: plan.MemoryBytes,
-		StopGrace: stopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
+		StopGrace: failover.StopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
 	processes := map[cluster.ProcessType]cluster.Process{s.Process(): process}
 	if r.Has(Follow) {
 		processes[s.Standby()] = process
 	}
-	return processes, cluster.Rollout{Deadline: stopTime + recoveryTime}
+	return processes, cluster.Rollout{Deadline: failover.StopTime + recoveryTime}
+}
+
+// Outdated reports whether a release of a service has the scripts of another version of paas.
+func (r *Recipe) Outdated(s cluster.Service, release *cluster.Release) bool {
+	current, _ := r.Release(s, PlanOf(s, release))
+	return !slices.Equal(current[s.Process()].Command, release.Processes[s.Process()].Command)
 }

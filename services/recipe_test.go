@@ -32,7 +32,7 @@ func TestEveryRecipeMakesAValidRelease(t *testing.T) {
 			t.Errorf("%s: URL %v, %v", kind, u, err)
 		}
 		for script := range r.Scripts {
-			if said, err := exec.Command("bash", "-nc", r.Command(cluster.Service{}, script)[2]+"\n"+supervise+obey).CombinedOutput(); err != nil {
+			if said, err := exec.Command("bash", "-nc", r.Command(cluster.Service{}, script)[2]+"\n"+supervise+obey+probe).CombinedOutput(); err != nil {
 				t.Errorf("%s: %s", kind, said)
 			}
 		}
@@ -55,5 +55,19 @@ func TestOnlyAWholeDumpIsLoaded(t *testing.T) {
 		if got, err := cmd.Output(); string(got) != want || (err != nil) != (want == "") {
 			t.Errorf("%q: loaded %q, %v", input, got, err)
 		}
+	}
+}
+
+func TestReleasesOfOtherVersionsAreRecognized(t *testing.T) {
+	r, _ := Find("postgres")
+	s, _ := r.Service("")
+	processes, _ := r.Release(s, plans[0])
+	release, current := &cluster.Release{Processes: processes}, processes[s.Process()]
+	if r.Outdated(s, release) || !Yields(current) {
+		t.Error("a new release counts as outdated")
+	}
+	current.Command = []string{"bash", "-c", "start"}
+	if processes[s.Process()] = current; !r.Outdated(s, release) || Yields(current) {
+		t.Error("other scripts count as current")
 	}
 }

@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
 	"paas/cluster"
+	"paas/services/failover"
 )
 
 // Script names a script of a recipe. Each one is a function of bash, and may call others.
@@ -33,6 +35,8 @@ const (
 	// $2 is "newest" if that is the log's end. If $3 is "check", it checks the data, and its result says what it found.
 	Restore Script = "restore"
 
+	Commit Script = "commit" // commits a write that changes no data of apps
+
 	Follow Script = "follow" // lets a standby follow the primary
 	Flush  Script = "flush"  // writes what is in memory, so that the next stop is short
 
@@ -49,6 +53,8 @@ const (
 const (
 	// LogLost is an exit code of Log.
 	LogLost = 3
+	// DiskHung and DiskFull are exit codes of ProbeDisk and ProbeCommit.
+	DiskHung, DiskFull = 3, 4
 	// ResultMark begins the line of a script's standard error that holds its result.
 	ResultMark = "= "
 )
@@ -60,6 +66,8 @@ var (
 	supervise string
 	//go:embed obey.sh
 	obey string
+	//go:embed probe.sh
+	probe string
 )
 
 // Has reports whether the recipe has a script.
@@ -74,8 +82,24 @@ func (r *Recipe) Command(s cluster.Service, script Script, args ...string) []str
 	return r.shell(s, main, args...)
 }
 
-// Obey returns the argument vector of the shell that takes Orders.
+// Obey returns the argument vector of the shell that takes the orders of package failover.
 func (r *Recipe) Obey(s cluster.Service) []string { return r.shell(s, obey) }
+
+// ProbeDisk returns the argument vector that tests within a time limit whether a member's volume takes a write.
+func (r *Recipe) ProbeDisk(s cluster.Service, limit time.Duration) []string {
+	return r.shell(s, probe, strconv.Itoa(int(limit.Seconds())), "disk")
+}
+
+// ProbeCommit is like ProbeDisk, but the database also has to commit a write.
+func (r *Recipe) ProbeCommit(s cluster.Service, limit time.Duration) []string {
+	return r.shell(s, probe, strconv.Itoa(int(limit.Seconds())), "primary")
+}
+
+// Yields reports whether a primary that runs a process gives up its lease when its standby asks for that. The
+// scripts of a process are those of the version of paas that made its release.
+func Yields(p cluster.Process) bool {
+	return slices.ContainsFunc(p.Command, func(arg string) bool { return strings.Contains(arg, "\nyields=yes\n") })
+}
 
 var (
 	commentRE = cluster.Pattern(`(?m)^\s*#.*\n`)
@@ -95,12 +119,9 @@ func (r *Recipe) shell(s cluster.Service, main string, args ...string) []string 
 		}
 	}
 	facts := fmt.Sprintf("version=%s path=%s stop_signal=%s lease=%d primary=%s other=%s cache=%s\n", s.Version, r.Path, r.Signal,
-		cluster.PairLease/clockUnit, cluster.PrimaryLink("").Address(), cluster.UpgradeLink("").Address(), map[bool]string{true: "yes"}[s.Cache])
+		cluster.PairLease/failover.ClockUnit, cluster.PrimaryLink("").Address(), cluster.UpgradeLink("").Address(), map[bool]string{true: "yes"}[s.Cache])
 	return slices.Concat([]string{"bash", "-c", commentRE().ReplaceAllString(facts+prelude+r.Common, "") + main, r.Kind}, args)
 }
-
-// clockUnit is that of the clock in prelude.sh.
-const clockUnit = 10 * time.Millisecond
 
 const (
 	// wholeInput saves the input in the file $dump. It fails unless InputEnd follows the

@@ -153,7 +153,7 @@ func (c RemoveNode) busy(s *cluster.State, n *cluster.Node) error {
 		}
 		live++
 		if len(a.Mounts) > 0 {
-			held = append(held, cluster.DetachAdvice(a.App, a.Mounts[0].Name))
+			held = append(held, s.EvacuationAdvice(s.MountedVolume(a)))
 		}
 	}
 	if live == 0 {
@@ -161,11 +161,11 @@ func (c RemoveNode) busy(s *cluster.State, n *cluster.Node) error {
 	}
 	hint := "move them away first: paas nodes drain " + n.Name + " --watch"
 	if len(held) > 0 {
-		hint = "back up the data of volumes, then " + strings.Join(held, " and ")
+		hint = "move the replicas with a volume:\n" + strings.Join(held, "\n")
 		if len(held) < live {
-			hint += "; move the others away: paas nodes drain " + n.Name + " --watch"
+			hint += "\nmove the others away: paas nodes drain " + n.Name + " --watch"
 		}
-		hint += "; or lose all that with --force"
+		hint += "\nor lose all that with --force"
 	}
 	what := "1 replica"
 	if live > 1 {
@@ -187,7 +187,7 @@ func (c RemoveNode) dataBehind(s *cluster.State, n *cluster.Node) error {
 		}
 		names = append(names, fmt.Sprintf("%s of app %s", v.Name, v.App))
 		if v.Attached() {
-			held = append(held, cluster.DetachAdvice(v.App, v.Name))
+			held = append(held, s.EvacuationAdvice(v))
 		}
 	}
 	if len(names) == 0 {
@@ -195,7 +195,7 @@ func (c RemoveNode) dataBehind(s *cluster.State, n *cluster.Node) error {
 	}
 	hint := "back up what is needed, and remove it all the same with --force; the data stays on its disk"
 	if len(held) > 0 {
-		hint += "\nwhat has a volume there runs nowhere else before " + strings.Join(held, " and ")
+		hint += "\nto run its replicas elsewhere:\n" + strings.Join(held, "\n")
 	}
 	return cluster.Conflict("node_volumes", "node %s cannot be removed yet", n.Name).
 		Because("it has the data of volume %s, which nobody would reach any more", strings.Join(names, ", ")).WithHint(hint)

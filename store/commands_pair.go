@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"time"
 
 	"paas/cluster"
 )
@@ -24,6 +25,33 @@ type MovePair struct {
 	Phase   cluster.PairPhase
 	// Why becomes an event; "" makes none.
 	Why string
+	// After is a version that the new one has to exceed, and Failover the report of a promotion. Both need
+	// cluster.LevelRecovery.
+	After    int64             `json:",omitempty"`
+	Failover *cluster.Failover `json:",omitempty"`
+}
+
+// PauseFailover turns the automatic failover of a service off, or on again.
+type PauseFailover struct {
+	By
+	App    cluster.AppName
+	Paused bool
+}
+
+// SetLease changes the lease of a pair. It is refused unless the pair still has Version.
+type SetLease struct {
+	By
+	App          cluster.AppName
+	Version      int64
+	Lease, Fence time.Duration
+}
+
+// CountLoss completes the report of the failover at Version with the commits that only the former primary has.
+type CountLoss struct {
+	By
+	App     cluster.AppName
+	Version int64
+	Commits int64
 }
 
 func (c SetStandby) apply(d *cluster.Draft) (Outcome, error) {
@@ -44,8 +72,10 @@ func (c SetStandby) apply(d *cluster.Draft) (Outcome, error) {
 	case app.Pair.Sync == c.Sync && app.Pair.Phase != cluster.PairEnding:
 		return Outcome{}, errUnchanged
 	}
-	app.Pair = c.inPhase(*app.Pair, cluster.PairAlone)
-	app.Pair.Sync = c.Sync
+	seeded := app.Pair.IsSeeded()
+	app.Pair = app.Pair.Renewed(c.At)
+	app.Pair.Phase, app.Pair.Since, app.Pair.Sync = cluster.PairAlone, c.At, c.Sync
+	app.Pair.Seeded = seeded && d.State().Settings().FeatureLevel >= cluster.LevelRecovery
 	d.PutApp(app)
 	kind := map[bool]string{false: "an asynchronous", true: "a synchronous"}[c.Sync]
 	c.event(d, cluster.Event{Action: "standby.set", App: c.App, Text: fmt.Sprintf("%s gets %s standby", c.App, kind)})
@@ -73,14 +103,9 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 	return nil
 }
 
-// inPhase returns p in a phase. Versions follow the clock, so that they also rise from one standby to the next.
-func (b By) inPhase(p cluster.Pair, phase cluster.PairPhase) *cluster.Pair {
-	p.Phase, p.Since, p.Version = phase, b.At, max(p.Version+1, b.At.UnixMilli())
-	return &p
-}
-
 func pairIsBusy(app *cluster.App) error {
-	return cluster.Conflict("standby", "the standby of %s was not changed", app.Name).Because("its state is changing").WithHint("try again in a moment; see: paas services info " + string(app.Name))
+	return cluster.Conflict("standby", "the standby of %s was not changed", app.Name).Because("its state is changing").
+		WithHint("try again; see the state with: paas services info " + string(app.Name))
 }
 
 func (c MovePair) apply(d *cluster.Draft) (Outcome, error) {
@@ -92,18 +117,25 @@ func (c MovePair) apply(d *cluster.Draft) (Outcome, error) {
 	if was == nil || was.Version != c.Version || !was.Phase.LeadsTo(c.Phase) {
 		return Outcome{}, pairIsBusy(&app)
 	}
-	app.Pair = c.inPhase(*was, c.Phase)
+	app.Pair = was.Moved(c.Phase, c.At, c.After)
+	if d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+		app.Pair = was.Recorded(*app.Pair)
+	}
+	if c.Failover != nil {
+		report := *c.Failover
+		report.At, report.Version = c.At, app.Pair.Version
+		app.Pair.Failover = &report
+	} else if was.Failover != nil && c.Phase == cluster.PairPromoting { // the next count belongs to this promotion
+		app.Pair.Failover = new(*was.Failover)
+		app.Pair.Failover.Version = 0
+	}
 	switch c.Phase {
-	case cluster.PairAlone:
-		if was.Phase == cluster.PairAlone {
-			app.Pair.Copy = app.Pair.Version
-		}
 	case cluster.PairPromoting:
 		if err := swapNames(d, c.App, s.Volume(), s.StandbyVolume()); err != nil {
 			return Outcome{}, err
 		}
 		s.Swapped = !s.Swapped
-		app.Service, app.Pair.Copy = &s, 0
+		app.Service = &s
 	case cluster.PairEnded:
 		changeVolume(d, c.App, s.StandbyVolume(), func(v *cluster.Volume) { v.Process, v.Path = "", "" })
 		app.Pair, app.Formation = nil, cluster.CloneConfig(app.Formation)
@@ -113,5 +145,81 @@ func (c MovePair) apply(d *cluster.Draft) (Outcome, error) {
 	if c.Why != "" {
 		c.event(d, cluster.Event{Action: "standby." + string(c.Phase), App: c.App, Text: c.Why})
 	}
+	return Outcome{}, nil
+}
+
+// pairedService returns a copy of a service that has a standby, with a copy of its pair.
+func pairedService(d *cluster.Draft, name cluster.AppName) (cluster.App, error) {
+	app, err := liveService(d, name)
+	if err != nil {
+		return app, err
+	}
+	if app.Pair == nil {
+		return app, cluster.Conflict("standby", "%s has no standby", name).
+			WithHint(fmt.Sprintf("add one: paas services standby %s on", name))
+	}
+	app.Pair = new(*app.Pair)
+	return app, nil
+}
+
+func (c PauseFailover) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := pairedService(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if app.Pair.Paused == c.Paused {
+		return Outcome{}, errUnchanged
+	}
+	// A new version refuses a failover that was decided before the pause.
+	if app.Pair.Phase == cluster.PairInStep {
+		app.Pair = app.Pair.Renewed(c.At)
+	}
+	app.Pair.Paused = c.Paused
+	d.PutApp(app)
+	verb := "resumed"
+	if c.Paused {
+		verb = "paused"
+	}
+	c.event(d, cluster.Event{Action: "standby." + verb, App: c.App, Text: "automatic failover is " + verb})
+	return Outcome{}, nil
+}
+
+func (c SetLease) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := pairedService(d, c.App)
+	switch {
+	case err != nil:
+		return Outcome{}, err
+	case app.Pair.Version != c.Version:
+		return Outcome{}, pairIsBusy(&app)
+	case c.Lease < cluster.PairLease || c.Fence < c.Lease:
+		return Outcome{}, cluster.Invalid("standby", "a lease of %s with a fence of %s is not valid", c.Lease, c.Fence)
+	}
+	if c.Lease != app.Pair.LeaseTime() {
+		app.Pair = app.Pair.Renewed(c.At)
+		c.event(d, cluster.Event{Action: "standby.lease", App: c.App,
+			Text: fmt.Sprintf("the primary's lease is now %s, to match the speed of the hosts", c.Lease)})
+	}
+	app.Pair.Lease, app.Pair.Fence = c.Lease, c.Fence
+	d.PutApp(app)
+	return Outcome{}, nil
+}
+
+func (c CountLoss) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := pairedService(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if f := app.Pair.Failover; f == nil || f.Version != c.Version || f.Counted {
+		return Outcome{}, errUnchanged
+	}
+	report := *app.Pair.Failover
+	report.Counted, report.LostCommits = true, c.Commits
+	app.Pair.Failover = &report
+	d.PutApp(app)
+	text := "the former primary is back; " + report.String()
+	if c.Commits > 0 {
+		text += "; they stay for 7 days in a directory diverged-* on volume " + string(app.Service.StandbyVolume())
+	}
+	c.event(d, cluster.Event{Action: "standby.loss", App: c.App, Text: text})
 	return Outcome{}, nil
 }

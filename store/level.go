@@ -30,6 +30,9 @@ func levelNeeded(c Command) int {
 	if u, ok := c.(UpdateApp); ok && u.Folder != nil { // older servers would build the root instead
 		level = max(level, 3)
 	}
+	if m, ok := c.(MovePair); ok && (m.After != 0 || m.Failover != nil) {
+		level = max(level, cluster.LevelRecovery)
+	}
 	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without them it would be an admin's
 		level = max(level, cluster.LevelPeople)
 	}

@@ -100,6 +100,9 @@ const (
 	typeAcceptVolumeLoss
 	typeBeginMove
 	typeRollBackCopy
+	typePauseFailover
+	typeSetLease
+	typeCountLoss
 	typesEnd // keep last
 )
 
@@ -203,6 +206,9 @@ var registry = [typesEnd]struct {
 	typeAcceptVolumeLoss:  {AcceptVolumeLoss{}, 4},
 	typeBeginMove:         {BeginMove{}, 4},
 	typeRollBackCopy:      {RollBackCopy{}, 4},
+	typePauseFailover:     {PauseFailover{}, 4},
+	typeSetLease:          {SetLease{}, 4},
+	typeCountLoss:         {CountLoss{}, 4},
 }
 
 // commandTypes is the inverse of registry.

@@ -77,6 +77,9 @@ func checkVolumes(rt *rapid.T, before, after *cluster.State, c Command) {
 		}
 		_, destroys := c.(DestroyVolume)
 		_, forgets := c.(ForgetVolumes)
+		if removed, ok := c.(RemoveNode); ok && removed.ID == old.Node {
+			forgets = true
+		}
 		if _, rollsBack := c.(RollBackCopy); rollsBack && old.Incomplete {
 			destroys = true
 		}

@@ -1,0 +1,63 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// checkWrites starts the test writes to both members of a service.
+func (s *databaseService) checkWrites(ctx context.Context, name cluster.AppName, jobs *sync.WaitGroup) {
+	app, _, err := serviceIn(s.store.State(), name)
+	if err != nil {
+		return // it was destroyed meanwhile
+	}
+	run := func(ctx context.Context, member *cluster.Allocation, command []string) (int, string, error) {
+		_, err := script{}.over(func(t mesh.Terminal) (int, error) { return s.scripts.exec(ctx, member, command, t) })
+		if failed, ok := errors.AsType[*scriptError](err); ok {
+			return failed.code, failed.Error(), nil
+		}
+		return 0, "", err
+	}
+	for _, t := range []cluster.ProcessType{app.Service.Process(), app.Service.Standby()} {
+		jobs.Go(func() { s.writeChecks.Watch(ctx, s.store.State, name, t, run) })
+	}
+}
+
+// writeError says why a service's primary does not commit although its replica counts as healthy; "" if nothing is
+// known against it.
+func (c *control) writeError(st *cluster.State, app *cluster.App) string {
+	primary := st.Member(app.Name, app.Service.Process())
+	if primary == nil || primary.Observed.State != cluster.AllocationHealthy {
+		return ""
+	}
+	if n, err := st.Node(primary.Node); err != nil || n.State == cluster.NodeDown {
+		return "its node is down"
+	}
+	return c.writeChecks.Of(primary).Error
+}
+
+// healthReadings returns the metrics of test writes and failovers.
+func (s *databaseService) healthReadings(st *cluster.State) (all []cluster.Reading) {
+	for app := range st.Apps() {
+		if app.Service == nil || app.Current == 0 || app.Quantity(app.Service.Process()) == 0 {
+			continue
+		}
+		r := cluster.Reading{Labels: []string{"app", string(app.Name)}}
+		primary := st.Member(app.Name, app.Service.Process())
+		runs := primary != nil && primary.Observed.State == cluster.AllocationHealthy
+		r.Add(cluster.MetricServiceWritable, truth(runs && s.writeError(st, app) == ""))
+		if p := app.Pair; p != nil {
+			r.Add(cluster.MetricServiceStandby, truth(p.Phase == cluster.PairInStep))
+			r.Add(cluster.MetricServicePaused, truth(p.Paused))
+			if p.Failover != nil {
+				r.Add(cluster.MetricServiceFailover, float64(p.Failover.At.Unix()))
+			}
+		}
+		all = append(all, r)
+	}
+	return all
+}
