@@ -1,0 +1,230 @@
+//go:build e2e && faults
+
+package e2e
+
+import (
+	"syscall"
+	"testing"
+	"time"
+)
+
+const synchronous, asynchronous = true, false
+
+func TestFaultPairOnServers(t *testing.T) { pairScenarios(t, plan{kind: "pairs", servers: 3}) }
+func TestFaultPairOnAgents(t *testing.T) {
+	pairScenarios(t, plan{kind: "paira", servers: 1, agents: 2})
+}
+
+func pairScenarios(t *testing.T, p plan) {
+	b := newPairBed(newFleet(t, p), "h1", "h2", "h3")
+	b.scenario(t, "sync primary cut off, clients cancel", synchronous, b.isolated(b.lostNothing))
+	b.scenario(t, "sync primary paused", synchronous, b.paused(b.lostNothing))
+	b.scenario(t, "sync standby lost", synchronous, b.standbyLost)
+	b.scenario(t, "primary cut from the third host", synchronous, b.cutFromThird)
+	b.scenario(t, "drain", synchronous, b.drained)
+	b.scenario(t, "async paas stopped", asynchronous, b.paasStopped)
+	b.scenario(t, "async primary cut off", asynchronous, b.isolated(b.reportsLoss))
+	b.scenario(t, "async primary paused", asynchronous, b.paused(b.reportsLoss))
+	b.scenario(t, "failover paused", asynchronous, b.failoverPaused)
+	b.scenario(t, "second loss", synchronous, b.secondLoss)
+	b.scenario(t, "pair parted, then primary lost", synchronous, b.partedThenLost)
+	b.scenario(t, "empty volume", synchronous, b.emptyVolume)
+	b.scenario(t, "starved hosts", synchronous, b.starved)
+}
+
+func (b *pairBed) isolated(check func()) func(*testing.T) {
+	return func(t *testing.T) {
+		b.bed.must(t, "cut", b.primary.index)
+		b.failsOver()
+		b.bed.must(t, "heal")
+		b.inStep("db")
+		check()
+		b.prints("database-failover", "alerts", "--json")
+	}
+}
+
+func (b *pairBed) paused(check func()) func(*testing.T) {
+	return func(*testing.T) {
+		func() {
+			defer b.primary.freeze()()
+			b.failsOver()
+		}()
+		b.inStep("db")
+		check()
+	}
+}
+
+func (b *pairBed) standbyLost(*testing.T) {
+	b.standby.powerOff()
+	b.prints(`"alone"`, "services", "info", "db", "--json")
+	b.commits(b.third)
+	b.standby.powerOn()
+	b.stays()
+	b.lostNothing()
+}
+
+// cutFromThird parts the primary from the leader if that is the third host. The standby renews the lease then.
+func (b *pairBed) cutFromThird(t *testing.T) {
+	b.bed.must(t, "cut", b.primary.index, b.third.index)
+	<-time.After(45 * time.Second)
+	b.commits(b.standby)
+	b.bed.must(t, "heal")
+	b.inStep("db")
+	b.lostNothing()
+}
+
+func (b *pairBed) drained(t *testing.T) {
+	b.fails("paas services fail-over db", "nodes", "remove", b.primary.name, "--yes")
+	b.fails("paas services standby db off; paas volumes destroy postgres-17-standby", "nodes", "drain", b.primary.name, "--watch")
+	b.failsOver()
+	b.must(b.home, "nodes", "uncordon", b.primary.name)
+	b.lostNothing()
+}
+
+func (b *pairBed) paasStopped(*testing.T) {
+	b.primary.end(syscall.SIGTERM)
+	b.failsOver()
+	b.primary.start()
+	b.inStep("db")
+	b.lostNothing()
+}
+
+func (b *pairBed) failoverPaused(*testing.T) {
+	b.must(b.home, "services", "fail-over", "db", "--pause")
+	b.primary.powerOff()
+	b.prints("its node is down", "services", "info", "db")
+	<-time.After(10 * time.Second)
+	b.primary.powerOn()
+	b.commits(b.third)
+	b.stays()
+	b.must(b.home, "services", "fail-over", "db", "--resume")
+	b.lostNothing()
+}
+
+// secondLoss loses the new primary before the former one has rejoined.
+func (b *pairBed) secondLoss(t *testing.T) {
+	b.primary.powerOff()
+	b.failsOver()
+	between := b.newestAck().row
+	b.standby.powerOff()
+	b.primary.powerOn()
+	b.allUp(time.Minute)
+	b.prints("--accept-loss", "services", "fail-over", "db")
+	b.fails("paas services fail-over db --accept-loss", "services", "standby", "db", "off")
+	contains(t, "the forced failover", b.told("services", "fail-over", "db", "--accept-loss"), "may be lost")
+	b.commits(b.third)
+	b.standby.powerOn()
+	b.inStep("db")
+	b.reportsLoss()
+	b.bed.must(t, "exec", b.standby.index, "sh", "-c", `grep -rqF "$1" "$0"/17/diverged-*`, b.standby.volumeDir("db"), between)
+	b.must(b.home, "services", "backup", "db", "--verify")
+}
+
+// partedThenLost loses the primary when its standby has been ordered to copy it, and removes the standby by mistake.
+func (b *pairBed) partedThenLost(t *testing.T) {
+	before := b.sql("db", "select max(id) from acks")
+	b.bed.must(t, "cut", b.primary.index, b.standby.index)
+	b.await("a new copy is ordered", 4*time.Minute, func() string {
+		<-time.After(2 * time.Second)
+		out, _, _ := b.paas(b.home, "events", "-a", "db", "-n", "1")
+		return lacks(out, "copies all data again")
+	})
+	b.lostNothing()
+	b.primary.powerOff()
+	b.bed.must(t, "heal", b.standby.index)
+	b.allUp(time.Minute)
+	contains(t, "the removal", b.told("services", "standby", "db", "off", "--accept-loss"), "fail-over db --accept-loss")
+	b.must(b.home, "services", "fail-over", "db", "--accept-loss")
+	contains(t, "the standby's data", b.sql("db", "select id from acks"), before)
+	b.primary.powerOn()
+	b.inStep("db")
+	b.reportsLoss()
+}
+
+// emptyVolume boots the primary's host first after a power loss, without its disk.
+func (b *pairBed) emptyVolume(t *testing.T) {
+	dir := b.primary.volumeDir("db")
+	b.bed.must(t, "kill", b.primary.index, b.standby.index)
+	b.bed.must(t, "start", b.primary.index, b.standby.index)
+	b.primary.pid, b.standby.pid = 0, 0
+	b.bed.must(t, "exec", b.primary.index, "sh", "-c", `mv "$0" "$0.unmounted" && mkdir "$0"`, dir)
+	b.primary.start()
+	<-time.After(15 * time.Second)
+	b.standby.start()
+	b.failsOver()
+	b.lostNothing()
+	b.prints("volume-missing", "alerts", "--json")
+	b.bed.must(t, "exec", b.primary.index, "sh", "-c", `rmdir "$0" && mv "$0.unmounted" "$0"`, dir)
+	b.inStep("db")
+}
+
+// starved lets the primary's host run for 1 s of every 4 s.
+func (b *pairBed) starved(t *testing.T) {
+	for began := time.Now(); time.Since(began) < 100*time.Second; {
+		thaw := b.primary.freeze()
+		<-time.After(3 * time.Second)
+		thaw()
+		ran := time.Now()
+		if <-time.After(time.Second); time.Since(began) > 40*time.Second && len(b.acks(nil, ran.Add(-8*time.Second))) == 0 {
+			t.Errorf("no commit in two turns of the host, after %v", time.Since(began).Round(time.Second))
+		}
+	}
+	contains(t, "the service", b.told("services", "info", "db"), "because the hosts are slow")
+	b.stays()
+	b.lostNothing()
+}
+
+// TestFaultPairDisks gives each database host a small file system for its volumes.
+func TestFaultPairDisks(t *testing.T) {
+	f := newFleet(t, plan{kind: "disks", servers: 3})
+	for _, m := range f.members[1:] {
+		f.bed.must(t, "exec", m.index, "sh", "-ec",
+			`cd "$HOST_DATA"; truncate -s 900M volumes.img; mkfs.ext4 -qF -m0 volumes.img; mount -o loop volumes.img ../docker/volumes`)
+	}
+	b := newPairBed(f, "h1")
+	hang := func(m *member) (end func()) {
+		dir := m.home + "/../docker/volumes"
+		b.bed.must(b.t, "exec", m.index, "fsfreeze", "-f", dir)
+		return func() { b.bed.must(b.t, "exec", m.index, "fsfreeze", "-u", dir) }
+	}
+	for _, sync := range []bool{synchronous, asynchronous} {
+		b.scenario(t, "primary hangs", sync, func(*testing.T) {
+			func() {
+				defer hang(b.primary)()
+				b.failsOver()
+			}()
+			b.inStep("db")
+			b.lostNothing()
+			contains(b.t, "the events", b.told("events", "-a", "db"), "the primary's disk hangs")
+		})
+	}
+	b.scenario(t, "standby hangs", synchronous, func(*testing.T) {
+		func() {
+			defer hang(b.standby)()
+			b.prints(`"alone"`, "services", "info", "db", "--json")
+			b.commits(b.third)
+		}()
+		b.stays()
+		b.lostNothing()
+	})
+	b.scenario(t, "primary full", asynchronous, func(t *testing.T) {
+		filler := b.primary.home + "/../docker/volumes/filler"
+		b.bed.must(t, "exec", b.primary.index, "sh", "-c", `fallocate -l 2G "$0"; cat /dev/zero >>"$0"; true`, filler)
+		b.failsOver()
+		b.bed.must(t, "exec", b.primary.index, "rm", filler)
+		b.inStep("db")
+		b.lostNothing()
+	})
+	for service, image := range map[string]string{"valkey": "valkey/valkey:8", "mariadb": "mariadb:11.8"} {
+		b.scenario(t, service+" without a standby hangs", asynchronous, func(t *testing.T) {
+			b.loadImage(image)
+			b.must(b.home, "services", "create", service, service, "--node", b.standby.name)
+			func() {
+				defer hang(b.standby)()
+				b.prints("its disk hangs", "services", "info", service)
+				b.prints(service+" does not commit writes", "alerts")
+			}()
+			b.prints("healthy", "services", "info", service)
+		})
+	}
+}
