@@ -1,9 +1,7 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
-	"compress/gzip"
 	"context"
 	"errors"
 	"io"
@@ -17,6 +15,7 @@ import (
 	"paas/builder/plain"
 	"paas/cluster"
 	"paas/services"
+	"paas/services/dump"
 )
 
 func consoleVerb() *verb {
@@ -35,7 +34,7 @@ func exportServiceVerb() *verb {
 
 func importServiceVerb() *verb {
 	return &verb{name: "import", summary: "load a dump into a service that has no tables", args: "NAME FILE", takes: arity{2, 2}, needs: needsServer, changes: true, run: onService(importService),
-		about:    "FILE holds SQL, or a dump in pg_dump's custom format. It may be compressed with gzip;\n- is the standard input.",
+		about:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
 		examples: []string{"paas services import db latest.dump"}}
 }
 
@@ -106,44 +105,56 @@ func importService(ctx context.Context, in *invocation, s service) error {
 		defer f.Close()
 		source = f
 	}
-	dump, err := uncompressed(source)
+	opened, err := dump.Open(source, s.Service.Kind)
 	if err != nil {
-		return refused.Because("%v", innermost(err))
+		return unreadableDump(refused, err)
 	}
+	leftOut, err := in.loadDump(ctx, s, opened, refused)
+	if err != nil {
+		return err
+	}
+	result := map[string]any{"service": s.Name, "imported": true}
+	if len(leftOut) > 0 {
+		result["left_out"] = leftOut
+	}
+	return in.print(result, func(o *output) {
+		o.done("%s is imported into %s", in.arg(1), s.Name)
+		if len(leftOut) > 0 {
+			o.notef("left out: %s\n", strings.Join(leftOut, ", "))
+		}
+	})
+}
+
+// loadDump sends a dump to the service. The service loads it only if services.InputEnd follows, so only once all of it
+// has passed the checks.
+func (in *invocation) loadDump(ctx context.Context, s service, d *dump.Dump, refused *cluster.Error) ([]string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	whole := io.MultiReader(cancelling{dump, func(err error) { cancel(refused.Because("it cannot be read to its end: %v", innermost(err))) }}, strings.NewReader(services.InputEnd))
-	if err := in.transfer(ctx, s.exec(services.Load), whole, in.out.err, refused.Message); err != nil {
-		return cmp.Or(context.Cause(ctx), err)
+	r, w := io.Pipe()
+	defer r.Close()
+	leftOut := make(chan []string, 1)
+	go func() { // not awaited after a failure: it may be reading the standard input
+		kinds, err := d.Copy(w)
+		leftOut <- kinds
+		if err != nil && !errors.Is(err, io.ErrClosedPipe) {
+			cancel(unreadableDump(refused, err))
+		}
+		w.CloseWithError(err)
+	}()
+	format := "sql"
+	if d.Archive {
+		format = "archive"
 	}
-	return in.print(map[string]any{"service": s.Name, "imported": true}, func(o *output) { o.done("%s is imported into %s", in.arg(1), s.Name) })
+	if err := in.transfer(ctx, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.out.err, refused.Message); err != nil {
+		return nil, cmp.Or(context.Cause(ctx), err)
+	}
+	_ = r.Close() // never fails
+	return <-leftOut, nil
 }
 
-// cancelling calls cancel when its reader fails.
-type cancelling struct {
-	io.Reader
-	cancel func(error)
-}
-
-func (c cancelling) Read(p []byte) (int, error) {
-	n, err := c.Reader.Read(p)
-	if err != nil && !errors.Is(err, io.EOF) {
-		c.cancel(err)
+func unreadableDump(refused *cluster.Error, err error) error {
+	if e, ok := errors.AsType[*dump.Error](err); ok {
+		return refused.Because("%s", oneLine(e.Reason)).WithHint(e.Hint)
 	}
-	return n, err
-}
-
-// uncompressed returns what r holds, without gzip if it has that.
-func uncompressed(r io.Reader) (io.Reader, error) {
-	buffered := bufio.NewReader(r)
-	start, err := buffered.Peek(2)
-	switch {
-	case errors.Is(err, io.EOF):
-		return nil, errors.New("it is empty")
-	case err != nil:
-		return nil, err
-	case string(start) == "\x1f\x8b":
-		return gzip.NewReader(buffered)
-	}
-	return buffered, nil
+	return refused.Because("%v", innermost(err))
 }

@@ -1,0 +1,190 @@
+// Package dump checks a database dump and adapts it to a service, which has one database and one user.
+//
+// It works on a stream. SQL is split into statements by the rules of the database's own client, and only whole
+// statements are left out, so strings, function bodies and COPY data pass byte for byte. Line numbers stay the same.
+package dump
+
+import (
+	"archive/tar"
+	"bufio"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+)
+
+// Error says why a dump cannot be imported.
+type Error struct{ Reason, Hint string }
+
+func (e *Error) Error() string { return e.Reason }
+
+func truncated(why string) *Error {
+	return &Error{"it is truncated: " + why, "make the dump again, and check that the dump tool and the copy end without an error"}
+}
+
+const (
+	bufferBytes = 64 << 10
+	tarBlock    = 512
+	customMagic = "PGDMP"
+)
+
+// Dump is an opened dump.
+type Dump struct {
+	// Archive is true for pg_dump's custom and tar formats, which pg_restore reads, and false for SQL.
+	Archive bool
+
+	in       *bufio.Reader
+	postgres bool
+	tar      bool
+	utf16    bool
+}
+
+// Open reads the start of a dump for a service of a kind, "postgres" or "mariadb". It removes gzip and decodes UTF-16.
+// A file that cannot be imported gives an *Error.
+func Open(r io.Reader, kind string) (*Dump, error) {
+	d := &Dump{postgres: kind == "postgres"}
+	start, err := d.readFrom(r)
+	if err == nil && bytes.HasPrefix(start, []byte("\x1f\x8b")) {
+		var unzipped *gzip.Reader
+		if unzipped, err = gzip.NewReader(d.in); err == nil {
+			start, err = d.readFrom(unzipped)
+		}
+	}
+	if order := utf16Order(start); err == nil && order != nil {
+		d.utf16 = true
+		start, err = d.readFrom(&utf16Reader{in: d.in, order: order})
+	}
+	if err != nil {
+		return nil, explained(err)
+	}
+	if bytes.HasPrefix(start, []byte("\ufeff")) {
+		start = start[len("\ufeff"):]
+		_, _ = d.in.Discard(len("\ufeff")) // it is buffered
+	}
+	if err := d.identify(start); err != nil {
+		return nil, err
+	}
+	return d, nil
+}
+
+// readFrom makes r the input, and returns its first bytes without consuming them.
+func (d *Dump) readFrom(r io.Reader) ([]byte, error) {
+	d.in = bufio.NewReaderSize(&stickyReader{r: r}, bufferBytes)
+	start, err := d.in.Peek(tarBlock)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return start, err
+}
+
+// foreign lists files that are no dump, by their first bytes.
+var foreign = [...]struct{ magic, what, hint string }{
+	{"PK\x03\x04", "a zip archive", "unpack it with unzip, and import the dump in it"},
+	{"7z\xbc\xaf", "a 7z archive", "unpack it with 7z x, and import the dump in it"},
+	{"BZh", "compressed with bzip2", "decompress it first with bzip2 -d"},
+	{"\xfd7zXZ", "compressed with xz", "decompress it first with xz -d"},
+	{"\x28\xb5\x2f\xfd", "compressed with zstd", "decompress it first with zstd -d"},
+	{"\x04\x22\x4d\x18", "compressed with lz4", "decompress it first with lz4 -d"},
+	{"\x1f\x8b", "compressed with gzip twice", "decompress it first with gzip -d"},
+	{"SQLite format 3", "an SQLite database", "convert it to SQL for this kind of database, or keep it on a volume"},
+	{"REDIS0", "an RDB file of Redis or Valkey", "name a dump of this kind of database"},
+	{"VALKEY0", "an RDB file of Valkey", "name a dump of this kind of database"},
+}
+
+// identify sets the format from the first bytes.
+func (d *Dump) identify(start []byte) error {
+	if len(start) == 0 {
+		return &Error{"it is empty", "name a dump, such as that of paas services export"}
+	}
+	for _, f := range foreign {
+		if bytes.HasPrefix(start, []byte(f.magic)) {
+			return &Error{"it is " + f.what, f.hint}
+		}
+	}
+	d.tar = len(start) > 263 && (string(start[257:263]) == "ustar\x00" || string(start[257:264]) == "ustar  ")
+	d.Archive = d.tar || bytes.HasPrefix(start, []byte(customMagic))
+	switch {
+	case d.tar && !bytes.HasPrefix(start, []byte("toc.dat\x00")):
+		return &Error{"it is a tar archive that pg_dump did not write",
+			"unpack it with tar xf, and import the dump in it; convert a directory dump first: pg_restore -f db.sql DIRECTORY"}
+	case d.Archive && !d.postgres:
+		return wrongKind("Postgres", "postgres")
+	case d.Archive && d.utf16:
+		return &Error{"it is a binary dump that a shell has converted to UTF-16", "let pg_dump write the file: pg_dump -Fc -f db.dump"}
+	}
+	return nil
+}
+
+func wrongKind(product, kind string) *Error {
+	return &Error{"it is a dump of " + product, fmt.Sprintf("import it into a service of that kind: paas services create %s NAME", kind)}
+}
+
+// Copy writes the dump to w, and names the kinds of statements that it left out. After an error, what was written must
+// not be loaded. pg_restore itself detects a truncated dump in the custom format.
+func (d *Dump) Copy(w io.Writer) (leftOut []string, err error) {
+	switch {
+	case d.tar:
+		err = copyTar(w, d.in)
+	case d.Archive:
+		_, err = io.Copy(w, d.in)
+	default:
+		s := &scanner{in: d.in, out: bufio.NewWriterSize(w, bufferBytes), line: 1, utf16: d.utf16}
+		if d.postgres {
+			s.dialect = &postgres{scanner: s}
+		} else {
+			s.dialect = &mysql{scanner: s, delimiter: ";"}
+		}
+		err = s.run()
+		leftOut = s.leftOut
+	}
+	return leftOut, explained(err)
+}
+
+// copyTar copies an archive, and checks that it ends with the two empty blocks of a complete one.
+func copyTar(w io.Writer, r io.Reader) error {
+	var size counter
+	r = io.TeeReader(r, io.MultiWriter(w, &size))
+	for files := tar.NewReader(r); ; {
+		before := size
+		_, err := files.Next()
+		if errors.Is(err, io.EOF) && size-before < 2*tarBlock {
+			return io.ErrUnexpectedEOF
+		} else if errors.Is(err, io.EOF) {
+			_, err = io.Copy(io.Discard, r) // gzip has its checksum at the end
+			return err
+		} else if err != nil {
+			return err
+		}
+		if _, err := io.Copy(io.Discard, files); err != nil {
+			return err
+		}
+	}
+}
+
+type counter int64
+
+func (c *counter) Write(p []byte) (int, error) {
+	*c += counter(len(p))
+	return len(p), nil
+}
+
+// stickyReader repeats the first error, which bufio.Reader reports only once.
+type stickyReader struct {
+	r   io.Reader
+	err error
+}
+
+func (s *stickyReader) Read(p []byte) (n int, err error) {
+	if s.err == nil {
+		n, s.err = s.r.Read(p)
+	}
+	return n, s.err
+}
+
+func explained(err error) error {
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return truncated("the file ends too early")
+	}
+	return err
+}
