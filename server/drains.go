@@ -39,9 +39,10 @@ type drainService struct {
 	unusable map[cluster.DrainName]time.Time
 }
 
-// runningDrain is a drain as it is in the state, with its pump.
+// runningDrain is the pump of a drain. It holds no copy of the record, whose app can be renamed.
 type runningDrain struct {
-	of   *cluster.Drain // as it was when the pump started: see current
+	name cluster.DrainName
+	born time.Time
 	pump *drain.Pump
 	stop context.CancelFunc
 }
@@ -90,7 +91,7 @@ func (s *drainService) settle(ctx context.Context, st *cluster.State, running *s
 			continue
 		}
 		ctx, stop := context.WithCancel(ctx)
-		r := &runningDrain{of: d, pump: drain.NewPump(target, s.log.With("drain", string(d.Name))), stop: stop}
+		r := &runningDrain{name: d.Name, born: d.CreatedAt, pump: drain.NewPump(target, s.log.With("drain", string(d.Name))), stop: stop}
 		s.pumps[d.Name] = r
 		running.Go(func() { r.pump.Run(ctx) })
 	}
@@ -114,7 +115,7 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 
 // current returns the record of the drain in st, which has its app's present name; nil if it was removed.
 func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
-	if d, err := st.Drain(r.of.Name); err == nil && d.CreatedAt.Equal(r.of.CreatedAt) {
+	if d, err := st.Drain(r.name); err == nil && d.CreatedAt.Equal(r.born) {
 		return d
 	}
 	return nil

@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -152,5 +153,90 @@ func TestEventCountsEndWithTheName(t *testing.T) {
 		{App: "weblog", Action: "app.renamed", Before: "blog"}, {App: "shop", Action: "app.destroyed"}})
 	if len(m.happened) != 1 || m.happened["weblog"] == nil {
 		t.Errorf("counts: %v", m.happened)
+	}
+}
+
+// namesInMemory lists the fields that hold an app's name, among all that a stopped server reaches through its own types.
+func namesInMemory(s *Server, name cluster.AppName) (fields []string) {
+	type pointer struct {
+		to reflect.Type
+		at uintptr
+	}
+	seen := map[pointer]bool{}
+	var walk func(v reflect.Value, field string)
+	walk = func(v reflect.Value, field string) {
+		switch v.Kind() {
+		case reflect.String:
+			if v.Type() == reflect.TypeFor[cluster.AppName]() && v.String() == string(name) {
+				fields = append(fields, field)
+			}
+		case reflect.Pointer:
+			if p := (pointer{v.Type(), v.Pointer()}); !seen[p] {
+				seen[p] = true
+				walk(v.Elem(), field)
+			}
+		case reflect.Interface:
+			walk(v.Elem(), field)
+		case reflect.Slice:
+			for i := range v.Len() {
+				walk(v.Index(i), field)
+			}
+		case reflect.Map:
+			for key, value := range v.Seq2() {
+				walk(key, field)
+				walk(value, field)
+			}
+		case reflect.Struct:
+			own := strings.HasPrefix(v.Type().PkgPath(), "paas/server")
+			record := v.Type().PkgPath() == "paas/cluster" && v.Type() != reflect.TypeFor[cluster.State]()
+			for f, value := range v.Fields() {
+				if own && !strings.HasPrefix(v.Type().Name(), "stub") {
+					walk(value, v.Type().Name()+"."+f.Name)
+				} else if record && f.Name != "FormerNames" && f.Name != "StartedAs" {
+					walk(value, field)
+				}
+			}
+		}
+	}
+	walk(reflect.ValueOf(s), "")
+	slices.Sort(fields)
+	return slices.Compact(fields)
+}
+
+// TestServerForgetsOldNames searches the leader's memory, so that new caches are checked, too.
+func TestServerForgetsOldNames(t *testing.T) {
+	t.Parallel()
+	h, logs := newHost(t), newLogHost(t)
+	for _, app := range []cluster.AppName{"blog", "shop"} {
+		h.createApp(app)
+		h.mustDeploy(app, procfile("web: ok\n"))
+		if _, err := h.client.AddDrain(t.Context(), api.AddDrain{App: app, URL: cluster.Redacted(logs.URL)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h.await("the pumps run", func() bool { return len(h.server.drains.states()) == 2 })
+	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := h.client.DestroyApp(t.Context(), "shop", "shop"); err != nil {
+		t.Fatal(err)
+	}
+	h.mustDeploy("weblog", procfile("web: ok\n")) // the scheduler and the assigner have seen both changes
+	h.await("the drains and the trail have seen them", func() bool {
+		m := h.server.measured
+		m.mu.Lock()
+		counted := m.happened["shop"] == nil && m.happened["weblog"] != nil
+		m.mu.Unlock()
+		return counted && len(h.server.drains.states()) == 1
+	})
+	s := h.server
+	h.stop()
+	if fields := namesInMemory(s, "weblog"); len(fields) < 3 {
+		t.Errorf("the search finds the present name only in %v", fields)
+	}
+	for _, old := range []cluster.AppName{"blog", "shop"} {
+		if fields := namesInMemory(s, old); len(fields) > 0 {
+			t.Errorf("%s is still in %v", old, fields)
+		}
 	}
 }
