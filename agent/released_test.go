@@ -1,35 +1,34 @@
 package agent
 
 import (
-	"archive/zip"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/released"
 )
 
-// TestReleasedAgentMemoryOpens reads what an agent of the first release remembers.
-func TestReleasedAgentMemoryOpens(t *testing.T) {
-	dir := t.TempDir()
-	archive, err := zip.OpenReader("../scripts/released/format1.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	if err := os.CopyFS(dir, archive); err != nil {
-		t.Fatal(err)
-	}
+// TestReleasedAgentMemoryOpens reads what an agent of each release remembers.
+func TestReleasedAgentMemoryOpens(t *testing.T) { released.Each(t, checkReleasedAgentMemoryOpens) }
+
+func checkReleasedAgentMemoryOpens(t *testing.T, format int, dir string) {
 	m, err := openMemory(filepath.Join(dir, "data", "agent"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer m.close()
 	set, err := m.assignments()
-	if err != nil || set == nil || len(set.Assignments) != 2 {
+	if err != nil || set == nil || len(set.Assignments) != map[int]int{1: 2, 2: 5}[format] {
 		t.Fatalf("assignments: %+v, %v", set, err)
 	}
 	for _, a := range set.Assignments {
+		if (a.App == "kv" || a.App == "shop") && len(a.Mounts) != 1 {
+			t.Errorf("%s has the volumes %+v", a.App, a.Mounts)
+		}
+		if a.App != "blog" && format > 1 {
+			continue
+		}
 		if a.App != "blog" || a.Env["GREETING"].Reveal() != "again" || a.Process.CPUMilli != 100 || a.Process.MemoryBytes != 32<<20 || a.Process.Check.Kind != cluster.CheckHTTP {
 			t.Errorf("%s: %+v with GREETING=%s", a.Instance(), a, a.Env["GREETING"].Reveal())
 		}

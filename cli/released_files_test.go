@@ -1,25 +1,18 @@
 package cli
 
 import (
-	"archive/zip"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	formats "paas/scripts/released"
 )
 
-// TestReleasedContextsOpen reads the command line's own files as the first release left
+// TestReleasedContextsOpen reads the command line's own files as each release left
 // them.
-func TestReleasedContextsOpen(t *testing.T) {
-	dir := t.TempDir()
-	archive, err := zip.OpenReader("../scripts/released/format1.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	if err := os.CopyFS(dir, archive); err != nil {
-		t.Fatal(err)
-	}
+func TestReleasedContextsOpen(t *testing.T) { formats.Each(t, checkReleasedContextsOpen) }
+
+func checkReleasedContextsOpen(t *testing.T, _ int, dir string) {
 	target, err := settings{filepath.Join(dir, "home", ".config", "paas")}.lookup("")
 	if err != nil {
 		t.Fatal(err)

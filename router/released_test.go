@@ -1,23 +1,21 @@
 package router
 
 import (
-	"archive/zip"
-	"os"
+	"context"
+	"log/slog"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"paas/cluster"
+	"paas/router/cache"
+	"paas/scripts/released"
 )
 
-// TestReleasedRouterFilesOpen reads what a router of the first release keeps on disk.
-func TestReleasedRouterFilesOpen(t *testing.T) {
-	dir := t.TempDir()
-	archive, err := zip.OpenReader("../scripts/released/format1.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	if err := os.CopyFS(dir, archive); err != nil {
-		t.Fatal(err)
-	}
+// TestReleasedRouterFilesOpen reads what a router of each release keeps on disk.
+func TestReleasedRouterFilesOpen(t *testing.T) { released.Each(t, checkReleasedRouterFilesOpen) }
+
+func checkReleasedRouterFilesOpen(t *testing.T, format int, dir string) {
 	d := &disk{dir: filepath.Join(dir, "data", "agent", "router")}
 	data, err := d.read(tableFile)
 	if err != nil {
@@ -37,5 +35,29 @@ func TestReleasedRouterFilesOpen(t *testing.T) {
 	certificates, err := newLocalStorage(d).List(t.Context(), "certificates", true)
 	if err != nil || len(certificates) == 0 {
 		t.Errorf("certificates: %v, %v", certificates, err)
+	}
+	i := slices.IndexFunc(table.Routes, func(r cluster.Route) bool { return r.Host == "shop.example.test" })
+	if format > 1 && (i < 0 || table.Routes[i].PasswordHash == "" || table.Routes[i].Certificate == "" || !table.Routes[i].Traffic.Uncached) {
+		t.Errorf("the rules of shop are not in %+v", table.Routes)
+	}
+}
+
+// TestReleasedCacheIsDropped starts the cache on files of a version that also stored responses to logged-in users.
+func TestReleasedCacheIsDropped(t *testing.T) {
+	dir := filepath.Join(released.Unpack(t, 2), "data", "agent", "router", cacheDir)
+	if stored, _ := filepath.Glob(filepath.Join(dir, "site.*", "*")); len(stored) == 0 {
+		t.Fatal("the data has no cached response")
+	}
+	disk := cache.NewDisk(dir, 1<<20, 1<<20, slog.New(slog.DiscardHandler))
+	cache.NewStore(1<<20, disk).Retain(func(cache.Scope) bool { return true })
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	err := disk.Run(ctx, func(apps []cluster.AppName) {
+		if stop(); len(apps) > 0 {
+			t.Errorf("it serves responses of %v", apps)
+		}
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }

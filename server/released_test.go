@@ -1,8 +1,8 @@
 package server
 
 import (
-	"archive/zip"
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
 	"net"
@@ -14,24 +14,19 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/released"
+	"paas/server/archive"
 	"paas/store"
 )
 
-// TestReleasedServerDataOpens reads a server's data directory as the first release left
+// TestReleasedServerDataOpens reads a server's data directory as each release left
 // it: who the host is, what is sealed, repositories and logs.
-func TestReleasedServerDataOpens(t *testing.T) {
-	dir := t.TempDir()
-	archive, err := zip.OpenReader("../scripts/released/format1.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	if err := os.CopyFS(dir, archive); err != nil {
-		t.Fatal(err)
-	}
+func TestReleasedServerDataOpens(t *testing.T) { released.Each(t, checkReleasedServerDataOpens) }
+
+func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	l := layout{filepath.Join(dir, "data")}
 	// While its certificate was good; later it is renewed.
-	made := time.Date(2026, 12, 18, 0, 0, 0, 0, time.UTC)
+	made := time.Date(2026, 12, map[int]int{1: 18, 2: 26}[format], 0, 0, 0, 0, time.UTC)
 	identity, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, made)
 	if err != nil {
 		t.Fatal(err)
@@ -65,6 +60,65 @@ func TestReleasedServerDataOpens(t *testing.T) {
 		if len(logs.lastLines(buildLogName(b.ID))) == 0 {
 			t.Errorf("build %s has no log", b.ID)
 		}
+	}
+	if format > 1 {
+		checkReleasedSecrets(t, identity, st)
+		checkReleasedDataBackups(t, identity, l, st)
+	}
+}
+
+// checkReleasedSecrets opens each kind of sealed value that format 2 added.
+func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
+	t.Helper()
+	opens := func(sealed cluster.Secret, purpose, want string) {
+		t.Helper()
+		if got, err := host.sealer.Open(sealed, purpose); err != nil || !strings.Contains(string(got), want) {
+			t.Errorf("%s is %q, %v; want %q in it", purpose, got, err, want)
+		}
+	}
+	p, all := st.Provider(), st.Snapshot()
+	opens(p.ClientSecret, providerPurpose(p.Issuer), "provider-secret")
+	opens(all.Drains[0].Target, drainPurpose(all.Drains[0].Name), "X-Team")
+	opens(all.AlertTargets[0].Access, targetPurpose("ops"), "/alerts")
+	opens(all.Certificates[0].Key, certificatePurpose(all.Certificates[0].ID), "PRIVATE KEY")
+	kv, err := st.App("kv")
+	shop, err2 := st.App("shop")
+	if err := errors.Join(err, err2); err != nil {
+		t.Fatal(err)
+	}
+	password, err := host.sealer.Open(kv.Logins[0].Password, loginPurpose)
+	if err != nil || len(password) == 0 {
+		t.Errorf("the password of kv: %v", err)
+	}
+	opens(shop.Config["REDIS_URL"], configPurpose(shop.Key(), "REDIS_URL"), string(password)+"@kv.internal")
+}
+
+// checkReleasedDataBackups reads the backups of a service and of a plain volume.
+func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.State) {
+	t.Helper()
+	key, err := host.sealer.Open(st.BackupSettings().Key, backupKeyPurpose)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := map[cluster.AppName]string{"kv": "a-value-in-valkey", "shop": "a-line-on-the-volume"}
+	for a := range st.Archives() {
+		shelf, err := archive.NewShelf(archive.Config{ID: a.ID, Key: cluster.Redacted(key), Folder: archive.Folder{Dir: l.backups(), Temp: l.tmp()},
+			Name: "one", Others: func() map[string]archive.Place { return nil }})
+		if err == nil {
+			err = shelf.Refresh(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		var data strings.Builder
+		pieces := shelf.Pieces()
+		if err := errors.Join(shelf.Verify(t.Context(), pieces), shelf.Read(t.Context(), pieces, &data)); err != nil || !strings.Contains(data.String(), want[a.App]) {
+			t.Errorf("the backups of %s hold %.200q, %v", a.App, data.String(), err)
+		}
+		delete(want, a.App)
+	}
+	if len(want) > 0 {
+		t.Errorf("no backups of %v", want)
 	}
 }
 
@@ -108,19 +162,26 @@ func releasedState(t *testing.T, l layout, self cluster.NodeID) *cluster.State {
 	return s.State()
 }
 
-// TestReleasedBackupOpens reads a backup of the first release.
+// TestReleasedBackupOpens restores the last backup of each release.
 func TestReleasedBackupOpens(t *testing.T) {
-	archive, err := zip.OpenReader("../scripts/released/format1.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	f, err := archive.Open("state.backup")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	if v, err := VerifyBackup("a-long-passphrase-for-a-test", f); err != nil || v.Apps != 2 {
-		t.Errorf("got %+v, %v", v, err)
-	}
+	released.Each(t, func(t *testing.T, format int, dir string) {
+		t.Parallel()
+		f, err := os.Open(filepath.Join(dir, map[int]string{1: "state.backup", 2: "final.backup"}[format]))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.Close()
+		l := layout{filepath.Join(dir, "restored")}
+		if v, err := Restore(t.Context(), l.dir, released.Passphrase, f); err != nil || v.Apps != map[int]int{1: 2, 2: 5}[format] {
+			t.Fatalf("got %+v, %v", v, err)
+		}
+		host, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, time.Now())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if st := releasedState(t, l, host.node.ID); format > 1 {
+			checkReleasedSecrets(t, host, st)
+			checkReleasedDataBackups(t, host, layout{filepath.Join(dir, "data")}, st)
+		}
+	})
 }

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"archive/zip"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -10,20 +9,14 @@ import (
 	"testing"
 
 	"paas/cluster"
+	formats "paas/scripts/released"
 )
 
-// TestReleasedStateOpensWhole opens a snapshot and the log after it, as the first
+// TestReleasedStateOpensWhole opens a snapshot and the log after it, as each
 // release left them, and compares the state with what that release exported.
-func TestReleasedStateOpensWhole(t *testing.T) {
-	dir := t.TempDir()
-	archive, err := zip.OpenReader("../scripts/released/format1.zip")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	if err := os.CopyFS(dir, archive); err != nil {
-		t.Fatal(err)
-	}
+func TestReleasedStateOpensWhole(t *testing.T) { formats.Each(t, checkReleasedStateOpensWhole) }
+
+func checkReleasedStateOpensWhole(t *testing.T, _ int, dir string) {
 	data, err := os.ReadFile(filepath.Join(dir, "export.json"))
 	if err != nil {
 		t.Fatal(err)
