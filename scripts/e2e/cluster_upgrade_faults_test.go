@@ -13,14 +13,14 @@ import (
 	"time"
 )
 
-// firstRelease is the commit whose users every later version keeps.
-const firstRelease = "f6c8638"
+// The released commits, whose users every later version keeps.
+const firstRelease, secondRelease = "f6c8638", "fe16b46"
 
 // TestFaultClusterUpgrade replaces the program of a running cluster, host by host, with
 // the one under test, and then restarts that one host by host. No request fails, no
 // acknowledged write is lost, and no replica is replaced.
 func TestFaultClusterUpgrade(t *testing.T) {
-	f := newFleet(t, plan{servers: 3, agents: 1, program: releasedProgram(t)})
+	f := newFleet(t, plan{servers: 3, agents: 1, program: releasedProgram(t, firstRelease)})
 	dir := f.deployProbe("shop", 3)
 	entry := f.through(f.members[3])
 	before := f.allContainers("shop")
@@ -72,8 +72,8 @@ func (f *fleet) replaceServers(l *ledger) (failed int) {
 	return failed
 }
 
-// releasedProgram is PAAS_RELEASED_BINARY, or it is built from the history.
-func releasedProgram(t *testing.T) string {
+// releasedProgram builds a commit from the history, unless PAAS_RELEASED_BINARY names its program.
+func releasedProgram(t *testing.T, commit string) string {
 	t.Helper()
 	if program := os.Getenv("PAAS_RELEASED_BINARY"); program != "" {
 		return program
@@ -81,7 +81,7 @@ func releasedProgram(t *testing.T) string {
 	dir := t.TempDir()
 	source, program := filepath.Join(dir, "source"), filepath.Join(dir, "paas")
 	for _, c := range [][]string{
-		{"git", "worktree", "add", "--detach", source, firstRelease},
+		{"git", "worktree", "add", "--detach", source, commit},
 		{"go", "build", "-C", source, "-trimpath", "-o", program, "."},
 		{"git", "worktree", "remove", "--force", source},
 	} {
