@@ -64,9 +64,8 @@ func (s *databaseService) removeStandby(ctx context.Context, r *report, app *clu
 	case err != nil && !errors.Is(err, context.DeadlineExceeded):
 		return "", err
 	case err != nil || now.Pair != nil:
-		r.warn(fmt.Sprintf("the primary has not confirmed it. To serve from the standby instead: "+
-			"paas services fail-over %s --accept-loss", app.Name))
-		return fmt.Sprintf("the standby of %s is stopped, and is removed when the primary is back", app.Name), nil
+		return fmt.Sprintf("the standby of %s is stopped, and is removed when the primary is back; "+
+			"to serve from it instead: paas services fail-over %[1]s --accept-loss", app.Name), nil
 	}
 	return fmt.Sprintf("%s has no standby any more; to destroy its data: paas volumes destroy %s -a %[1]s",
 		app.Name, app.Service.StandbyVolume()), nil
