@@ -70,7 +70,8 @@ func (a *archives) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKe
 		return nil, err
 	}
 	a.mu.Lock()
-	k := cmp.Or(a.keepers[id], &archiveKeeper{scripts: a.scripts, id: id, shelf: shelf, failures: map[archive.Kind]error{}})
+	k := cmp.Or(a.keepers[id], &archiveKeeper{scripts: a.scripts, id: id, shelf: shelf, failures: map[archive.Kind]error{},
+		gap: make(chan struct{}, 1)})
 	a.keepers[id] = k
 	a.mu.Unlock()
 	k.listed.Do(func() { _ = k.shelf.Refresh(ctx) }) // the shelf keeps the failures, and lists again

@@ -22,8 +22,11 @@ const (
 	logEvery = 10 * time.Second
 	// idleLogEvery holds for a database without changes.
 	idleLogEvery = 15 * time.Minute
-	// backupRetry lies between a failed full backup and the next attempt.
+	// backupRetry lies between a failed full backup and the next attempt. After a gap, retries begin at gapRetry and double.
 	backupRetry = 5 * time.Minute
+	gapRetry    = time.Second
+	// gapAlert is how long a gap in the log is reported after it was closed.
+	gapAlert = time.Hour
 	// backupTimeLimit ends a backup or a rehearsal that hangs.
 	backupTimeLimit   = 12 * time.Hour
 	volumeBackupEvery = 24 * time.Hour
@@ -39,6 +42,7 @@ type archiveKeeper struct {
 	shelf   *archive.Shelf
 	listed  sync.Once
 	reading atomic.Pointer[cluster.Reading]
+	gap     chan struct{} // capacity 1: the log has a new gap
 
 	saving, logging sync.Mutex   // held while a full backup or a log piece is made
 	inUse           sync.RWMutex // read-locked by restores, so that their pieces do not expire
@@ -54,13 +58,8 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	loop := func(every time.Duration, message string, job func(context.Context) error) {
 		jobs.Go(func() { k.repeat(ctx, every, k.record().App, message, job) })
 	}
-	loop(logEvery, "a database's log was not saved", func(ctx context.Context) error {
-		if !k.active() {
-			return nil
-		}
-		return k.saveLog(ctx, idleLogEvery)
-	})
-	loop(logEvery, "a backup was not made", k.saveIfDue)
+	jobs.Go(func() { k.followLog(ctx) })
+	jobs.Go(func() { k.saveWhenDue(ctx) })
 	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Log) })
 	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Full) })
 	loop(time.Minute, "a backup failed its rehearsal", k.rehearseIfDue)
@@ -107,59 +106,35 @@ func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 	return err
 }
 
-var errNoChanges = errors.New("the database has not changed")
-
-// saveLog saves what the database's log has gained. It saves a piece without changes, too, if the last one has that age.
-func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
-	if _, logs := k.rhythm(); !logs {
-		return nil
-	}
-	k.logging.Lock()
-	defer k.logging.Unlock()
-	ctx, cancel := context.WithTimeout(ctx, time.Hour)
-	defer cancel()
-	last, when := k.shelf.Pieces().Newest(archive.Log), "changed"
-	if age == 0 || time.Since(last.Time()) >= age {
-		when = "now"
-	}
-	save := func(after archive.Piece) error {
-		return k.shelf.Add(func(w io.Writer) (archive.Piece, error) {
-			p := archive.Piece{Kind: archive.Log, After: after.Until}
-			result, err := k.inPrimary(ctx, k.record().App, script{name: services.Log, args: []string{after.Cursor, when}, out: w})
-			if err != nil || result == "" {
-				return p, cmp.Or(err, errNoChanges)
-			}
-			if _, err = fmt.Sscan(result, &p.Until, &p.Cursor); err == nil && p.Until <= last.Until {
-				err = errors.New("the clock of the database's host is behind the last backup")
-			}
-			return p, err
-		})
-	}
-	err := save(last)
-	if e, ok := errors.AsType[*scriptError](err); ok && e.code == services.LogLost {
-		k.log.Warn("a database's log has a gap; a full backup follows", "app", string(k.record().App), "err", err)
-		err = save(archive.Piece{})
-	}
-	if errors.Is(err, errNoChanges) {
-		err = nil
-	}
-	return k.note(archive.Log, err)
-}
-
 // fullDue reports whether the newest full backup is old, or the log does not continue it.
 func (k *archiveKeeper) fullDue() bool {
 	every, _ := k.rhythm()
-	pieces := k.shelf.Pieces()
-	return time.Since(pieces.Newest(archive.Full).Time()) >= every || pieces.Broken()
+	has := k.shelf.Summary()
+	return time.Since(has.Full.Time()) >= every || has.Broken
 }
 
-func (k *archiveKeeper) saveIfDue(ctx context.Context) error {
-	began := time.Now()
-	err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() })
-	if err != nil && time.Since(began) > logEvery { // back off after an expensive attempt
-		_ = pause(ctx, backupRetry) // the loop sees the end
+// saveWhenDue makes scheduled full backups until ctx ends, and one immediately after a gap in the log.
+func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
+	for failures := 0; ctx.Err() == nil; {
+		began, wait := time.Now(), logEvery
+		err := k.saveFull(ctx, func() bool { return k.active() && k.fullDue() })
+		if err == nil {
+			failures = 0
+		} else if failures++; failures == 1 && ctx.Err() == nil {
+			k.log.Warn("a backup was not made", "app", string(k.record().App), "err", err)
+		}
+		switch has := k.shelf.Summary(); {
+		case has.Broken && !has.GapEnd.IsZero():
+			wait = min(gapRetry<<min(failures, 10), backupRetry)
+		case err != nil && time.Since(began) > logEvery: // back off after an expensive attempt
+			wait = backupRetry
+		}
+		select {
+		case <-time.After(wait):
+		case <-k.gap:
+		case <-ctx.Done():
+		}
 	}
-	return err
 }
 
 // saveFull makes a full backup if it is still wanted when no other one goes on.
@@ -177,9 +152,13 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 	}
 	x := k.record()
 	err := k.shelf.Add(func(w io.Writer) (archive.Piece, error) {
-		p := archive.Piece{Kind: archive.Full, After: k.shelf.Pieces().Newest(archive.Log).Until}
+		p := archive.Piece{Kind: archive.Full, After: k.shelf.Summary().Log.Until}
 		if x.Service != nil {
+			primary := k.primary()
 			result, err := k.inPrimary(ctx, x.App, script{name: services.Backup, out: w})
+			if err == nil && k.primary() != primary { // the new primary's log may not continue this backup
+				err = errors.New("the database failed over during the backup")
+			}
 			if err == nil {
 				_, err = fmt.Sscan(result, &p.Until)
 			}
@@ -204,6 +183,9 @@ func (k *archiveKeeper) releaseLog(ctx context.Context) {
 		k.logging.Lock()
 		defer k.logging.Unlock()
 		_ = k.call(ctx, x.App, services.Unlog) // else it keeps a bounded amount
+		if standby := k.standby(); standby != nil {
+			_, _ = k.inMember(ctx, standby, script{name: services.Unlog})
+		}
 	}
 }
 
@@ -231,14 +213,17 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.Reading {
 		return nil
 	}
 	r := &cluster.Reading{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
-	if due, pieces := x.CreatedAt, k.shelf.Pieces(); x.Scheduled {
+	if due, has := x.CreatedAt, k.shelf.Summary(); x.Scheduled {
 		every, logs := k.rhythm()
-		if spans := pieces.Spans(); len(spans) > 0 {
-			if due = pieces.Newest(archive.Full).Time().Add(every); logs {
+		if spans := has.Spans; len(spans) > 0 {
+			if due = has.Full.Time().Add(every); logs {
 				due = earlier(due.Add(backupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}
 		r.Add(cluster.MetricArchiveOverdue, max(0, now.Sub(due).Seconds()))
+		if logs {
+			r.Add(cluster.MetricArchiveGap, truth(recentGap(has, now)))
+		}
 	}
 	r.Add(cluster.MetricArchiveUnreadable, truth(x.Rehearsal != nil && x.Rehearsal.Failed))
 	r.Add(cluster.MetricArchiveUncopied, truth(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool { return c.Failure != nil })))

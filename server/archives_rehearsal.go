@@ -26,7 +26,7 @@ func rehearsalDue(x *cluster.Archive, now time.Time) bool {
 }
 
 func (k *archiveKeeper) rehearseIfDue(ctx context.Context) error {
-	if !rehearsalDue(k.record(), time.Now()) || len(k.shelf.Pieces().Spans()) == 0 {
+	if !rehearsalDue(k.record(), time.Now()) || len(k.shelf.Summary().Spans) == 0 {
 		return nil
 	}
 	_, err := k.rehearse(ctx)

@@ -63,7 +63,7 @@ func (k *archiveKeeper) catchUp(ctx context.Context, moment time.Time) error {
 	}
 	_, logs := k.rhythm()
 	defer k.releaseLog(ctx)
-	if err := k.saveLog(ctx, 0); err != nil || logs && !k.shelf.Pieces().Broken() && len(k.shelf.Pieces().Spans()) > 0 {
+	if err := k.saveLog(ctx, 0); err != nil || logs && !k.shelf.Summary().Broken && len(k.shelf.Summary().Spans) > 0 {
 		return err // without waiting for a full backup that goes on
 	}
 	return k.saveFull(ctx, moment.IsZero)
@@ -87,7 +87,7 @@ func (a *archives) saveLast(ctx context.Context, name cluster.AppName) {
 // choose finds the pieces for a moment; zero means the newest.
 func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	all := k.shelf.Pieces()
-	spans, refused := all.Spans(), cluster.NotFound("data_backup", "nothing was restored")
+	spans, refused := all.Summary().Spans, cluster.NotFound("data_backup", "nothing was restored")
 	if len(spans) == 0 {
 		return nil, refused.Because("no backup of %s is complete", k.record().App).WithHint("see why: paas volumes backups -a " + string(k.record().App))
 	}

@@ -38,7 +38,7 @@ func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api
 }
 
 func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
-	for _, s := range k.shelf.Pieces().Spans() {
+	for _, s := range k.shelf.Summary().Spans {
 		info.Spans = append(info.Spans, api.BackupSpan(s))
 	}
 	for _, c := range k.shelf.Copies() {

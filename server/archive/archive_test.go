@@ -29,8 +29,8 @@ func TestRestoresNeverCrossAGap(t *testing.T) {
 		for at := range int64(42) {
 			moment := time.UnixMilli(at)
 			chain := all.For(moment)
-			if promised := slices.ContainsFunc(all.Spans(), func(s Span) bool { return !s.From.After(moment) && !s.To.Before(moment) }); promised != (chain != nil) {
-				t.Fatalf("at %d: spans %v, pieces %v", at, all.Spans(), chain)
+			if promised := slices.ContainsFunc(all.Summary().Spans, func(s Span) bool { return !s.From.After(moment) && !s.To.Before(moment) }); promised != (chain != nil) {
+				t.Fatalf("at %d: spans %v, pieces %v", at, all.Summary().Spans, chain)
 			}
 			if chain == nil {
 				continue

@@ -68,6 +68,19 @@ func (b *Bucket) List(ctx context.Context, id cluster.ArchiveID) (map[string]int
 	return sizes, ctx.Err()
 }
 
+// Folders returns the names of the folders that begin with prefix.
+func (b *Bucket) Folders(ctx context.Context, prefix string) (names []string, err error) {
+	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: path.Join(b.folder, prefix)}) {
+		if o.Err != nil {
+			return nil, outgoing.Explain(o.Err)
+		}
+		if strings.HasSuffix(o.Key, "/") {
+			names = append(names, path.Base(o.Key))
+		}
+	}
+	return names, ctx.Err()
+}
+
 // Open implements Place.
 func (b *Bucket) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error) {
 	body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.key(id, p), minio.GetObjectOptions{})
@@ -80,7 +93,7 @@ func (b *Bucket) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io
 	if _, err := b.client.PutObject(ctx, b.name, b.key(id, p), from, size, minio.PutObjectOptions{SendContentMd5: true, NumThreads: 1}); err != nil {
 		return fmt.Errorf("write an object: %w", outgoing.Explain(err))
 	}
-	if err := check(ctx, b, id, p); err != nil {
+	if _, err := check(ctx, b, id, p); err != nil {
 		return fmt.Errorf("read an object back: %w", err)
 	}
 	return nil

@@ -22,42 +22,98 @@ func (all Pieces) Newest(kind Kind) Piece {
 	return Piece{}
 }
 
-// origins returns for each log piece, by its Until, the oldest full backup from which the log leads to it without a gap.
-func (all Pieces) origins() map[int64]Piece {
-	begun := map[int64]Piece{}
+// logAt returns the position of the log piece that ends at until, among the first n pieces; -1 if there is none.
+func (all Pieces) logAt(until int64, n int) int {
+	if n > 0 && all[n-1].Kind == Log && all[n-1].Until == until { // nearly always
+		return n - 1
+	}
+	i, _ := slices.BinarySearchFunc(all[:n], until+1, func(p Piece, t int64) int { return cmp.Compare(p.Until, t) })
+	if i > 0 && all[i-1].Kind == Log && all[i-1].Until == until {
+		return i - 1
+	}
+	return -1
+}
+
+// origins returns for each log piece, by its position, Until of the oldest full backup from which the log leads to it
+// without a gap; 0 if there is none.
+func (all Pieces) origins() []int64 {
+	begun := map[int64]int64{}
 	for _, p := range slices.Backward(all) {
 		if p.Kind == Full && p.After != 0 {
-			begun[p.After] = p
+			begun[p.After] = p.Until
 		}
 	}
-	origins := map[int64]Piece{}
-	for _, p := range all {
-		if full := cmp.Or(origins[p.After], begun[p.After]); p.Kind == Log && full.Until != 0 {
-			origins[p.Until] = full
+	origins := make([]int64, len(all))
+	for i, p := range all {
+		if p.Kind != Log {
+			continue
+		}
+		if before := all.logAt(p.After, i); before >= 0 {
+			origins[i] = origins[before]
+		}
+		if origins[i] == 0 {
+			origins[i] = begun[p.After]
 		}
 	}
 	return origins
 }
 
-// Broken reports whether the newest log piece continues no full backup, so that a new one is needed.
-func (all Pieces) Broken() bool {
-	last := all.Newest(Log)
-	return last.Until != 0 && all.origins()[last.Until].Until == 0 && all.Newest(Full).After != last.Until
+// Summary holds what the regular work on an archive needs to know of its pieces.
+type Summary struct {
+	// Full and Log are the newest pieces; zero if there is none.
+	Full, Log Piece
+	// Spans lists the times that can be restored, the oldest first.
+	Spans []Span
+	// Broken says that the newest log piece continues no full backup, so that a new one is needed.
+	Broken bool
+	// GapEnd is the last time at which the log began again after a gap; zero if it never did.
+	GapEnd time.Time
 }
 
-// Spans lists the times that can be restored, the oldest first.
-func (all Pieces) Spans() []Span {
-	var spans []Span
-	origins := all.origins()
-	for _, p := range all {
-		from := origins[p.Until]
-		if p.Kind == Full && p.After == 0 {
-			from = p
-		}
-		if from.Until == 0 || from.Until > p.Until {
+// Summary computes the Summary.
+func (all Pieces) Summary() Summary {
+	origins, logs := all.origins(), 0
+	s := Summary{Full: all.Newest(Full), Spans: all.spans(origins)}
+	for i, p := range all {
+		if p.Kind != Log {
 			continue
 		}
-		s := Span{from.Time(), p.Time()}
+		if logs++; logs > 1 && p.After == 0 {
+			s.GapEnd = p.Time()
+		}
+		s.Log, s.Broken = p, origins[i] == 0 && s.Full.After != p.Until
+	}
+	return s
+}
+
+// Before returns the log piece at which to branch off if a database does not continue p, because it took over without
+// having received all of p. That is the piece before p, or an earlier one if a full backup may need p. It returns the
+// zero Piece if there is none.
+func (all Pieces) Before(p Piece) Piece {
+	for {
+		i := all.logAt(p.After, len(all))
+		if i < 0 {
+			return Piece{}
+		}
+		p = all[i]
+		during := func(f Piece) bool { return f.Kind == Full && f.After <= p.Until && p.Until < f.Until }
+		if !slices.ContainsFunc(all[i:], during) {
+			return p
+		}
+	}
+}
+
+func (all Pieces) spans(origins []int64) []Span {
+	var spans []Span
+	for i, p := range all {
+		from := origins[i]
+		if p.Kind == Full && p.After == 0 {
+			from = p.Until
+		}
+		if from == 0 || from > p.Until {
+			continue
+		}
+		s := Span{time.UnixMilli(from).UTC(), p.Time()}
 		for len(spans) > 0 && !spans[len(spans)-1].To.Before(s.From) {
 			if before := spans[len(spans)-1].From; before.Before(s.From) {
 				s.From = before
@@ -73,21 +129,20 @@ func (all Pieces) Spans() []Span {
 // without a log it returns the newest one that is not newer than the moment.
 func (all Pieces) For(moment time.Time) Pieces {
 	at, origins := moment.UnixMilli(), all.origins()
-	logs, fulls := map[int64]Piece{}, map[int64]Piece{}
+	fulls := map[int64]Piece{}
 	for _, p := range all {
-		if p.Kind == Log {
-			logs[p.Until] = p
-		} else if p.Until <= at {
+		if p.Kind == Full && p.Until <= at {
 			fulls[p.After] = p
 		}
 	}
-	for _, p := range all {
-		if from := origins[p.Until].Until; p.Kind != Log || p.Until < at || from == 0 || from > at {
+	for i, p := range all {
+		if from := origins[i]; p.Kind != Log || p.Until < at || from == 0 || from > at {
 			continue
 		}
 		chain := Pieces{p}
 		for fulls[p.After].Until == 0 {
-			p = logs[p.After]
+			i = all.logAt(p.After, i)
+			p = all[i]
 			chain = append(chain, p)
 		}
 		chain = append(chain, fulls[p.After])

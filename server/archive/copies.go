@@ -14,19 +14,29 @@ import (
 	"paas/cluster"
 )
 
-// check reads a copy to its end.
-func check(ctx context.Context, place Place, id cluster.ArchiveID, p Piece) error {
+// check reads a copy to its end, and returns its size.
+func check(ctx context.Context, place Place, id cluster.ArchiveID, p Piece) (int64, error) {
 	file, err := place.Open(ctx, id, p)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	defer file.Close()
-	return copyChecked(io.Discard, file, p)
+	var size counter
+	err = copyChecked(&size, file, p)
+	return int64(size), err
 }
 
-// has returns the size of a piece at a place; false if it is not there.
+// counter counts the bytes that are written to it.
+type counter int64
+
+func (c *counter) Write(p []byte) (int, error) {
+	*c += counter(len(p))
+	return len(p), nil
+}
+
+// has returns the listed size of a piece; false if it is not at the place.
 func (s *Shelf) has(place string, p Piece) (size int64, ok bool) {
-	s.at(place, func(k *stock) { size, ok = k.sizes[p] })
+	s.at(place, func(k *stock) { size, ok = s.index.has(k.bit, p) })
 	return size, ok
 }
 
@@ -35,20 +45,20 @@ func forSize(ctx context.Context, size int64) (context.Context, context.CancelFu
 	return context.WithTimeout(ctx, time.Minute+time.Duration(size/100_000)*time.Second)
 }
 
-// verify checks a copy. One that is damaged or gone counts as missing from now on, so that Spread replaces it.
-func (s *Shelf) verify(ctx context.Context, name string, place Place, p Piece, size int64) error {
+// verify checks a copy and returns its size. One that is damaged or gone is treated as missing, so Spread replaces it.
+func (s *Shelf) verify(ctx context.Context, name string, place Place, p Piece, size int64) (int64, error) {
 	ctx, cancel := forSize(ctx, size)
 	defer cancel()
-	err := check(ctx, place, s.config.ID, p)
+	size, err := check(ctx, place, s.config.ID, p)
 	switch {
 	case err == nil:
-		return nil
+		return size, nil
 	case errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist):
-		s.at(name, func(k *stock) { delete(k.sizes, p) })
+		s.at(name, func(k *stock) { s.index.remove(k.bit, p) })
 	default:
 		s.at(name, func(k *stock) { k.listedAt = time.Time{} }) // a list tells whether it is gone
 	}
-	return fmt.Errorf("%s cannot be read: %w", p.Name(), err)
+	return 0, fmt.Errorf("%s cannot be read: %w", p.Name(), err)
 }
 
 // open returns a copy that is whole, this server's if possible.
@@ -60,7 +70,7 @@ func (s *Shelf) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error)
 		if !ok {
 			continue
 		}
-		if failure = s.verify(ctx, name, places[name], p, size); failure == nil {
+		if size, failure = s.verify(ctx, name, places[name], p, size); failure == nil {
 			file, err := places[name].Open(ctx, s.config.ID, p)
 			return file, size, err
 		}
@@ -73,7 +83,7 @@ func (s *Shelf) Verify(ctx context.Context, pieces Pieces) error {
 	return s.everywhere(func(name string, place Place) (first error) {
 		for _, p := range pieces {
 			if size, ok := s.has(name, p); ok {
-				err := s.verify(ctx, name, place, p, size)
+				_, err := s.verify(ctx, name, place, p, size)
 				if first = cmp.Or(first, err); err != nil && !errors.Is(err, errDamaged) {
 					break
 				}
@@ -86,17 +96,23 @@ func (s *Shelf) Verify(ctx context.Context, pieces Pieces) error {
 // spreadTime is the time after which Spread begins no more copies, so that a place that is far behind does not keep new pieces from the others.
 const spreadTime = 10 * time.Second
 
+// spreadPieces is the most that one Spread copies to a place.
+const spreadPieces = 5000
+
 // Spread copies pieces of a kind to the places that lack them, the newest first.
 func (s *Shelf) Spread(ctx context.Context, kind Kind) error {
-	pieces := s.Pieces()
 	return s.everywhere(func(name string, place Place) error {
 		err := s.list(ctx, name, place)
+		var missing Pieces
+		if err == nil {
+			s.at(name, func(k *stock) { missing = s.index.missing(k.bit, kind, spreadPieces) })
+		}
 		began := time.Now()
-		for _, p := range slices.Backward(pieces) {
+		for _, p := range missing {
 			if err != nil || time.Since(began) > spreadTime {
 				break
 			}
-			if _, ok := s.has(name, p); !ok && p.Kind == kind {
+			if _, ok := s.has(name, p); !ok {
 				err = s.copyTo(ctx, name, place, p)
 			}
 		}
@@ -117,7 +133,7 @@ func (s *Shelf) copyTo(ctx context.Context, name string, place Place, p Piece) e
 	if err := place.Put(ctx, s.config.ID, p, file, size); err != nil {
 		return err
 	}
-	s.at(name, func(k *stock) { k.sizes[p] = size })
+	s.stored(name, p, size)
 	return nil
 }
 
@@ -134,7 +150,7 @@ func (s *Shelf) Remove(ctx context.Context, pieces Pieces) error {
 			if err != nil {
 				return err
 			}
-			s.at(name, func(k *stock) { delete(k.sizes, p) })
+			s.at(name, func(k *stock) { s.index.remove(k.bit, p) })
 		}
 		return nil
 	})
@@ -153,11 +169,8 @@ func (s *Shelf) Copies() []Copy {
 	var copies []Copy
 	for _, name := range slices.Sorted(maps.Keys(s.places())) {
 		s.at(name, func(k *stock) {
-			c := Copy{Place: name, Failure: cmp.Or(k.failures[""], k.failures[Full], k.failures[Log])}
-			for _, size := range k.sizes {
-				c.Bytes += size
-			}
-			copies = append(copies, c)
+			failure := cmp.Or(k.failures[""], k.failures[Full], k.failures[Log])
+			copies = append(copies, Copy{Place: name, Bytes: s.index.bytes(k.bit), Failure: failure})
 		})
 	}
 	return copies

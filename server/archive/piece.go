@@ -3,6 +3,7 @@ package archive
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"paas/cluster"
@@ -49,7 +50,11 @@ func parseName(name string) (Piece, bool) {
 	if m == nil {
 		return Piece{}, false
 	}
-	p := Piece{Kind: Kind(m[2]), Cursor: m[4], Sum: m[5]}
+	own := strings.Clone(m[4] + m[5]) // so that the piece does not keep the whole name in memory
+	p := Piece{Kind: Log, Cursor: own[:len(m[4])], Sum: own[len(m[4]):]}
+	if m[2] == string(Full) {
+		p.Kind = Full
+	}
 	p.Until, _ = strconv.ParseInt(m[1], 10, 64) // the pattern admits only numbers that fit
 	p.After, _ = strconv.ParseInt(m[3], 10, 64)
 	return p, p.After < p.Until

@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -45,13 +44,16 @@ type Shelf struct {
 	key    *age.X25519Identity
 
 	mu     sync.Mutex
-	stocks map[string]*stock // by the place's name; guarded by mu
+	stocks map[string]*stock // by the place's name; guarded by mu, as is index
+	index  index
 }
 
-// stock is the content of one place.
+// stock is the state of one place.
 type stock struct {
-	sizes    map[Piece]int64
+	bit      placeSet   // stands for the place in the index
+	listing  sync.Mutex // held while the place is listed
 	listedAt time.Time
+	added    Pieces         // since the current listing began; nil if there is none
 	failures map[Kind]error // of the last attempts to list it, or to copy pieces of a kind there
 }
 
@@ -70,7 +72,12 @@ func (s *Shelf) places() map[string]Place {
 	maps.Copy(places, s.config.Others())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.stocks, func(name string, _ *stock) bool { return places[name] == nil })
+	for name, k := range s.stocks {
+		if places[name] == nil {
+			s.index.replace(k.bit, nil)
+			delete(s.stocks, name)
+		}
+	}
 	return places
 }
 
@@ -79,9 +86,23 @@ func (s *Shelf) at(place string, use func(*stock)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.stocks[place] == nil {
-		s.stocks[place] = &stock{sizes: map[Piece]int64{}, failures: map[Kind]error{}}
+		var used placeSet
+		for _, k := range s.stocks {
+			used |= k.bit
+		}
+		s.stocks[place] = &stock{bit: ^used & (used + 1), failures: map[Kind]error{}} // the lowest free bit
 	}
 	use(s.stocks[place])
+}
+
+// stored records that a place has a piece.
+func (s *Shelf) stored(place string, p Piece, size int64) {
+	s.at(place, func(k *stock) {
+		s.index.add(k.bit, p, size)
+		if k.added != nil {
+			k.added = append(k.added, p)
+		}
+	})
 }
 
 // everywhere works on all places at the same time.
@@ -112,44 +133,56 @@ func (s *Shelf) Refresh(ctx context.Context) error {
 }
 
 func (s *Shelf) list(ctx context.Context, name string, place Place) error {
-	var before map[Piece]int64
-	s.at(name, func(k *stock) {
-		if time.Since(k.listedAt) > listAgain {
-			before = maps.Clone(k.sizes)
-		}
-	})
-	if before == nil {
+	var own *stock
+	s.at(name, func(k *stock) { own = k })
+	own.listing.Lock()
+	defer own.listing.Unlock()
+	s.mu.Lock()
+	due := time.Since(own.listedAt) > listAgain
+	if due {
+		own.added = Pieces{}
+	}
+	s.mu.Unlock()
+	if !due {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, listTime)
 	defer cancel()
 	sizes, err := place.List(ctx, s.config.ID)
-	s.at(name, func(k *stock) {
-		if k.failures[""] = err; err != nil {
-			return
+	found := parseListing(sizes)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	added := own.added
+	if own.added, own.failures[""] = nil, err; err != nil || s.stocks[name] != own {
+		return err
+	}
+	var newer []file // the listing may lack them
+	for _, p := range added {
+		if size, ok := s.index.has(own.bit, p); ok {
+			newer = append(newer, file{p, size})
 		}
-		for p := range before { // pieces that came meanwhile stay
-			delete(k.sizes, p)
-		}
-		for file, size := range sizes {
-			if p, ok := parseName(file); ok {
-				k.sizes[p] = size
-			}
-		}
-		k.listedAt = time.Now()
-	})
-	return err
+	}
+	s.index.replace(own.bit, found)
+	for _, f := range newer {
+		s.index.add(own.bit, f.Piece, f.size)
+	}
+	own.listedAt = time.Now()
+	return nil
 }
 
-// Pieces lists the pieces that any place has.
+// Pieces lists the pieces that any place has. Callers must not change the list.
 func (s *Shelf) Pieces() Pieces {
-	all := map[Piece]int64{}
 	s.mu.Lock()
-	for _, k := range s.stocks {
-		maps.Copy(all, k.sizes)
-	}
-	s.mu.Unlock()
-	return slices.SortedFunc(maps.Keys(all), func(a, b Piece) int { return cmp.Or(cmp.Compare(a.Until, b.Until), cmp.Compare(a.Kind, b.Kind)) })
+	defer s.mu.Unlock()
+	return s.index.all()
+}
+
+// Summary describes Pieces. It is computed once for each change.
+func (s *Shelf) Summary() Summary {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.index.summarize()
 }
 
 // Add stores what fill writes, as the piece that it returns. Only this server has it until Spread.
@@ -165,7 +198,7 @@ func (s *Shelf) Add(fill func(io.Writer) (Piece, error)) error {
 		return err
 	})
 	if err == nil {
-		s.at(s.config.Name, func(k *stock) { k.sizes[p] = size })
+		s.stored(s.config.Name, p, size)
 	}
 	return err
 }

@@ -1,0 +1,135 @@
+package archive
+
+import (
+	"cmp"
+	"slices"
+)
+
+// placeSet has one bit for each place.
+type placeSet uint64
+
+// index records which places have which piece. A week of log has 60,480 pieces, so the index stores each piece once,
+// keeps them in order, and does not copy them for readers. It is not safe for concurrent use.
+type index struct {
+	pieces   Pieces    // readers share it, so it is only appended to or replaced
+	holdings []holding // by the position in pieces
+	unheld   bool      // some piece may be in no place any more
+	summary  *Summary  // nil after a change
+}
+
+type holding struct {
+	places placeSet
+	size   int64
+}
+
+// file is a piece in the listing of a place.
+type file struct {
+	Piece
+	size int64
+}
+
+func comparePieces(a, b Piece) int {
+	if a.Until != b.Until {
+		return cmp.Compare(a.Until, b.Until)
+	}
+	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.After, b.After), cmp.Compare(a.Cursor, b.Cursor),
+		cmp.Compare(a.Sum, b.Sum))
+}
+
+// parseListing returns the pieces among the files of a place, in order.
+func parseListing(sizes map[string]int64) []file {
+	files := make([]file, 0, len(sizes))
+	for name, size := range sizes {
+		if p, ok := parseName(name); ok {
+			files = append(files, file{p, size})
+		}
+	}
+	slices.SortFunc(files, func(a, b file) int { return comparePieces(a.Piece, b.Piece) })
+	return files
+}
+
+func (x *index) has(place placeSet, p Piece) (size int64, ok bool) {
+	if i, found := slices.BinarySearchFunc(x.pieces, p, comparePieces); found {
+		return x.holdings[i].size, x.holdings[i].places&place != 0
+	}
+	return 0, false
+}
+
+func (x *index) add(place placeSet, p Piece, size int64) {
+	i, found := slices.BinarySearchFunc(x.pieces, p, comparePieces)
+	if !found {
+		if i < len(x.pieces) {
+			x.pieces = slices.Clip(x.pieces) // Insert copies it then
+		}
+		x.pieces, x.holdings, x.summary = slices.Insert(x.pieces, i, p), slices.Insert(x.holdings, i, holding{}), nil
+	}
+	x.holdings[i] = holding{x.holdings[i].places | place, size}
+}
+
+func (x *index) remove(place placeSet, p Piece) {
+	if i, found := slices.BinarySearchFunc(x.pieces, p, comparePieces); found {
+		x.holdings[i].places &^= place
+		x.unheld = x.unheld || x.holdings[i].places == 0
+	}
+}
+
+// replace makes files, which are in order, all that a place has.
+func (x *index) replace(place placeSet, files []file) {
+	room := max(len(x.pieces), len(files))
+	next := index{pieces: make(Pieces, 0, room), holdings: make([]holding, 0, room)}
+	keep := func(p Piece, h holding) {
+		if h.places != 0 {
+			next.pieces, next.holdings = append(next.pieces, p), append(next.holdings, h)
+		}
+	}
+	for i, p := range x.pieces {
+		h := holding{x.holdings[i].places &^ place, x.holdings[i].size}
+		for ; len(files) > 0 && comparePieces(files[0].Piece, p) <= 0; files = files[1:] {
+			if f := files[0]; f.Piece == p {
+				h = holding{h.places | place, max(h.size, f.size)}
+			} else {
+				keep(f.Piece, holding{place, f.size})
+			}
+		}
+		keep(p, h)
+	}
+	for _, f := range files {
+		keep(f.Piece, holding{place, f.size})
+	}
+	*x = next
+}
+
+// all returns the pieces that any place has.
+func (x *index) all() Pieces {
+	if x.unheld {
+		x.replace(0, nil)
+	}
+	return slices.Clip(x.pieces)
+}
+
+func (x *index) summarize() Summary {
+	if all := x.all(); x.summary == nil {
+		s := all.Summary()
+		x.summary = &s
+	}
+	return *x.summary
+}
+
+// missing returns at most limit pieces of a kind that only other places have, the newest first.
+func (x *index) missing(place placeSet, kind Kind, limit int) (lacked Pieces) {
+	for i := len(x.holdings) - 1; i >= 0 && len(lacked) < limit; i-- {
+		if at := x.holdings[i].places; at&place == 0 && at != 0 && x.pieces[i].Kind == kind {
+			lacked = append(lacked, x.pieces[i])
+		}
+	}
+	return lacked
+}
+
+func (x *index) bytes(place placeSet) (sum int64) {
+	for _, h := range x.holdings {
+		if h.places&place != 0 {
+			sum += h.size
+		}
+	}
+	return sum
+}
