@@ -15,23 +15,28 @@ import (
 )
 
 func backupVerb() *verb {
-	passphrase := &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
 	return &verb{name: "backup", group: groupOperate, summary: "save the cluster's state, encrypted, and bring it back",
 		examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},
 		verbs: []*verb{
-			{name: "verify", summary: "read a whole backup and say what it holds", args: "FILE", takes: one, run: verifyBackup, flags: []cli.Flag{passphrase},
-				about:    "It needs no server: nothing is changed, and what a restore would read is read.",
-				examples: []string{"paas backup verify state.backup --passphrase-file pass.txt"}},
-			{name: "create", summary: "write an encrypted backup of the state", args: "[FILE]", takes: upToOne, needs: needsServer, run: createBackup, flags: []cli.Flag{passphrase,
+			{name: "verify", summary: "read a whole backup and say what it holds", args: "FILE|URL", takes: one, run: verifyBackup, flags: sourceFlags(),
+				about: "It needs no server: nothing is changed, and what a restore would read is read. URL is that of a bucket.",
+				examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
+					"paas backup verify https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
+			{name: "list", summary: "list the scheduled backups in a bucket", args: "URL", takes: one, run: listBucket, flags: append(bucketFlags(), passphraseFlag()),
+				about:    "It needs no server. The passphrase is the line that paas backup storage key prints.",
+				examples: []string{"paas backup list https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
+			{name: "create", summary: "write an encrypted backup of the state", args: "[FILE]", takes: upToOne, needs: needsServer, run: createBackup, flags: []cli.Flag{passphraseFlag(),
 				&cli.BoolFlag{Name: "with-images", Usage: "git repositories and images of current releases, too: apps serve without a push after a restore"}},
 				about: "It holds apps, releases, config, certificates and the keys to them, but no data of volumes.\n" +
 					"FILE - is stdout. Whoever restores it needs the passphrase.",
 				examples: []string{"paas backup create state.backup --passphrase-file pass.txt", "paas backup create all.backup --with-images"}},
-			{name: "restore", summary: "fill a new server's data directory from a backup", args: "FILE", takes: one, run: restoreBackup,
-				flags: []cli.Flag{passphrase, &cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}},
-				about: "It runs on the server's host, without a server. Start the server with the same directory then.\n" +
-					"It is the same cluster: on the host of the first one, that has to be stopped before.",
-				examples: []string{"paas backup restore state.backup --data /var/lib/paas"}},
+			{name: "restore", summary: "fill a new server's data directory from a backup", args: "FILE|URL", takes: one, run: restoreBackup,
+				flags: append(restoreFlags(), &cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}),
+				about: "It runs on the server's host, without a server. Start the server with the same directory then;\n" +
+					"it prints a login. It is the same cluster, so stop the original first. From the URL of a bucket\n" +
+					"it also restores databases and volumes; paas server --restore URL does both steps.",
+				examples: []string{"paas backup restore state.backup --data /var/lib/paas",
+					"paas backup restore https://s3.example.com/backups --key-id AKIAEXAMPLE --data /var/lib/paas"}},
 			backupStorageVerb(),
 		}}
 }
@@ -110,7 +115,13 @@ func (in *invocation) tellLacks(v *server.Verified, ask api.MakeBackup) {
 	}
 }
 
-func verifyBackup(_ context.Context, in *invocation) error {
+func verifyBackup(ctx context.Context, in *invocation) error {
+	if isBucket(in.arg(0)) {
+		return verifyBucket(ctx, in)
+	}
+	if err := in.noBucketFlags("leave it out for a file"); err != nil {
+		return err
+	}
 	pass, err := in.passphrase()
 	if err != nil {
 		return err
@@ -142,6 +153,15 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return fmt.Errorf("find %s: %w", dir, err)
 	}
+	if isBucket(in.arg(0)) {
+		if err = in.restoreBucket(ctx, dir, in.arg(0)); err == nil && !in.out.json {
+			in.out.startRestored(dir)
+		}
+		return err
+	}
+	if err := in.noBucketFlags("leave it out for a file"); err != nil {
+		return err
+	}
 	pass, err := in.passphrase()
 	if err != nil {
 		return err
@@ -151,7 +171,7 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 		return err
 	}
 	defer func() { _ = r.Close() }()
-	v, err := server.Restore(ctx, dir, pass, r)
+	v, err := server.RestoreFile(ctx, dir, pass, r)
 	if err != nil {
 		return err
 	}
@@ -161,13 +181,18 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 		NeedPush []cluster.AppName `json:"need_push,omitempty"`
 	}{dir, v.Images, v.NeedPush}, func(o *output) {
 		o.done("%s holds the restored state%s", dir, withImages(v))
-		o.next("paas server --data "+shellWord(dir), "or on loopback, for yourself: paas up --detach --data "+shellWord(dir))
+		o.startRestored(dir)
 		if len(v.NeedPush) > 0 {
 			o.notef("The backup holds no images of %s: until its next push each of them says that its image cannot be fetched.\n", joined(v.NeedPush))
 			o.notef("Push each one again: git push paas main, or paas deploy -a APP\n")
 		}
 		o.notef("It holds no data of volumes: what the hosts have of it is used again.\n")
 	})
+}
+
+func (o *output) startRestored(dir string) {
+	o.next("paas server --data "+shellWord(dir), "or on loopback, for yourself: paas up --detach --data "+shellWord(dir))
+	o.notef("The server prints a login for its address when it starts.\n")
 }
 
 // passphrase comes from a file, the environment or the terminal, never from an

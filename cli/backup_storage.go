@@ -2,31 +2,23 @@ package cli
 
 import (
 	"context"
-	"os"
-
-	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/cluster"
 )
 
 func backupStorageVerb() *verb {
-	return &verb{name: "storage", summary: "the S3-compatible bucket for backups of services and volumes",
-		about:    "Every server keeps these backups. A bucket gets another copy, encrypted as they all are.",
+	return &verb{name: "storage", summary: "the S3-compatible bucket for backups of the cluster, services and volumes",
+		about: "A bucket gets scheduled backups of the cluster state and images, and a copy of all backups of\n" +
+			"services and volumes. All are encrypted. The bucket and their key restore the whole cluster.",
 		examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
 		verbs: []*verb{
 			{name: "show", summary: "show the bucket", needs: needsServer, run: showBackupStorage, examples: []string{"paas backup storage show"}},
 			{name: "set", summary: "copy backups to a bucket from now on", args: "URL", takes: one, needs: needsServer, changes: true, run: setBackupStorage,
 				about: "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
-				flags: []cli.Flag{
-					&cli.StringFlag{Name: "key-id", Usage: "`ID` of the access key"},
-					&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET` of the access key; - asks for it, or reads stdin"},
-					&cli.StringFlag{Name: "region", Usage: "`REGION`, if the storage does not tell it"},
-					&cli.StringFlag{Name: "ca", Usage: "`FILE` with the authority that signed the storage's certificate"},
-				}, examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
+				flags: bucketFlags(), examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
 			{name: "remove", aliases: []string{"rm"}, summary: "stop copying; the bucket keeps what it has", needs: needsServer, changes: true,
 				run: func(ctx context.Context, in *invocation) error { return in.useStorage(ctx, api.BackupStorage{}) }, examples: []string{"paas backup storage remove"}},
-			{name: "key", summary: "print the key that opens these backups without the cluster", needs: needsServer, run: showBackupKey, examples: []string{"paas backup storage key"}},
+			{name: "key", summary: "print the passphrase that opens these backups without the cluster", needs: needsServer, run: showBackupKey, examples: []string{"paas backup storage key"}},
 		}}
 }
 
@@ -42,23 +34,12 @@ func showBackupStorage(ctx context.Context, in *invocation) error {
 			return
 		}
 		o.fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}})
-		o.notef("Only this cluster's key opens the backups. Keep it elsewhere: paas backup create, paas backup storage key\n")
+		o.notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
 	})
 }
 
 func setBackupStorage(ctx context.Context, in *invocation) error {
-	bucket := &cluster.Bucket{URL: in.arg(0), KeyID: in.String("key-id"), Region: in.String("region")}
-	if name := in.String("ca"); name != "" {
-		pem, err := os.ReadFile(name)
-		if err != nil {
-			return cluster.Invalid("ca", "%s cannot be read", oneLine(name)).Because("%v", innermost(err)).WithHint("name a PEM file")
-		}
-		bucket.CA = string(pem)
-	}
-	if _, _, _, err := bucket.Parts(); err != nil {
-		return err
-	}
-	secret, err := in.secretFlag()
+	bucket, secret, err := in.bucketAt(in.arg(0))
 	if err != nil {
 		return err
 	}

@@ -55,9 +55,10 @@ func serverVerb() *verb {
 			&cli.BoolFlag{Name: "no-apps", Usage: "run no replicas here: control plane and router only"},
 			telemetryFlag(),
 			joinFlag(),
+			&cli.StringFlag{Name: "restore", Usage: "`URL` of a bucket from which to restore the cluster before the first start"},
 			trustFlag(),
 			http3Flag(),
-		}, slices.Concat(buildFlags(), shareFlags(), logFlags("info"))...),
+		}, slices.Concat(restoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
 		examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
 			"paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b --join 'paas://…'"}}
 }
@@ -91,7 +92,7 @@ func runServer(ctx context.Context, in *invocation) error {
 	}
 	in.warnGit(ctx)
 	goFirst()
-	lock, err := lockData(cfg.Dir)
+	lock, err := in.restoreAndLock(ctx, cfg.Dir, join)
 	if err != nil {
 		return err
 	}

@@ -39,6 +39,18 @@ type Archive struct {
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
 	// Proven is the time of the newest full backup that a rehearsal restored. Only older ones expire.
 	Proven time.Time `json:"proven,omitzero"`
+	// Inherited is nil unless the archive came with a restore from the bucket. Only that restore writes it.
+	Inherited *Inheritance `json:"-" cbor:"inherited,omitempty"`
+}
+
+// Inheritance marks an archive as another cluster's, which may still run: it is read, and never changed.
+type Inheritance struct {
+	// Volume is the one that the archive backed up at the restore; "" if the archive had ended before.
+	Volume VolumeID `json:"volume,omitempty"`
+	// Scheduled is the setting that the volume's next archive gets.
+	Scheduled bool `json:"scheduled,omitempty"`
+	// Wait is how long a leader waits for a host that has the volume, before it restores the volume from the archive.
+	Wait time.Duration `json:"wait_ns,omitempty"`
 }
 
 // Rehearsal is the result of restoring the newest backup for a test.
@@ -57,6 +69,9 @@ type BackupSettings struct {
 	// Bucket gets a copy of each backup; nil if only servers do.
 	Bucket       *Bucket `json:"bucket,omitempty"`
 	BucketSecret Secret  `json:"bucket_secret"`
+	// RestoredAt is when the cluster was last restored from a backup; zero if never. Only a restore writes it. It
+	// keeps the cluster's scheduled backups apart from those of its original.
+	RestoredAt time.Time `json:"restored_at,omitzero"`
 }
 
 // Bucket is a place in S3-compatible storage.

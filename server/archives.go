@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"paas/cluster"
@@ -18,6 +19,8 @@ import (
 type archives struct {
 	scripts
 	peers *peering
+	// stateReading tells how the last scheduled backup of the state went; nil without a bucket.
+	stateReading atomic.Pointer[cluster.Reading]
 
 	mu       sync.Mutex
 	keepers  map[cluster.ArchiveID]*archiveKeeper // guarded by mu, as is the rest
@@ -31,7 +34,8 @@ const (
 )
 
 func (a *archives) part() part {
-	return part{leading: []layer{{"backups", a.Run}}, routes: []peerRoute{{archive.Route, a.folder().ServeHTTP, serversAsk()}}}
+	return part{leading: []layer{{"backups", a.Run}, {"restore of volumes", a.refill}},
+		routes: []peerRoute{{archive.Route, a.folder().ServeHTTP, serversAsk()}}}
 }
 
 func (a *archives) folder() archive.Folder {
@@ -143,6 +147,9 @@ func (a *archives) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*arch
 
 // readings returns the measurements of all archives.
 func (a *archives) readings() (all []cluster.Reading) {
+	if r := a.stateReading.Load(); r != nil {
+		all = append(all, *r)
+	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, k := range a.keepers {

@@ -53,6 +53,10 @@ type archiveKeeper struct {
 
 // run does all that is due until ctx ends. Each job has its own loop, so that a long one holds up no other.
 func (k *archiveKeeper) run(ctx context.Context) {
+	if k.record().Inherited != nil {
+		k.keepInherited(ctx)
+		return
+	}
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
 	loop := func(every time.Duration, message string, job func(context.Context) error) {
@@ -199,8 +203,14 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 	if x.EndedAt.IsZero() || x.EndedAt.After(horizon) {
 		return k.shelf.Remove(ctx, k.shelf.Pieces().Expired(horizon, x.Proven))
 	}
-	if err := errors.Join(k.shelf.Refresh(ctx), k.shelf.Remove(ctx, k.shelf.Pieces())); err != nil {
+	if err := k.shelf.Refresh(ctx); err != nil {
 		return err
+	}
+	// Pieces from well after the end are another cluster's: this one was restored from a file, and its original runs.
+	if all := k.shelf.Pieces(); len(all) == 0 || all[len(all)-1].Time().Before(x.EndedAt.Add(backupTimeLimit)) {
+		if err := k.shelf.Remove(ctx, all); err != nil {
+			return err
+		}
 	}
 	_, err := k.store.Propose(ctx, store.RemoveArchive{By: platform(), ID: k.id})
 	return err

@@ -11,7 +11,6 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/services"
-	"paas/store"
 )
 
 const (
@@ -178,10 +177,8 @@ func (k *archiveKeeper) reportGap(ctx context.Context, last archive.Piece, cause
 	}
 	nudge(k.gap)
 	k.log.Warn("a database's log has a gap; a full backup follows", "app", string(x.App), "err", cause)
-	text := fmt.Sprintf("point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
+	k.announce(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
 		utc(last.Time()), failureText(cause))
-	// If this fails, the alert still reports the gap.
-	_, _ = k.store.Propose(ctx, store.Audit{By: platform(), Action: "backup.gap", App: x.App, Target: string(x.Volume), Text: text})
 }
 
 // recentGap reports whether the log has a gap that is still open, or that ended within gapAlert.

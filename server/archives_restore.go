@@ -153,7 +153,8 @@ func (r *restoration) fill(ctx context.Context, name cluster.AppName, image clus
 	if err != nil {
 		return err
 	}
-	if _, err := r.load(ctx, v.Node, mesh.Assignment{App: name, Image: image, Mounts: []cluster.Mount{{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: true}}}); err != nil {
+	mounts := []cluster.Mount{r.store.State().RefOf(v).Mount}
+	if _, err := r.load(ctx, v.Node, mesh.Assignment{App: name, Image: image, Mounts: mounts}); err != nil {
 		return explained(err, "nothing was restored", r.record().App)
 	}
 	_, err = r.store.Propose(ctx, store.FinishVolume{By: r.by(ctx), App: name, Name: v.Name})

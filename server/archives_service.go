@@ -88,6 +88,10 @@ func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cl
 	if err != nil {
 		return nil, err
 	}
+	if pendingArchive(a.store.State(), v) != nil {
+		return nil, cluster.Conflict("data_backup", "volume %s is still being restored from the bucket", volume).
+			WithHint("follow that: paas events -a " + string(app))
+	}
 	if action == api.BackUpNow && !v.Written {
 		return nil, cluster.Conflict("data_backup", "no backup was made").Because("volume %s has no data yet", volume).WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
 	}

@@ -168,7 +168,7 @@ func (a *saver) write(ctx context.Context, out partWriter, st *cluster.State, im
 		return err
 	}
 	for app := range st.Apps() {
-		if err := a.writeRepository(ctx, out, st, app); err != nil {
+		if err := a.packRepository(ctx, st, app, out.write); err != nil {
 			return fmt.Errorf("back up the repository of %s: %w", app.Name, err)
 		}
 	}
@@ -189,8 +189,8 @@ func (a *saver) write(ctx context.Context, out partWriter, st *cluster.State, im
 	return out.write(partHead{Kind: partEnd}, nil)
 }
 
-// writeRepository adds all that an app's branches and tags lead to.
-func (a *saver) writeRepository(ctx context.Context, out partWriter, st *cluster.State, app *cluster.App) error {
+// packRepository gives add the part with all that an app's branches and tags lead to, if it has any.
+func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App, add func(partHead, func(io.Writer) error) error) error {
 	repos, record := a.copies.git.repos, st.Repository(app.Name)
 	if record == nil || len(record.Refs) == 0 || app.Destroying {
 		return nil
@@ -204,7 +204,7 @@ func (a *saver) writeRepository(ctx context.Context, out partWriter, st *cluster
 	for _, ref := range record.Refs {
 		tips = append(tips, ref.Hash)
 	}
-	return out.write(partHead{Kind: partGit, App: app.Name, Shallow: ends}, func(w io.Writer) error {
+	return add(partHead{Kind: partGit, App: app.Name, Shallow: ends}, func(w io.Writer) error {
 		cmd := repos.Command(ctx, []string{"GIT_DIR=" + repo}, "pack-objects", "--revs", "--stdout", "--delta-base-offset", "-q")
 		var stderr bytes.Buffer
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(strings.Join(tips, "\n")+"\n"), w, &stderr

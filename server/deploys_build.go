@@ -80,6 +80,10 @@ func (d *deployer) buildLogged(ctx context.Context, r *report, j job, app *clust
 		folder = ""
 	}
 	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, plain(text)) } // a log never fails its build
+	if had := d.imageForRestore(ctx, j, app); had != nil {
+		say("----->", had.Reason)
+		return had, nil
+	}
 	result, err := d.images.Build(ctx, builder.Request{App: j.app, Key: app.Key(), Dir: dir, Folder: folder, Image: j.image, Keys: keys, Config: config, Renew: j.renew, Before: j.serves,
 		Log:  io.MultiWriter(log, lines),
 		Step: func(text string) { say("----->", text); r.step("%s", text) },

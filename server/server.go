@@ -187,7 +187,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	}
 	commands := newRuns(&terminalService{control: s.control, assign: assign, node: sessions.Node})
 	scaler := newAutoscaler(s.control, fleet.loads, &metricsService{s.measured})
-	databases := s.newDatabases(deployer, sessions)
+	databases, backups := s.newDatabases(deployer, sessions), &saver{s.control, s.images, pushes.copies}
 	s.join(
 		part{routes: []peerRoute{{"GET /trust", s.serveTrust, serversAsk()}}},
 		(&members{s.control, s.peers}).part(),
@@ -195,7 +195,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		copies.part(), logCopies.part(),
 		keeper.part(), s.disk.part(),
 		s.drains.part(), s.measured.part(),
-		s.alerts.part(), databases.part(), databases.archives.part(),
+		s.alerts.part(), databases.part(), databases.archives.part(), (&stateBackups{backups, databases.archives}).part(),
 		whileLeading("scheduler", (&planner{control: s.control, fleet: fleet}).Run),
 		whileLeading("assignments", assign.Run),
 		scaler.part(),
@@ -212,7 +212,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		Output: &outputService{s.measured}, Drains: s.drains, Caches: &cacheService{s.control, sessions.Node},
 		Terminals: commands.terminalService, Runs: commands, Links: linkService{deployer}, Databases: databases, Backups: databases.archives,
 		Domains: &domainService{s.control}, Certificates: &certificateService{s.control}, Volumes: &volumeService{s.control}, Events: &eventService{s.control}, Changes: &changeService{s.control}, Nodes: &nodeService{s.control, fleet},
-		Tokens: s.people, Sessions: s.people, Devices: &devices{tokenService: s.people.tokenService, all: map[string]*device{}}, Factors: s.people, Passkeys: s.people, Users: s.people, Access: s.people, Provider: s.people, SignIn: s.people, Joins: s.joins, Cluster: &clusterService{s.control, fleet.spaces, &saver{s.control, s.images, pushes.copies}},
+		Tokens: s.people, Sessions: s.people, Devices: &devices{tokenService: s.people.tokenService, all: map[string]*device{}}, Factors: s.people, Passkeys: s.people, Users: s.people, Access: s.people, Provider: s.people, SignIn: s.people, Joins: s.joins, Cluster: &clusterService{s.control, fleet.spaces, backups},
 	}, foreign{git: pushes, prometheus: &metricsService{s.measured}, exposition: &exposition{s.measured}}, sessions)
 }
 

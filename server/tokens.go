@@ -160,7 +160,7 @@ func (s *tokenService) admin(ctx context.Context, name string) (string, error) {
 	return t.Text, nil
 }
 
-// once makes the first admin's one-time login; "" when there is an admin already.
+// once makes the first admin's one-time login; "" when there is an admin already, unless the cluster was just restored.
 // A login that was shown before and never used is void from then on.
 func (s *tokenService) once(ctx context.Context) (string, error) {
 	st, err := s.store.Read(ctx)
@@ -168,8 +168,16 @@ func (s *tokenService) once(ctx context.Context) (string, error) {
 		return "", err
 	}
 	now := time.Now().UTC()
-	if reachable(st, now) {
+	name := "first login"
+	if awaitsRestoreLogin(st) {
+		name = restoreLogin
+	} else if reachable(st, now) {
 		return "", nil
+	}
+	t, err := s.create(ctx, cluster.Token{Name: name, Scope: cluster.ScopeAdmin, Once: true,
+		CreatedAt: now, CreatedBy: "paas", ExpiresAt: now.Add(onceLife)})
+	if err != nil {
+		return "", err
 	}
 	for t := range st.Tokens() {
 		if t.Once && t.User == "" {
@@ -177,11 +185,6 @@ func (s *tokenService) once(ctx context.Context) (string, error) {
 				return "", err
 			}
 		}
-	}
-	t, err := s.create(ctx, cluster.Token{Name: "first login", Scope: cluster.ScopeAdmin, Once: true,
-		CreatedAt: now, CreatedBy: "paas", ExpiresAt: now.Add(onceLife)})
-	if err != nil {
-		return "", err
 	}
 	return t.Text, nil
 }

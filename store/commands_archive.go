@@ -66,7 +66,7 @@ func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		event = cluster.Event{Action: "bucket.set", Text: "backups are copied to " + c.Bucket.URL}
 	}
-	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret})
+	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret, RestoredAt: was.RestoredAt})
 	c.event(d, event)
 	return Outcome{}, nil
 }

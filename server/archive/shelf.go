@@ -61,7 +61,7 @@ type stock struct {
 func NewShelf(c Config) (*Shelf, error) {
 	key, err := age.ParseX25519Identity(c.Key.Reveal())
 	if err != nil {
-		return nil, errors.New("the key for backups is not valid")
+		return nil, errKey
 	}
 	return &Shelf{config: c, key: key, stocks: map[string]*stock{}}, nil
 }

@@ -1,0 +1,191 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cluster"
+	"paas/identity"
+	"paas/server"
+)
+
+func passphraseFlag() cli.Flag {
+	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
+}
+
+// bucketFlags give access to a bucket.
+func bucketFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
+		&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
+		&cli.StringFlag{Name: "region", Usage: "the bucket's `REGION`, if the storage does not tell it"},
+		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the CA that signed the storage's certificate"},
+	}
+}
+
+// sourceFlags select a backup in a bucket.
+func sourceFlags() []cli.Flag {
+	return append(bucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
+}
+
+// restoreFlags are those of a restore from a bucket.
+func restoreFlags() []cli.Flag {
+	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
+		Usage: "`DURATION` to wait for hosts that still have volumes, before restoring these from the bucket"})
+}
+
+func isBucket(source string) bool {
+	return strings.HasPrefix(source, "https://") || strings.HasPrefix(source, "http://")
+}
+
+// noBucketFlags refuses the flags that only a bucket takes.
+func (in *invocation) noBucketFlags(hint string) error {
+	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
+		if in.IsSet(name) {
+			return cluster.Invalid("bucket", "--%s needs the URL of a bucket", name).WithHint(hint)
+		}
+	}
+	return nil
+}
+
+// bucketAt reads bucketFlags.
+func (in *invocation) bucketAt(url string) (*cluster.Bucket, cluster.Redacted, error) {
+	bucket := &cluster.Bucket{URL: url, KeyID: in.String("key-id"), Region: in.String("region")}
+	if name := in.String("ca"); name != "" {
+		pem, err := os.ReadFile(name)
+		if err != nil {
+			return nil, "", cluster.Invalid("ca", "%s cannot be read", oneLine(name)).Because("%v", innermost(err)).WithHint("name a PEM file")
+		}
+		bucket.CA = string(pem)
+	}
+	if _, _, _, err := bucket.Parts(); err != nil {
+		return nil, "", err
+	}
+	if secret := in.env("PAAS_BUCKET_SECRET"); secret != "" && !in.IsSet("secret") {
+		return bucket, cluster.Redacted(secret), nil
+	}
+	secret, err := in.secretFlag()
+	return bucket, secret, err
+}
+
+// bucketSource reads restoreFlags, as far as the verb has them.
+func (in *invocation) bucketSource(url string) (from server.BucketSource, err error) {
+	from.Backup = in.String("backup")
+	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
+		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").WithHint("write it like this: --wait-for-hosts 10m")
+	}
+	if from.Bucket, from.Secret, err = in.bucketAt(url); err != nil {
+		return from, err
+	}
+	from.Passphrase, err = in.passphrase()
+	return from, err
+}
+
+func listBucket(ctx context.Context, in *invocation) error {
+	from, err := in.bucketSource(in.arg(0))
+	if err != nil {
+		return err
+	}
+	all, err := server.ListBucket(ctx, from)
+	if err != nil {
+		return err
+	}
+	return in.print(all, func(o *output) {
+		var rows [][]string
+		for _, b := range all {
+			rows = append(rows, []string{b.ID, b.At.Local().Format(time.DateTime), b.Origin()})
+		}
+		o.table([]string{"ID", "TIME", "MADE BY"}, rows)
+	})
+}
+
+func verifyBucket(ctx context.Context, in *invocation) error {
+	from, err := in.bucketSource(in.arg(0))
+	if err != nil {
+		return err
+	}
+	b, err := server.VerifyBucket(ctx, from)
+	if err != nil {
+		return err
+	}
+	return in.print(b, func(o *output) {
+		o.done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, counted(b.Apps, "app"), withImages(b.Verified))
+		o.bucketContents(b)
+	})
+}
+
+// bucketContents lists the volumes of a backup, and the apps that it cannot bring back.
+func (o *output) bucketContents(b *server.BucketBackup) {
+	for _, v := range b.Volumes {
+		if v.Until.IsZero() {
+			o.warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
+		} else {
+			o.printf("  volume %s of %s: data until %s UTC\n", v.Name, v.App, v.Until.Format(time.DateTime))
+		}
+	}
+	if len(b.NeedPush) > 0 {
+		o.warnf("the backup has no images of %s; deploy each one again: git push paas main", joined(b.NeedPush))
+	}
+}
+
+// restoreBucket fills dir from the bucket at url.
+func (in *invocation) restoreBucket(ctx context.Context, dir, url string) error {
+	from, err := in.bucketSource(url)
+	if err != nil {
+		return err
+	}
+	in.out.notef("Reading the backup from %s …\n", url)
+	b, err := server.RestoreBucket(ctx, dir, from)
+	if err != nil {
+		return err
+	}
+	if err := identity.WriteFile(filepath.Join(dir, restoredMark), []byte(url)); err != nil {
+		return err
+	}
+	return in.print(struct {
+		Data string `json:"data"`
+		*server.BucketBackup
+	}{dir, b}, func(o *output) {
+		o.done("%s holds backup %s, %s%s", dir, b.Backup.ID, counted(b.Apps, "app"), withImages(b.Verified))
+		o.bucketContents(b)
+		if len(b.Volumes) > 0 {
+			o.notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)
+			o.notef("Follow that with: paas events --all\n")
+		}
+	})
+}
+
+// restoredMark is the file in a data directory that names the bucket from which it was restored.
+const restoredMark = "restored-from"
+
+// restoreServer restores the cluster before the first start of a server with --restore.
+func (in *invocation) restoreServer(ctx context.Context, dir string, join *identity.JoinString) error {
+	url := in.String("restore")
+	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
+	switch {
+	case url == "" && in.IsSet("passphrase-file"):
+		return cluster.Invalid("bucket", "--passphrase-file needs the URL of a bucket").WithHint("add: --restore URL")
+	case url == "":
+		return in.noBucketFlags("add: --restore URL")
+	case join != nil:
+		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").WithHint("leave out --restore or --join")
+	case string(was) == url:
+		in.out.notef("%s was restored already; --restore is no longer needed.\n", dir)
+		return nil
+	}
+	return in.restoreBucket(ctx, dir, url)
+}
+
+// restoreAndLock locks a server's data directory. A restore comes first, because it needs the directory empty.
+func (in *invocation) restoreAndLock(ctx context.Context, dir string, join *identity.JoinString) (*dataLock, error) {
+	if err := in.restoreServer(ctx, dir, join); err != nil {
+		return nil, err
+	}
+	return lockData(dir)
+}

@@ -1,0 +1,82 @@
+package archive
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"filippo.io/age"
+
+	"paas/cluster"
+)
+
+// Vault keeps the pieces of one folder in a single Place, compressed and encrypted like those of a Shelf. It is safe
+// for concurrent use.
+type Vault struct {
+	place Place
+	id    cluster.ArchiveID
+	key   *age.X25519Identity
+}
+
+var errKey = errors.New("the key for backups is not valid")
+
+// NewVault makes a Vault, and sends nothing.
+func NewVault(place Place, id cluster.ArchiveID, key cluster.Redacted) (*Vault, error) {
+	identity, err := age.ParseX25519Identity(key.Reveal())
+	if err != nil {
+		return nil, errKey
+	}
+	return &Vault{place, id, identity}, nil
+}
+
+// List returns all pieces.
+func (v *Vault) List(ctx context.Context) (all Pieces, err error) {
+	ctx, cancel := context.WithTimeout(ctx, listTime)
+	defer cancel()
+	sizes, err := v.place.List(ctx, v.id)
+	for _, f := range parseListing(sizes) {
+		all = append(all, f.Piece)
+	}
+	return all, err
+}
+
+// Put stores what fill writes as p, and returns p with its checksum. The file is staged in the directory temp.
+func (v *Vault) Put(ctx context.Context, p Piece, temp string, fill func(io.Writer) error) (Piece, error) {
+	file, err := os.CreateTemp(temp, "backup-")
+	if err != nil {
+		return p, err
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	staged, sum := &modestWriter{file: file}, sha256.New()
+	if err := seal(v.key, io.MultiWriter(staged, sum), fill); err != nil {
+		return p, err
+	}
+	p.Sum = sumOf(sum)
+	ctx, cancel := forSize(ctx, 2*staged.written) // it is read back
+	defer cancel()
+	return p, v.place.Put(ctx, v.id, p, io.NewSectionReader(file, 0, staged.written), staged.written)
+}
+
+// Read writes the content of a piece. After an error, what it wrote is incomplete.
+func (v *Vault) Read(ctx context.Context, p Piece, to io.Writer) error {
+	file, err := v.place.Open(ctx, v.id, p)
+	if err == nil {
+		defer file.Close()
+		err = unseal(v.key, to, file)
+	}
+	if err != nil {
+		return fmt.Errorf("read %s/%s: %w", v.id, p.Name(), err)
+	}
+	return nil
+}
+
+// Remove deletes a piece.
+func (v *Vault) Remove(ctx context.Context, p Piece) error {
+	ctx, cancel := forSize(ctx, 0)
+	defer cancel()
+	return v.place.Remove(ctx, v.id, p)
+}

@@ -1,0 +1,204 @@
+package server
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/archive"
+	"paas/server/outgoing"
+	"paas/server/statebackup"
+	"paas/store"
+)
+
+// BucketSource names scheduled backups in a bucket.
+type BucketSource struct {
+	Bucket *cluster.Bucket
+	Secret cluster.Redacted
+	// Passphrase is the cluster's backup key.
+	Passphrase cluster.Redacted
+	// Backup is the ID of a backup; "" is the newest.
+	Backup string
+	// Wait is how long the restored cluster waits for hosts that still have volumes, before it refills these.
+	Wait time.Duration
+}
+
+// BucketBackup describes a backup in a bucket, and what a restore of it does with volumes.
+type BucketBackup struct {
+	*Verified
+	Backup  statebackup.Backup `json:"backup"`
+	Volumes []RestoredVolume   `json:"volumes,omitempty"`
+}
+
+// RestoredVolume is a volume in a backup of the state.
+type RestoredVolume struct {
+	App  cluster.AppName    `json:"app"`
+	Name cluster.VolumeName `json:"name"`
+	// Until is the time of its newest data in the bucket; zero if it has no backup.
+	Until time.Time `json:"until,omitzero"`
+	// Advice says, for a volume without a backup, what happens to it and what to do.
+	Advice string `json:"advice,omitempty"`
+}
+
+// open returns the bucket, which the caller closes, and its backups. There is at least one.
+func (s BucketSource) open(ctx context.Context) (*archive.Bucket, statebackup.Repository, []statebackup.Backup, error) {
+	bucket, err := archive.NewBucket(s.Bucket, s.Secret, outgoing.Guard{Inside: true})
+	if err != nil {
+		return nil, statebackup.Repository{}, nil, err
+	}
+	repository := statebackup.Repository{Storage: bucket, Key: cluster.Redacted(strings.TrimSpace(s.Passphrase.Reveal()))}
+	all, foreign, err := repository.List(ctx)
+	switch {
+	case err != nil:
+		err = unreadableBucket(err)
+	case len(all) > 0:
+		return bucket, repository, all, nil
+	case foreign:
+		err = cluster.Invalid("passphrase", "the passphrase opens no backup in the bucket").
+			Because("the backups there have another one").
+			WithHint("give the line that this printed on the cluster: paas backup storage key\nit begins with AGE-SECRET-KEY-")
+	default:
+		err = cluster.NotFound("backup", "the bucket has no backup of a cluster").Because("%s has no folder cluster-…", s.Bucket.URL).
+			WithHint("give the URL that the cluster had, with its folder; or restore a file: paas backup restore FILE --data DIR")
+	}
+	bucket.Close()
+	return nil, repository, nil, err
+}
+
+func unreadableBucket(err error) error {
+	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
+		return err
+	}
+	return cluster.Errorf(cluster.KindUnavailable, "bucket", "the bucket cannot be read").Because("%s", failureText(err)).
+		WithHint("check the URL, the key and its secret; if a file is damaged, choose an older backup with --backup ID").Wrap(err)
+}
+
+// ListBucket returns the scheduled backups in a bucket, the oldest first. It needs no server.
+func ListBucket(ctx context.Context, from BucketSource) ([]statebackup.Backup, error) {
+	bucket, _, all, err := from.open(ctx)
+	if err == nil {
+		bucket.Close()
+	}
+	return all, err
+}
+
+// VerifyBucket reads a whole backup in a bucket, and lists the backups of its volumes.
+func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error) {
+	keep := func(st *cluster.State, _ backupHead) (*cluster.State, error) { return st, nil }
+	return from.read(ctx, keep, VerifyBackup)
+}
+
+// RestoreBucket is Restore for a backup in a bucket. The server that starts in dir then refills the volumes that no
+// host has any more. It refuses if a server of the cluster still responds.
+func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketBackup, error) {
+	return from.read(ctx, func(st *cluster.State, h backupHead) (*cluster.State, error) {
+		if err := noServerResponds(ctx, st); err != nil {
+			return nil, err
+		}
+		sealer, err := identity.NewSealer(h.SealKey)
+		if err != nil {
+			return nil, err
+		}
+		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), bucketPurpose)
+		now := time.Now().UTC()
+		st = withInheritedArchives(withNodesDown(st, now), now, from.Wait)
+		return asRestored(withBucket(st, from.Bucket, secret), now), err
+	}, func(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
+		return Restore(ctx, dir, passphrase, r)
+	})
+}
+
+// read gives take a backup of the bucket as a file, with the state that change returns.
+func (s BucketSource) read(ctx context.Context, change func(*cluster.State, backupHead) (*cluster.State, error), take backupTaker) (*BucketBackup, error) {
+	bucket, repository, all, err := s.open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer bucket.Close()
+	found := &BucketBackup{}
+	if found.Backup, err = statebackup.Choose(all, s.Backup); err != nil {
+		return nil, err
+	}
+	contents, err := repository.Open(ctx, found.Backup)
+	if err != nil {
+		return nil, unreadableBucket(err)
+	}
+	file := bytes.NewReader(contents.State)
+	head, err := readBackupHead(file)
+	if err != nil {
+		return nil, err
+	}
+	_, st, err := store.ReadBackup(file)
+	if err != nil {
+		return nil, err
+	}
+	if found.Volumes, err = volumesIn(ctx, repository, withInheritedArchives(st, time.Now(), 0), st); err != nil {
+		return nil, unreadableBucket(err)
+	}
+	if st, err = change(st, head); err != nil {
+		return nil, err
+	}
+	found.Verified, err = asBackupFile(ctx, head, st, func(ctx context.Context, w io.Writer) error {
+		return unreadableBucket(writeParts(ctx, contents, partWriter{w}))
+	}, take)
+	return found, err
+}
+
+// writeParts writes the parts of a backup in the bucket as a file has them.
+func writeParts(ctx context.Context, contents *statebackup.Contents, out partWriter) error {
+	known := map[string]bool{}
+	err := contents.Parts(ctx, func(head []byte, body func(io.Writer) error) error {
+		var h partHead
+		if err := cbor.Unmarshal(head, &h); err != nil {
+			return damagedBackup("a part of it cannot be read").Wrap(err)
+		}
+		if h.Known = h.Kind == partImage && known[h.Content.Digest]; h.Known {
+			body = nil
+		}
+		known[h.Content.Digest] = true
+		return out.write(h, body)
+	})
+	if err != nil {
+		return err
+	}
+	return out.write(partHead{Kind: partEnd}, nil)
+}
+
+// volumesIn describes the volumes of the state was. restored is that state with inherited archives.
+func volumesIn(ctx context.Context, repository statebackup.Repository, restored, was *cluster.State) (all []RestoredVolume, err error) {
+	for v := range was.Volumes() {
+		app, err := was.App(v.App)
+		if err != nil || v.Destroyed || v.Incomplete || app.Service != nil && v.Name != app.Service.Volume() {
+			continue
+		}
+		found := RestoredVolume{App: v.App, Name: v.Name}
+		for _, x := range inheritedBy(restored, v) {
+			vault, err := archive.NewVault(repository.Storage, x.ID, repository.Key)
+			if err != nil {
+				return nil, err
+			}
+			pieces, err := vault.List(ctx)
+			if err != nil {
+				return nil, err
+			}
+			if spans := pieces.Summary().Spans; len(spans) > 0 {
+				found.Until = spans[len(spans)-1].To
+				break
+			}
+		}
+		if found.Until.IsZero() {
+			found.Advice = adviceWithoutBackup(app, v)
+		}
+		if v.Written || !found.Until.IsZero() {
+			all = append(all, found)
+		}
+	}
+	return all, nil
+}

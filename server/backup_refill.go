@@ -1,0 +1,346 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
+	"paas/scheduler"
+	"paas/store"
+)
+
+// After a restore from the bucket, a volume is pending while it has an inherited archive and none of its own. That is
+// the whole record of the work, so any leader continues it. A volume that a host still has only gets its new archive.
+// Any other is replaced by a new volume that is filled from the inherited archive; the old one stays, under another name.
+
+// refillRetry lies between two attempts to refill a volume.
+const refillRetry = 10 * time.Second
+
+// inheritedBy returns the archives that a volume had at restores from the bucket, the newest first.
+func inheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
+	app, err := st.App(v.App)
+	all := slices.DeleteFunc(archivesOf(st, v.App), func(x *cluster.Archive) bool {
+		return err != nil || x.Inherited == nil || x.Inherited.Volume == "" || x.Volume != v.Name || x.CreatedAt.Before(app.CreatedAt)
+	})
+	slices.Reverse(all)
+	return all
+}
+
+// pendingArchive returns the newest inherited archive of a volume that is pending; else nil.
+func pendingArchive(st *cluster.State, v *cluster.Volume) *cluster.Archive {
+	if all := inheritedBy(st, v); len(all) > 0 && st.ArchiveOf(v.App, v.Name) == nil {
+		return all[0]
+	}
+	return nil
+}
+
+// pendingVolumes returns the volumes that are pending, those of services first.
+func pendingVolumes(st *cluster.State) (all []*cluster.Volume) {
+	for x := range st.Archives() {
+		if x.Inherited == nil {
+			continue
+		}
+		app, err := st.App(x.App)
+		v, gone := st.Volume(x.App, x.Volume)
+		switch {
+		case err != nil || gone != nil || app.Destroying || pendingArchive(st, v) != x:
+		case x.Service != nil:
+			all = slices.Insert(all, 0, v)
+		default:
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// refill works on pending volumes, one at a time, and returns when there is none: only a restore makes them.
+func (a *archives) refill(ctx context.Context) error {
+	began, reported, retry := time.Now(), map[cluster.VolumeID]string{}, map[cluster.VolumeID]time.Time{}
+	for ; ctx.Err() == nil; _ = pause(ctx, time.Second) {
+		pending := pendingVolumes(a.store.State())
+		if len(pending) == 0 {
+			return nil
+		}
+		for _, v := range pending {
+			if time.Now().Before(retry[v.ID]) {
+				continue
+			}
+			err := a.settle(ctx, v.App, v.Name, began)
+			if err == nil || ctx.Err() != nil {
+				continue
+			}
+			retry[v.ID] = time.Now().Add(refillRetry)
+			if text := failureText(err); text != reported[v.ID] {
+				reported[v.ID] = text
+				a.log.Warn("a volume was not restored", "app", string(v.App), "volume", string(v.Name), "err", err)
+				a.announce(ctx, "restore.failed", v.App, v.Name, "volume %s is not restored yet: %s", v.Name, text)
+			}
+		}
+	}
+	return nil
+}
+
+// fate says what is known of the data of a volume.
+type fate int
+
+const (
+	fateOpen     fate = iota // a connected node has not reported yet, or has the volume and is about to get it back
+	fateSurvives             // its node has it, or its standby's node has that one's
+	fateLost                 // no connected node has it
+)
+
+// fateOf judges a volume by the reports of the nodes that are connected.
+func fateOf(st *cluster.State, v *cluster.Volume, held scheduler.Holdings, connected func(cluster.NodeID) bool) fate {
+	copies := []*cluster.Volume{v}
+	if app, err := st.App(v.App); err == nil && app.Pair != nil {
+		if standby, err := st.Volume(v.App, app.Service.StandbyVolume()); err == nil {
+			copies = append(copies, standby)
+		}
+	}
+	found, anyNode := fateLost, false
+	for n := range st.Nodes() {
+		if !n.Apps || !connected(n.ID) {
+			continue
+		}
+		anyNode = true
+		_, reported := held[n.ID]
+		for _, c := range copies {
+			ref := st.RefOf(c)
+			i := ref.Find(held[n.ID])
+			has := i >= 0 && !held[n.ID][i].Content.Lacks(ref.Mount)
+			switch {
+			case c.Node == n.ID && (has || n.FeatureLevel < cluster.LevelRecovery): // an older agent reports nothing
+				return fateSurvives
+			case has || !reported && n.FeatureLevel >= cluster.LevelRecovery:
+				found = fateOpen
+			}
+		}
+	}
+	if !anyNode {
+		return fateOpen
+	}
+	return found
+}
+
+func (a *archives) connected(node cluster.NodeID) bool {
+	_, err := a.sessions.Node(node)
+	return err == nil
+}
+
+// fate judges the volume that has a name now. A node whose engine does not respond has not reported.
+func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
+	st := a.store.State()
+	v, err := st.Volume(app, name)
+	if err != nil {
+		return fateOpen
+	}
+	held := a.volumes.holdings(st)
+	a.volumes.mu.Lock()
+	maps.DeleteFunc(held, func(id cluster.NodeID, _ []cluster.HeldVolume) bool {
+		return a.volumes.reports[id] == nil || a.volumes.reports[id].Unknown
+	})
+	a.volumes.mu.Unlock()
+	return fateOf(st, v, held, a.connected)
+}
+
+// settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.
+func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster.VolumeName, began time.Time) error {
+	st := a.store.State()
+	v, err := st.Volume(app, name)
+	if err != nil {
+		return err
+	}
+	x := pendingArchive(st, v)
+	switch fate := a.fate(app, name); {
+	case x == nil:
+		return nil
+	case v.ID != x.Inherited.Volume: // it was refilled already, or a user has replaced it
+	case fate == fateSurvives:
+		a.announce(ctx, "restore.kept", app, name, "volume %s keeps the data that a host still has", name)
+	case fate == fateOpen && time.Since(began) > x.Inherited.Wait+time.Minute:
+		return errors.New("a node has not reported its volumes, or has a copy that is not attached; see: paas nodes, paas volumes orphans")
+	case fate == fateOpen || time.Since(began) < x.Inherited.Wait:
+		return nil
+	default:
+		backup, err := a.newestBackup(ctx, v)
+		if err != nil {
+			return err
+		}
+		if backup != nil || v.Written {
+			return a.refillVolume(ctx, v, refillName(x), backup) // the next pass sees the result
+		}
+	}
+	_, err = a.store.Propose(ctx, store.KeepArchive{By: platform(), ID: cluster.ArchiveID(identity.NewID()), App: app,
+		Volume: name, Scheduled: x.Inherited.Scheduled})
+	return err
+}
+
+// refillName is the name of the new volume while it is filled, and of the lost one afterwards.
+func refillName(x *cluster.Archive) cluster.VolumeName {
+	return cluster.VolumeName(fmt.Sprintf("%.30s-lost-%.4s", x.Volume, x.ID))
+}
+
+// newestBackup returns the newest data that a volume has inherited; nil if there is none.
+func (a *archives) newestBackup(ctx context.Context, v *cluster.Volume) (*restoration, error) {
+	for _, x := range inheritedBy(a.store.State(), v) {
+		k, err := a.keeper(ctx, x.ID)
+		if err == nil {
+			err = k.shelf.Refresh(ctx) // a place that cannot be listed may have newer data
+		}
+		if err != nil {
+			return nil, err
+		}
+		if len(k.shelf.Summary().Spans) > 0 {
+			return k.choose(time.Time{})
+		}
+	}
+	return nil, nil
+}
+
+// refillVolume replaces a lost volume by one with the data of a backup. That has the name name until it is complete.
+func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
+	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
+	defer cancel()
+	app, err := a.store.State().App(lost.App)
+	if err != nil {
+		return err
+	}
+	if backup == nil {
+		return fmt.Errorf("the bucket has no backup of it; %s", adviceWithoutBackup(app, lost))
+	}
+	if left, _ := a.store.State().Volume(app.Name, name); left != nil && left.Incomplete {
+		return nil // keepVolumes is about to roll an interrupted attempt back
+	}
+	defer a.volumes.copying(app.Name, name)()
+	if err := a.fillReplacement(ctx, app, lost, name, backup); err != nil {
+		return err
+	}
+	if a.fate(app.Name, lost.Name) != fateLost { // its host came back meanwhile
+		return nil
+	}
+	if err := a.giveUp(ctx, lost); err != nil {
+		return err
+	}
+	if _, err := a.store.Propose(ctx, store.FinishVolume{By: platform(), App: app.Name, Name: name, Replaces: lost.Name}); err != nil {
+		return err
+	}
+	a.log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
+	a.announce(ctx, "restore.refilled", app.Name, lost.Name,
+		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name, utc(backup.moment), name)
+	return nil
+}
+
+// fillReplacement makes the incomplete volume name, and writes a backup into it.
+func (a *archives) fillReplacement(ctx context.Context, app *cluster.App, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
+	st, version := a.store.State(), app.Current
+	if d := st.ActiveDeployment(app.Name); version == 0 && d != nil {
+		version = d.Release
+	}
+	release, err := st.Release(app.Name, version)
+	if err != nil && app.Service != nil {
+		return fmt.Errorf("%s has no release; restore it under another name: paas services restore %[1]s NEW", app.Name)
+	}
+	node, err := a.nodeForRefill(st, lost, cmp.Or(release, &cluster.Release{}))
+	if err != nil {
+		return err
+	}
+	var begin store.Command = store.BeginVolume{By: platform(), App: app.Name, Name: name, Node: node}
+	if a.connected(lost.Node) { // the host is there without its data, and its replica has to stop
+		begin = store.BeginMove{By: platform(), App: app.Name, Name: lost.Name, To: name, Node: node}
+	}
+	if _, err := a.store.Propose(ctx, begin); err != nil {
+		return err
+	}
+	v, err := a.store.State().Volume(app.Name, name)
+	if err != nil {
+		return err
+	}
+	mount := a.store.State().RefOf(v).Mount
+	if app.Service != nil {
+		mount.Path = lost.Path
+		_, err := backup.load(ctx, node, mesh.Assignment{App: app.Name, Image: release.Image, Mounts: []cluster.Mount{mount}})
+		return err
+	}
+	return piped(ctx, backup.write, func(in io.Reader) error {
+		return a.sessions.Volume(ctx, node, mesh.VolumeRequest{App: app.Name, Volume: mount}, &mesh.Bytes{In: in, Out: io.Discard})
+	})
+}
+
+// nodeForRefill returns the node of another volume of the same process type, else the freest one that can run that.
+func (a *archives) nodeForRefill(st *cluster.State, lost *cluster.Volume, release *cluster.Release) (cluster.NodeID, error) {
+	for _, other := range st.AttachedTo(lost.App, lost.Process) {
+		if lost.Attached() && other.ID != lost.ID && a.connected(other.Node) {
+			return other.Node, nil
+		}
+	}
+	node, err := scheduler.PickNode(st, release.Processes[lost.Process], release.Image.Arch)
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
+		return "", fmt.Errorf("no node has room for it (%s); add one: paas join create", oneLine(e))
+	}
+	return node, err
+}
+
+// giveUp ends a lost database's standby, and removes the absent agent whose replica holds a lost volume. Removal
+// deletes no data, and stops that replica if the agent ever returns.
+func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
+	for _, phase := range []cluster.PairPhase{cluster.PairEnding, cluster.PairEnded} {
+		app, err := a.store.State().App(lost.App)
+		if err == nil && app.Pair != nil && app.Pair.Phase != phase {
+			_, err = a.store.Propose(ctx, store.MovePair{By: platform(), App: app.Name, Version: app.Pair.Version, Phase: phase})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	st := a.store.State()
+	holder := st.HolderOf(lost)
+	if holder == nil {
+		return nil
+	}
+	if a.connected(holder.Node) {
+		ctx, cancel := context.WithTimeout(ctx, backupRetry)
+		defer cancel()
+		return a.until(ctx, func(st *cluster.State) (bool, error) { return st.HolderOf(lost) == nil, nil })
+	}
+	if n, err := st.Node(holder.Node); err == nil && n.Server {
+		return fmt.Errorf("server %s has it and is down; start it, or remove it: paas nodes remove %[1]s --force", n.Name)
+	}
+	by := platform()
+	_, err := a.store.Propose(ctx, store.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
+	return err
+}
+
+// keepInherited looks after an inherited archive until ctx ends. The original cluster may still use its files, so
+// nothing is ever written to it or deleted from it.
+func (k *archiveKeeper) keepInherited(ctx context.Context) {
+	k.repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
+		x := k.record()
+		if !inheritanceOver(k.store.State(), x, time.Now()) {
+			return k.shelf.Refresh(ctx)
+		}
+		k.announce(ctx, "backup.released", "", x.Volume, "this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
+		_, err := k.store.Propose(ctx, store.RemoveArchive{By: platform(), ID: k.id})
+		return err
+	})
+}
+
+// inheritanceOver reports whether an inherited archive is old, and its volume is gone or has a verified backup of its own.
+func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool {
+	if x.Inherited == nil || now.Sub(x.EndedAt) < cluster.BackupsKept {
+		return false
+	}
+	v, err := st.Volume(x.App, x.Volume)
+	if err != nil || !slices.Contains(inheritedBy(st, v), x) {
+		return true
+	}
+	own := st.ArchiveOf(x.App, x.Volume)
+	return own != nil && !own.Proven.IsZero()
+}

@@ -1,0 +1,188 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"io"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/cluster"
+	"paas/identity"
+	"paas/store"
+)
+
+// RestoreFile is Restore for a server that may get a new address: it prints a login when it starts, and keeps its
+// scheduled backups apart from those of the original cluster.
+func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
+	b, err := openBackup(passphrase, r)
+	if err != nil {
+		return nil, err
+	}
+	return asBackupFile(ctx, b.backupHead, asRestored(b.state, time.Now().UTC()), func(_ context.Context, w io.Writer) error {
+		_, err := io.Copy(w, b.end)
+		return broken(err)
+	}, func(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
+		return Restore(ctx, dir, passphrase, r)
+	})
+}
+
+// backupTaker reads a backup file.
+type backupTaker func(passphrase cluster.Redacted, r io.Reader) (*Verified, error)
+
+// asBackupFile streams a backup file to take. rest writes the parts that follow the state.
+func asBackupFile(ctx context.Context, h backupHead, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker) (v *Verified, err error) {
+	passphrase := identity.NewSecret()
+	state := func(w io.Writer) error { return store.WriteBackup(w, st) }
+	err = piped(ctx, func(ctx context.Context, w io.Writer) error {
+		enc, err := identity.EncryptBackup(w, passphrase)
+		if err == nil {
+			err = writeBackupHead(enc, h)
+		}
+		switch {
+		case err != nil:
+		case h.Format == fullFormat:
+			err = partWriter{enc}.write(partHead{Kind: partState}, state)
+		default:
+			err = state(enc)
+		}
+		if err == nil {
+			err = rest(ctx, enc)
+		}
+		if err != nil {
+			return err
+		}
+		return enc.Close()
+	}, func(r io.Reader) (err error) {
+		v, err = take(passphrase, r)
+		return err
+	})
+	return v, err
+}
+
+// restoreLogin names the one-time token of a restored cluster. Until it is used, each start prints a new one.
+const restoreLogin = "login after restore"
+
+// asRestored marks a state as restored at now.
+func asRestored(st *cluster.State, now time.Time) *cluster.State {
+	d := st.Draft(st.Index())
+	_, id, hash := identity.NewToken() // its secret is discarded
+	d.PutToken(cluster.Token{ID: id, Hash: hash, Name: restoreLogin, Scope: cluster.ScopeAdmin, Once: true, CreatedAt: now,
+		CreatedBy: "paas", ExpiresAt: now.Add(onceLife)})
+	if found := st.BackupSettings(); found != nil {
+		settings := *found
+		settings.RestoredAt = now.Truncate(time.Millisecond)
+		d.PutBackupSettings(&settings)
+	}
+	return d.State()
+}
+
+// awaitsRestoreLogin reports whether the login of a restored cluster is still unused.
+func awaitsRestoreLogin(st *cluster.State) bool {
+	for t := range st.Tokens() {
+		if t.Once && t.User == "" && t.Name == restoreLogin && t.CreatedBy == "paas" {
+			return true
+		}
+	}
+	return false
+}
+
+// withBucket gives a state the bucket that it was read from. That may have a new address or access key.
+func withBucket(st *cluster.State, bucket *cluster.Bucket, secret cluster.Secret) *cluster.State {
+	d, settings := st.Draft(st.Index()), *st.BackupSettings()
+	settings.Bucket, settings.BucketSecret = bucket, secret
+	d.PutBackupSettings(&settings)
+	return d.State()
+}
+
+// withNodesDown keeps new replicas and volumes away from the former nodes until they connect.
+func withNodesDown(st *cluster.State, now time.Time) *cluster.State {
+	d := st.Draft(st.Index())
+	for found := range st.Nodes() {
+		n := *found
+		n.State, n.StateAt = cluster.NodeDown, now
+		d.PutNode(n)
+	}
+	return d.State()
+}
+
+// withInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.
+func withInheritedArchives(st *cluster.State, now time.Time, wait time.Duration) *cluster.State {
+	d := st.Draft(st.Index())
+	for found := range st.Archives() {
+		x, inherited := *found, cluster.Inheritance{}
+		if x.Inherited != nil { // from an earlier restore, which may not have ended
+			inherited = *x.Inherited
+		}
+		if v, err := st.Volume(x.App, x.Volume); err == nil && (x.EndedAt.IsZero() || inherited.Volume != "") {
+			inherited.Volume = v.ID
+		}
+		if x.EndedAt.IsZero() {
+			inherited.Scheduled, x.EndedAt, x.Scheduled = x.Scheduled, now, false
+		}
+		inherited.Wait = wait
+		x.Inherited = &inherited
+		d.PutArchive(x)
+	}
+	for app := range st.Apps() {
+		if app.Service == nil || !app.Service.Cache {
+			continue
+		}
+		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(inheritedBy(d.State(), v)) == 0 {
+			emptyCache(d, *app, *v)
+		}
+	}
+	return d.State()
+}
+
+// emptyCache lets a cache start on any node, without a standby.
+func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume) {
+	for _, a := range slices.Collect(d.State().AllocationsOf(app.Name)) {
+		d.RemoveAllocation(a)
+	}
+	if standby, err := d.State().Volume(app.Name, app.Service.StandbyVolume()); err == nil {
+		d.RemoveVolume(standby)
+	}
+	app.Pair, app.Formation = nil, cluster.CloneConfig(app.Formation)
+	delete(app.Formation, app.Service.Standby())
+	d.PutApp(app)
+	v.Node, v.Written = "", false
+	d.PutVolume(v)
+}
+
+// adviceWithoutBackup returns the options for a volume that has no backup.
+func adviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
+	if app.Service != nil && app.Service.Cache {
+		return "it is a cache, and starts empty"
+	}
+	return "it stays unavailable until its host joins again; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+}
+
+// probeTime bounds the attempt to reach a server of the cluster that is restored.
+const probeTime = 3 * time.Second
+
+// noServerResponds refuses a restore while a server of the cluster runs: agents would take orders from both.
+func noServerResponds(ctx context.Context, st *cluster.State) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTime)
+	defer cancel()
+	var probes errgroup.Group
+	for n := range st.Nodes() {
+		if !n.Server || n.Address == "" {
+			continue
+		}
+		probes.Go(func() error {
+			dialer := tls.Dialer{Config: identity.PinnedConfig(st.Settings().CACertificate)}
+			if conn, err := dialer.DialContext(ctx, "tcp", n.Address); err == nil {
+				_ = conn.Close() // the handshake was the test
+				return cluster.Conflict("backup", "nothing was restored").
+					Because("server %s of this cluster still runs at %s", n.Name, n.Address).
+					WithHint("if the cluster has lost its quorum, run on that server: paas cluster recover\n" +
+						"else stop it first; to test a restore, use a host that cannot reach the cluster")
+			}
+			return nil
+		})
+	}
+	return probes.Wait()
+}

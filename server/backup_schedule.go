@@ -1,0 +1,264 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"paas/builder"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/statebackup"
+	"paas/store"
+)
+
+const (
+	// stateSettle lets a burst of changes end, and stateGap is the least time between two backups of the state.
+	stateSettle = time.Second
+	stateGap    = 10 * time.Second
+	// stateListEvery is how often the leader looks for missing backups, and for clusters that were restored from its own.
+	stateListEvery  = 10 * time.Minute
+	statePruneEvery = 6 * time.Hour
+	// partialBackup is the fingerprint of a backup that lacks an image or a repository.
+	partialBackup = "partial"
+)
+
+// stateBackups backs the cluster state up to the bucket while this server leads.
+type stateBackups struct {
+	*saver
+	archives *archives
+}
+
+// stateProgress is what the leader remembers of one bucket.
+type stateProgress struct {
+	settings         *cluster.BackupSettings
+	newest           statebackup.Backup // of this cluster
+	fork             time.Time          // the last restore of another cluster from these backups
+	listedAt, pruned time.Time
+	failures         int
+}
+
+func (s *stateBackups) part() part { return whileLeading("backups of the state", s.Run) }
+
+// Run makes backups whenever they are due, until ctx ends.
+func (s *stateBackups) Run(ctx context.Context) error {
+	defer s.archives.stateReading.Store(nil)
+	var p stateProgress
+	for {
+		st, began := s.store.State(), time.Now()
+		if settings := st.BackupSettings(); settings != p.settings {
+			p = stateProgress{settings: settings}
+		}
+		var made bool
+		var err error
+		if p.settings == nil || p.settings.Bucket == nil {
+			s.archives.stateReading.Store(nil)
+		} else {
+			made, err = s.saveIfDue(ctx, &p)
+			s.report(ctx, &p, err)
+		}
+		switch {
+		case err != nil:
+			waiting, cancel := context.WithTimeout(ctx, min(stateGap<<min(p.failures-1, 10), backupRetry))
+			_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
+			cancel()
+		case made: // a large state takes at most a fifth of the time
+			_ = pause(ctx, min(max(stateGap, 4*time.Since(began)), time.Minute))
+		default:
+			_ = s.newer(ctx, st, stateListEvery)
+		}
+		if pause(ctx, stateSettle) != nil {
+			return nil
+		}
+	}
+}
+
+// report sets the metric, and records the first of several failures.
+func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
+	r := &cluster.Reading{}
+	r.Add(cluster.MetricBackupFailed, truth(err != nil))
+	s.archives.stateReading.Store(r)
+	if err == nil {
+		p.failures = 0
+	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
+		s.log.Warn("the scheduled backup of the state failed", "err", err)
+		s.announce(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", failureText(err))
+	}
+}
+
+// announce records an event. If that fails, the log has it.
+func (c *control) announce(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	_, err := c.store.Propose(ctx, store.Audit{By: platform(), Action: action, App: app, Target: string(volume), Text: text})
+	if err != nil && ctx.Err() == nil {
+		c.log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
+	}
+}
+
+func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
+	defer cancel()
+	bucket := s.archives.bucketFor(p.settings)
+	key, err := s.archives.key(ctx)
+	if err != nil || bucket == nil {
+		return false, cmp.Or(err, errors.New("the bucket's settings cannot be used; set them again: paas backup storage set"))
+	}
+	repository := statebackup.Repository{Storage: bucket, Key: key}
+	if time.Since(p.listedAt) >= stateListEvery {
+		if err := s.list(ctx, repository, p); err != nil {
+			return false, err
+		}
+	}
+	// A backup after another cluster's restore shows a later restore that this cluster outlived it.
+	if p.newest.Fingerprint == fingerprint(s.store.State()) && !p.fork.After(p.newest.At) &&
+		time.Since(p.newest.At) < statebackup.Every-2*stateListEvery {
+		return false, nil
+	}
+	if err := s.save(ctx, repository, p); err != nil {
+		return false, err
+	}
+	if time.Since(p.pruned) >= statePruneEvery {
+		if err := repository.Prune(ctx, p.settings.RestoredAt, time.Now()); err != nil && ctx.Err() == nil {
+			s.log.Warn("old backups of the state were not removed", "err", err)
+		}
+		p.pruned = time.Now()
+	}
+	return true, nil
+}
+
+func (s *stateBackups) list(ctx context.Context, repository statebackup.Repository, p *stateProgress) error {
+	all, _, err := repository.List(ctx)
+	if err != nil {
+		return err
+	}
+	known := p.fork
+	p.newest, p.listedAt = statebackup.Backup{}, time.Now()
+	for _, b := range all {
+		if b.RestoredAt.Equal(p.settings.RestoredAt) {
+			p.newest = b
+		} else if b.RestoredAt.After(p.settings.RestoredAt) && b.RestoredAt.After(p.fork) && b.RestoredAt.Before(p.listedAt) {
+			p.fork = b.RestoredAt
+		}
+	}
+	if p.fork.After(known) && p.fork.After(p.newest.At) {
+		s.announce(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", utc(p.fork))
+	}
+	return nil
+}
+
+// save makes one backup. If images or repositories are out of reach, it saves the rest and then fails.
+func (s *stateBackups) save(ctx context.Context, repository statebackup.Repository, p *stateProgress) error {
+	w, err := repository.Begin(ctx, p.settings.RestoredAt, s.layout.tmp())
+	if err != nil {
+		return err
+	}
+	var lacks error
+	for app := range s.store.State().Apps() {
+		lacks = cmp.Or(lacks, s.copies.align(ctx, app.Name))
+	}
+	st, err := s.store.Read(ctx)
+	if err != nil {
+		return err
+	}
+	by, mark := platform(), fingerprint(st)
+	if lacks = cmp.Or(s.addRepositories(ctx, w, st), s.addImages(ctx, w, st), lacks); lacks != nil {
+		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At) < statebackup.Every {
+			return lacks
+		}
+	}
+	head := backupHead{Format: fullFormat}
+	if head.SealKey, err = identity.LoadOrCreateSealKey(s.layout.sealKey()); err != nil {
+		return err
+	}
+	made, err := w.Commit(ctx, by.At, mark, func(to io.Writer) error {
+		if err := writeBackupHead(to, head); err != nil {
+			return err
+		}
+		return store.WriteBackup(to, st)
+	})
+	if err != nil {
+		return err
+	}
+	if p.newest = made; lacks != nil {
+		return lacks
+	}
+	if _, err := s.store.Propose(ctx, store.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
+		s.log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
+	}
+	return nil
+}
+
+func addPart(ctx context.Context, w *statebackup.Writer, h partHead, key string, body func(io.Writer) error) error {
+	head, err := cbor.Marshal(h)
+	if err != nil {
+		return err
+	}
+	return w.Add(ctx, head, key, body)
+}
+
+// addRepositories adds all repositories that it can, and returns the first failure.
+func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
+	for app := range st.Apps() {
+		err := s.packRepository(ctx, st, app, func(h partHead, body func(io.Writer) error) error {
+			key := []string{partGit, string(app.Key()), strings.Join(h.Shallow, ",")}
+			for _, ref := range st.Repository(app.Name).Refs {
+				key = append(key, ref.Hash)
+			}
+			return addPart(ctx, w, h, strings.Join(key, " "), body)
+		})
+		if err != nil && first == nil {
+			first = fmt.Errorf("back up the repository of %s: %w", app.Name, err)
+		}
+	}
+	return first
+}
+
+// addImages adds all images that it can, and returns the first failure. One that no server has cannot serve, either.
+func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
+	for _, image := range servingImages(st) {
+		err := s.images.Read(ctx, image, func(p builder.Piece) error {
+			return addPart(ctx, w, partHead{Kind: partImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
+				_, err := io.Copy(to, p.Body)
+				return err
+			})
+		})
+		if err != nil && cluster.KindOf(err) != cluster.KindNotFound && first == nil {
+			first = fmt.Errorf("back up image %s: %w", image.Repository, err)
+		}
+	}
+	return first
+}
+
+// routineActions begin the actions of events that change nothing that a restore needs.
+var routineActions = []string{"alert.fires", "alert.ended", "autoscale.changed", "backup.created", "backup.failed",
+	"backup.forked", "backup.gap", "backup.rehearsed", "backup.revealed", "build.", "config.revealed", "disk.", "exec.",
+	"files.", "instance.", "node.down", "node.up", "port.", "run.", "service.revealed", "token.expired", "user.login",
+	"user.wrongcode"}
+
+// fingerprint changes when the state changes in a way that matters for a restore.
+func fingerprint(st *cluster.State) string {
+	var last uint64
+	for e := range st.EventsSince(0) {
+		routine := func(prefix string) bool { return strings.HasPrefix(e.Action, prefix) }
+		if !slices.ContainsFunc(routineActions, routine) {
+			last = e.Index
+		}
+	}
+	sum := sha256.New()
+	fmt.Fprintln(sum, last)
+	for v := range st.Volumes() { // these changes, and those of certificates, record no event
+		fmt.Fprintln(sum, v.ID, v.Name, v.Node, v.Written, v.Incomplete)
+	}
+	for f := range st.Files("certificates/") {
+		fmt.Fprintln(sum, f.Key, f.ModifiedAt.Unix())
+	}
+	return fmt.Sprintf("%x", sum.Sum(nil)[:8])
+}

@@ -1,0 +1,67 @@
+package statebackup
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/cluster"
+)
+
+const (
+	// Every is the longest time between two backups of a cluster that runs.
+	Every = 24 * time.Hour
+	// keptNewest backups stay regardless of their age.
+	keptNewest = 10
+	// pruneAge protects new files: a backup that is still being made may need them.
+	pruneAge = time.Hour
+)
+
+// kept returns the backups of one generation that stay: the newest ones, those younger than pruneAge, and the last one
+// of each day for cluster.BackupsKept. all is ordered by time.
+func kept(all []Backup, now time.Time) (stay []Backup) {
+	const day = 24 * time.Hour
+	for i, b := range all {
+		if i >= len(all)-keptNewest || now.Sub(b.At) < pruneAge ||
+			now.Sub(b.At) <= cluster.BackupsKept && !b.At.Truncate(day).Equal(all[i+1].At.Truncate(day)) {
+			stay = append(stay, b)
+		}
+	}
+	return stay
+}
+
+// Choose returns the backup with an ID, or with "" the newest one. all is a result of List, and is not empty. If a
+// restored cluster and its original both made backups lately, it refuses to guess which one is wanted.
+func Choose(all []Backup, id string) (Backup, error) {
+	if id != "" {
+		if i := slices.IndexFunc(all, func(b Backup) bool { return b.ID == id }); i >= 0 {
+			return all[i], nil
+		}
+		return Backup{}, cluster.NotFound("backup", "the bucket has no backup %.40q", id).
+			WithHint("leave out --backup to get the newest, or list them: paas backup list URL --key-id ID")
+	}
+	newest := all[len(all)-1]
+	rivals, seen := []string{newest.describe()}, map[int64]bool{newest.RestoredAt.UnixMilli(): true}
+	for _, b := range slices.Backward(all) {
+		if !seen[b.RestoredAt.UnixMilli()] && b.At.After(newest.RestoredAt) && newest.At.Sub(b.At) < 2*Every {
+			rivals = append(rivals, b.describe())
+		}
+		seen[b.RestoredAt.UnixMilli()] = true
+	}
+	if len(rivals) > 1 {
+		return Backup{}, cluster.Conflict("backup", "several copies of the cluster ran at the same time").
+			Because("their newest backups are %s", strings.Join(rivals, ", and ")).WithHint("choose one: add --backup ID")
+	}
+	return newest, nil
+}
+
+func (b Backup) describe() string { return fmt.Sprintf("%s of %s", b.ID, b.Origin()) }
+
+// Origin describes the cluster that made the backup.
+func (b Backup) Origin() string {
+	if b.RestoredAt.IsZero() {
+		return "the original cluster"
+	}
+	return "the cluster restored at " + b.RestoredAt.Format(time.DateTime) + " UTC"
+}
