@@ -2,7 +2,10 @@
 
 package e2e
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // TestFaultPairDisks gives each database host a small file system for its volumes.
 func TestFaultPairDisks(t *testing.T) {
@@ -40,7 +43,9 @@ func TestFaultPairDisks(t *testing.T) {
 	b.scenario(t, "primary full", asynchronous, func(t *testing.T) {
 		filler := b.primary.home + "/../docker/volumes/filler"
 		b.bed.must(t, "exec", b.primary.index, "sh", "-c", `fallocate -l 2G "$0"; cat /dev/zero >>"$0"; true`, filler)
+		began := time.Now()
 		b.failsOver()
+		within(t, "the failover", time.Since(began), 90*time.Second)
 		b.bed.must(t, "exec", b.primary.index, "rm", filler)
 		b.inStep("db")
 		b.lostNothing()

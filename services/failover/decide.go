@@ -224,7 +224,7 @@ func (v View) switching() Step {
 		return unclean
 	case stopped && v.past(v.scale(downTime), v.Began, s.Moved):
 		return restart
-	case ready && v.logStill() && (v.primarySilent(v.scale(silenceTime)) || p.Disk == DiskHung):
+	case ready && v.logStill() && (v.primarySilent(v.scale(silenceTime)) || badDisk && v.past(v.scale(downTime), v.Began)):
 		return unclean
 	case !v.past(StopTime+v.Pair.FenceTime(), v.Began):
 		return Step{}

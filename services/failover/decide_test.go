@@ -85,10 +85,13 @@ func TestFaultsOfThePrimary(t *testing.T) {
 		change func(*View)
 		want   cluster.PairPhase
 	}{
-		"its disk hangs":            {func(v *View) { v.Primary.Disk = DiskHung }, cluster.PairFencing},
-		"its disk is full":          {func(v *View) { v.Primary.Disk = DiskFull }, cluster.PairSwitching},
-		"both disks are full":       {func(v *View) { v.Primary.Disk, v.Standby.Disk = DiskFull, DiskFull }, ""},
-		"failover is paused":        {func(v *View) { v.Primary.Disk, v.Pair.Paused = DiskFull, true }, ""},
+		"its disk hangs":      {func(v *View) { v.Primary.Disk = DiskHung }, cluster.PairFencing},
+		"its disk is full":    {func(v *View) { v.Primary.Disk = DiskFull }, cluster.PairSwitching},
+		"both disks are full": {func(v *View) { v.Primary.Disk, v.Standby.Disk = DiskFull, DiskFull }, ""},
+		"failover is paused":  {func(v *View) { v.Primary.Disk, v.Pair.Paused = DiskFull, true }, ""},
+		"it cannot stop on that disk": {func(v *View) {
+			v.Primary.Disk, v.Pair.Phase, v.Began = DiskFull, cluster.PairSwitching, v.Now.Add(-downTime)
+		}, cluster.PairFencing},
 		"its node drains":           {func(v *View) { v.Draining, v.Pair.Paused = true, true }, cluster.PairSwitching},
 		"paas stops, it yields":     {func(v *View) { agentStopped(v); v.Yields = true }, cluster.PairSwitching},
 		"paas stops, commits wait":  {func(v *View) { agentStopped(v); v.Pair.Sync = true }, cluster.PairFencing},
