@@ -125,7 +125,7 @@ func TestLinesOfAContainerFollowItsApp(t *testing.T) {
 	}
 }
 
-// twoNames answers every query with a series that continues under another app name.
+// twoNames returns, for every query, a series that continues under another app name.
 type twoNames struct{ measuredNow }
 
 func (*twoNames) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {

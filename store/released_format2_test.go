@@ -19,7 +19,17 @@ var (
 // addedSinceFormat2 is addedFields for the structs of format 2. A field that addedFields explains with level 4, or as
 // never stored, needs no entry here.
 var addedSinceFormat2 = map[string]string{
-	"cluster.TrafficRules.cached": "package server sets it from level 4 on",
+	"cluster.TrafficRules.cached":        "package server sets it from level 4 on",
+	"cluster.Archive.inherited":          "only a restore sets it, which leaves this server as the only one",
+	"cluster.BackupSettings.restored_at": "only a restore sets it, which leaves this server as the only one",
+	"cluster.Pair.failover":              "only a MovePair with one fills it",
+	"cluster.Pair.fence":                 "only SetLease fills it, which has level 4",
+	"cluster.Pair.lease":                 "only SetLease fills it, which has level 4",
+	"cluster.Pair.paused":                "only PauseFailover sets it, which has level 4",
+	"cluster.Pair.forced":                "MovePair sets it from level 4 on",
+	"cluster.Pair.seeded":                "MovePair and SetStandby set it from level 4 on",
+	"store.MovePair.After":               "Store.known refuses one below level 4",
+	"store.MovePair.Failover":            "Store.known refuses one below level 4",
 }
 
 func TestFormat2CommandsKeepTheirNumbers(t *testing.T) {
@@ -31,7 +41,7 @@ func TestFormat2CommandsKeepTheirNumbers(t *testing.T) {
 	}
 }
 
-// fieldKinds reads the fields of one struct as storedFields lists them, and says which are left out while zero.
+// fieldKinds reads the fields of one struct as storedFields lists them, and reports which are omitted while zero.
 func fieldKinds(list string) (kinds map[string]string, optional map[string]bool) {
 	kinds, optional = map[string]string{}, map[string]bool{}
 	for field := range strings.SplitSeq(list, ", ") {

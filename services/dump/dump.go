@@ -10,7 +10,7 @@ import (
 	"io"
 )
 
-// Error says why a dump cannot be imported.
+// Error is the reason why a dump cannot be imported, with a hint for the user.
 type Error struct{ Reason, Hint string }
 
 func (e *Error) Error() string { return e.Reason }

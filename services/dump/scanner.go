@@ -48,7 +48,7 @@ type scanner struct {
 	leftOut    []string
 }
 
-// mode says where consumed input goes.
+// mode selects the destination of consumed input.
 type mode uint8
 
 const (
