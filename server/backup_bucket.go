@@ -43,7 +43,7 @@ type RestoredVolume struct {
 	Name cluster.VolumeName `json:"name"`
 	// Until is the time of its newest data in the bucket; zero if it has no backup.
 	Until time.Time `json:"until,omitzero"`
-	// Advice says, for a volume without a backup, what happens to it and what to do.
+	// Advice holds the options for a volume without a backup.
 	Advice string `json:"advice,omitempty"`
 }
 
@@ -91,14 +91,14 @@ func ListBucket(ctx context.Context, from BucketSource) ([]statebackup.Backup, e
 
 // VerifyBucket reads a whole backup in a bucket, and lists the backups of its volumes.
 func VerifyBucket(ctx context.Context, from BucketSource) (*BucketBackup, error) {
-	keep := func(st *cluster.State, _ backupHead) (*cluster.State, error) { return st, nil }
+	keep := func(st *cluster.State, _ backupHead, _ []RestoredVolume) (*cluster.State, error) { return st, nil }
 	return from.read(ctx, keep, VerifyBackup)
 }
 
 // RestoreBucket is Restore for a backup in a bucket. The server that starts in dir then refills the volumes that no
 // host has any more. It refuses if a server of the cluster still responds.
 func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketBackup, error) {
-	return from.read(ctx, func(st *cluster.State, h backupHead) (*cluster.State, error) {
+	return from.read(ctx, func(st *cluster.State, h backupHead, volumes []RestoredVolume) (*cluster.State, error) {
 		if err := noServerResponds(ctx, st); err != nil {
 			return nil, err
 		}
@@ -108,15 +108,18 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		}
 		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), bucketPurpose)
 		now := time.Now().UTC()
-		st = withInheritedArchives(withNodesDown(st, now), now, from.Wait)
+		st = withInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
 		return asRestored(withBucket(st, from.Bucket, secret), now), err
 	}, func(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 		return Restore(ctx, dir, passphrase, r)
 	})
 }
 
+// stateChange returns the state to use in place of that of a backup.
+type stateChange func(*cluster.State, backupHead, []RestoredVolume) (*cluster.State, error)
+
 // read gives take a backup of the bucket as a file, with the state that change returns.
-func (s BucketSource) read(ctx context.Context, change func(*cluster.State, backupHead) (*cluster.State, error), take backupTaker) (*BucketBackup, error) {
+func (s BucketSource) read(ctx context.Context, change stateChange, take backupTaker) (*BucketBackup, error) {
 	bucket, repository, all, err := s.open(ctx)
 	if err != nil {
 		return nil, err
@@ -142,7 +145,7 @@ func (s BucketSource) read(ctx context.Context, change func(*cluster.State, back
 	if found.Volumes, err = volumesIn(ctx, repository, withInheritedArchives(st, time.Now(), 0), st); err != nil {
 		return nil, unreadableBucket(err)
 	}
-	if st, err = change(st, head); err != nil {
+	if st, err = change(st, head, found.Volumes); err != nil {
 		return nil, err
 	}
 	found.Verified, err = asBackupFile(ctx, head, st, func(ctx context.Context, w io.Writer) error {

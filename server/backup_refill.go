@@ -88,7 +88,7 @@ func (a *archives) refill(ctx context.Context) error {
 	return nil
 }
 
-// fate says what is known of the data of a volume.
+// fate is the known state of the data of a volume.
 type fate int
 
 const (

@@ -97,6 +97,18 @@ func withBucket(st *cluster.State, bucket *cluster.Bucket, secret cluster.Secret
 	return d.State()
 }
 
+// withAdvice records an event for each volume that has no backup.
+func withAdvice(st *cluster.State, volumes []RestoredVolume, now time.Time) *cluster.State {
+	d := st.Draft(st.Index() + 1) // the state's own index may have events
+	for _, v := range volumes {
+		if v.Until.IsZero() {
+			d.Event(now, cluster.Event{Actor: "paas", Action: "restore.skipped", App: v.App, Target: string(v.Name),
+				Text: "volume " + string(v.Name) + " has no backup: " + v.Advice})
+		}
+	}
+	return d.State()
+}
+
 // withNodesDown keeps new replicas and volumes away from the former nodes until they connect.
 func withNodesDown(st *cluster.State, now time.Time) *cluster.State {
 	d := st.Draft(st.Index())

@@ -141,7 +141,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 	t.Logf("apps serve %v after the command", time.Since(began).Round(time.Second))
 	f.prints("SCRAM", "exec", "-a", "shop", "web", "--", "sh", "-c", `(printf '\0\0\0\22\0\3\0\0user\0app\0\0'; sleep 1) | nc db.internal 5432`)
 	f.prints("1000", "exec", "-a", "db", "postgres-b", "--", "sh", "-c", `psql -Atc "select count(*) from orders" postgresql://app:`+password+`@$(hostname -i)/app`)
-	f.prints("volume scratch is not restored yet: the bucket has no backup", "events", "-a", "shop")
+	f.prints("volume scratch has no backup", "events", "-a", "shop")
 	f.fails("", "exec", "-a", "shop", "worker", "--", "true")
 	f.must(f.home, "volumes", "accept-loss", "scratch", "-a", "shop", "--confirm", "scratch")
 	f.prints("EMPTY", "exec", "-a", "shop", "worker", "--", "sh", "-c", "ls /scratch && echo empty | tr a-z A-Z")

@@ -64,7 +64,7 @@ type Summary struct {
 	Full, Log Piece
 	// Spans lists the times that can be restored, the oldest first.
 	Spans []Span
-	// Broken says that the newest log piece continues no full backup, so that a new one is needed.
+	// Broken is true if the newest log piece continues no full backup, so that a new one is needed.
 	Broken bool
 	// GapEnd is the last time at which the log began again after a gap; zero if it never did.
 	GapEnd time.Time
