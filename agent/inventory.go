@@ -31,7 +31,7 @@ func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.L
 		cancel()
 		wait := pollInterval
 		switch {
-		case held == nil: // the engine's watcher says that it is gone
+		case held == nil: // the engine's watcher logs that it is down
 			wait = time.Second
 		case err != nil && !warned:
 			log.Warn("a volume's mark was not saved, so its loss may go unnoticed", "err", err)

@@ -185,7 +185,7 @@ func (m *reconciler) destroyVolumes(ctx context.Context, set *mesh.AssignmentSet
 }
 
 func (m *reconciler) destroyVolume(ctx context.Context, set *mesh.AssignmentSet, id cluster.VolumeID) {
-	ref := cluster.VolumeRef{Mount: cluster.Mount{Volume: id}} // all that an older server says
+	ref := cluster.VolumeRef{Mount: cluster.Mount{Volume: id}} // an older server sends only the ID
 	if i := slices.IndexFunc(set.DestroyedRefs, func(r cluster.VolumeRef) bool { return r.Volume == id }); i >= 0 {
 		ref = set.DestroyedRefs[i]
 	}

@@ -45,6 +45,7 @@ type VolumeInfo struct {
 	NodeDown bool   `json:"node_down,omitempty"`
 	UsedBy   string `json:"used_by,omitempty"`  // "web.1"; empty: no replica
 	Missing  bool   `json:"missing,omitempty"`  // it was written, and its node reports that the data is not there
+	Service  bool   `json:"service,omitempty"`  // its app is a service
 	AppGone  bool   `json:"app_gone,omitempty"` // destroyed; its volumes stay
 }
 

@@ -115,7 +115,7 @@ var positional = map[string]string{
 	"apps info": "app", "apps destroy": "app", "git remote": "app", "git clone": "app", "context use": "context", "context remove": "context",
 	"config get": "key", "config unset": "key", "domains remove": "host",
 	"volumes backup": "volume", "volumes restore": "volume", "volumes clone": "volume", "volumes move": "volume",
-	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
+	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume", "volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
 	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run", "exec": "instance", "completion": "shell", "help": "command",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }

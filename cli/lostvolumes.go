@@ -16,11 +16,19 @@ func leftBehind(v *api.VolumeInfo, node string) string {
 		v.Process, v.App, v.Name, node, cluster.DetachAdvice(v.App, v.Name))
 }
 
+// giveUpAdvice is the command that continues without a volume whose node was removed. A service cannot detach one.
+func giveUpAdvice(v *api.VolumeInfo) string {
+	if v.Service {
+		return "paas services restore " + string(v.App) + " NEW"
+	}
+	return cluster.DetachAdvice(v.App, v.Name)
+}
+
 // lostVolumes are the commands that let go of volumes which nobody reaches any more.
 func lostVolumes(all []api.VolumeInfo) (commands []string) {
 	for _, v := range all {
 		if v.NodeGone && v.Attached() {
-			commands = append(commands, cluster.DetachAdvice(v.App, v.Name))
+			commands = append(commands, giveUpAdvice(&v))
 		}
 	}
 	return commands
@@ -30,7 +38,7 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 func judgeVolumes(all []api.VolumeInfo) (out []finding) {
 	for _, v := range all {
 		if v.NodeGone && v.Attached() {
-			out = append(out, finding{Check: "volumes", State: "broken", Do: "run it elsewhere, without that data: " + cluster.DetachAdvice(v.App, v.Name),
+			out = append(out, finding{Check: "volumes", State: "broken", Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})
 		}
 		if v.Missing {

@@ -32,3 +32,14 @@ func TestVolumesThatStayBehindAreNamedWithWhatHelps(t *testing.T) {
 		t.Errorf("of one that nothing uses: %q", text)
 	}
 }
+
+func TestAdviceForTheVolumeOfAService(t *testing.T) {
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "db", Name: "postgres-17", Process: "postgres"}, NodeGone: true, Service: true}
+	if got := lostVolumes([]api.VolumeInfo{v}); !slices.Equal(got, []string{"paas services restore db NEW"}) {
+		t.Errorf("next is %q, but a service refuses detach", got)
+	}
+	v.NodeGone, v.Missing = false, true
+	if found := judgeVolumes([]api.VolumeInfo{v}); len(found) != 1 || !strings.Contains(found[0].Do, "paas volumes accept-loss postgres-17 -a db") {
+		t.Errorf("the doctor found %+v", found)
+	}
+}

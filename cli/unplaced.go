@@ -11,8 +11,8 @@ import (
 )
 
 // tellUnplaced names the replicas that should run and fit nowhere, with what each node,
-// or zone, says against them. What waits for a volume whose node was removed waits for
-// ever.
+// or zone, says against them. What waits for a volume whose node was removed waits until
+// a host with its data joins.
 func (in *invocation) tellUnplaced(ctx context.Context, list *api.ProcessList) {
 	found := unplaced(list)
 	if len(found) == 0 {
@@ -23,7 +23,10 @@ func (in *invocation) tellUnplaced(ctx context.Context, list *api.ProcessList) {
 	}
 	next := []string{"paas nodes"}
 	if all, err := in.client.Volumes(ctx, list.App); err == nil { // else the reasons have to do
-		next = append(lostVolumes(all), next...)
+		if lost := lostVolumes(all); len(lost) > 0 {
+			in.out.notef("  A volume is reattached automatically when the one host that has it joins again.\n")
+			next = slices.Concat([]string{"paas volumes orphans"}, lost, next)
+		}
 	}
 	in.out.next(next...)
 }

@@ -58,7 +58,7 @@ type Mount struct {
 	Path   string     `json:"path"`
 	// Fresh says that no replica had the volume before: the node may make it.
 	Fresh bool `json:"fresh,omitempty"`
-	// Born is Volume.Born, and Database says that the volume is a service's. Both are set only in what is sent to
+	// Born is Volume.Born, and Database marks the volume of a service. Both are set only in messages to
 	// nodes, and are zero if an older server sent it.
 	Born     int64 `json:"-" cbor:"born,omitempty"`
 	Database bool  `json:"-" cbor:"database,omitempty"`

@@ -1,6 +1,9 @@
 package cluster
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // HeldVolume is a volume of the cluster as a node finds it in its container engine. It never goes through Raft.
 type HeldVolume struct {
@@ -14,7 +17,7 @@ type HeldVolume struct {
 	Content    VolumeContent `json:"content,omitempty"`
 }
 
-// VolumeContent says what a node found in a volume's directory.
+// VolumeContent describes a volume's directory.
 type VolumeContent string
 
 // The contents of a volume.
@@ -85,4 +88,13 @@ func (n *Node) Succeeds(old *Node) bool {
 // AcceptLossAdvice is the command that replaces a missing volume with an empty one. volume is its name or ID.
 func AcceptLossAdvice(app AppName, volume string) string {
 	return "paas volumes accept-loss " + volume + " -a " + string(app)
+}
+
+// NoStandbyHas refuses to give up the data of v if it is the volume of a primary with a standby.
+func (a *App) NoStandbyHas(v *Volume) error {
+	if a.Pair == nil || v.Name != a.Service.Volume() {
+		return nil
+	}
+	return Conflict("standby", "volume %s was not replaced", v.Name).Because("it is the primary's, and the standby may have the data").
+		WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW", a.Name))
 }

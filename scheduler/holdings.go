@@ -10,11 +10,11 @@ import (
 // Holdings are the volumes that nodes report to have. A node without an entry has not reported yet.
 type Holdings map[cluster.NodeID][]cluster.HeldVolume
 
-// Reattachment says that Node has the data of Volume.
+// Reattachment names the node that has the data of a volume.
 type Reattachment struct {
 	Volume *cluster.Volume
 	Node   cluster.NodeID
-	// Written says that the node has seen data in it.
+	// Written is set unless the node knows that the volume was never used.
 	Written bool
 }
 

@@ -171,7 +171,7 @@ func (a *assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 }
 
 // writtenSince reports whether x has a fresh mount of a volume that is written now. An agent remembers that itself,
-// so it wakes nobody, but one that has lost its memory must not be allowed to create the volume again.
+// so no update is pushed. But one that reconnects after losing its data must not create the volume again.
 func (a *assigner) writtenSince(x mesh.Assignment) bool {
 	return slices.ContainsFunc(x.Mounts, func(m cluster.Mount) bool {
 		if !m.Fresh {

@@ -50,6 +50,7 @@ func (f *fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	if err := f.lives.enter(n.ID, h.Process); err != nil {
 		return mesh.Welcome{}, err
 	}
+	f.volumes.heard(n.ID, nil)
 	now := time.Now().UTC()
 	by := store.By{Actor: "agent " + n.Name, At: now}
 	known, err := f.store.State().Node(n.ID)

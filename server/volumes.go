@@ -40,7 +40,7 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 	return out, nil
 }
 
-// info is a volume with what people ask about it.
+// info returns a volume with its node, its user and its condition.
 func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeInfo {
 	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.missing(st, v)}
 	if v.Node != "" {
@@ -52,7 +52,7 @@ func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeIn
 		in.UsedBy = a.Instance()
 	}
 	app, err := st.App(v.App)
-	in.AppGone = err != nil || app.Destroying
+	in.AppGone, in.Service = err != nil || app.Destroying, err == nil && app.Service != nil
 	return in
 }
 
@@ -181,6 +181,6 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 func (s *volumeService) awaitRemoval(ctx context.Context, app cluster.AppName, id cluster.VolumeID) error {
 	waiting, cancel := context.WithTimeout(ctx, removalWait)
 	defer cancel()
-	_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.VolumeByID(app, id) == nil, nil }) // what takes longer goes on
+	_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.VolumeByID(app, id) == nil, nil }) // the node continues anyway
 	return ctx.Err()
 }

@@ -23,13 +23,16 @@ type copyTarget struct {
 	name cluster.VolumeName
 }
 
+// heard stores a report. nil drops the last one, for a node that begins a new session.
 func (m *volumeMemory) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reports == nil {
 		m.reports = map[cluster.NodeID]*mesh.VolumeReport{}
 	}
-	m.reports[node] = r
+	if m.reports[node] = r; r == nil {
+		delete(m.reports, node)
+	}
 }
 
 // removed drops destroyed volumes from a node's report, or they would be orphans until its next one.

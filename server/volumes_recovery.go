@@ -126,13 +126,16 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 
 // AcceptVolumeLoss replaces a volume with an empty one, if its node lacks the data or was removed.
 func (s *volumeService) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AcceptVolumeLoss) (*api.VolumeInfo, error) {
-	st, _, err := s.app(ctx, app)
+	st, record, err := s.app(ctx, app)
 	if err != nil {
 		return nil, err
 	}
 	v, err := st.Volume(app, name)
 	if byID := st.VolumeByID(app, cluster.VolumeID(name)); err != nil && byID != nil && string(byID.ID) == string(name) {
 		v, err = byID, nil
+	}
+	if err == nil {
+		err = record.NoStandbyHas(v)
 	}
 	if err != nil {
 		return nil, err

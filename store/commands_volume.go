@@ -37,7 +37,7 @@ type DetachVolume struct {
 
 // DestroyVolume ends a volume and its data for good. It is refused while the volume
 // is attached or a replica may still write to it. The record stays, nameless, until
-// the node says that the data is gone. For the target of a move, this rolls the move back.
+// the node reports that the data is gone. For the target of a move, this rolls the move back.
 type DestroyVolume struct {
 	By
 	App  cluster.AppName

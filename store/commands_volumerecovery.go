@@ -215,15 +215,15 @@ func replaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) error 
 	if app.Pair == nil || !v.Attached() {
 		return nil
 	}
-	refused := cluster.Conflict("standby", "volume %s was not replaced", v.Name)
+	if err := app.NoStandbyHas(v); err != nil {
+		return err
+	}
 	switch {
-	case v.Name == app.Service.Volume():
-		return refused.Because("it is the primary's, and the standby may have the data").
-			WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW", app.Name))
 	case app.Pair.Phase.ChangesPrimary():
 		return pairIsBusy(app)
 	case node == nil:
-		return refused.Because("its node was removed").WithHint(fmt.Sprintf("remove the standby, then add one: paas services standby %s off", app.Name))
+		return cluster.Conflict("standby", "volume %s was not replaced", v.Name).Because("its node was removed").
+			WithHint(fmt.Sprintf("remove the standby, then add one: paas services standby %s off", app.Name))
 	}
 	return nil
 }

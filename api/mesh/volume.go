@@ -9,7 +9,7 @@ import (
 // VolumeReport lists all volumes of the cluster that a node has.
 type VolumeReport struct {
 	Held []cluster.HeldVolume `cbor:"1,keyasint,omitempty"`
-	// Unknown says that the node's engine does not respond.
+	// Unknown is set if the node's engine does not respond.
 	Unknown bool `cbor:"2,keyasint,omitempty"`
 }
 
