@@ -216,3 +216,26 @@ func TestFaultVolumeMoveLosesItsLeader(t *testing.T) {
 	f.told("volumes", "move", "data", "--node", "h1", "-a", "blog")
 	f.workerPrints("blog", "cat /data/file", "first")
 }
+
+// TestFaultLostVolumeOfAPairIsRefilled replaces the disk of a primary. The standby takes over, and the empty volume
+// gets the data again only when its loss is accepted.
+func TestFaultLostVolumeOfAPairIsRefilled(t *testing.T) {
+	f := newFleet(t, plan{kind: "refill", servers: 1, agents: 1})
+	f.loadImage("postgres:17-trixie")
+	defer f.logsIfFailed("db")
+	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--sync")
+	first := f.inStep("db")
+	f.sql("db", "create table kept as select generate_series(1, 1000) as n")
+	f.fails("paas services fail-over db", "volumes", "accept-loss", "postgres-17", "--confirm", "postgres-17", "-a", "db")
+	first.shell(`mv "$1" "$1.disk"; mkdir "$1"; docker kill $(docker ps -q --filter label=paas.app=db)`, first.volumeDir("db"))
+	update := []string{"services", "psql", "db", "--", "-c", "update kept set n = n + 1"}
+	f.prints("UPDATE 1000", update...)
+	f.prints("volume postgres-17-standby of app db is missing", "volumes", "-a", "db")
+	f.told("volumes", "accept-loss", "postgres-17-standby", "--confirm", "postgres-17-standby", "-a", "db")
+	f.inStep("db")
+	f.must(f.home, "services", "fail-over", "db")
+	if f.inStep("db") != first {
+		t.Error("the refilled standby did not take over")
+	}
+	f.prints("UPDATE 1000", update...)
+}
