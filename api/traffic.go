@@ -48,9 +48,9 @@ type ChangeTraffic struct {
 	Deny     *[]string        `json:"deny,omitempty" doc:"Addresses that may not ask"`
 	Rate     *string          `json:"rate,omitempty" doc:"Requests of one address, such as 20/s, 100/m or 1000/h"`
 	Sticky   *bool            `json:"sticky,omitempty" doc:"Whether a browser stays with the replica that answered it"`
-	Cache    *bool            `json:"cache,omitempty" doc:"true caches all responses that are marked for shared caches, false none"`
-	// DefaultCache goes without Cache.
-	DefaultCache bool `json:"default_cache,omitempty" doc:"Cache only static sites and responses marked public and immutable"`
+	Cache    *bool            `json:"cache,omitempty" doc:"false turns the response cache off, true restores the default"`
+	// CacheAll is a field of its own because released clients send Cache to restore the default.
+	CacheAll bool `json:"cache_all,omitempty" doc:"With cache true: cache all responses that are marked for shared caches"`
 }
 
 type changeTrafficInput struct {

@@ -13,7 +13,7 @@ func leftBehind(v *api.VolumeInfo, node string) string {
 		return fmt.Sprintf("volume %s of app %s is out of reach: its data is on the disk of %s", v.Name, v.App, node)
 	}
 	return fmt.Sprintf("%s of app %s is down: its volume %s is out of reach, on the disk of %s\n    to run it elsewhere, without that data: %s",
-		v.Process, v.App, v.Name, node, cluster.DetachAdvice(v.App, v.Name))
+		v.Process, v.App, v.Name, node, giveUpAdvice(v))
 }
 
 // giveUpAdvice is the command that continues without a volume whose node was removed. A service cannot detach one.

@@ -73,3 +73,8 @@ var defaultAlertRules = []AlertRule{
 	{Name: AlertUnmeasured, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
 		Summary: "nothing is measured, so no other alert can be found"},
 }
+
+// recoveryAlertRules are the default rules that came with LevelRecovery.
+var recoveryAlertRules = []AlertName{
+	"backup-failed", "volume-missing", "data-backup-gap", "database-unwritable", "database-failover", "failover-paused",
+}

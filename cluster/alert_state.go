@@ -11,6 +11,9 @@ import (
 // nothing, the default ones.
 func (s *State) AlertRules() []AlertRule {
 	all := DefaultAlertRules()
+	if s.Settings().FeatureLevel < LevelRecovery { // commands look rules up, and older servers must get the same result
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return slices.Contains(recoveryAlertRules, r.Name) })
+	}
 	for own := range s.alertRules.all() {
 		i := slices.IndexFunc(all, func(r AlertRule) bool { return r.Name == own.Name })
 		switch {

@@ -92,9 +92,10 @@ func AcceptLossAdvice(app AppName, volume string) string {
 
 // NoStandbyHas refuses to give up the data of v if it is the volume of a primary with a standby.
 func (a *App) NoStandbyHas(v *Volume) error {
-	if a.Pair == nil || v.Name != a.Service.Volume() {
+	if a.Pair == nil || a.Pair.Phase == PairEnding || v.Name != a.Service.Volume() {
 		return nil
 	}
 	return Conflict("standby", "volume %s was not replaced", v.Name).Because("it is the primary's, and the standby may have the data").
-		WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW", a.Name))
+		WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW\n"+
+			"or give the standby up first: paas services standby %[1]s off --accept-loss", a.Name))
 }

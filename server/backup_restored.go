@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"fmt"
 	"io"
 	"slices"
 	"time"
@@ -143,14 +144,15 @@ func withInheritedArchives(st *cluster.State, now time.Time, wait time.Duration)
 			continue
 		}
 		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(inheritedBy(d.State(), v)) == 0 {
-			emptyCache(d, *app, *v)
+			emptyCache(d, *app, *v, now)
 		}
 	}
 	return d.State()
 }
 
-// emptyCache lets a cache start on any node, without a standby.
-func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume) {
+// emptyCache lets a cache start on any node, without a standby. It gets a new volume: the old one may survive on a
+// host, with an order that makes it wait for its standby.
+func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume, now time.Time) {
 	for _, a := range slices.Collect(d.State().AllocationsOf(app.Name)) {
 		d.RemoveAllocation(a)
 	}
@@ -160,6 +162,10 @@ func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume) {
 	app.Pair, app.Formation = nil, cluster.CloneConfig(app.Formation)
 	delete(app.Formation, app.Service.Standby())
 	d.PutApp(app)
+	d.RemoveVolume(&v)
+	const unused = 1_000_000_000 // IDs that neither the original cluster nor another restore has reached
+	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
+	v.ID, v.CreatedAt = cluster.VolumeID(fmt.Sprintf("vol-%d", d.NextSequence())), now
 	v.Node, v.Written = "", false
 	d.PutVolume(v)
 }

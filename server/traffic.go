@@ -76,6 +76,10 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)
+	if in.Cache != nil && *in.Cache && !in.CacheAll {
+		info.Notes = append(info.Notes, "routers cache only static sites and immutable assets. "+
+			"To cache more, run with a current CLI: paas traffic set --cache on")
+	}
 	if early {
 		info.Notes = append(info.Notes, cacheTooEarly+"repeat this command then")
 	}
@@ -139,12 +143,10 @@ func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error)
 		rules.Sticky = *in.Sticky
 	}
 	switch {
-	case in.Cache != nil && in.DefaultCache:
-		return cluster.Invalid("cache", "the cache was not changed").Because("cache and default_cache exclude each other")
+	case in.CacheAll && (in.Cache == nil || !*in.Cache):
+		return cluster.Invalid("cache", "the cache was not changed").Because("cache_all needs cache to be true")
 	case in.Cache != nil:
-		rules.Cached, rules.Uncached = *in.Cache, !*in.Cache
-	case in.DefaultCache:
-		rules.Cached, rules.Uncached = false, false
+		rules.Cached, rules.Uncached = in.CacheAll, !*in.Cache
 	}
 	return rules.Validate()
 }

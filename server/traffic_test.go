@@ -116,15 +116,15 @@ func TestCacheSetting(t *testing.T) {
 		change api.ChangeTraffic
 		want   cluster.TrafficRules
 	}{
-		{api.ChangeTraffic{Cache: new(true)}, cluster.TrafficRules{Cached: true}},
+		{api.ChangeTraffic{Cache: new(true), CacheAll: true}, cluster.TrafficRules{Cached: true}},
 		{api.ChangeTraffic{Cache: new(false)}, cluster.TrafficRules{Uncached: true}},
-		{api.ChangeTraffic{DefaultCache: true}, cluster.TrafficRules{}},
+		{api.ChangeTraffic{Cache: new(true)}, cluster.TrafficRules{}}, // "traffic unset cache" of released clients
 	} {
 		if got, err := h.client.ChangeTraffic(t.Context(), "blog", c.change); err != nil || !got.Equal(c.want) {
 			t.Errorf("got %+v, %v; want %+v", got, err, c.want)
 		}
 	}
-	_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(true), DefaultCache: true})
+	_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(false), CacheAll: true})
 	wantKind(t, err, cluster.KindInvalid, "cache")
 }
 

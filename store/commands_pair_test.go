@@ -153,3 +153,17 @@ func TestRemovalOfANodeNamesTheRoleOfItsDatabase(t *testing.T) {
 		}
 	}
 }
+
+func TestAPairThatLostBothVolumesCanStartEmpty(t *testing.T) {
+	r := withPair(t)
+	r.moveThrough(cluster.PairJoining, cluster.PairInStep)
+	primary, _ := r.state.Volume("db", postgres.Volume())
+	accept := AcceptVolumeLoss{By: by(6), App: "db", ID: primary.ID}
+	if e := r.refuse(accept, cluster.KindConflict, "standby"); !strings.Contains(e.Hint, "standby db off --accept-loss") {
+		t.Errorf("the hint is %q", e.Hint)
+	}
+	r.moveThrough(cluster.PairEnding)
+	if r.must(accept); r.app("db").Pair.IsSeeded() {
+		t.Error("the empty primary would refuse its order")
+	}
+}

@@ -201,6 +201,11 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	dropHolders(d, lost)
 	d.RemoveVolume(lost)
 	d.PutVolume(v)
+	if app.Pair != nil && v.Name == app.Service.Volume() { // the empty primary has to accept its order
+		app.Pair = app.Pair.Renewed(c.At)
+		app.Pair.Seeded = false
+		d.PutApp(app)
+	}
 	c.endArchives(d, c.App, v.Name)
 	c.event(d, cluster.Event{Action: "volume.lost", App: c.App, Target: string(v.Name),
 		Text: fmt.Sprintf("the loss of volume %s (%s) was accepted; it starts empty", v.Name, lost.ID)})

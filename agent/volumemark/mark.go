@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -93,7 +94,7 @@ func see(dir string) (sight, error) {
 		return sight{}, err
 	}
 	defer f.Close()
-	names, err := f.Readdirnames(2)
+	names, err := f.Readdirnames(maxIgnored + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return sight{}, err
 	}
@@ -102,13 +103,20 @@ func see(dir string) (sight, error) {
 		return sight{}, err
 	}
 	s := sight{directory: directory{Inode: stat.Ino}, changed: time.Unix(stat.Ctim.Unix())}
-	s.empty = len(names) == 0 || slices.Equal(names, []string{"lost+found"}) // of a new file system
+	s.empty = !slices.ContainsFunc(names, isData)
 	var more unix.Statx_t
 	if unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &more) == nil && more.Mask&unix.STATX_BTIME != 0 {
 		s.Born = time.Unix(more.Btime.Sec, int64(more.Btime.Nsec)).UnixNano()
 	}
 	return s, nil
 }
+
+// maxIgnored bounds the entries of a directory that are not data.
+const maxIgnored = 64
+
+// isData excludes the directory of a new file system, and the files that paas keeps next to a database. Those
+// survive "rm -r *".
+func isData(name string) bool { return name != "lost+found" && !strings.HasPrefix(name, ".paas-") }
 
 // read returns the mark; zero if there is none. A damaged one matches no directory.
 func read(dir string) (m mark) {

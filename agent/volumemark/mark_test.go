@@ -29,6 +29,7 @@ func TestLook(t *testing.T) {
 		{[]string{"write", "unmount", "write", "empty"}, cluster.ContentEmptied}, // the data was copied to a new disk
 		{[]string{"unmark"}, cluster.ContentEmptied},
 		{[]string{"write", "unmark", "stop", "empty"}, cluster.ContentLost},
+		{[]string{"write", "order", "stop", "empty"}, cluster.ContentLost},
 		{[]string{"damage"}, cluster.ContentLost},
 	} {
 		dir := filepath.Join(t.TempDir(), "_data")
@@ -39,6 +40,7 @@ func TestLook(t *testing.T) {
 			"stop":    func() error { usedUntil = func() time.Time { return time.Now().Add(-time.Minute) }; return nil },
 			"unmount": func() error { return errors.Join(os.Rename(dir, dir+".disk"), os.Mkdir(dir, 0o700)) },
 			"format":  func() error { return os.Mkdir(filepath.Join(dir, "lost+found"), 0o700) },
+			"order":   func() error { return os.WriteFile(filepath.Join(dir, ".paas-0123.role"), nil, 0o600) },
 			"remove":  func() error { return os.Remove(dir) },
 			"mount":   func() error { return os.Rename(dir+".disk", dir) },
 			"unmark":  func() error { return os.Remove(marker) },

@@ -70,6 +70,27 @@ func TestFaultPairWithoutServers(t *testing.T) {
 		b.lostNothing()
 		b.must(b.home, "services", "backup", "db", "--verify")
 	})
+	b.scenario(t, "the leader dies during a rotation", synchronous, func(t *testing.T) {
+		old, leader, done := b.password("db"), b.leader(), make(chan struct{})
+		releases := b.told("releases", "-a", "on-h2")
+		go func() {
+			defer close(done)
+			b.paas(b.home, "services", "rotate", "db")
+		}()
+		b.await("the first app is released with the new password", time.Minute, func() string {
+			if b.told("releases", "-a", "on-h2") == releases {
+				return "it is not"
+			}
+			return ""
+		})
+		leader.end(syscall.SIGKILL)
+		leader.start()
+		<-done
+		b.allUp(time.Minute)
+		b.prints("✓", "services", "rotate", "db")
+		b.fails("authentication failed", "services", "psql", "db", "--", "postgresql://app:"+old+"@127.0.0.1/app", "-c", "select")
+		b.lostNothing()
+	})
 	b.scenario(t, "cluster recover on the standby's host", synchronous, func(t *testing.T) {
 		b.primary.powerOff()
 		b.third.powerOff()
@@ -126,4 +147,15 @@ func TestFaultValkeyPair(t *testing.T) {
 	}
 	f.must(f.home, "services", "fail-over", "kv")
 	f.prints("kept", kv("get", "key")...)
+}
+
+// TestFaultSleepingAppWakesAfterLeaderLoss sends the first request while the servers elect a leader.
+func TestFaultSleepingAppWakesAfterLeaderLoss(t *testing.T) {
+	f := newFleet(t, plan{kind: "asleep", servers: 3})
+	f.deployProbe("shop", 1)
+	f.must(f.home, "autoscale", "set", "web", "--min", "0", "--idle", "10s", "-a", "shop")
+	f.prints("asleep", "apps")
+	leader, entry := f.leader(), f.through(f.followers()[0])
+	leader.powerOff()
+	entry.serves("https://shop.localhost/", "version=")
 }

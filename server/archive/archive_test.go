@@ -58,6 +58,17 @@ func TestOnlyWhatAProvenBackupReplacesExpires(t *testing.T) {
 	}
 }
 
+func TestTheBaseOfABranchDoesNotExpire(t *testing.T) {
+	piece := func(kind Kind, after, until int64) Piece { return Piece{Kind: kind, After: after, Until: until} }
+	all := Pieces{piece(Log, 0, 10), piece(Full, 10, 15), piece(Log, 10, 100), piece(Log, 100, 110), piece(Full, 110, 115),
+		piece(Log, 110, 120), piece(Log, 100, 130), piece(Log, 130, 200), piece(Full, 200, 205), piece(Log, 200, 210)}
+	expired := all.Expired(time.UnixMilli(140), time.UnixMilli(205))
+	left := slices.DeleteFunc(slices.Clone(all), func(p Piece) bool { return slices.Contains(expired, p) })
+	if left.For(time.UnixMilli(180)) == nil {
+		t.Errorf("a moment after the horizon needs one of %v", expired)
+	}
+}
+
 func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 	own, other := Folder{t.TempDir(), t.TempDir()}, Folder{t.TempDir(), t.TempDir()}
 	key, _ := NewKey()

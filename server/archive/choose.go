@@ -155,6 +155,13 @@ func (all Pieces) For(moment time.Time) Pieces {
 	return nil
 }
 
+// bypass reports whether the log branched off before a full backup. That branch needs an earlier one.
+func (all Pieces) bypass(full Piece) bool {
+	return slices.ContainsFunc(all, func(p Piece) bool {
+		return p.Kind == Log && p.After != 0 && p.After < full.After && p.Until > full.After
+	})
+}
+
 const day = 24 * time.Hour
 
 // Expired returns the pieces that no restore to a moment since horizon needs. Of backups without a log that are
@@ -165,7 +172,7 @@ func (all Pieces) Expired(horizon, proven time.Time) Pieces {
 	}
 	var oldest, previous Piece
 	for _, p := range all {
-		if p.Kind == Full && !p.Time().After(horizon) {
+		if p.Kind == Full && !p.Time().After(horizon) && !all.bypass(p) {
 			oldest = p
 		}
 	}
