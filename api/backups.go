@@ -77,6 +77,17 @@ type CopyVolume struct {
 type BackupStorage struct {
 	Bucket *cluster.Bucket  `json:"bucket,omitempty"`
 	Secret cluster.Redacted `json:"secret,omitempty" maxLength:"1000"`
+	// State is set in responses, once the leader has looked into the bucket.
+	State *StateBackup `json:"state,omitempty" readOnly:"true"`
+}
+
+// StateBackup describes the scheduled backups of the cluster state.
+type StateBackup struct {
+	// ID and At are those of the newest one; empty if there is none.
+	ID string    `json:"id,omitempty"`
+	At time.Time `json:"at,omitzero" required:"false"`
+	// Failure is the cause if the last attempt failed.
+	Failure string `json:"failure,omitempty"`
 }
 
 // BackupKey holds an identity for the program age.

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"time"
 
 	"paas/api"
 )
@@ -12,7 +13,7 @@ func backupStorageVerb() *verb {
 			"services and volumes. All are encrypted. The bucket and their key restore the whole cluster.",
 		examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
 		verbs: []*verb{
-			{name: "show", summary: "show the bucket", needs: needsServer, run: showBackupStorage, examples: []string{"paas backup storage show"}},
+			{name: "show", summary: "show the bucket, and the newest backup of the state in it", needs: needsServer, run: showBackupStorage, examples: []string{"paas backup storage show"}},
 			{name: "set", summary: "copy backups to a bucket from now on", args: "URL", takes: one, needs: needsServer, changes: true, run: setBackupStorage,
 				about: "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
 				flags: bucketFlags(), examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
@@ -33,9 +34,19 @@ func showBackupStorage(ctx context.Context, in *invocation) error {
 			o.next("paas backup storage set https://HOST/BUCKET --key-id ID")
 			return
 		}
-		o.fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}})
+		o.fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}, {"State", newestStateBackup(storage.State)}})
+		if storage.State != nil && storage.State.Failure != "" {
+			o.warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
+		}
 		o.notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
 	})
+}
+
+func newestStateBackup(b *api.StateBackup) string {
+	if b == nil || b.ID == "" {
+		return "not backed up yet"
+	}
+	return "backed up at " + b.At.Local().Format(time.DateTime) + " (" + b.ID + ")"
 }
 
 func setBackupStorage(ctx context.Context, in *invocation) error {

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paas/api"
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/server/outgoing"
@@ -19,8 +20,8 @@ import (
 type archives struct {
 	scripts
 	peers *peering
-	// stateReading tells how the last scheduled backup of the state went; nil without a bucket.
-	stateReading atomic.Pointer[cluster.Reading]
+	// state describes the scheduled backups of the state; nil without a bucket, and on followers.
+	state atomic.Pointer[api.StateBackup]
 
 	mu       sync.Mutex
 	keepers  map[cluster.ArchiveID]*archiveKeeper // guarded by mu, as is the rest
@@ -147,8 +148,9 @@ func (a *archives) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*arch
 
 // readings returns the measurements of all archives.
 func (a *archives) readings() (all []cluster.Reading) {
-	if r := a.stateReading.Load(); r != nil {
-		all = append(all, *r)
+	if state := a.state.Load(); state != nil {
+		all = append(all, cluster.Reading{})
+		all[0].Add(cluster.MetricBackupFailed, truth(state.Failure != ""))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

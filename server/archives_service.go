@@ -113,7 +113,7 @@ func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorage, error
 	if err != nil {
 		return nil, err
 	}
-	return &api.BackupStorage{Bucket: cmp.Or(st.BackupSettings(), &cluster.BackupSettings{}).Bucket}, nil
+	return &api.BackupStorage{Bucket: cmp.Or(st.BackupSettings(), &cluster.BackupSettings{}).Bucket, State: a.state.Load()}, nil
 }
 
 // SetBackupStorage implements api.BackupService.

@@ -117,6 +117,10 @@ func TestTheBucketAloneRestoresApps(t *testing.T) {
 	c.must("push", "paas", "main")
 	image, refs, from := h.imageOf("blog"), c.refs(), h.useBucket(s3)
 	h.await("the backup is noted", func() bool { return !h.server.store.State().Settings().BackedUpAt.IsZero() })
+	h.await("the API shows it", func() bool {
+		storage, err := h.client.BackupStorage(t.Context())
+		return err == nil && storage.State != nil && storage.State.ID != "" && storage.State.Failure == ""
+	})
 
 	dir, wrong := filepath.Join(t.TempDir(), "data"), from
 	wrong.Passphrase = "correct horse"

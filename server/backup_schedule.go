@@ -13,6 +13,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"paas/api"
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
@@ -50,18 +51,17 @@ func (s *stateBackups) part() part { return whileLeading("backups of the state",
 
 // Run makes backups whenever they are due, until ctx ends.
 func (s *stateBackups) Run(ctx context.Context) error {
-	defer s.archives.stateReading.Store(nil)
+	defer s.archives.state.Store(nil)
 	var p stateProgress
 	for {
 		st, began := s.store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
 			p = stateProgress{settings: settings}
+			s.archives.state.Store(nil)
 		}
 		var made bool
 		var err error
-		if p.settings == nil || p.settings.Bucket == nil {
-			s.archives.stateReading.Store(nil)
-		} else {
+		if p.settings != nil && p.settings.Bucket != nil {
 			made, err = s.saveIfDue(ctx, &p)
 			s.report(ctx, &p, err)
 		}
@@ -81,11 +81,9 @@ func (s *stateBackups) Run(ctx context.Context) error {
 	}
 }
 
-// report sets the metric, and records the first of several failures.
+// report publishes the result, and records the first of several failures.
 func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
-	r := &cluster.Reading{}
-	r.Add(cluster.MetricBackupFailed, truth(err != nil))
-	s.archives.stateReading.Store(r)
+	s.archives.state.Store(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: failureText(err)})
 	if err == nil {
 		p.failures = 0
 	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
