@@ -50,11 +50,8 @@ func newAssigner(c *control) *assigner {
 		envs: map[*cluster.Release]map[string]cluster.Redacted{}}
 }
 
-// Run keeps the assignments of nodes, and the records of their volumes, up to date until ctx ends.
+// Run keeps the assignments of nodes up to date until ctx ends.
 func (a *assigner) Run(ctx context.Context) error {
-	var volumes sync.WaitGroup
-	defer volumes.Wait()
-	volumes.Go(func() { a.keepVolumes(ctx) })
 	for {
 		st := a.store.State()
 		a.mu.Lock()

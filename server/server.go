@@ -198,6 +198,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.alerts.part(), databases.part(), databases.archives.part(), (&stateBackups{backups, databases.archives}).part(),
 		whileLeading("scheduler", (&planner{control: s.control, fleet: fleet}).Run),
 		whileLeading("assignments", assign.Run),
+		whileLeading("volumes", func(ctx context.Context) error { assign.keepVolumes(ctx); return nil }),
 		scaler.part(),
 		whileLeading("leases", fleet.leases), whileLeading("expired tokens", s.people.forget), whileLeading("wildcard certificate", (&wildcards{control: s.control}).Run), whileLeading("unused certificates", newUnused(s.control).Run),
 		whileLeading("one-off commands", commands.Run), whileLeading("release commands", (&releaser{deployer: deployer, assign: assign, node: sessions.Node}).Run),
