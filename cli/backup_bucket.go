@@ -164,10 +164,9 @@ func (in *invocation) restoreBucket(ctx context.Context, dir, url string) error 
 // restoredMark is the file in a data directory that names the bucket from which it was restored.
 const restoredMark = "restored-from"
 
-// restoreServer restores the cluster before the first start of a server with --restore.
-func (in *invocation) restoreServer(ctx context.Context, dir string, join *identity.JoinString) error {
+// checkRestore refuses restore flags of a server that cannot work, before anything starts.
+func (in *invocation) checkRestore(join *identity.JoinString) error {
 	url := in.String("restore")
-	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
 	switch {
 	case url == "" && in.IsSet("passphrase-file"):
 		return cluster.Invalid("bucket", "--passphrase-file needs the URL of a bucket").WithHint("add: --restore URL")
@@ -175,17 +174,20 @@ func (in *invocation) restoreServer(ctx context.Context, dir string, join *ident
 		return in.noBucketFlags("add: --restore URL")
 	case join != nil:
 		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").WithHint("leave out --restore or --join")
-	case string(was) == url:
-		in.out.notef("%s was restored already; --restore is no longer needed.\n", dir)
-		return nil
 	}
-	return in.restoreBucket(ctx, dir, url)
+	_, _, _, err := (&cluster.Bucket{URL: url, KeyID: in.String("key-id")}).Parts()
+	return err
 }
 
 // restoreAndLock locks a server's data directory. A restore comes first, because it needs the directory empty.
-func (in *invocation) restoreAndLock(ctx context.Context, dir string, join *identity.JoinString) (*dataLock, error) {
-	if err := in.restoreServer(ctx, dir, join); err != nil {
-		return nil, err
+func (in *invocation) restoreAndLock(ctx context.Context, dir string) (*dataLock, error) {
+	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
+	if url := in.String("restore"); url != "" && string(was) == url {
+		in.out.notef("%s was restored already; --restore is no longer needed.\n", dir)
+	} else if url != "" {
+		if err := in.restoreBucket(ctx, dir, url); err != nil {
+			return nil, err
+		}
 	}
 	return lockData(dir)
 }

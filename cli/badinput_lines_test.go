@@ -41,7 +41,7 @@ var goodLines = map[string][]string{
 	"alerts": {}, "alerts list": {}, "alerts add": {"busy", "--query=up == 0", "--summary=it is down", "--for=5m"}, "alerts remove": {"node-down"}, "alerts off": {"node-down"}, "alerts on": {"node-down"},
 	"alerts silence": {"node-down", "--for=2h"}, "alerts test": {"ops"}, "alerts targets": {}, "alerts targets list": {}, "alerts targets remove": {"ops"},
 	"alerts targets add": {"ops", "--webhook=https://alerts.example.com/hook"},
-	"agent":              {"--data=agent", "--listen=127.0.0.1:0"}, "backup create": {}, "backup restore": {"file"}, "backup verify": {"file"},
+	"agent":              {"--data=agent", "--listen=127.0.0.1:0"}, "backup create": {}, "backup restore": {"file"}, "backup verify": {"file"}, "backup list": {"file"},
 	"cluster export": {}, "cluster status": {}, "cluster recover": {"--data=server", "--yes"}, "doctor": {}, "trust": {}, "up": {"--data=up"}, "down": {"--data=up"}, "server": {"--data=server", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", "--https=127.0.0.1:0"},
 	"login": {"https://127.0.0.1:1", "--token=" + fakeToken}, "context": {}, "context list": {}, "context use": {"test"},
 	"context add": {"more", "--server=https://127.0.0.1:1", "--token=" + fakeToken}, "context remove": {"test"}, "git remote": {"blog"}, "git clone": {"blog"}, "completion": {"bash"}, "version": {},

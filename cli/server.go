@@ -80,7 +80,7 @@ func runServer(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join)); err != nil {
+	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), in.checkRestore(join)); err != nil {
 		return err
 	}
 	if err := in.engineFor(ctx, cfg.Dir); err != nil {
@@ -92,7 +92,7 @@ func runServer(ctx context.Context, in *invocation) error {
 	}
 	in.warnGit(ctx)
 	goFirst()
-	lock, err := in.restoreAndLock(ctx, cfg.Dir, join)
+	lock, err := in.restoreAndLock(ctx, cfg.Dir)
 	if err != nil {
 		return err
 	}

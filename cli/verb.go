@@ -172,7 +172,7 @@ func (v *verb) adopt() *verb {
 	for _, s := range v.verbs {
 		s.parent = v
 		s.adopt()
-		if v.run == nil && (s.name == "list" || s.name == "show") {
+		if v.run == nil && s.takes.min == 0 && (s.name == "list" || s.name == "show") {
 			v.needs, v.run = s.needs, s.run
 			if v.flags == nil {
 				v.flags = s.flags

@@ -262,7 +262,7 @@ func TestARuleWithoutAnAnswerSaysSo(t *testing.T) {
 	}
 	h.pass(a, time.Now().UTC())
 	list, err := a.Alerts(t.Context())
-	if err != nil || list.Rules[1].Name != "busy" || !list.Rules[1].Own || list.Rules[1].Problem == "" || list.Rules[0].Problem != "" {
+	if err != nil || list.Rules[2].Name != "busy" || !list.Rules[2].Own || list.Rules[2].Problem == "" || list.Rules[0].Problem != "" {
 		t.Errorf("%+v, %v", list, err)
 	}
 	if err := h.client.RemoveAlertRule(t.Context(), "busy"); err != nil {

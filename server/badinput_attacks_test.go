@@ -72,7 +72,7 @@ var bodies = map[string]string{
 	"rename-app":         `{"name":"renamed"}`,
 	"scale":              `{"changes":[{"type":"web","quantity":2,"relative":false}]}`,
 	"set-autoscale":      `{"min":1,"max":3,"idle_ns":600000000000,"schedule":["0 8 * * 1-5=1"],"query":"sum(jobs)","target":5,"cpu":70,"memory":80,"host_cpu":85,"rps":50,"in_flight":20,"p95_ns":250000000,"down_window_ns":300000000000}`,
-	"change-traffic":     `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true}`,
+	"change-traffic":     `{"user":"staging","password":"correct horse","allow":["192.0.2.0/24"],"deny":["192.0.2.7"],"rate":"20/s","sticky":false,"cache":true,"cache_all":false}`,
 	"set-maintenance":    `{"on":false,"page":"<h1>Back soon</h1>"}`,
 	"restart":            `{"types":["web"]}`,
 	"stop":               `{"types":["web"],"start":true}`,

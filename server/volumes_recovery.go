@@ -16,7 +16,7 @@ import (
 )
 
 // keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
-func (c *control) keepVolumes(ctx context.Context) {
+func (c *control) keepVolumes(ctx context.Context) error {
 	c.repeat(ctx, time.Second, "", "the records of volumes are not up to date", func(ctx context.Context) (err error) {
 		st := c.store.State()
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {
@@ -32,6 +32,7 @@ func (c *control) keepVolumes(ctx context.Context) {
 		}
 		return err
 	})
+	return nil
 }
 
 func (c *control) reattach(ctx context.Context, r scheduler.Reattachment) error {

@@ -37,7 +37,7 @@ type madeUp struct {
 	api.RunService
 	api.OutputService
 	api.DomainService
-	api.VolumeService
+	api.VolumeServices
 	api.BackupService
 	api.EventService
 	api.ChangeService
