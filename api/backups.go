@@ -17,7 +17,7 @@ type BackupService interface {
 	// CopyVolume fills a new volume. It overwrites nothing.
 	CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume, report func(Progress)) (*DeployResult, error)
 	// BackupStorage never returns the secret.
-	BackupStorage(ctx context.Context) (*BackupStorage, error)
+	BackupStorage(ctx context.Context) (*BackupStorageInfo, error)
 	// SetBackupStorage tries the bucket first; one that does not work is of KindInvalid.
 	SetBackupStorage(ctx context.Context, in BackupStorage) error
 	// BackupKey returns the key that decrypts all backups, and leaves an event.
@@ -77,8 +77,13 @@ type CopyVolume struct {
 type BackupStorage struct {
 	Bucket *cluster.Bucket  `json:"bucket,omitempty"`
 	Secret cluster.Redacted `json:"secret,omitempty" maxLength:"1000"`
-	// State is set in responses, once the leader has looked into the bucket.
-	State *StateBackup `json:"state,omitempty" readOnly:"true"`
+}
+
+// BackupStorageInfo describes the bucket; nil means none.
+type BackupStorageInfo struct {
+	Bucket *cluster.Bucket `json:"bucket,omitempty"`
+	// State is nil until the leader has looked into the bucket.
+	State *StateBackup `json:"state,omitempty"`
 }
 
 // StateBackup describes the scheduled backups of the cluster state.
@@ -127,7 +132,7 @@ func addBackupRoutes(t *table, s BackupService) {
 		})
 	})
 	handle(t, spec{method: http.MethodGet, path: "/v1/backup-storage", name: "get-backup-storage", summary: "Show the bucket for backups",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupStorage, error) {
+		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
 		return s.BackupStorage(ctx)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/backup-storage", name: "remove-backup-storage", summary: "Stop copying backups to the bucket",
@@ -159,8 +164,8 @@ func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume clu
 }
 
 // BackupStorage implements BackupService.
-func (c *Client) BackupStorage(ctx context.Context) (*BackupStorage, error) {
-	return call[*BackupStorage](ctx, c, request{path: "/v1/backup-storage"})
+func (c *Client) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {
+	return call[*BackupStorageInfo](ctx, c, request{path: "/v1/backup-storage"})
 }
 
 // SetBackupStorage implements BackupService.

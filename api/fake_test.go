@@ -271,8 +271,8 @@ func (f *fake) BackUp(ctx context.Context, name cluster.AppName, _ cluster.Volum
 func (f *fake) CopyVolume(ctx context.Context, name cluster.AppName, _ cluster.VolumeName, in CopyVolume, _ func(Progress)) (*DeployResult, error) {
 	return &DeployResult{}, f.called(ctx, "CopyVolume "+string(name)+" "+in.Action)
 }
-func (f *fake) BackupStorage(ctx context.Context) (*BackupStorage, error) {
-	return &BackupStorage{}, f.called(ctx, "BackupStorage")
+func (f *fake) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {
+	return &BackupStorageInfo{}, f.called(ctx, "BackupStorage")
 }
 func (f *fake) BackupKey(ctx context.Context) (*BackupKey, error) {
 	return &BackupKey{}, f.called(ctx, "BackupKey")

@@ -50,7 +50,7 @@ type ChangeTraffic struct {
 	Sticky   *bool            `json:"sticky,omitempty" doc:"Whether a browser stays with the replica that answered it"`
 	Cache    *bool            `json:"cache,omitempty" doc:"false turns the response cache off, true restores the default"`
 	// CacheAll is a field of its own because released clients send Cache to restore the default.
-	CacheAll bool `json:"cache_all,omitempty" doc:"With cache true: cache all responses that are marked for shared caches"`
+	CacheAll *bool `json:"cache_all,omitempty" doc:"With cache true: cache all responses that are marked for shared caches"`
 }
 
 type changeTrafficInput struct {

@@ -42,7 +42,7 @@ func listCaches(ctx context.Context, in *invocation) error {
 	}
 	return in.print(report, func(o *output) {
 		if len(report.Apps) == 0 && only {
-			o.notef("%s has no cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on -a %[1]s\n", in.app)
+			o.notef("%s has no cached responses. See what is cached: paas traffic -a %[1]s, paas help traffic set\n", in.app)
 		} else if len(report.Apps) == 0 {
 			o.notef("No app has cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on\n")
 		} else {

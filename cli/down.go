@@ -212,7 +212,7 @@ func (in *invocation) claim(dir string, id cluster.ClusterID) (*agent.Claim, err
 // directory. Nothing else is ever removed: the flag may name a directory
 // that holds more.
 var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds", "backups", "tmp",
-	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json", "up.log", "lock", "telemetry", "site-server"}
+	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json", "up.log", "lock", "telemetry", "site-server", restoredMark}
 
 // registryAddress returns the address that images of this state are named after; "" if there
 // never was a registry. The builder keeps it there.

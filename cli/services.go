@@ -187,6 +187,9 @@ func showService(ctx context.Context, in *invocation, s service) error {
 func (s service) healthFields() (fields [][2]string) {
 	if s.WriteError != "" {
 		fields = append(fields, [2]string{"Writes", "fail: " + oneLine(s.WriteError)})
+		if strings.Contains(s.WriteError, "maxmemory") {
+			fields = append(fields, [2]string{"Next", fmt.Sprintf("delete keys, or: paas services scale %s --plan PLAN", s.Name)})
+		}
 	}
 	if s.Release != nil && s.recipe.Outdated(*s.Service, s.Release) {
 		fields = append(fields, [2]string{"Scripts", "from another version of paas; to renew them: paas services upgrade " + string(s.Name)})

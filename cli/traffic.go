@@ -104,7 +104,7 @@ func setTraffic(ctx context.Context, in *invocation) error {
 			return cluster.Invalid("cache", "the cache was not changed").Because("--cache is on or off")
 		}
 		on := word == "on"
-		change.Cache, change.CacheAll = &on, on
+		change.Cache, change.CacheAll = &on, &on
 	}
 	if change == (api.ChangeTraffic{}) {
 		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was named").WithHint("see them: paas help traffic set")
@@ -127,7 +127,7 @@ func unsetTraffic(ctx context.Context, in *invocation) error {
 		case "sticky":
 			change.Sticky = new(bool)
 		case "cache":
-			change.Cache = new(true)
+			change.Cache, change.CacheAll = new(true), new(false)
 		default:
 			return cluster.Invalid("rule", "there is no rule %q", word).Because("rules are %s", strings.Join(trafficWords, ", ")).WithHint("see what the app has: paas traffic")
 		}
@@ -138,7 +138,7 @@ func unsetTraffic(ctx context.Context, in *invocation) error {
 func (in *invocation) changeTraffic(ctx context.Context, change api.ChangeTraffic) error {
 	now, err := in.client.ChangeTraffic(ctx, in.app, change)
 	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.Contains(e.Reason, "cache_all is not known") {
-		change.CacheAll = false // that is the default of servers without that field
+		change.CacheAll = nil // that is the default of servers without that field
 		now, err = in.client.ChangeTraffic(ctx, in.app, change)
 	}
 	if err != nil {

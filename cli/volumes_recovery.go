@@ -39,7 +39,11 @@ func adviseOnLoss(o *output, v *api.VolumeInfo) {
 }
 
 func waysOutOfLoss(v *api.VolumeInfo) string {
-	return "mount its disk again, restore a backup, or start empty: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+	restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, v.App)
+	if v.Service {
+		restore = fmt.Sprintf("paas services restore %s NEW", v.App)
+	}
+	return "mount its disk again, restore a backup (" + restore + "), or start empty: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
 }
 
 func listOrphans(ctx context.Context, in *invocation) error {
@@ -113,7 +117,7 @@ func acceptVolumeLoss(ctx context.Context, in *invocation) error {
 	}
 	return in.print(v, func(o *output) {
 		o.done("volume %s starts empty", v.Name)
-		o.notef("  to restore a backup from before the loss, name its time with --to\n")
+		o.notef("  new backups are of the empty volume. For earlier data, restore with --to and a time from: paas volumes backups -a %s\n", v.App)
 		o.next("paas ps -a " + string(v.App))
 	})
 }

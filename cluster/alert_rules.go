@@ -48,7 +48,8 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the newest backup is {{value}} days old"},
 	{Name: "backup-failed", Severity: SeverityCritical, For: 15 * time.Minute, Query: `paas_backup_failed == 1`,
 		Summary: "the cluster state cannot be backed up to the bucket"},
-	{Name: "volume-missing", Severity: SeverityCritical, Query: `paas_volume_missing == 1`,
+	{Name: "volume-missing", Severity: SeverityCritical, For: 30 * time.Second, // a node's report may be older than the volume
+		Query:   `paas_volume_missing == 1`,
 		Summary: "volume {{volume}} of {{app}} is missing or empty on its node"},
 	{Name: "data-backup-gap", Severity: SeverityWarning, Query: `paas_volume_backup_gap == 1`,
 		Summary: "point-in-time recovery of {{app}} has a gap"},

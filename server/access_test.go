@@ -66,9 +66,8 @@ func TestTokens(t *testing.T) {
 func TestNoTokenIsJudgedBeforeTheStateIsThere(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	young := *h.server.control
 	caughtUp := make(chan struct{})
-	young.caughtUp = caughtUp
+	young := &control{cfg: h.server.cfg, log: h.server.log, store: h.server.store, tenure: h.server.tenure, caughtUp: caughtUp}
 	for _, bearer := range []string{h.token, "paas_000000000000_wrong"} {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		_, err := young.authenticate(ctx, bearer)

@@ -108,12 +108,12 @@ func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cl
 }
 
 // BackupStorage implements api.BackupService.
-func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorage, error) {
+func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {
 	st, err := a.read(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return &api.BackupStorage{Bucket: cmp.Or(st.BackupSettings(), &cluster.BackupSettings{}).Bucket, State: a.state.Load()}, nil
+	return &api.BackupStorageInfo{Bucket: cmp.Or(st.BackupSettings(), &cluster.BackupSettings{}).Bucket, State: a.state.Load()}, nil
 }
 
 // SetBackupStorage implements api.BackupService.

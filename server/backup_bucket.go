@@ -62,7 +62,7 @@ func (s BucketSource) open(ctx context.Context) (*archive.Bucket, statebackup.Re
 		return bucket, repository, all, nil
 	case foreign:
 		err = cluster.Invalid("passphrase", "the passphrase opens no backup in the bucket").
-			Because("the backups there have another one").
+			Because("it has a typo, or is that of another cluster").
 			WithHint("give the line that this printed on the cluster: paas backup storage key\nit begins with AGE-SECRET-KEY-")
 	default:
 		err = cluster.NotFound("backup", "the bucket has no backup of a cluster").Because("%s has no folder cluster-…", s.Bucket.URL).

@@ -185,7 +185,7 @@ func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster
 
 // refillName is the name of the new volume while it is filled, and of the lost one afterwards.
 func refillName(x *cluster.Archive) cluster.VolumeName {
-	return cluster.VolumeName(fmt.Sprintf("%.30s-lost-%.4s", x.Volume, x.ID))
+	return cluster.VolumeName(fmt.Sprintf("%.27s-restore-%.4s", x.Volume, x.ID))
 }
 
 // newestBackup returns the newest data that a volume has inherited; nil if there is none.

@@ -102,6 +102,8 @@ var bodies = map[string]string{
 	"scale-service":      `{"plan":"tiny"}`,
 	"create-volume":      `{"name":"data","node":"node-1"}`,
 	"attach-volume":      `{"process":"web","path":"/data"}`,
+	"adopt-volume":       `{"app":"blog","name":"found","node":"node-1"}`,
+	"accept-volume-loss": `{"confirm":"data"}`,
 	"update-node":        `{"schedule":"cordoned","set_labels":{"disk":"ssd"},"unset_labels":["old"]}`,
 	"create-join":        `{"role":"agent","ttl_ns":3600000000000}`,
 	"add-certificate":    `{"certificate":"no PEM text","key":"none either","chain":"nor here"}`,

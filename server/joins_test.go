@@ -288,7 +288,7 @@ func listenPlain(t testing.TB) string {
 func TestAHostForItselfMakesNoJoinString(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	alone := *h.server.control
+	alone := control{cfg: h.server.cfg, log: h.server.log, store: h.server.store, tenure: h.server.tenure}
 	alone.cfg.Alone = true
 	_, err := (&joinService{control: &alone}).CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
 	wantKind(t, err, cluster.KindConflict, "alone")

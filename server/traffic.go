@@ -76,7 +76,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)
-	if in.Cache != nil && *in.Cache && !in.CacheAll {
+	if in.Cache != nil && *in.Cache && in.CacheAll == nil {
 		info.Notes = append(info.Notes, "routers cache only static sites and immutable assets. "+
 			"To cache more, run with a current CLI: paas traffic set --cache on")
 	}
@@ -142,11 +142,11 @@ func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error)
 	if in.Sticky != nil {
 		rules.Sticky = *in.Sticky
 	}
-	switch {
-	case in.CacheAll && (in.Cache == nil || !*in.Cache):
+	switch all := in.CacheAll != nil && *in.CacheAll; {
+	case all && (in.Cache == nil || !*in.Cache):
 		return cluster.Invalid("cache", "the cache was not changed").Because("cache_all needs cache to be true")
 	case in.Cache != nil:
-		rules.Cached, rules.Uncached = in.CacheAll, !*in.Cache
+		rules.Cached, rules.Uncached = all, !*in.Cache
 	}
 	return rules.Validate()
 }

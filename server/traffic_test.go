@@ -116,7 +116,7 @@ func TestCacheSetting(t *testing.T) {
 		change api.ChangeTraffic
 		want   cluster.TrafficRules
 	}{
-		{api.ChangeTraffic{Cache: new(true), CacheAll: true}, cluster.TrafficRules{Cached: true}},
+		{api.ChangeTraffic{Cache: new(true), CacheAll: new(true)}, cluster.TrafficRules{Cached: true}},
 		{api.ChangeTraffic{Cache: new(false)}, cluster.TrafficRules{Uncached: true}},
 		{api.ChangeTraffic{Cache: new(true)}, cluster.TrafficRules{}}, // "traffic unset cache" of released clients
 	} {
@@ -124,7 +124,7 @@ func TestCacheSetting(t *testing.T) {
 			t.Errorf("got %+v, %v; want %+v", got, err, c.want)
 		}
 	}
-	_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(false), CacheAll: true})
+	_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(false), CacheAll: new(true)})
 	wantKind(t, err, cluster.KindInvalid, "cache")
 }
 

@@ -72,7 +72,13 @@ func (m *volumeMemory) missing(st *cluster.State, v *cluster.Volume) bool {
 	m.mu.Lock()
 	r := m.reports[v.Node]
 	m.mu.Unlock()
-	return r != nil && !r.Unknown && scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
+	if r == nil || r.Unknown {
+		return false
+	}
+	if a := st.HolderOf(v); a != nil && a.Observed.State == cluster.AllocationHealthy && st.RefOf(v).Find(r.Held) < 0 {
+		return false // a container has the volume, so the report is from before its creation
+	}
+	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
 func (m *volumeMemory) readings(st *cluster.State) (all []cluster.Reading) {

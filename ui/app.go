@@ -181,9 +181,6 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	if a.Pair != nil {
 		p.Line = fmt.Sprintf("%s. %s.1 takes writes. Standby: %s.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair)
 	}
-	if a.WriteError != "" {
-		p.Line = fmt.Sprintf("Writes fail: %s.", a.WriteError)
-	}
 	if j.Condition == odd && newestFailed(a) {
 		p.Why = &why{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, ago(a.Last.FinishedAt, now)), Text: failure(a), Deploy: a.Last.ID, Lines: f.last}
 	}

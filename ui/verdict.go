@@ -2,6 +2,7 @@ package ui
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"paas/api"
@@ -62,6 +63,8 @@ func judge(a *api.AppInfo, t traffic) verdict {
 		return verdict{moving, "is being destroyed", "Its replicas end, then nothing of it is left.", time.Time{}}
 	case a.Maintenance != nil:
 		return verdict{odd, "maintenance", "Visitors get a maintenance page.", a.Maintenance.Since}
+	case a.WriteError != "":
+		return verdict{broken, "writes fail", capital(strings.TrimSuffix(a.WriteError, ".")) + ".", time.Time{}}
 	case a.Healthy == 0 && starts(a):
 		return starting(a)
 	case a.Current != 0 && a.Wanted > 0 && a.Healthy == 0 && !a.Asleep():

@@ -129,7 +129,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 	f.must(f.home, append(strings.Fields(login[1]), "--name", "h3")...)
 	t.Log(h3.said())
 	contains(t, "the restore", h3.said(), "volume scratch of shop has no backup", "volume valkey-8 of cache has no backup: it is a cache")
-	f.prints("postgres-17-lost", "volumes", "-a", "db")
+	f.prints("postgres-17-restore", "volumes", "-a", "db")
 	h3.end(syscall.SIGKILL) // while the database is being restored
 	h3.start(restore...)
 

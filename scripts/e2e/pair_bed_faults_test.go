@@ -216,10 +216,3 @@ func (m *member) freeze() (thaw func()) {
 		m.signal(syscall.SIGCONT)
 	}
 }
-
-// volumeDir returns the directory of a service's volume on a host.
-func (m *member) volumeDir(service string) string {
-	m.f.t.Helper()
-	return strings.TrimSpace(m.f.bed.must(m.f.t, "exec", m.index, "sh", "-c",
-		`docker volume inspect -f '{{.Mountpoint}}' $(docker volume ls -q --filter label=paas.app="$0")`, service))
-}

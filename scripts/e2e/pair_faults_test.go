@@ -39,7 +39,7 @@ func (b *pairBed) isolated(check func()) func(*testing.T) {
 		b.bed.must(t, "heal")
 		b.inStep("db")
 		check()
-		b.prints("database-failover", "alerts", "--json")
+		b.prints("db failed over to its standby", "alerts")
 	}
 }
 
@@ -153,7 +153,7 @@ func (b *pairBed) emptyVolume(t *testing.T) {
 	b.standby.start()
 	b.failsOver()
 	b.lostNothing()
-	b.prints("volume-missing", "alerts", "--json")
+	b.prints("of db is missing or empty", "alerts")
 	b.bed.must(t, "exec", b.primary.index, "sh", "-c", `rmdir "$0" && mv "$0.unmounted" "$0"`, dir)
 	b.inStep("db")
 }

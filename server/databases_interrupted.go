@@ -1,0 +1,45 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"paas/cluster"
+)
+
+// unfilled reports whether app is a new service whose volume is still to be filled from a backup.
+func unfilled(st *cluster.State, app *cluster.App) bool {
+	if app.Service == nil || app.Current != 0 || app.Destroying {
+		return false
+	}
+	v, err := st.Volume(app.Name, app.Service.Volume())
+	return err == nil && v.Incomplete
+}
+
+// undoInterrupted removes the services whose restore ended with an earlier leader, until ctx ends. Their source
+// is unchanged, so the user can repeat the command.
+func (s *databaseService) undoInterrupted(ctx context.Context) error {
+	names := func(st *cluster.State) (all []cluster.AppName) {
+		for app := range st.Apps() {
+			if unfilled(st, app) {
+				all = append(all, app.Name)
+			}
+		}
+		return all
+	}
+	return forEach(ctx, s.control, names, func(ctx context.Context, name cluster.AppName) {
+		s.repeat(ctx, time.Second, name, "an interrupted restore was not removed", func(ctx context.Context) error {
+			// A request of this leader has its turn until its service runs or is removed.
+			leave, err := s.creations.enter(ctx, name, "the removal of an interrupted restore", func(string) {})
+			if err != nil {
+				return err
+			}
+			defer leave()
+			st := s.store.State()
+			if app, err := st.App(name); err != nil || !unfilled(st, app) {
+				return nil
+			}
+			return s.undo(ctx, name)
+		})
+	})
+}

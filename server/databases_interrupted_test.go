@@ -1,0 +1,29 @@
+package server
+
+import (
+	"testing"
+
+	"paas/cluster"
+	"paas/store"
+)
+
+func TestAnInterruptedRestoreOfAServiceIsRemoved(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	service := cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
+	for name, restore := range map[cluster.AppName]bool{"created": false, "restored": true} {
+		create := store.CreateService{By: platform(), Name: name, Service: service, Path: "/data", Restore: restore}
+		if _, err := h.server.store.Propose(t.Context(), create); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h.await("the service and its volume are gone", func() bool {
+		st := h.server.store.State()
+		_, noApp := st.App("restored")
+		_, noVolume := st.Volume("restored", service.Volume())
+		return noApp != nil && noVolume != nil
+	})
+	if _, err := h.server.store.State().App("created"); err != nil {
+		t.Errorf("a service that another request can finish was removed: %v", err)
+	}
+}
