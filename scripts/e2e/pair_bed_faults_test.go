@@ -172,14 +172,14 @@ func (b *pairBed) lostNothing() {
 	}
 }
 
-// reportsLoss requires the count of the last failover to cover the lost commits. It may be higher by the commits
-// whose acknowledgement reached no client.
+// reportsLoss requires the count of the last failover to cover the lost commits. It also includes commits whose
+// acknowledgement reached no client, and those of autovacuum and the WAL archive.
 func (b *pairBed) reportsLoss() {
 	b.t.Helper()
 	b.prints(`"counted": true`, "services", "info", "db", "--json")
 	lost, _ := b.audit()
 	reported := int(b.pair().Failover.LostCommits)
-	if b.t.Logf("paas reports %d lost commits", reported); reported < lost || reported > lost+15 {
+	if b.t.Logf("paas reports %d lost commits", reported); reported < lost || reported > lost+15+lost/20 {
 		b.t.Errorf("paas reports %d lost commits, clients miss %d", reported, lost)
 	}
 }
