@@ -26,7 +26,11 @@ order() {
   [[ $role != leased || $wanted != stop || -e $shared-suspended ]] || (freeze) &>/dev/null || true
   [[ $wanted != free || $mode = none ]] || detail=1
   ((number == ordered)) || record "$number $wanted $detail"
-  ((applied == number)) || share terms "$((length - lease)) $mode"
+  # Only an order to lead changes the lease. A longer one would bring a former primary's back to life.
+  extension=0
+  [ ! -e "$shared-terms" ] || read -r extension _ <"$shared-terms"
+  [[ $wanted != free && $wanted != leased ]] || extension=$((length - lease))
+  ((applied == number)) || share terms "$extension $mode"
   if [ "$wanted" = stop ]; then
     [ "$idle" = "$number" ] || fail "it is stopping"
     echo "stopped $(final) no"

@@ -36,6 +36,8 @@ fence() {
 
 # unfence resumes a suspended primary that has its lease again. It kills one that has lost its role.
 unfence() {
+  # Cancel requests queue up meanwhile, so commits that wait have to be held before it resumes.
+  if [[ $mode = sync && ! $held ]] && stalled; then held=yes; : >"$shared-held"; fi
   if [ "$role" = free ] || leased 0; then
     for process in /proc/[0-9]*; do
       [[ $held && $process = "/proc/$child" ]] || kill -CONT "${process#/proc/}" || true

@@ -123,6 +123,7 @@ func (w *world) supervise(h *host) {
 			return
 		}
 	}
+	h.held = h.held || h.suspended() && len(h.waiting) > 0 && w.reverted != noHold
 	outdated := role == Stop || role == Follow && (h.writes || h.order.Copy != h.startedCopy) || role != Follow && h.rejoins
 	switch {
 	case h.suspended() && (role == Free || h.leased(w.now)):
@@ -241,6 +242,9 @@ func (w *world) obey(h *host, o Order) (Status, bool) {
 			return Status{State: Down}, true
 		}
 		return Status{State: Empty, Position: -1}, true
+	}
+	if o.Role != Free && o.Role != Leased && w.reverted != noLeaseGuard {
+		o.Lease = h.lease()
 	}
 	h.order, h.terms, h.paired = o, &o, o.Mode != None
 	switch {

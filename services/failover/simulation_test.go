@@ -27,6 +27,7 @@ const (
 	noAdaptation   fix = "the lease is a constant"
 	noWriteCheck   fix = "disks are not tested"
 	noRevival      fix = "a former primary waits for its successor for ever"
+	noLeaseGuard   fix = "an order to follow lengthens a former primary's lease"
 	noConfirmation fix = "a restored state is believed"
 )
 
@@ -64,6 +65,23 @@ func TestSimulationFindsRevertedFixes(t *testing.T) {
 			continue
 		}
 		t.Logf("%s: seed %d shows that %s", reverted, seed, want)
+	}
+}
+
+// This order of events is too rare for the seeds of CI.
+func TestALongerLeaseDoesNotReviveAFormerPrimary(t *testing.T) {
+	for reverted, want := range map[fix]string{"": "", noLeaseGuard: twoPrimaries} {
+		w := newWorld(1, reverted)
+		w.recovers()
+		heal := w.toggle("cut off", w.primary(), &w.primary().cut)
+		w.parted = true
+		w.run(time.Minute, func() bool { return w.swapped && w.acker == w.primary() })
+		w.pair = w.pair.Renewed(w.now)
+		w.pair.Lease, w.messages, w.leader.orderAt = leases[2], nil, [2]time.Time{}
+		heal()
+		if w.run(10*time.Second, nil); w.violation != want {
+			t.Errorf("without %q: got %q, want %q", reverted, w.violation, want)
+		}
 	}
 }
 
@@ -269,7 +287,9 @@ func (w *world) lastingFault() {
 	automatic := w.pair.Phase == cluster.PairInStep && w.streams(old) && w.view(w.leader).replicating()
 	end := []fault{(*world).powerOff, (*world).breakDisk, (*world).stopAgent}[w.rand.IntN(3)](w, old)
 	resumed := func() bool { return w.acker == s && w.lastAckAt.Equal(w.now) }
-	if !w.run(Scale(w.pair, 2*time.Minute), resumed) && !automatic && w.violation == "" {
+	began := w.now
+	w.run(time.Hour, func() bool { return resumed() || w.now.Sub(began) > Scale(w.pair, 2*time.Minute) })
+	if !resumed() && !automatic && w.violation == "" {
 		w.acceptLoss()
 	}
 	if !w.run(time.Minute, resumed) {
@@ -285,7 +305,7 @@ func (w *world) recovers() {
 	}
 	stranded := func() bool {
 		v := w.view(w.leader)
-		lost := w.hosts[0].refused || w.hosts[1].refused || v.Is(v.Primary, Empty) ||
+		lost := w.hosts[0].refused || w.hosts[1].refused || v.Is(v.Primary, Empty) || v.Mismatched() ||
 			w.pair.Phase == cluster.PairUnconfirmed && w.standby().order.Version == 0
 		return lost && w.now.Sub(v.Began) > Scale(w.pair, time.Minute)
 	}
