@@ -15,6 +15,8 @@ const (
 	// calmLatency is the part of its target below which latency lets a replica go. Unlike
 	// a rate it does not shrink with the load, so it says little below its target.
 	calmLatency = 0.5
+	// minOwnCPU is the least CPU use of a replica, in percent, that busy hosts may bring it down to.
+	minOwnCPU = 10
 )
 
 // Load sums up what a process type carried during a few seconds. Fields are sums over its
@@ -97,7 +99,7 @@ func Advise(policy cluster.Autoscale, current int, load Load, now time.Time) Adv
 	case math.IsNaN(load.HostCPU) || load.Serving == 0:
 		missing("host CPU")
 	default:
-		consider(hostWants(policy.HostCPUPercent, load.HostCPU, current, starting), fmt.Sprintf("host CPU %.0f %%, target %d", load.HostCPU, policy.HostCPUPercent))
+		consider(hostWants(policy.HostCPUPercent, load, current, starting))
 	}
 	switch {
 	case policy.P95 == 0:
@@ -144,13 +146,19 @@ func ceil(replicas float64) int {
 	return int(max(0, min(math.Ceil(replicas-1e-9), cluster.MaxReplicas)))
 }
 
-// hostWants returns how many replicas it takes when their hosts are that busy, in percent.
-func hostWants(target int, busy float64, current int, starting bool) int {
-	want := proportion(busy*float64(current), float64(target), current)
-	if starting {
-		return min(want, current)
+// hostWants returns the number of replicas for a host CPU target in percent, and the reason. More replicas relieve
+// a host only of the app's own load, so it wants no more than would each use minOwnCPU.
+func hostWants(target int, load Load, current int, starting bool) (int, string) {
+	want := proportion(load.HostCPU*float64(current), float64(target), current)
+	why := fmt.Sprintf("host CPU %.0f %%, target %d", load.HostCPU, target)
+	if useful := max(1, proportion(load.CPU, minOwnCPU, current)); !math.IsNaN(load.CPU) && useful < want {
+		want = useful
+		why += fmt.Sprintf(", but the app's own CPU is %.0f %% for %s", load.CPU/float64(load.Serving), eachOf(load.Serving))
 	}
-	return want
+	if starting {
+		want = min(want, current)
+	}
+	return want, why
 }
 
 // latencyWants returns how many replicas a latency asks for. More of them help by a
