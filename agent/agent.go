@@ -112,6 +112,9 @@ func (a *Agent) open() (err error) {
 	}
 	a.space = &spaceWatch{dir: c.Dir, root: a.engineRoot, filled: make(chan struct{}, 1), told: c.Measured}
 	a.meter.spaces = a.space.last
+	if a.gateway != nil {
+		a.meter.links = a.gateway.Readings
+	}
 	if a.mirror != nil {
 		a.retain(rt)
 	}

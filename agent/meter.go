@@ -24,6 +24,7 @@ type meter struct {
 	canaries func() []cluster.Comparison // since each began; nil with traffic
 	// What readings say more of; nil: nothing.
 	routed     func() []cluster.Reading // apps that the router serves
+	links      func() []cluster.Reading // outages of links
 	spaces     func() []cluster.Space
 	assignment func(cluster.AllocationID) (mesh.Assignment, bool)
 

@@ -29,6 +29,9 @@ func (m *meter) read() []cluster.Reading {
 			all = append(all, r)
 		}
 	}
+	if m.links != nil {
+		all = append(all, m.links()...)
+	}
 	if m.routed != nil {
 		all = append(all, m.routed()...)
 	}

@@ -38,6 +38,8 @@ var defaultAlertRules = []AlertRule{
 		Query: `histogram_quantile(0.95, sum by (app, le) (rate(paas_router_request_duration_seconds_bucket[5m]))) > 2` +
 			` and sum by (app) (increase(paas_router_requests_total[5m])) >= 20`,
 		Summary: "one of 20 requests to {{app}} waits longer than {{value}} s"},
+	{Name: "link-down", Severity: SeverityWarning, Query: `paas_link_outage_seconds >= 30`,
+		Summary: "{{app}} on host {{node}} cannot connect to {{target}}"},
 	{Name: "certificate-expiry", Severity: SeverityWarning, // short-lived ones are renewed when a third of their life is left
 		Query: `(paas_certificate_expiry_timestamp_seconds - time()) / 86400 < 14` +
 			` unless paas_certificate_expiry_timestamp_seconds - time() > paas_certificate_life_seconds / 5`,
@@ -78,4 +80,5 @@ var defaultAlertRules = []AlertRule{
 // recoveryAlertRules are the default rules that came with LevelRecovery.
 var recoveryAlertRules = []AlertName{
 	"backup-failed", "volume-missing", "data-backup-gap", "database-unwritable", "database-failover", "failover-paused",
+	"link-down",
 }

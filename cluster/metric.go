@@ -33,6 +33,8 @@ const (
 	MetricInstanceMetricsRead    = "paas_instance_metrics_read"
 	MetricInstanceMetricsLeftOut = "paas_instance_metrics_left_out"
 
+	MetricLinkOutage = "paas_link_outage_seconds"
+
 	MetricRouterRequests  = "paas_router_requests_total"
 	MetricRouterErrors    = "paas_router_errors_total"
 	MetricRouterActive    = "paas_router_active_requests"
@@ -113,6 +115,8 @@ var metrics = []Metric{
 
 	{MetricInstanceMetricsRead, "gauge", "1 if the metrics could be read that a replica offers itself, else 0"},
 	{MetricInstanceMetricsLeftOut, "gauge", "Samples of those that were too many, or could not be read"},
+
+	{MetricLinkOutage, "gauge", "Time for which all new connections of a link have failed on a host"},
 
 	{MetricRouterRequests, "counter", "Requests to an app by class of their answer: 1xx to 5xx"},
 	{MetricRouterErrors, "counter", "Requests that the router answered itself, because the app did not or does not want them, by code"},

@@ -198,7 +198,7 @@ func (a *assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	one := &mesh.Assignment{App: rel.App, Type: t, Slot: slot, Release: rel.Version, Image: rel.Image, Process: process}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {
-		one.Callers = links.callers
+		one.Callers, one.Fenced = links.callers, links.fenced
 	}
 	config, ok := a.envs[rel]
 	if !ok {

@@ -14,6 +14,7 @@ type appLinks struct {
 	out     []mesh.Link
 	callers []cluster.AppName   // sorted
 	primary cluster.ProcessType // of a service that has callers
+	fenced  bool                // such a service has a standby
 }
 
 // takeLinks takes over the links of all apps, and tells the hosts of those whose links changed.
@@ -31,7 +32,7 @@ func (a *assigner) takeLinks() {
 			to := now[l.To]
 			to.callers = append(to.callers, app.Name)
 			if target.Service != nil {
-				to.primary = target.Service.Process()
+				to.primary, to.fenced = target.Service.Process(), target.Pair != nil
 			}
 			now[l.To] = to
 		}

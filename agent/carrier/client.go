@@ -26,6 +26,9 @@ type Order struct {
 	Secret []byte
 	// Answers is set on the host that was called.
 	Answers bool
+	// Fenced is set if the connection leads to a database on this host that has a standby. After a pause of the host,
+	// its responses are held until it proves to be the primary still.
+	Fenced bool
 	// Route names where the connection leads. An order with Cut has no sockets, and resets all connections of its route.
 	Route string
 	Cut   bool

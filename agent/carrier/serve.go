@@ -24,6 +24,10 @@ func Serve(agent *os.File) error {
 	if err != nil {
 		return fmt.Errorf("open the socket to the agent: %w", err)
 	}
+	var pauses pauseDetector
+	done := make(chan struct{})
+	defer close(done)
+	detectPauses := sync.OnceFunc(func() { go pauses.run(done) })
 	var all sync.WaitGroup
 	defer all.Wait()
 	defer conn.Close()
@@ -55,11 +59,14 @@ func Serve(agent *os.File) error {
 			reset(pair...)
 			continue
 		}
+		if o.Fenced {
+			detectPauses()
+		}
 		routes.Store([2]*net.TCPConn(pair), o.Route)
 		all.Go(func() {
 			defer routes.Delete([2]*net.TCPConn(pair))
 			defer open.Leave(o.App)
-			carry(o, pair[0], pair[1])
+			carry(o, pair[0], pair[1], &pauses)
 		})
 	}
 }
@@ -90,10 +97,10 @@ type side interface {
 }
 
 // carry copies both ways until both sides have ended. If one breaks, the other sees a reset.
-func carry(o Order, container, other *net.TCPConn) {
+func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
 	defer container.Close()
 	defer other.Close()
-	var far side = other
+	var near, far side = container, other
 	if o.Secret != nil {
 		secured, err := secure(other, o)
 		if err != nil {
@@ -105,14 +112,20 @@ func carry(o Order, container, other *net.TCPConn) {
 		defer cancel()
 		go noticeSilence(ctx, other, func() { reset(container, other) })
 	}
+	switch {
+	case o.Fenced && o.Answers:
+		near = newFencedReader(container, pauses, func() error { return probeDatabase(container) })
+	case o.Fenced:
+		far = newFencedReader(other, pauses, func() error { return probeDatabase(other) })
+	}
 	var back sync.WaitGroup
 	defer back.Wait()
 	back.Go(func() {
-		if pour(container, far) != nil {
+		if pour(near, far) != nil {
 			reset(container, other)
 		}
 	})
-	if pour(far, container) != nil {
+	if pour(far, near) != nil {
 		reset(container, other)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 
 	"paas/agent/carrier"
+	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -57,7 +58,15 @@ func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.
 
 // Answer hands the tunnel of a call and the replica's connection to the carrier. It closes the tunnel.
 func (g *Gateway) Answer(tunnel *tls.Conn, call Call, replica *net.TCPConn) error {
-	return g.carryOver(tunnel, carrier.Order{App: string(call.From), Most: g.config.Most, Answers: true}, replica)
+	order := carrier.Order{App: string(call.From), Most: g.config.Most, Answers: true, Fenced: g.isFenced(call)}
+	return g.carryOver(tunnel, order, replica)
+}
+
+// isFenced reports whether a call leads from a client to a database of this host that has a standby. Replication
+// is exempt: it continues while the primary is suspended.
+func (g *Gateway) isFenced(call Call) bool {
+	return call.From != call.To &&
+		slices.ContainsFunc(g.config.Assignments(), func(a mesh.Assignment) bool { return a.App == call.To && a.Fenced })
 }
 
 // carryOver hands the socket below a tunnel to the carrier, with a secret that only the tunnel's two ends

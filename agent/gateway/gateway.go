@@ -62,6 +62,7 @@ type Gateway struct {
 	config    Config
 	callers   callers
 	shortcuts shortcuts
+	outages   outages
 	opens     chan chan<- error // asks Run to listen
 	started   chan struct{}     // asks Run for shortcuts now, because apps keep their first connections
 	busy      carrier.Counts[way]

@@ -4,8 +4,11 @@ import (
 	"context"
 	"net"
 	"net/netip"
+	"reflect"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -103,6 +106,58 @@ func TestOnlyLinkedAppsReachReplicasThatServe(t *testing.T) {
 		}
 		if err == nil {
 			_ = conn.Close()
+		}
+	}
+}
+
+func TestOutageOfALinkLastsUntilAConnectionSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		links := []mesh.Link{{Link: cluster.Link{To: "db"}}}
+		g := New(Config{Assignments: func() []mesh.Assignment { return []mesh.Assignment{{App: "blog", Links: links}} }})
+		link := linkKey{"blog", "db"}
+		failFor := func(d time.Duration) {
+			g.outages.failed(link, time.Now())
+			time.Sleep(d)
+			g.outages.failed(link, time.Now())
+		}
+		expect := func(when string, seconds ...float64) {
+			t.Helper()
+			var want []cluster.Reading
+			for _, s := range seconds {
+				r := cluster.Reading{Labels: []string{"app", "blog", "target", "db"}}
+				r.Add(cluster.MetricLinkOutage, s)
+				want = append(want, r)
+			}
+			if got := g.Readings(); !reflect.DeepEqual(got, want) {
+				t.Errorf("%s: got %v, want %v", when, got, want)
+			}
+		}
+		failFor(40 * time.Second)
+		time.Sleep(time.Minute)
+		expect("a minute after the last failure", 40)
+		g.outages.succeeded(link)
+		expect("after a success")
+		failFor(time.Second)
+		time.Sleep(2 * outageExpiry)
+		failFor(5 * time.Second)
+		expect("in a second outage", 5)
+		time.Sleep(2 * outageExpiry)
+		expect("when the app has stopped trying")
+		failFor(time.Minute)
+		links = nil
+		expect("after the link is removed")
+	})
+}
+
+func TestOnlyClientsOfADatabaseWithAStandbyAreFenced(t *testing.T) {
+	g := New(Config{Assignments: func() []mesh.Assignment {
+		return []mesh.Assignment{{App: "pair", Fenced: true}, {App: "single"}}
+	}})
+	for call, want := range map[Call]bool{
+		{From: "blog", To: "pair"}: true, {From: "pair", To: "pair"}: false, {From: "blog", To: "single"}: false,
+	} {
+		if got := g.isFenced(call); got != want {
+			t.Errorf("isFenced(%v) = %t", call, got)
 		}
 	}
 }

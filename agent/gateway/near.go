@@ -46,10 +46,12 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 		call := Call{From: caller.App, To: caller.Links[i].To, Port: to.Port()}
 		for _, host := range g.nearestFirst(caller.Links[i].Hosts) {
 			if last = g.join(ctx, conn, host, call); last == nil {
+				g.outages.succeeded(linkKey{call.From, call.To})
 				return nil
 			}
 		}
 		if engine.Pause(ctx, roundPause); ctx.Err() != nil {
+			g.outages.failed(linkKey{call.From, call.To}, time.Now())
 			return last
 		}
 	}
@@ -83,6 +85,7 @@ func (g *Gateway) join(ctx context.Context, conn *net.TCPConn, host mesh.LinkHos
 			return err
 		}
 		defer replica.Close()
+		order.Fenced = g.isFenced(call)
 		return g.config.Carry(order, conn, replica)
 	}
 	tunnel, err := g.config.Call(ctx, host.Node, call)

@@ -48,7 +48,8 @@ func (g *Gateway) suspendShortcuts() (resume func(), err error) {
 	}, nil
 }
 
-// renewShortcuts gives each container of this host a shortcut to each of its databases here.
+// renewShortcuts gives each container of this host a shortcut to each of its databases here. Databases with
+// a standby get none, because the carrier has to hold their responses after a pause.
 func (g *Gateway) renewShortcuts(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, hostTime)
 	defer cancel()
@@ -61,13 +62,14 @@ func (g *Gateway) renewShortcuts(ctx context.Context) {
 	var wanted []engine.Shortcut
 	for container, caller := range g.linkedContainers() {
 		for _, l := range caller.Links {
-			if !g.isLocalService(l) {
+			call := Call{From: caller.App, To: l.To, Port: cluster.LinkedWebPort}
+			if !g.isLocalService(l) || g.isFenced(call) {
 				continue
 			}
 			if s.addresses == nil {
 				s.addresses, _ = g.config.Network.Addresses(ctx) // without them the gateway takes the connections
 			}
-			for a, to := range g.replicasFor(ctx, Call{From: caller.App, To: l.To, Port: cluster.LinkedWebPort}) {
+			for a, to := range g.replicasFor(ctx, call) {
 				if from, ok := s.addresses[container]; ok && from != to.Addr() && s.addresses[g.config.Container(a)] == to.Addr() {
 					wanted = append(wanted, engine.Shortcut{From: from, Link: l.Address(), To: to})
 				}

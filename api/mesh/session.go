@@ -135,6 +135,8 @@ type Assignment struct {
 	// Both change while the container runs.
 	Links   []Link            `cbor:",omitempty"`
 	Callers []cluster.AppName `cbor:",omitempty"`
+	// Fenced marks a primary database that has callers and a standby. It changes while the container runs.
+	Fenced bool `cbor:",omitempty"`
 }
 
 // Instance is the assignment's name for people: "web.3".

@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -184,6 +185,15 @@ func (b *pairBed) reportsLoss() {
 	}
 }
 
+// acknowledgedNothingLate requires that the former primary acknowledged no commit after its successor's first one.
+func (b *pairBed) acknowledgedNothingLate() {
+	b.t.Helper()
+	b.reportsLoss()
+	if _, late := b.audit(); late > 0 {
+		b.t.Errorf("the former primary acknowledged %d commits", late)
+	}
+}
+
 // stays requires that no failover has happened.
 func (b *pairBed) stays() {
 	b.t.Helper()
@@ -210,9 +220,34 @@ func (m *member) freeze() (thaw func()) {
 		}
 	}
 	m.signal(syscall.SIGSTOP)
+	carriers := m.carriers()
+	signal := func(s syscall.Signal) {
+		for _, pid := range carriers {
+			_ = syscall.Kill(pid, s) // a carrier ends with its last connection
+		}
+	}
+	signal(syscall.SIGSTOP)
 	set("FROZEN", "1")
 	return func() {
 		set("THAWED", "0")
+		signal(syscall.SIGCONT)
 		m.signal(syscall.SIGCONT)
 	}
+}
+
+// carriers returns the processes that carry the links of a host, including those of earlier runs of paas.
+func (m *member) carriers() (pids []int) {
+	network, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/net", m.pid))
+	if err != nil {
+		m.f.t.Fatal(err)
+	}
+	processes, _ := filepath.Glob("/proc/[0-9]*") // the pattern is valid
+	for _, dir := range processes {
+		command, _ := os.ReadFile(dir + "/cmdline") // the process may have ended
+		if ns, _ := os.Readlink(dir + "/ns/net"); ns == network && string(command) == "paas\x00carry-links\x00" {
+			pid, _ := strconv.Atoi(filepath.Base(dir))
+			pids = append(pids, pid)
+		}
+	}
+	return pids
 }

@@ -24,7 +24,10 @@ func pairScenarios(t *testing.T, p plan) {
 	b.scenario(t, "drain", synchronous, b.drained)
 	b.scenario(t, "async paas stopped", asynchronous, b.paasStopped)
 	b.scenario(t, "async primary cut off", asynchronous, b.isolated(b.reportsLoss))
-	b.scenario(t, "async primary paused", asynchronous, b.paused(b.reportsLoss))
+	for range 3 { // the database and its supervisor race
+		b.scenario(t, "async primary paused", asynchronous, b.paused(b.acknowledgedNothingLate))
+	}
+	b.scenario(t, "async brief pause", asynchronous, b.briefPause)
 	b.scenario(t, "failover paused", asynchronous, b.failoverPaused)
 	b.scenario(t, "second loss", synchronous, b.secondLoss)
 	b.scenario(t, "pair parted, then primary lost", synchronous, b.partedThenLost)
@@ -54,6 +57,16 @@ func (b *pairBed) paused(check func()) func(*testing.T) {
 	}
 }
 
+// briefPause is long enough for responses to be held, and too short for a failover.
+func (b *pairBed) briefPause(*testing.T) {
+	thaw := b.primary.freeze()
+	<-time.After(1500 * time.Millisecond)
+	thaw()
+	b.commits(b.primary)
+	b.stays()
+	b.lostNothing()
+}
+
 func (b *pairBed) standbyLost(*testing.T) {
 	b.standby.powerOff()
 	b.prints(`"alone"`, "services", "info", "db", "--json")
@@ -68,9 +81,17 @@ func (b *pairBed) cutFromThird(t *testing.T) {
 	b.bed.must(t, "cut", b.primary.index, b.third.index)
 	<-time.After(45 * time.Second)
 	b.commits(b.standby)
+	if len(b.acks(b.third, time.Now().Add(-5*time.Second))) == 0 { // no failover has helped its app
+		b.linkIsDown(b.third)
+	}
 	b.bed.must(t, "heal")
 	b.inStep("db")
 	b.lostNothing()
+}
+
+func (b *pairBed) linkIsDown(m *member) {
+	b.t.Helper()
+	b.prints("on-"+m.name+" on host "+m.name+" cannot connect to db", "alerts")
 }
 
 func (b *pairBed) drained(t *testing.T) {
@@ -129,6 +150,7 @@ func (b *pairBed) partedThenLost(t *testing.T) {
 		out, _, _ := b.paas(b.home, "events", "-a", "db", "-n", "1")
 		return lacks(out, "copies all data again")
 	})
+	b.linkIsDown(b.standby)
 	b.lostNothing()
 	b.primary.powerOff()
 	b.bed.must(t, "heal", b.standby.index)
