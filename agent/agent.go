@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent/carrier"
+	"paas/agent/diskcheck"
 	"paas/agent/engine"
 	"paas/agent/gateway"
 	"paas/api/mesh"
@@ -45,6 +46,7 @@ type Agent struct {
 	calls        *calls
 	space        *spaceWatch
 	meter        *meter
+	disks        *diskcheck.Checker
 	retention    *retention     // nil without a mirror
 	router       *router.Router // nil without one
 	certificates *newestSession
@@ -205,6 +207,8 @@ func (a *Agent) remember(rt engine.Runtime) error {
 		registry: a.endpoint, listening: listeningPorts, starts: make(chan struct{}, startLimit(goruntime.NumCPU())), users: newUsers(), pins: newPins(),
 		volumesChanged: a.inventory.dirty, meter: a.meter, outputs: out, log: a.log}, set)
 	a.life, a.meter.assignment = life, a.reconciler.assignment
+	a.disks = a.reconciler.newDiskCheck()
+	a.meter.volumes = a.disks.Readings
 	a.calls = &calls{cluster: a.config.Cluster, life: life, runtime: rt, board: a.board, archive: archive, volumesChanged: a.inventory.dirty,
 		assignment: a.reconciler.assignment, registry: a.endpoint, pins: a.reconciler.shared.pins, outputs: out}
 	return nil
@@ -284,6 +288,7 @@ func (a *Agent) Run(ctx context.Context) error {
 func (a *Agent) runApps(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return a.reconciler.watch(ctx) })
+	g.Go(func() error { return a.disks.Run(ctx) })
 	g.Go(func() error { return a.inventory.run(ctx, a.reconciler.shared.runtime.Volumes, a.log) })
 	g.Go(func() error {
 		return a.reconciler.run(ctx, func() { a.once.Do(func() { close(a.settled) }) })

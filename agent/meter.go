@@ -25,6 +25,7 @@ type meter struct {
 	// What readings say more of; nil: nothing.
 	routed     func() []cluster.Reading // apps that the router serves
 	links      func() []cluster.Reading // outages of links
+	volumes    func() []cluster.Reading // test writes
 	spaces     func() []cluster.Space
 	assignment func(cluster.AllocationID) (mesh.Assignment, bool)
 

@@ -32,6 +32,9 @@ func (m *meter) read() []cluster.Reading {
 	if m.links != nil {
 		all = append(all, m.links()...)
 	}
+	if m.volumes != nil {
+		all = append(all, m.volumes()...)
+	}
 	if m.routed != nil {
 		all = append(all, m.routed()...)
 	}

@@ -53,6 +53,8 @@ var defaultAlertRules = []AlertRule{
 	{Name: "volume-missing", Severity: SeverityCritical, For: 30 * time.Second, // a node's report may be older than the volume
 		Query:   `paas_volume_missing == 1`,
 		Summary: "volume {{volume}} of {{app}} is missing or empty on its node"},
+	{Name: "volume-unwritable", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_volume_unwritable == 1`,
+		Summary: "volume {{volume}} of {{app}} on node {{node}} cannot be written: its disk is {{reason}}"},
 	{Name: "data-backup-gap", Severity: SeverityWarning, Query: `paas_volume_backup_gap == 1`,
 		Summary: "point-in-time recovery of {{app}} has a gap"},
 	{Name: "data-backup-late", Severity: SeverityCritical, Query: `paas_volume_backup_overdue_seconds / 60 > 30`,
@@ -80,5 +82,6 @@ var defaultAlertRules = []AlertRule{
 // recoveryAlertRules are the default rules that came with LevelRecovery.
 var recoveryAlertRules = []AlertName{
 	"backup-failed", "volume-missing", "data-backup-gap", "database-unwritable", "database-failover", "failover-paused",
+	"volume-unwritable",
 	"link-down",
 }

@@ -54,6 +54,7 @@ const (
 	MetricServiceFailover         = "paas_service_failover_timestamp_seconds"
 	MetricServicePaused           = "paas_service_failover_paused"
 	MetricVolumeMissing           = "paas_volume_missing"
+	MetricVolumeUnwritable        = "paas_volume_unwritable"
 	MetricArchiveGap              = "paas_volume_backup_gap"
 	MetricArchiveOverdue          = "paas_volume_backup_overdue_seconds"
 	MetricArchiveUnreadable       = "paas_volume_backup_unreadable"
@@ -137,6 +138,7 @@ var metrics = []Metric{
 	{MetricServiceFailover, "gauge", "Unix time of a database's last unplanned failover"},
 	{MetricServicePaused, "gauge", "1 while a database's automatic failover is paused, else 0"},
 	{MetricVolumeMissing, "gauge", "1 if a volume that was written is missing or empty on its node, else 0"},
+	{MetricVolumeUnwritable, "gauge", "1 if the disk under a volume takes no writes, else 0, by reason: hung, full or failing"},
 	{MetricArchiveGap, "gauge", "1 if point-in-time recovery has a recent gap, else 0"},
 	{MetricArchiveOverdue, "gauge", "Time since a scheduled backup of a service or a volume was due"},
 	{MetricArchiveUnreadable, "gauge", "1 if the last rehearsal of a backup failed, else 0"},

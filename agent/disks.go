@@ -1,0 +1,38 @@
+package agent
+
+import (
+	"context"
+
+	"paas/agent/diskcheck"
+	"paas/cluster"
+)
+
+// newDiskCheck returns the checker of the disks under this node's plain volumes.
+func (m *reconciler) newDiskCheck() *diskcheck.Checker {
+	dir := func(ctx context.Context, ref cluster.VolumeRef) (string, error) {
+		if m.shared.runtime.VolumeData == nil {
+			return "", errNoApps
+		}
+		ref.Fresh = false // a test must not create the volume
+		return m.shared.runtime.VolumeData.VolumeDir(ctx, ref.App, ref.Mount)
+	}
+	return diskcheck.New(diskcheck.Config{Volumes: m.plainVolumes, Dir: dir})
+}
+
+// plainVolumes returns the volumes of the replicas that should run, including those that crash. It leaves out
+// databases, which the leader tests with a commit.
+func (m *reconciler) plainVolumes() (all []cluster.VolumeRef) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.set == nil {
+		return nil
+	}
+	for _, a := range m.set.Assignments {
+		for _, mount := range a.Mounts {
+			if a.Desired != cluster.DesiredStop && !mount.Database {
+				all = append(all, cluster.VolumeRef{App: a.App, Mount: mount})
+			}
+		}
+	}
+	return all
+}
