@@ -66,6 +66,7 @@ type outputs struct {
 type outputReader struct {
 	container string
 	labels    []string
+	born      int64         // of its app
 	done      chan struct{} // closed when everything was read; another one if the container runs again
 	quota     logQuota      // guarded by outputs.mu
 	last      time.Time     // of the newest line; for its goroutine
@@ -162,7 +163,7 @@ func (o *outputs) follow(a mesh.Assignment, container string) {
 // open makes the reader of a container. The caller holds mu.
 func (o *outputs) open(a mesh.Assignment, container string) *outputReader {
 	r := &outputReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}), last: timeOf(o.read[container]),
-		labels: outputLabels(&a, container)}
+		labels: outputLabels(&a, container), born: a.Born}
 	o.readers[container] = r
 	o.start(r)
 	return r
@@ -183,9 +184,9 @@ func (o *outputs) relabel(a mesh.Assignment, container string) {
 	if r == nil {
 		return
 	}
-	r.labels = outputLabels(&a, container)
+	r.labels, r.born = outputLabels(&a, container), a.Born
 	if s := o.gathered[container]; s != nil {
-		s.Labels = r.labels
+		s.Labels, s.Born = r.labels, r.born
 	}
 }
 
@@ -298,7 +299,7 @@ func (o *outputs) line(r *outputReader, e engine.LogEntry) {
 	defer o.mu.Unlock()
 	s := o.gathered[r.container]
 	if s == nil {
-		s = &cluster.OutputStream{Labels: r.labels}
+		s = &cluster.OutputStream{Labels: r.labels, Born: r.born}
 		o.gathered[r.container] = s
 	}
 	if !r.quota.take(e.At, e.At, len(e.Text)) { // its own time: what waited for the agent may be read at once

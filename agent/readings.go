@@ -103,7 +103,7 @@ func (m *meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Re
 	if !ok {
 		return cluster.Reading{}, false
 	}
-	r := cluster.Reading{Labels: replicaLabels(&a)}
+	r := cluster.Reading{Labels: replicaLabels(&a), Born: a.Born}
 	r.Add(cluster.MetricInstanceCPU, g.last.CPU.Seconds())
 	r.Add(cluster.MetricInstanceMemory, float64(g.last.MemoryBytes))
 	d := g.Details()

@@ -2,6 +2,7 @@ package agent
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -25,7 +26,7 @@ func (o *outputs) ofRun(t mesh.Terminal, a *mesh.Assignment, command []string) *
 	take := func(more ...string) func(string) {
 		return func(text string) {
 			if o != nil {
-				o.note(labels, cluster.OutputLine{At: time.Now().UnixNano(), Text: text,
+				o.note(labels, a.Born, cluster.OutputLine{At: time.Now().UnixNano(), Text: text,
 					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(), "command", strings.Join(command, " ")}, more...)})
 			}
 		}
@@ -55,13 +56,13 @@ func (r *runOutput) flush() {
 }
 
 // note keeps a line that no container's log has.
-func (o *outputs) note(labels []string, l cluster.OutputLine) {
+func (o *outputs) note(labels []string, born int64, l cluster.OutputLine) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	key := strings.Join(labels, " ")
+	key := fmt.Sprint(labels, born)
 	s := o.gathered[key]
 	if s == nil {
-		s = &cluster.OutputStream{Labels: labels}
+		s = &cluster.OutputStream{Labels: labels, Born: born}
 		o.gathered[key] = s
 	}
 	s.Lines = append(s.Lines, l)

@@ -44,6 +44,7 @@ type scraper struct {
 // scrapeTarget is one replica with metrics of its own.
 type scrapeTarget struct {
 	labels  []string
+	born    int64  // of its app
 	address string // of its port, host:port
 	metrics string // "/metrics" or ":9100/metrics"
 }
@@ -101,7 +102,7 @@ func bounded(all []cluster.Reading, most int) []cluster.Reading {
 
 // read asks one replica. What it says is in the reading, and whether it could be asked.
 func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.Reading {
-	r := cluster.Reading{Labels: t.labels}
+	r := cluster.Reading{Labels: t.labels, Born: t.born}
 	left, err := s.ask(ctx, t, &r)
 	up := 1.0
 	if err != nil {
@@ -242,7 +243,7 @@ func (a *Agent) offersMetrics() []scrapeTarget {
 	for _, id := range slices.Sorted(maps.Keys(seen)) {
 		w, ok := a.reconciler.assignment(id)
 		if ok && w.Process.Metrics != "" && seen[id].Address != "" {
-			all = append(all, scrapeTarget{labels: replicaLabels(&w), address: seen[id].Address, metrics: w.Process.Metrics})
+			all = append(all, scrapeTarget{labels: replicaLabels(&w), born: w.Born, address: seen[id].Address, metrics: w.Process.Metrics})
 		}
 	}
 	return all

@@ -177,6 +177,8 @@ type Route struct {
 	Host      Hostname   `json:"host"`
 	App       AppName    `json:"app"`
 	Upstreams []Upstream `json:"upstreams,omitempty"` // sorted by allocation; empty: no healthy replica
+	// Born is App.Born; 0 if an older server sent the route.
+	Born int64 `json:"born,omitempty"`
 	// Edition is that of the app's current release, whose answers may be in caches while no replica runs; 0: none.
 	Edition int64 `json:"edition,omitempty"`
 	// Static says that only static sites answer, so that routers cache their files without an opt-in.

@@ -33,6 +33,8 @@ type OutputStream struct {
 	// Labels name the source: name, value, name, value… See OutputLabels.
 	Labels []string     `json:"l"`
 	Lines  []OutputLine `json:"m"`
+	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.
+	Born int64 `json:"b,omitempty"`
 }
 
 // OutputLine is one line.

@@ -13,6 +13,8 @@ type Reading struct {
 	// Names are those of the metrics. A name may have labels of its own: `name{le="0.1"}`.
 	Names  []string  `json:"n"`
 	Values []float64 `json:"v"`
+	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.
+	Born int64 `json:"b,omitempty"`
 }
 
 // Add appends one value.

@@ -242,7 +242,7 @@ func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
 			rt.Maintenance = true
 			t.show(app, a.Maintenance.Page)
 		}
-		rt.Edition, rt.Static = s.edition(a), s.static(a, rt.Upstreams)
+		rt.Born, rt.Edition, rt.Static = a.Born(), s.edition(a), s.static(a, rt.Upstreams)
 		rt.Canary = s.canaryOf(a, rt.Upstreams)
 		if c := uploaded.Of(h); c != nil {
 			rt.Certificate, rt.Ends = c.ID, c.Ordered && s.dnsAccount == nil

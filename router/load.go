@@ -1,6 +1,7 @@
 package router
 
 import (
+	"cmp"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -26,6 +27,7 @@ type appLoad struct {
 	told           introduced // guarded by the router's mu
 	rules          *rules     // likewise
 	seen           *seen      // likewise; nil without a canary
+	born           int64      // App.Born; likewise
 	newest         *table     // that has the app; likewise
 }
 
@@ -77,13 +79,17 @@ func (r *Router) Traffic() []cluster.Traffic {
 // leave undoes one enter.
 func (l *appLoad) leave() { l.n.Add(-1) }
 
-// loadLocked returns the count kept for an app, new if there is none.
-func (r *Router) loadLocked(app cluster.AppName) *appLoad {
+// loadLocked returns the count kept for an app, new if there is none, or only that of an earlier app with its name.
+func (r *Router) loadLocked(app cluster.AppName, born int64) *appLoad {
 	l := r.loads[app]
+	if l != nil && l.born != born && l.born != 0 && born != 0 {
+		r.displaced[l], l = app, nil
+	}
 	if l == nil {
 		l = &appLoad{}
 		r.loads[app] = l
 	}
+	l.born = cmp.Or(born, l.born)
 	return l
 }
 

@@ -14,7 +14,7 @@ func (r *Router) Readings() []cluster.Reading {
 	r.mu.Lock()
 	all := make([]cluster.Reading, 0, len(r.loads)+1)
 	for app, l := range r.loads {
-		reading := cluster.Reading{Labels: []string{"app", string(app)}}
+		reading := cluster.Reading{Labels: []string{"app", string(app)}, Born: l.born}
 		l.read(&reading)
 		all = append(all, reading)
 	}

@@ -95,10 +95,21 @@ func (r *Router) Requests() []cluster.OutputStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []cluster.OutputStream
-	for app, l := range r.loads {
+	take := func(app cluster.AppName, l *appLoad) {
 		if lines := l.log.take(); len(lines) > 0 {
-			all = append(all, cluster.OutputStream{Labels: []string{"app", string(app), "source", string(cluster.OutputRouter)}, Lines: lines})
+			labels := []string{"app", string(app), "source", string(cluster.OutputRouter)}
+			all = append(all, cluster.OutputStream{Labels: labels, Lines: lines, Born: l.born})
 		}
 	}
+	for app, l := range r.loads {
+		take(app, l)
+	}
+	for l, app := range r.displaced {
+		if l.n.Load() == 0 {
+			delete(r.displaced, l)
+		}
+		take(app, l)
+	}
+	r.forgetLoadsLocked(r.table.Load()) // their last requests may have ended since the table changed
 	return all
 }

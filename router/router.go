@@ -133,7 +133,9 @@ type Router struct {
 	mu        sync.Mutex
 	upstreams map[upstreamKey]*upstream    // in the table, or left with holders
 	loads     map[cluster.AppName]*appLoad // in the table, or with something in flight
-	remotes   map[cluster.NodeID]*remote   // those of upstreams
+	// displaced belong to apps whose name another app has now. They stay until Requests has taken their last lines.
+	displaced map[*appLoad]cluster.AppName
+	remotes   map[cluster.NodeID]*remote // those of upstreams
 }
 
 // New binds the listeners, so that the caller knows the ports, and loads the
@@ -181,6 +183,7 @@ func newRouter(c Config) *Router {
 		unsaved:    make(chan struct{}, 1),
 		upstreams:  map[upstreamKey]*upstream{},
 		loads:      map[cluster.AppName]*appLoad{},
+		displaced:  map[*appLoad]cluster.AppName{},
 		remotes:    map[cluster.NodeID]*remote{},
 		watches:    make(chan *remote, 64),
 		clock:      newSweeper(),

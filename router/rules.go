@@ -46,7 +46,7 @@ type rules struct {
 // rulesLocked returns the rules of a route; nil if it has none. What they have counted and who is known
 // goes on when others of them change.
 func (r *Router) rulesLocked(rt *cluster.Route) *rules {
-	l := r.loadLocked(rt.App)
+	l := r.loadLocked(rt.App, rt.Born)
 	old := l.rules
 	switch {
 	case rt.Traffic == nil:

@@ -88,7 +88,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 	next := &table{source: t, routes: make(map[string]*route, len(t.Routes)), wildcards: map[string]*route{},
 		allocations: make(map[cluster.AllocationID]bool, len(last.allocations)), replaced: make(chan struct{})}
 	for _, rt := range t.Routes {
-		n := &route{Route: rt, load: r.loadLocked(rt.App), rules: r.rulesLocked(&rt), editions: editionsOf(&rt), page: t.Pages[rt.App]}
+		n := &route{Route: rt, load: r.loadLocked(rt.App, rt.Born), rules: r.rulesLocked(&rt), editions: editionsOf(&rt), page: t.Pages[rt.App]}
 		n.load.newest = next
 		n.canary = n.load.canaryLocked(rt.Canary, now)
 		for _, u := range rt.Upstreams {

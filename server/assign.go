@@ -195,7 +195,7 @@ func (a *assigner) oneOff(rel *cluster.Release, t cluster.ProcessType, slot int,
 // assignment is one replica with its environment: the release's config, then what
 // the platform says.
 func (a *assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
-	one := &mesh.Assignment{App: rel.App, Type: t, Slot: slot, Release: rel.Version, Image: rel.Image, Process: process}
+	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version, Image: rel.Image, Process: process}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {
 		one.Callers, one.Fenced = links.callers, links.fenced

@@ -106,11 +106,17 @@ func (m *measurements) part() part {
 
 // heard takes what a host measured.
 func (m *measurements) heard(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
-	n, err := m.store.State().Node(node)
+	st := m.store.State()
+	n, err := st.Node(node)
 	if err != nil {
 		return // it was removed
 	}
+	readings = slices.DeleteFunc(readings, func(r cluster.Reading) bool { // of an earlier app with the name
+		born := st.BornOf(cluster.AppName(labelOf(r.Labels, "app")))
+		return r.Born != 0 && born != 0 && r.Born != born
+	})
 	for i := range readings {
+		readings[i].Born = 0
 		readings[i].Labels = append(readings[i].Labels, "node", n.Name, "zone", string(n.Zone))
 	}
 	m.mu.Lock()

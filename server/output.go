@@ -62,8 +62,7 @@ func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, line
 	}
 	st := m.store.State()
 	for i := range streams {
-		renameLabel(st, streams[i].Labels) // the host may not have heard of a new name
-		followContainer(st, streams[i].Labels)
+		attribute(st, &streams[i])
 		if n, err := st.Node(node); err == nil {
 			streams[i].Labels = append(streams[i].Labels, "node", n.Name)
 		}
@@ -71,17 +70,26 @@ func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, line
 	return m.keepOutput(ctx, streams)
 }
 
-// renameLabel has labels name the app as it is called now.
-func renameLabel(st *cluster.State, labels []string) {
-	for i := 0; i+1 < len(labels); i += 2 {
-		if labels[i] == "app" {
-			labels[i+1] = string(st.Called(cluster.AppName(labels[i+1])))
+// attribute labels a stream with the current name of its app: lines may wait on a node while names change. The lines
+// of a destroyed app whose name is taken again belong to no app.
+func attribute(st *cluster.State, s *cluster.OutputStream) {
+	born := s.Born
+	s.Born = 0
+	for i := 0; i+1 < len(s.Labels); i += 2 {
+		if s.Labels[i] != "app" {
+			continue
 		}
+		if s.Labels[i+1] = string(st.Reporter(cluster.AppName(s.Labels[i+1]), born)); s.Labels[i+1] == "" {
+			s.Labels = slices.Delete(s.Labels, i, i+2)
+		} else if born == 0 {
+			followContainer(st, s.Labels)
+		}
+		return
 	}
 }
 
 // followContainer corrects the app in the labels of a container whose app was renamed, if another app has taken the
-// old name before the host heard of it.
+// old name before the host heard of it. It is for older nodes, which do not send OutputStream.Born.
 func followContainer(st *cluster.State, labels []string) {
 	container, at := labelOf(labels, "container"), slices.Index(labels, "app")+1
 	if container == "" || at%2 == 0 || at == len(labels) {

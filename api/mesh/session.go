@@ -126,6 +126,8 @@ type Assignment struct {
 	Desired cluster.DesiredState
 	Image   cluster.Image
 	Process cluster.Process
+	// Born is App.Born, which the node adds to logs and metrics; 0 if an older server sent the assignment.
+	Born int64 `cbor:",omitempty"`
 	// Mounts are the volumes that its container has, which no other may have meanwhile.
 	Mounts []cluster.Mount
 	// Env is the release's config and what the platform sets: PORT, PAAS_APP,

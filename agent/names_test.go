@@ -1,0 +1,83 @@
+package agent
+
+import (
+	"context"
+	"log/slog"
+	"reflect"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/scripts/namesearch"
+)
+
+// TestAgentForgetsOldNames renames one app and destroys another while no server takes their logs.
+func TestAgentForgetsOldNames(t *testing.T) {
+	inBubble(t, func(n *node) {
+		var sent []cluster.OutputStream
+		reachable := make(chan struct{})
+		out, err := newOutputs(n.t.TempDir(), n.fake, func(ctx context.Context, lines []byte) error {
+			select {
+			case <-reachable:
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+			var streams []cluster.OutputStream
+			err := cbor.Unmarshal(lines, &streams)
+			sent = append(sent, streams...)
+			return err
+		}, slog.New(slog.DiscardHandler))
+		if err != nil {
+			n.t.Fatal(err)
+		}
+		renamed, destroyed := assignment("a-1", stubborn...), assignment("a-2", stubborn...)
+		renamed.App, renamed.Born, destroyed.App, destroyed.Born = "journal", 1, "bakery", 2
+		renamed.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
+		n.begin(nil)
+		synctest.Wait()
+		meter, disks := n.m.shared.meter, n.m.newDiskCheck()
+		n.m.shared.outputs, meter.assignment, meter.volumes = out, n.m.assignment, disks.Readings
+		ctx, cancel := context.WithCancel(n.t.Context())
+		var loops sync.WaitGroup
+		for _, run := range []func(context.Context) error{out.run, meter.run, disks.Run} {
+			loops.Go(func() { _ = run(ctx) })
+		}
+		step := func(all ...mesh.Assignment) {
+			n.m.assign(setOf(all...))
+			time.Sleep(time.Minute)
+		}
+		step(renamed, destroyed)
+		renamed.App, destroyed.Desired = "gazette", cluster.DesiredStop
+		step(renamed, destroyed)
+		close(reachable)
+		step(renamed)
+		synctest.Wait()
+
+		roots, engine := []any{n.m, disks}, reflect.TypeFor[fakeRuntime]() // Docker's labels cannot change
+		if fields := namesearch.InMemory(roots, "gazette", engine); !slices.Contains(fields, "outputReader.labels") {
+			n.t.Errorf("the search finds the current name only in %v", fields)
+		}
+		for _, old := range []string{"journal", "bakery"} {
+			if fields := namesearch.InMemory(roots, old, engine); len(fields) > 0 {
+				n.t.Errorf("%s is still in %v", old, fields)
+			}
+		}
+		cancel()
+		loops.Wait()
+		n.stop()
+		// The spool is append-only, so it keeps old names. The server goes by Born.
+		born := map[string]int64{}
+		for _, s := range sent {
+			born[labelOf(s.Labels, "app")] = s.Born
+		}
+		if born["journal"] != 1 || born["bakery"] != 2 {
+			n.t.Errorf("spooled lines identify their apps as %v", born)
+		}
+	})
+}
