@@ -6,9 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -46,7 +48,7 @@ func (s *metricsService) Metrics(ctx context.Context, q api.MetricsQuery) ([]api
 			only = append(only, string(name))
 		}
 	}
-	resp, err := s.ask(ctx, only, "query_range", url.Values{"query": {q.Query}, "start": {seconds(q.Start)}, "end": {seconds(q.End)},
+	resp, err := s.ask(ctx, only, s.beginnings(only), "query_range", url.Values{"query": {q.Query}, "start": {seconds(q.Start)}, "end": {seconds(q.End)},
 		"step": {strconv.Itoa(int(q.Step.Seconds()))}})
 	if err != nil {
 		return nil, err
@@ -77,7 +79,7 @@ func (s *metricsService) Metrics(ctx context.Context, q api.MetricsQuery) ([]api
 
 // unmeasured implements measurer. It covers all apps.
 func (s *metricsService) unmeasured(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
-	resp, err := s.ask(ctx, nil, "unmeasured", url.Values{"query": {query}})
+	resp, err := s.ask(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +119,12 @@ func (s *metricsService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, cluster.Invalid("query", "the request's parameters cannot be read").Because("%v", err), api.RequestID(r.Context()))
 		return
 	}
-	resp, err := s.ask(r.Context(), s.visible(r.Context()), question, r.Form)
+	only := s.visible(r.Context())
+	var since []string
+	if only != nil { // who may see the whole cluster gets the stored history of each name
+		since = s.beginnings(only)
+	}
+	resp, err := s.ask(r.Context(), only, since, question, r.Form)
 	if err != nil {
 		api.WriteProblem(w, err, api.RequestID(r.Context()))
 		return
@@ -130,15 +137,42 @@ func (s *metricsService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// ask asks the stores. It covers the apps in only; nil: everything.
-func (s *metricsService) ask(ctx context.Context, only []string, question string, form url.Values) (*http.Response, error) {
-	passed := url.Values{}
-	for k, v := range form {
-		passed[k] = v
-	}
+// ask asks the stores. It covers the apps in only; nil: everything. since is a result of beginnings, or nil.
+func (s *metricsService) ask(ctx context.Context, only, since []string, question string, form url.Values) (*http.Response, error) {
+	own := url.Values{}
+	maps.Copy(own, form)
+	own[telemetry.AppsSince] = since // also replaces what a caller sent
+	passed := maps.Clone(own)
 	passed[onlyParameter] = only
-	return s.askAny(ctx, telemetry.Question{Method: http.MethodGet, Path: "/api/v1/" + question, Query: form, OnlyApps: only},
+	return s.askAny(ctx, telemetry.Question{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
 		"/measurements/ask/api/v1/"+question+"?"+passed.Encode(), nil)
+}
+
+// maxBeginnings keeps a query over all apps within the 64 KiB that another server accepts in a request's head.
+const maxBeginnings = 500
+
+// beginnings returns the values of telemetry.AppsSince that hide what earlier apps left under the names in only. With
+// nil they cover the names, current or former, that were taken last.
+func (s *metricsService) beginnings(only []string) (values []string) {
+	st := s.store.State()
+	var names []cluster.AppName
+	for _, name := range only {
+		names = append(names, cluster.AppName(name))
+	}
+	if only == nil {
+		for app := range st.Apps() {
+			names = append(append(names, app.Name), app.FormerNames...)
+		}
+	}
+	since := st.NamedAt(names)
+	names = slices.SortedFunc(maps.Keys(since), func(a, b cluster.AppName) int { return since[b].Compare(since[a]) })
+	if only == nil {
+		names = names[:min(len(names), maxBeginnings)]
+	}
+	for _, name := range names {
+		values = append(values, telemetry.AppSince(string(name), since[name]))
+	}
+	return values
 }
 
 var errNoStores = errors.New("no server keeps any telemetry")

@@ -102,7 +102,8 @@ func (a *autoscaler) tryQuery(ctx context.Context, app cluster.AppName, query st
 func (s *metricsService) number(ctx context.Context, app cluster.AppName, query string) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	resp, err := s.ask(ctx, []string{string(app)}, "query", url.Values{"query": {query}, "time": {seconds(time.Now())}})
+	only := []string{string(app)}
+	resp, err := s.ask(ctx, only, s.beginnings(only), "query", url.Values{"query": {query}, "time": {seconds(time.Now())}})
 	if err != nil {
 		return 0, err
 	}

@@ -22,6 +22,8 @@ const (
 	Socket = "telemetry.sock"
 	// OnlyApps is the header that limits an answer to apps: one value for each.
 	OnlyApps = "Only-Apps"
+	// AppsSince is the parameter that hides the older samples of apps: one value of AppSince for each.
+	AppsSince = "paas_apps_since"
 
 	// restartFirst and restartLimit are between two starts of a process that dies.
 	restartFirst = 100 * time.Millisecond
@@ -231,4 +233,9 @@ func (p *Process) number(ctx context.Context, q Question) (int64, error) {
 		return 0, err
 	}
 	return strconv.ParseInt(string(text), 10, 64)
+}
+
+// AppSince returns a value of the parameter AppsSince.
+func AppSince(app string, since time.Time) string {
+	return fmt.Sprintf("%s.%d", app, since.UnixMilli())
 }

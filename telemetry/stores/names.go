@@ -14,12 +14,12 @@ import (
 
 // unmeasured lists the metrics of a query under whose names nothing was ever measured. The
 // platform's own count as measured: some of them begin with the first event.
-func (s *Stores) unmeasured(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error) {
+func (s *Stores) unmeasured(ctx context.Context, form url.Values, sc scope) (any, error) {
 	expr, err := s.parser.ParseExpr(form.Get("query"))
 	if err != nil {
 		return nil, badQuery{err}
 	}
-	values, err := s.labelValues(ctx, model.MetricNameLabel, url.Values{}, apps)
+	values, err := s.labelValues(ctx, model.MetricNameLabel, url.Values{}, sc)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 	"math"
 	"net/http"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,7 +20,6 @@ import (
 	"github.com/prometheus/prometheus/storage"
 
 	"paas/cluster"
-	"paas/telemetry"
 )
 
 const (
@@ -40,10 +38,10 @@ func (e badQuery) Unwrap() error { return e.error }
 func bad(format string, args ...any) error { return badQuery{fmt.Errorf(format, args...)} }
 
 // question answers one kind of request of Prometheus' HTTP API.
-type question func(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error)
+type question func(ctx context.Context, form url.Values, sc scope) (any, error)
 
 // handleQuestions serves the part of Prometheus' HTTP API that Grafana uses, and one question
-// of our own. The header telemetry.OnlyApps limits the answer to apps.
+// of our own. telemetry.OnlyApps and telemetry.AppsSince limit the response.
 func (s *Stores) handleQuestions(m *http.ServeMux) {
 	for pattern, q := range map[string]question{
 		"/api/v1/query":       s.query,
@@ -56,8 +54,8 @@ func (s *Stores) handleQuestions(m *http.ServeMux) {
 		m.HandleFunc(pattern, answering(q))
 	}
 	m.HandleFunc("/api/v1/label/{name}/values", func(w http.ResponseWriter, r *http.Request) {
-		answering(func(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error) {
-			return s.labelValues(ctx, r.PathValue("name"), form, apps)
+		answering(func(ctx context.Context, form url.Values, sc scope) (any, error) {
+			return s.labelValues(ctx, r.PathValue("name"), form, sc)
 		})(w, r)
 	})
 }
@@ -68,9 +66,13 @@ func answering(q question) http.HandlerFunc {
 		if err != nil {
 			err = badQuery{err}
 		}
+		var sc scope
+		if err == nil {
+			sc, err = scopeOf(r)
+		}
 		var data any
 		if err == nil {
-			data, err = q(r.Context(), r.Form, onlyApps(r.Header))
+			data, err = q(r.Context(), r.Form, sc)
 		}
 		body, status := encoded(data, err)
 		w.Header().Set("Content-Type", "application/json")
@@ -109,19 +111,6 @@ func encoded(data any, err error) (body []byte, status int) {
 	return body, status
 }
 
-// onlyApps returns the matcher that limits series to the caller's apps; nil if all are allowed.
-func onlyApps(h http.Header) *labels.Matcher {
-	names := h.Values(telemetry.OnlyApps)
-	if len(names) == 0 {
-		return nil
-	}
-	quoted := make([]string, len(names))
-	for i, n := range names {
-		quoted[i] = regexp.QuoteMeta(n)
-	}
-	return labels.MustNewMatcher(labels.MatchRegexp, "app", strings.Join(quoted, "|"))
-}
-
 // limited returns text with apps as a further condition of each of its selectors.
 func (s *Stores) limited(text string, apps *labels.Matcher) (string, error) {
 	if strings.TrimSpace(text) == "" {
@@ -143,23 +132,23 @@ func (s *Stores) limited(text string, apps *labels.Matcher) (string, error) {
 	return expr.String(), nil
 }
 
-func (s *Stores) query(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error) {
+func (s *Stores) query(ctx context.Context, form url.Values, sc scope) (any, error) {
 	at, err := moment(form, "time", time.Now())
 	if err != nil {
 		return nil, err
 	}
-	text, err := s.limited(form.Get("query"), apps)
+	text, err := s.limited(form.Get("query"), sc.apps)
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.engine.NewInstantQuery(ctx, s.metrics, nil, text, at)
+	q, err := s.engine.NewInstantQuery(ctx, sc.clip(s.metrics), nil, text, at)
 	if err != nil {
 		return nil, badQuery{err}
 	}
 	return run(ctx, q)
 }
 
-func (s *Stores) queryRange(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error) {
+func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any, error) {
 	start, end, err := span(form, time.Time{}, time.Time{})
 	if err != nil {
 		return nil, err
@@ -173,11 +162,11 @@ func (s *Stores) queryRange(ctx context.Context, form url.Values, apps *labels.M
 	case end.Sub(start)/step > maxPoints:
 		return nil, bad("a step of %s makes more than %d points; ask for a longer one", step, maxPoints)
 	}
-	text, err := s.limited(form.Get("query"), apps)
+	text, err := s.limited(form.Get("query"), sc.apps)
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.engine.NewRangeQuery(ctx, s.metrics, nil, text, start, end, step)
+	q, err := s.engine.NewRangeQuery(ctx, sc.clip(s.metrics), nil, text, start, end, step)
 	if err != nil {
 		return nil, badQuery{err}
 	}
@@ -221,20 +210,20 @@ func (s *Stores) selectors(form url.Values, apps *labels.Matcher, required bool)
 }
 
 // during opens the time that a form names; everything if it names none. The caller closes it.
-func (s *Stores) during(form url.Values) (storage.Querier, error) {
+func (s *Stores) during(form url.Values, sc scope) (storage.Querier, error) {
 	start, end, err := span(form, time.UnixMilli(math.MinInt64), time.UnixMilli(math.MaxInt64))
 	if err != nil {
 		return nil, err
 	}
-	return s.metrics.Querier(start.UnixMilli(), end.UnixMilli())
+	return sc.clip(s.metrics).Querier(start.UnixMilli(), end.UnixMilli())
 }
 
-func (s *Stores) series(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error) {
-	selectors, err := s.selectors(form, apps, true)
+func (s *Stores) series(ctx context.Context, form url.Values, sc scope) (any, error) {
+	selectors, err := s.selectors(form, sc.apps, true)
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.during(form)
+	q, err := s.during(form, sc)
 	if err != nil {
 		return nil, err
 	}
@@ -255,27 +244,27 @@ func (s *Stores) series(ctx context.Context, form url.Values, apps *labels.Match
 	return out, nil
 }
 
-func (s *Stores) labelNames(ctx context.Context, form url.Values, apps *labels.Matcher) (any, error) {
-	return s.words(form, apps, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
+func (s *Stores) labelNames(ctx context.Context, form url.Values, sc scope) (any, error) {
+	return s.words(form, sc, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
 		names, _, err := q.LabelNames(ctx, nil, m...)
 		return names, err
 	})
 }
 
-func (s *Stores) labelValues(ctx context.Context, name string, form url.Values, apps *labels.Matcher) (any, error) {
-	return s.words(form, apps, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
+func (s *Stores) labelValues(ctx context.Context, name string, form url.Values, sc scope) (any, error) {
+	return s.words(form, sc, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
 		values, _, err := q.LabelValues(ctx, name, nil, m...)
 		return values, err
 	})
 }
 
 // words collects what list finds for each selector, once each and sorted.
-func (s *Stores) words(form url.Values, apps *labels.Matcher, list func(storage.LabelQuerier, []*labels.Matcher) ([]string, error)) (any, error) {
-	selectors, err := s.selectors(form, apps, false)
+func (s *Stores) words(form url.Values, sc scope, list func(storage.LabelQuerier, []*labels.Matcher) ([]string, error)) (any, error) {
+	selectors, err := s.selectors(form, sc.apps, false)
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.during(form)
+	q, err := s.during(form, sc)
 	if err != nil {
 		return nil, err
 	}
@@ -295,7 +284,7 @@ func (s *Stores) words(form url.Values, apps *labels.Matcher, list func(storage.
 }
 
 // metadata describes the platform's metrics.
-func metadata(_ context.Context, form url.Values, _ *labels.Matcher) (any, error) {
+func metadata(_ context.Context, form url.Values, _ scope) (any, error) {
 	type about struct {
 		Type string `json:"type"`
 		Help string `json:"help"`
