@@ -114,7 +114,7 @@ type copyVolumeInput struct {
 	Body CopyVolume
 }
 
-func addBackupRoutes(t *table, s BackupService) {
+func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/backups", name: "list-backups", summary: "Describe the backups of an app's volumes",
 		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
 		return list(s.Archives(ctx, in.App))
@@ -127,6 +127,11 @@ func addBackupRoutes(t *table, s BackupService) {
 	})
 	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/copies", name: "copy-volume", summary: "Restore, clone or move a volume",
 		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *copyVolumeInput, w *streamWriter) error {
+		if !ActorFrom(ctx).May(cluster.RoleDeveloper, "") { // the volume may be an earlier app's; a restore needs none
+			if _, err := volumes.Volume(ctx, in.App, in.Name); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
+				return err
+			}
+		}
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.CopyVolume(ctx, in.App, in.Name, in.Body, report)
 		})

@@ -255,5 +255,5 @@ func addDataRoutes(t *table, s Services) {
 	addVolumeRoutes(t, s.Volumes)
 	addLinkRoutes(t, s.Links)
 	addDatabaseRoutes(t, s.Databases)
-	addBackupRoutes(t, s.Backups)
+	addBackupRoutes(t, s.Backups, s.Volumes)
 }

@@ -326,6 +326,7 @@ func destroyApp(ctx context.Context, in *invocation) error {
 	if err := in.confirmName(ctx, string(in.app), warning); err != nil {
 		return err
 	}
+	kept := in.adviceOnKeptData(ctx, app)
 	in.out.notef("Destroying %s …\n", in.app)
 	if err := in.client.DestroyApp(ctx, in.app, in.app); err != nil {
 		if isDone(ctx, err) {
@@ -342,6 +343,9 @@ func destroyApp(ctx context.Context, in *invocation) error {
 		o.done("App %s is gone", in.app)
 		for _, r := range removed {
 			o.done("git remote %q is gone, too: it led to nothing else", r)
+		}
+		for _, line := range kept {
+			o.notef("  %s\n", line)
 		}
 	})
 }

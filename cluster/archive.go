@@ -139,13 +139,3 @@ func (d *Draft) PutArchive(a Archive) { d.s.archives = d.s.archives.set(a.ID, &a
 
 // RemoveArchive drops the record of an archive.
 func (d *Draft) RemoveArchive(id ArchiveID) { d.s.archives = d.s.archives.del(id) }
-
-// renameArchives lets archives follow an app to its new name.
-func (d *Draft) renameArchives(from, to AppName) {
-	for found := range d.State().Archives() {
-		if a := *found; a.App == from {
-			a.App = to
-			d.PutArchive(a)
-		}
-	}
-}

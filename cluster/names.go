@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"maps"
 	"slices"
 	"time"
 )
@@ -62,13 +63,16 @@ func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email s
 	return current.RightsOf(had, groups, email)
 }
 
-// NamedAt returns since when each of the names, current or former, has belonged to the app that has it now. For a
-// rename whose event is no longer kept, that is the app's creation. Names of no app are left out.
+// NamedAt returns since when each of the names, current or former, has belonged to the app that has it now. Names of
+// no app are left out. Older servers recorded a rename only as an event; without that, the app's creation is used.
 func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
-	since := map[AppName]time.Time{}
+	since, recorded := map[AppName]time.Time{}, map[AppName]time.Time{}
 	for _, name := range names {
 		if a, ok := s.apps.get(s.Called(name)); ok {
 			since[name] = a.CreatedAt
+			if at, ok := a.NamedAt[name]; ok {
+				recorded[name] = at
+			}
 		}
 	}
 	for e := range s.events.all() {
@@ -77,5 +81,35 @@ func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
 			since[name] = e.At
 		}
 	}
+	maps.Copy(since, recorded)
 	return since
+}
+
+// LastNamedAt is NamedAt that also covers destroyed apps, for the tokens that outlive them. A destroyed app's time is
+// that of its oldest event under the name, or now if none is kept.
+func (s *State) LastNamedAt(names []AppName, now time.Time) map[AppName]time.Time {
+	since := s.NamedAt(names)
+	for _, name := range names {
+		if _, exists := since[name]; exists {
+			continue
+		}
+		at := now
+		for e := range s.events.all() {
+			if e.App == name && (e.At.Before(at) || e.Target == string(name) && (e.Action == "app.renamed" || e.Action == "app.created")) {
+				at = e.At
+			}
+		}
+		since[name] = at
+	}
+	return since
+}
+
+// ownNames returns the entries for a's name and its former names; nil if there are none.
+func (a *App) ownNames(since map[AppName]time.Time) map[AppName]time.Time {
+	own := maps.Clone(since)
+	maps.DeleteFunc(own, func(name AppName, _ time.Time) bool { return name != a.Name && !slices.Contains(a.FormerNames, name) })
+	if len(own) == 0 {
+		return nil
+	}
+	return own
 }

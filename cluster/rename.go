@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -83,6 +84,7 @@ func (d *Draft) ForgetFormerName(name AppName) {
 		if slices.Contains(a.FormerNames, name) {
 			changed := *a
 			changed.FormerNames = without(a.FormerNames, name)
+			changed.NamedAt = changed.ownNames(a.NamedAt)
 			d.PutApp(changed)
 		}
 	}
@@ -93,9 +95,14 @@ func without(names []AppName, name AppName) []AppName {
 }
 
 // RenameApp gives app another name, which is free, and with it everything that is recorded under the
-// one that it has.
-func (d *Draft) RenameApp(app App, to AppName) {
-	from := app.Name
+// one that it has. Its Leftovers stay under the old name.
+func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
+	from, stay := app.Name, app.leftovers()
+	since := d.State().NamedAt(d.State().WithFormer([]AppName{from}))
+	if _, had := since[to]; !had {
+		since[to] = at
+	}
+	app.Leftovers = d.State().LeftoversFor(to, &app)
 	d.ForgetFormerName(to)
 	d.ClaimName(to)
 	if app.FixedKey = app.Key(); app.FixedKey == AppKey(to) {
@@ -104,6 +111,9 @@ func (d *Draft) RenameApp(app App, to AppName) {
 	app.FormerNames = append(without(app.FormerNames, to), from)
 	app.FormerNames = app.FormerNames[max(0, len(app.FormerNames)-maxFormerNames):]
 	app.Name, app.Autoscale = to, CloneConfig(app.Autoscale)
+	if d.s.settings.FeatureLevel >= LevelRecovery {
+		app.NamedAt = app.ownNames(since)
+	}
 	for t, policy := range app.Autoscale { // each type once: order does not matter
 		policy.Query = renamedQuery(policy.Query, from, to)
 		app.Autoscale[t] = policy
@@ -114,12 +124,17 @@ func (d *Draft) RenameApp(app App, to AppName) {
 	d.s.apps = d.s.apps.del(from)
 	d.PutApp(app)
 	d.renameReleases(from, to)
-	d.renameReplicas(from, to)
+	d.renameReplicas(from, to, stay)
 	d.renameHosts(from, to)
 	d.renameRights(from, to)
 	d.renameRecords(from, to)
 	d.MoveLinks(from, to)
-	d.renameArchives(from, to)
+	for x := range d.State().Archives() {
+		if now := *x; x.App == from && !slices.Contains(stay.Archives, x.ID) {
+			now.App = to
+			d.PutArchive(now)
+		}
+	}
 }
 
 // renameReleases is RenameApp for what was built and deployed.
@@ -152,7 +167,7 @@ func (d *Draft) renameReleases(from, to AppName) {
 }
 
 // renameReplicas is RenameApp for what runs, and for its data.
-func (d *Draft) renameReplicas(from, to AppName) {
+func (d *Draft) renameReplicas(from, to AppName, stay Leftovers) {
 	s := d.State()
 	for a := range s.AllocationsOf(from) {
 		d.RemoveAllocation(a)
@@ -161,6 +176,9 @@ func (d *Draft) renameReplicas(from, to AppName) {
 		d.PutAllocation(now)
 	}
 	for v := range s.VolumesOf(from) {
+		if stay.Volumes[v.ID] {
+			continue
+		}
 		d.RemoveVolume(v)
 		now := *v
 		now.App = to
@@ -234,7 +252,11 @@ func (d *Draft) renameRecords(from, to AppName) {
 		}
 	}
 	for r := range s.alertRules.all() {
-		if query := renamedQuery(r.Query, from, to); query != r.Query {
+		query := renamedQuery(r.Query, from, to)
+		if s.settings.FeatureLevel >= LevelRecovery {
+			query = renamedInLists(query, from, to)
+		}
+		if query != r.Query {
 			now := *r
 			now.Query = query
 			d.PutAlertRule(now)

@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestPastIsFoundUnderFormerNames(t *testing.T) {
@@ -13,9 +14,9 @@ func TestPastIsFoundUnderFormerNames(t *testing.T) {
 	if query := `up{app="blog"}`; blog.Past(query) != query {
 		t.Errorf("an app that kept its name asks for %s", blog.Past(query))
 	}
-	d.RenameApp(*blog, "journal")
+	d.RenameApp(*blog, "journal", time.Time{})
 	journal, _ := d.State().App("journal")
-	d.RenameApp(*journal, "weblog")
+	d.RenameApp(*journal, "weblog", time.Time{})
 	s := d.State()
 	weblog, err := s.App("weblog")
 	if err != nil {

@@ -21,9 +21,12 @@ func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api
 		return nil, err
 	}
 	for _, x := range archivesOf(st, app) {
+		if hiddenArchive(ctx, st, cluster.RoleViewer, x) {
+			continue
+		}
 		info := api.ArchiveInfo{Archive: *x, Spans: []api.BackupSpan{}, Copies: []api.BackupCopy{}}
 		if leading, _ := a.tenure.now(); leading != nil { // only the leader knows the pieces
-			k, err := a.keeper(ctx, x.ID)
+			k, err := a.keeper(asPlatform(ctx), x.ID) // viewers may list what they may not restore
 			if err != nil {
 				return nil, err
 			}
@@ -86,6 +89,9 @@ func (a *archives) BackUp(ctx context.Context, app cluster.AppName, volume clust
 func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, action string) (*archiveKeeper, error) {
 	v, err := a.store.State().Volume(app, volume)
 	if err != nil {
+		return nil, err
+	}
+	if err := mayUseVolume(ctx, a.store.State(), cluster.RoleDeveloper, app, volume); err != nil {
 		return nil, err
 	}
 	if pendingArchive(a.store.State(), v) != nil {

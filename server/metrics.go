@@ -157,14 +157,16 @@ func (s *metricsService) beginnings(only []string) (values []string) {
 	st := s.store.State()
 	var names []cluster.AppName
 	for _, name := range only {
-		names = append(names, cluster.AppName(name))
+		if name != noApp {
+			names = append(names, cluster.AppName(name))
+		}
 	}
 	if only == nil {
 		for app := range st.Apps() {
 			names = append(append(names, app.Name), app.FormerNames...)
 		}
 	}
-	since := st.NamedAt(names)
+	since := st.LastNamedAt(names, time.Now())
 	names = slices.SortedFunc(maps.Keys(since), func(a, b cluster.AppName) int { return since[b].Compare(since[a]) })
 	if only == nil {
 		names = names[:min(len(names), maxBeginnings)]

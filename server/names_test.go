@@ -192,7 +192,7 @@ func namesInMemory(s *Server, name cluster.AppName) (fields []string) {
 			for f, value := range v.Fields() {
 				if own && !strings.HasPrefix(v.Type().Name(), "stub") {
 					walk(value, v.Type().Name()+"."+f.Name)
-				} else if record && f.Name != "FormerNames" && f.Name != "StartedAs" {
+				} else if record && f.Name != "FormerNames" && f.Name != "NamedAt" && f.Name != "StartedAs" { // see keptByRename in package store
 					walk(value, field)
 				}
 			}

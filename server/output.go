@@ -298,8 +298,9 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 		}
 	}
 	q.Apps = st.WithFormer(q.Apps)
-	if !actor.May(cluster.RoleDeveloper, "") { // older lines are those of other apps that had these names
-		q.AppsSince = st.NamedAt(q.Apps)
+	q.AppsSince = st.NamedAt(q.Apps) // older lines are those of other apps that had these names
+	if !actor.May(cluster.RoleDeveloper, "") {
+		q.AppsSince = st.LastNamedAt(q.Apps, time.Now())
 	}
 	return s.search(ctx, q, func(f map[string]string) error {
 		l := lineOf(f)

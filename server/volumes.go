@@ -23,12 +23,12 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 	if err != nil {
 		return nil, err
 	}
-	all, actor, out := st.Volumes(), api.ActorFrom(ctx), []api.VolumeInfo{}
+	all, out := st.Volumes(), []api.VolumeInfo{}
 	if name != "" {
 		all = st.VolumesOf(name)
 	}
 	for v := range all {
-		if !v.Destroyed && actor.May(cluster.RoleViewer, v.App) {
+		if !v.Destroyed && seesVolume(ctx, st, v) {
 			out = append(out, *s.info(st, v))
 		}
 	}
@@ -65,6 +65,10 @@ func (s *volumeService) Volume(ctx context.Context, app cluster.AppName, name cl
 	v, err := st.Volume(app, name)
 	if err != nil {
 		return nil, noVolume(st, app, err)
+	}
+	// The route that copies a volume relies on this check.
+	if err := mayUseVolume(ctx, st, min(api.ActorFrom(ctx).Held().In(app), cluster.RoleDeveloper), app, name); err != nil {
+		return nil, err
 	}
 	return s.info(st, v), nil
 }
@@ -122,6 +126,13 @@ func nodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 
 // change proposes c and returns the volume after it.
 func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cluster.VolumeName, c store.Command) (*api.VolumeInfo, error) {
+	role := cluster.RoleDeveloper
+	if _, replaces := c.(store.AcceptVolumeLoss); replaces {
+		role = cluster.RoleOperator
+	}
+	if err := mayUseVolume(ctx, s.store.State(), role, app, name); err != nil {
+		return nil, err
+	}
 	if _, err := s.store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
@@ -162,6 +173,9 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 	v, err := st.Volume(app, name)
 	if err != nil {
 		return noVolume(st, app, err)
+	}
+	if err := mayUseVolume(ctx, st, cluster.RoleOperator, app, name); err != nil {
+		return err
 	}
 	if confirm != name {
 		return cluster.Invalid("confirm", "volume %s is not destroyed", name).Because("the confirmation is not its name").

@@ -18,9 +18,11 @@ func (c CreateApp) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	c.dropTokens(d, c.Name)
+	c.endAlerts(d, c.Name)
 	d.ForgetFormerName(c.Name)
 	d.ClaimName(c.Name)
-	d.PutApp(cluster.App{Name: c.Name, CreatedAt: c.At, CreatedBy: c.Actor, DeployBranch: c.DeployBranch, FixedKey: d.NewKey(c.Name)})
+	d.PutApp(cluster.App{Name: c.Name, CreatedAt: c.At, CreatedBy: c.Actor, DeployBranch: c.DeployBranch, FixedKey: d.NewKey(c.Name),
+		Leftovers: d.State().LeftoversFor(c.Name, nil)})
 	d.PutRepository(cluster.Repository{App: c.Name})
 	c.event(d, cluster.Event{Action: "app.created", App: c.Name, Target: string(c.Name), Text: fmt.Sprintf("app %s created", c.Name)})
 	return Outcome{}, nil

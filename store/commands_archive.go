@@ -76,7 +76,8 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 	if err != nil {
 		return Outcome{}, err
 	}
-	if _, err := d.State().Volume(c.App, c.Volume); err != nil {
+	v, err := d.State().Volume(c.App, c.Volume)
+	if err != nil {
 		return Outcome{}, err
 	}
 	if err := app.NoService("the volume is not backed up"); err != nil && c.Volume != app.Service.Volume() {
@@ -89,6 +90,8 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	} else if err := c.ID.Validate(); err != nil {
 		return Outcome{}, err
+	} else if d.State().IsLeftover(v) {
+		d.AddLeftoverArchive(&a)
 	}
 	a.Scheduled = c.Scheduled
 	d.PutArchive(a)

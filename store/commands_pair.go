@@ -95,6 +95,9 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 		if _, err := (CreateVolume{By: c.By, App: c.App, Name: s.StandbyVolume(), Node: c.Node}).apply(d); err != nil {
 			return err
 		}
+	} else if d.State().IsLeftover(left) && d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).Because("an earlier service of that name left its data in volume %s", left.Name).
+			WithHint(fmt.Sprintf("destroy that first: paas volumes destroy %s -a %s", left.Name, c.App))
 	} else if left.Node != c.Node {
 		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).Because("an earlier one left its data on another host").
 			WithHint(fmt.Sprintf("destroy that first: paas volumes destroy %s -a %s", left.Name, c.App))

@@ -112,6 +112,9 @@ func (c ApplyPlan) place(d *cluster.Draft) int {
 		}
 		load.add(p.Node, need)
 		mounts := mount(d, p)
+		for _, v := range d.State().AttachedTo(p.App, p.Type) {
+			d.HandOver(v)
+		}
 		d.PutAllocation(cluster.Allocation{
 			ID:  cluster.AllocationID(fmt.Sprintf("a-%d", d.NextSequence())),
 			App: p.App, Type: p.Type, Slot: p.Slot, Attempt: p.Attempt, Release: p.Release, Generation: p.Generation,
@@ -132,7 +135,9 @@ func (c ApplyPlan) removeApps(d *cluster.Draft) int {
 		if err != nil || !app.Destroying || runs(d.State(), name) {
 			continue
 		}
+		c.guardLeftovers(d, name)
 		d.RemoveApp(name)
+		c.removeAlertRules(d, name)
 		c.event(d, cluster.Event{Action: "app.destroyed", App: name, Target: string(name), Text: fmt.Sprintf("app %s destroyed", name)})
 		removed++
 	}

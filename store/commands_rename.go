@@ -32,11 +32,13 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 				WithHint(fmt.Sprintf("wait for it, or end it: paas builds cancel %s -a %s", b.ID, c.Name))
 		}
 	}
-	if err := c.volumesFollow(d.State()); err != nil {
+	app = c.settleLeftovers(d, app)
+	if err := c.volumesFollow(d.State(), &app); err != nil {
 		return Outcome{}, err
 	}
 	c.dropTokens(d, c.To)
-	d.RenameApp(app, c.To)
+	c.endAlerts(d, c.To)
+	d.RenameApp(app, c.To, c.At)
 	c.event(d, cluster.Event{Action: "app.renamed", App: c.To, Target: string(c.To), Text: fmt.Sprintf("app %s renamed to %s", c.Name, c.To),
 		Before: string(c.Name), After: string(c.To)})
 	return Outcome{}, nil
@@ -44,9 +46,9 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 
 // volumesFollow reports why the app's volumes could not be found under its new name: one of an app that
 // is gone has the same name, or the host that has the data looks for it under the old one.
-func (c RenameApp) volumesFollow(s *cluster.State) error {
+func (c RenameApp) volumesFollow(s *cluster.State, app *cluster.App) error {
 	for v := range s.VolumesOf(c.Name) {
-		if v.Destroyed {
+		if v.Destroyed || app.Leftovers != nil && app.Leftovers.Volumes[v.ID] {
 			continue
 		}
 		if _, err := s.Volume(c.To, v.Name); err == nil {

@@ -50,7 +50,7 @@ func namesOf(v reflect.Value, name cluster.AppName, at string, found *[]string) 
 		}
 	case v.Kind() == reflect.Struct:
 		for f, value := range v.Fields() {
-			if f.IsExported() {
+			if f.IsExported() && f.Name != "NamedAt" { // it goes with FormerNames
 				namesOf(value, name, at+"."+f.Name, found)
 			}
 		}

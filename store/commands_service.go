@@ -101,6 +101,9 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := (AttachVolume{By: c.By, App: c.Name, Name: c.Service.Volume(), Process: c.Service.Process(), Path: c.Path}).apply(d); err != nil {
 		return Outcome{}, err
 	}
+	if standby, err := d.State().Volume(c.Name, c.Service.StandbyVolume()); err == nil && c.Reuse {
+		d.HandOver(standby)
+	}
 	if c.Restore {
 		changeVolume(d, c.Name, c.Service.Volume(), func(v *cluster.Volume) { v.Incomplete = true })
 	}

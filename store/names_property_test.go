@@ -61,14 +61,19 @@ var (
 		"Apps.Links.Host":       "linked apps keep their URL, and Link.To says where it leads",
 		"Domains.Host":          "a custom domain, which nameFree checks",
 	}
-	keptByRename  = map[string]string{"Apps.FormerNames": "until another app takes the name"}
-	keptByDestroy = map[string]string{
-		"Volumes.App":      "data stays until it is destroyed by name",
-		"Archives.App":     "backups outlive their app",
-		"AlertRules.Query": "operators own the rules",
-		"Alerts.Labels":    "an alert ends with its condition",
+	keptByRename = map[string]string{
+		"Apps.FormerNames": "until another app takes the name",
+		"Apps.NamedAt":     "goes with FormerNames",
 	}
-	keptUntilReuse = map[string]string{"Tokens.Apps": "for the data that stays", "Events.App": "the history of a destroyed app can be listed"}
+	keptByDestroy = map[string]string{
+		"Volumes.App":  "data stays until it is destroyed by name; the next app must have it as a leftover",
+		"Archives.App": "backups outlive their app; likewise",
+	}
+	keptUntilReuse = map[string]string{
+		"Tokens.Apps":   "for the data that stays",
+		"Events.App":    "the history of a destroyed app can be listed",
+		"Alerts.Labels": "an alert ends with its condition, or when the name is taken",
+	}
 )
 
 // unexpected returns the fields that none of the lists excuses.
@@ -140,9 +145,26 @@ func TestNothingRefersToTheOldName(t *testing.T) {
 		if _, err := r.try(CreateApp{By: g.by(), Name: "blog"}); err != nil {
 			return
 		}
+		for a := range r.state.Alerts() {
+			if !a.Firing() { // it stays only until its targets are notified
+				p := r.state.Snapshot()
+				p.Alerts = slices.DeleteFunc(slices.Clone(p.Alerts), func(x cluster.Alert) bool { return x.ID == a.ID })
+				r.state = p.State()
+			}
+		}
 		left := unexpected(mentions(r.state, "blog"), neverLookedUp, kept)
 		if want := []string{"Apps.Name", "Events.App", "Repositories.App"}; !slices.Equal(left, want) {
 			rt.Fatalf("the next app of the name is in %v, want %v", left, want)
+		}
+		for v := range r.state.VolumesOf("blog") {
+			if !r.state.IsLeftover(v) {
+				rt.Fatalf("the next app of the name owns the volume %s", v.Name)
+			}
+		}
+		for x := range r.state.Archives() {
+			if x.App == "blog" && !r.state.IsLeftoverArchive(x) {
+				rt.Fatalf("the next app of the name owns the backups of %s", x.Volume)
+			}
 		}
 		for e := range r.state.EventsSince(0) {
 			if e.App == "blog" && e.Index != r.state.Index() {

@@ -22,6 +22,8 @@ var addedSinceFormat2 = map[string]string{
 	"cluster.TrafficRules.cached":        "package server sets it from level 4 on",
 	"cluster.Archive.inherited":          "only a restore sets it, which leaves this server as the only one",
 	"cluster.BackupSettings.restored_at": "only a restore sets it, which leaves this server as the only one",
+	"cluster.App.leftovers":              "Draft and State.LeftoversFor fill it from level 4 on",
+	"cluster.App.named_at":               "RenameApp fills it from level 4 on",
 	"cluster.Pair.failover":              "only a MovePair with one fills it",
 	"cluster.Pair.fence":                 "only SetLease fills it, which has level 4",
 	"cluster.Pair.lease":                 "only SetLease fills it, which has level 4",
