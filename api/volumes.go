@@ -47,6 +47,8 @@ type VolumeInfo struct {
 	Missing  bool   `json:"missing,omitempty"`  // it was written, and its node reports that the data is not there
 	Service  bool   `json:"service,omitempty"`  // its app is a service
 	AppGone  bool   `json:"app_gone,omitempty"` // destroyed; its volumes stay
+	// Restoring is set after a disaster recovery, until a host returns with the data or the backup has replaced it.
+	Restoring bool `json:"restoring,omitempty"`
 }
 
 type createVolumeInput struct {

@@ -27,7 +27,7 @@ func giveUpAdvice(v *api.VolumeInfo) string {
 // lostVolumes are the commands that let go of volumes which nobody reaches any more.
 func lostVolumes(all []api.VolumeInfo) (commands []string) {
 	for _, v := range all {
-		if v.NodeGone && v.Attached() {
+		if v.NodeGone && v.Attached() && !v.Restoring {
 			commands = append(commands, giveUpAdvice(&v))
 		}
 	}
@@ -37,6 +37,11 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 // judgeVolumes names the apps whose volume is out of reach, or has lost its data.
 func judgeVolumes(all []api.VolumeInfo) (out []finding) {
 	for _, v := range all {
+		if v.Restoring && (v.NodeGone || v.Missing) {
+			out = append(out, finding{Check: "volumes", State: "broken", Do: "wait for that; to watch it: paas events -f -a " + string(v.App),
+				Text: fmt.Sprintf("app %s: %s", v.App, volumeOperation(&v))})
+			continue
+		}
 		if v.NodeGone && v.Attached() {
 			out = append(out, finding{Check: "volumes", State: "broken", Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})

@@ -33,6 +33,12 @@ func listProcesses(ctx context.Context, in *invocation) error {
 	}
 	return in.print(list, func(o *output) {
 		in.tellMaintenance(list)
+		awaited := in.awaitedVolumes(ctx, list)
+		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
+			o.notef("Nothing runs.\n")
+			tellOperations(o, awaited...)
+			return
+		}
 		if len(list.Allocations) == 0 && list.Processes[cluster.ProcessWeb].Asleep {
 			o.notef("Nothing runs: %s\n", webSleeps)
 			return
@@ -58,7 +64,9 @@ func listProcesses(ctx context.Context, in *invocation) error {
 		if o.outTTY {
 			o.notef("%s\n", o.errStyle.dim("  scale    "+formation(list)))
 		}
-		in.tellStopped(list)
+		if !tellOperations(o, awaited...) {
+			in.tellStopped(list)
+		}
 		in.tellAsleep(list)
 		in.tellUnplaced(ctx, list)
 		in.tellCrashing(ctx, list)

@@ -99,6 +99,9 @@ func (in *invocation) makeService(ctx context.Context, wish api.CreateService) e
 			return in.client.CreateService(ctx, wish, report)
 		})
 	})
+	if wish.From != "" {
+		err = afterLostConnection(err, in.app)
+	}
 	if err != nil {
 		return err
 	}
@@ -218,6 +221,11 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 			fields[0][1] = fmt.Sprintf("volume %s on node %s", v.Name, volumeNode(&v))
 		} else if v.Attached() && s.Pair != nil {
 			fields[1][1] = fmt.Sprintf("on node %s: %s", volumeNode(&v), s.Pair)
+		}
+	}
+	for _, v := range volumes {
+		if text := volumeOperation(&v); text != "" {
+			fields = append(fields, [2]string{"Operation", text})
 		}
 	}
 	fields = append(fields, s.healthFields()...)

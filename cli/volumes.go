@@ -75,6 +75,7 @@ func listVolumes(ctx context.Context, in *invocation) error {
 		for _, v := range list {
 			adviseOnLoss(o, &v)
 		}
+		tellOperations(o, list...)
 	})
 }
 
@@ -135,6 +136,7 @@ func showVolume(ctx context.Context, in *invocation) error {
 		o.fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.state(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
 			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
 		adviseOnLoss(o, v)
+		tellOperations(o, *v)
 	})
 }
 

@@ -75,7 +75,8 @@ func copyVolume(ctx context.Context, in *invocation) (err error) {
 		return err
 	}
 	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.client.CopyVolume(ctx, in.app, cluster.VolumeName(in.arg(0)), wish, report)
+		res, err := in.client.CopyVolume(ctx, in.app, cluster.VolumeName(in.arg(0)), wish, report)
+		return res, afterLostConnection(err, in.app)
 	})
 }
 

@@ -33,7 +33,7 @@ func volumeRecoveryVerbs() []*verb {
 
 // adviseOnLoss names the ways out for a volume whose data is missing.
 func adviseOnLoss(o *output, v *api.VolumeInfo) {
-	if v.Missing {
+	if v.Missing && !v.Restoring {
 		o.warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, waysOutOfLoss(v))
 	}
 }

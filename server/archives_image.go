@@ -15,7 +15,7 @@ func (d *deployer) imageForRestore(ctx context.Context, j job, app *cluster.App)
 		return nil
 	}
 	v, err := st.Volume(app.Name, app.Service.Volume())
-	if err != nil || !v.Incomplete {
+	if err != nil || !v.Incomplete && v.Copy == nil {
 		return nil
 	}
 	node, err := st.Node(v.Node)

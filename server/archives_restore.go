@@ -3,6 +3,7 @@ package server
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strconv"
@@ -14,7 +15,6 @@ import (
 	"paas/identity"
 	"paas/server/archive"
 	"paas/services"
-	"paas/store"
 )
 
 // restoration holds the pieces that lead to one moment.
@@ -47,6 +47,31 @@ func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cl
 		all = all[:len(all)-1]
 	}
 	return a.keeper(ctx, all[len(all)-1].ID)
+}
+
+// warnOfLoss warns if k holds the backups of a volume that replaced a lost or destroyed one, and the user named no
+// moment. The newest backup then has none of the earlier data.
+func (a *archives) warnOfLoss(ctx context.Context, r *report, k *archiveKeeper, moment time.Time) {
+	st, now := a.store.State(), k.record()
+	app, err := st.App(now.App)
+	if err != nil || !moment.IsZero() {
+		return
+	}
+	for _, x := range slices.Backward(archivesOf(st, now.App)) {
+		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || x.CreatedAt.Before(app.CreatedAt) ||
+			x.EndedAt.IsZero() || x.EndedAt.After(now.CreatedAt) {
+			continue
+		}
+		before, err := a.keeper(ctx, x.ID)
+		if err != nil {
+			continue
+		}
+		if last, err := before.choose(time.Time{}); err == nil {
+			r.warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only what was written since; "+
+				"for the last backup from before, restore with --to %s", x.Volume, utc(x.EndedAt), last.moment.UTC().Format(time.RFC3339Nano)))
+			return
+		}
+	}
 }
 
 // archivesOf lists the archives of an app, the oldest first.
@@ -148,15 +173,9 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 }
 
 // fill restores the volume of a new service with that service's image.
-func (r *restoration) fill(ctx context.Context, name cluster.AppName, image cluster.Image) error {
-	v, err := r.store.State().Volume(name, r.record().Volume)
-	if err != nil {
-		return err
-	}
+func (r *restoration) fill(ctx context.Context, progress *report, v *cluster.Volume, image cluster.Image) error {
+	progress.step("Restoring %s as of %s", r.record().App, utc(r.moment))
 	mounts := []cluster.Mount{r.store.State().RefOf(v).Mount}
-	if _, err := r.load(ctx, v.Node, mesh.Assignment{App: name, Image: image, Mounts: mounts}); err != nil {
-		return explained(err, "nothing was restored", r.record().App)
-	}
-	_, err = r.store.Propose(ctx, store.FinishVolume{By: r.by(ctx), App: name, Name: v.Name})
-	return err
+	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
+	return explained(err, "nothing was restored", r.record().App)
 }

@@ -48,39 +48,6 @@ func (s *databaseService) CreateService(ctx context.Context, in api.CreateServic
 	return s.deploy(ctx, r, j)
 }
 
-// restore creates a service from the backups of another one.
-func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateService) (*api.DeployResult, error) {
-	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), mayDevelop(ctx, "nothing was restored", in.From)); err != nil {
-		return nil, err
-	}
-	if _, err := s.store.State().App(in.Name); err == nil {
-		return nil, cluster.Conflict("service", "nothing was restored").Because("%s exists, and a restore overwrites nothing", in.Name).WithHint("choose a new name")
-	}
-	k, err := s.archives.archiveAt(ctx, in.From, "", in.To)
-	if err != nil {
-		return nil, err
-	}
-	if err := k.catchUp(ctx, in.To); err != nil {
-		r.warn("the last changes of " + string(in.From) + " are in no backup: " + failureText(err))
-	}
-	backup, err := k.choose(in.To)
-	if err != nil {
-		return nil, err
-	}
-	was := k.record().Service
-	in.Kind, in.Version, in.Cache, in.Plan = was.Kind, was.Version, was.Cache, cmp.Or(in.Plan, planNameOf(s.store.State(), in.From))
-	j, err := s.creation(ctx, r, in, nil)
-	if err != nil {
-		return nil, err
-	}
-	j.description = fmt.Sprintf("Restore %s as of %s", in.From, utc(backup.moment))
-	j.prepare = func(image cluster.Image) error {
-		r.step("Restoring %s as of %s", in.From, utc(backup.moment))
-		return backup.fill(ctx, in.Name, image)
-	}
-	return s.deploy(ctx, r, j)
-}
-
 // planNameOf returns the plan of a service; "" if it is gone.
 func planNameOf(st *cluster.State, name cluster.AppName) string {
 	if app, _, err := serviceIn(st, name); err == nil {
@@ -94,8 +61,7 @@ func planNameOf(st *cluster.State, name cluster.AppName) string {
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
 // Other creations of the name wait until the job's live or failed was called.
 func (s *databaseService) creation(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
-	what := "the creation of " + string(in.Name) + " by " + s.by(ctx).Actor
-	leave, err := s.creations.enter(ctx, in.Name, what, func(ahead string) { r.step("Waiting for %s", ahead) })
+	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
 		return job{}, err
 	}
@@ -110,21 +76,26 @@ func (s *databaseService) creation(ctx context.Context, r *report, in api.Create
 	return j, nil
 }
 
-// recordService is creation for the request whose turn it is.
-func (s *databaseService) recordService(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
+// creationTurn waits until no other request creates a service of the name.
+func (s *databaseService) creationTurn(ctx context.Context, r *report, name cluster.AppName) (leave func(), err error) {
+	what := "the creation of " + string(name) + " by " + s.by(ctx).Actor
+	return s.creations.enter(ctx, name, what, func(ahead string) { r.step("Waiting for %s", ahead) })
+}
+
+// describeService checks a new service, and returns the command that records it and the job that starts it.
+func (s *databaseService) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create store.CreateService, j job, err error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
-		return job{}, err
+		return create, j, err
 	}
 	plan, err := services.FindPlan(in.Plan)
 	if err != nil {
-		return job{}, err
+		return create, j, err
 	}
-	create, err := createCommand(s.store.State(), in, recipe, plan)
-	if err != nil {
-		return job{}, err
+	if create, err = createCommand(s.store.State(), in, recipe, plan); err != nil {
+		return create, j, err
 	}
-	j := job{app: in.Name, image: recipe.ImageOf(create.Service.Version), plan: &plan, description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
+	j = job{app: in.Name, image: recipe.ImageOf(create.Service.Version), plan: &plan, description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
 	if create.By = s.by(ctx); twin == nil {
 		create.Login, err = s.newLogin(recipe, "")
 	} else {
@@ -132,24 +103,33 @@ func (s *databaseService) recordService(ctx context.Context, r *report, in api.C
 		config, err = s.unseal(twin.Key(), twin.Config)
 		create.Login, j.peerPassword = twin.Logins[0], config[services.PeerPassword]
 	}
+	return create, j, err
+}
+
+// recordService is creation for the request whose turn it is.
+func (s *databaseService) recordService(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
+	create, j, err := s.describeService(ctx, in, twin)
 	if err != nil {
 		return job{}, err
 	}
 	if _, err = s.store.Propose(ctx, create); err != nil && (create.Restore || twin != nil || !unfinished(s.store.State(), in.Name, create.Service)) {
 		return job{}, err
 	}
-	j.live = func() error {
-		if err := s.admitSoon(ctx, in.Name); err != nil || standbyOf(in) == "" {
-			return err
-		}
-		return s.addStandby(ctx, r, in.Name, api.ChangeStandby{Action: standbyOf(in)})
-	}
+	j.live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
 	j.failed = func() {
 		if err := s.undo(ctx, in.Name); err != nil {
 			s.log.Warn("service that did not start was not removed", "app", string(in.Name), "err", err)
 		}
 	}
 	return j, nil
+}
+
+// openService lets apps log in to a new service that runs, and adds its standby unless that is "".
+func (s *databaseService) openService(ctx context.Context, r *report, name cluster.AppName, standby string) error {
+	if err := s.admitSoon(ctx, name); err != nil || standby == "" {
+		return err
+	}
+	return s.addStandby(ctx, r, name, api.ChangeStandby{Action: standby})
 }
 
 // standbyOf returns the action of api.ChangeStandby that a new service asks for; "" for none.
@@ -197,7 +177,7 @@ func createCommand(st *cluster.State, in api.CreateService, recipe *services.Rec
 
 // unfinished reports whether the creation of this very service was cut off, as by a change of the leader.
 func unfinished(st *cluster.State, name cluster.AppName, service cluster.Service) bool {
-	if v, err := st.Volume(name, service.Volume()); err != nil || v.Incomplete {
+	if v, err := st.Volume(name, service.Volume()); err != nil || v.Incomplete || v.Copy != nil {
 		return false
 	}
 	app, err := st.App(name)

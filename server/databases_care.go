@@ -33,7 +33,8 @@ func (s *databaseService) careOf(name cluster.AppName) *serviceCare {
 }
 
 func (s *databaseService) part() part {
-	return part{leading: []layer{{"services", s.Run}, {"standbys", s.watchPairs}, {"interrupted restores", s.undoInterrupted}}}
+	return part{leading: []layer{{"services", s.Run}, {"standbys", s.watchPairs},
+		{"copies", s.runCopies}, {"interrupted restores", s.undoInterrupted}}}
 }
 
 // Run keeps the logins, measurements and upgrades of all services up to date until ctx ends.

@@ -7,17 +7,18 @@ import (
 	"paas/cluster"
 )
 
-// unfilled reports whether app is a new service whose volume is still to be filled from a backup.
+// unfilled reports whether app is a new service whose volume is still to be filled from a backup, by a request
+// and not by a copy in the state.
 func unfilled(st *cluster.State, app *cluster.App) bool {
 	if app.Service == nil || app.Current != 0 || app.Destroying {
 		return false
 	}
 	v, err := st.Volume(app.Name, app.Service.Volume())
-	return err == nil && v.Incomplete
+	return err == nil && v.Incomplete && v.Copy == nil
 }
 
-// undoInterrupted removes the services whose restore ended with an earlier leader, until ctx ends. Their source
-// is unchanged, so the user can repeat the command.
+// undoInterrupted removes the services whose restore began below cluster.LevelRecovery and ended with an earlier
+// leader, until ctx ends. The state does not say what they were to get, so the user has to repeat the command.
 func (s *databaseService) undoInterrupted(ctx context.Context) error {
 	names := func(st *cluster.State) (all []cluster.AppName) {
 		for app := range st.Apps() {

@@ -699,6 +699,9 @@ func (a *stubAgent) Logs(ctx context.Context, in mesh.LogsRequest, send func(mes
 
 // Exec implements mesh.NodeCalls.
 func (a *stubAgent) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
+	if a.disk.script(ctx, t) {
+		return 0, nil
+	}
 	return a.command(ctx, in.Command, map[string]cluster.Redacted{"ALLOCATION": cluster.Redacted(in.Allocation)}, t)
 }
 
@@ -728,6 +731,9 @@ func (a *stubAgent) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal
 	a.mu.Lock()
 	a.runs++
 	a.mu.Unlock()
+	if in.Assignment.Type == "restore" && len(in.Assignment.Mounts) == 1 {
+		return a.disk.copy(ctx, mesh.VolumeRequest{App: in.App, Volume: in.Assignment.Mounts[0]}, t)
+	}
 	return a.command(ctx, in.Command, in.Assignment.Env, t)
 }
 

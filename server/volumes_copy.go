@@ -4,67 +4,80 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"strings"
 
 	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/store"
 )
 
-// CopyVolume implements api.BackupService.
+// CopyVolume records a move, a clone or a restore, and follows it.
 func (a *archives) CopyVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress)) (*api.DeployResult, error) {
-	return a.task(ctx, app, send, "nothing was copied", func(r *report) (string, error) {
-		st := a.store.State()
-		v, err := copyable(st, app, name, in.Action)
+	st, _, err := a.app(ctx, app)
+	if err != nil {
+		return nil, err
+	}
+	r := newReport(send)
+	begin, backup, err := a.planCopy(ctx, r, app, name, in)
+	if err != nil {
+		return nil, explained(err, "nothing was copied", app)
+	}
+	if st.Settings().FeatureLevel >= cluster.LevelRecovery || in.Action == api.CopyMove {
+		return a.followCopy(ctx, r, begin, func() {})
+	}
+	return a.task(ctx, app, send, "nothing was copied", func(r *report) (string, error) { return a.copyInRequest(ctx, r, begin, backup) })
+}
+
+// planCopy checks a copy, and returns the command that begins it. backup is nil unless it is a restore.
+func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin store.BeginCopy, backup *restoration, err error) {
+	st := a.store.State()
+	begin = store.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
+	source, err := copyable(st, app, name, in.Action)
+	if err != nil {
+		return begin, nil, err
+	}
+	if in.Action == api.CopyRestore {
+		k, err := a.archiveAt(ctx, app, name, in.To)
+		if err == nil {
+			a.warnOfLoss(ctx, r, k, in.To)
+			backup, err = k.choose(in.To)
+		}
 		if err != nil {
-			return "", err
+			return begin, nil, err
 		}
-		source := func(ctx context.Context, w io.Writer) error { return a.readVolume(ctx, v, w) }
-		finish, text := store.FinishVolume{App: app, Name: in.Name}, fmt.Sprintf("volume %s holds a copy of %s", in.Name, name)
-		if in.Action == api.CopyRestore {
-			k, err := a.archiveAt(ctx, app, name, in.To)
-			if err != nil {
-				return "", err
-			}
-			backup, err := k.choose(in.To)
-			if err != nil {
-				return "", err
-			}
-			source, text = backup.write, text+" as of "+utc(backup.moment)
-		}
-		node, err := nodeForCopy(st, v, in)
-		if err != nil {
-			return "", err
-		}
-		var begin store.Command = store.BeginVolume{By: a.by(ctx), App: app, Name: in.Name, Node: node}
-		if in.Action == api.CopyMove {
-			begin = store.BeginMove{By: a.by(ctx), App: app, Name: name, To: in.Name, Node: node}
-			finish.Replaces, text = name, fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", name, nodeName(st, node), in.Name)
-		}
-		defer a.volumes.copying(app, in.Name)()
-		if _, err := a.store.Propose(ctx, begin); err != nil {
-			return "", err
-		}
-		target, err := a.store.State().Volume(app, in.Name)
-		if err != nil {
-			return "", err
-		}
-		defer func() {
-			ctx, cancel := aside(ctx)
-			defer cancel()
-			_ = a.rollBackCopy(ctx, target) // keepVolumes tries again, on whichever server leads
-		}()
-		if in.Action == api.CopyMove {
-			if err := a.awaitUnused(ctx, r, v); err != nil {
-				return "", err
-			}
-		}
-		r.step("Copying %s to %s", name, nodeName(st, node))
-		return text, a.fillVolume(ctx, target, finish, source)
-	})
+		begin.Copy.Archive, begin.Copy.Moment, begin.Copy.Latest = k.id, backup.moment, in.To.IsZero()
+	} else {
+		begin.Copy.Source = source.ID
+	}
+	if begin.Node, err = nodeForCopy(st, source, in); err != nil {
+		return begin, nil, err
+	}
+	return begin, backup, a.absentNode(st, begin.Node, st.VolumeByID(app, begin.Copy.Source))
+}
+
+// copyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
+func (a *archives) copyInRequest(ctx context.Context, r *report, c store.BeginCopy, backup *restoration) (string, error) {
+	defer a.volumes.copying(c.App, c.Name)()
+	if _, err := a.store.Propose(ctx, store.BeginVolume{By: a.by(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
+		return "", err
+	}
+	target, err := a.store.State().Volume(c.App, c.Name)
+	if err != nil {
+		return "", err
+	}
+	err = a.transfer(ctx, r, target, c.Copy, backup)
+	if now := a.store.State().VolumeByID(c.App, target.ID); now == nil || now.Destroyed {
+		return "", fmt.Errorf("volume %s was destroyed during the copy", c.Name)
+	}
+	ctx, cancel := aside(ctx)
+	defer cancel()
+	if err != nil {
+		_, _ = a.store.Propose(ctx, store.DestroyVolume{By: a.by(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
+		return "", err
+	}
+	_, err = a.store.Propose(ctx, store.FinishVolume{By: a.by(ctx), App: c.App, Name: c.Name})
+	return copiedText(a.store.State(), target, c.Copy, backup), err
 }
 
 // copyable returns the volume that is copied; nil for one that is gone and is restored.
@@ -123,33 +136,6 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 		}
 	}
 	return nil
-}
-
-// awaitUnused waits until the replica that has a volume has stopped.
-func (a *archives) awaitUnused(ctx context.Context, r *report, v *cluster.Volume) error {
-	if a.store.State().HolderOf(v) != nil {
-		r.step("Stopping %s", v.Process)
-	}
-	return a.until(ctx, func(st *cluster.State) (bool, error) {
-		_, away := a.sessions.Node(v.Node)
-		return st.HolderOf(v) == nil, away
-	})
-}
-
-func (a *archives) fillVolume(ctx context.Context, v *cluster.Volume, finish store.FinishVolume, source func(context.Context, io.Writer) error) error {
-	request := mesh.VolumeRequest{App: v.App, Volume: a.store.State().RefOf(v).Mount}
-	err := piped(ctx, source, func(in io.Reader) error {
-		return a.sessions.Volume(ctx, v.Node, request, &mesh.Bytes{In: in, Out: io.Discard})
-	})
-	if err != nil {
-		return err
-	}
-	if now := a.store.State().VolumeByID(v.App, v.ID); now == nil || now.Destroyed {
-		return fmt.Errorf("volume %s was destroyed during the copy", v.Name)
-	}
-	finish.By = a.by(ctx)
-	_, err = a.store.Propose(ctx, finish)
-	return err
 }
 
 // rollBackCopy destroys the target of a copy if that is still incomplete, which also restarts what a move has stopped.

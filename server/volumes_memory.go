@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -16,6 +17,9 @@ type volumeMemory struct {
 	mu      sync.Mutex
 	reports map[cluster.NodeID]*mesh.VolumeReport // guarded by mu, as is the rest; a report is never changed
 	copies  map[copyTarget]int                    // how many requests of this server are filling a volume
+
+	followers sync.Map     // *copyFollower by cluster.CopyID, until the copy's worker takes it
+	patience  atomic.Int64 // replaces copyPatience in tests
 }
 
 type copyTarget struct {
@@ -110,10 +114,10 @@ func (m *volumeMemory) copying(app cluster.AppName, name cluster.VolumeName) (do
 	}
 }
 
-// abandoned reports whether v is the target of a copy that no request works on. An incomplete volume that is attached
-// is that of a service which is being restored, and is not meant.
+// abandoned reports whether v is the target of a copy that nothing works on and the state does not describe. An
+// incomplete volume that is attached is that of a service which is being restored, and is not meant.
 func (m *volumeMemory) abandoned(v *cluster.Volume) bool {
-	if !v.Incomplete || v.Destroyed || v.Attached() {
+	if !v.Incomplete || v.Destroyed || v.Attached() || v.Copy != nil {
 		return false
 	}
 	m.mu.Lock()

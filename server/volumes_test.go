@@ -2,7 +2,9 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"fmt"
 	"io"
 	"net/netip"
 	"reflect"
@@ -16,13 +18,19 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/heldport"
+	"paas/services"
 	"paas/store"
 )
 
 // stubDisk holds the volumes of a stubAgent.
 type stubDisk struct {
-	mu   sync.Mutex
-	held []cluster.HeldVolume // guarded by mu
+	mu    sync.Mutex
+	held  []cluster.HeldVolume // guarded by mu, as is the rest
+	files map[cluster.VolumeID]string
+	// hang lets the next write into a volume hang after its first part, and full lets all fail.
+	hang, full bool
+	// dump is the backup of a database. If it is set, the scripts of services succeed.
+	dump string
 }
 
 func (d *stubDisk) with(f func()) {
@@ -60,13 +68,53 @@ func (d *stubDisk) follow(set *mesh.AssignmentSet) (gone []cluster.VolumeID) {
 	return set.Destroyed
 }
 
+func (d *stubDisk) read(id cluster.VolumeID) (files string) {
+	d.with(func() { files = d.files[id] })
+	return files
+}
+
+func (d *stubDisk) write(id cluster.VolumeID, files string) {
+	d.with(func() {
+		if d.files == nil {
+			d.files = map[cluster.VolumeID]string{}
+		}
+		d.files[id] = files
+	})
+}
+
+// copy reads or fills a volume. Like an agent, it fills only an empty one.
 func (d *stubDisk) copy(ctx context.Context, in mesh.VolumeRequest, t mesh.Terminal) (int, error) {
+	id := in.Volume.Volume
 	if !in.Volume.Fresh {
-		return 0, nil
+		return 0, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(cmp.Or(d.read(id), "nothing"))})
 	}
-	d.with(func() { d.create(in.App, in.Volume) })
-	_, err := io.Copy(io.Discard, mesh.Input(ctx, t))
+	if d.read(id) != "" {
+		return 0, cluster.Conflict("data_backup", "the volume is not empty")
+	}
+	d.write(id, "a part")
+	var hang, full bool
+	d.with(func() { d.create(in.App, in.Volume); hang, full, d.hang = d.hang, d.full, false })
+	if full {
+		return 0, cluster.Conflict("data_backup", "the disk is full")
+	}
+	files, err := io.ReadAll(mesh.Input(ctx, t))
+	if hang {
+		<-ctx.Done()
+		return 0, cluster.Errorf(cluster.KindUnavailable, "session", "the session ended")
+	}
+	d.write(id, string(files))
 	return 0, err
+}
+
+// script plays any script of a service, if dump is set. Its result is the time.
+func (d *stubDisk) script(ctx context.Context, t mesh.Terminal) (played bool) {
+	var dump string
+	if d.with(func() { dump = d.dump }); dump == "" {
+		return false
+	}
+	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(dump)})
+	_ = t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: fmt.Appendln(nil, services.ResultMark, time.Now().UnixMilli())})
+	return true
 }
 
 // giveVolume attaches a new volume to web of blog, and returns it when a replica uses it.
@@ -199,8 +247,8 @@ func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
 	h.awaitVolume("data-old", "stays", func(v *api.VolumeInfo) bool { return v.ID == before.ID })
 }
 
-// TestANewLeaderRollsBackACopy loses the leader, and the request with it, in each phase of a move and during a clone.
-func TestANewLeaderRollsBackACopy(t *testing.T) {
+// The state does not describe the copies of older servers, nor those of a recovery from the bucket, which begin again.
+func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 	for phase, process := range map[string]string{"stopping": "web: linger gate\n", "copying": "web: ok\n", "cloning": "web: ok\n"} {
 		t.Run(phase, func(t *testing.T) {
 			t.Parallel()

@@ -141,6 +141,8 @@ func withoutCopies(s *cluster.State) *cluster.State {
 		if v.Incomplete && !v.Destroyed {
 			d.RemoveVolume(v)
 			By{Actor: "paas", At: v.CreatedAt}.resume(d, v)
+		} else if v.Copy != nil { // a rollback would remove a service that may have run since
+			changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
 		}
 	}
 	return d.State()

@@ -47,6 +47,8 @@ func everyCommand() []Command {
 		AdoptVolume{By: by(1), App: "blog", Name: "v", Node: nodeA, Held: cluster.HeldVolume{ID: "vol-1", Born: 7}},
 		DestroyOrphan{By: by(1), Node: nodeA, Held: cluster.HeldVolume{ID: "vol-1", Born: 7}}, AcceptVolumeLoss{By: by(1), App: "blog", ID: "vol-1", Archive: "i"},
 		RollBackCopy{By: by(1), App: "blog", ID: "vol-1"},
+		BeginCopy{By: by(1), App: "db", Service: &CreateService{By: by(1), Name: "db"}, Copy: cluster.VolumeCopy{ID: "c", Moment: epoch.Add(time.Nanosecond)}},
+		AttemptCopy{By: by(1), ID: "c", Moment: epoch}, FinishCopy{By: by(1), ID: "c", Volume: "vol-1"}, EndCopy{By: by(1), ID: "c", Why: "why"},
 		PauseFailover{By: by(1), App: "db", Paused: true}, SetLease{By: by(1), App: "db", Version: 1, Lease: 2, Fence: 3},
 		CountLoss{By: by(1), App: "db", Version: 1, Commits: 2},
 		SetMaintenance{By: by(1), App: "blog", On: true, Page: "<p>"},

@@ -210,10 +210,12 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		text += fmt.Sprintf("; what node %s has of it stays there: the node is no member any more", found.Node)
 	default:
 		v := *found
-		v.Destroyed, v.Resumes = true, ""
+		v.Destroyed, v.Resumes, v.Copy = true, "", nil
 		d.PutVolume(v)
 	}
-	if found.Resumes != "" {
+	if found.Copy != nil {
+		c.rolledBack(d, found, "its target was destroyed")
+	} else if found.Resumes != "" {
 		text = fmt.Sprintf("the move into volume %s was rolled back", found.Name)
 	}
 	c.event(d, cluster.Event{Action: "volume.destroyed", App: c.App, Target: string(c.Name), Text: text})

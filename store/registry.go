@@ -103,6 +103,10 @@ const (
 	typePauseFailover
 	typeSetLease
 	typeCountLoss
+	typeBeginCopy
+	typeAttemptCopy
+	typeFinishCopy
+	typeEndCopy
 	typesEnd // keep last
 )
 
@@ -209,6 +213,10 @@ var registry = [typesEnd]struct {
 	typePauseFailover:     {PauseFailover{}, 4},
 	typeSetLease:          {SetLease{}, 4},
 	typeCountLoss:         {CountLoss{}, 4},
+	typeBeginCopy:         {BeginCopy{}, 4},
+	typeAttemptCopy:       {AttemptCopy{}, 4},
+	typeFinishCopy:        {FinishCopy{}, 4},
+	typeEndCopy:           {EndCopy{}, 4},
 }
 
 // commandTypes is the inverse of registry.

@@ -12,7 +12,7 @@ func (g *commands) volume() cluster.VolumeName {
 
 func (g *commands) drawVolume() Command {
 	app, name := g.app(), g.volume()
-	switch rapid.IntRange(0, 11).Draw(g.t, "volume command") {
+	switch rapid.IntRange(0, 13).Draw(g.t, "volume command") {
 	case 0:
 		return CreateVolume{By: g.by(), App: app, Name: name, Node: pick(g.t, "pin", "", nodeA, nodeB)}
 	case 1, 2, 3:
@@ -25,8 +25,24 @@ func (g *commands) drawVolume() Command {
 		return ForgetVolumes{By: g.by(), Node: g.node(), Volumes: []cluster.VolumeID{cluster.VolumeID(g.id("vol")), cluster.VolumeID(g.id("vol"))}}
 	case 7, 8, 9:
 		return g.drawVolumeRecovery(app, name)
+	case 12, 13:
+		return g.drawCopy(app, name)
 	}
 	return CreateVolume{By: g.by(), App: app, Name: name}
+}
+
+func (g *commands) drawCopy(app cluster.AppName, name cluster.VolumeName) Command {
+	id := pick[cluster.CopyID](g.t, "copy", "a", "b")
+	switch rapid.IntRange(0, 3).Draw(g.t, "copy command") {
+	case 0:
+		kind := pick(g.t, "kind", cluster.CopyMove, cluster.CopyClone, cluster.CopyRestore, cluster.CopyService)
+		return BeginCopy{By: g.by(), App: app, Name: g.volume(), Node: g.node(), Copy: cluster.VolumeCopy{ID: id, Kind: kind, From: name}}
+	case 1:
+		return AttemptCopy{By: g.by(), ID: id}
+	case 2:
+		return FinishCopy{By: g.by(), ID: id, Volume: cluster.VolumeID(g.id("vol"))}
+	}
+	return EndCopy{By: g.by(), ID: id}
 }
 
 func (g *commands) drawVolumeRecovery(app cluster.AppName, name cluster.VolumeName) Command {
@@ -80,8 +96,12 @@ func checkVolumes(rt *rapid.T, before, after *cluster.State, c Command) {
 		if removed, ok := c.(RemoveNode); ok && removed.ID == old.Node {
 			forgets = true
 		}
-		if _, rollsBack := c.(RollBackCopy); rollsBack && old.Incomplete {
-			destroys = true
+		switch c.(type) {
+		case RollBackCopy, AttemptCopy, EndCopy:
+			destroys = old.Incomplete
+			if _, err := before.Node(old.Node); err != nil && destroys {
+				continue // no node is left to remove the partial data
+			}
 		}
 		lost, _ := c.(AcceptVolumeLoss)
 		found, _ := c.(ReattachVolume)

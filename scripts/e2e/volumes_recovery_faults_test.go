@@ -195,28 +195,6 @@ func TestFaultVolumeNeverStartsEmpty(t *testing.T) {
 	f.told("services", "backup", "db")
 }
 
-// TestFaultVolumeMoveLosesItsLeader kills the server during the copy. The app starts again on its old data.
-func TestFaultVolumeMoveLosesItsLeader(t *testing.T) {
-	f := newFleet(t, plan{kind: "move", servers: 1, agents: 1})
-	f.loadImage("busybox")
-	f.deployWorker("blog")
-	f.attachData("blog", "h2")
-	f.workerPrints("blog", "truncate -s 2G /data/sparse; echo first | tee /data/file", "first")
-	moved := make(chan struct{})
-	go func() {
-		defer close(moved)
-		f.paas(f.home, "volumes", "move", "data", "--node", "h1", "-a", "blog")
-	}()
-	f.members[0].shell(`for i in $(seq 300); do docker volume ls -q | grep -q data-old && exit 0; sleep 0.1; done; exit 1`)
-	f.members[0].end(syscall.SIGKILL)
-	f.members[0].start()
-	<-moved
-	f.prints("was rolled back", "events", "-a", "blog")
-	f.workerPrints("blog", "rm /data/sparse; cat /data/file", "first")
-	f.told("volumes", "move", "data", "--node", "h1", "-a", "blog")
-	f.workerPrints("blog", "cat /data/file", "first")
-}
-
 // TestFaultLostVolumeOfAPairIsRefilled replaces the disk of a primary. The standby takes over, and the empty volume
 // gets the data again only when its loss is accepted.
 func TestFaultLostVolumeOfAPairIsRefilled(t *testing.T) {

@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+func TestOperationsOnVolumesAreDescribed(t *testing.T) {
+	move := api.VolumeInfo{NodeName: "h2", Volume: cluster.Volume{App: "blog", Name: "data-old", Incomplete: true,
+		Copy: &cluster.VolumeCopy{Kind: cluster.CopyMove, Phase: cluster.CopyWriting, From: "data", Attempts: 2}}}
+	if got, want := volumeOperation(&move), "the move of volume data is in progress (copying to h2, attempt 2)"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	if _, state := volumeState(&move); state != "its copy is not complete" {
+		t.Errorf("the column STATE changed to %q", state)
+	}
+}
+
+func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "blog", Name: "data", Process: "web"}, NodeGone: true, Missing: true, Restoring: true}
+	if got := lostVolumes([]api.VolumeInfo{v}); got != nil {
+		t.Errorf("the advice is %q", got)
+	}
+	if found := judgeVolumes([]api.VolumeInfo{v}); len(found) != 1 || found[0].Do != "wait for that; to watch it: paas events -f -a blog" {
+		t.Errorf("the doctor found %+v", found)
+	}
+}
+
+func TestALostConnectionSaysThatACopyContinues(t *testing.T) {
+	err := afterLostConnection(cluster.Errorf(cluster.KindUnavailable, "broken", "the connection broke"), "blog")
+	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "the next leader finishes it") {
+		t.Errorf("got %v", err)
+	}
+}

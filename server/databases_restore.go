@@ -1,0 +1,145 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/services"
+	"paas/store"
+)
+
+// restore creates a service from the backups of another one.
+func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateService) (*api.DeployResult, error) {
+	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), mayDevelop(ctx, "nothing was restored", in.From)); err != nil {
+		return nil, err
+	}
+	if _, err := s.store.State().App(in.Name); err == nil {
+		return nil, cluster.Conflict("service", "nothing was restored").Because("%s exists, and a restore overwrites nothing", in.Name).WithHint("choose a new name")
+	}
+	k, err := s.archives.archiveAt(ctx, in.From, "", in.To)
+	if err != nil {
+		return nil, err
+	}
+	s.archives.warnOfLoss(ctx, r, k, in.To)
+	if err := k.catchUp(ctx, in.To); err != nil {
+		r.warn("the last changes of " + string(in.From) + " are in no backup: " + failureText(err))
+	}
+	backup, err := k.choose(in.To)
+	if err != nil {
+		return nil, err
+	}
+	was := k.record().Service
+	in.Kind, in.Version, in.Cache, in.Plan = was.Kind, was.Version, was.Cache, cmp.Or(in.Plan, planNameOf(s.store.State(), in.From))
+	if s.store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+		return s.beginRestore(ctx, r, in, backup)
+	}
+	// Older servers cannot store a copy, so the request does the work, and undoInterrupted cleans up after it.
+	j, err := s.creation(ctx, r, in, nil)
+	if err != nil {
+		return nil, err
+	}
+	j.description = backup.description()
+	j.prepare = func(image cluster.Image) error {
+		v, err := s.store.State().Volume(in.Name, was.Volume())
+		if err == nil {
+			err = backup.fill(ctx, r, v, image)
+		}
+		if err == nil {
+			_, err = s.store.Propose(ctx, store.FinishVolume{By: s.by(ctx), App: v.App, Name: v.Name})
+		}
+		return err
+	}
+	return s.deploy(ctx, r, j)
+}
+
+// beginRestore records the new service with the copy that fills it, and follows that.
+func (s *databaseService) beginRestore(ctx context.Context, r *report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
+	leave, err := s.creationTurn(ctx, r, in.Name)
+	if err != nil {
+		return nil, err
+	}
+	leave = sync.OnceFunc(leave)
+	defer leave()
+	create, j, err := s.describeService(ctx, in, nil)
+	if err == nil {
+		err = s.archives.absentNode(s.store.State(), create.Node, nil)
+	}
+	if err != nil {
+		return nil, err
+	}
+	begin := store.BeginCopy{App: in.Name, Service: &create, Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
+		Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.plan.Name, Standby: standbyOf(in)}}
+	res, err := s.followCopy(ctx, r, begin, leave)
+	if err == nil {
+		return res, nil
+	}
+	e := s.classify(ctx, in.Name, err)
+	lasting, cancel := aside(ctx)
+	defer cancel()
+	_ = s.until(lasting, func(st *cluster.State) (bool, error) { // so that the name is free for the next attempt
+		app, gone := st.App(in.Name)
+		return gone != nil || !app.Destroying, nil
+	})
+	r.failed(e, logOf(err))
+	return res, e
+}
+
+// restoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one ended.
+func (s *databaseService) restoreService(ctx context.Context, r *report, v *cluster.Volume) copyResult {
+	st := s.store.State()
+	app, recipe, err := serviceIn(st, v.App)
+	if err != nil {
+		return copyResult{err: err}
+	}
+	res := &api.DeployResult{App: v.App, URL: s.appURL(st, v.App), Release: app.Latest}
+	switch d := st.ActiveDeployment(v.App); {
+	case app.Latest == 0:
+		res, err = s.fillAndRelease(ctx, r, v, app, recipe)
+	case d != nil:
+		res.Deployment = d.ID
+		err = s.watch(ctx, r, v.App, d.ID)
+	case app.Current == 0:
+		err = errors.New("the restored database did not start")
+	}
+	if err == nil {
+		err = s.openService(ctx, r, v.App, v.Copy.Standby)
+	}
+	if err != nil {
+		return copyResult{res: res, err: err}
+	}
+	return copyResult{text: s.lives(v.App, res.Release), res: res}
+}
+
+// fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
+func (s *databaseService) fillAndRelease(ctx context.Context, r *report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe) (*api.DeployResult, error) {
+	plan, err := services.FindPlan(v.Copy.Plan)
+	if err != nil {
+		return nil, err
+	}
+	backup, err := s.archives.awaitCopyable(ctx, r, v)
+	if err != nil {
+		return nil, err
+	}
+	j := job{app: v.App, image: recipe.ImageOf(app.Service.Version), plan: &plan}
+	j.description = restoreDescription(s.store.State().Archive(v.Copy.Archive), v.Copy.Moment)
+	if backup != nil {
+		j.description = backup.description()
+		j.prepare = func(image cluster.Image) error {
+			return s.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return backup.fill(ctx, r, target, image) })
+		}
+	}
+	return s.run(ctx, r, j)
+}
+
+func (r *restoration) description() string { return restoreDescription(r.record(), r.moment) }
+
+// restoreDescription describes the first release of a restored service. from is nil if the archive has expired.
+func restoreDescription(from *cluster.Archive, moment time.Time) string {
+	return fmt.Sprintf("Restore %s as of %s", cmp.Or(from, &cluster.Archive{App: "a backup"}).App, utc(moment))
+}

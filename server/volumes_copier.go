@@ -1,0 +1,276 @@
+package server
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/store"
+)
+
+// A move, a clone or a restore is a cluster.VolumeCopy in the state. The request only records and follows it
+// (volumes_follow.go). The leader's loop in this file does the work, both the first time and after an interruption.
+
+// copyPatience is how long a copy waits for a node or a backup, which is enough for the reboot of a host.
+const copyPatience = 2 * time.Minute
+
+// runCopies drives every copy in the state to its end, until ctx ends.
+func (s *databaseService) runCopies(ctx context.Context) error {
+	return forEach(ctx, s.control, func(st *cluster.State) (ids []cluster.CopyID) {
+		for v := range st.Volumes() {
+			if v.Copy != nil {
+				ids = append(ids, v.Copy.ID)
+			}
+		}
+		return ids
+	}, s.runCopy)
+}
+
+// runCopy finishes a copy or rolls it back. ctx ends with the leader's term, and when the copy has left the state.
+func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
+	v := s.store.State().CopyTarget(id)
+	if v == nil {
+		return
+	}
+	ctx = api.WithActor(ctx, api.Actor{Name: v.CreatedBy})
+	follower := s.volumes.takeFollower(id)
+	r := newReport(func(p api.Progress) { follower.send(ctx, p) })
+	result := s.retryCopy(ctx, r, id)
+	if result.err != nil && ctx.Err() != nil {
+		follower.end(copyResult{err: errCopyStopped})
+		return
+	}
+	if result.err != nil {
+		result.err = explained(result.err, "nothing was copied", v.App)
+	}
+	for ; ctx.Err() == nil && s.store.State().CopyTarget(id) != nil; _ = pause(ctx, time.Second) {
+		if s.endCopy(ctx, id, copyFailure(result.err)) == nil && s.store.State().CopyTarget(id) == nil {
+			break
+		}
+	}
+	result.phases = r.phases
+	follower.end(result)
+}
+
+// copyFailure returns the reason that the event of a rollback gives; "" for nil.
+func copyFailure(err error) string {
+	if e, ok := errors.AsType[*cluster.Error](err); ok {
+		return cmp.Or(e.Reason, e.Message)
+	}
+	return failureText(err)
+}
+
+func (c *control) endCopy(ctx context.Context, id cluster.CopyID, why string) error {
+	ctx, cancel := aside(ctx)
+	defer cancel()
+	_, err := c.store.Propose(ctx, store.EndCopy{By: c.by(ctx), ID: id, Why: why})
+	return err
+}
+
+// retryCopy repeats attempts that lost a connection, or whose app was renamed.
+func (s *databaseService) retryCopy(ctx context.Context, r *report, id cluster.CopyID) (result copyResult) {
+	for attempt := 1; ; attempt++ {
+		v := s.store.State().CopyTarget(id)
+		if v == nil {
+			return copyResult{err: errCopyStopped}
+		}
+		result = s.attemptCopy(ctx, r, v)
+		now := s.store.State().CopyTarget(id)
+		if result.err == nil || now == nil || attempt == cluster.MaxCopyAttempts ||
+			cluster.KindOf(result.err) != cluster.KindUnavailable && now.App == v.App {
+			return result
+		}
+		if pause(ctx, time.Duration(attempt)*time.Second) != nil {
+			return result
+		}
+		r.warn("the copy was interrupted: " + failureText(result.err))
+	}
+}
+
+// attemptCopy makes one attempt, which it stops as soon as the state shows an obstacle.
+func (s *databaseService) attemptCopy(ctx context.Context, r *report, v *cluster.Volume) (result copyResult) {
+	if err := s.store.State().CopyObstacle(v); err != nil {
+		return copyResult{err: err}
+	}
+	ctx, expire := context.WithTimeoutCause(ctx, backupTimeLimit, fmt.Errorf("it took more than %.0f hours", backupTimeLimit.Hours()))
+	defer expire()
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel(nil)
+	watcher.Go(func() {
+		cancel(s.until(ctx, func(st *cluster.State) (bool, error) {
+			if now := st.CopyTarget(v.Copy.ID); now != nil {
+				return false, st.CopyObstacle(now)
+			}
+			return false, nil
+		}))
+	})
+	if v.Copy.Kind == cluster.CopyService {
+		result = s.restoreService(ctx, r, v)
+	} else {
+		result = s.archives.copyFiles(ctx, r, v)
+	}
+	if result.err != nil && ctx.Err() != nil {
+		result.err = context.Cause(ctx)
+	}
+	return result
+}
+
+// copyFiles makes one attempt to move, clone or restore a volume.
+func (a *archives) copyFiles(ctx context.Context, r *report, v *cluster.Volume) copyResult {
+	backup, err := a.awaitCopyable(ctx, r, v)
+	if err != nil {
+		return copyResult{err: err}
+	}
+	if v.Copy.Kind == cluster.CopyMove {
+		if err := a.awaitUnused(ctx, r, v); err != nil {
+			return copyResult{err: err}
+		}
+	}
+	err = a.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return a.transfer(ctx, r, target, *v.Copy, backup) })
+	return copyResult{text: copiedText(a.store.State(), v, *v.Copy, backup), res: &api.DeployResult{App: v.App}, err: err}
+}
+
+// writeCopy calls write with an empty target, and marks that as complete if write succeeds. backup may be nil.
+func (c *control) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
+	attempt := store.AttemptCopy{By: c.by(ctx), ID: v.Copy.ID}
+	if backup != nil {
+		attempt.Moment = backup.moment
+	}
+	if _, err := c.store.Propose(ctx, attempt); err != nil {
+		return err
+	}
+	target := c.store.State().CopyTarget(v.Copy.ID)
+	if target == nil {
+		return errCopyStopped
+	}
+	if err := write(target); err != nil {
+		return err
+	}
+	ctx, cancel := aside(ctx) // the command's own effect cancels ctx
+	defer cancel()
+	_, err := c.store.Propose(ctx, store.FinishCopy{By: c.by(ctx), ID: v.Copy.ID, Volume: target.ID})
+	return err
+}
+
+// transfer writes the files of backup into target, or those of the copy's source if backup is nil.
+func (a *archives) transfer(ctx context.Context, r *report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) error {
+	st := a.store.State()
+	r.step("Copying %s to %s", c.From, nodeName(st, target.Node))
+	read := func(ctx context.Context, w io.Writer) error {
+		if backup != nil {
+			return backup.write(ctx, w)
+		}
+		source := st.VolumeByID(target.App, c.Source)
+		if source == nil {
+			return fmt.Errorf("volume %s was destroyed", c.From)
+		}
+		return a.readVolume(ctx, source, w)
+	}
+	request := mesh.VolumeRequest{App: target.App, Volume: st.RefOf(target).Mount}
+	return piped(ctx, read, func(in io.Reader) error {
+		return a.sessions.Volume(ctx, target.Node, request, &mesh.Bytes{In: in, Out: io.Discard})
+	})
+}
+
+// copiedText describes the result of a copy into target.
+func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) string {
+	if c.Kind == cluster.CopyMove {
+		return fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", c.From, nodeName(st, target.Node), target.Name)
+	}
+	text := fmt.Sprintf("volume %s holds a copy of %s", target.Name, c.From)
+	if backup != nil {
+		text += " as of " + utc(backup.moment)
+	}
+	return text
+}
+
+// awaitCopyable waits until the nodes of the copy into v are connected, and returns its backup if it has one. After a
+// change of the leader, nodes have to connect again, and the only copy of a new backup may be on the former leader.
+func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volume) (backup *restoration, err error) {
+	for began, reported := time.Now(), ""; ; {
+		st, wait := a.store.State(), 100*time.Millisecond
+		err = a.absentNode(st, v.Node, st.VolumeByID(v.App, v.Copy.Source))
+		if err == nil && v.Copy.Archive != "" && v.Incomplete {
+			backup, err = a.backupOf(ctx, *v.Copy)
+			wait = 2 * time.Second
+		}
+		if err == nil {
+			return backup, nil
+		}
+		why, patience := copyFailure(err), a.volumes.copyPatience()
+		if time.Since(began) > patience {
+			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, patience).
+				WithHint("start the nodes that are down, and run the command again; see: paas nodes")
+		}
+		if why != reported {
+			reported = why
+			r.step("Waiting up to %s: %s", patience, why)
+		}
+		if err := pause(ctx, wait); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// absentNode returns an error if the target node, or that of source, is not connected. source may be nil.
+func (a *archives) absentNode(st *cluster.State, target cluster.NodeID, source *cluster.Volume) error {
+	for _, id := range []cluster.NodeID{target, cmp.Or(source, &cluster.Volume{Node: target}).Node} {
+		if !a.connected(id) {
+			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", nodeName(st, id)).
+				WithHint("see which nodes are up with: paas nodes")
+		}
+	}
+	return nil
+}
+
+// backupOf returns the backup that a copy restores. It never returns an older one in its place.
+func (a *archives) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restoration, error) {
+	if a.store.State().Archive(c.Archive) == nil {
+		return nil, errors.New("the backup has expired")
+	}
+	k, err := a.keeper(ctx, c.Archive)
+	if err != nil {
+		return nil, err
+	}
+	if backup, err := k.choose(c.Moment); err == nil && backup.moment.Equal(c.Moment) {
+		return backup, nil
+	}
+	wanted := c.Moment
+	if c.Latest {
+		wanted = time.Time{}
+	}
+	_ = k.shelf.Refresh(ctx) // the result of both shows in choose
+	if c.Kind == cluster.CopyService {
+		_ = k.catchUp(ctx, wanted)
+	}
+	if backup, err := k.choose(wanted); err == nil && !backup.moment.Before(c.Moment) {
+		return backup, nil
+	}
+	return nil, fmt.Errorf("no server that is up has the backup of %s", utc(c.Moment))
+}
+
+// awaitUnused waits until the replica that has the source of the move into v has stopped.
+func (a *archives) awaitUnused(ctx context.Context, r *report, v *cluster.Volume) error {
+	for reported := false; ; reported = true {
+		st := a.store.State()
+		source := st.VolumeByID(v.App, v.Copy.Source)
+		if source == nil || st.HolderOf(source) == nil {
+			return nil
+		}
+		if !reported {
+			r.step("Stopping %s", source.Process)
+		}
+		if err := cmp.Or(a.absentNode(st, v.Node, source), a.newer(ctx, st, time.Second)); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,138 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/identity"
+	"paas/store"
+)
+
+// errCopyStopped is the result of a worker whose copy was rolled back by someone else, or whose term has ended.
+var errCopyStopped = errors.New("the copy was stopped")
+
+// copyResult is the end of a copy. text and res are for the user if err is nil.
+type copyResult struct {
+	text   string
+	res    *api.DeployResult
+	phases map[string]int64
+	err    error
+}
+
+// copyFollower connects the worker of a copy to the request that began it. A nil follower drops everything.
+type copyFollower struct {
+	progress chan api.Progress
+	result   chan copyResult // capacity 1
+	gone     chan struct{}   // closed when the request has ended
+}
+
+func (f *copyFollower) send(ctx context.Context, p api.Progress) {
+	if f == nil {
+		return
+	}
+	select {
+	case f.progress <- p:
+	case <-f.gone:
+	case <-ctx.Done():
+	}
+}
+
+func (f *copyFollower) end(result copyResult) {
+	if f != nil {
+		f.result <- result
+	}
+}
+
+// takeFollower returns the follower of a copy to the first caller, and nil to later ones.
+func (m *volumeMemory) takeFollower(id cluster.CopyID) *copyFollower {
+	f, _ := m.followers.LoadAndDelete(id)
+	follower, _ := f.(*copyFollower)
+	return follower
+}
+
+// copyPatience returns how long a copy waits for a node or a backup.
+func (m *volumeMemory) copyPatience() time.Duration {
+	if d := m.patience.Load(); d != 0 {
+		return time.Duration(d)
+	}
+	return copyPatience
+}
+
+// followCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,
+// the copy is rolled back. If this server stops or loses the lead, the copy is left to the next leader.
+func (c *control) followCopy(ctx context.Context, r *report, begin store.BeginCopy, recorded func()) (*api.DeployResult, error) {
+	term, _ := c.tenure.now()
+	if term == nil {
+		return nil, errNotLeading
+	}
+	id := cluster.CopyID(identity.NewID())
+	f := &copyFollower{progress: make(chan api.Progress), result: make(chan copyResult, 1), gone: make(chan struct{})}
+	c.volumes.followers.Store(id, f)
+	defer c.volumes.followers.Delete(id)
+	defer close(f.gone)
+	begin.By, begin.Copy.ID = c.by(ctx), id
+	lasting, cancel := aside(ctx) // an interrupt must not leave it open whether there is a copy to roll back
+	defer cancel()
+	if _, err := c.store.Propose(lasting, begin); err != nil {
+		return nil, err
+	}
+	recorded()
+	v := &cluster.Volume{App: begin.App, Name: begin.Name, Copy: &begin.Copy}
+	r.step("Starting %s", v.Operation())
+	result := c.awaitCopy(ctx, term, r, f, id)
+	if result.err == nil {
+		maps.Copy(r.phases, result.phases)
+		r.done(result.text, result.res)
+		return result.res, nil
+	}
+	switch stopped := errors.Is(result.err, errCopyStopped); {
+	case !stopped:
+	case term.Err() != nil || errors.Is(context.Cause(ctx), errStopping):
+		return nil, cluster.Errorf(cluster.KindUnavailable, "outcome_unknown", "%s continues without this command", v.Operation()).
+			Because("the leader is changing, and the next one finishes it").
+			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))
+	case ctx.Err() != nil:
+		return nil, errors.Join(context.Cause(ctx), c.interruptCopy(ctx, id))
+	default:
+		result.err = cluster.Conflict("volume_used", "%s was rolled back", v.Operation()).Because("another command cancelled it").
+			WithHint("see: paas events -a " + string(v.App))
+	}
+	return result.res, result.err
+}
+
+// interruptCopy rolls back the copy of a client that went away. A service that has its release starts anyway.
+func (c *control) interruptCopy(ctx context.Context, id cluster.CopyID) error {
+	st := c.store.State()
+	if v := st.CopyTarget(id); v != nil && !v.Incomplete {
+		if app, err := st.App(v.App); err == nil && app.Latest != 0 {
+			return nil
+		}
+	}
+	return c.endCopy(ctx, id, "the command was interrupted")
+}
+
+// awaitCopy passes the worker's progress on, and returns its result. That is errCopyStopped if ctx or term ends first.
+func (c *control) awaitCopy(ctx, term context.Context, r *report, f *copyFollower, id cluster.CopyID) copyResult {
+	for {
+		st := c.store.State()
+		if st.CopyTarget(id) == nil && c.volumes.takeFollower(id) != nil { // it ended before it had a worker
+			return copyResult{err: errCopyStopped}
+		}
+		select {
+		case p := <-f.progress:
+			r.tell(p)
+		case result := <-f.result:
+			return result
+		case <-c.store.Changed(st.Index()):
+		case <-ctx.Done():
+			return copyResult{err: errCopyStopped}
+		case <-term.Done():
+			return copyResult{err: errCopyStopped}
+		}
+	}
+}
