@@ -16,7 +16,7 @@ import (
 const (
 	// maxSkew is how far clocks may be apart before anybody is told.
 	maxSkew = 5 * time.Second
-	// badSkew is what certificates and tokens bear (identity's skew).
+	// badSkew is what the internal certificates of apps tolerate (identity's skew).
 	badSkew = 5 * time.Minute
 	// dateGrain is how exactly an HTTP answer says the time.
 	dateGrain = time.Second

@@ -27,6 +27,9 @@ const (
 	hostLife = 90 * 24 * time.Hour
 	// skew lets a freshly made certificate be valid on a host whose clock is behind.
 	skew = 5 * time.Minute
+	// NodeSkew is how far the clocks of hosts may differ before they refuse each other's certificates. A server issues
+	// its own at each start, when its clock may still be a hardware clock in local time.
+	NodeSkew = 24 * time.Hour
 )
 
 // Authority is a certificate authority with its key: ECDSA P-256, ten years. It
@@ -45,7 +48,7 @@ func NewAuthority(name string, now time.Time) (*Authority, error) {
 	template := &x509.Certificate{
 		SerialNumber:          newSerial(),
 		Subject:               pkix.Name{CommonName: name, Organization: []string{"paas"}},
-		NotBefore:             now.Add(-skew),
+		NotBefore:             now.Add(-NodeSkew),
 		NotAfter:              now.Add(authorityLife),
 		IsCA:                  true,
 		BasicConstraintsValid: true,

@@ -75,7 +75,7 @@ func nodeTemplate(id cluster.NodeID, role Role, ips []net.IP, now time.Time, nam
 	}
 	template := &x509.Certificate{
 		Subject:     pkix.Name{CommonName: string(id), OrganizationalUnit: []string{role.String()}, Organization: []string{"paas"}},
-		NotBefore:   now.Add(-skew),
+		NotBefore:   now.Add(-NodeSkew),
 		NotAfter:    now.Add(NodeLife),
 		KeyUsage:    x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
@@ -158,9 +158,7 @@ func parseNode(data []byte) (*Node, error) {
 func (n *Node) NotAfter() time.Time { return n.cert.NotAfter }
 
 // RenewAt is when the certificate should be replaced: two thirds of its life.
-func (n *Node) RenewAt() time.Time {
-	return n.cert.NotBefore.Add(n.cert.NotAfter.Sub(n.cert.NotBefore) * 2 / 3)
-}
+func (n *Node) RenewAt() time.Time { return n.cert.NotAfter.Add(-NodeLife / 3) }
 
 // AuthorityPEM is the certificate of the authority that n trusts.
 func (n *Node) AuthorityPEM() string { return string(encodeCertificate(n.ca.Raw)) }

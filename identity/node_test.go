@@ -250,6 +250,20 @@ func TestNodeLivesThirtyDaysAndRenewsAtTwoThirds(t *testing.T) {
 	}
 }
 
+func TestACertificateFromAClockThatIsHoursAheadIsValid(t *testing.T) {
+	n, err := newAuthority(t).NewNode(agentID, RoleServer, nil, time.Now().Add(14*time.Hour))
+	if err != nil {
+		t.Fatal(err)
+	}
+	roots := x509.NewCertPool()
+	roots.AddCert(n.ca)
+	for _, now := range []time.Time{time.Now(), time.Now().Add(-9 * time.Hour)} {
+		if _, err := n.cert.Verify(x509.VerifyOptions{Roots: roots, CurrentTime: now}); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 func TestNewNodeRefusals(t *testing.T) {
 	a := newAuthority(t)
 	for _, c := range []struct {

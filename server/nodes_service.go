@@ -5,7 +5,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -152,7 +151,7 @@ func (s *nodeService) RemoveNode(ctx context.Context, ref string, in api.RemoveN
 	}
 	by := s.by(ctx)
 	// A certificate that was signed a moment ago by another leader's clock counts, too.
-	until := by.At.Add(identity.NodeLife + time.Hour)
+	until := by.At.Add(identity.NodeLife + identity.NodeSkew)
 	if _, err := s.store.Propose(ctx, store.RemoveNode{By: by, ID: n.ID, Until: until, Force: in.Force}); err != nil {
 		return nil, err
 	}
