@@ -154,32 +154,42 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 	if err := k.saveLog(ctx, 0); err != nil {
 		return err
 	}
-	x := k.record()
 	err := k.shelf.Add(func(w io.Writer) (archive.Piece, error) {
-		p := archive.Piece{Kind: archive.Full, After: k.shelf.Summary().Log.Until}
-		if x.Service != nil {
-			primary := k.primary()
-			result, err := k.inPrimary(ctx, x.App, script{name: services.Backup, out: w})
-			if err == nil && k.primary() != primary { // the new primary's log may not continue this backup
-				err = errors.New("the database failed over during the backup")
-			}
-			if err == nil {
-				_, err = fmt.Sscan(result, &p.Until)
-			}
-			return p, err
-		}
-		v, err := k.store.State().Volume(x.App, x.Volume)
-		if err == nil {
-			err = k.readVolume(ctx, v, w)
-		}
-		p.Until = time.Now().UnixMilli()
-		return p, err
+		after := k.shelf.Summary().Log.Until
+		until, err := k.writeFull(ctx, w)
+		return archive.Piece{Kind: archive.Full, After: after, Until: max(until, earliestFull(k.shelf.Summary()))}, err
 	})
 	if k.note(archive.Full, err) != nil {
 		return err
 	}
 	return k.saveLog(ctx, 0) // the backup needs the log up to its end
 }
+
+// writeFull writes a full backup, and returns its Unix time in milliseconds. With a log, that is by the database's
+// clock, like the times in the log. Otherwise it is by the leader's, which also decides when the next one is due.
+func (k *archiveKeeper) writeFull(ctx context.Context, w io.Writer) (until int64, err error) {
+	x := k.record()
+	if x.Service == nil {
+		v, err := k.store.State().Volume(x.App, x.Volume)
+		if err == nil {
+			err = k.readVolume(ctx, v, w)
+		}
+		return time.Now().UnixMilli(), err
+	}
+	primary, until := k.primary(), time.Now().UnixMilli()
+	result, err := k.inPrimary(ctx, x.App, script{name: services.Backup, out: w})
+	if err == nil && k.primary() != primary { // the new primary's log may not continue this backup
+		err = errors.New("the database failed over during the backup")
+	}
+	if _, logs := k.rhythm(); err == nil && logs {
+		_, err = fmt.Sscan(result, &until)
+	}
+	return until, err
+}
+
+// earliestFull returns the earliest time that a new full backup can have and still be the newest piece, after a clock
+// was set back. It skips the millisecond that a log piece in progress gets then.
+func earliestFull(has archive.Summary) int64 { return max(has.Full.Until, has.Log.Until) + 2 }
 
 // releaseLog lets a database without scheduled backups drop its log.
 func (k *archiveKeeper) releaseLog(ctx context.Context) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"time"
 
 	"paas/cluster"
@@ -119,8 +120,10 @@ func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
 	if age == 0 || time.Since(last.Time()) >= age {
 		when = "now"
 	}
+	// The order of the pieces must hold when the database's clock is set back, or a host with another one takes over.
+	earliest := max(last.Until, k.shelf.Summary().Full.Until) + 1
 	gap, err := continueLog(k.shelf.Pieces(), func(after archive.Piece) error {
-		args := []string{after.Cursor, when, "closed"}
+		args := []string{after.Cursor, when, "closed", strconv.FormatInt(earliest, 10)}
 		if after != last {
 			args[1] = "now"
 		} else if k.shelf.Summary().Full.Until > last.Until {
@@ -132,9 +135,8 @@ func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
 			if err != nil || result == "" {
 				return p, cmp.Or(err, errNoChanges)
 			}
-			if _, err = fmt.Sscan(result, &p.Until, &p.Cursor); err == nil && p.Until <= last.Until {
-				err = errors.New("the clock of the database's host is behind the last backup")
-			}
+			_, err = fmt.Sscan(result, &p.Until, &p.Cursor)
+			p.Until = max(p.Until, earliest)
 			return p, err
 		})
 	})

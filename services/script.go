@@ -25,10 +25,11 @@ const (
 	Measure Script = "measure" // prints lines "NAME VALUE" for the metrics paas_service_NAME
 	Queries Script = "queries" // prints the slowest queries for people
 
-	// Backup prints a full backup. Its result is the Unix time in milliseconds from which on it can be restored.
+	// Backup prints a full backup. In a recipe with Log, its result is the Unix time in milliseconds from which on it
+	// can be restored.
 	Backup Script = "backup"
 	// Log prints the log since the cursor $1; its result is "TIME CURSOR". Without changes it has no result,
-	// unless $2 is "now". It ends with LogLost if the log since the cursor is gone.
+	// unless $2 is "now". It ends with LogLost if the log since the cursor is gone. A TIME before $4 counts as $4.
 	Log   Script = "log"
 	Unlog Script = "unlog" // stops keeping the log for Log
 	// Restore fills an empty volume from its input: what Backup and Log printed. $1 is the moment to stop at, and
