@@ -139,6 +139,9 @@ func decodeProblem(status int, body []byte) *cluster.Error {
 	if e.Kind.UnmarshalText([]byte(p.Kind)) != nil {
 		e.Kind = kindOf(status)
 	}
+	if p.Code == "route" && p.Reason == "" { // a Client asks only for the routes of its own version
+		e.Reason, e.Hint = "a server may be older than this program", "see which servers to upgrade: paas nodes"
+	}
 	if p.RequestID != "" {
 		e.Err = fmt.Errorf("request %s", p.RequestID)
 	}

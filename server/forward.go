@@ -56,8 +56,15 @@ func newForwarder(c *control, local http.Handler, d *mesh.Dialer, log *slog.Logg
 		},
 		Transport:     &toLeader{control: c, transport: t},
 		FlushInterval: -1, // answers are streams
-		ErrorHandler:  refuse,
-		ErrorLog:      slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+		ModifyResponse: func(resp *http.Response) error {
+			leader, err := c.store.State().Node(cluster.NodeID(resp.Request.URL.Host))
+			if err != nil {
+				return nil // it has not registered yet
+			}
+			return explainOlderLeader(resp, leader)
+		},
+		ErrorHandler: refuse,
+		ErrorLog:     slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
 	return f
 }

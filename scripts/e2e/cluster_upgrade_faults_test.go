@@ -20,7 +20,13 @@ const firstRelease, secondRelease = "f6c8638", "fe16b46"
 // the one under test, and then restarts that one host by host. No request fails, no
 // acknowledged write is lost, and no replica is replaced.
 func TestFaultClusterUpgrade(t *testing.T) {
-	f := newFleet(t, plan{servers: 3, agents: 1, program: releasedProgram(t, firstRelease)})
+	for _, release := range []string{firstRelease, secondRelease} {
+		t.Run(release, func(t *testing.T) { upgradeCluster(t, releasedProgram(t, release)) })
+	}
+}
+
+func upgradeCluster(t *testing.T, released string) {
+	f := newFleet(t, plan{servers: 3, agents: 1, program: released})
 	dir := f.deployProbe("shop", 3)
 	entry := f.through(f.members[3])
 	before := f.allContainers("shop")
@@ -59,6 +65,10 @@ func (f *fleet) replaceServers(l *ledger) (failed int) {
 	leader := f.leader()
 	order := slices.DeleteFunc(f.servers(), func(m *member) bool { return m == leader })
 	for _, m := range append(order, leader) {
+		if m == leader && m.program != f.bin && f.leader() == m {
+			f.via(order[0]).fails("upgrade "+m.name, "volumes", "orphans")
+			f.via(m).fails("paas nodes", "volumes", "orphans")
+		}
 		began, earlier := time.Now(), l.refusals(m)
 		m.end(syscall.SIGTERM)
 		ended := time.Now()
