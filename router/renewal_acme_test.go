@@ -1,0 +1,29 @@
+//go:build acme
+
+package router
+
+import "testing"
+
+// TestACMERenewsACertificateBeforeItExpires starts certmagic's maintenance itself, which otherwise runs every 10 minutes.
+func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
+	const host, lifeSeconds = "shop.example.com", 600 // within its renewal window from the start
+	s := newStore(t)
+	a, b := start(t, s, nil), start(t, s, func(c *Config) { c.Node = "fedcba9876543210" })
+	p := startPebbleRefusing(t, 0, portOf(b.HTTPAddr()), portOf(b.HTTPSAddr()), map[string]any{
+		"profiles": map[string]any{"default": map[string]any{"description": "short", "validityPeriod": lifeSeconds}}})
+	table := tableOf(1, publicRoute(host, backend(t, "a-1", say("x"))))
+	for _, r := range []*running{a, b} {
+		r.SetACME(p.acme)
+		r.SetTable(table)
+	}
+	for _, r := range []*running{a, b} {
+		old := p.issued(t, r, host)
+		if err := r.certs.caches[kindACME].RenewManagedCertificates(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		await(t, "the renewed certificate", func() bool { return !leafOf(t, r, host).Equal(old) }) // no handshake may fail
+		if fresh := p.issued(t, r, host); fresh.Equal(old) || fresh.NotAfter.Before(old.NotAfter) {
+			t.Errorf("the certificate was valid until %v, and is until %v", old.NotAfter, fresh.NotAfter)
+		}
+	}
+}
