@@ -58,7 +58,7 @@ func (h *host) stateBackedUp(bucket []string) {
 func TestFaultAllHostsLost(t *testing.T) {
 	f := newFleet(t, plan{kind: "lost", servers: 1, agents: 1})
 	s3, folder := f.startS3Outside()
-	for _, image := range []string{"postgres:17-trixie", "valkey/valkey:8", "busybox"} {
+	for _, image := range []string{"postgres:17-trixie", "valkey/valkey:8", "mariadb:11.8", "busybox"} {
 		f.loadImage(image)
 	}
 	f.must(f.home, "backup", "storage", "set", s3+"/backups", "--key-id", "tester", "--secret", "right")
@@ -68,19 +68,23 @@ func TestFaultAllHostsLost(t *testing.T) {
 	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--standby", "--plan", "tiny")
 	f.must(f.home, "services", "create", "valkey", "kv", "--node", "h1", "--plan", "tiny")
 	f.must(f.home, "services", "create", "valkey", "cache", "--node", "h2", "--cache", "--plan", "tiny")
+	f.must(f.home, "services", "create", "mariadb", "legacy", "--node", "h2", "--plan", "tiny")
 	f.deployShop()
 	f.must(f.home, "volumes", "create", "scratch", "-a", "shop", "--node", "h1")
 	f.must(f.home, "volumes", "attach", "scratch", "/scratch", "--process", "worker", "-a", "shop")
 	f.must(f.home, "scale", "worker=1", "-a", "shop")
 	f.must(f.home, "services", "console", "kv", "--", "set", "greeting", "hello")
 	f.must(f.home, "services", "backup", "kv")
+	f.mariaSQL("legacy", "create table people (name text); insert into people values ('dumped')")
+	f.must(f.home, "services", "backup", "legacy")
 	f.must(f.home, "services", "backup", "db")
 	f.inStep("db")
 	f.must(f.home, "services", "fail-over", "db") // the roles are swapped, and the log has a second timeline
 	f.stateBackedUp(bucket)
-	written := time.Now()
 	f.sql("db", "create table orders as select generate_series(1, 1000) n")
-	f.await("the bucket has the last commit", time.Minute, func() string {
+	f.mariaSQL("legacy", "insert into people values ('logged')")
+	written := time.Now()
+	f.await("the bucket has the last commits", time.Minute, func() string {
 		var b struct {
 			Volumes []struct {
 				App   string
@@ -88,13 +92,16 @@ func TestFaultAllHostsLost(t *testing.T) {
 			}
 		}
 		f.sql("db", "select pg_current_xact_id()")
+		f.mariaSQL("legacy", "create or replace table filler (n int)")
 		f.into(&b, f.home, slices.Concat([]string{"backup", "verify", "--json"}, bucket)...)
+		current := map[string]bool{}
 		for _, v := range b.Volumes {
-			if v.App == "db" && v.Until.After(written.Add(2*time.Second)) {
-				return ""
-			}
+			current[v.App] = current[v.App] || v.Until.After(written.Add(2*time.Second))
 		}
-		return "not yet"
+		if !current["db"] || !current["legacy"] {
+			return "not yet"
+		}
+		return ""
 	})
 	password := f.password("db")
 
@@ -135,6 +142,7 @@ func TestFaultAllHostsLost(t *testing.T) {
 
 	f.prints("1000", "services", "psql", "db", "--", "-Atc", "select count(*) from orders")
 	f.prints("hello", "services", "console", "kv", "--", "get", "greeting")
+	f.prints("dumped,logged", "services", "console", "legacy", "--", "-Ne", "select group_concat(name order by name) from people")
 	f.prints("PONG", "services", "console", "cache", "--", "ping")
 	router := f.through(h3)
 	f.await("the app serves its volume", 2*time.Minute, func() string { return ask(router.client, "https://shop.localhost/", "built") })
