@@ -25,7 +25,7 @@ func TestNextAppGetsNoDataOfTheFirst(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		must(h.client.BackUp(ctx, "blog", "data", api.BackUp{Action: api.BackUpOn}, func(api.Progress) {}))
+		must(h.client.BackUp(ctx, "blog", "data", api.BackUp{Action: api.BackUpNow}, nil))
 		must(nil, h.client.DestroyApp(ctx, "blog", "blog"))
 		if renamed {
 			must(h.client.RenameApp(ctx, "shop", api.RenameApp{Name: "blog"}))
@@ -46,6 +46,7 @@ func TestNextAppGetsNoDataOfTheFirst(t *testing.T) {
 		}
 		refusesLeftover(t, maria)
 		refusesLeftover(t, victor)
+		must(h.client.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "restored"}, nil))
 
 		must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data"}))
 		h.awaitVolume("data", "the replica has the kept volume", inUse)

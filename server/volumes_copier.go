@@ -237,7 +237,7 @@ func (a *archives) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restora
 	if a.store.State().Archive(c.Archive) == nil {
 		return nil, errors.New("the backup has expired")
 	}
-	k, err := a.keeper(ctx, c.Archive)
+	k, err := a.keeper(asPlatform(ctx), c.Archive) // the request that began the copy has checked the right to it
 	if err != nil {
 		return nil, err
 	}
