@@ -2,6 +2,7 @@ package server
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"testing"
@@ -88,7 +89,11 @@ func (p *pendingCopy) changeLeader() {
 	p.other.server = p.h.server
 	p.other.startAgent()
 	p.h.t.Cleanup(p.other.stopAgent)
-	p.wantError("continues without this command")
+	p.h.await("the request ends", func() bool { return len(p.result) > 0 })
+	// A server that stops may close the connection before its response. The CLI explains that case.
+	if e, _ := errors.AsType[*cluster.Error](<-p.result); e == nil || e.Code != "broken" && !strings.Contains(e.Message, "continues") {
+		p.h.t.Errorf("the request ended with %v", e)
+	}
 }
 
 func (p *pendingCopy) wantError(text string) {
@@ -142,6 +147,9 @@ func TestANewLeaderFinishesACopy(t *testing.T) {
 func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
 	t.Parallel()
 	p := startServiceRestore(t)
+	if err := p.h.client.DestroyApp(t.Context(), "db", "db"); err != nil {
+		t.Fatal(err)
+	}
 	p.changeLeader()
 	p.awaitEnd("the restore of service db2 is finished")
 	p.wantFiles("db2", p.target.Name)
