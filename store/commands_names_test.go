@@ -126,3 +126,24 @@ func TestNamesKeepTheirTimes(t *testing.T) {
 		t.Errorf("destroyed apps begin at %v", got)
 	}
 }
+
+func TestStandbyTakesAKeptVolumeOnlyWithReuse(t *testing.T) {
+	for _, reuse := range []bool{false, true} {
+		r := withPair(t)
+		r.destroyFully(by(5), "db")
+		create := CreateService{By: by(7), Name: "db", Service: postgres, Path: "/data", Reuse: reuse}
+		if !reuse {
+			r.must(DestroyVolume{By: by(6), App: "db", Name: postgres.Volume()})
+			create.Node = firstHost
+		}
+		r.must(create)
+		release := r.must(CreateRelease{By: by(8), App: "db", Description: "Deploy", Image: testImage,
+			Processes: processes(postgres.Process(), postgres.Standby())})
+		r.end(8, release.Deployment, cluster.DeploymentSucceeded)
+		if standby := (SetStandby{By: by(9), App: "db", Node: secondHost}); reuse {
+			r.must(standby)
+		} else {
+			r.refuse(standby, cluster.KindConflict, "volume_exists")
+		}
+	}
+}
