@@ -15,7 +15,7 @@ type App struct {
 	FormerNames []AppName `json:"former_names,omitempty"`
 	// FixedKey is the app's key where that is not its name; see Key.
 	FixedKey AppKey `json:"-" cbor:"fixed_key,omitempty"`
-	// NamedAt says when a renamed app got its name and each of its former names; see State.NamedAt.
+	// NamedAt records when a renamed app got its name and each of its former names; see State.NamedAt.
 	NamedAt map[AppName]time.Time `json:"-" cbor:"named_at,omitempty"`
 	// Leftovers is nil unless earlier apps left data under its name.
 	Leftovers *Leftovers `json:"-" cbor:"leftovers,omitempty"`

@@ -64,13 +64,8 @@ func (a *archives) Run(ctx context.Context) error {
 	})
 }
 
-// keeper returns the keeper of an archive, when that has listed its places once. All access to backups goes through
-// it, so it refuses those that are not the caller's.
+// keeper returns the keeper of an archive, when that has listed its places once.
 func (a *archives) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKeeper, error) {
-	if st := a.store.State(); hiddenArchive(ctx, st, cluster.RoleDeveloper, st.Archive(id)) {
-		return nil, cluster.Errorf(cluster.KindForbidden, "data_backup", "the backups belong to an earlier app of that name").
-			Because("using them needs the role developer in the whole cluster").WithHint("ask an owner to restore them")
-	}
 	key, err := a.key(ctx)
 	if err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"time"
 
-	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
@@ -30,10 +29,7 @@ func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cl
 	all := slices.DeleteFunc(archivesOf(a.store.State(), app), func(x *cluster.Archive) bool {
 		return (volume == "") != (x.Service != nil) || volume != "" && x.Volume != volume
 	})
-	if now, err := a.store.State().App(app); err == nil && !api.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
-		// A role on this app gives no right to the data of an earlier app with its name.
-		all = slices.DeleteFunc(all, func(x *cluster.Archive) bool { return x.CreatedAt.Before(now.CreatedAt) })
-	}
+	all = slices.DeleteFunc(all, func(x *cluster.Archive) bool { return hiddenArchive(ctx, a.store.State(), cluster.RoleDeveloper, x) })
 	if len(all) == 0 {
 		return nil, cluster.NotFound("data_backup", "nothing was restored").Because("%.60q has no backups", cmp.Or(string(volume), string(app))).
 			WithHint("make one: paas services backup NAME, or paas volumes backup NAME")
@@ -53,12 +49,11 @@ func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cl
 // moment. The newest backup then has none of the earlier data.
 func (a *archives) warnOfLoss(ctx context.Context, r *report, k *archiveKeeper, moment time.Time) {
 	st, now := a.store.State(), k.record()
-	app, err := st.App(now.App)
-	if err != nil || !moment.IsZero() {
+	if _, err := st.App(now.App); err != nil || !moment.IsZero() {
 		return
 	}
 	for _, x := range slices.Backward(archivesOf(st, now.App)) {
-		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || x.CreatedAt.Before(app.CreatedAt) ||
+		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || st.IsLeftoverArchive(x) ||
 			x.EndedAt.IsZero() || x.EndedAt.After(now.CreatedAt) {
 			continue
 		}

@@ -26,7 +26,7 @@ func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api
 		}
 		info := api.ArchiveInfo{Archive: *x, Spans: []api.BackupSpan{}, Copies: []api.BackupCopy{}}
 		if leading, _ := a.tenure.now(); leading != nil { // only the leader knows the pieces
-			k, err := a.keeper(asPlatform(ctx), x.ID) // viewers may list what they may not restore
+			k, err := a.keeper(ctx, x.ID)
 			if err != nil {
 				return nil, err
 			}

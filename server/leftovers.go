@@ -27,8 +27,6 @@ func seesVolume(ctx context.Context, st *cluster.State, v *cluster.Volume) bool 
 }
 
 // hiddenArchive reports whether x is a leftover of an earlier app, and the caller lacks role in the whole cluster.
-// The server's own loops have no caller.
 func hiddenArchive(ctx context.Context, st *cluster.State, role cluster.Role, x *cluster.Archive) bool {
-	actor := api.ActorFrom(ctx)
-	return actor.Name != "" && !actor.May(role, "") && x != nil && st.IsLeftoverArchive(x)
+	return !api.ActorFrom(ctx).May(role, "") && st.IsLeftoverArchive(x)
 }

@@ -53,7 +53,7 @@ func TestNextAppGetsNoDataOfTheFirst(t *testing.T) {
 		must(nil, maria.DetachVolume(ctx, "blog", "data"))
 		must(maria.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/files"}))
 		_, err := maria.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "copy"}, func(api.Progress) {})
-		if e := fmt.Sprint(err); !strings.Contains(e, "earlier app") && !strings.Contains(e, "has no backups") {
+		if !strings.Contains(fmt.Sprint(err), "has no backups") {
 			t.Errorf("the earlier backups came with the volume: %v", err)
 		}
 	}

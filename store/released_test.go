@@ -31,6 +31,8 @@ var addedFields = map[string]string{
 	"cluster.Domain.redirect":        "Store.known refuses a domain with one below level 3",
 	"store.AddDomain.Redirect":       "Store.known refuses a domain with one below level 3",
 	"cluster.App.next_link":          "only LinkApp fills it, which has level 3",
+	"cluster.App.leftovers":          "Draft and State.LeftoversFor fill it from level 4 on",
+	"cluster.App.named_at":           "RenameApp fills it from level 4 on",
 	"cluster.App.links":              "only LinkApp fills it, which has level 3",
 	"cluster.App.logins":             "only services have them, which have level 3",
 	"cluster.App.pair":               "only SetStandby fills it, which has level 3",
