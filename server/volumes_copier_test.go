@@ -150,6 +150,7 @@ func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
 	if err := p.h.client.DestroyApp(t.Context(), "db", "db"); err != nil {
 		t.Fatal(err)
 	}
+	p.h.createApp("db") // the backups now belong to an earlier app, and need a role in the cluster
 	p.changeLeader()
 	p.awaitEnd("the restore of service db2 is finished")
 	p.wantFiles("db2", p.target.Name)
