@@ -162,6 +162,21 @@ func TestOnlyClientsOfADatabaseWithAStandbyAreFenced(t *testing.T) {
 	}
 }
 
+func TestFailoverCutsTheOldRouteOfALinkedDatabase(t *testing.T) {
+	on := func(node cluster.NodeID) []mesh.Assignment {
+		link := mesh.Link{Link: cluster.Link{To: "db"}, Service: true, Hosts: []mesh.LinkHost{{Node: node}}}
+		return []mesh.Assignment{{Links: []mesh.Link{link}}}
+	}
+	known := primaries{}
+	known.take(on("1"))
+	if stale := known.take(on("2")); !slices.Equal(stale, []string{"db@1"}) {
+		t.Errorf("stale routes after a failover: %v", stale)
+	}
+	if known.take(nil); len(known) > 0 {
+		t.Errorf("without links it still knows %v", known)
+	}
+}
+
 func TestTheNearestHostIsAskedFirst(t *testing.T) {
 	here, zone, far := mesh.LinkHost{Node: "1", Zone: "a"}, mesh.LinkHost{Node: "2", Zone: "a"}, mesh.LinkHost{Node: "3", Zone: "b"}
 	if got := New(Config{Node: "1", Zone: "a"}).nearestFirst([]mesh.LinkHost{far, zone, here}); !slices.Equal(got, []mesh.LinkHost{here, zone, far}) {

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"maps"
+
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -11,8 +13,10 @@ type primaries map[cluster.AppName]cluster.NodeID
 // take learns of failovers, and returns the routes that lead to former primaries. Their hosts may
 // be dead, and clients would wait there for an answer.
 func (p primaries) take(all []mesh.Assignment) (stale []string) {
+	linked := map[cluster.AppName]bool{}
 	for _, a := range all {
 		for _, l := range a.Links {
+			linked[l.To] = true
 			if !l.Service || len(l.Hosts) == 0 {
 				continue
 			}
@@ -22,6 +26,7 @@ func (p primaries) take(all []mesh.Assignment) (stale []string) {
 			p[l.To] = l.Hosts[0].Node
 		}
 	}
+	maps.DeleteFunc(p, func(db cluster.AppName, _ cluster.NodeID) bool { return !linked[db] })
 	return stale
 }
 
