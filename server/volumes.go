@@ -43,6 +43,9 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 // info returns a volume with its node, its user and its condition.
 func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeInfo {
 	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.missing(st, v)}
+	if x := pendingArchive(st, v); x != nil {
+		in.Restoring = x.Inherited.Volume == v.ID
+	}
 	if v.Node != "" {
 		in.NodeName = nodeName(st, v.Node)
 		n, err := st.Node(v.Node)
