@@ -97,9 +97,16 @@ func (d *Draft) HandOver(v *Volume) {
 	})
 }
 
-// AddLeftoverArchive records that a new archive holds backups of a leftover volume.
-func (d *Draft) AddLeftoverArchive(x *Archive) {
+// AddLeftoverVolume records v as a leftover, whatever its age.
+func (d *Draft) AddLeftoverVolume(v *Volume) {
+	if app, ok := d.s.apps.get(v.App); ok {
+		d.changeLeftovers(*app, func(l *Leftovers) { l.Volumes[v.ID] = true })
+	}
+}
+
+// AddLeftoverArchive records that a new archive holds backups of the leftover volume v. A rename leaves both behind.
+func (d *Draft) AddLeftoverArchive(x *Archive, v *Volume) {
 	if app, ok := d.s.apps.get(x.App); ok {
-		d.changeLeftovers(*app, func(l *Leftovers) { l.Archives = append(l.Archives, x.ID) })
+		d.changeLeftovers(*app, func(l *Leftovers) { l.Volumes[v.ID], l.Archives = true, append(l.Archives, x.ID) })
 	}
 }

@@ -91,7 +91,7 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 	} else if err := c.ID.Validate(); err != nil {
 		return Outcome{}, err
 	} else if d.State().IsLeftover(v) {
-		d.AddLeftoverArchive(&a)
+		d.AddLeftoverArchive(&a, v)
 	}
 	a.Scheduled = c.Scheduled
 	d.PutArchive(a)

@@ -141,16 +141,24 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 		next = new(*v.Copy)
 		next.Phase = cluster.CopyStarting
 	case cluster.CopyMove:
-		finish.Replaces = d.State().VolumeByID(v.App, v.Copy.Source).Name
+		source := d.State().VolumeByID(v.App, v.Copy.Source)
+		if finish.Replaces = source.Name; d.State().IsLeftover(source) {
+			d.AddLeftoverVolume(v)
+		}
 	default:
-		c.finished(d, v)
+		c.finished(d, v, "")
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = next })
 	return finish.apply(d)
 }
 
-func (b By) finished(d *cluster.Draft, v *cluster.Volume) {
-	b.event(d, cluster.Event{Action: "copy.finished", App: v.App, Target: string(v.Name), Text: v.Operation() + " is finished"})
+// finished records the end of a copy. problem is a later step that failed, or "".
+func (b By) finished(d *cluster.Draft, v *cluster.Volume, problem string) {
+	text := v.Operation() + " is finished"
+	if problem != "" {
+		text += ", but: " + problem
+	}
+	b.event(d, cluster.Event{Action: "copy.finished", App: v.App, Target: string(v.Name), Text: text})
 }
 
 func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
@@ -166,7 +174,7 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
 	if service && app.Current != 0 {
-		c.finished(d, v)
+		c.finished(d, v, c.Why)
 		return Outcome{}, nil
 	}
 	why := cmp.Or(c.Why, "it was cancelled")

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"paas/cluster"
 )
@@ -105,6 +106,43 @@ func TestLeftoversOfOlderServersAreKnownByTheirAge(t *testing.T) {
 		t.Error("a field is stored that older servers do not know")
 	}
 	if got := leftoversOf(r.state, "blog"); got != "backup* data* own" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAMovedLeftoverIsStillOne(t *testing.T) {
+	r, _ := withUsedVolume(t)
+	r.destroyFully(by(10), "blog")
+	move := cluster.VolumeCopy{ID: "c", Kind: cluster.CopyMove, From: "data"}
+	r.must(CreateApp{By: by(11), Name: "blog"},
+		BeginCopy{By: by(12), App: "blog", Name: "data-old", Node: nodeB, Copy: move}, AttemptCopy{By: by(13), ID: "c"})
+	r.must(FinishCopy{By: by(14), ID: "c", Volume: r.volume("data-old").ID})
+	if got := leftoversOf(r.state, "blog"); got != "data* data-old*" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestARenameKeepsAnOldLeftoverWithItsBackups(t *testing.T) {
+	r, _ := withUsedVolume(t)
+	r.forceLevel(3)
+	r.destroyFully(by(10), "blog")
+	r.must(CreateApp{By: by(11), Name: "blog"})
+	r.forceLevel(4)
+	r.must(KeepArchive{By: by(12), ID: "0123456789abcdef", App: "blog", Volume: "data", Scheduled: true},
+		RenameApp{By: by(13), Name: "blog", To: "journal"})
+	if got := leftoversOf(r.state, "blog"); got != "backup data" {
+		t.Errorf("the old name has %q", got)
+	}
+}
+
+func TestAVolumeInUseSinceAnOlderVersionIsTheAppsOwn(t *testing.T) {
+	r, v := withUsedVolume(t)
+	p, app := r.state.Snapshot(), *r.app("blog")
+	app.CreatedAt = v.CreatedAt.Add(time.Second)
+	p.Apps = []cluster.App{app}
+	r.state = p.State()
+	r.must(DetachVolume{By: by(20), App: "blog", Name: "data"})
+	if got := leftoversOf(r.state, "blog"); got != "data" {
 		t.Errorf("got %q", got)
 	}
 }

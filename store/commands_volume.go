@@ -183,6 +183,10 @@ func (c DetachVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, cluster.Conflict("service", "volume %s was not detached", c.Name).Because("service %s would start as an empty database", c.App).
 			WithHint(fmt.Sprintf("move its data to a new service: paas services restore %s NEW, paas link APP NEW --replace\nthen give it up: paas services destroy %[1]s", c.App))
 	}
+	if d.State().HolderOf(found) != nil { // an older server may have placed that replica, and recorded no handover
+		d.HandOver(found)
+		app, _ = liveApp(d, c.App)
+	}
 	v := *found
 	v.Process, v.Path = "", ""
 	d.PutVolume(v)
