@@ -67,7 +67,7 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Log) })
 	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Full) })
 	loop(time.Minute, "a backup failed its rehearsal", k.rehearseIfDue)
-	loop(time.Hour, "old backups were not removed", k.expire)
+	loop(time.Minute, "old backups were not removed", k.expire)
 	for ; ctx.Err() == nil; _ = pause(ctx, cluster.ReadingInterval) {
 		k.reading.Store(k.measure(time.Now()))
 	}

@@ -217,7 +217,7 @@ func (b *clockBed) month(t *testing.T) {
 	b.insert("day-22-later")
 	b.goToDay(31)
 
-	for _, m := range b.members { // a leader removes old backups when it starts, and then hourly
+	for _, m := range b.members { // new connections need the renewed certificates
 		m.end(syscall.SIGTERM)
 		m.start()
 		b.await("all nodes are up", time.Minute, func() string { // allUp would verify certificates by the machine's clock
