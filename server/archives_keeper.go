@@ -45,6 +45,7 @@ type archiveKeeper struct {
 	gap     chan struct{} // capacity 1: the log has a new gap
 
 	saving, logging sync.Mutex   // held while a full backup or a log piece is made
+	savedAt         time.Time    // of this keeper's last full backup; guarded by saving
 	inUse           sync.RWMutex // read-locked by restores, so that their pieces do not expire
 
 	mu       sync.Mutex
@@ -112,9 +113,18 @@ func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 
 // fullDue reports whether the newest full backup is old, or the log does not continue it.
 func (k *archiveKeeper) fullDue() bool {
-	every, _ := k.rhythm()
+	every, logs := k.rhythm()
 	has := k.shelf.Summary()
-	return time.Since(has.Full.Time()) >= every || has.Broken
+	return backupAge(has.Full.Time(), k.savedAt, logs) >= every || has.Broken
+}
+
+// backupAge returns the age of the newest full backup. A leader whose clock was ahead may have dated it in the future;
+// then the time of this leader's own last backup counts. Backups with a log are dated by the database instead.
+func backupAge(dated, savedAt time.Time, logs bool) time.Duration {
+	if !logs && time.Until(dated) > time.Minute {
+		return time.Since(savedAt)
+	}
+	return time.Since(dated)
 }
 
 // saveWhenDue makes scheduled full backups until ctx ends, and one immediately after a gap in the log.
@@ -162,6 +172,7 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 	if k.note(archive.Full, err) != nil {
 		return err
 	}
+	k.savedAt = time.Now()
 	return k.saveLog(ctx, 0) // the backup needs the log up to its end
 }
 

@@ -56,6 +56,16 @@ func TestTheLogBranchesOffWhereTheNewPrimaryLeftTheOldOne(t *testing.T) {
 	}
 }
 
+func TestABackupFromTheFutureDoesNotSuspendTheSchedule(t *testing.T) {
+	future := time.Now().Add(10 * time.Hour)
+	if age := backupAge(future, time.Time{}, false); age < time.Hour {
+		t.Errorf("a new leader takes it to be %v old", age)
+	}
+	if age := backupAge(future, time.Now(), false); age < 0 || age >= time.Hour {
+		t.Errorf("after a backup of its own, the leader takes it to be %v old", age)
+	}
+}
+
 func TestAGapIsReportedUntilAnHourAfterItWasClosed(t *testing.T) {
 	const hour = 3600_000
 	open := archive.Pieces{logPiece(10, 0), fullPiece(15, 10), logPiece(20, 10), logPiece(30, 0)}
