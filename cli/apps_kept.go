@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"paas/api"
 	"paas/cluster"
@@ -16,18 +17,29 @@ func (in *invocation) adviceOnKeptData(ctx context.Context, app *api.AppInfo) (l
 	if err != nil {
 		return []string{"Its volumes and backups stay, if it had any. List them with: paas volumes -a " + string(app.Name)}
 	}
+	backups, _ := in.client.Archives(ctx, app.Name) // without them, the advice leaves restores out
+	return keptDataAdvice(app, volumes, backups)
+}
+
+func keptDataAdvice(app *api.AppInfo, volumes []api.VolumeInfo, backups []api.ArchiveInfo) (lines []string) {
+	if len(volumes) > 0 && app.Service == nil {
+		lines = append(lines, "To use its data again, first run: paas apps create "+string(app.Name))
+	}
 	for _, v := range volumes {
-		lines = append(lines, fmt.Sprintf("Volume %s stays. Its backups, if any, stay for 7 days.", v.Name))
+		lines = append(lines, fmt.Sprintf("Volume %s stays.", v.Name))
 		if app.Service == nil {
-			attach := fmt.Sprintf("paas volumes attach %s %s -a %s", v.Name, cmp.Or(v.Path, "/data"), app.Name)
+			attach := fmt.Sprintf("paas volumes attach %s %s -a %s", v.Name, cmp.Or(v.Path, "PATH"), app.Name)
 			if v.Attached() && v.Process != cluster.ProcessWeb {
 				attach += " --process " + string(v.Process)
 			}
-			lines = append(lines,
-				fmt.Sprintf("  To use it again:    paas apps create %s && %s", app.Name, attach),
-				fmt.Sprintf("  Or from a backup:   paas volumes restore %s restored -a %s", v.Name, app.Name))
-		} else if v.Name == app.Service.Volume() {
-			lines = append(lines, fmt.Sprintf("  To restore it:      paas services restore %s NEW", app.Name))
+			lines = append(lines, "  To attach it: "+attach)
+		}
+		if slices.ContainsFunc(backups, func(b api.ArchiveInfo) bool { return b.Volume == v.Name }) {
+			restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, app.Name)
+			if app.Service != nil {
+				restore = fmt.Sprintf("paas services restore %s NEW", app.Name)
+			}
+			lines = append(lines, "  To restore a backup, within 7 days: "+restore)
 		}
 		lines = append(lines, fmt.Sprintf("  To delete its data: paas volumes destroy %s -a %s", v.Name, app.Name))
 	}

@@ -119,7 +119,7 @@ func (in *invocation) purge(ctx context.Context, dir string, r *upRecord) error 
 	if err != nil {
 		return err
 	}
-	in.out.done("everything that was made in %s is gone", tilde(dir, in.env("HOME")))
+	in.out.done("the cluster in %s is removed", tilde(dir, in.env("HOME")))
 	if len(gone) > 0 && current != "" {
 		in.out.notef("Context %s is forgotten; the current one is %s now.\n", strings.Join(gone, ", "), current)
 	}

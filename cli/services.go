@@ -94,7 +94,16 @@ func (in *invocation) makeService(ctx context.Context, wish api.CreateService) e
 	in.header()
 	in.app = wish.Name
 	d, began := &rollout{invocation: in}, time.Now()
-	err := in.follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error {
+	leave := func() leaving {
+		switch {
+		case d.begun != nil:
+			return d.leave()
+		case wish.From != "":
+			return leaving{"the restore was rolled back", fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
+		}
+		return leaving{"the service was not created", fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
+	}
+	err := in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 			return in.client.CreateService(ctx, wish, report)
 		})

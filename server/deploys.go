@@ -236,6 +236,9 @@ func (d *deployer) run(ctx context.Context, r *report, j job) (*api.DeployResult
 	if j.live != nil {
 		return res, j.live()
 	}
+	if app.Service != nil { // its standby's process type is idle on purpose
+		return res, nil
+	}
 	for _, t := range idleTypes(d.store.State(), j.app, res.Release, app.Current) {
 		r.warn(fmt.Sprintf("%s has no replica yet; start one: paas scale %s=1 -a %s", t, t, j.app))
 	}

@@ -155,6 +155,7 @@ func (c *control) writeCopy(ctx context.Context, v *cluster.Volume, backup *rest
 	if err := write(target); err != nil {
 		return err
 	}
+	c.volumes.noteFilled(target.ID)
 	ctx, cancel := aside(ctx) // the command's own effect cancels ctx
 	defer cancel()
 	_, err := c.store.Propose(ctx, store.FinishCopy{By: c.by(ctx), ID: v.Copy.ID, Volume: target.ID})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/store"
 )
@@ -141,6 +142,22 @@ func TestANewLeaderFinishesACopy(t *testing.T) {
 			p.h.awaitVolume(source, "keeps the source", func(v *api.VolumeInfo) bool { return v.ID == p.source.ID })
 			p.h.awaitVolume("data", "is used", inUse)
 		})
+	}
+}
+
+func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
+	t.Parallel()
+	h, source, other := withTwoNodes(t, "web: ok\n")
+	h.agent.disk.write(source.ID, "all files")
+	node := other.agent.node.ID
+	clone := api.CopyVolume{Action: api.CopyClone, Name: "copy", Node: string(node)}
+	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", clone, nil); err != nil {
+		t.Fatal(err)
+	}
+	st := h.server.store.State()
+	h.server.volumes.heard(node, &mesh.VolumeReport{})
+	if v, err := st.Volume("blog", "copy"); err != nil || h.server.volumes.missing(st, v) {
+		t.Errorf("the copy counts as missing; %v", err)
 	}
 }
 

@@ -76,6 +76,7 @@ func (a *archives) copyInRequest(ctx context.Context, r *report, c store.BeginCo
 		_, _ = a.store.Propose(ctx, store.DestroyVolume{By: a.by(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
 		return "", err
 	}
+	a.volumes.noteFilled(target.ID)
 	_, err = a.store.Propose(ctx, store.FinishVolume{By: a.by(ctx), App: c.App, Name: c.Name})
 	return copiedText(a.store.State(), target, c.Copy, backup), err
 }

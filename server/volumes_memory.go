@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -17,6 +18,7 @@ type volumeMemory struct {
 	mu      sync.Mutex
 	reports map[cluster.NodeID]*mesh.VolumeReport // guarded by mu, as is the rest; a report is never changed
 	copies  map[copyTarget]int                    // how many requests of this server are filling a volume
+	filled  map[cluster.VolumeID]time.Time        // when recent copies were complete
 
 	followers sync.Map     // *copyFollower by cluster.CopyID, until the copy's worker takes it
 	patience  atomic.Int64 // replaces copyPatience in tests
@@ -71,12 +73,26 @@ func (m *volumeMemory) holdings(st *cluster.State) scheduler.Holdings {
 	return all
 }
 
+// reportDelay is the time that a node may take to report a volume that a copy has just filled.
+const reportDelay = 30 * time.Second
+
+// noteFilled records that a copy into a volume is complete, so that an older report does not make it look lost.
+func (m *volumeMemory) noteFilled(id cluster.VolumeID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.filled == nil {
+		m.filled = map[cluster.VolumeID]time.Time{}
+	}
+	maps.DeleteFunc(m.filled, func(_ cluster.VolumeID, at time.Time) bool { return time.Since(at) >= reportDelay })
+	m.filled[id] = time.Now()
+}
+
 // missing reports whether the node of a written volume has said that it lacks the data.
 func (m *volumeMemory) missing(st *cluster.State, v *cluster.Volume) bool {
 	m.mu.Lock()
-	r := m.reports[v.Node]
+	r, filled := m.reports[v.Node], m.filled[v.ID]
 	m.mu.Unlock()
-	if r == nil || r.Unknown {
+	if r == nil || r.Unknown || time.Since(filled) < reportDelay {
 		return false
 	}
 	if a := st.HolderOf(v); a != nil && a.Observed.State == cluster.AllocationHealthy && st.RefOf(v).Find(r.Held) < 0 {

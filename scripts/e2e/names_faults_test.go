@@ -22,8 +22,8 @@ func TestFaultNameIsTakenAgain(t *testing.T) {
 	f.measured(history, "blog")
 
 	advice := f.told("apps", "destroy", "-a", "blog", "--confirm", "blog")
-	contains(t, "the advice", advice, "paas apps create blog && paas volumes attach data /data -a blog --process worker",
-		"paas volumes restore data restored -a blog", "paas volumes destroy data -a blog")
+	contains(t, "the advice", advice, "paas apps create blog", "paas volumes attach data /data -a blog --process worker",
+		"paas volumes restore data NEW -a blog", "paas volumes destroy data -a blog")
 	contains(t, "the events", f.told("events"), "alert rule busy removed with app blog")
 	f.prints("first-owner", "logs", "-a", "blog", "--since", "1h")
 
