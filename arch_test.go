@@ -21,10 +21,11 @@ import (
 // what to do about it. An exception needs a reason in one of the tables below.
 
 // imports is who may import whom inside the house; a folder below another obeys
-// its top folder's row. "*" is everything.
+// its top folder's row. "*" is everything. Every package may import wait.
 var imports = map[string][]string{
 	"":          {"cli"},
 	"cluster":   {},
+	"wait":      {},
 	"identity":  {"cluster"},
 	"docker":    {"cluster"},
 	"store":     {"cluster", "identity"},
@@ -208,7 +209,7 @@ func TestImportsPointOneWay(t *testing.T) {
 			p := importPath(i)
 			if inner, ours := strings.CutPrefix(p, "paas/"); ours {
 				to, _, _ := strings.Cut(inner, "/")
-				if to != s.top && !slices.Contains(allowed, to) && !slices.Contains(allowed, "*") {
+				if to != s.top && to != "wait" && !slices.Contains(allowed, to) && !slices.Contains(allowed, "*") {
 					t.Errorf("%s: %s may not import %s: declare the interface you need where you call it, and let %s be handed in from above", s.at(i), s.top, p, to)
 				}
 				continue
@@ -263,11 +264,12 @@ func TestPackagesSayWhatTheyOwn(t *testing.T) {
 }
 
 func TestExportedNamesAreDocumented(t *testing.T) {
+	inInterface := interfaceMethods(t)
 	for _, s := range code(t) {
 		for _, d := range s.file.Decls {
 			switch d := d.(type) {
 			case *ast.FuncDecl:
-				if d.Name.IsExported() && d.Doc == nil && !excused(d) {
+				if d.Name.IsExported() && d.Doc == nil && !excused(d) && (d.Recv == nil || !inInterface[d.Name.Name]) {
 					t.Errorf("%s: %s has no comment: write its contract (units, zero value, errors), not its name again", s.at(d), d.Name)
 				}
 			case *ast.GenDecl:
@@ -275,6 +277,25 @@ func TestExportedNamesAreDocumented(t *testing.T) {
 			}
 		}
 	}
+}
+
+// interfaceMethods returns the names of the methods that the module's interfaces declare. The interface holds their
+// contract, so an implementation needs no comment that only names it.
+func interfaceMethods(t *testing.T) map[string]bool {
+	names := map[string]bool{}
+	for _, s := range code(t) {
+		ast.Inspect(s.file, func(n ast.Node) bool {
+			if i, ok := n.(*ast.InterfaceType); ok {
+				for _, m := range i.Methods.List {
+					for _, name := range m.Names {
+						names[name.Name] = true
+					}
+				}
+			}
+			return true
+		})
+	}
+	return names
 }
 
 // excused reports whether a method needs no comment: its type is not exported,

@@ -1,0 +1,2 @@
+// Package await lets tests wait for a condition. In a synctest bubble it waits in fake time.
+package await

@@ -1,0 +1,42 @@
+package wait
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+func TestSleepEndsWithItsContext(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		start := time.Now()
+		if err := Sleep(ctx, time.Second); err != nil || time.Since(start) != time.Second {
+			t.Errorf("Sleep(1s) = %v after %v", err, time.Since(start))
+		}
+		if err := Sleep(ctx, time.Hour); !errors.Is(err, context.DeadlineExceeded) || time.Since(start) != time.Minute {
+			t.Errorf("Sleep(1h) = %v after %v", err, time.Since(start))
+		}
+	})
+}
+
+func TestBackoffDoublesUpToItsLimit(t *testing.T) {
+	for failures, want := range map[int]time.Duration{
+		1: 100 * time.Millisecond, 2: 200 * time.Millisecond, 7: 5 * time.Second, 1000: 5 * time.Second,
+	} {
+		if got := Backoff(failures); got != want {
+			t.Errorf("Backoff(%d) = %v, want %v", failures, got, want)
+		}
+	}
+}
+
+func TestNotifyMergesSignals(t *testing.T) {
+	c := make(chan struct{}, 1)
+	Notify(c)
+	Notify(c)
+	if len(c) != 1 {
+		t.Errorf("%d signals are pending", len(c))
+	}
+}
