@@ -42,7 +42,7 @@ func (d *Draft) moveEvents(from, to AppName) {
 	}
 	it := d.s.events.tree.Root().Iterator()
 	for k, e, ok := it.Next(); ok; k, e, ok = it.Next() {
-		if e.App == from {
+		if e := e.(*Event); e.App == from {
 			now := *e
 			now.App = to
 			d.s.events = d.s.events.set(string(k), &now)

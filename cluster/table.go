@@ -8,13 +8,20 @@ import (
 
 // table is an immutable, sorted map from string keys to shared values. The zero
 // table is empty.
-type table[K ~string, V any] struct{ tree *iradix.Tree[*V] }
+//
+// All tables share one tree type. The compiler would otherwise instantiate the tree for each value type, in every
+// package that imports this one.
+type table[K ~string, V any] struct{ tree *iradix.Tree[any] }
 
 func (t table[K, V]) get(k K) (*V, bool) {
 	if t.tree == nil {
 		return nil, false
 	}
-	return t.tree.Get([]byte(k))
+	v, ok := t.tree.Get([]byte(k))
+	if !ok {
+		return nil, false
+	}
+	return v.(*V), true
 }
 
 func (t table[K, V]) len() int {
@@ -36,7 +43,7 @@ func (t table[K, V]) prefix(p string) iter.Seq[*V] {
 		it := t.tree.Root().Iterator()
 		it.SeekPrefix([]byte(p))
 		for _, v, ok := it.Next(); ok; _, v, ok = it.Next() {
-			if !yield(v) {
+			if !yield(v.(*V)) {
 				return
 			}
 		}
@@ -51,10 +58,10 @@ func (t table[K, V]) without(o table[K, V]) iter.Seq[*V] {
 		}
 		it := t.tree.Root().Iterator()
 		for k, v, ok := it.Next(); ok; k, v, ok = it.Next() {
-			if other, there := o.get(K(k)); there && other == v {
+			if other, there := o.get(K(k)); there && other == v.(*V) {
 				continue
 			}
-			if !yield(v) {
+			if !yield(v.(*V)) {
 				return
 			}
 		}
@@ -64,7 +71,7 @@ func (t table[K, V]) without(o table[K, V]) iter.Seq[*V] {
 func (t table[K, V]) set(k K, v *V) table[K, V] {
 	tree := t.tree
 	if tree == nil {
-		tree = iradix.New[*V]()
+		tree = iradix.New[any]()
 	}
 	tree, _, _ = tree.Insert([]byte(k), v)
 	return table[K, V]{tree}
