@@ -88,16 +88,16 @@ var longFiles = map[string]string{}
 // variables may be package-level although they are none of the kinds that
 // constantValue knows, "folder.name": reason.
 var variables = map[string]string{
-	"services.recipes":    "the embedded files, read once",
-	"api/mesh.encMode":    "an immutable CBOR mode; making one per message costs more than the message",
-	"api/mesh.decMode":    "an immutable CBOR mode; making one per message costs more than the message",
-	"store.encoding":      "an immutable CBOR mode: one encoding for log, snapshot and backup",
-	"store.commandTypes":  "the inverse of the registry, computed once and never written",
-	"store.decoding":      "an immutable CBOR mode: one encoding for log, snapshot and backup",
-	"cli.version":         "set by the linker (Makefile)",
-	"router/wire.classes": "a table of all bytes, computed once and never written",
-	"telemetry/quiet.set": "it has to be computed while packages are loaded: that is what the package is for",
-	"server.nobody":       "compared with when a token is unknown, never handed out",
+	"services.recipes":           "the embedded files, read once",
+	"api/mesh.encMode":           "an immutable CBOR mode; making one per message costs more than the message",
+	"api/mesh.decMode":           "an immutable CBOR mode; making one per message costs more than the message",
+	"store/codec.encoding":       "an immutable CBOR mode: one encoding for log, snapshot and backup",
+	"store/command.commandTypes": "the inverse of the registry, computed once and never written",
+	"store/codec.decoding":       "an immutable CBOR mode: one encoding for log, snapshot and backup",
+	"cli.version":                "set by the linker (Makefile)",
+	"router/wire.classes":        "a table of all bytes, computed once and never written",
+	"telemetry/quiet.set":        "it has to be computed while packages are loaded: that is what the package is for",
+	"server.nobody":              "compared with when a token is unknown, never handed out",
 }
 
 // bannedNames are drawers, not subjects.

@@ -12,7 +12,7 @@ import (
 	"paas/scheduler"
 	"paas/server/notify"
 	"paas/server/outgoing"
-	"paas/store"
+	"paas/store/command"
 )
 
 // The leader asks for the conditions of alerts every alertsEvery. What another
@@ -79,7 +79,7 @@ func (a *alerter) look(ctx context.Context, now time.Time) error {
 	if len(begun)+len(ended) == 0 || ctx.Err() != nil {
 		return nil
 	}
-	_, err := a.store.Propose(ctx, store.ChangeAlerts{By: store.By{Actor: "alerts", At: now}, Begun: begun, Ended: ended})
+	_, err := a.store.Propose(ctx, command.ChangeAlerts{By: command.By{Actor: "alerts", At: now}, Begun: begun, Ended: ended})
 	return err
 }
 

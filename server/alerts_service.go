@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/notify"
-	"paas/store"
+	"paas/store/command"
 )
 
 // foundShown limits the alerts that a check of a rule lists.
@@ -81,7 +81,7 @@ func (a *alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in a
 	if _, err := a.conditions(ctx, r.Query, time.Now().UTC(), back, step); cluster.KindOf(err) == cluster.KindInvalid {
 		return nil, err // any other error is about the stores, and not about the query
 	}
-	if _, err := a.store.Propose(ctx, store.SetAlertRule{By: a.by(ctx), Rule: r}); err != nil {
+	if _, err := a.store.Propose(ctx, command.SetAlertRule{By: a.by(ctx), Rule: r}); err != nil {
 		return nil, err
 	}
 	return &r, nil
@@ -92,7 +92,7 @@ func (a *alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, i
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := a.store.Propose(ctx, store.SwitchAlertRule{By: a.by(ctx), Name: name, Off: in.Off}); err != nil {
+	if _, err := a.store.Propose(ctx, command.SwitchAlertRule{By: a.by(ctx), Name: name, Off: in.Off}); err != nil {
 		return nil, err
 	}
 	return a.store.State().AlertRule(name)
@@ -103,7 +103,7 @@ func (a *alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) e
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	_, err := a.store.Propose(ctx, store.RemoveAlertRule{By: a.by(ctx), Name: name})
+	_, err := a.store.Propose(ctx, command.RemoveAlertRule{By: a.by(ctx), Name: name})
 	return err
 }
 
@@ -117,7 +117,7 @@ func (a *alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in 
 	if err := x.Validate(by.At); err != nil {
 		return nil, err
 	}
-	if _, err := a.store.Propose(ctx, store.SilenceAlerts{By: by, Silence: x}); err != nil {
+	if _, err := a.store.Propose(ctx, command.SilenceAlerts{By: by, Silence: x}); err != nil {
 		return nil, err
 	}
 	return &x, nil
@@ -175,7 +175,7 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	if was, err := s.store.State().AlertTarget(name); err == nil {
 		saved.Replaced = string(was.Kind) + ", " + was.Shown
 	}
-	if _, err := s.store.Propose(ctx, store.SetAlertTarget{By: by, Target: t}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetAlertTarget{By: by, Target: t}); err != nil {
 		return nil, err
 	}
 	s.retry(name)
@@ -187,7 +187,7 @@ func (s alertTargets) RemoveAlertTarget(ctx context.Context, name cluster.Target
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, store.RemoveAlertTarget{By: s.by(ctx), Name: name})
+	_, err := s.store.Propose(ctx, command.RemoveAlertTarget{By: s.by(ctx), Name: name})
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // configService implements api.ConfigService.
@@ -83,7 +83,7 @@ func (s *configService) ConfigValues(ctx context.Context, name cluster.AppName) 
 	for key, value := range open {
 		values[key] = value.Reveal()
 	}
-	_, err = s.store.Propose(ctx, store.Audit{By: s.by(ctx), Action: "config.revealed", App: name,
+	_, err = s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "config.revealed", App: name,
 		Text: fmt.Sprintf("all %d config values were read", len(values))})
 	if err != nil {
 		return nil, err // what cannot be audited is not shown
@@ -118,7 +118,7 @@ func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, 
 			return nil, cluster.Invalid("config", "%s cannot be set and unset at once", key)
 		}
 	}
-	return s.deployer.change(ctx, name, "a config change", func(_ *cluster.State, app *cluster.App) (store.Command, error) {
+	return s.deployer.change(ctx, name, "a config change", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		cmd, err := s.changes(app, in)
 		if err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
 			return nil, err
@@ -130,8 +130,8 @@ func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, 
 
 // changes keeps of a request what would change something: a value that is there
 // already makes no release.
-func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*store.ChangeConfig, error) {
-	cmd := &store.ChangeConfig{App: app.Name}
+func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*command.ChangeConfig, error) {
+	cmd := &command.ChangeConfig{App: app.Name}
 	have, err := s.unseal(app.Key(), app.Config)
 	if err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*store.C
 
 // recordReveal leaves a trace of who read a value.
 func (s *configService) recordReveal(ctx context.Context, app cluster.AppName, key string) error {
-	_, err := s.store.Propose(ctx, store.Audit{By: s.by(ctx), Action: "config.revealed", App: app, Target: key,
+	_, err := s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "config.revealed", App: app, Target: key,
 		Text: key + " was read"})
 	return err
 }

@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // appService implements api.AppService.
@@ -33,7 +33,7 @@ func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppI
 	if err := in.Name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, store.CreateApp{By: s.by(ctx), Name: in.Name, DeployBranch: in.DeployBranch}); err != nil {
+	if _, err := s.store.Propose(ctx, command.CreateApp{By: s.by(ctx), Name: in.Name, DeployBranch: in.DeployBranch}); err != nil {
 		return nil, err
 	}
 	app, err := s.store.State().App(in.Name)
@@ -63,7 +63,7 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 		}
 	}
 	if in.DeployBranch != nil || in.Folder != nil {
-		if _, err := s.store.Propose(ctx, store.UpdateApp{By: s.by(ctx), Name: name, DeployBranch: in.DeployBranch, Folder: in.Folder}); err != nil {
+		if _, err := s.store.Propose(ctx, command.UpdateApp{By: s.by(ctx), Name: name, DeployBranch: in.DeployBranch, Folder: in.Folder}); err != nil {
 			return nil, err
 		}
 	}
@@ -114,7 +114,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 	}
 	if !app.Destroying {
 		s.archives.saveLast(ctx, name)
-		if _, err := s.store.Propose(ctx, store.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
+		if _, err := s.store.Propose(ctx, command.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
 			return err
 		}
 		s.log.Info("app destroyed", "app", string(name))

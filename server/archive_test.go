@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // sourceArchive makes a gzipped tar of files.
@@ -37,6 +37,6 @@ func sourceArchive(t testing.TB, files map[string]string) io.Reader {
 // procfile is a source tree of one file.
 func procfile(text string) map[string]string { return map[string]string{"Procfile": text} }
 
-func startBuild(h *host, app cluster.AppName) store.Command {
-	return store.StartBuild{By: platform(), App: app, Node: h.server.self}
+func startBuild(h *host, app cluster.AppName) command.Command {
+	return command.StartBuild{By: platform(), App: app, Node: h.server.self}
 }

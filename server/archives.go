@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/server/outgoing"
-	"paas/store"
+	"paas/store/command"
 )
 
 // archives makes, copies, rehearses and expires backups while this server leads.
@@ -92,7 +92,7 @@ func (a *archives) key(ctx context.Context) (cluster.Redacted, error) {
 		}
 		sealed, err := a.sealer.Seal([]byte(key.Reveal()), backupKeyPurpose)
 		if err == nil {
-			_, err = a.store.Propose(ctx, store.SetBackupKey{By: platform(), Key: sealed})
+			_, err = a.store.Propose(ctx, command.SetBackupKey{By: platform(), Key: sealed})
 		}
 		if err != nil {
 			return "", err

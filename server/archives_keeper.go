@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -233,7 +233,7 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err := k.store.Propose(ctx, store.RemoveArchive{By: platform(), ID: k.id})
+	_, err := k.store.Propose(ctx, command.RemoveArchive{By: platform(), ID: k.id})
 	return err
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // rehearsalDue reports whether an archive that has backups is to be rehearsed.
@@ -55,7 +55,7 @@ func (k *archiveKeeper) rehearse(ctx context.Context) (result string, err error)
 		return "", ctx.Err()
 	}
 	by := k.by(ctx)
-	_, unrecorded := k.store.Propose(ctx, store.NoteRehearsal{By: by, ID: k.id, Backup: proven,
+	_, unrecorded := k.store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
 		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil, Result: cmp.Or(failureText(err), result)}})
 	return result, cmp.Or(err, unrecorded)
 }

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
-	"paas/store"
+	"paas/store/command"
 )
 
 // Archives implements api.BackupService.
@@ -102,7 +102,7 @@ func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cl
 		return nil, cluster.Conflict("data_backup", "no backup was made").Because("volume %s has no data yet", volume).WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && a.store.State().ArchiveOf(app, volume) == nil {
-		if _, err := a.store.Propose(ctx, store.KeepArchive{By: a.by(ctx), ID: cluster.ArchiveID(identity.NewID()), App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
+		if _, err := a.store.Propose(ctx, command.KeepArchive{By: a.by(ctx), ID: cluster.ArchiveID(identity.NewID()), App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
 			return nil, err
 		}
 	}
@@ -124,7 +124,7 @@ func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, e
 
 // SetBackupStorage implements api.BackupService.
 func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
-	set := store.SetBucket{By: a.by(ctx), Bucket: in.Bucket}
+	set := command.SetBucket{By: a.by(ctx), Bucket: in.Bucket}
 	if in.Bucket != nil {
 		bucket, err := a.openBucket(in.Bucket, in.Secret)
 		if err != nil {
@@ -150,7 +150,7 @@ func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) e
 
 // BackupKey implements api.BackupService.
 func (a *archives) BackupKey(ctx context.Context) (*api.BackupKey, error) {
-	if _, err := a.store.Propose(ctx, store.Audit{By: a.by(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
+	if _, err := a.store.Propose(ctx, command.Audit{By: a.by(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
 		return nil, err
 	}
 	key, err := a.key(ctx)

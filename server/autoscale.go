@@ -12,7 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // autoscaleEvery sets how often load is judged: as often as hosts report it.
@@ -79,7 +79,7 @@ func (a *autoscaler) Run(ctx context.Context) error {
 		now := time.Now()
 		a.loads.sweep(now)
 		for _, c := range a.decide(a.store.State(), now) {
-			c.By = store.By{Actor: "autoscaler", At: now.UTC()}
+			c.By = command.By{Actor: "autoscaler", At: now.UTC()}
 			if _, err := a.store.Propose(ctx, c); err != nil && ctx.Err() == nil {
 				a.log.Warn("number of replicas was not changed", "app", c.App, "type", c.Of, "err", err)
 			}
@@ -88,7 +88,7 @@ func (a *autoscaler) Run(ctx context.Context) error {
 }
 
 // decide returns what should change.
-func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []store.Rescale) {
+func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	known, routers := map[scaledType]bool{}, a.loads.hearsRouters(st, now)
@@ -115,7 +115,7 @@ func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []store.R
 			w.count = n
 			var want int
 			if want, w.why = a.want(st, key, &process, w, routers, now); want != n {
-				changes = append(changes, store.Rescale{App: app.Name, Of: t, Quantity: want, Why: w.why})
+				changes = append(changes, command.Rescale{App: app.Name, Of: t, Quantity: want, Why: w.why})
 			}
 		}
 	}
@@ -188,7 +188,7 @@ func (a *autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t c
 	if err := a.tryQuery(ctx, name, policy.Query); err != nil {
 		return nil, err
 	}
-	if _, err := a.store.Propose(ctx, store.SetAutoscale{By: a.by(ctx), App: name, Of: t, Policy: &policy}); err != nil {
+	if _, err := a.store.Propose(ctx, command.SetAutoscale{By: a.by(ctx), App: name, Of: t, Policy: &policy}); err != nil {
 		return nil, err
 	}
 	st := a.store.State()
@@ -212,6 +212,6 @@ func (a *autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 	if _, ok := app.Autoscale[t]; !ok {
 		return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, name).WithHint("see what is: paas autoscale -a " + string(name))
 	}
-	_, err = a.store.Propose(ctx, store.SetAutoscale{By: a.by(ctx), App: name, Of: t})
+	_, err = a.store.Propose(ctx, command.SetAutoscale{By: a.by(ctx), App: name, Of: t})
 	return err
 }

@@ -18,6 +18,7 @@ import (
 	"paas/identity"
 	"paas/server/git"
 	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -104,7 +105,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 	if err := enc.Close(); err != nil {
 		return err
 	}
-	if _, err := s.store.Propose(ctx, store.NoteBackup{By: s.by(ctx)}); err != nil {
+	if _, err := s.store.Propose(ctx, command.NoteBackup{By: s.by(ctx)}); err != nil {
 		s.log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
 	}
 	return nil

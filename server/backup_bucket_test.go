@@ -20,7 +20,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/scripts/heldport"
-	"paas/store"
+	"paas/store/command"
 )
 
 // fakeS3 serves the bucket "backups" from memory. It checks no signatures.
@@ -178,7 +178,7 @@ func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	before := fingerprint(h.server.store.State())
-	if _, err := h.server.store.Propose(t.Context(), store.NoteBackup{By: platform()}); err != nil || fingerprint(h.server.store.State()) != before {
+	if _, err := h.server.store.Propose(t.Context(), command.NoteBackup{By: platform()}); err != nil || fingerprint(h.server.store.State()) != before {
 		t.Errorf("a backup makes the next one due: %v", err)
 	}
 	if h.createApp("blog"); fingerprint(h.server.store.State()) == before {

@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // After a restore from the bucket, a volume is pending while it has an inherited archive and none of its own. That is
@@ -178,7 +178,7 @@ func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster
 			return a.refillVolume(ctx, v, refillName(x), backup) // the next pass sees the result
 		}
 	}
-	_, err = a.store.Propose(ctx, store.KeepArchive{By: platform(), ID: cluster.ArchiveID(identity.NewID()), App: app,
+	_, err = a.store.Propose(ctx, command.KeepArchive{By: platform(), ID: cluster.ArchiveID(identity.NewID()), App: app,
 		Volume: name, Scheduled: x.Inherited.Scheduled})
 	return err
 }
@@ -229,7 +229,7 @@ func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name 
 	if err := a.giveUp(ctx, lost); err != nil {
 		return err
 	}
-	if _, err := a.store.Propose(ctx, store.FinishVolume{By: platform(), App: app.Name, Name: name, Replaces: lost.Name}); err != nil {
+	if _, err := a.store.Propose(ctx, command.FinishVolume{By: platform(), App: app.Name, Name: name, Replaces: lost.Name}); err != nil {
 		return err
 	}
 	a.log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
@@ -252,9 +252,9 @@ func (a *archives) fillReplacement(ctx context.Context, app *cluster.App, lost *
 	if err != nil {
 		return err
 	}
-	var begin store.Command = store.BeginVolume{By: platform(), App: app.Name, Name: name, Node: node}
+	var begin command.Command = command.BeginVolume{By: platform(), App: app.Name, Name: name, Node: node}
 	if a.connected(lost.Node) { // the host is there without its data, and its replica has to stop
-		begin = store.BeginMove{By: platform(), App: app.Name, Name: lost.Name, To: name, Node: node}
+		begin = command.BeginMove{By: platform(), App: app.Name, Name: lost.Name, To: name, Node: node}
 	}
 	if _, err := a.store.Propose(ctx, begin); err != nil {
 		return err
@@ -294,7 +294,7 @@ func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
 	for _, phase := range []cluster.PairPhase{cluster.PairEnding, cluster.PairEnded} {
 		app, err := a.store.State().App(lost.App)
 		if err == nil && app.Pair != nil && app.Pair.Phase != phase {
-			_, err = a.store.Propose(ctx, store.MovePair{By: platform(), App: app.Name, Version: app.Pair.Version, Phase: phase})
+			_, err = a.store.Propose(ctx, command.MovePair{By: platform(), App: app.Name, Version: app.Pair.Version, Phase: phase})
 		}
 		if err != nil {
 			return err
@@ -314,7 +314,7 @@ func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
 		return fmt.Errorf("server %s has it and is down; start it, or remove it: paas nodes remove %[1]s --force", n.Name)
 	}
 	by := platform()
-	_, err := a.store.Propose(ctx, store.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
+	_, err := a.store.Propose(ctx, command.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
 	return err
 }
 
@@ -327,7 +327,7 @@ func (k *archiveKeeper) keepInherited(ctx context.Context) {
 			return k.shelf.Refresh(ctx)
 		}
 		k.announce(ctx, "backup.released", "", x.Volume, "this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
-		_, err := k.store.Propose(ctx, store.RemoveArchive{By: platform(), ID: k.id})
+		_, err := k.store.Propose(ctx, command.RemoveArchive{By: platform(), ID: k.id})
 		return err
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"paas/identity"
 	"paas/server/statebackup"
 	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -95,7 +96,7 @@ func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) 
 // announce records an event. If that fails, the log has it.
 func (c *control) announce(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	_, err := c.store.Propose(ctx, store.Audit{By: platform(), Action: action, App: app, Target: string(volume), Text: text})
+	_, err := c.store.Propose(ctx, command.Audit{By: platform(), Action: action, App: app, Target: string(volume), Text: text})
 	if err != nil && ctx.Err() == nil {
 		c.log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
 	}
@@ -188,7 +189,7 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	if p.newest = made; lacks != nil {
 		return lacks
 	}
-	if _, err := s.store.Propose(ctx, store.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
+	if _, err := s.store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
 		s.log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // gallery sends attacks and compares what the cluster knows before and after.
@@ -142,7 +142,7 @@ func newGallery(t *testing.T) *gallery {
 	})
 	once, id, hash := identity.NewToken()
 	token := cluster.Token{ID: id, Hash: hash, Name: "first login", Scope: cluster.ScopeAdmin, Once: true, CreatedAt: time.Now().UTC()}
-	if _, err := h.server.store.Propose(t.Context(), store.CreateToken{By: store.By{Actor: "tester", At: time.Now().UTC()}, Token: token}); err != nil {
+	if _, err := h.server.store.Propose(t.Context(), command.CreateToken{By: command.By{Actor: "tester", At: time.Now().UTC()}, Token: token}); err != nil {
 		t.Fatal(err)
 	}
 	r := &gallery{host: h, once: once, http: &http.Client{Transport: &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())},

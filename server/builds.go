@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // buildService implements api.BuildService.
@@ -69,7 +69,7 @@ func (s *buildService) CancelBuild(ctx context.Context, app cluster.AppName, id 
 	if s.cancelBuild(id) {
 		return nil
 	}
-	_, err = s.store.Propose(ctx, store.FinishBuild{By: s.by(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})
+	_, err = s.store.Propose(ctx, command.FinishBuild{By: s.by(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})
 	return err
 }
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -55,7 +55,7 @@ func (n *nodeCalls) StoreFile(ctx context.Context, key string, value []byte) err
 	if err != nil {
 		return err
 	}
-	_, err = n.store.Propose(ctx, store.PutFile{By: platform(), Key: key, Value: sealed})
+	_, err = n.store.Propose(ctx, command.PutFile{By: platform(), Key: key, Value: sealed})
 	return err
 }
 
@@ -64,7 +64,7 @@ func (n *nodeCalls) DeleteFile(ctx context.Context, key string) error {
 	if key == "" {
 		return cluster.Invalid("file", "no file is named")
 	}
-	_, err := n.store.Propose(ctx, store.DeleteFile{By: platform(), Key: key})
+	_, err := n.store.Propose(ctx, command.DeleteFile{By: platform(), Key: key})
 	return err
 }
 
@@ -86,9 +86,9 @@ func (n *nodeCalls) Lock(ctx context.Context, name, holder string, ttl time.Dura
 	if name == "" || holder == "" || ttl < 0 || ttl > maxLockTTL {
 		return cluster.Invalid("lock", "the lease cannot be given").Because("it needs a name, a holder, and lasts at most %s", maxLockTTL)
 	}
-	var cmd store.Command = store.AcquireLock{By: platform(), Name: name, Holder: holder, TTL: ttl}
+	var cmd command.Command = command.AcquireLock{By: platform(), Name: name, Holder: holder, TTL: ttl}
 	if ttl == 0 {
-		cmd = store.ReleaseLock{By: platform(), Name: name, Holder: holder}
+		cmd = command.ReleaseLock{By: platform(), Name: name, Holder: holder}
 	}
 	_, err := n.store.Propose(ctx, cmd)
 	return err

@@ -10,7 +10,7 @@ import (
 	people "paas/builder/plain"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // comparisons keep what routers counted of apps with a canary. Routers tell all that they saw
@@ -98,7 +98,7 @@ func (d *deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, i
 			WithHint("see what is deployed with: paas deployments -a " + string(app))
 	}
 	by := d.by(ctx)
-	_, err = d.store.Propose(ctx, store.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
+	_, err = d.store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
 		Deployments: []cluster.DeploymentUpdate{{ID: id, Canary: cluster.CanaryEnds, Verdict: "promoted by " + by.Actor}}}})
 	return err
 }

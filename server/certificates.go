@@ -7,7 +7,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // certificateService implements api.CertificateService.
@@ -44,7 +44,7 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 	if up.Key, err = s.sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, store.PutCertificate{By: s.by(ctx), Certificate: up.Certificate}); err != nil {
+	if _, err := s.store.Propose(ctx, command.PutCertificate{By: s.by(ctx), Certificate: up.Certificate}); err != nil {
 		return nil, err
 	}
 	kept, err := s.store.State().Certificate(up.ID)
@@ -56,7 +56,7 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 
 // RemoveCertificate implements api.CertificateService.
 func (s *certificateService) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
-	_, err := s.store.Propose(ctx, store.RemoveCertificate{By: s.by(ctx), ID: id})
+	_, err := s.store.Propose(ctx, command.RemoveCertificate{By: s.by(ctx), ID: id})
 	return err
 }
 

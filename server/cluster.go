@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/store"
+	"paas/store/codec"
 )
 
 // clusterService implements api.ClusterService.
@@ -90,7 +91,7 @@ func (s *clusterService) Export(ctx context.Context, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	data, err := store.Export(st)
+	data, err := codec.Export(st)
 	if err != nil {
 		return err
 	}

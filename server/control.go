@@ -14,6 +14,7 @@ import (
 	"paas/identity"
 	"paas/server/writecheck"
 	"paas/store"
+	"paas/store/command"
 )
 
 // cleanupTime bounds what is still written after the one who asked has gone.
@@ -44,8 +45,8 @@ type control struct {
 }
 
 // by says for the store who ctx acts for, and which request it is.
-func (c *control) by(ctx context.Context) store.By {
-	b := store.By{Actor: api.ActorFrom(ctx).Name, At: time.Now().UTC()}
+func (c *control) by(ctx context.Context) command.By {
+	b := command.By{Actor: api.ActorFrom(ctx).Name, At: time.Now().UTC()}
 	if b.Actor == "" {
 		b.Actor = "paas"
 	}
@@ -61,7 +62,7 @@ func asPlatform(ctx context.Context) context.Context {
 }
 
 // platform is by for changes that no request asked for.
-func platform() store.By { return store.By{Actor: "paas", At: time.Now().UTC()} }
+func platform() command.By { return command.By{Actor: "paas", At: time.Now().UTC()} }
 
 // read returns a state that holds every acknowledged write, or the newest local
 // one if the caller asked for that.

@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/notify"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -117,7 +117,7 @@ func (c *courier) deliver(ctx context.Context, n scheduler.News) {
 	if err != nil {
 		c.log.Warn("a target was not told of alerts and is told again later", "target", string(n.Target.Name), "err", err)
 	} else {
-		note := store.NoteAlertsTold{By: store.By{Actor: "alerts", At: time.Now().UTC()}, Target: n.Target.Name}
+		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: n.Target.Name}
 		for _, a := range n.Begun {
 			note.Begun = append(note.Begun, a.ID)
 		}
@@ -153,7 +153,7 @@ func targetPurpose(name cluster.TargetName) string { return "alert-target/" + st
 
 // note writes down what a target was told, here or at the server that leads now. It goes on
 // until one of them has it, or until a moment after this server is told to stop.
-func (c *courier) note(ctx context.Context, told store.NoteAlertsTold) {
+func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 	for failures := 1; ; failures++ {
 		err := c.noteOnce(ctx, told)
 		if err == nil {
@@ -167,7 +167,7 @@ func (c *courier) note(ctx context.Context, told store.NoteAlertsTold) {
 	}
 }
 
-func (c *courier) noteOnce(ctx context.Context, told store.NoteAlertsTold) error {
+func (c *courier) noteOnce(ctx context.Context, told command.NoteAlertsTold) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	leader, ok := c.store.Leader()
@@ -188,7 +188,7 @@ func (c *courier) noteOnce(ctx context.Context, told store.NoteAlertsTold) error
 
 // serveTold writes down what another server told a target before this one came to lead.
 func (c *courier) serveTold(w http.ResponseWriter, r *http.Request) {
-	var told store.NoteAlertsTold
+	var told command.NoteAlertsTold
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)
 	if err == nil {
 		_, err = c.store.Propose(r.Context(), told)

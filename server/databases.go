@@ -13,7 +13,7 @@ import (
 	"paas/identity"
 	"paas/scheduler"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // databaseService implements api.DatabaseService.
@@ -83,7 +83,7 @@ func (s *databaseService) creationTurn(ctx context.Context, r *report, name clus
 }
 
 // describeService checks a new service, and returns the command that records it and the job that starts it.
-func (s *databaseService) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create store.CreateService, j job, err error) {
+func (s *databaseService) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create command.CreateService, j job, err error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
 		return create, j, err
@@ -144,8 +144,8 @@ func standbyOf(in api.CreateService) string {
 }
 
 // createCommand checks a new service, and returns its command without actor and login.
-func createCommand(st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan) (c store.CreateService, err error) {
-	c = store.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != ""}
+func createCommand(st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan) (c command.CreateService, err error) {
+	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != ""}
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err
 	}
@@ -192,7 +192,7 @@ func (s *databaseService) undo(ctx context.Context, name cluster.AppName) error 
 	if err != nil || app.Service == nil || app.Current != 0 || st.ActiveDeployment(name) != nil {
 		return err
 	}
-	if _, err := s.store.Propose(ctx, store.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
+	if _, err := s.store.Propose(ctx, command.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
 		return err
 	}
 	err = s.until(ctx, func(st *cluster.State) (bool, error) {
@@ -204,7 +204,7 @@ func (s *databaseService) undo(ctx context.Context, name cluster.AppName) error 
 	}
 	volume, err := s.store.State().Volume(name, app.Service.Volume())
 	if err == nil && !volume.Written {
-		_, err = s.store.Propose(ctx, store.DestroyVolume{By: s.by(ctx), App: name, Name: volume.Name})
+		_, err = s.store.Propose(ctx, command.DestroyVolume{By: s.by(ctx), App: name, Name: volume.Name})
 	}
 	return err
 }
@@ -215,7 +215,7 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 	if err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, "a change of plan", func(st *cluster.State, app *cluster.App) (store.Command, error) {
+	return s.change(ctx, name, "a change of plan", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		if err := app.IsService(); err != nil {
 			return nil, err
 		}
@@ -226,7 +226,7 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 		if err := roomFor(st, name, *app.Service, plan); err != nil {
 			return nil, err
 		}
-		next := store.CreateRelease{By: s.by(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
+		next := command.CreateRelease{By: s.by(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
 		err = s.asService(&next, app, plan, "")
 		if plan.MemoryBytes < services.PlanOf(*app.Service, now).MemoryBytes {
 			next.Rollout.MinHealthy = plan.FillTime()
@@ -258,7 +258,7 @@ func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 }
 
 // roomForRollback is roomFor if a rollback gives a service an earlier plan.
-func roomForRollback(st *cluster.State, c store.Rollback) error {
+func roomForRollback(st *cluster.State, c command.Rollback) error {
 	app, _ := st.App(c.App)
 	release, _ := c.Target(st) // the command itself says why there is none
 	if release == nil || app.Service == nil {
@@ -268,7 +268,7 @@ func roomForRollback(st *cluster.State, c store.Rollback) error {
 }
 
 // asService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
-func (c *control) asService(release *store.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
+func (c *control) asService(release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"paas/server/pairs"
 	"paas/services"
 	"paas/services/failover"
-	"paas/store"
+	"paas/store/command"
 )
 
 // takeOverPatience is how long a request waits for a failover on hosts of normal speed. The failover continues after it.
@@ -61,7 +61,7 @@ func (s *databaseService) reachable(app *cluster.App, t cluster.ProcessType) boo
 
 func (s *databaseService) pauseFailover(ctx context.Context, name cluster.AppName, action string) (string, error) {
 	paused := action == api.StandbyPause
-	if _, err := s.store.Propose(ctx, store.PauseFailover{By: s.by(ctx), App: name, Paused: paused}); err != nil || !paused {
+	if _, err := s.store.Propose(ctx, command.PauseFailover{By: s.by(ctx), App: name, Paused: paused}); err != nil || !paused {
 		return fmt.Sprintf("%s fails over automatically", name), err
 	}
 	return fmt.Sprintf("automatic failover of %s is paused; to resume it: paas services fail-over %[1]s --resume", name), nil

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 func TestAnInterruptedRestoreOfAServiceIsRemoved(t *testing.T) {
@@ -12,7 +12,7 @@ func TestAnInterruptedRestoreOfAServiceIsRemoved(t *testing.T) {
 	h := newHost(t)
 	service := cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
 	for name, restore := range map[cluster.AppName]bool{"created": false, "restored": true} {
-		create := store.CreateService{By: platform(), Name: name, Service: service, Path: "/data", Restore: restore}
+		create := command.CreateService{By: platform(), Name: name, Service: service, Path: "/data", Restore: restore}
 		if _, err := h.server.store.Propose(t.Context(), create); err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // loginPurpose names no service, because both services of an upgrade have the same logins.
@@ -33,7 +33,7 @@ func (c *control) serviceURL(app *cluster.App, recipe *services.Recipe, host clu
 func (s *databaseService) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
 	app, recipe, err := serviceIn(s.store.State(), name)
 	if err == nil {
-		_, err = s.store.Propose(ctx, store.Audit{By: s.by(ctx), Action: "service.revealed", App: name, Text: "the URL with the password was read"})
+		_, err = s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "service.revealed", App: name, Text: "the URL with the password was read"})
 	}
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // restore creates a service from the backups of another one.
@@ -51,7 +51,7 @@ func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateS
 			err = backup.fill(ctx, r, v, image)
 		}
 		if err == nil {
-			_, err = s.store.Propose(ctx, store.FinishVolume{By: s.by(ctx), App: v.App, Name: v.Name})
+			_, err = s.store.Propose(ctx, command.FinishVolume{By: s.by(ctx), App: v.App, Name: v.Name})
 		}
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *databaseService) beginRestore(ctx context.Context, r *report, in api.Cr
 	if err != nil {
 		return nil, err
 	}
-	begin := store.BeginCopy{App: in.Name, Service: &create, Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
+	begin := command.BeginCopy{App: in.Name, Service: &create, Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
 		Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.plan.Name, Standby: standbyOf(in)}}
 	res, err := s.followCopy(ctx, r, begin, leave)
 	if err == nil {

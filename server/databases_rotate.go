@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // RotatePassword implements api.DatabaseService.
@@ -64,8 +64,8 @@ func (s *databaseService) retireLogin(ctx context.Context, r *report, name clust
 	return s.setLogins(ctx, name, []cluster.Login{next}, renewed)
 }
 
-func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login, renewed []store.RenewedValue) error {
-	if _, err := s.store.Propose(ctx, store.SetLogins{By: s.by(ctx), App: name, Logins: logins, Renewed: renewed}); err != nil {
+func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login, renewed []command.RenewedValue) error {
+	if _, err := s.store.Propose(ctx, command.SetLogins{By: s.by(ctx), App: name, Logins: logins, Renewed: renewed}); err != nil {
 		return err
 	}
 	return s.admitSoon(ctx, name)
@@ -73,7 +73,7 @@ func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, l
 
 // replaceLogin releases an app with the new login in every URL of its config that has the old one. People may have changed or copied the link's URL.
 func (s *databaseService) replaceLogin(ctx context.Context, r *report, name cluster.AppName, change loginChange) error {
-	res, err := s.change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (store.Command, error) {
+	res, err := s.change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		config, err := s.unseal(app.Key(), app.Config)
 		for key, value := range config {
 			if change.misses(value) {
@@ -85,7 +85,7 @@ func (s *databaseService) replaceLogin(ctx context.Context, r *report, name clus
 			return nil, err
 		}
 		sealed, err := s.seal(app.Key(), changed)
-		return store.ChangeConfig{By: s.by(ctx), App: name, Set: sealed}, err
+		return command.ChangeConfig{By: s.by(ctx), App: name, Set: sealed}, err
 	})
 	if err != nil || res.Deployment == "" {
 		return err
@@ -94,8 +94,8 @@ func (s *databaseService) replaceLogin(ctx context.Context, r *report, name clus
 }
 
 // renewedValues finds the old login in the kept releases of apps. Equal values share a box, because a rollback compares boxes.
-func (c *control) renewedValues(st *cluster.State, apps []cluster.AppName, change loginChange) ([]store.RenewedValue, error) {
-	var all []store.RenewedValue
+func (c *control) renewedValues(st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
+	var all []command.RenewedValue
 	for _, name := range apps {
 		app, err := st.App(name)
 		if err != nil {
@@ -122,7 +122,7 @@ func (c *control) renewedValues(st *cluster.State, apps []cluster.AppName, chang
 				}
 				if old := release.Config[key]; !seen[string(old.Box)] {
 					seen[string(old.Box)] = true
-					all = append(all, store.RenewedValue{App: name, Key: key, Old: old, New: value})
+					all = append(all, command.RenewedValue{App: name, Key: key, Old: old, New: value})
 				}
 			}
 		}

@@ -13,7 +13,7 @@ import (
 	"paas/scheduler"
 	"paas/services"
 	"paas/services/failover"
-	"paas/store"
+	"paas/store/command"
 )
 
 // ChangeStandby implements api.DatabaseService.
@@ -104,7 +104,7 @@ func (s *databaseService) addStandby(ctx context.Context, r *report, name cluste
 	if err != nil {
 		return err
 	}
-	if _, err := s.store.Propose(ctx, store.SetStandby{By: s.by(ctx), App: name, Node: node, Sync: in.Action == api.StandbySync}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetStandby{By: s.by(ctx), App: name, Node: node, Sync: in.Action == api.StandbySync}); err != nil {
 		return err
 	}
 	if servers := slices.DeleteFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool { return !n.Server }); len(servers) < 3 {

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // UpgradeService implements api.DatabaseService.
@@ -48,7 +48,7 @@ func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppNa
 }
 
 func (s *databaseService) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {
-	_, err := s.store.Propose(ctx, store.MoveUpgrade{By: s.by(ctx), App: name, From: from, To: to})
+	_, err := s.store.Propose(ctx, command.MoveUpgrade{By: s.by(ctx), App: name, From: from, To: to})
 	return err
 }
 
@@ -106,7 +106,7 @@ func (s *databaseService) beginUpgrade(ctx context.Context, r *report, app *clus
 		j.failed()
 		return "", err
 	}
-	if _, err := s.store.Propose(ctx, store.BeginUpgrade{By: s.by(ctx), App: old, New: next}); err != nil {
+	if _, err := s.store.Propose(ctx, command.BeginUpgrade{By: s.by(ctx), App: old, New: next}); err != nil {
 		return "", err
 	}
 	r.step("Copying %s to %s", old, next)
@@ -138,7 +138,7 @@ func (s *databaseService) switchUpgrade(ctx context.Context, r *report, from, to
 	if err := s.take(ctx, []upgradeStep{{from, services.Close, ""}, {from, services.Upgradable, ""}, {from, services.Drain, "3"}, {to, services.Takeover, ""}}); err != nil {
 		return "", err
 	}
-	_, err := s.store.Propose(ctx, store.MoveUpgrade{By: s.by(ctx), App: from, From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true})
+	_, err := s.store.Propose(ctx, command.MoveUpgrade{By: s.by(ctx), App: from, From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true})
 	return fmt.Sprintf("%s serves the apps after a pause of %.1f s; --switch goes back, and --finish allows changes of the schema again", to, time.Since(began).Seconds()), err
 }
 

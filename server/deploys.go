@@ -15,7 +15,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // deployer turns source and images into running releases.
@@ -152,7 +152,7 @@ func (d *deployer) CancelDeployment(ctx context.Context, app cluster.AppName, id
 		return cluster.Conflict("ended", "deployment %s cannot be cancelled", id).Because("it has %s already", x.State)
 	}
 	by := d.by(ctx)
-	_, err = d.store.Propose(ctx, store.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
+	_, err = d.store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
 		Deployments: []cluster.DeploymentUpdate{{ID: id, State: cluster.DeploymentCancelled,
 			Failure: &cluster.Failure{Code: "cancelled", Message: "cancelled by " + by.Actor}}}}})
 	return err
@@ -346,12 +346,12 @@ func (d *deployer) discard(dir string) {
 
 // release proposes the release. From here on the deployment does not depend on
 // its caller, so the proposal does not either.
-func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id cluster.BuildID, made *builder.Result) (store.Outcome, error) {
+func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id cluster.BuildID, made *builder.Result) (command.Outcome, error) {
 	ctx, cancel := aside(ctx)
 	defer cancel()
 	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
-		if _, err := d.store.Propose(ctx, store.UpdateApp{By: d.by(ctx), Name: j.app, DeployBranch: &b}); err != nil {
-			return store.Outcome{}, err
+		if _, err := d.store.Propose(ctx, command.UpdateApp{By: d.by(ctx), Name: j.app, DeployBranch: &b}); err != nil {
+			return command.Outcome{}, err
 		}
 	}
 	defaults := map[string]cluster.Redacted{}
@@ -362,18 +362,18 @@ func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id clus
 	}
 	sealed, err := d.seal(app.Key(), defaults)
 	if err != nil {
-		return store.Outcome{}, err
+		return command.Outcome{}, err
 	}
 	canary, err := wishOf(j.canary, made.Canary)
 	if err != nil {
-		return store.Outcome{}, err
+		return command.Outcome{}, err
 	}
-	release := store.CreateRelease{By: d.by(ctx), App: j.app, Description: describe(j), Build: id,
+	release := command.CreateRelease{By: d.by(ctx), App: j.app, Description: describe(j), Build: id,
 		Commit: j.commit, Image: made.Image, Processes: made.Processes, Rollout: made.Rollout,
 		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.push, Canary: canary, Pushed: j.kept, Prebuilt: j.image}
 	if app.Service != nil {
 		if err := d.asService(&release, app, *j.plan, j.peerPassword); err != nil {
-			return store.Outcome{}, err
+			return command.Outcome{}, err
 		}
 	}
 	out, err := d.store.Propose(ctx, release)

@@ -9,7 +9,7 @@ import (
 
 	"paas/builder"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // hashRE is a full commit hash, SHA-1 or SHA-256.
@@ -42,13 +42,13 @@ func (d *deployer) build(ctx context.Context, r *report, j job, app *cluster.App
 
 // startBuild records a build. Who goes away meanwhile must not leave one that
 // nobody knows of, so it is not their context that ends the wait.
-func (d *deployer) startBuild(ctx context.Context, j job) (store.Outcome, error) {
+func (d *deployer) startBuild(ctx context.Context, j job) (command.Outcome, error) {
 	if ctx.Err() != nil {
-		return store.Outcome{}, context.Cause(ctx)
+		return command.Outcome{}, context.Cause(ctx)
 	}
 	ctx, cancel := aside(ctx)
 	defer cancel()
-	return d.store.Propose(ctx, store.StartBuild{By: d.by(ctx), App: j.app, Commit: j.commit, Node: d.self})
+	return d.store.Propose(ctx, command.StartBuild{By: d.by(ctx), App: j.app, Commit: j.commit, Node: d.self})
 }
 
 func recordPhases(r *report, result *builder.Result, total time.Duration) {
@@ -120,7 +120,7 @@ func cancelled(err error) bool {
 
 // finishBuild records a build's end; it does not depend on who waits for it.
 func (d *deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, err error) error {
-	cmd := store.FinishBuild{ID: id, State: cluster.BuildSucceeded}
+	cmd := command.FinishBuild{ID: id, State: cluster.BuildSucceeded}
 	switch {
 	case err == nil:
 		cmd.Method, cmd.Reason, cmd.Image, cmd.Bases = result.Method, result.Reason, result.Image, result.Bases
@@ -195,7 +195,7 @@ func (d *deployer) interrupted(ctx context.Context, began time.Time) error {
 			if b.Node == d.self && b.CreatedAt.Before(began) {
 				why = "interrupted by a restart of the server"
 			}
-			_, err := d.store.Propose(ctx, store.FinishBuild{By: platform(), ID: b.ID, State: cluster.BuildFailed, Failure: why})
+			_, err := d.store.Propose(ctx, command.FinishBuild{By: platform(), ID: b.ID, State: cluster.BuildFailed, Failure: why})
 			if err != nil && cluster.KindOf(err) != cluster.KindNotFound {
 				return err
 			}

@@ -13,7 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -116,7 +116,7 @@ func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
 	ctx, cancel := aside(ctx)
 	defer cancel()
 	st := r.store.State()
-	_, err := r.store.Propose(ctx, store.ApplyPlan{By: platform(), Plan: cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{update}}})
+	_, err := r.store.Propose(ctx, command.ApplyPlan{By: platform(), Plan: cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{update}}})
 	if err != nil {
 		r.log.Warn("end of a release command was not recorded", "app", string(x.App), "deployment", string(x.ID), "err", err)
 	}
@@ -130,9 +130,9 @@ func (r *releaser) begin(ctx context.Context, x *cluster.Deployment) (begun bool
 	if !x.CommandAt.IsZero() {
 		return false, interrupted
 	}
-	_, err := r.store.Propose(ctx, store.BeginCommand{By: platform(), Deployment: x.ID})
+	_, err := r.store.Propose(ctx, command.BeginCommand{By: platform(), Deployment: x.ID})
 	var e *cluster.Error
-	if errors.As(err, &e) && e.Code == store.CodeCommandBegun {
+	if errors.As(err, &e) && e.Code == command.CodeCommandBegun {
 		return false, interrupted
 	}
 	return err == nil, nil

@@ -13,7 +13,7 @@ import (
 	"paas/issuance"
 	"paas/server/outgoing"
 	"paas/server/zones"
-	"paas/store"
+	"paas/store/command"
 )
 
 // The purposes bind the sealed parts of the DNS account to their places.
@@ -96,7 +96,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	if err := s.tryAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
 		return nil, no.Because("%v", err).WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) + ", then set it again")
 	}
-	if _, err := s.store.Propose(ctx, store.SetDNSAccount{By: s.by(ctx), Account: a}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetDNSAccount{By: s.by(ctx), Account: a}); err != nil {
 		return nil, err
 	}
 	return s.DNSAccount(ctx)
@@ -142,6 +142,6 @@ func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {
 	if st.DNSAccount() == nil {
 		return cluster.NotFound("dns_account", "the cluster has no DNS account").WithHint("set one: paas certs dns set cloudflare --secret -")
 	}
-	_, err = s.store.Propose(ctx, store.RemoveDNSAccount{By: s.by(ctx)})
+	_, err = s.store.Propose(ctx, command.RemoveDNSAccount{By: s.by(ctx)})
 	return err
 }

@@ -10,7 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // domainService implements api.DomainService.
@@ -80,7 +80,7 @@ func (s *domainService) AddDomain(ctx context.Context, name cluster.AppName, in 
 	if host == st.Settings().Domain || (under && !strings.Contains(label, ".")) {
 		return nil, reserved(st, name, host, label)
 	}
-	if _, err := s.store.Propose(ctx, store.AddDomain{By: s.by(ctx), Host: host, App: name, Redirect: cmp.Or(written(in.Redirect), in.Redirect)}); err != nil {
+	if _, err := s.store.Propose(ctx, command.AddDomain{By: s.by(ctx), Host: host, App: name, Redirect: cmp.Or(written(in.Redirect), in.Redirect)}); err != nil {
 		return nil, err
 	}
 	st = s.store.State()
@@ -119,7 +119,7 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 	if d, err := st.Domain(host); err != nil || d.App != name {
 		return noDomain(st, name, host)
 	}
-	_, err = s.store.Propose(ctx, store.RemoveDomain{By: s.by(ctx), Host: host, App: name})
+	_, err = s.store.Propose(ctx, command.RemoveDomain{By: s.by(ctx), Host: host, App: name})
 	return err
 }
 

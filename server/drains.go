@@ -17,7 +17,7 @@ import (
 	"paas/identity"
 	"paas/server/drain"
 	"paas/server/outgoing"
-	"paas/store"
+	"paas/store/command"
 	"paas/telemetry"
 )
 
@@ -289,7 +289,7 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	if d.Target, err = s.sealer.Seal(text, drainPurpose(d.Name)); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, store.AddDrain{By: s.by(ctx), Drain: d}); err != nil {
+	if _, err := s.store.Propose(ctx, command.AddDrain{By: s.by(ctx), Drain: d}); err != nil {
 		return nil, err
 	}
 	made, err := s.store.State().Drain(d.Name)
@@ -348,7 +348,7 @@ func (s *drainService) RemoveDrain(ctx context.Context, name cluster.DrainName) 
 	if _, err := s.own(ctx, name); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, store.RemoveDrain{By: s.by(ctx), Name: name})
+	_, err := s.store.Propose(ctx, command.RemoveDrain{By: s.by(ctx), Name: name})
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -131,7 +131,7 @@ func wrongCode(kind cluster.Kind, message string) *cluster.Error {
 func (s *peopleService) setCodes(ctx context.Context, u *cluster.User, p cluster.Proof, c *cluster.Codes) (*api.RecoveryCodes, error) {
 	codes, hashes := identity.NewRecoveryCodes()
 	c.Recovery = hashes
-	if _, err := s.store.Propose(ctx, store.SetCodes{By: s.by(ctx), Name: u.Name, Proof: p, Codes: c}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetCodes{By: s.by(ctx), Name: u.Name, Proof: p, Codes: c}); err != nil {
 		return nil, err
 	}
 	out := &api.RecoveryCodes{}
@@ -158,7 +158,7 @@ func (s *peopleService) TurnOffCodes(ctx context.Context, in api.Code) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, store.SetCodes{By: s.by(ctx), Name: u.Name, Proof: p})
+	_, err = s.store.Propose(ctx, command.SetCodes{By: s.by(ctx), Name: u.Name, Proof: p})
 	return err
 }
 
@@ -231,12 +231,14 @@ func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession)
 		return nil, err
 	}
 	if p == nil {
-		if _, err := s.store.Propose(ctx, store.Audit{By: s.by(ctx), Action: "user.wrongcode", Target: string(u.Name), Text: "wrong code after the right password of " + string(u.Name)}); err != nil {
+		if _, err := s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "user.wrongcode", Target: string(u.Name), Text: "wrong code after the right password of " + string(u.Name)}); err != nil {
 			return nil, err
 		}
 		return nil, wrongCode(cluster.KindUnauthenticated, "you are not logged in").WithHint("type what the app shows now, or a recovery code")
 	}
-	return s.session(ctx, u.Name, in.Name, func(by store.By, t cluster.Token) store.Command { return store.LogIn{By: by, Token: t, Proof: *p} })
+	return s.session(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
+		return command.LogIn{By: by, Token: t, Proof: *p}
+	})
 }
 
 // ResetLogin implements api.UserService.
@@ -244,7 +246,7 @@ func (s *peopleService) ResetLogin(ctx context.Context, name cluster.UserName) (
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, store.ResetLogin{By: s.by(ctx), Name: name, Keep: api.ActorFrom(ctx).Token}); err != nil {
+	if _, err := s.store.Propose(ctx, command.ResetLogin{By: s.by(ctx), Name: name, Keep: api.ActorFrom(ctx).Token}); err != nil {
 		return nil, err
 	}
 	return s.InviteUser(ctx, name)

@@ -13,7 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/git"
-	"paas/store"
+	"paas/store/command"
 )
 
 // copier keeps the repositories on this server's disk what the state says: their
@@ -316,11 +316,11 @@ func (c *copier) giveUp(ctx context.Context, app *cluster.App, repo string, why 
 	if len(moves) == 0 {
 		return why // the deployment under way has no way back into git: it is told when it ends
 	}
-	if _, err := c.store.Propose(ctx, store.MoveRefs{By: platform(), App: app.Name, Born: app.CreatedAt, Moves: moves}); err != nil {
+	if _, err := c.store.Propose(ctx, command.MoveRefs{By: platform(), App: app.Name, Born: app.CreatedAt, Moves: moves}); err != nil {
 		return err
 	}
 	c.log.Error("git history was lost, no server has it; push it again", "app", string(app.Name), "refs", len(moves), "err", why)
-	_, err = c.store.Propose(ctx, store.Audit{By: platform(), Action: "git.lost", App: app.Name, Target: string(app.Name),
+	_, err = c.store.Propose(ctx, command.Audit{By: platform(), Action: "git.lost", App: app.Name, Target: string(app.Name),
 		Text: fmt.Sprintf("%d branches or tags went back: no server has what was pushed to them", len(moves))})
 	return err
 }

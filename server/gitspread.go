@@ -12,7 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/git"
-	"paas/store"
+	"paas/store/command"
 )
 
 // spread returns when a majority of the servers that vote hold tips and everything
@@ -112,7 +112,7 @@ func (g *gitServer) acknowledge(ctx context.Context, app *cluster.App, p *push) 
 	}
 	ctx, cancel := aside(api.WithActor(ctx, p.actor))
 	defer cancel()
-	_, err = g.store.Propose(ctx, store.MoveRefs{By: g.by(ctx), App: app.Name, Born: app.CreatedAt, Moves: moves})
+	_, err = g.store.Propose(ctx, command.MoveRefs{By: g.by(ctx), App: app.Name, Born: app.CreatedAt, Moves: moves})
 	return err
 }
 
@@ -133,7 +133,7 @@ func (g *gitServer) adopt(ctx context.Context, app *cluster.App, repo string) er
 	if err := g.copies.spread(ctx, app, tipsOf(moves)); err != nil {
 		return err
 	}
-	_, err = g.store.Propose(ctx, store.MoveRefs{By: platform(), App: app.Name, Born: app.CreatedAt, Moves: moves})
+	_, err = g.store.Propose(ctx, command.MoveRefs{By: platform(), App: app.Name, Born: app.CreatedAt, Moves: moves})
 	return err
 }
 

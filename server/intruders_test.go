@@ -16,7 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // intruder is somebody who knocks at the port with a certificate, or with none.
@@ -49,7 +49,7 @@ func (h *host) intruders() []intruder {
 	}
 	for _, role := range []identity.Role{identity.RoleServer, identity.RoleAgent} {
 		removed := h.member(role)
-		if _, err := h.server.store.Propose(h.t.Context(), store.RemoveNode{By: platform(), ID: removed.ID, Until: time.Now().Add(time.Hour)}); err != nil {
+		if _, err := h.server.store.Propose(h.t.Context(), command.RemoveNode{By: platform(), ID: removed.ID, Until: time.Now().Add(time.Hour)}); err != nil {
 			h.t.Fatal(err)
 		}
 		all = append(all, intruder{fmt.Sprintf("a foreign %s", role), issue(foreign, role, time.Now()), nil},
@@ -211,7 +211,7 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 	}
 
 	began := time.Now()
-	if _, err := h.server.store.Propose(t.Context(), store.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
+	if _, err := h.server.store.Propose(t.Context(), command.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
 		t.Fatal(err)
 	}
 	select {

@@ -10,7 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/issuance"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -124,7 +124,7 @@ func (s *control) keep(ctx context.Context, key string, value any) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, store.PutFile{By: platform(), Key: key, Value: sealed})
+	_, err = s.store.Propose(ctx, command.PutFile{By: platform(), Key: key, Value: sealed})
 	return err
 }
 

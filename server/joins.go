@@ -10,7 +10,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -55,7 +55,7 @@ func (s *joinService) create(ctx context.Context, in api.CreateJoin) (*api.NewJo
 	id, secret, hash := identity.NewJoinSecret()
 	by := s.by(ctx)
 	j := cluster.Join{ID: id, Hash: hash, Server: in.Role == identity.RoleServer, CreatedAt: by.At, CreatedBy: by.Actor, ExpiresAt: by.At.Add(in.TTL)}
-	if _, err := s.store.Propose(ctx, store.CreateJoin{By: by, Join: j}); err != nil {
+	if _, err := s.store.Propose(ctx, command.CreateJoin{By: by, Join: j}); err != nil {
 		return nil, err
 	}
 	text := identity.JoinString{Addresses: s.servers(), Fingerprint: s.authority.Fingerprint(), ID: id, Secret: secret}
@@ -90,7 +90,7 @@ func (s *joinService) Joins(ctx context.Context) ([]cluster.Join, error) {
 
 // RevokeJoin implements api.JoinService.
 func (s *joinService) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
-	_, err := s.store.Propose(ctx, store.RevokeJoin{By: s.by(ctx), ID: id})
+	_, err := s.store.Propose(ctx, command.RevokeJoin{By: s.by(ctx), ID: id})
 	return err
 }
 
@@ -124,7 +124,7 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 		return nil, err
 	}
 	now := time.Now().UTC()
-	out, err := s.store.Propose(ctx, store.RedeemJoin{By: store.By{Actor: "join " + string(j.ID), At: now}, ID: j.ID, Key: key, Node: n})
+	out, err := s.store.Propose(ctx, command.RedeemJoin{By: command.By{Actor: "join " + string(j.ID), At: now}, ID: j.ID, Key: key, Node: n})
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,8 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/heldport"
-	"paas/store"
+	"paas/store/codec"
+	"paas/store/command"
 )
 
 // joinString makes a join string on h.
@@ -179,7 +180,7 @@ func (h *host) expiredJoin() identity.JoinString {
 	j := h.joinString(identity.RoleAgent)
 	id, secret, hash := identity.NewJoinSecret()
 	past := time.Now().UTC().Add(-2 * time.Hour)
-	if _, err := h.server.store.Propose(h.t.Context(), store.CreateJoin{By: store.By{Actor: "tester", At: past},
+	if _, err := h.server.store.Propose(h.t.Context(), command.CreateJoin{By: command.By{Actor: "tester", At: past},
 		Join: cluster.Join{ID: id, Hash: hash, ExpiresAt: past.Add(time.Hour)}}); err != nil {
 		h.t.Fatal(err)
 	}
@@ -212,7 +213,7 @@ func TestJoinStringsAreMadeWithinLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	export, err := store.Export(h.server.store.State())
+	export, err := codec.Export(h.server.store.State())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -91,7 +91,7 @@ func (f *fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (ne
 		if n.State == state {
 			continue
 		}
-		if _, err := f.store.Propose(ctx, store.SetNodeState{By: platform(), ID: n.ID, State: state}); err != nil {
+		if _, err := f.store.Propose(ctx, command.SetNodeState{By: platform(), ID: n.ID, State: state}); err != nil {
 			return next, err
 		}
 		if state == cluster.NodeDown {

@@ -8,7 +8,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // linkService implements api.LinkService.
@@ -23,7 +23,7 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).Because("that takes the role developer on both").
 			WithHint(fmt.Sprintf("ask an owner of %s for it: paas access add YOU -a %[1]s", in.To))
 	}
-	return s.change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (store.Command, error) {
+	return s.change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		to, err := st.App(in.To)
 		if err != nil {
 			return nil, err
@@ -39,7 +39,7 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 			return nil, err
 		}
 		sealed, err := s.seal(app.Key(), map[string]cluster.Redacted{variable: url})
-		return store.LinkApp{By: s.by(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable], Replace: in.Replace || config[variable] == url}, err
+		return command.LinkApp{By: s.by(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable], Replace: in.Replace || config[variable] == url}, err
 	})
 }
 
@@ -68,7 +68,7 @@ func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api
 	if err := to.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, "an unlink", func(*cluster.State, *cluster.App) (store.Command, error) {
-		return store.UnlinkApp{By: s.by(ctx), App: name, To: to}, nil
+	return s.change(ctx, name, "an unlink", func(*cluster.State, *cluster.App) (command.Command, error) {
+		return command.UnlinkApp{By: s.by(ctx), App: name, To: to}, nil
 	})
 }

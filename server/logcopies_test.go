@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/store"
+	"paas/store/command"
 )
 
 // left is a host of g that runs and is not at.
@@ -55,7 +56,7 @@ func TestBuildEndsWithTheLeadOfItsServer(t *testing.T) {
 		id = b.ID
 	}
 	// One that its server has no time to end.
-	silent, err := g[first].server.store.Propose(t.Context(), store.StartBuild{By: platform(), App: "blog", Node: g[first].server.self})
+	silent, err := g[first].server.store.Propose(t.Context(), command.StartBuild{By: platform(), App: "blog", Node: g[first].server.self})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +124,7 @@ func TestALogThatIsAwayIsNoStormOfQuestions(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	ctx, cancel := context.WithCancel(t.Context())
-	propose := func(c store.Command) store.Outcome {
+	propose := func(c command.Command) command.Outcome {
 		out, err := h.server.store.Propose(ctx, c)
 		if err != nil {
 			t.Fatal(err)
@@ -131,13 +132,13 @@ func TestALogThatIsAwayIsNoStormOfQuestions(t *testing.T) {
 		return out
 	}
 	away := cluster.Node{ID: "0000000000000001", Name: "away", Zone: "a", Server: true} // without an address: only the test's own copier finds it
-	propose(store.RegisterNode{By: platform(), Node: away})
+	propose(command.RegisterNode{By: platform(), Node: away})
 	if err := h.server.store.AddServer(ctx, away.ID, store.Learner); err != nil {
 		t.Fatal(err)
 	}
 	h.createApp("blog")
-	build := propose(store.StartBuild{By: platform(), App: "blog", Node: away.ID}).Build
-	propose(store.FinishBuild{By: platform(), ID: build, State: cluster.BuildFailed, Failure: "lost"})
+	build := propose(command.StartBuild{By: platform(), App: "blog", Node: away.ID}).Build
+	propose(command.FinishBuild{By: platform(), ID: build, State: cluster.BuildFailed, Failure: "lost"})
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -162,7 +163,7 @@ func TestALogThatIsAwayIsNoStormOfQuestions(t *testing.T) {
 	h.await("it is asked", func() bool { return asked.Load() > 0 })
 	for i := range 200 {
 		away.Name = "away-" + strconv.Itoa(i)
-		propose(store.RegisterNode{By: platform(), Node: away})
+		propose(command.RegisterNode{By: platform(), Node: away})
 	}
 	cancel()
 	running.Wait()

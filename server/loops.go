@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // leader runs what only the leading server does.
@@ -121,7 +121,7 @@ func (l *leader) runLoops(ctx context.Context) error {
 func (l *leader) prepare(ctx context.Context) error {
 	st := l.store.State()
 	if !st.Bootstrapped() {
-		if _, err := l.store.Propose(ctx, store.Bootstrap{By: platform(), Settings: l.trust.settings}); err != nil {
+		if _, err := l.store.Propose(ctx, command.Bootstrap{By: platform(), Settings: l.trust.settings}); err != nil {
 			return fmt.Errorf("bootstrap cluster: %w", err)
 		}
 		l.log.Info("cluster created", "cluster", string(l.trust.settings.ID))

@@ -6,12 +6,12 @@ import (
 	"fmt"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // findImage refuses to go back to a release whose image no server has, as after a restored backup:
 // it would only fail later.
-func (s *releaseService) findImage(ctx context.Context, c store.Rollback) error {
+func (s *releaseService) findImage(ctx context.Context, c command.Rollback) error {
 	st := s.store.State()
 	rel, err := c.Target(st)
 	if err != nil || rel.Image.Repository == "" {

@@ -5,7 +5,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // SetMaintenance implements api.TrafficService.
@@ -18,7 +18,7 @@ func (s *trafficService) SetMaintenance(ctx context.Context, name cluster.AppNam
 			return nil, err
 		}
 	}
-	if _, err := s.store.Propose(ctx, store.SetMaintenance{By: s.by(ctx), App: name, On: in.On, Page: in.Page}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetMaintenance{By: s.by(ctx), App: name, On: in.On, Page: in.Page}); err != nil {
 		return nil, err
 	}
 	return (&appService{control: s.control}).App(ctx, name)

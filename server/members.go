@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/store"
+	"paas/store/command"
 )
 
 // memberInterval is how often a server that is learning is asked how far it is.
@@ -108,7 +109,7 @@ func (m *members) upgrade(ctx context.Context, st *cluster.State) error {
 	if servers == 0 {
 		return nil // this server's own agent has yet to say hello
 	}
-	_, err := m.store.Propose(ctx, store.RaiseFeatureLevel{By: platform(), Level: cluster.FeatureLevel})
+	_, err := m.store.Propose(ctx, command.RaiseFeatureLevel{By: platform(), Level: cluster.FeatureLevel})
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // fleet hears the agents and tells them what they should have. It implements
@@ -52,13 +52,13 @@ func (f *fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	}
 	f.volumes.heard(n.ID, nil)
 	now := time.Now().UTC()
-	by := store.By{Actor: "agent " + n.Name, At: now}
+	by := command.By{Actor: "agent " + n.Name, At: now}
 	known, err := f.store.State().Node(n.ID)
 	if err != nil || !sameReport(known, &n) {
 		if err != nil {
 			n.CreatedAt = now
 		}
-		if _, err := f.store.Propose(ctx, store.RegisterNode{By: by, Node: n}); err != nil {
+		if _, err := f.store.Propose(ctx, command.RegisterNode{By: by, Node: n}); err != nil {
 			return mesh.Welcome{}, err
 		}
 	}
@@ -78,7 +78,7 @@ func sameReport(a, b *cluster.Node) bool {
 
 // NodeObserved implements mesh.NodeEvents.
 func (f *fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
-	by := store.By{Actor: "agent " + nodeName(f.store.State(), node), At: time.Now().UTC()}
+	by := command.By{Actor: "agent " + nodeName(f.store.State(), node), At: time.Now().UTC()}
 	if err := f.observe(ctx, by, node, news.Observed); err != nil {
 		return err
 	}
@@ -86,22 +86,22 @@ func (f *fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 }
 
 // lose proposes the end of destroyed volumes that nothing is left of.
-func (f *fleet) lose(ctx context.Context, by store.By, node cluster.NodeID, gone []cluster.VolumeID) error {
+func (f *fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
 	awaited := slices.ContainsFunc(f.store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
 	if !awaited {
 		return nil
 	}
 	f.volumes.removed(f.store.State(), node, gone)
-	_, err := f.store.Propose(ctx, store.ForgetVolumes{By: by, Node: node, Volumes: gone})
+	_, err := f.store.Propose(ctx, command.ForgetVolumes{By: by, Node: node, Volumes: gone})
 	return err
 }
 
 // observe proposes what is new. Evidence is kept first: whoever sees the
 // observation in the state finds it.
-func (f *fleet) observe(ctx context.Context, by store.By, node cluster.NodeID, observed []mesh.Observed) error {
+func (f *fleet) observe(ctx context.Context, by command.By, node cluster.NodeID, observed []mesh.Observed) error {
 	st := f.store.State()
 	var own []mesh.Observed
-	var news []store.AllocationObservation
+	var news []command.AllocationObservation
 	for _, o := range observed {
 		a, err := st.Allocation(o.ID)
 		if err != nil || a.Node != node {
@@ -109,14 +109,14 @@ func (f *fleet) observe(ctx context.Context, by store.By, node cluster.NodeID, o
 		}
 		own = append(own, o)
 		if !sameObservation(a.Observed, o.Observation) {
-			news = append(news, store.AllocationObservation{ID: o.ID, Observation: o.Observation})
+			news = append(news, command.AllocationObservation{ID: o.ID, Observation: o.Observation})
 		}
 	}
 	f.evidence.keep(node, own)
 	if len(news) == 0 {
 		return nil
 	}
-	_, err := f.store.Propose(ctx, store.Observe{By: by, Node: node, Observations: news})
+	_, err := f.store.Propose(ctx, command.Observe{By: by, Node: node, Observations: news})
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/store"
+	"paas/store/command"
 )
 
 // nodeService implements api.NodeService.
@@ -118,12 +119,12 @@ func (s *nodeService) UpdateNode(ctx context.Context, ref string, in api.UpdateN
 	if err != nil {
 		return nil, err
 	}
-	var changes []store.Command
+	var changes []command.Command
 	if len(in.SetLabels)+len(in.UnsetLabels) > 0 {
-		changes = append(changes, store.LabelNode{By: s.by(ctx), ID: n.ID, Set: in.SetLabels, Unset: in.UnsetLabels})
+		changes = append(changes, command.LabelNode{By: s.by(ctx), ID: n.ID, Set: in.SetLabels, Unset: in.UnsetLabels})
 	}
 	if in.Schedule != cluster.ScheduleUnknown {
-		changes = append(changes, store.ScheduleNode{By: s.by(ctx), ID: n.ID, Schedule: in.Schedule})
+		changes = append(changes, command.ScheduleNode{By: s.by(ctx), ID: n.ID, Schedule: in.Schedule})
 	}
 	if len(changes) == 0 {
 		return nil, cluster.Invalid("node", "nothing of node %s is to be changed", n.Name).WithHint("say what: paas nodes cordon, drain, uncordon or label")
@@ -152,7 +153,7 @@ func (s *nodeService) RemoveNode(ctx context.Context, ref string, in api.RemoveN
 	by := s.by(ctx)
 	// A certificate that was signed a moment ago by another leader's clock counts, too.
 	until := by.At.Add(identity.NodeLife + identity.NodeSkew)
-	if _, err := s.store.Propose(ctx, store.RemoveNode{By: by, ID: n.ID, Until: until, Force: in.Force}); err != nil {
+	if _, err := s.store.Propose(ctx, command.RemoveNode{By: by, ID: n.ID, Until: until, Force: in.Force}); err != nil {
 		return nil, err
 	}
 	info := s.info(n)

@@ -17,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/store"
+	"paas/store/command"
 )
 
 func TestNodeGoesDownAndComesBack(t *testing.T) {
@@ -326,7 +327,7 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 	h := newHost(t)
 	f := h.server.leader.fleet
 	n := cluster.Node{ID: "0000000000000001", Name: "gone", Zone: "a", Router: true}
-	if _, err := h.server.store.Propose(t.Context(), store.RegisterNode{By: platform(), Node: n}); err != nil {
+	if _, err := h.server.store.Propose(t.Context(), command.RegisterNode{By: platform(), Node: n}); err != nil {
 		t.Fatal(err)
 	}
 	h.await("the router is heard", func() bool { // a pass over the state before forgets it as a stranger
@@ -336,7 +337,7 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 		}
 		return len(f.silent()) == 1
 	})
-	if _, err := h.server.store.Propose(t.Context(), store.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true}); err != nil {
+	if _, err := h.server.store.Propose(t.Context(), command.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true}); err != nil {
 		t.Fatal(err)
 	}
 	h.await("nothing is left of it", func() bool { return len(f.silent()) == 0 && f.heardAt(n.ID).IsZero() })

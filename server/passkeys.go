@@ -17,7 +17,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // A person has passkeyWait to answer a question with a passkey.
@@ -164,7 +164,7 @@ func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api
 		return nil, wrong.Wrap(err)
 	}
 	p := cluster.Proof{Passkey: answer.RawID, AskedAt: q.AskedAt}
-	return s.session(ctx, owner.Name, in.Name, func(by store.By, t cluster.Token) store.Command { return store.LogIn{By: by, Token: t, Proof: p} })
+	return s.session(ctx, owner.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.LogIn{By: by, Token: t, Proof: p} })
 }
 
 // ownerOf returns the person with a passkey, or nil.
@@ -225,7 +225,7 @@ func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error
 	if err != nil {
 		return refused.Wrap(err)
 	}
-	_, err = s.store.Propose(ctx, store.AddPasskey{By: s.by(ctx), Name: u.Name,
+	_, err = s.store.Propose(ctx, command.AddPasskey{By: s.by(ctx), Name: u.Name,
 		Passkey: cluster.Passkey{ID: made.ID, Name: in.Name, Host: q.host, PublicKey: made.PublicKey, Synced: made.Flags.BackupEligible}})
 	return err
 }
@@ -243,6 +243,6 @@ func (s *peopleService) RemovePasskey(ctx context.Context, id string) error {
 	if err != nil {
 		return cluster.Invalid("passkey", "no passkey is removed").Because("this is no passkey's ID")
 	}
-	_, err = s.store.Propose(ctx, store.RemovePasskey{By: s.by(ctx), Name: u.Name, ID: raw})
+	_, err = s.store.Propose(ctx, command.RemovePasskey{By: s.by(ctx), Name: u.Name, ID: raw})
 	return err
 }

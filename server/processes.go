@@ -10,7 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // processService implements api.ProcessService.
@@ -89,7 +89,7 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 	if err := fits(st, app, quantities); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, store.Scale{By: s.by(ctx), App: name, Quantities: quantities}); err != nil {
+	if _, err := s.store.Propose(ctx, command.Scale{By: s.by(ctx), App: name, Quantities: quantities}); err != nil {
 		return nil, err
 	}
 	st = s.store.State()
@@ -210,6 +210,6 @@ func (s *processService) Restart(ctx context.Context, name cluster.AppName, in a
 	if err := restartable(st, app, in.Types); err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, store.Restart{By: s.by(ctx), App: name, Types: in.Types})
+	_, err = s.store.Propose(ctx, command.Restart{By: s.by(ctx), App: name, Types: in.Types})
 	return err
 }

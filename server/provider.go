@@ -9,7 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // providerPurpose binds a client's secret to the provider that it is for.
@@ -96,7 +96,7 @@ func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*a
 	case old != nil && old.Issuer == p.Issuer && old.ClientID == p.ClientID:
 		p.ClientSecret = old.ClientSecret
 	}
-	if _, err := s.store.Propose(ctx, store.SetProvider{By: s.by(ctx), Provider: p}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetProvider{By: s.by(ctx), Provider: p}); err != nil {
 		return nil, err
 	}
 	return s.Provider(ctx)
@@ -131,6 +131,6 @@ func (s *peopleService) RemoveProvider(ctx context.Context) error {
 	if _, err := providerOf(st); err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, store.RemoveProvider{By: s.by(ctx)})
+	_, err = s.store.Propose(ctx, command.RemoveProvider{By: s.by(ctx)})
 	return err
 }

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/store"
+	"paas/store/command"
 )
 
 // Recover makes the server whose data directory is dir the only server of its
@@ -134,7 +135,7 @@ func (l *leader) dismiss(ctx context.Context) error {
 		if !n.Server || n.ID == l.self {
 			continue
 		}
-		if _, err := l.store.Propose(ctx, store.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(identity.NodeLife).UTC(), Force: true}); err != nil {
+		if _, err := l.store.Propose(ctx, command.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(identity.NodeLife).UTC(), Force: true}); err != nil {
 			return fmt.Errorf("remove lost server %s: %w", n.ID, err)
 		}
 		l.log.Warn("server was removed: this one was recovered without it", "node", n.Name)

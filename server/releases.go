@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // releasesShown is how many releases a list has if nobody says how many.
@@ -56,7 +56,7 @@ func (s *releaseService) Rollback(ctx context.Context, app cluster.AppName, in a
 		return nil, err
 	}
 	defer leave()
-	change := store.Rollback{By: s.by(ctx), App: app, To: in.To, Again: in.Again}
+	change := command.Rollback{By: s.by(ctx), App: app, To: in.To, Again: in.Again}
 	if err := s.findImage(ctx, change); err != nil {
 		return nil, err
 	}

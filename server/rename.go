@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // RenameApp implements api.AppService.
@@ -28,7 +28,7 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	if err := s.idle(ctx, name, t); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, store.RenameApp{By: s.by(ctx), Name: name, To: in.Name}); err != nil {
+	if _, err := s.store.Propose(ctx, command.RenameApp{By: s.by(ctx), Name: name, To: in.Name}); err != nil {
 		return nil, err
 	}
 	s.log.Info("app renamed", "app", string(in.Name), "before", string(name))

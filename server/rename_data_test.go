@@ -6,15 +6,15 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 func TestARenameTakesNoDataOfOthers(t *testing.T) {
 	h := newHost(t)
 	h.createApp("blog")
 	h.createApp("shop")
-	by := store.By{Actor: "ann", At: time.Now()}
-	if _, err := h.server.store.Propose(t.Context(), store.CreateVolume{By: by, App: "shop", Name: "orders"}); err != nil {
+	by := command.By{Actor: "ann", At: time.Now()}
+	if _, err := h.server.store.Propose(t.Context(), command.CreateVolume{By: by, App: "shop", Name: "orders"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.client.DestroyApp(t.Context(), "shop", "shop"); err != nil {

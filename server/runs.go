@@ -15,7 +15,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // errRunStopped is the cause of a one-off command's end when a person asked for it.
@@ -115,7 +115,7 @@ func endOfRun(ctx context.Context, instance string, code int, err error) string 
 func (r *runs) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
 	ctx, cancel := aside(ctx)
 	defer cancel()
-	if _, err := r.store.Propose(ctx, store.Audit{By: platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
+	if _, err := r.store.Propose(ctx, command.Audit{By: platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
 		r.log.Warn("end of a one-off command was not recorded", "app", string(run.App), "instance", run.Instance, "err", err)
 	}
 }

@@ -7,7 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // scheduleInterval is the least time between two passes: a burst of observations
@@ -44,7 +44,7 @@ func (p *planner) Run(ctx context.Context) error {
 				futile = 0
 			}
 			last = plan
-			if _, err := p.store.Propose(ctx, store.ApplyPlan{By: store.By{Actor: "scheduler", At: time.Now().UTC()}, Plan: plan}); err != nil {
+			if _, err := p.store.Propose(ctx, command.ApplyPlan{By: command.By{Actor: "scheduler", At: time.Now().UTC()}, Plan: plan}); err != nil {
 				futile++
 				if ctx.Err() == nil {
 					p.log.Warn("plan was not committed", "err", err)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // TestARolloutThatNobodyLedIsNotLate: its last step forward was an hour ago, and
@@ -16,8 +16,8 @@ func TestARolloutThatNobodyLedIsNotLate(t *testing.T) {
 	h.createApp("blog")
 	h.mustDeploy("blog", procfile("web: ok\n"))
 	h.mustDeploy("blog", procfile("web: ok # again\n"))
-	hourAgo := store.By{Actor: "tester", At: time.Now().Add(-time.Hour).UTC()}
-	if _, err := h.server.store.Propose(t.Context(), store.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
+	hourAgo := command.By{Actor: "tester", At: time.Now().Add(-time.Hour).UTC()}
+	if _, err := h.server.store.Propose(t.Context(), command.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if x := h.deployment("blog"); x.State != cluster.DeploymentSucceeded {

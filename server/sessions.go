@@ -8,7 +8,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // Login implements api.SessionService.
@@ -28,7 +28,7 @@ func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, 
 	}
 	t := cluster.Token{ID: id, Hash: hash, Name: in.Name, Scope: actor.Scope, Apps: actor.Apps, Session: in.Session,
 		CreatedAt: now, CreatedBy: actor.Name, ExpiresAt: now.Add(life)}
-	if _, err := s.store.Propose(ctx, store.ExchangeToken{By: s.by(ctx), Once: actor.Token, Token: t}); err != nil {
+	if _, err := s.store.Propose(ctx, command.ExchangeToken{By: s.by(ctx), Once: actor.Token, Token: t}); err != nil {
 		return nil, err
 	}
 	made, err := s.store.State().Token(id) // the one-time token may have bounded it

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/signin"
-	"paas/store"
+	"paas/store/command"
 )
 
 // ticketProvider is a question that a browser carries to the provider and back.
@@ -106,7 +106,7 @@ func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster
 	ctx = api.WithActor(ctx, api.Actor{Name: string(name), User: name})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
-	c := store.SignIn{By: s.by(ctx), Name: name, Account: account, Rights: rights, Groups: who.Groups,
+	c := command.SignIn{By: s.by(ctx), Name: name, Account: account, Rights: rights, Groups: who.Groups,
 		Token: cluster.Token{ID: id, Hash: hash, Name: browser, Scope: cluster.ScopeAdmin, User: name, Session: true, CreatedAt: now, CreatedBy: string(name), ExpiresAt: now.Add(p.Session)}}
 	if cluster.ValidateLine("full name", who.Name) == nil {
 		c.FullName = who.Name

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // spaces is how full the nodes' file systems are, as their agents last said: memory
@@ -185,7 +185,7 @@ func (w *diskWatch) tell(ctx context.Context, told map[spaceKey]toldLevels) erro
 				continue
 			}
 			text := fmt.Sprintf("disk of node %s at %s is %s", n.Name, s.Path, s)
-			if _, err := w.store.Propose(ctx, store.Audit{By: platform(), Action: "disk." + s.Level.String(), Target: n.Name, Text: text}); err != nil {
+			if _, err := w.store.Propose(ctx, command.Audit{By: platform(), Action: "disk." + s.Level.String(), Target: n.Name, Text: text}); err != nil {
 				return err
 			}
 			known.recorded = s.Level

@@ -10,7 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // disk is a file system of 100 GB with so much free.
@@ -147,7 +147,7 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(h.dir, "builds", buildLogName(out.Build)), []byte(strings.Repeat("output\n", 1000)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := h.server.store.Propose(t.Context(), store.FinishBuild{By: platform(), ID: out.Build, State: cluster.BuildFailed, Failure: "x"}); err != nil {
+		if _, err := h.server.store.Propose(t.Context(), command.FinishBuild{By: platform(), ID: out.Build, State: cluster.BuildFailed, Failure: "x"}); err != nil {
 			t.Fatal(err)
 		}
 		ids = append(ids, out.Build)

@@ -5,7 +5,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // Stop implements api.ProcessService.
@@ -19,7 +19,7 @@ func (s *processService) Stop(ctx context.Context, name cluster.AppName, in api.
 			return nil, err
 		}
 	}
-	if _, err := s.store.Propose(ctx, store.Stop{By: s.by(ctx), App: name, Types: in.Types, Start: in.Start}); err != nil {
+	if _, err := s.store.Propose(ctx, command.Stop{By: s.by(ctx), App: name, Types: in.Types, Start: in.Start}); err != nil {
 		return nil, err
 	}
 	st = s.store.State()

@@ -11,7 +11,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // processRun is the process type of one-off commands, for people: "run.4711".
@@ -126,7 +126,7 @@ func programOf(command []string) string {
 
 // audit leaves a trace of who did what where.
 func (s *terminalService) audit(ctx context.Context, action, what string, app cluster.AppName, instance string) error {
-	_, err := s.store.Propose(ctx, store.Audit{By: s.by(ctx), Action: action, App: app, Target: instance, Text: what + " " + instance})
+	_, err := s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: action, App: app, Target: instance, Text: what + " " + instance})
 	return err
 }
 

@@ -10,7 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -90,7 +90,7 @@ func tokenName(name string) error {
 func (s *tokenService) create(ctx context.Context, t cluster.Token) (*api.NewToken, error) {
 	text, id, hash := identity.NewToken()
 	t.ID, t.Hash = id, hash
-	if _, err := s.store.Propose(ctx, store.CreateToken{By: s.by(ctx), Token: t}); err != nil {
+	if _, err := s.store.Propose(ctx, command.CreateToken{By: s.by(ctx), Token: t}); err != nil {
 		return nil, err
 	}
 	return &api.NewToken{Token: t, Text: text}, nil
@@ -143,7 +143,7 @@ func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) erro
 }
 
 func (s *tokenService) revoke(ctx context.Context, id cluster.TokenID) error {
-	_, err := s.store.Propose(ctx, store.RevokeToken{By: s.by(ctx), ID: id})
+	_, err := s.store.Propose(ctx, command.RevokeToken{By: s.by(ctx), ID: id})
 	return err
 }
 
@@ -210,7 +210,7 @@ func (s *tokenService) forget(ctx context.Context) error {
 		st := s.store.State()
 		ids := forgettable(st, time.Now().Add(-expiredKept))
 		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelPeople {
-			if _, err := s.store.Propose(ctx, store.ForgetTokens{By: platform(), IDs: ids}); err != nil && ctx.Err() == nil {
+			if _, err := s.store.Propose(ctx, command.ForgetTokens{By: platform(), IDs: ids}); err != nil && ctx.Err() == nil {
 				s.log.Warn("expired tokens stay for another hour", "err", err)
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // trafficService implements api.TrafficService.
@@ -72,7 +72,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			return nil, err
 		}
 	}
-	if _, err := s.store.Propose(ctx, store.SetTraffic{By: s.by(ctx), App: name, Rules: &info.TrafficRules, Instead: &was}); err != nil {
+	if _, err := s.store.Propose(ctx, command.SetTraffic{By: s.by(ctx), App: name, Rules: &info.TrafficRules, Instead: &was}); err != nil {
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)

@@ -6,7 +6,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // turn waits until the app has no other change before this one and no deployment that
@@ -40,7 +40,7 @@ func (d *deployer) turn(ctx context.Context, r *report, app cluster.AppName, wha
 
 // change waits for the app's turn, and proposes the command that decide makes of the app as the change
 // before left it. No command means that nothing has to change.
-func (d *deployer) change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (store.Command, error)) (*api.DeployResult, error) {
+func (d *deployer) change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error)) (*api.DeployResult, error) {
 	if _, _, err := d.app(ctx, name); err != nil {
 		return nil, err
 	}

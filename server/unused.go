@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -33,7 +33,7 @@ func (u *unused) Run(ctx context.Context) error {
 	defer again.Stop()
 	for {
 		for _, place := range u.find(u.store.State(), time.Now()) {
-			if _, err := u.store.Propose(ctx, store.DeleteFile{By: platform(), Key: place}); err != nil && ctx.Err() == nil {
+			if _, err := u.store.Propose(ctx, command.DeleteFile{By: platform(), Key: place}); err != nil && ctx.Err() == nil {
 				u.log.Warn("unused certificate not deleted", "key", place, "err", err)
 			}
 		}

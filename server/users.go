@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/signin"
-	"paas/store"
+	"paas/store/command"
 )
 
 // An invitation works once within inviteLife.
@@ -65,7 +65,7 @@ func (s *peopleService) CreateUser(ctx context.Context, in api.CreateUser) (*api
 		return nil, cluster.Invalid("role", "user %s is not made", in.Name).Because("they could do nothing").
 			WithHint("give a role: paas users invite " + string(in.Name) + " --role developer")
 	}
-	return s.change(ctx, in.Name, store.CreateUser{By: s.by(ctx), User: u})
+	return s.change(ctx, in.Name, command.CreateUser{By: s.by(ctx), User: u})
 }
 
 // UpdateUser implements api.UserService.
@@ -73,11 +73,11 @@ func (s *peopleService) UpdateUser(ctx context.Context, name cluster.UserName, i
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, store.UpdateUser{By: s.by(ctx), Name: name, FullName: in.FullName, Role: in.Role, Apps: in.Apps, Unlink: in.Unlink})
+	return s.change(ctx, name, command.UpdateUser{By: s.by(ctx), Name: name, FullName: in.FullName, Role: in.Role, Apps: in.Apps, Unlink: in.Unlink})
 }
 
 // change proposes c and shows the person after it.
-func (s *peopleService) change(ctx context.Context, name cluster.UserName, c store.Command) (*api.UserInfo, error) {
+func (s *peopleService) change(ctx context.Context, name cluster.UserName, c command.Command) (*api.UserInfo, error) {
 	if _, err := s.store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (s *peopleService) RemoveUser(ctx context.Context, name cluster.UserName) e
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, store.RemoveUser{By: s.by(ctx), Name: name})
+	_, err := s.store.Propose(ctx, command.RemoveUser{By: s.by(ctx), Name: name})
 	return err
 }
 
@@ -131,7 +131,7 @@ func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession)
 	if u.Codes != nil {
 		return s.askFactor(u)
 	}
-	made, err := s.session(ctx, u.Name, in.Name, func(by store.By, t cluster.Token) store.Command { return store.CreateToken{By: by, Token: t} })
+	made, err := s.session(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.CreateToken{By: by, Token: t} })
 	if err != nil {
 		return nil, err
 	}
@@ -139,7 +139,7 @@ func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession)
 }
 
 // session logs a person in with the command that gets the token.
-func (s *peopleService) session(ctx context.Context, user cluster.UserName, name string, logIn func(store.By, cluster.Token) store.Command) (*api.NewToken, error) {
+func (s *peopleService) session(ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command) (*api.NewToken, error) {
 	ctx = api.WithActor(ctx, api.Actor{Name: string(user), User: user})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
@@ -174,7 +174,7 @@ func (s *peopleService) ChangePassword(ctx context.Context, in api.ChangePasswor
 	if err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, store.SetPassword{By: s.by(ctx), Name: u.Name, Hash: hash, Keep: actor.Token})
+	_, err = s.store.Propose(ctx, command.SetPassword{By: s.by(ctx), Name: u.Name, Hash: hash, Keep: actor.Token})
 	return err
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // Access implements api.AccessService.
@@ -62,5 +62,5 @@ func (s *peopleService) setRole(ctx context.Context, app cluster.AppName, name c
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, store.UpdateUser{By: s.by(ctx), Name: name, Apps: map[cluster.AppName]cluster.Role{app: role}})
+	return s.change(ctx, name, command.UpdateUser{By: s.by(ctx), Name: name, Apps: map[cluster.AppName]cluster.Role{app: role}})
 }

@@ -14,7 +14,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // invite lets a person in and returns their client, logged in with the invitation.
@@ -176,7 +176,7 @@ func TestExpiredTokensAreForgotten(t *testing.T) {
 	h := newHost(t)
 	long := time.Now().UTC().Add(-expiredKept - time.Hour)
 	for id, ends := range map[cluster.TokenID]time.Time{"000000000001": long, "000000000002": long.Add(2 * time.Hour)} {
-		c := store.CreateToken{By: store.By{Actor: "tester", At: long.Add(-time.Hour)}, Token: cluster.Token{ID: id, Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead, ExpiresAt: ends}}
+		c := command.CreateToken{By: command.By{Actor: "tester", At: long.Add(-time.Hour)}, Token: cluster.Token{ID: id, Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead, ExpiresAt: ends}}
 		if _, err := h.server.store.Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}

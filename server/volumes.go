@@ -7,7 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // volumeService implements api.VolumeService.
@@ -99,7 +99,7 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 			return nil, err
 		}
 	}
-	return s.change(ctx, app, in.Name, store.CreateVolume{By: s.by(ctx), App: app, Name: in.Name, Node: node})
+	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.by(ctx), App: app, Name: in.Name, Node: node})
 }
 
 // nodeNamed finds a node by its ID, or by its name if that is of one node only.
@@ -128,9 +128,9 @@ func nodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 }
 
 // change proposes c and returns the volume after it.
-func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cluster.VolumeName, c store.Command) (*api.VolumeInfo, error) {
+func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cluster.VolumeName, c command.Command) (*api.VolumeInfo, error) {
 	role := cluster.RoleDeveloper
-	if _, replaces := c.(store.AcceptVolumeLoss); replaces {
+	if _, replaces := c.(command.AcceptVolumeLoss); replaces {
 		role = cluster.RoleOperator
 	}
 	if err := mayUseVolume(ctx, s.store.State(), role, app, name); err != nil {
@@ -155,7 +155,7 @@ func (s *volumeService) AttachVolume(ctx context.Context, app cluster.AppName, n
 	if in.Process == "" {
 		in.Process = cluster.ProcessWeb
 	}
-	return s.change(ctx, app, name, store.AttachVolume{By: s.by(ctx), App: app, Name: name, Process: in.Process, Path: in.Path})
+	return s.change(ctx, app, name, command.AttachVolume{By: s.by(ctx), App: app, Name: name, Process: in.Process, Path: in.Path})
 }
 
 // DetachVolume implements api.VolumeService.
@@ -163,7 +163,7 @@ func (s *volumeService) DetachVolume(ctx context.Context, app cluster.AppName, n
 	if _, _, err := s.app(ctx, app); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, store.DetachVolume{By: s.by(ctx), App: app, Name: name})
+	_, err := s.store.Propose(ctx, command.DetachVolume{By: s.by(ctx), App: app, Name: name})
 	return err
 }
 
@@ -184,7 +184,7 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 		return cluster.Invalid("confirm", "volume %s is not destroyed", name).Because("the confirmation is not its name").
 			WithHint("repeat the name: paas volumes destroy " + string(name) + " -a " + string(app) + " --confirm " + string(name))
 	}
-	if _, err := s.store.Propose(ctx, store.DestroyVolume{By: s.by(ctx), App: app, Name: name}); err != nil {
+	if _, err := s.store.Propose(ctx, command.DestroyVolume{By: s.by(ctx), App: app, Name: name}); err != nil {
 		return err
 	}
 	s.log.Info("volume destroyed", "app", string(app), "volume", string(v.ID))

@@ -12,7 +12,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // A move, a clone or a restore is a cluster.VolumeCopy in the state. The request only records and follows it
@@ -70,7 +70,7 @@ func copyFailure(err error) string {
 func (c *control) endCopy(ctx context.Context, id cluster.CopyID, why string) error {
 	ctx, cancel := aside(ctx)
 	defer cancel()
-	_, err := c.store.Propose(ctx, store.EndCopy{By: c.by(ctx), ID: id, Why: why})
+	_, err := c.store.Propose(ctx, command.EndCopy{By: c.by(ctx), ID: id, Why: why})
 	return err
 }
 
@@ -141,7 +141,7 @@ func (a *archives) copyFiles(ctx context.Context, r *report, v *cluster.Volume) 
 
 // writeCopy calls write with an empty target, and marks that as complete if write succeeds. backup may be nil.
 func (c *control) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
-	attempt := store.AttemptCopy{By: c.by(ctx), ID: v.Copy.ID}
+	attempt := command.AttemptCopy{By: c.by(ctx), ID: v.Copy.ID}
 	if backup != nil {
 		attempt.Moment = backup.moment
 	}
@@ -158,7 +158,7 @@ func (c *control) writeCopy(ctx context.Context, v *cluster.Volume, backup *rest
 	c.volumes.noteFilled(target.ID)
 	ctx, cancel := aside(ctx) // the command's own effect cancels ctx
 	defer cancel()
-	_, err := c.store.Propose(ctx, store.FinishCopy{By: c.by(ctx), ID: v.Copy.ID, Volume: target.ID})
+	_, err := c.store.Propose(ctx, command.FinishCopy{By: c.by(ctx), ID: v.Copy.ID, Volume: target.ID})
 	return err
 }
 

@@ -11,7 +11,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
+	"paas/store/command"
 )
 
 // pendingCopy is a request whose first attempt hangs with a part of the data written.
@@ -180,7 +180,7 @@ func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
 	t.Parallel()
 	p := startServiceRestore(t)
 	p.other.agent.disk.write(p.target.ID, "all files")
-	if _, err := p.h.server.store.Propose(t.Context(), store.FinishCopy{By: platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
+	if _, err := p.h.server.store.Propose(t.Context(), command.FinishCopy{By: platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
 		t.Fatal(err)
 	}
 	p.changeLeader()
@@ -196,7 +196,7 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 	h, source, other := withTwoNodes(t, "web: ok\n")
 	h.agent.disk.write(source.ID, "all files")
 	a := &archives{scripts: scripts{h.server.control, h.server.front.sessions}}
-	clone := store.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
+	clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
 	for _, full := range []bool{true, false} {
 		other.agent.disk.with(func() { other.agent.disk.full = full })
@@ -227,7 +227,7 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 			p.wantError("another command cancelled it")
 		},
 		"web was started": func(p *pendingCopy) {
-			if _, err := p.h.server.store.Propose(p.h.t.Context(), store.Stop{By: platform(), App: "blog", Start: true}); err != nil {
+			if _, err := p.h.server.store.Propose(p.h.t.Context(), command.Stop{By: platform(), App: "blog", Start: true}); err != nil {
 				p.h.t.Fatal(err)
 			}
 			p.wantError("web was started")
@@ -268,7 +268,7 @@ func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {
 	h.agent.disk.write(lost.ID, "all files")
 	backUp(api.BackUpOn)
 	backUp(api.BackUpNow)
-	if _, err := h.server.store.Propose(ctx, store.AcceptVolumeLoss{By: platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
+	if _, err := h.server.store.Propose(ctx, command.AcceptVolumeLoss{By: platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
 		t.Fatal(err)
 	}
 	h.awaitVolume("data", "starts empty", inUse)

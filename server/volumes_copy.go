@@ -9,7 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // CopyVolume records a move, a clone or a restore, and follows it.
@@ -30,9 +30,9 @@ func (a *archives) CopyVolume(ctx context.Context, app cluster.AppName, name clu
 }
 
 // planCopy checks a copy, and returns the command that begins it. backup is nil unless it is a restore.
-func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin store.BeginCopy, backup *restoration, err error) {
+func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin command.BeginCopy, backup *restoration, err error) {
 	st := a.store.State()
-	begin = store.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
+	begin = command.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
 	source, err := copyable(st, app, name, in.Action)
 	if err != nil {
 		return begin, nil, err
@@ -57,9 +57,9 @@ func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName,
 }
 
 // copyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
-func (a *archives) copyInRequest(ctx context.Context, r *report, c store.BeginCopy, backup *restoration) (string, error) {
+func (a *archives) copyInRequest(ctx context.Context, r *report, c command.BeginCopy, backup *restoration) (string, error) {
 	defer a.volumes.copying(c.App, c.Name)()
-	if _, err := a.store.Propose(ctx, store.BeginVolume{By: a.by(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
+	if _, err := a.store.Propose(ctx, command.BeginVolume{By: a.by(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
 		return "", err
 	}
 	target, err := a.store.State().Volume(c.App, c.Name)
@@ -73,11 +73,11 @@ func (a *archives) copyInRequest(ctx context.Context, r *report, c store.BeginCo
 	ctx, cancel := aside(ctx)
 	defer cancel()
 	if err != nil {
-		_, _ = a.store.Propose(ctx, store.DestroyVolume{By: a.by(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
+		_, _ = a.store.Propose(ctx, command.DestroyVolume{By: a.by(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
 		return "", err
 	}
 	a.volumes.noteFilled(target.ID)
-	_, err = a.store.Propose(ctx, store.FinishVolume{By: a.by(ctx), App: c.App, Name: c.Name})
+	_, err = a.store.Propose(ctx, command.FinishVolume{By: a.by(ctx), App: c.App, Name: c.Name})
 	return copiedText(a.store.State(), target, c.Copy, backup), err
 }
 
@@ -145,6 +145,6 @@ func (c *control) rollBackCopy(ctx context.Context, target *cluster.Volume) erro
 	if v == nil || !v.Incomplete || v.Destroyed {
 		return nil
 	}
-	_, err := c.store.Propose(ctx, store.RollBackCopy{By: c.by(ctx), App: v.App, ID: v.ID})
+	_, err := c.store.Propose(ctx, command.RollBackCopy{By: c.by(ctx), App: v.App, ID: v.ID})
 	return err
 }

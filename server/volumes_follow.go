@@ -10,7 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store"
+	"paas/store/command"
 )
 
 // errCopyStopped is the result of a worker whose copy was rolled back by someone else, or whose term has ended.
@@ -65,7 +65,7 @@ func (m *volumeMemory) copyPatience() time.Duration {
 
 // followCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,
 // the copy is rolled back. If this server stops or loses the lead, the copy is left to the next leader.
-func (c *control) followCopy(ctx context.Context, r *report, begin store.BeginCopy, recorded func()) (*api.DeployResult, error) {
+func (c *control) followCopy(ctx context.Context, r *report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
 	term, _ := c.tenure.now()
 	if term == nil {
 		return nil, errNotLeading

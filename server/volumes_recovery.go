@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
-	"paas/store"
+	"paas/store/command"
 )
 
 // keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
@@ -37,7 +37,7 @@ func (c *control) keepVolumes(ctx context.Context) error {
 
 func (c *control) reattach(ctx context.Context, r scheduler.Reattachment) error {
 	v := r.Volume
-	_, err := c.store.Propose(ctx, store.ReattachVolume{By: c.by(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
+	_, err := c.store.Propose(ctx, command.ReattachVolume{By: c.by(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
 	if err == nil {
 		c.log.Info("volume reattached", "app", string(v.App), "volume", string(v.ID), "node", string(r.Node))
 	}
@@ -98,13 +98,13 @@ func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in
 	v := o.CopyOf
 	if v == nil {
 		name := cmp.Or(in.Name, cluster.VolumeName(temporarySuffixRE().ReplaceAllString(string(o.Name), "")))
-		return s.change(ctx, in.App, name, store.AdoptVolume{By: s.by(ctx), App: in.App, Name: name, Node: o.Node, Held: o.HeldVolume})
+		return s.change(ctx, in.App, name, command.AdoptVolume{By: s.by(ctx), App: in.App, Name: name, Node: o.Node, Held: o.HeldVolume})
 	}
 	if in.App != v.App || cmp.Or(in.Name, v.Name) != v.Name {
 		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).Because("it is a copy of volume %s of app %s", v.Name, v.App).
 			WithHint(fmt.Sprintf("let that volume use this copy: paas volumes adopt %s -a %s --node %s", id, v.App, o.Node))
 	}
-	return s.change(ctx, v.App, v.Name, store.ReattachVolume{By: s.by(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
+	return s.change(ctx, v.App, v.Name, command.ReattachVolume{By: s.by(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
 }
 
 // DestroyOrphanedVolume removes an orphan from its node.
@@ -121,7 +121,7 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 		return cluster.Invalid("confirm", "volume %s was not destroyed", id).Because("the confirmation is not its ID").
 			WithHint(fmt.Sprintf("repeat the ID: paas volumes destroy-orphan %s --confirm %[1]s", id))
 	}
-	if _, err := s.store.Propose(ctx, store.DestroyOrphan{By: s.by(ctx), Node: o.Node, Held: o.HeldVolume}); err != nil {
+	if _, err := s.store.Propose(ctx, command.DestroyOrphan{By: s.by(ctx), Node: o.Node, Held: o.HeldVolume}); err != nil {
 		return err
 	}
 	s.log.Info("orphaned volume destroyed", "volume", string(id), "node", string(o.Node))
@@ -157,5 +157,5 @@ func (s *volumeService) AcceptVolumeLoss(ctx context.Context, app cluster.AppNam
 		return nil, refused.Because("no node reports that its data is missing").
 			WithHint(fmt.Sprintf("see: paas volumes info %s -a %s", v.Name, app))
 	}
-	return s.change(ctx, app, v.Name, store.AcceptVolumeLoss{By: s.by(ctx), App: app, ID: v.ID, Archive: cluster.ArchiveID(identity.NewID())})
+	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.by(ctx), App: app, ID: v.ID, Archive: cluster.ArchiveID(identity.NewID())})
 }

@@ -19,7 +19,7 @@ import (
 	"paas/identity"
 	"paas/scripts/heldport"
 	"paas/services"
-	"paas/store"
+	"paas/store/command"
 )
 
 // stubDisk holds the volumes of a stubAgent.
@@ -212,8 +212,8 @@ func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, 
 	t.Helper()
 	h = newHost(t)
 	h.createApp("blog")
-	by := store.By{Actor: "ann", At: time.Now()}
-	for _, c := range []store.Command{store.CreateVolume{By: by, App: "blog", Name: "data"}, store.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
+	by := command.By{Actor: "ann", At: time.Now()}
+	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"}, command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
 		if _, err := h.server.store.Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
@@ -253,9 +253,9 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 		t.Run(phase, func(t *testing.T) {
 			t.Parallel()
 			h, before, other := withTwoNodes(t, process)
-			var begin store.Command = store.BeginMove{By: platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
+			var begin command.Command = command.BeginMove{By: platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
 			if phase == "cloning" {
-				begin = store.BeginVolume{By: platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
+				begin = command.BeginVolume{By: platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}
 			h.server.volumes.copying("blog", "copy") // of a request that never ends
 			if _, err := h.server.store.Propose(t.Context(), begin); err != nil {

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -84,7 +84,7 @@ func lateRenewal(notBefore, notAfter time.Time) time.Time {
 func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) error {
 	host := wildcardOf(st)
 	if old := st.Coverage()[host]; old != nil && old.Ordered && now.After(old.NotAfter) {
-		_, err := w.store.Propose(ctx, store.RemoveCertificate{By: platform(), ID: old.ID})
+		_, err := w.store.Propose(ctx, command.RemoveCertificate{By: platform(), ID: old.ID})
 		return err
 	}
 	w.ask(ctx, st.Coverage()[host], now)
@@ -104,7 +104,7 @@ func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) 
 	defer cancel()
 	if err == nil {
 		w.log.Info("wildcard certificate ordered", "host", string(host))
-		_, err = w.store.Propose(after, store.DeleteFile{By: platform(), Key: key})
+		_, err = w.store.Propose(after, command.DeleteFile{By: platform(), Key: key})
 		return err
 	}
 	var counted *unproven
@@ -183,6 +183,6 @@ func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.H
 	if up.Key, err = w.sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
 		return err
 	}
-	_, err = w.store.Propose(ctx, store.PutCertificate{By: platform(), Certificate: up.Certificate})
+	_, err = w.store.Propose(ctx, command.PutCertificate{By: platform(), Certificate: up.Certificate})
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/command"
 )
 
 // pauses silences each server in turn for lasts, every three seconds, until the returned
@@ -159,7 +160,7 @@ func TestProposalKnowsItsFateWhenTheLeadChanges(t *testing.T) {
 				go func() {
 					<-time.After(time.Duration(i) * 20 * time.Microsecond)
 					name := cluster.AppName(fmt.Sprintf("app-%d-%d", round, i))
-					_, err := g.stores[l].Propose(t.Context(), CreateApp{By: by(round), Name: name})
+					_, err := g.stores[l].Propose(t.Context(), command.CreateApp{By: by(round), Name: name})
 					mu.Lock()
 					names[name] = err
 					mu.Unlock()

@@ -12,20 +12,22 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/codec"
+	"paas/store/command"
 )
 
 func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
 	s := run(t, t.TempDir())
 	s.propose(t, bootstrapCommand())
-	s.propose(t, CreateApp{By: by(1), Name: "blog"})
-	s.propose(t, ChangeConfig{By: by(2), App: "blog", Set: set("A", "1")})
-	s.propose(t, CreateToken{By: by(3), Token: token("000000000001", cluster.ScopeAdmin)})
+	s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
+	s.propose(t, command.ChangeConfig{By: by(2), App: "blog", Set: map[string]cluster.Secret{"A": sealed("1")}})
+	s.propose(t, command.CreateToken{By: by(3), Token: token("000000000001", cluster.ScopeAdmin)})
 	var backup bytes.Buffer
 	if err := WriteBackup(&backup, s.State()); err != nil {
 		t.Fatal(err)
 	}
-	want := stateBytes(t, withNewSequence(s.State(), nodeB))
-	s.propose(t, CreateApp{By: by(4), Name: "later"})
+	want := stateBytes(t, command.Restore(s.State(), nodeB))
+	s.propose(t, command.CreateApp{By: by(4), Name: "later"})
 
 	dir := filepath.Join(t.TempDir(), "new")
 	if err := RestoreBackup(dir, nodeB, bytes.NewReader(backup.Bytes())); err != nil {
@@ -45,7 +47,7 @@ func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
 	if got := stateBytes(t, r.State()); !bytes.Equal(got, want) {
 		t.Fatal("the restored state is another one")
 	}
-	out := r.propose(t, CreateApp{By: by(5), Name: "shop"})
+	out := r.propose(t, command.CreateApp{By: by(5), Name: "shop"})
 	r.stop()
 	r = open()
 	if _, err := r.State().App("shop"); err != nil || r.State().Index() != out.Index {
@@ -57,9 +59,9 @@ func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
 }
 
 func TestRestoreRefusesADirectoryInUse(t *testing.T) {
-	r := withApp(t)
+	state := sampleState(t)
 	var backup bytes.Buffer
-	if err := WriteBackup(&backup, r.state); err != nil {
+	if err := WriteBackup(&backup, state); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
@@ -71,40 +73,15 @@ func TestRestoreRefusesADirectoryInUse(t *testing.T) {
 	}
 }
 
-func TestRestoreLeavesLostServersBehind(t *testing.T) {
-	r := begin(t)
-	server, _ := r.state.Node(nodeA)
-	gone := *server
-	gone.Server = true
-	r.must(RegisterNode{By: by(20), Node: gone})
-	build := r.must(StartBuild{By: by(21), App: "blog", Node: nodeA}).Build
-	s := withoutServers(r.state, "cccccccccccccccc")
-	if _, err := s.Node(nodeA); err == nil || !s.WasRemoved(nodeA) {
-		t.Error("the lost server may come back as who it was")
-	}
-	if withoutServers(r.state, nodeA).WasRemoved(nodeA) {
-		t.Error("the server that restores is shut out")
-	}
-	if _, err := s.Node(nodeB); err != nil {
-		t.Error("an agent was lost with the server")
-	}
-	if b, err := s.Build(build); err != nil || b.State != cluster.BuildFailed || b.Failure == "" {
-		t.Errorf("its build is %+v: %v", b, err)
-	}
-	if _, err := r.state.Node(nodeA); err != nil || s.Index() != r.state.Index() {
-		t.Error("the state that was read has changed")
-	}
-}
-
 func TestDamagedBackupIsRefused(t *testing.T) {
-	r := begin(t)
+	state := sampleState(t)
 	var b bytes.Buffer
-	if err := WriteBackup(&b, r.state); err != nil {
+	if err := WriteBackup(&b, state); err != nil {
 		t.Fatal(err)
 	}
 	good := b.Bytes()
 	h, s, err := ReadBackup(bytes.NewReader(good))
-	if err != nil || h.Cluster != "0123456789abcdef" || h.Index != r.state.Index() || s.Index() != h.Index {
+	if err != nil || h.Cluster != "0123456789abcdef" || h.Index != state.Index() || s.Index() != h.Index {
 		t.Fatalf("header %+v, error %v", h, err)
 	}
 	bad := map[string][]byte{"empty": nil, "text": []byte("hello, this is no backup"), "longer": append(slices.Clone(good), 'x')}
@@ -139,11 +116,11 @@ func TestRaftSnapshotIsTakenAndRestored(t *testing.T) {
 	dir := t.TempDir()
 	s := run(t, dir)
 	s.propose(t, bootstrapCommand())
-	s.propose(t, CreateApp{By: by(1), Name: "blog"})
+	s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
 	if err := s.raft.Load().Snapshot().Error(); err != nil {
 		t.Fatal(err)
 	}
-	s.propose(t, CreateApp{By: by(2), Name: "shop"})
+	s.propose(t, command.CreateApp{By: by(2), Name: "shop"})
 	want := stateBytes(t, s.State())
 	s.stop()
 
@@ -171,7 +148,7 @@ func (f *failingSink) Cancel() error             { f.cancelled = true; return ni
 
 func TestSnapshotThatCannotBeWrittenIsCancelled(t *testing.T) {
 	sink := &failingSink{}
-	err := fsmSnapshot{withApp(t).state}.Persist(sink)
+	err := fsmSnapshot{sampleState(t)}.Persist(sink)
 	if err == nil || !sink.cancelled {
 		t.Errorf("error %v, cancelled %v", err, sink.cancelled)
 	}
@@ -183,8 +160,8 @@ func TestNoSecretIsPlainInExportOrLog(t *testing.T) {
 	r.propose(t, bootstrapCommand())
 	tok := token("000000000001", cluster.ScopeAdmin)
 	tok.Hash = []byte(strings.Repeat("H", 32))
-	r.propose(t, CreateToken{By: by(1), Token: tok})
-	out, err := Export(r.State())
+	r.propose(t, command.CreateToken{By: by(1), Token: tok})
+	out, err := codec.Export(r.State())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,4 +171,18 @@ func TestNoSecretIsPlainInExportOrLog(t *testing.T) {
 	if !bytes.Contains(out, []byte(`"[sealed `)) {
 		t.Error("the export shows no fingerprint of a sealed value")
 	}
+}
+
+func FuzzReadBackup(f *testing.F) {
+	var b bytes.Buffer
+	if err := WriteBackup(&b, sampleState(f)); err != nil {
+		f.Fatal(err)
+	}
+	f.Add(b.Bytes())
+	f.Fuzz(func(t *testing.T, data []byte) {
+		_, s, err := ReadBackup(bytes.NewReader(data))
+		if err == nil && !s.Bootstrapped() && s.Settings().ID != "" {
+			t.Error("a backup without a cluster was read")
+		}
+	})
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"testing"
 
-	"paas/cluster"
+	"paas/store/command"
 )
 
 // BenchmarkPropose measures acknowledged writes on a real disk: one proposer
@@ -32,24 +32,11 @@ func BenchmarkPropose(b *testing.B) {
 			b.ResetTimer()
 			b.RunParallel(func(pb *testing.PB) {
 				for pb.Next() {
-					if _, err := s.Propose(ctx, PutFile{By: by(1), Key: "a", Value: sealed("v")}); err != nil {
+					if _, err := s.Propose(ctx, command.PutFile{By: by(1), Key: "a", Value: sealed("v")}); err != nil {
 						b.Error(err)
 					}
 				}
 			})
 		})
-	}
-}
-
-// BenchmarkObserve measures the apply of one observation among many allocations.
-func BenchmarkObserve(b *testing.B) {
-	d := begin(b).state.Draft(100)
-	for i := range 100_000 {
-		d.PutAllocation(cluster.Allocation{ID: cluster.AllocationID(fmt.Sprintf("a-%d", i)), App: "blog", Type: "web", Slot: i + 1, Attempt: 1, Release: 1, Node: nodeA})
-	}
-	s := d.State()
-	b.ReportAllocs()
-	for i := 0; b.Loop(); i++ {
-		s, _ = applyCommand(s, uint64(101+i), observe(i, cluster.AllocationID(fmt.Sprintf("a-%d", i%100_000)), cluster.Observation{State: cluster.AllocationHealthy, Restarts: i}))
 	}
 }

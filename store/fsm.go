@@ -1,7 +1,6 @@
 package store
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -9,6 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/codec"
+	"paas/store/command"
 )
 
 // fsm turns committed log entries into states. It has no side effects but the
@@ -21,16 +22,10 @@ type fsm struct {
 
 // result is what Raft hands back to the proposer of a command.
 type result struct {
-	outcome Outcome
+	outcome command.Outcome
 	err     error
 }
 
-// errUnchanged is returned by a command's apply that has nothing to change. The
-// proposer sees success; the state and its index stay as they were, so that
-// nobody wakes up for it.
-var errUnchanged = errors.New("nothing to change")
-
-// Apply implements raft.FSM.
 func (f *fsm) Apply(log *raft.Log) any { return f.ApplyBatch([]*raft.Log{log})[0] }
 
 // ApplyBatch implements raft.BatchingFSM: one publication for many commands.
@@ -54,55 +49,12 @@ func (f *fsm) ApplyBatch(logs []*raft.Log) []any {
 // one place to panic: it is committed, the other servers may know it, and going
 // on without it would make this server differ from them for ever.
 func applyEntry(s *cluster.State, index uint64, data []byte) (*cluster.State, result) {
-	c, err := decodeCommand(data)
+	c, err := command.Decode(data)
 	if err != nil {
 		panic(fmt.Sprintf("store: log entry %d was written by a newer or damaged server; run the version that wrote it: %v", index, err))
 	}
-	return applyCommand(s, index, c)
-}
-
-// applyCommand is pure: the same state, index and command give the same result.
-func applyCommand(s *cluster.State, index uint64, c Command) (*cluster.State, result) {
-	if err := admit(s, c); err != nil {
-		return s, result{err: err}
-	}
-	d := s.Draft(index)
-	out, err := c.apply(d)
-	switch {
-	case errors.Is(err, errUnchanged):
-		out.Index = s.Index()
-		return s, result{outcome: out}
-	case err != nil:
-		return s, result{err: err}
-	}
-	out.Index = index
-	return d.State(), result{outcome: out}
-}
-
-// admit checks what holds for every command.
-func admit(s *cluster.State, c Command) error {
-	if at := c.by().At; at.IsZero() || at.Year() > 9999 {
-		return cluster.Invalid("at", "the change has no valid time")
-	}
-	if _, first := c.(Bootstrap); !first && !s.Bootstrapped() {
-		return cluster.Conflict("no_cluster", "there is no cluster yet").WithHint("start one with: paas server")
-	}
-	return nil
-}
-
-// by returns the command's author: every command embeds one.
-func (b By) by() By { return b }
-
-// event records in the audit that b did action. Servers of the first version stop at
-// fields that they do not know.
-func (b By) event(d *cluster.Draft, e cluster.Event) {
-	e.Actor = b.Actor
-	e.Text = oneLine(e.Text)
-	e.Before, e.After, e.Source, e.Request = oneLine(e.Before), oneLine(e.After), oneLine(b.Source), oneLine(b.Request)
-	if d.State().Settings().FeatureLevel < cluster.LevelPeople {
-		e.Before, e.After, e.Source, e.Request = "", "", "", ""
-	}
-	d.Event(b.At, e)
+	next, out, err := command.Apply(s, index, c)
+	return next, result{outcome: out, err: err}
 }
 
 // Snapshot implements raft.FSM: a state is immutable, so its pointer will do.
@@ -111,7 +63,7 @@ func (f *fsm) Snapshot() (raft.FSMSnapshot, error) { return fsmSnapshot{f.view.s
 // Restore implements raft.FSM.
 func (f *fsm) Restore(r io.ReadCloser) error {
 	start := time.Now()
-	s, err := readSnapshot(r)
+	s, err := codec.ReadSnapshot(r)
 	if err != nil {
 		return err
 	}
@@ -119,3 +71,18 @@ func (f *fsm) Restore(r io.ReadCloser) error {
 	f.view.logger.Debug("snapshot restored", "index", s.Index(), "took", time.Since(start))
 	return nil
 }
+
+// fsmSnapshot is a state on its way to disk.
+type fsmSnapshot struct{ state *cluster.State }
+
+// Persist implements raft.FSMSnapshot.
+func (f fsmSnapshot) Persist(sink raft.SnapshotSink) error {
+	if err := codec.WriteSnapshot(sink, f.state); err != nil {
+		_ = sink.Cancel() // the write's error is the one to tell
+		return err
+	}
+	return sink.Close()
+}
+
+// Release implements raft.FSMSnapshot.
+func (f fsmSnapshot) Release() {}

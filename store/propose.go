@@ -7,11 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/command"
 )
-
-// maxCommandBytes bounds one log entry: 64 config values at their limit fit
-// many times over, and a follower on a slow line still gets it within its timeout.
-const maxCommandBytes = 16 << 20
 
 // Propose commits c and waits until it is applied here. Errors of apply are
 // *cluster.Error of their own kind and have changed nothing. KindUnavailable with
@@ -19,23 +16,23 @@ const maxCommandBytes = 16 << 20
 // changed either, so the next leader can be asked; with code "outcome_unknown" c may or
 // may not be committed. When the lead changes while c is on its way, Propose waits for
 // the next leader to say which, see settle.
-func (s *Store) Propose(ctx context.Context, c Command) (Outcome, error) {
+func (s *Store) Propose(ctx context.Context, c command.Command) (command.Outcome, error) {
 	out, err := s.propose(ctx, c)
 	note(ctx, err, true)
 	return out, err
 }
 
-func (s *Store) propose(ctx context.Context, c Command) (Outcome, error) {
-	if err := s.known(c); err != nil {
-		return Outcome{}, err
+func (s *Store) propose(ctx context.Context, c command.Command) (command.Outcome, error) {
+	if err := command.CheckLevel(s.State(), c); err != nil {
+		return command.Outcome{}, err
 	}
-	data, err := logEntry(s.readable(c))
+	data, err := command.EncodeChecked(command.Downgrade(s.State(), c))
 	if err != nil {
-		return Outcome{}, err
+		return command.Outcome{}, err
 	}
 	r := s.raft.Load()
 	if r == nil {
-		return Outcome{}, s.unavailable(raft.ErrNotLeader)
+		return command.Outcome{}, s.unavailable(raft.ErrNotLeader)
 	}
 	var applied raft.ApplyFuture
 	err = s.await(ctx, func() error {
@@ -46,29 +43,13 @@ func (s *Store) propose(ctx context.Context, c Command) (Outcome, error) {
 		return s.settle(ctx, r, applied.Index(), data)
 	}
 	if err != nil {
-		return Outcome{}, err
+		return command.Outcome{}, err
 	}
 	res, ok := applied.Response().(result)
 	if !ok {
-		return Outcome{}, s.unavailable(raft.ErrRaftShutdown)
+		return command.Outcome{}, s.unavailable(raft.ErrRaftShutdown)
 	}
 	return res.outcome, res.err
-}
-
-// logEntry encodes c and makes sure that every server can decode it: an entry that
-// is committed and cannot be read would stop them all, at every start.
-func logEntry(c Command) ([]byte, error) {
-	data, err := encodeCommand(c)
-	if err != nil {
-		return nil, err
-	}
-	if len(data) > maxCommandBytes {
-		return nil, cluster.Invalid("too_large", "the change is too large").Because("it has %d bytes; the limit is %d", len(data), maxCommandBytes)
-	}
-	if _, err := decodeCommand(data); err != nil {
-		return nil, cluster.Invalid("text", "the change cannot be kept").Because("it holds text that is not UTF-8, or that is nested too deeply").Wrap(err)
-	}
-	return data, nil
 }
 
 // await runs op, which waits for Raft, and gives up when ctx ends or Raft has

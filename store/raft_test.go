@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/command"
 )
 
 // group is several servers in one bubble of fake time, on memory stores.
@@ -157,7 +158,7 @@ func (g *group) converge() {
 	}
 }
 
-func (g *group) propose(i int, c Command) Outcome {
+func (g *group) propose(i int, c command.Command) command.Outcome {
 	g.t.Helper()
 	out, err := g.stores[i].Propose(g.t.Context(), c)
 	if err != nil {
@@ -172,10 +173,10 @@ func TestFollowersGetEveryWriteAndRefuseProposals(t *testing.T) {
 		defer g.stop()
 		l := g.leader()
 		g.propose(l, bootstrapCommand())
-		g.propose(l, CreateApp{By: by(1), Name: "blog"})
+		g.propose(l, command.CreateApp{By: by(1), Name: "blog"})
 		g.converge()
 		f := (l + 1) % 3
-		_, err := g.stores[f].Propose(t.Context(), CreateApp{By: by(2), Name: "shop"})
+		_, err := g.stores[f].Propose(t.Context(), command.CreateApp{By: by(2), Name: "shop"})
 		var e *cluster.Error
 		if !errors.As(err, &e) || e.Kind != cluster.KindUnavailable || e.Code != "not_leader" {
 			t.Errorf("proposal to a follower: %v", err)
@@ -195,7 +196,7 @@ func TestFailoverKeepsAcknowledgedWritesAndRefusesStaleReads(t *testing.T) {
 		defer g.stop()
 		old := g.leader()
 		g.propose(old, bootstrapCommand())
-		g.propose(old, CreateApp{By: by(1), Name: "before"})
+		g.propose(old, command.CreateApp{By: by(1), Name: "before"})
 		g.cut(old)
 		began := time.Now()
 		l := g.leader(old)
@@ -205,11 +206,11 @@ func TestFailoverKeepsAcknowledgedWritesAndRefusesStaleReads(t *testing.T) {
 		if _, err := g.stores[l].State().App("before"); err != nil {
 			t.Errorf("the new leader does not have an acknowledged write: %v", err)
 		}
-		g.propose(l, CreateApp{By: by(2), Name: "after"})
+		g.propose(l, command.CreateApp{By: by(2), Name: "after"})
 		if _, err := g.stores[old].Read(t.Context()); cluster.KindOf(err) != cluster.KindUnavailable {
 			t.Errorf("a leader without a majority answered a read: %v", err)
 		}
-		if _, err := g.stores[old].Propose(t.Context(), CreateApp{By: by(3), Name: "lost"}); cluster.KindOf(err) != cluster.KindUnavailable {
+		if _, err := g.stores[old].Propose(t.Context(), command.CreateApp{By: by(3), Name: "lost"}); cluster.KindOf(err) != cluster.KindUnavailable {
 			t.Errorf("a leader without a majority took a write: %v", err)
 		}
 		g.heal(old)
@@ -236,7 +237,7 @@ func TestProposalGivesUpWithItsContext(t *testing.T) {
 		g.cut(l)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
-		_, err := g.stores[l].Propose(ctx, CreateApp{By: by(1), Name: "blog"})
+		_, err := g.stores[l].Propose(ctx, command.CreateApp{By: by(1), Name: "blog"})
 		var e *cluster.Error
 		if !errors.As(err, &e) || e.Code != "outcome_unknown" || !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("got %v, want outcome_unknown", err)
@@ -279,7 +280,7 @@ func TestFullDiskRefusesWritesAndHealsByItself(t *testing.T) {
 		full := errors.New("no space left on device")
 		g.logs[0].fail(full)
 		for i := range 5 { // through the step-down and the elections that fail after it
-			_, err := s.Propose(t.Context(), CreateApp{By: by(1), Name: "blog"})
+			_, err := s.Propose(t.Context(), command.CreateApp{By: by(1), Name: "blog"})
 			var e *cluster.Error
 			if !errors.As(err, &e) || e.Kind != cluster.KindUnavailable || e.Code != "log_write" || e.Reason != full.Error() {
 				t.Fatalf("attempt %d on a full disk: %v", i, err)
@@ -291,7 +292,7 @@ func TestFullDiskRefusesWritesAndHealsByItself(t *testing.T) {
 		}
 		g.logs[0].fail(nil)
 		g.leader()
-		g.propose(0, CreateApp{By: by(2), Name: "blog"})
+		g.propose(0, command.CreateApp{By: by(2), Name: "blog"})
 	})
 }
 
@@ -302,12 +303,12 @@ func TestFullDiskOfTheLeaderMovesLeadership(t *testing.T) {
 		old := g.leader()
 		g.propose(old, bootstrapCommand())
 		g.logs[old].fail(errors.New("no space left on device"))
-		_, err := g.stores[old].Propose(t.Context(), CreateApp{By: by(1), Name: "blog"})
+		_, err := g.stores[old].Propose(t.Context(), command.CreateApp{By: by(1), Name: "blog"})
 		if cluster.KindOf(err) != cluster.KindUnavailable {
 			t.Fatalf("write on a full disk: %v", err)
 		}
 		l := g.leader(old)
-		g.propose(l, CreateApp{By: by(2), Name: "blog"})
+		g.propose(l, command.CreateApp{By: by(2), Name: "blog"})
 		g.logs[old].fail(nil)
 		g.converge()
 	})

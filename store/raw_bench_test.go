@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"paas/store/command"
 )
 
 // nothing is a state machine that does nothing.
@@ -20,7 +22,7 @@ func (nothing) Release()                            {}
 // BenchmarkRaw is what Raft and bbolt alone do with commands as large as those
 // of BenchmarkPropose: the yardstick beside it.
 func BenchmarkRaw(b *testing.B) {
-	payload, err := encodeCommand(PutFile{By: by(1), Key: "a", Value: sealed("v")})
+	payload, err := command.Encode(command.PutFile{By: by(1), Key: "a", Value: sealed("v")})
 	if err != nil {
 		b.Fatal(err)
 	}

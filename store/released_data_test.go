@@ -10,6 +10,7 @@ import (
 
 	"paas/cluster"
 	formats "paas/scripts/released"
+	"paas/store/codec"
 )
 
 // TestReleasedStateOpensWhole opens a snapshot and the log after it, as each
@@ -34,7 +35,7 @@ func checkReleasedStateOpensWhole(t *testing.T, _ int, dir string) {
 	if state := s.State(); len(before) == 0 || before[0].Index == 0 || before[0].Index >= state.Index() {
 		t.Errorf("index %d after snapshots %v: the data needs a snapshot and a log after it", state.Index(), before)
 	}
-	now, err := Export(s.State())
+	now, err := codec.Export(s.State())
 	if err != nil {
 		t.Fatal(err)
 	}

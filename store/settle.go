@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"paas/store/command"
 )
 
 const (
@@ -34,7 +36,7 @@ func (s *Store) noteTerms(r *raft.Raft) {
 // settle finds out what became of a command that this server had appended to its log at
 // index when it lost the lead. The next leader commits that entry or replaces it: either the
 // outcome is known, or nothing was changed (not_leader) and the command can be proposed again.
-func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []byte) (Outcome, error) {
+func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []byte) (command.Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
 	term := s.led.Load() // the entry's own, or a later one
@@ -42,11 +44,11 @@ func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []b
 		if committed := min(r.CommitIndex(), index); committed > 0 {
 			var entry raft.Log
 			if err := s.stores.disk.GetLog(committed, &entry); err != nil {
-				return Outcome{}, unknownOutcome(err) // a snapshot took its place
+				return command.Outcome{}, unknownOutcome(err) // a snapshot took its place
 			}
 			mine := committed == index && entry.Type == raft.LogCommand && bytes.Equal(entry.Data, data)
 			if committed == index && !mine || entry.Term > term { // terms never fall along a log
-				return Outcome{}, s.notLeading(raft.ErrLeadershipLost)
+				return command.Outcome{}, s.notLeading(raft.ErrLeadershipLost)
 			}
 			if res, ok := s.fsm.results.of(index); mine && ok {
 				return res.outcome, res.err
@@ -55,9 +57,9 @@ func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []b
 		select {
 		case <-time.After(settlePause):
 		case <-s.gone:
-			return Outcome{}, unknownOutcome(raft.ErrRaftShutdown)
+			return command.Outcome{}, unknownOutcome(raft.ErrRaftShutdown)
 		case <-ctx.Done():
-			return Outcome{}, unknownOutcome(ctx.Err())
+			return command.Outcome{}, unknownOutcome(ctx.Err())
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
+	"paas/store/command"
 )
 
 // childDir makes the test binary a server that is going to be killed.
@@ -45,7 +46,7 @@ func child(dir string) error {
 		return err
 	}
 	for i := range 100_000 {
-		c := CreateApp{By: by(i), Name: cluster.AppName(fmt.Sprintf("app-%d", i))}
+		c := command.CreateApp{By: by(i), Name: cluster.AppName(fmt.Sprintf("app-%d", i))}
 		if _, err := s.Propose(context.Background(), c); err != nil {
 			return err
 		}
@@ -83,7 +84,7 @@ func TestAcknowledgedWritesSurviveAKill(t *testing.T) {
 			t.Errorf("acknowledged before the kill, gone after: %v", err)
 		}
 	}
-	s.propose(t, CreateApp{By: by(1), Name: "after-the-kill"})
+	s.propose(t, command.CreateApp{By: by(1), Name: "after-the-kill"})
 }
 
 // running is a store that is run until stop.
@@ -131,7 +132,7 @@ func start(t *testing.T, s *Store) *running {
 	return &running{Store: s, stop: stop}
 }
 
-func (r *running) propose(t *testing.T, c Command) Outcome {
+func (r *running) propose(t *testing.T, c command.Command) command.Outcome {
 	t.Helper()
 	out, err := r.Propose(t.Context(), c)
 	if err != nil {
@@ -154,7 +155,7 @@ func TestAcknowledgedWritesSurviveARestart(t *testing.T) {
 	s := run(t, dir)
 	s.propose(t, bootstrapCommand())
 	for i := range 20 {
-		s.propose(t, CreateApp{By: by(i), Name: cluster.AppName(fmt.Sprintf("app-%d", i))})
+		s.propose(t, command.CreateApp{By: by(i), Name: cluster.AppName(fmt.Sprintf("app-%d", i))})
 	}
 	want := stateBytes(t, s.State())
 	s.stop()
@@ -163,7 +164,7 @@ func TestAcknowledgedWritesSurviveARestart(t *testing.T) {
 	if got := stateBytes(t, again.State()); string(got) != string(want) {
 		t.Error("the state after a restart differs from the one before")
 	}
-	out := again.propose(t, CreateApp{By: by(99), Name: "later"})
+	out := again.propose(t, command.CreateApp{By: by(99), Name: "later"})
 	if out.Index <= 21 {
 		t.Errorf("index after restart is %d, want it to go on", out.Index)
 	}
@@ -176,7 +177,7 @@ func TestConcurrentProposersAreAllAcknowledged(t *testing.T) {
 	var group sync.WaitGroup
 	for i := range 200 {
 		group.Go(func() {
-			c := CreateApp{By: by(i), Name: cluster.AppName(fmt.Sprintf("app-%d", i))}
+			c := command.CreateApp{By: by(i), Name: cluster.AppName(fmt.Sprintf("app-%d", i))}
 			out, err := s.Propose(t.Context(), c)
 			if err != nil {
 				t.Errorf("propose %s: %v", c.Name, err)
@@ -204,7 +205,7 @@ func TestConcurrentProposersAreAllAcknowledged(t *testing.T) {
 func TestReadHoldsWhatWasAcknowledged(t *testing.T) {
 	s := run(t, t.TempDir())
 	s.propose(t, bootstrapCommand())
-	out := s.propose(t, CreateApp{By: by(1), Name: "blog"})
+	out := s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
 	st, err := s.Read(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -217,7 +218,7 @@ func TestReadHoldsWhatWasAcknowledged(t *testing.T) {
 func TestRefusedCommandComesBackAsItsOwnError(t *testing.T) {
 	s := run(t, t.TempDir())
 	s.propose(t, bootstrapCommand())
-	_, err := s.Propose(t.Context(), CreateApp{By: by(1), Name: "Not Valid"})
+	_, err := s.Propose(t.Context(), command.CreateApp{By: by(1), Name: "Not Valid"})
 	if cluster.KindOf(err) != cluster.KindInvalid {
 		t.Errorf("got %v, want KindInvalid", err)
 	}
@@ -233,15 +234,15 @@ func TestChangedWakesEveryWatcherOnce(t *testing.T) {
 		group.Go(func() { <-ch })
 	}
 	far := s.Changed(at + 2)
-	s.propose(t, CreateApp{By: by(1), Name: "one"})
+	s.propose(t, command.CreateApp{By: by(1), Name: "one"})
 	group.Wait()
 	select {
 	case <-far:
 		t.Error("woken at an index that was not reached")
 	default:
 	}
-	s.propose(t, CreateApp{By: by(2), Name: "two"})
-	s.propose(t, CreateApp{By: by(3), Name: "three"})
+	s.propose(t, command.CreateApp{By: by(2), Name: "two"})
+	s.propose(t, command.CreateApp{By: by(3), Name: "three"})
 	<-far
 	<-s.Changed(0)
 }

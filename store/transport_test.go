@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/store/command"
 )
 
 // wires connect the Transports of several servers in memory.
@@ -73,7 +74,7 @@ func TestAFollowerCatchesUpAfterItRefusedEntries(t *testing.T) {
 						if i == 0 && k == 5 {
 							g.logs[(l+1)%3].fail(errors.New("no space left on device"))
 						}
-						g.propose(l, PutFile{By: by(n), Key: fmt.Sprintf("file-%d", i), Value: sealed("v")})
+						g.propose(l, command.PutFile{By: by(n), Key: fmt.Sprintf("file-%d", i), Value: sealed("v")})
 					}
 				})
 			}
@@ -96,7 +97,7 @@ func TestTheNextLeaderLeadsHoweverSoonItIsCalled(t *testing.T) {
 			s := g.stores[g.leader()]
 			var writers sync.WaitGroup
 			for range n % 4 {
-				writers.Go(func() { _, _ = s.Propose(t.Context(), PutFile{By: by(n), Key: "a", Value: sealed("v")}) }) // it may lose the lead
+				writers.Go(func() { _, _ = s.Propose(t.Context(), command.PutFile{By: by(n), Key: "a", Value: sealed("v")}) }) // it may lose the lead
 			}
 			_ = s.Step(t.Context()) // the next round does it
 			writers.Wait()

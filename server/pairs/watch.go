@@ -11,7 +11,7 @@ import (
 	"paas/server/writecheck"
 	"paas/services"
 	"paas/services/failover"
-	"paas/store"
+	"paas/store/command"
 )
 
 const (
@@ -26,7 +26,7 @@ type Store interface {
 	State() *cluster.State
 	Changed(index uint64) <-chan struct{}
 	Read(ctx context.Context) (*cluster.State, error)
-	Propose(ctx context.Context, c store.Command) (store.Outcome, error)
+	Propose(ctx context.Context, c command.Command) (command.Outcome, error)
 	Timeouts() (present, calm time.Duration)
 }
 
@@ -138,7 +138,7 @@ func (w *Watcher) decide(ctx context.Context) error {
 	if app == nil {
 		return nil
 	}
-	v, by := w.look(st, app), store.By{Actor: "paas", At: time.Now().UTC()}
+	v, by := w.look(st, app), command.By{Actor: "paas", At: time.Now().UTC()}
 	if step := v.Next(); step.Phase != "" {
 		return w.Move(ctx, by, app.Pair, step)
 	}
@@ -147,22 +147,22 @@ func (w *Watcher) decide(ctx context.Context) error {
 	}
 	var err error
 	if lease, fence, changed := v.NextLease(); changed {
-		_, err = w.cfg.Store.Propose(ctx, store.SetLease{By: by, App: w.name, Version: app.Pair.Version, Lease: lease, Fence: fence})
+		_, err = w.cfg.Store.Propose(ctx, command.SetLease{By: by, App: w.name, Version: app.Pair.Version, Lease: lease, Fence: fence})
 	} else if n, ok := v.LostCommits(); ok {
-		_, err = w.cfg.Store.Propose(ctx, store.CountLoss{By: by, App: w.name, Version: app.Pair.Failover.Version, Commits: n})
+		_, err = w.cfg.Store.Propose(ctx, command.CountLoss{By: by, App: w.name, Version: app.Pair.Failover.Version, Commits: n})
 	}
 	return err
 }
 
 // Move records a step. It is refused if the pair has changed since the record from.
-func (w *Watcher) Move(ctx context.Context, by store.By, from *cluster.Pair, step failover.Step) error {
+func (w *Watcher) Move(ctx context.Context, by command.By, from *cluster.Pair, step failover.Step) error {
 	if v := w.View(); step.Phase == cluster.PairSwitching && v.Pair != nil && v.Is(v.Primary, failover.Primary) &&
 		v.Primary.Disk != failover.DiskHung {
 		limited, cancel := context.WithTimeout(ctx, flushTime)
 		defer cancel()
 		_ = w.cfg.Flush(limited) // without it the pause is only longer
 	}
-	move := store.MovePair{By: by, App: w.name, Version: from.Version, Phase: step.Phase, Why: step.Why}
+	move := command.MovePair{By: by, App: w.name, Version: from.Version, Phase: step.Phase, Why: step.Why}
 	if w.cfg.Store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
 		move.After, move.Failover = step.After, step.Failover
 	}

@@ -15,7 +15,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/writecheck"
-	"paas/store"
+	"paas/store/command"
 )
 
 // bench is the state and both members of a pair that is in step.
@@ -27,7 +27,7 @@ type bench struct {
 	slow     time.Duration // of the primary's status
 	silent   bool          // the primary
 	grants   []time.Time
-	proposed []store.MovePair
+	proposed []command.MovePair
 }
 
 func watch(t *testing.T) *bench {
@@ -69,9 +69,9 @@ func (b *bench) Read(context.Context) (st *cluster.State, err error) {
 	return st, err
 }
 
-func (b *bench) Propose(_ context.Context, c store.Command) (store.Outcome, error) {
+func (b *bench) Propose(_ context.Context, c command.Command) (command.Outcome, error) {
 	b.with(func() {
-		move := c.(store.MovePair)
+		move := c.(command.MovePair)
 		found, _ := b.state.App("db")
 		app, d := *found, b.state.Draft(b.state.Index()+1)
 		if app.Pair = app.Pair.Moved(move.Phase, move.At, 0); move.Phase == cluster.PairPromoting {
@@ -81,7 +81,7 @@ func (b *bench) Propose(_ context.Context, c store.Command) (store.Outcome, erro
 		close(b.changed)
 		b.state, b.changed, b.proposed = d.State(), make(chan struct{}), append(b.proposed, move)
 	})
-	return store.Outcome{}, nil
+	return command.Outcome{}, nil
 }
 
 func (b *bench) exec(ctx context.Context, member *cluster.Allocation, _ []string, t mesh.Terminal) (int, error) {

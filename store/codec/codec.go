@@ -1,0 +1,63 @@
+package codec
+
+import (
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/fxamacker/cbor/v2"
+)
+
+// encoding is RFC 8949's core deterministic encoding, with times in UTC to the
+// nanosecond: equal values give equal bytes.
+var encoding = newEncoding()
+
+// decoding is strict: what it does not know it refuses, because a server that
+// skipped a field would end up with another state than its peers.
+var decoding = newDecoding()
+
+func newEncoding() cbor.EncMode {
+	o := cbor.CoreDetEncOptions()
+	o.Time = cbor.TimeRFC3339NanoUTC
+	m, err := o.EncMode()
+	if err != nil {
+		panic("store: encoding options: " + err.Error())
+	}
+	return m
+}
+
+func newDecoding() cbor.DecMode {
+	m, err := cbor.DecOptions{
+		DupMapKey:         cbor.DupMapKeyEnforcedAPF,
+		IndefLength:       cbor.IndefLengthForbidden,
+		ExtraReturnErrors: cbor.ExtraDecErrorUnknownField,
+		FieldNameMatching: cbor.FieldNameMatchingCaseSensitive,
+		MaxArrayElements:  1 << 24, // a snapshot's largest table
+		MaxMapPairs:       1 << 20,
+	}.DecMode()
+	if err != nil {
+		panic("store: decoding options: " + err.Error())
+	}
+	return m
+}
+
+// Read reads one value from r and refuses anything after it.
+func Read(r io.Reader, v any) error {
+	dec := decoding.NewDecoder(r)
+	if err := dec.Decode(v); err != nil {
+		return err
+	}
+	if n, err := io.Copy(io.Discard, io.MultiReader(dec.Buffered(), r)); err != nil || n > 0 {
+		return fmt.Errorf("%d bytes after the end: %w", n, errors.Join(err, io.ErrUnexpectedEOF))
+	}
+	return nil
+}
+
+// Marshal returns the canonical encoding of v.
+func Marshal(v any) ([]byte, error) { return encoding.Marshal(v) }
+
+// Unmarshal decodes data into v. It rejects unknown and duplicate fields.
+func Unmarshal(data []byte, v any) error { return decoding.Unmarshal(data, v) }
+
+// Write writes the canonical encoding of v to w.
+func Write(w io.Writer, v any) error { return encoding.NewEncoder(w).Encode(v) }

@@ -1,0 +1,260 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"paas/cluster"
+)
+
+const (
+	// maxAlertRules and maxAlertTargets bound what every look at the alerts costs.
+	maxAlertRules   = 200
+	maxAlertTargets = 20
+)
+
+// SetAlertRule keeps an operator's rule, which replaces one of the same name.
+type SetAlertRule struct {
+	By
+	Rule cluster.AlertRule
+}
+
+func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
+	if err := c.Rule.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if c.Rule.Name == cluster.AlertUnmeasured {
+		return Outcome{}, cluster.Conflict("alert", "%s was not replaced", c.Rule.Name).
+			Because("it says that queries have no answer, so it is not found by one").WithHint("choose another name, or turn it off: paas alerts off " + string(c.Rule.Name))
+	}
+	was, there := d.State().OwnAlertRule(c.Rule.Name)
+	if there && *was == c.Rule {
+		return Outcome{}, errUnchanged
+	}
+	if n := len(d.State().AlertRules()); !there && n >= maxAlertRules {
+		return Outcome{}, cluster.Conflict("alert", "rule %s was not added", c.Rule.Name).Because("there are %d already", n).WithHint("remove one: paas alerts remove NAME")
+	}
+	d.PutAlertRule(c.Rule)
+	c.event(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name), Text: "alert " + string(c.Rule.Name) + " fires for: " + c.Rule.Query})
+	return Outcome{}, nil
+}
+
+// SwitchAlertRule turns a rule on or off.
+type SwitchAlertRule struct {
+	By
+	Name cluster.AlertName
+	Off  bool
+}
+
+func (c SwitchAlertRule) apply(d *cluster.Draft) (Outcome, error) {
+	now, err := d.State().AlertRule(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if now.Off == c.Off {
+		return Outcome{}, errUnchanged
+	}
+	own, there := d.State().OwnAlertRule(c.Name)
+	switch {
+	case there && own.Query == "" && !c.Off: // it is as the product brings it
+		d.RemoveAlertRule(c.Name)
+	case there:
+		changed := *own
+		changed.Off = c.Off
+		d.PutAlertRule(changed)
+	default:
+		d.PutAlertRule(cluster.AlertRule{Name: c.Name, Off: c.Off})
+	}
+	action, word := "alert.on", "on"
+	if c.Off {
+		action, word = "alert.off", "off"
+	}
+	c.event(d, cluster.Event{Action: action, Target: string(c.Name), Text: "alert " + string(c.Name) + " is " + word})
+	return Outcome{}, nil
+}
+
+// RemoveAlertRule drops an operator's rule. A default one of the same name counts again.
+type RemoveAlertRule struct {
+	By
+	Name cluster.AlertName
+}
+
+func (c RemoveAlertRule) apply(d *cluster.Draft) (Outcome, error) {
+	if _, err := d.State().AlertRule(c.Name); err != nil {
+		return Outcome{}, err
+	}
+	if own, there := d.State().OwnAlertRule(c.Name); !there || own.Query == "" {
+		return Outcome{}, cluster.Conflict("alert", "rule %s was not removed", c.Name).Because("it is one that every cluster has").WithHint("turn it off: paas alerts off " + string(c.Name))
+	}
+	d.RemoveAlertRule(c.Name)
+	c.event(d, cluster.Event{Action: "alert.removed", Target: string(c.Name), Text: "alert rule " + string(c.Name) + " removed"})
+	return Outcome{}, nil
+}
+
+// SetAlertTarget keeps a target, which replaces one of the same name.
+type SetAlertTarget struct {
+	By
+	Target cluster.AlertTarget // CreatedAt and CreatedBy are By's
+}
+
+func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
+	t := c.Target
+	if err := t.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if len(t.Access.Box) > maxSecretBytes {
+		return Outcome{}, cluster.Invalid("target", "target %s has too much to keep", t.Name)
+	}
+	count := 0
+	for x := range d.State().AlertTargets() {
+		if x.Name != t.Name {
+			count++
+		}
+	}
+	if count >= maxAlertTargets {
+		return Outcome{}, cluster.Conflict("alert_target", "target %s was not added", t.Name).Because("there are %d already", count).WithHint("remove one: paas alerts targets remove NAME")
+	}
+	t.CreatedAt, t.CreatedBy = c.At, c.Actor
+	d.PutAlertTarget(t)
+	c.event(d, cluster.Event{Action: "alert.target", Target: string(t.Name), Text: fmt.Sprintf("%s is told of alerts (%s, %s)", t.Name, t.Kind, t.Shown)})
+	return Outcome{}, nil
+}
+
+// RemoveAlertTarget drops a target.
+type RemoveAlertTarget struct {
+	By
+	Name cluster.TargetName
+}
+
+func (c RemoveAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
+	if _, err := d.State().AlertTarget(c.Name); err != nil {
+		return Outcome{}, err
+	}
+	d.RemoveAlertTarget(c.Name)
+	d.ForgetAlerts(c.At)
+	c.event(d, cluster.Event{Action: "alert.target-removed", Target: string(c.Name), Text: string(c.Name) + " is told of alerts no more"})
+	return Outcome{}, nil
+}
+
+// SilenceAlerts keeps new alerts of a rule from targets for a while; until a time that has
+// passed, it ends the silence of the same rule and labels.
+type SilenceAlerts struct {
+	By
+	Silence cluster.Silence // its By is the actor
+}
+
+func (c SilenceAlerts) apply(d *cluster.Draft) (Outcome, error) {
+	x := c.Silence
+	if _, err := d.State().AlertRule(x.Rule); err != nil {
+		return Outcome{}, err
+	}
+	if err := x.Validate(c.At); err != nil {
+		return Outcome{}, err
+	}
+	x.By = c.Actor
+	d.PutSilence(x, c.At)
+	text := fmt.Sprintf("alert %s is silent until %s", x.Rule, x.Until.UTC().Format(time.DateTime))
+	if x.Reason != "" {
+		text += ": " + x.Reason
+	}
+	if !x.Until.After(c.At) {
+		text = fmt.Sprintf("alert %s is silent no more", x.Rule)
+	}
+	c.event(d, cluster.Event{Action: "alert.silenced", Target: string(x.Rule), Text: text})
+	return Outcome{}, nil
+}
+
+// ChangeAlerts is what the leader found: alerts that began, and ended. One that is known
+// to fire does not begin again.
+type ChangeAlerts struct {
+	By
+	Begun []cluster.Alert   `cbor:",omitempty"`
+	Ended []cluster.AlertID `cbor:",omitempty"`
+}
+
+func (c ChangeAlerts) apply(d *cluster.Draft) (Outcome, error) {
+	changed := false
+	for _, id := range c.Ended {
+		a, ok := d.State().Alert(id)
+		if !ok || !a.Firing() {
+			continue
+		}
+		ended := *a
+		ended.Ended, changed = c.At, true
+		d.PutAlert(ended)
+		c.event(d, cluster.Event{Action: "alert.ended", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule), Text: "over: " + a.Summary})
+	}
+	for _, a := range c.Begun {
+		if known(d.State(), &a) {
+			continue
+		}
+		a.Ended, a.Told, changed = time.Time{}, nil, true
+		d.PutAlert(a)
+		c.event(d, cluster.Event{Action: "alert.fires", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule), Text: a.Summary})
+	}
+	if !changed {
+		return Outcome{}, errUnchanged
+	}
+	d.ForgetAlerts(c.At)
+	return Outcome{}, nil
+}
+
+// known reports whether an alert of a's rule and labels fires, or has a's ID.
+func known(s *cluster.State, a *cluster.Alert) bool {
+	text := cluster.LabelText(a.Labels)
+	for old := range s.Alerts() {
+		if old.ID == a.ID || old.Firing() && old.Rule == a.Rule && cluster.LabelText(old.Labels) == text {
+			return true
+		}
+	}
+	return false
+}
+
+// NoteAlertsTold writes down what a target was told, so that no server tells it again.
+type NoteAlertsTold struct {
+	By
+	Target cluster.TargetName
+	Begun  []cluster.AlertID `cbor:",omitempty"`
+	Ended  []cluster.AlertID `cbor:",omitempty"`
+}
+
+func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
+	if _, err := d.State().AlertTarget(c.Target); err != nil {
+		return Outcome{}, errUnchanged // it was removed meanwhile
+	}
+	changed := false
+	for _, id := range slices.Concat(c.Begun, c.Ended) {
+		news := cluster.NewsBegun
+		if slices.Contains(c.Ended, id) {
+			news = cluster.NewsEnded
+		}
+		a, ok := d.State().Alert(id)
+		if !ok || a.Told[c.Target] >= news {
+			continue
+		}
+		told := *a
+		told.Told = cluster.CloneConfig(a.Told)
+		told.Told[c.Target], changed = news, true
+		d.PutAlert(told)
+	}
+	if !changed {
+		return Outcome{}, errUnchanged
+	}
+	d.ForgetAlerts(c.At)
+	return Outcome{}, nil
+}
+
+// NoteBackup writes down that a backup was made, at its By's time.
+type NoteBackup struct{ By }
+
+func (c NoteBackup) apply(d *cluster.Draft) (Outcome, error) {
+	s := *d.State().Settings()
+	if !c.At.After(s.BackedUpAt) {
+		return Outcome{}, errUnchanged
+	}
+	s.BackedUpAt = c.At
+	d.PutSettings(s)
+	c.event(d, cluster.Event{Action: "backup.created", Text: "the state was backed up"})
+	return Outcome{}, nil
+}

@@ -1,0 +1,198 @@
+package command
+
+import (
+	"fmt"
+	"slices"
+
+	"paas/cluster"
+)
+
+// CreateApp makes an app.
+type CreateApp struct {
+	By
+	Name         cluster.AppName
+	DeployBranch string
+}
+
+func (c CreateApp) apply(d *cluster.Draft) (Outcome, error) {
+	if err := c.Name.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if err := validateBranch(c.DeployBranch); err != nil {
+		return Outcome{}, err
+	}
+	if err := nameFree(d.State(), c.Name); err != nil {
+		return Outcome{}, err
+	}
+	c.dropTokens(d, c.Name)
+	c.endAlerts(d, c.Name)
+	d.ForgetFormerName(c.Name)
+	d.ClaimName(c.Name)
+	d.PutApp(cluster.App{Name: c.Name, CreatedAt: c.At, CreatedBy: c.Actor, DeployBranch: c.DeployBranch, FixedKey: d.NewKey(c.Name),
+		Leftovers: d.State().LeftoversFor(c.Name, nil)})
+	d.PutRepository(cluster.Repository{App: c.Name})
+	c.event(d, cluster.Event{Action: "app.created", App: c.Name, Target: string(c.Name), Text: fmt.Sprintf("app %s created", c.Name)})
+	return Outcome{}, nil
+}
+
+// nameFree reports why no app can get a name.
+func nameFree(s *cluster.State, name cluster.AppName) error {
+	if app, err := s.App(name); err == nil {
+		if app.Destroying {
+			return destroying(name)
+		}
+		return cluster.Conflict("app_exists", "app %s exists already", name).WithHint("choose another name")
+	}
+	host := s.Settings().Host(name)
+	if x, err := s.Domain(host); err == nil {
+		return cluster.Conflict("domain_taken", "no app can be called %s", name).
+			Because("its host name %s is a domain of app %s", host, x.App).WithHint("choose another name")
+	}
+	return nil
+}
+
+// dropTokens takes name out of the tokens that were for an earlier app of that
+// name, so that they open nothing of the new one. A token for no app at all would
+// be one for every app: it goes.
+func (b By) dropTokens(d *cluster.Draft, name cluster.AppName) {
+	for t := range d.State().Tokens() {
+		if !slices.Contains(t.Apps, name) {
+			continue
+		}
+		left := *t
+		left.Apps = slices.DeleteFunc(slices.Clone(t.Apps), func(a cluster.AppName) bool { return a == name })
+		if len(left.Apps) > 0 {
+			d.PutToken(left)
+			continue
+		}
+		d.RemoveToken(t.ID)
+		b.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID),
+			Text: fmt.Sprintf("token %s revoked: it was for an app %s that is gone", t.Name, name)})
+	}
+}
+
+// UpdateApp changes an app's settings; nil fields stay.
+type UpdateApp struct {
+	By
+	Name         cluster.AppName
+	DeployBranch *string
+	// Folder is the app's folder of its source tree; "" takes the setting back.
+	Folder *string `cbor:",omitempty"`
+}
+
+func (c UpdateApp) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	before := app
+	if c.DeployBranch != nil {
+		app.DeployBranch = *c.DeployBranch
+	}
+	if c.Folder != nil {
+		if app.Folder, err = cluster.ParseFolder(*c.Folder); err != nil {
+			return Outcome{}, err
+		}
+	}
+	if app.DeployBranch == before.DeployBranch && app.Folder == before.Folder {
+		return Outcome{}, errUnchanged
+	}
+	if err := validateBranch(app.DeployBranch); err != nil {
+		return Outcome{}, err
+	}
+	d.PutApp(app)
+	if app.DeployBranch != before.DeployBranch {
+		text := "pushes to main and master deploy"
+		if app.DeployBranch != "" {
+			text = "pushes to " + app.DeployBranch + " deploy"
+		}
+		c.updated(d, text, before.DeployBranch, app.DeployBranch)
+	}
+	if app.Folder != before.Folder {
+		text := "no folder of the source tree is set"
+		if app.Folder != "" {
+			text = "folder " + app.Folder + " of the source tree is built"
+		}
+		c.updated(d, text, before.Folder, app.Folder)
+	}
+	return Outcome{}, nil
+}
+
+func (c UpdateApp) updated(d *cluster.Draft, text, before, after string) {
+	c.event(d, cluster.Event{Action: "app.updated", App: c.Name, Target: string(c.Name), Text: text, Before: before, After: after})
+}
+
+// DestroyApp begins the end of an app: its replicas are stopped, its routes and
+// domains go at once, its name is free again when nothing of it is left.
+type DestroyApp struct {
+	By
+	Name cluster.AppName
+}
+
+// The app's routes go with Destroying: State.Routes leaves it out. The scheduler
+// stops what runs and then asks for its removal with Plan.RemoveApps.
+func (c DestroyApp) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	found, err := s.App(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if found.Destroying {
+		return Outcome{}, errUnchanged
+	}
+	if err := unlinked(s, c.Name); err != nil {
+		return Outcome{}, err
+	}
+	if err := found.NoUpgrade("the service was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {
+		return Outcome{}, err
+	}
+	if x := s.ActiveDeployment(c.Name); x != nil {
+		c.endDeployment(d, *x, cluster.DeploymentCancelled, &cluster.Failure{Code: "cancelled", Message: "the app was destroyed"})
+	}
+	for b := range s.Builds(c.Name) {
+		if !b.State.Ended() {
+			c.endBuild(d, *b, cluster.BuildCancelled, "the app was destroyed")
+		}
+	}
+	for x := range s.Domains() {
+		if x.App == c.Name {
+			d.RemoveDomain(x.Host)
+		}
+	}
+	detachAll(d, c.Name)
+	c.endArchives(d, c.Name, "")
+	app, err := d.State().App(c.Name) // again: the end of a deployment changes it
+	if err != nil {
+		return Outcome{}, err
+	}
+	gone := *app
+	gone.Destroying, gone.Links, gone.Pair, gone.Upgrade = true, nil, nil, nil
+	d.PutApp(gone)
+	c.event(d, cluster.Event{Action: "app.destroying", App: c.Name, Target: string(c.Name), Text: fmt.Sprintf("app %s is being destroyed", c.Name)})
+	return Outcome{}, nil
+}
+
+// liveApp returns a copy of an app that is not being destroyed. Its maps are
+// shared with the state: clone before changing one.
+func liveApp(d *cluster.Draft, name cluster.AppName) (cluster.App, error) {
+	app, err := d.State().App(name)
+	if err != nil {
+		return cluster.App{}, err
+	}
+	if app.Destroying {
+		return cluster.App{}, destroying(name)
+	}
+	return *app, nil
+}
+
+func destroying(name cluster.AppName) error {
+	return cluster.Conflict("app_destroying", "app %s is being destroyed", name).
+		Because("its replicas are still stopping").WithHint("try again in a moment")
+}
+
+func validateBranch(branch string) error {
+	if branch == "" {
+		return nil
+	}
+	return cluster.ValidateBranch(branch)
+}

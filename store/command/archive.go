@@ -1,0 +1,138 @@
+package command
+
+import (
+	"fmt"
+	"time"
+
+	"paas/cluster"
+)
+
+// SetBackupKey stores the key of all backups. It changes nothing if there is one.
+type SetBackupKey struct {
+	By
+	Key cluster.Secret
+}
+
+func (c SetBackupKey) apply(d *cluster.Draft) (Outcome, error) {
+	if d.State().BackupSettings() != nil {
+		return Outcome{}, errUnchanged
+	}
+	d.PutBackupSettings(&cluster.BackupSettings{Key: c.Key})
+	c.event(d, cluster.Event{Action: "backup.keyed", Text: "the key for backups of services and volumes was made"})
+	return Outcome{}, nil
+}
+
+// SetBucket names the bucket that gets copies of backups; nil means none. SetBackupKey comes before it.
+type SetBucket struct {
+	By
+	Bucket *cluster.Bucket
+	Secret cluster.Secret
+}
+
+func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
+	was := d.State().BackupSettings()
+	event := cluster.Event{Action: "bucket.removed", Text: "backups are copied to no bucket any more"}
+	switch {
+	case c.Bucket == nil && (was == nil || was.Bucket == nil):
+		return Outcome{}, errUnchanged
+	case was == nil:
+		return Outcome{}, cluster.Conflict("bucket", "the bucket was not set").Because("backups have no key yet")
+	case c.Bucket != nil:
+		if _, _, _, err := c.Bucket.Parts(); err != nil {
+			return Outcome{}, err
+		}
+		event = cluster.Event{Action: "bucket.set", Text: "backups are copied to " + c.Bucket.URL}
+	}
+	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret, RestoredAt: was.RestoredAt})
+	c.event(d, event)
+	return Outcome{}, nil
+}
+
+// KeepArchive says whether a volume is backed up on a schedule. A volume without an archive gets one with ID.
+type KeepArchive struct {
+	By
+	ID        cluster.ArchiveID
+	App       cluster.AppName
+	Volume    cluster.VolumeName
+	Scheduled bool
+}
+
+func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	v, err := d.State().Volume(c.App, c.Volume)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := app.NoService("the volume is not backed up"); err != nil && c.Volume != app.Service.Volume() {
+		return Outcome{}, err
+	}
+	a := cluster.Archive{ID: c.ID, App: c.App, Volume: c.Volume, Service: app.Service, CreatedAt: c.At}
+	if found := d.State().ArchiveOf(c.App, c.Volume); found != nil {
+		if a = *found; a.Scheduled == c.Scheduled {
+			return Outcome{}, errUnchanged
+		}
+	} else if err := c.ID.Validate(); err != nil {
+		return Outcome{}, err
+	} else if d.State().IsLeftover(v) {
+		d.AddLeftoverArchive(&a, v)
+	}
+	a.Scheduled = c.Scheduled
+	d.PutArchive(a)
+	when := map[bool]string{false: "only on request", true: "on a schedule"}[c.Scheduled]
+	c.event(d, cluster.Event{Action: "backup.scheduled", App: c.App, Target: string(c.Volume), Text: fmt.Sprintf("volume %s is backed up %s", c.Volume, when)})
+	return Outcome{}, nil
+}
+
+// NoteRehearsal records a rehearsal. Backup is the time of the full backup that it restored; zero if it could not.
+type NoteRehearsal struct {
+	By
+	ID        cluster.ArchiveID
+	Rehearsal cluster.Rehearsal
+	Backup    time.Time
+}
+
+func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
+	found := d.State().Archive(c.ID)
+	if found == nil {
+		return Outcome{}, errUnchanged
+	}
+	a, action, text := *found, "backup.failed", "the backup of %s failed its rehearsal: %s"
+	if a.Rehearsal = &c.Rehearsal; !c.Rehearsal.Failed {
+		action, text = "backup.rehearsed", "the backup of %s passed its rehearsal: %s"
+	}
+	if !c.Backup.IsZero() {
+		a.Proven = c.Backup
+	}
+	d.PutArchive(a)
+	c.event(d, cluster.Event{Action: action, App: a.App, Target: string(a.Volume), Text: fmt.Sprintf(text, a.Volume, c.Rehearsal.Result)})
+	return Outcome{}, nil
+}
+
+// RemoveArchive forgets an archive that has ended, when its files are gone.
+type RemoveArchive struct {
+	By
+	ID cluster.ArchiveID
+}
+
+func (c RemoveArchive) apply(d *cluster.Draft) (Outcome, error) {
+	a := d.State().Archive(c.ID)
+	if a == nil || a.EndedAt.IsZero() {
+		return Outcome{}, errUnchanged
+	}
+	d.RemoveArchive(c.ID)
+	c.event(d, cluster.Event{Action: "backup.expired", App: a.App, Target: string(a.Volume), Text: fmt.Sprintf("the backups of volume %s are gone", a.Volume)})
+	return Outcome{}, nil
+}
+
+// endArchives ends the archive of a volume, or with "" all of an app.
+func (b By) endArchives(d *cluster.Draft, app cluster.AppName, volume cluster.VolumeName) {
+	for found := range d.State().Archives() {
+		if a := *found; a.App == app && a.EndedAt.IsZero() && (volume == "" || a.Volume == volume) {
+			a.EndedAt, a.Scheduled = b.At, false
+			d.PutArchive(a)
+		}
+	}
+}

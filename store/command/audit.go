@@ -1,0 +1,65 @@
+package command
+
+import (
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	"paas/cluster"
+)
+
+var actionRE = cluster.Pattern(`^[a-z]{1,30}\.[a-z]{1,30}$`)
+
+// Audit records something that changes nothing else and must be known: a config
+// value was revealed, somebody opened a shell. Text never holds a secret.
+type Audit struct {
+	By
+	Action string // dotted: "config.revealed"
+	App    cluster.AppName
+	Target string
+	Text   string
+}
+
+func (c Audit) apply(d *cluster.Draft) (Outcome, error) {
+	if !actionRE().MatchString(c.Action) {
+		return Outcome{}, cluster.Invalid("action", "audit action %q is not valid", oneLine(c.Action))
+	}
+	if c.App != "" {
+		if _, err := d.State().App(c.App); err != nil {
+			return Outcome{}, err
+		}
+	}
+	c.event(d, cluster.Event{Action: c.Action, App: c.App, Target: oneLine(c.Target), Text: c.Text})
+	return Outcome{}, nil
+}
+
+const (
+	// maxText bounds one line of the audit, in bytes.
+	maxText = 300
+	// maxFailure bounds a deployment's failure, which may explain node by node.
+	maxFailure = 4000
+)
+
+// oneLine makes s fit to be shown on one line of a terminal: control characters
+// become spaces, and what is too long is cut.
+func oneLine(s string) string { return clip(s, maxText) }
+
+// clip is oneLine for at most limit bytes.
+func clip(s string, limit int) string {
+	s = strings.ToValidUTF8(s, "?")
+	s = strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return ' '
+		}
+		return r
+	}, s)
+	s = strings.TrimSpace(s)
+	if len(s) <= limit {
+		return s
+	}
+	cut := limit - len("…")
+	for !utf8.RuneStart(s[cut]) {
+		cut--
+	}
+	return s[:cut] + "…"
+}

@@ -1,0 +1,66 @@
+package command
+
+import (
+	"reflect"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"paas/cluster"
+)
+
+// unaudited lists the commands that only the platform gives. They record what it measures, plans
+// and keeps for itself.
+var unaudited = []Command{ApplyPlan{}, Observe{}, BeginCommand{}, PutFile{}, DeleteFile{}, AcquireLock{}, ReleaseLock{}, NoteAlertsTold{}}
+
+// TestEveryChangeByPeopleIsInTheAuditTrail draws commands: each one that changes something leaves
+// an event with the name of the person who gave it.
+func TestEveryChangeByPeopleIsInTheAuditTrail(t *testing.T) {
+	platform := map[reflect.Type]bool{}
+	for _, c := range unaudited {
+		platform[reflect.TypeOf(c)] = true
+	}
+	rapid.Check(t, func(rt *rapid.T) {
+		r := begin(t)
+		g := &commands{t: rt, now: 10}
+		for range rapid.IntRange(1, 60).Draw(rt, "commands") {
+			c := g.draw()
+			before, last := r.state, r.lastEvent()
+			if _, err := r.try(c); err != nil || r.state == before || platform[reflect.TypeOf(c)] || keepsScale(before, c) || keepsRefs(before, r.state, c) {
+				continue
+			}
+			if e := r.lastEvent(); e.Index == last.Index || e.Actor != c.by().Actor {
+				rt.Fatalf("%T %+v changed the state, and the newest event is %+v", c, c, e)
+			}
+		}
+	})
+}
+
+// keepsRefs reports whether c moved no branch and no tag. The app may have got an empty repository.
+func keepsRefs(before, after *cluster.State, c Command) bool {
+	moves, ok := c.(MoveRefs)
+	if !ok {
+		return false
+	}
+	for _, m := range moves.Moves {
+		if before.Repository(moves.App).Hash(m.Name) != after.Repository(moves.App).Hash(m.Name) {
+			return false
+		}
+	}
+	return true
+}
+
+// keepsScale reports whether c asks for the numbers of replicas that the app has by default.
+func keepsScale(s *cluster.State, c Command) bool {
+	scale, ok := c.(Scale)
+	if !ok {
+		return false
+	}
+	app, err := s.App(scale.App)
+	for t, n := range scale.Quantities {
+		if err != nil || app.Quantity(t) != n {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,127 @@
+package command
+
+import (
+	"fmt"
+
+	"paas/cluster"
+)
+
+// SetAutoscale lets load decide how many replicas a process type has; without a policy the
+// number stays as it is, and is scaled by hand again.
+type SetAutoscale struct {
+	By
+	App    cluster.AppName
+	Of     cluster.ProcessType
+	Policy *cluster.Autoscale `cbor:",omitempty"`
+}
+
+func (c SetAutoscale) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if c.Policy == nil {
+		return c.end(d, app)
+	}
+	if err := c.Policy.ValidateFor(c.Of); err != nil {
+		return Outcome{}, err
+	}
+	policy := c.Policy.At(c.At)
+	n := policy.Clamp(app.Scaled(c.Of))
+	if err := checkQuantity(d.State(), &app, c.Of, n); err != nil {
+		return Outcome{}, err
+	}
+	if err := singleUser(d.State(), c.App, c.Of, c.Policy.Max); err != nil {
+		return Outcome{}, err
+	}
+	if was, ok := app.Autoscale[c.Of]; ok && was.Equal(*c.Policy) && n == app.Scaled(c.Of) {
+		return Outcome{}, errUnchanged
+	}
+	app.Autoscale = cluster.CloneConfig(app.Autoscale)
+	app.Autoscale[c.Of] = *c.Policy
+	app.Formation = cluster.CloneConfig(app.Formation)
+	app.Formation[c.Of] = n
+	d.PutApp(app)
+	c.event(d, cluster.Event{Action: "autoscale.set", App: c.App, Target: string(c.Of), Text: fmt.Sprintf("%s is scaled by its load: %s", c.Of, c.Policy)})
+	return Outcome{}, nil
+}
+
+// end leaves the number as the load made it.
+func (c SetAutoscale) end(d *cluster.Draft, app cluster.App) (Outcome, error) {
+	if _, ok := app.Autoscale[c.Of]; !ok {
+		return Outcome{}, errUnchanged
+	}
+	app.Autoscale = cluster.CloneConfig(app.Autoscale)
+	delete(app.Autoscale, c.Of)
+	d.PutApp(app)
+	c.event(d, cluster.Event{Action: "autoscale.ended", App: c.App, Target: string(c.Of), Text: fmt.Sprintf("%s is scaled by hand and stays at %d", c.Of, app.Scaled(c.Of))})
+	return Outcome{}, nil
+}
+
+// Rescale is the autoscaler's decision. It changes nothing where there is no policy any more, or the type is stopped.
+type Rescale struct {
+	By
+	App      cluster.AppName
+	Of       cluster.ProcessType
+	Quantity int
+	Why      string // one sentence with numbers
+}
+
+func (c Rescale) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	policy, ok := app.Autoscale[c.Of]
+	policy = policy.At(c.At)
+	before, n := app.Scaled(c.Of), policy.Clamp(c.Quantity)
+	if !ok || n == before || app.Stops(c.Of) {
+		return Outcome{}, errUnchanged
+	}
+	app.Formation = cluster.CloneConfig(app.Formation)
+	app.Formation[c.Of] = n
+	d.PutApp(app)
+	c.event(d, cluster.Event{Action: "autoscale.changed", App: c.App, Target: string(c.Of), Text: fmt.Sprintf("%s %d → %d: %s", c.Of, before, n, c.Why),
+		Before: fmt.Sprint(before), After: fmt.Sprint(n)})
+	return Outcome{}, nil
+}
+
+// scaledByLoad refuses a number for a process type whose load decides it.
+func scaledByLoad(app *cluster.App, t cluster.ProcessType, n int) error {
+	policy, ok := app.Autoscale[t]
+	if !ok {
+		return nil
+	}
+	limits, least := fmt.Sprintf("--min %d", n), fmt.Sprintf("for at least %d", n)
+	switch {
+	case n > policy.Max:
+		limits += fmt.Sprintf(" --max %d", n)
+	case n == 0 && t == cluster.ProcessWeb:
+		least = "for none while there are no requests"
+	case n == 0:
+		limits, least = "--min 1", "for at least 1"
+	}
+	return cluster.Conflict("autoscaled", "%s was not scaled to %d", t, n).
+		Because("its load decides between %d and %d replicas", policy.Min, policy.Max).
+		WithHint(fmt.Sprintf("%s: paas autoscale set %s %s -a %s\nto scale it by hand again: paas autoscale off %s -a %s", least, t, limits, app.Name, t, app.Name))
+}
+
+// adoptPolicies takes over the policies of the release that serves from now on. A type with
+// a volume has one replica, whatever they say.
+func (b By) adoptPolicies(d *cluster.Draft, app *cluster.App) {
+	s := d.State()
+	r, err := s.Release(app.Name, app.Current)
+	if err != nil {
+		return
+	}
+	b.adoptTraffic(d, r, app)
+	for t, p := range r.Processes { // each type once: order does not matter
+		if p.Autoscale == nil || singleUser(s, app.Name, t, p.Autoscale.Max) != nil {
+			continue
+		}
+		app.Autoscale, app.Formation = cluster.CloneConfig(app.Autoscale), cluster.CloneConfig(app.Formation)
+		app.Autoscale[t] = *p.Autoscale
+		policy := p.Autoscale.At(b.At)
+		app.Formation[t] = policy.Clamp(app.Scaled(t))
+	}
+}

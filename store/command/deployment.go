@@ -1,0 +1,331 @@
+package command
+
+import (
+	"fmt"
+	"time"
+
+	"paas/cluster"
+)
+
+// What is kept per app, beside everything that is still in use.
+const (
+	keptReleases = 20
+	// keptGood releases that succeeded are kept whatever came after them: a broken
+	// deploy that is repeated all night must leave something to roll back to.
+	keptGood        = 5
+	keptDeployments = 50
+	keptBuilds      = 50
+	keptBases       = 20 // of one build, the last ones: what the image stands on is among them
+)
+
+// noActiveDeployment refuses a change that would make a second deployment.
+func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
+	x := d.State().ActiveDeployment(app)
+	if x == nil {
+		return nil
+	}
+	return cluster.Conflict("deploy_active", "app %s is being deployed", app).
+		Because("deployment %s of %s is %s", x.ID, x.Release, x.State).
+		WithHint("wait for it, or look at it with: paas ps -a " + string(app))
+}
+
+// startRelease makes r the app's next release, with the app's config, and begins
+// its deployment, at whose end the pushed branch moves. r's App, Image, Processes,
+// Rollout and description are set. Without a wish for a canary it is rolled out at once.
+func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefMove, wish *cluster.Canary) (Outcome, error) {
+	found, err := d.State().App(r.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	app := *found
+	app.Latest++
+	if app.Asleep() { // to see whether the release starts
+		app.Formation = cluster.CloneConfig(app.Formation)
+		app.Formation[cluster.ProcessWeb] = 1
+	}
+	r.Version, r.State = app.Latest, cluster.ReleasePending
+	canary, without := canaryFor(d.State(), found, &r, wish)
+	app.Canary = canary
+	d.PutApp(app)
+
+	r.CreatedAt, r.CreatedBy = b.At, b.Actor
+	r.Config = cluster.CloneConfig(app.Config)
+	d.PutRelease(r)
+	b.event(d, cluster.Event{Action: "release.created", App: r.App, Target: r.Version.String(), Text: fmt.Sprintf("%s created: %s", r.Version, r.Description)})
+
+	x := cluster.Deployment{
+		ID:  cluster.DeploymentID(fmt.Sprintf("d-%d", d.NextSequence())),
+		App: r.App, Release: r.Version, From: app.Current, State: cluster.DeploymentRolling,
+		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: returns(d.State(), found, b.At), Canary: without,
+	}
+	if _, ok := r.Processes[cluster.ProcessRelease]; ok {
+		x.State = cluster.DeploymentReleasing
+	}
+	d.PutDeployment(x)
+	b.event(d, cluster.Event{Action: "deployment.started", App: r.App, Target: r.Version.String(), Text: fmt.Sprintf("deployment %s of %s started", x.ID, r.Version)})
+
+	pruneReleases(d, r.App)
+	pruneDeployments(d, r.App)
+	return Outcome{Release: r.Version, Deployment: x.ID}, nil
+}
+
+// updateDeployment applies u to the deployment it names; false if it does not
+// apply any more.
+func (b By) updateDeployment(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
+	found, err := d.State().Deployment(u.ID)
+	if err != nil || found.State.Ended() {
+		return false
+	}
+	x := *found
+	switch {
+	case u.Canary != cluster.CanaryNone:
+		return b.stepCanary(d, x, u)
+	case u.State > cluster.DeploymentCancelled:
+		return false
+	case u.State.Ended():
+		b.endDeployment(d, x, u.State, u.Failure)
+		return true
+	case u.State > x.State: // Releasing → Rolling; states only move forward
+		x.State = u.State
+	}
+	x.ProgressAt = b.At
+	d.PutDeployment(x)
+	return true
+}
+
+// endDeployment ends x: its release serves from now on, or failed and the app
+// goes back to the config of the release that still serves.
+func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.DeploymentState, why *cluster.Failure) {
+	x.State, x.ProgressAt, x.FinishedAt, x.Failure = state, b.At, b.At, nil
+	if state != cluster.DeploymentSucceeded {
+		x.Failure = failure(state, why)
+	} else {
+		moveBranch(d, &x)
+	}
+	d.PutDeployment(x)
+	b.endCanary(d, &x)
+	b.settleRelease(d, &x)
+	e := cluster.Event{Action: "deployment." + state.String(), App: x.App, Target: x.Release.String(), Text: fmt.Sprintf("%s serves", x.Release)}
+	if x.Failure != nil {
+		e.Text = fmt.Sprintf("%s %s: %s", x.Release, state, x.Failure.Message)
+	}
+	b.event(d, e)
+}
+
+// failure is why, in bounds, or a default for who gave none.
+func failure(state cluster.DeploymentState, why *cluster.Failure) *cluster.Failure {
+	if why == nil {
+		return &cluster.Failure{Code: state.String(), Message: "the deployment was " + state.String()}
+	}
+	f := *why
+	f.Message = clip(f.Message, maxFailure)
+	return &f
+}
+
+func (b By) settleRelease(d *cluster.Draft, x *cluster.Deployment) {
+	s := d.State()
+	if found, err := s.Release(x.App, x.Release); err == nil {
+		r := *found
+		r.State = cluster.ReleaseFailed
+		if x.State == cluster.DeploymentSucceeded {
+			r.State = cluster.ReleaseSucceeded
+		}
+		d.PutRelease(r)
+	}
+	found, err := s.App(x.App)
+	if err != nil {
+		return
+	}
+	app := *found
+	if x.State == cluster.DeploymentSucceeded {
+		app.Current = x.Release
+		b.adoptPolicies(d, &app)
+	} else if current, err := s.Release(x.App, app.Current); err == nil {
+		app.Config = cluster.CloneConfig(current.Config)
+	}
+	d.PutApp(app)
+}
+
+// pruneReleases keeps the newest keptReleases, the newest keptGood that succeeded,
+// and whatever is in use: the serving one, both ends of the active deployment, and
+// what replicas still run.
+func pruneReleases(d *cluster.Draft, name cluster.AppName) {
+	s := d.State()
+	app, err := s.App(name)
+	if err != nil {
+		return
+	}
+	inUse := map[cluster.ReleaseVersion]bool{app.Current: true, app.Latest: true}
+	if x := s.ActiveDeployment(name); x != nil {
+		inUse[x.Release], inUse[x.From] = true, true
+	}
+	for a := range s.AllocationsOf(name) {
+		inUse[a.Release] = true
+	}
+	var all, good []cluster.ReleaseVersion
+	for r := range s.Releases(name) {
+		all = append(all, r.Version)
+		if r.State == cluster.ReleaseSucceeded {
+			good = append(good, r.Version)
+		}
+	}
+	for _, v := range good[max(0, len(good)-keptGood):] {
+		inUse[v] = true
+	}
+	for _, v := range all[:max(0, len(all)-keptReleases)] {
+		if !inUse[v] {
+			d.RemoveRelease(name, v)
+		}
+	}
+}
+
+// pruneDeployments keeps the newest keptDeployments and the active one.
+func pruneDeployments(d *cluster.Draft, app cluster.AppName) {
+	var all []*cluster.Deployment
+	for x := range d.State().Deployments(app) {
+		all = append(all, x)
+	}
+	for _, x := range all[:max(0, len(all)-keptDeployments)] {
+		if x.State.Ended() {
+			d.RemoveDeployment(x)
+		}
+	}
+}
+
+// canaryFor returns the canary that release r of app begins as; nil, and why, if one was
+// wished for and there is nothing to compare r with.
+func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *cluster.Canary) (c *cluster.Canary, why string) {
+	if wish == nil || wish.Percent == 0 {
+		return nil, ""
+	}
+	_, web := r.Processes[cluster.ProcessWeb]
+	current, err := s.Release(app.Name, app.Current)
+	if err == nil && web {
+		_, web = current.Processes[cluster.ProcessWeb]
+	}
+	switch {
+	case err != nil:
+		return nil, "no release serves yet"
+	case !web:
+		return nil, "requests reach web processes only, and there is none in both releases"
+	case app.Asleep() || app.Quantity(cluster.ProcessWeb) == 0:
+		return nil, "no web replica runs that it could be compared with"
+	case len(s.AttachedTo(app.Name, cluster.ProcessWeb)) > 0:
+		return nil, "the web process has a volume, which one replica can use at a time"
+	}
+	return &cluster.Canary{Release: r.Version, Percent: wish.Percent, Time: wish.Time}, ""
+}
+
+// stepCanary moves the canary of x on; false if that was done before, or x has none.
+func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.DeploymentUpdate) bool {
+	found, err := d.State().App(x.App)
+	if err != nil || found.Canary == nil || found.Canary.Release != x.Release || x.State != cluster.DeploymentRolling {
+		return false
+	}
+	app, c := *found, *found.Canary
+	e := cluster.Event{App: x.App, Target: x.Release.String()}
+	switch {
+	case u.Canary == cluster.CanaryServes && c.Since.IsZero():
+		c.Since = b.At
+		app.Canary = &c
+		e.Action, e.Text = "canary.started", fmt.Sprintf("%s gets %d %% of the requests until %s", x.Release, c.Percent, c.Ends().UTC().Format("15:04:05 UTC"))
+	case u.Canary == cluster.CanaryEnds:
+		app.Canary, x.Canary = nil, oneLine(u.Verdict)
+		e.Action, e.Text = "canary.promoted", fmt.Sprintf("%s replaces %s: %s", x.Release, app.Current, x.Canary)
+	default:
+		return false
+	}
+	x.ProgressAt = b.At
+	d.PutApp(app)
+	d.PutDeployment(x)
+	b.event(d, e)
+	return true
+}
+
+// endCanary ends the canary of x, whose deployment ended, and drains its replicas at the same
+// index: no router may see them as others of the release that serves on, and send them more.
+func (b By) endCanary(d *cluster.Draft, x *cluster.Deployment) {
+	found, err := d.State().App(x.App)
+	if err != nil || found.Canary == nil || found.Canary.Release != x.Release {
+		return
+	}
+	app := *found
+	app.Canary = nil
+	d.PutApp(app)
+	for a := range d.State().AllocationsOf(x.App) {
+		if a.Release == x.Release && a.Routed() {
+			gone := *a
+			gone.Desired, gone.DesiredIndex, gone.DesiredAt = cluster.DesiredDrain, d.State().Index(), b.At
+			d.PutAllocation(gone)
+		}
+	}
+}
+
+func (c CreateRelease) checkCanary() error {
+	if c.Canary == nil {
+		return nil
+	}
+	return c.Canary.Validate()
+}
+
+// returns reports whether app's current release does well enough at a time to serve again
+// if the next one does not stay up. It does not if its replicas crash: the next release
+// may be a step of its repair, and is kept.
+func returns(s *cluster.State, app *cluster.App, at time.Time) bool {
+	r, err := s.Release(app.Name, app.Current)
+	if err != nil || s.Settings().FeatureLevel < cluster.LevelTrials {
+		return false
+	}
+	troubled := false
+	for a := range s.AllocationsOf(app.Name) {
+		if a.Release != r.Version || !r.Judged(a.Type) || a.Desired != cluster.DesiredRun {
+			continue
+		}
+		o := &a.Observed
+		if o.State == cluster.AllocationHealthy && (o.Restarts == 0 || at.Sub(a.HealthyAt) >= cluster.TrialTime) {
+			return true
+		}
+		troubled = troubled || o.Restarts > 0 || o.Bad()
+	}
+	return !troubled
+}
+
+// relapse takes back the deployment that u names, which succeeded: its release does not
+// stay up, and the one before it serves again with its config. It is false if it cannot.
+func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
+	s := d.State()
+	found, err := s.Deployment(u.ID)
+	if err != nil {
+		return false
+	}
+	old, err := s.App(found.App)
+	if err != nil || s.OnTrial(old, b.At) != found {
+		return false
+	}
+	fallen, err := s.Release(found.App, found.Release)
+	if err != nil {
+		return false
+	}
+	back, err := s.Release(found.App, found.From)
+	if err != nil {
+		return false
+	}
+	r, app, x := *fallen, *old, *found
+	r.State = cluster.ReleaseFailed
+	d.PutRelease(r)
+	x.State, x.ProgressAt, x.FinishedAt, x.Failure = cluster.DeploymentFailed, b.At, b.At, failure(cluster.DeploymentFailed, u.Failure)
+	d.PutDeployment(x)
+	app.Current = back.Version
+	b.adoptPolicies(d, &app)
+	if next := s.ActiveDeployment(x.App); next == nil {
+		app.Config = cluster.CloneConfig(back.Config)
+	} else { // its release command runs: the config is its own, and it replaces what serves from now on
+		n := *next
+		n.From, n.Returns = x.From, true
+		d.PutDeployment(n)
+	}
+	d.PutApp(app)
+	b.event(d, cluster.Event{Action: "deployment.failed", App: x.App, Target: x.Release.String(),
+		Text: fmt.Sprintf("%s %s: %s; %s serves again", x.Release, x.Fate(), x.Failure.Message, x.From)})
+	return true
+}

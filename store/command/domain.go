@@ -1,0 +1,146 @@
+package command
+
+import (
+	"fmt"
+	"strings"
+
+	"paas/cluster"
+)
+
+// AddDomain routes a host name to an app, or sends its visitors to another one of the app's.
+type AddDomain struct {
+	By
+	Host     cluster.Hostname
+	App      cluster.AppName
+	Redirect cluster.Hostname `cbor:",omitempty"`
+}
+
+func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if err := app.NoService("the domain was not added"); err != nil {
+		return Outcome{}, err
+	}
+	if err := c.Host.ValidateRoute(); err != nil {
+		return Outcome{}, err
+	}
+	if err := c.free(d.State()); err != nil {
+		return Outcome{}, err
+	}
+	if err := c.leads(d.State()); err != nil {
+		return Outcome{}, err
+	}
+	if c.Host.Wildcard() && d.State().Coverage().Of(c.Host) == nil {
+		return Outcome{}, cluster.Conflict("domain_uncovered", "domain %s cannot be added", c.Host).Because("no uploaded certificate covers it, and none is ordered for wildcards").
+			WithHint("upload one for it first: paas certs add cert.pem key.pem")
+	}
+	d.PutDomain(cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect})
+	text := fmt.Sprintf("%s routed to app %s", c.Host, c.App)
+	if c.Redirect != "" {
+		text = fmt.Sprintf("%s redirects to %s", c.Host, c.Redirect)
+	}
+	c.event(d, cluster.Event{Action: "domain.added", App: c.App, Target: string(c.Host), Text: text})
+	return Outcome{}, nil
+}
+
+// leads reports why visitors cannot be sent to Redirect. The app itself has to answer there: so there is no loop, and the
+// host does not go while others lead to it.
+func (c AddDomain) leads(s *cluster.State) error {
+	if c.Redirect == "" || c.Redirect == s.Settings().Host(c.App) {
+		return nil
+	}
+	e := cluster.Invalid("redirect", "domain %s cannot redirect to %s", c.Host, oneLine(string(c.Redirect)))
+	to, err := s.Domain(c.Redirect)
+	switch {
+	case c.Redirect == c.Host:
+		return e.Because("it would lead to itself")
+	case err != nil || to.App != c.App:
+		e = e.Because("that is no host name of app %s", c.App)
+		if c.Redirect.Validate() != nil {
+			return e.WithHint("list them with: paas domains -a " + string(c.App))
+		}
+		return e.WithHint(fmt.Sprintf("add it first: paas domains add %s -a %s", c.Redirect, c.App))
+	case to.Redirect != "":
+		return e.Because("that redirects itself, to %s", to.Redirect).WithHint(fmt.Sprintf("lead there at once: paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App))
+	case to.Host.Wildcard():
+		return e.Because("a wildcard is no host that a browser can open")
+	}
+	return nil
+}
+
+// free reports who has the host name already: a domain, an app's default host
+// name, or the product.
+func (c AddDomain) free(s *cluster.State) error {
+	taken := cluster.Conflict("domain_taken", "domain %s cannot be added", c.Host)
+	if x, err := s.Domain(c.Host); err == nil {
+		return taken.Because("app %s has it already", x.App).WithHint(fmt.Sprintf("remove it there first: paas domains remove %s -a %s", c.Host, x.App))
+	}
+	domain := s.Settings().Domain
+	if c.Host == domain {
+		return taken.Because("it is the domain that apps live under")
+	}
+	label, under := strings.CutSuffix(string(c.Host), "."+string(domain))
+	if !under || strings.Contains(label, ".") {
+		return nil
+	}
+	if label == "*" {
+		return taken.Because("names directly under %s belong to the apps of that name", domain)
+	}
+	name := cluster.AppName(label)
+	switch _, err := s.App(name); {
+	case name == c.App:
+		return taken.Because("app %s answers there anyway", name)
+	case name.Reserved():
+		return taken.Because("the platform keeps it for itself")
+	case err == nil:
+		return taken.Because("it is the host name of app %s", name)
+	}
+	return nil
+}
+
+// RemoveDomain ends a route. App must be the domain's own.
+type RemoveDomain struct {
+	By
+	Host cluster.Hostname
+	App  cluster.AppName
+}
+
+func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	if _, err := s.App(c.App); err != nil {
+		return Outcome{}, err
+	}
+	x, err := s.Domain(c.Host)
+	if err != nil || x.App != c.App {
+		return Outcome{}, c.unknown(s)
+	}
+	for from := range s.Domains() {
+		if from.App == c.App && from.Redirect == c.Host {
+			return Outcome{}, cluster.Conflict("domain_in_use", "domain %s cannot be removed", c.Host).Because("%s redirects to it", from.Host).
+				WithHint(fmt.Sprintf("remove that first: paas domains remove %s -a %s", from.Host, c.App))
+		}
+	}
+	d.RemoveDomain(c.Host)
+	c.event(d, cluster.Event{Action: "domain.removed", App: c.App, Target: string(c.Host), Text: fmt.Sprintf("%s no longer routed to app %s", c.Host, c.App)})
+	return Outcome{}, nil
+}
+
+// unknown does not say whether another app has the host name.
+func (c RemoveDomain) unknown(s *cluster.State) error {
+	e := cluster.NotFound("domain", "app %s has no domain %q", c.App, oneLine(string(c.Host)))
+	if c.Host == s.Settings().Host(c.App) {
+		return e.Because("it is the app's own host name, which stays")
+	}
+	var names []string
+	for x := range s.Domains() {
+		if x.App == c.App {
+			names = append(names, string(x.Host))
+		}
+	}
+	if near := cluster.Nearest(string(c.Host), names); len(near) > 0 {
+		e = e.Because("nearest: %s", strings.Join(near, ", "))
+	}
+	return e.WithHint("list them with: paas domains -a " + string(c.App))
+}

@@ -1,0 +1,60 @@
+package command
+
+import (
+	"fmt"
+
+	"paas/cluster"
+)
+
+// AddDrain makes a drain. It is refused if the name is taken, or if the app, or the cluster,
+// has cluster.MaxDrains of them.
+type AddDrain struct {
+	By
+	Drain cluster.Drain // CreatedAt and CreatedBy are By's
+}
+
+func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
+	x := c.Drain
+	if err := x.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	of := "the whole cluster"
+	if x.App != "" {
+		if _, err := liveApp(d, x.App); err != nil {
+			return Outcome{}, err
+		}
+		of = "app " + string(x.App)
+	}
+	if _, err := d.State().Drain(x.Name); err == nil {
+		return Outcome{}, cluster.Conflict("drain_name", "drain name %s is taken", x.Name).WithHint("choose another one with: --name")
+	}
+	count := 0
+	for other := range d.State().Drains() {
+		if other.App == x.App {
+			count++
+		}
+	}
+	if count >= cluster.MaxDrains {
+		return Outcome{}, cluster.Conflict("drains", "the drain was not made").Because("%s has %d, which is the limit", of, count).WithHint("remove one: paas drains remove NAME")
+	}
+	x.CreatedAt, x.CreatedBy = c.At, c.Actor
+	d.PutDrain(x)
+	c.event(d, cluster.Event{Action: "drain.added", App: x.App, Target: string(x.Name), Text: fmt.Sprintf("lines of %s are sent to %s", of, x.Address)})
+	return Outcome{}, nil
+}
+
+// RemoveDrain ends a drain.
+type RemoveDrain struct {
+	By
+	Name cluster.DrainName
+}
+
+func (c RemoveDrain) apply(d *cluster.Draft) (Outcome, error) {
+	x, err := d.State().Drain(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	d.RemoveDrain(c.Name)
+	c.event(d, cluster.Event{Action: "drain.removed", App: x.App, Target: string(x.Name), Text: "lines are sent to " + x.Address + " no more"})
+	return Outcome{}, nil
+}

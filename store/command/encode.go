@@ -1,0 +1,75 @@
+package command
+
+import (
+	"fmt"
+	"reflect"
+
+	"github.com/fxamacker/cbor/v2"
+
+	"paas/cluster"
+	"paas/store/codec"
+)
+
+// entryVersion is the version of the envelope and of the encoding rules below.
+const entryVersion = 1
+
+// entry is a command as the Raft log holds it.
+type entry struct {
+	_       struct{} `cbor:",toarray"`
+	Version uint8
+	Type    commandType
+	Body    cbor.RawMessage
+}
+
+// Encode is what a proposer puts into the log.
+func Encode(c Command) ([]byte, error) {
+	t := typeOf(c)
+	if t == typeUnknown {
+		return nil, fmt.Errorf("encode command %T: it is not in the registry", c)
+	}
+	body, err := codec.Marshal(c)
+	if err != nil {
+		return nil, fmt.Errorf("encode command %T: %w", c, err)
+	}
+	return codec.Marshal(entry{Version: entryVersion, Type: t, Body: body})
+}
+
+// Decode is the inverse of encodeCommand.
+func Decode(data []byte) (Command, error) {
+	var e entry
+	if err := codec.Unmarshal(data, &e); err != nil {
+		return nil, fmt.Errorf("decode log entry: %w", err)
+	}
+	if e.Version != entryVersion {
+		return nil, fmt.Errorf("decode log entry: version %d is not known, this program writes version %d", e.Version, entryVersion)
+	}
+	c := newCommand(e.Type)
+	if c == nil {
+		return nil, fmt.Errorf("decode log entry: command type %d is not known, the newest known is %d", e.Type, typesEnd-1)
+	}
+	if err := codec.Unmarshal(e.Body, c); err != nil {
+		return nil, fmt.Errorf("decode command of type %d: %w", e.Type, err)
+	}
+	// newCommand gives pointers to decode into; commands are passed as values.
+	return reflect.ValueOf(c).Elem().Interface().(Command), nil
+}
+
+// maxCommandBytes bounds one log entry: 64 config values at their limit fit
+// many times over, and a follower on a slow line still gets it within its timeout.
+const maxCommandBytes = 16 << 20
+
+// EncodeChecked encodes c and makes sure that every server can decode it: an entry that
+// is committed and cannot be read would stop them all, at every start.
+func EncodeChecked(c Command) ([]byte, error) {
+	data, err := Encode(c)
+	if err != nil {
+		return nil, err
+	}
+	if len(data) > maxCommandBytes {
+		return nil, cluster.Invalid("too_large", "the change is too large").Because("it has %d bytes; the limit is %d", len(data), maxCommandBytes)
+	}
+	if _, err := Decode(data); err != nil {
+		return nil, cluster.Invalid("text", "the change cannot be kept").Because("it holds text that is not UTF-8, or that is nested too deeply").Wrap(err)
+	}
+	return data, nil
+}

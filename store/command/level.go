@@ -1,0 +1,107 @@
+package command
+
+import (
+	"fmt"
+	"time"
+
+	"paas/cluster"
+)
+
+// levelNeeded is levelOf, and more for a command whose fields say what an older server
+// cannot do. Fields that it can do without are left out for it: see Downgrade.
+func levelNeeded(c Command) int {
+	level := levelOf(typeOf(c))
+	if r, ok := c.(CreateRelease); ok {
+		for _, p := range r.Processes { // any of them: order does not matter
+			if p.Protocol != cluster.ProtocolHTTP1 {
+				level = max(level, 3)
+			}
+		}
+		if r.Canary != nil {
+			level = max(level, cluster.LevelCanaries)
+		}
+	}
+	if a, ok := c.(AddDomain); ok && a.Redirect != "" {
+		level = max(level, 3)
+	}
+	if r, ok := c.(Rollback); ok && r.Again {
+		level = max(level, 3)
+	}
+	if u, ok := c.(UpdateApp); ok && u.Folder != nil { // older servers would build the root instead
+		level = max(level, 3)
+	}
+	if m, ok := c.(MovePair); ok && (m.After != 0 || m.Failover != nil) {
+		level = max(level, cluster.LevelRecovery)
+	}
+	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without them it would be an admin's
+		level = max(level, cluster.LevelPeople)
+	}
+	return level
+}
+
+// CheckLevel returns a KindConflict error if a server of the cluster may not support c.
+func CheckLevel(s *cluster.State, c Command) error {
+	set := s.Settings()
+	needed := levelNeeded(c)
+	if !s.Bootstrapped() || needed <= max(set.FeatureLevel, 1) {
+		return nil
+	}
+	e := cluster.Conflict("upgrade", "the change cannot be made yet")
+	for n := range s.Nodes() {
+		if n.Server && n.FeatureLevel < needed {
+			return e.Because("server %s runs version %s, which does not know it", n.Name, n.Version).WithHint("upgrade " + n.Name + ", then try again")
+		}
+	}
+	return e.Because("not all servers are known to understand it").WithHint("try again in a moment")
+}
+
+// Downgrade returns c without the fields that came after the cluster's feature level:
+// a server that does not know a field refuses the whole log entry.
+func Downgrade(s *cluster.State, c Command) Command {
+	if s.Settings().FeatureLevel >= cluster.LevelReservations {
+		return c
+	}
+	switch c := c.(type) {
+	case CreateRelease:
+		c.Processes = cluster.CloneConfig(c.Processes)
+		for t, p := range c.Processes { // each type once: order does not matter
+			p.CPUReserved, p.ReservedBytes, p.Autoscale, p.Traffic, p.Metrics = false, 0, nil, nil, ""
+			c.Processes[t] = p
+		}
+		c.Pushed, c.Prebuilt = false, ""
+		return c
+	case FinishBuild:
+		c.Bases = nil
+		return c
+	case CreateToken:
+		c.Token.Session, c.Token.Until = false, time.Time{}
+		return c
+	case ExchangeToken:
+		c.Token.Session, c.Token.Until = false, time.Time{}
+		return c
+	}
+	return c
+}
+
+// RaiseFeatureLevel lets commands be proposed that came with a level. It is refused
+// while a server reports a lower one.
+type RaiseFeatureLevel struct {
+	By
+	Level int
+}
+
+func (c RaiseFeatureLevel) apply(d *cluster.Draft) (Outcome, error) {
+	s := *d.State().Settings()
+	if c.Level <= s.FeatureLevel {
+		return Outcome{}, errUnchanged
+	}
+	for n := range d.State().Nodes() {
+		if n.Server && n.FeatureLevel < c.Level {
+			return Outcome{}, cluster.Conflict("upgrade", "the feature level stays %d", s.FeatureLevel).Because("server %s has %d", n.Name, n.FeatureLevel)
+		}
+	}
+	s.FeatureLevel = c.Level
+	d.PutSettings(s)
+	c.event(d, cluster.Event{Action: "cluster.upgraded", Target: fmt.Sprint(c.Level), Text: fmt.Sprintf("all servers are upgraded: feature level %d", c.Level)})
+	return Outcome{}, nil
+}

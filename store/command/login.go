@@ -1,0 +1,324 @@
+package command
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/cluster"
+)
+
+// SetCodes gives a person another second factor; nil takes it away. A person who has one proves
+// that. It is refused for people without a password, who would never be asked for a code.
+type SetCodes struct {
+	By
+	Name  cluster.UserName
+	Proof cluster.Proof
+	Codes *cluster.Codes
+}
+
+func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
+	old, err := d.State().User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u, text := *old, "has a second factor: codes of an app"
+	switch {
+	case old.Codes != nil:
+		if u, err = u.Spend(c.Proof); err != nil {
+			return Outcome{}, err
+		}
+		if text = "has new recovery codes"; c.Codes == nil {
+			text = "has no second factor any more"
+		}
+	case c.Codes == nil:
+		return Outcome{}, errUnchanged
+	case old.Password == "":
+		return Outcome{}, cluster.Conflict("no_password", "%s gets no second factor", c.Name).Because("there is no password that it could be asked for with").
+			WithHint("choose a password first")
+	}
+	u.Codes = c.Codes
+	if u.Codes != nil && old.Codes != nil { // a login in the meantime used up a later code
+		kept := *u.Codes
+		kept.Step = max(kept.Step, old.Codes.Step)
+		u.Codes = &kept
+	}
+	d.PutUser(u)
+	c.event(d, cluster.Event{Action: "user.second_factor", Target: string(c.Name), Text: string(c.Name) + " " + text})
+	return Outcome{}, nil
+}
+
+// LogIn makes the token of a person who showed a second factor or a passkey, which is used up. It is
+// refused if it was before.
+type LogIn struct {
+	By
+	Token cluster.Token
+	Proof cluster.Proof
+}
+
+func (c LogIn) apply(d *cluster.Draft) (Outcome, error) {
+	old, err := d.State().User(c.Token.User)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u, err := old.Spend(c.Proof)
+	if err != nil {
+		return Outcome{}, err
+	}
+	t, err := c.newToken(d.State(), c.Token)
+	if err != nil {
+		return Outcome{}, err
+	}
+	d.PutUser(u)
+	c.replaceOldest(d, &t)
+	d.PutToken(t)
+	c.event(d, cluster.Event{Action: "user.login", Target: string(t.User), Text: fmt.Sprintf("%s logged in with %s: %s", t.User, c.Proof, t.Name)})
+	return Outcome{}, nil
+}
+
+// ResetLogin makes a person forget all that they log in with: password, second factor and passkeys. All
+// browsers are logged out but the one that holds Keep.
+type ResetLogin struct {
+	By
+	Name cluster.UserName
+	Keep cluster.TokenID
+}
+
+func (c ResetLogin) apply(d *cluster.Draft) (Outcome, error) {
+	old, err := d.State().User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u := *old
+	u.Password, u.Codes, u.Passkeys = "", nil, nil
+	d.PutUser(u)
+	for t := range d.State().Tokens() {
+		if t.User == c.Name && t.ID != c.Keep && (t.Session || t.Once) {
+			d.RemoveToken(t.ID)
+		}
+	}
+	c.event(d, cluster.Event{Action: "user.reset", Target: string(c.Name), Text: string(c.Name) + " has no password, second factor and passkey any more, and is logged out of all browsers; tokens stay"})
+	return Outcome{}, nil
+}
+
+// AddPasskey gives a person a passkey. It is refused if it is known already, and if they have
+// cluster.MaxPasskeys.
+type AddPasskey struct {
+	By
+	Name    cluster.UserName
+	Passkey cluster.Passkey // CreatedAt is By's
+}
+
+func (c AddPasskey) apply(d *cluster.Draft) (Outcome, error) {
+	old, err := d.State().User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	k := c.Passkey
+	if err := cluster.ValidateLine("passkey name", k.Name); err != nil {
+		return Outcome{}, err
+	}
+	refused := cluster.Conflict("passkey", "the passkey is not added")
+	for u := range d.State().Users() {
+		if u.Passkey(k.ID) >= 0 {
+			return Outcome{}, refused.Because("the cluster knows it already")
+		}
+	}
+	if len(old.Passkeys) >= cluster.MaxPasskeys {
+		return Outcome{}, refused.Because("you have %d, which is the limit", len(old.Passkeys)).WithHint("remove one first")
+	}
+	k.CreatedAt = c.At
+	u := *old
+	u.Passkeys = append(slices.Clone(old.Passkeys), k)
+	d.PutUser(u)
+	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name), Text: fmt.Sprintf("%s has a new passkey: %s", c.Name, k.Name), After: k.Name})
+	return Outcome{}, nil
+}
+
+// RemovePasskey takes one from a person.
+type RemovePasskey struct {
+	By
+	Name cluster.UserName
+	ID   []byte
+}
+
+func (c RemovePasskey) apply(d *cluster.Draft) (Outcome, error) {
+	old, err := d.State().User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	i := old.Passkey(c.ID)
+	if i < 0 {
+		return Outcome{}, cluster.NotFound("passkey", "%s has no such passkey", c.Name)
+	}
+	u, name := *old, old.Passkeys[i].Name
+	u.Passkeys = slices.Delete(slices.Clone(old.Passkeys), i, i+1)
+	d.PutUser(u)
+	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name), Text: fmt.Sprintf("%s has the passkey %s no more", c.Name, name), Before: name})
+	return Outcome{}, nil
+}
+
+// SetProvider makes an identity provider the one through which people sign in.
+type SetProvider struct {
+	By
+	Provider cluster.Provider // CreatedAt and CreatedBy are By's
+}
+
+func (c SetProvider) apply(d *cluster.Draft) (Outcome, error) {
+	p := c.Provider
+	if err := p.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if len(p.ClientSecret.Box) > maxSecretBytes {
+		return Outcome{}, cluster.Invalid("client_secret", "the client secret is too long")
+	}
+	p.CreatedAt, p.CreatedBy = c.At, c.Actor
+	d.PutProvider(&p)
+	c.event(d, cluster.Event{Action: "provider.set", Target: p.Name, Text: fmt.Sprintf("people sign in through %s, %s: %s", p.Name, p.Issuer, rolesText(&p))})
+	return Outcome{}, nil
+}
+
+// rolesText says who gets which role: "ops=operator, others viewer".
+func rolesText(p *cluster.Provider) string {
+	var parts []string
+	for _, g := range p.Groups {
+		parts = append(parts, g.String())
+	}
+	switch {
+	case p.Default > cluster.RoleNone && len(p.Domains) > 0:
+		parts = append(parts, fmt.Sprintf("all of %s %s", strings.Join(p.Domains, ", "), p.Default))
+	case p.Default > cluster.RoleNone:
+		parts = append(parts, "all "+p.Default.String())
+	case len(parts) == 0:
+		return "those who were invited"
+	}
+	return strings.Join(parts, ", ")
+}
+
+// RemoveProvider ends sign-in through the identity provider. People stay,
+// with their roles, and with it their links to accounts there.
+type RemoveProvider struct{ By }
+
+func (c RemoveProvider) apply(d *cluster.Draft) (Outcome, error) {
+	p := d.State().Provider()
+	if p == nil {
+		return Outcome{}, errUnchanged
+	}
+	d.PutProvider(nil)
+	c.event(d, cluster.Event{Action: "provider.removed", Target: p.Name, Text: "people no longer sign in through " + p.Name})
+	return Outcome{}, nil
+}
+
+// SignIn applies what the identity provider said of a person: it makes them if they are new, links
+// them to their account there, gives them their role, and logs their browser in. The last
+// person who owns the cluster stays its owner. It is refused if the name belongs to another
+// account of the same provider.
+type SignIn struct {
+	By
+	Name     cluster.UserName
+	FullName string // of who is new
+	Account  cluster.ProviderAccount
+	Rights   cluster.Rights // all that the person has from now on
+	Groups   []string       // those that the provider named, for events
+	Token    cluster.Token  // the browser's; it is not kept if the person has no role any more
+}
+
+func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	p := s.Provider()
+	if p == nil || p.Issuer != c.Account.Issuer {
+		return Outcome{}, cluster.Conflict("provider", "%s is not logged in", c.Name).Because("the identity provider was changed meanwhile").WithHint("sign in again")
+	}
+	old, u, err := c.person(d)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u.Account = &c.Account
+	u.Rights = c.rights(s, old)
+	if err := u.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	by := " by " + p.Name + groupsText(c.Groups)
+	switch {
+	case old == nil:
+		c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name), Text: "user " + string(u.Name) + " created: " + u.Rights.String() + by, After: u.Rights.String()})
+	case old.Account == nil || *old.Account != c.Account:
+		c.event(d, cluster.Event{Action: "user.linked", Target: string(u.Name), Text: string(u.Name) + " is linked to an account at " + p.Name})
+	}
+	if old != nil {
+		c.roles(d, old, &u, by)
+	}
+	d.PutUser(u)
+	if u.Highest() == cluster.RoleNone {
+		return Outcome{}, nil
+	}
+	t, err := c.newToken(d.State(), c.Token)
+	if err != nil {
+		return Outcome{}, err
+	}
+	c.replaceOldest(d, &t)
+	d.PutToken(t)
+	c.event(d, cluster.Event{Action: "user.login", Target: string(u.Name), Text: fmt.Sprintf("%s logged in through %s: %s", u.Name, p.Name, t.Name)})
+	return Outcome{}, nil
+}
+
+// person returns who signs in as they were, nil if they are new, and a copy to change.
+func (c SignIn) person(d *cluster.Draft) (*cluster.User, cluster.User, error) {
+	s := d.State()
+	if linked := s.UserAt(c.Account); linked != nil && linked.Name != c.Name {
+		return nil, cluster.User{}, cluster.Conflict("account", "%s is not logged in", c.Name).Because("the account belongs to %s", linked.Name).WithHint("sign in again")
+	}
+	old, err := s.User(c.Name)
+	if err != nil {
+		u := cluster.User{Name: c.Name, FullName: c.FullName, CreatedAt: c.At, CreatedBy: c.Actor}
+		if n := len(slices.Collect(s.Users())); n >= cluster.MaxUsers {
+			return nil, u, cluster.Conflict("users", "user %s is not made", u.Name).Because("the cluster has %d, which is the limit", n)
+		}
+		return nil, u, nil
+	}
+	if old.Account != nil && old.Account.Issuer == c.Account.Issuer && *old.Account != c.Account {
+		return nil, *old, cluster.Conflict("account", "%s is not logged in", c.Name).Because("that name belongs to another account at the provider, which had the same email address").
+			WithHint("if it is the same person, an owner unlinks the old account: paas users set " + string(c.Name) + " --unlink")
+	}
+	return old, *old, nil
+}
+
+// rights are c's, without apps that are gone. The last person who owns the cluster stays one.
+func (c SignIn) rights(s *cluster.State, old *cluster.User) cluster.Rights {
+	r := cluster.Rights{Role: c.Rights.Role}
+	if old != nil && old.Role == cluster.RoleOwner && r.Role < cluster.RoleOwner && !ownedWithout(s, old.Name) {
+		r.Role = cluster.RoleOwner
+	}
+	for _, app := range slices.Sorted(maps.Keys(c.Rights.Apps)) {
+		if a, err := s.App(app); err == nil && !a.Destroying {
+			r = r.With(app, c.Rights.Apps[app])
+		}
+	}
+	return r
+}
+
+// ownedWithout reports whether a person other than name owns the cluster.
+func ownedWithout(s *cluster.State, name cluster.UserName) bool {
+	for u := range s.Users() {
+		if u.Role == cluster.RoleOwner && u.Name != name {
+			return true
+		}
+	}
+	return false
+}
+
+// groupsShown limits how many groups an event names.
+const groupsShown = 10
+
+// groupsText is ", groups ops, devs" for the end of an event's text.
+func groupsText(groups []string) string {
+	if len(groups) == 0 {
+		return ", no groups"
+	}
+	text := ", groups " + strings.Join(groups[:min(len(groups), groupsShown)], ", ")
+	if more := len(groups) - groupsShown; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}

@@ -1,0 +1,201 @@
+package command
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"paas/cluster"
+)
+
+// Scale sets the wanted quantity of process types.
+type Scale struct {
+	By
+	App        cluster.AppName
+	Quantities map[cluster.ProcessType]int
+}
+
+func (c Scale) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if len(c.Quantities) == 0 {
+		return Outcome{}, cluster.Invalid("scale", "there is no process type to scale").WithHint("for example: paas scale web=3")
+	}
+	formation := cluster.CloneConfig(app.Formation)
+	var changes, old, now []string
+	for _, t := range slices.Sorted(maps.Keys(c.Quantities)) {
+		n := c.Quantities[t]
+		if err := scaledByLoad(&app, t, n); err != nil {
+			return Outcome{}, err
+		}
+		if err := checkQuantity(d.State(), &app, t, n); err != nil {
+			return Outcome{}, err
+		}
+		if err := singleUser(d.State(), c.App, t, n); err != nil {
+			return Outcome{}, err
+		}
+		if before := app.Scaled(t); before != n {
+			changes = append(changes, fmt.Sprintf("%s %d → %d", t, before, n))
+			old, now = append(old, fmt.Sprintf("%s=%d", t, before)), append(now, fmt.Sprintf("%s=%d", t, n))
+		}
+		formation[t] = n
+	}
+	if maps.Equal(formation, app.Formation) {
+		return Outcome{}, errUnchanged
+	}
+	app.Formation = formation
+	d.PutApp(app)
+	if len(changes) > 0 { // else a default was only made explicit
+		text := list(changes)
+		c.event(d, cluster.Event{Action: "scale.changed", App: c.App, Text: text, Before: list(old), After: list(now)})
+	}
+	return Outcome{}, nil
+}
+
+// checkQuantity validates one quantity; the type must exist once a release serves.
+func checkQuantity(s *cluster.State, app *cluster.App, t cluster.ProcessType, n int) error {
+	if err := t.Validate(); err != nil {
+		return err
+	}
+	if t == cluster.ProcessRelease {
+		return cluster.Invalid("process_type", "process release cannot be scaled").Because("it runs once before each release")
+	}
+	if n < 0 || n > cluster.MaxReplicas {
+		return cluster.Invalid("scale", "%s cannot have %d replicas", t, n).Because("the limits are 0 and %d", cluster.MaxReplicas)
+	}
+	if app.Current == 0 {
+		return nil
+	}
+	r, err := s.Release(app.Name, app.Current)
+	if err != nil {
+		return err
+	}
+	return checkType(app.Name, r, t)
+}
+
+// checkType reports that r has no process type t, and what may have been meant.
+func checkType(app cluster.AppName, r *cluster.Release, t cluster.ProcessType) error {
+	if _, ok := r.Processes[t]; ok {
+		return nil
+	}
+	var names []string
+	for _, known := range slices.Sorted(maps.Keys(r.Processes)) {
+		names = append(names, string(known))
+	}
+	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app, t)
+	if near := cluster.Nearest(string(t), names); len(near) > 0 {
+		return e.Because("nearest: %s", strings.Join(near, ", ")).WithHint("list them with: paas ps -a " + string(app))
+	}
+	return e.Because("%s has: %s", r.Version, list(names)).WithHint("list them with: paas ps -a " + string(app))
+}
+
+// Restart replaces the replicas of the given types (all if none), surge by surge.
+type Restart struct {
+	By
+	App   cluster.AppName
+	Types []cluster.ProcessType
+}
+
+func (c Restart) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if app.Current == 0 {
+		return Outcome{}, noRelease(c.App)
+	}
+	r, err := d.State().Release(c.App, app.Current)
+	if err != nil {
+		return Outcome{}, err
+	}
+	types, text := slices.Compact(slices.Sorted(slices.Values(c.Types))), "all processes restarted"
+	if len(types) == 0 {
+		types = slices.Sorted(maps.Keys(r.Processes))
+	} else {
+		text = joinTypes(types) + " restarted"
+	}
+	generation := cluster.CloneConfig(app.Generation)
+	for _, t := range types {
+		if err := checkType(c.App, r, t); err != nil {
+			return Outcome{}, err
+		}
+		if t != cluster.ProcessRelease {
+			generation[t]++
+		}
+	}
+	app.Generation = generation
+	d.PutApp(app)
+	c.event(d, cluster.Event{Action: "process.restarted", App: c.App, Text: text})
+	return Outcome{}, nil
+}
+
+func joinTypes(types []cluster.ProcessType) string {
+	names := make([]string, len(types))
+	for i, t := range types {
+		names[i] = string(t)
+	}
+	return list(names)
+}
+
+func noRelease(app cluster.AppName) error {
+	return cluster.Conflict("no_release", "app %s has no serving release", app).WithHint("deploy it first: git push paas main")
+}
+
+// Stop stops process types of an app, or starts them again with the numbers of replicas that they have. No types means
+// all. It is refused while no release serves.
+type Stop struct {
+	By
+	App   cluster.AppName
+	Types []cluster.ProcessType
+	Start bool
+}
+
+func (c Stop) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if app.Current == 0 {
+		return Outcome{}, noRelease(c.App)
+	}
+	r, err := d.State().Release(c.App, app.Current)
+	if err != nil {
+		return Outcome{}, err
+	}
+	types := slices.Compact(slices.Sorted(slices.Values(c.Types)))
+	for _, t := range types {
+		if t == cluster.ProcessRelease {
+			return Outcome{}, cluster.Invalid("process_type", "process release cannot be stopped or started").Because("it runs once before each release")
+		}
+		if err := checkType(c.App, r, t); err != nil && !app.Stops(t) { // a type that is gone may be started: then it is forgotten
+			return Outcome{}, err
+		}
+	}
+	all := slices.Sorted(maps.Keys(r.Processes))
+	if c.Start {
+		all = slices.Clone(app.Stopped)
+	}
+	if len(types) == 0 {
+		types = slices.DeleteFunc(all, func(t cluster.ProcessType) bool { return t == cluster.ProcessRelease })
+	}
+	types = slices.DeleteFunc(types, func(t cluster.ProcessType) bool { return app.Stops(t) != c.Start })
+	if len(types) == 0 {
+		return Outcome{}, errUnchanged
+	}
+	e := cluster.Event{Action: "process.stopped", App: c.App, Text: joinTypes(types) + " stopped"}
+	if c.Start {
+		e = cluster.Event{Action: "process.started", App: c.App, Text: joinTypes(types) + " started again"}
+		app.Stopped = slices.DeleteFunc(slices.Clone(app.Stopped), func(t cluster.ProcessType) bool { return slices.Contains(types, t) })
+	} else {
+		app.Stopped = slices.Sorted(slices.Values(slices.Concat(app.Stopped, types)))
+	}
+	if len(app.Stopped) == 0 {
+		app.Stopped = nil
+	}
+	d.PutApp(app)
+	c.event(d, e)
+	return Outcome{}, nil
+}

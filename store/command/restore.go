@@ -1,0 +1,79 @@
+package command
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+
+	"paas/cluster"
+)
+
+// Restore returns the state with which node continues from a backup of s.
+func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
+	return withNewSequence(withoutCopies(withUnconfirmedPairs(withoutServers(s, node))), node)
+}
+
+// withNewSequence skips the IDs that the cluster may have given out since the backup, because hosts may still have
+// volumes and containers with them. The distance is drawn from node, which is random, so that two restores of one
+// backup continue at different numbers, whatever the clocks say.
+func withNewSequence(s *cluster.State, node cluster.NodeID) *cluster.State {
+	const least, spread = 1_000_000_000, 1_000_000_000_000
+	sum := sha256.Sum256([]byte(node))
+	d := s.Draft(s.Index())
+	d.SkipSequence(s.Sequence() + least + binary.BigEndian.Uint64(sum[:])%spread)
+	return d.State()
+}
+
+// withoutCopies forgets incomplete volumes. The leader would destroy them, but a copy may have been finished and used
+// since the backup. Without a record it is an orphan.
+func withoutCopies(s *cluster.State) *cluster.State {
+	d := s.Draft(s.Index())
+	for v := range s.Volumes() {
+		if v.Incomplete && !v.Destroyed {
+			d.RemoveVolume(v)
+			By{Actor: "paas", At: v.CreatedAt}.resume(d, v)
+		} else if v.Copy != nil { // a rollback would remove a service that may have run since
+			changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
+		}
+	}
+	return d.State()
+}
+
+// withoutServers drops the servers of the cluster that a backup is of, and ends the
+// builds that they had under way: a restore is for the day on which they are gone,
+// and none of them but node may come back as who it was. What ran on them is
+// replaced and forgotten. Hosts that are agents only stay. Volumes keep the ID of their
+// node until a host reports them.
+func withoutServers(s *cluster.State, node cluster.NodeID) *cluster.State {
+	d := s.Draft(s.Index())
+	for n := range s.Nodes() {
+		if n.Server {
+			d.RemoveNode(n.ID)
+			if n.ID != node {
+				d.PutRemoved(cluster.Removed{Node: n.ID, Name: n.Name}) // its certificate is as good as ever
+			}
+		}
+	}
+	for app := range s.Apps() {
+		for b := range s.Builds(app.Name) {
+			if !b.State.Ended() {
+				lost := *b
+				lost.State, lost.FinishedAt, lost.Failure = cluster.BuildFailed, b.CreatedAt, "lost with the server that it ran on"
+				d.PutBuild(lost)
+			}
+		}
+	}
+	return d.State()
+}
+
+// withUnconfirmedPairs keeps the leader from acting on roles that may have changed since the backup.
+func withUnconfirmedPairs(s *cluster.State) *cluster.State {
+	d := s.Draft(s.Index())
+	for found := range s.Apps() {
+		if found.Pair != nil {
+			app, pair := *found, *found.Pair
+			app.Pair, pair.Phase = &pair, cluster.PairUnconfirmed
+			d.PutApp(app)
+		}
+	}
+	return d.State()
+}

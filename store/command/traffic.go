@@ -1,0 +1,124 @@
+package command
+
+import (
+	"fmt"
+
+	"paas/cluster"
+)
+
+// SetTraffic replaces the rules for the requests to an app; nil takes them away. It is refused when
+// a user has no password.
+type SetTraffic struct {
+	By
+	App   cluster.AppName
+	Rules *cluster.TrafficRules `cbor:",omitempty"`
+	// Instead holds the rules that were read before. If the app has others by now, the command is refused: another
+	// change would be lost. nil replaces any.
+	Instead *cluster.TrafficRules `cbor:",omitempty"`
+}
+
+func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	var was, now cluster.TrafficRules
+	if app.Traffic != nil {
+		was = *app.Traffic
+	}
+	if c.Rules != nil {
+		now = *c.Rules
+	}
+	if c.Instead != nil && !was.Equal(*c.Instead) {
+		return Outcome{}, cluster.Conflict("traffic_changed", "the rules were not changed").Because("another change came first").WithHint("try again")
+	}
+	if err := now.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if (now.User == "") != (now.PasswordHash == "") {
+		return Outcome{}, cluster.Invalid("password", "the rules were not changed").Because("a name and a password belong together")
+	}
+	if was.Equal(now) {
+		return Outcome{}, errUnchanged
+	}
+	if app.Traffic = nil; !now.Empty() {
+		app.Traffic = &now
+	}
+	if app.OwnTraffic != nil {
+		own := app.OwnTraffic.With(was, now)
+		app.OwnTraffic = &own
+	}
+	d.PutApp(app)
+	c.event(d, cluster.Event{Action: "traffic.set", App: c.App, Text: "requests: " + now.String(), Before: was.String(), After: now.String()})
+	return Outcome{}, nil
+}
+
+// adoptTraffic takes over the rules of the release r that serves from now on. If it has none, those hold that people
+// set by command. The password stays.
+func (b By) adoptTraffic(d *cluster.Draft, r *cluster.Release, app *cluster.App) {
+	var was cluster.TrafficRules
+	if app.Traffic != nil {
+		was = *app.Traffic
+	}
+	now := was
+	if app.OwnTraffic != nil {
+		now = *app.OwnTraffic
+	}
+	word := "rules of paas.toml"
+	if from := r.Processes[cluster.ProcessWeb].Traffic; from != nil {
+		own := now.With(cluster.TrafficRules{}, cluster.TrafficRules{})
+		app.OwnTraffic, now = &own, *from
+	} else {
+		app.OwnTraffic, word = nil, fmt.Sprintf("%s has no rules in paas.toml", r.Version)
+	}
+	now.User, now.PasswordHash = was.User, was.PasswordHash
+	if app.Traffic = nil; !now.Empty() {
+		app.Traffic = &now
+	}
+	if text := now.Since(was, word); text != "" {
+		b.event(d, cluster.Event{Action: "traffic.set", App: app.Name, Target: r.Version.String(), Text: text, Before: was.String(), After: now.String()})
+	}
+}
+
+// SetMaintenance shows visitors of an app a page, or lets them in again. Page is the app's own; "" is the routers'.
+type SetMaintenance struct {
+	By
+	App  cluster.AppName
+	On   bool
+	Page string
+}
+
+func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
+	app, err := liveApp(d, c.App)
+	if err != nil {
+		return Outcome{}, err
+	}
+	was := app.Maintenance
+	if !c.On {
+		if was == nil {
+			return Outcome{}, errUnchanged
+		}
+		app.Maintenance = nil
+		d.PutApp(app)
+		c.event(d, cluster.Event{Action: "maintenance.ended", App: c.App, Text: "maintenance ended: visitors reach the app"})
+		return Outcome{}, nil
+	}
+	if c.Page != "" {
+		if err := cluster.ValidatePage(c.Page); err != nil {
+			return Outcome{}, err
+		}
+	}
+	e := cluster.Event{Action: "maintenance.began", App: c.App, Text: "maintenance began: visitors get a page in place of the app"}
+	now := cluster.Maintenance{Since: c.At, By: c.Actor, Page: c.Page, Own: c.Page != ""}
+	if was != nil {
+		if was.Page == c.Page {
+			return Outcome{}, errUnchanged
+		}
+		now.Since, now.By = was.Since, was.By
+		e = cluster.Event{Action: "maintenance.page", App: c.App, Text: "visitors get another maintenance page"}
+	}
+	app.Maintenance = &now
+	d.PutApp(app)
+	c.event(d, e)
+	return Outcome{}, nil
+}

@@ -1,0 +1,222 @@
+package command
+
+import (
+	"maps"
+	"slices"
+
+	"paas/cluster"
+)
+
+// CreateUser lets a person in. It is refused if the name is taken, and if there are
+// cluster.MaxUsers people.
+type CreateUser struct {
+	By
+	User cluster.User // CreatedAt and CreatedBy are By's; it has no password yet
+}
+
+func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
+	u := c.User
+	if err := u.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if _, err := d.State().User(u.Name); err == nil {
+		return Outcome{}, cluster.Conflict("user_exists", "user %s exists already", u.Name).
+			WithHint("send another invitation: paas users invite " + string(u.Name) + "\nor change what they may do: paas users set " + string(u.Name) + " --role ROLE")
+	}
+	if n := len(slices.Collect(d.State().Users())); n >= cluster.MaxUsers {
+		return Outcome{}, cluster.Conflict("users", "user %s is not made", u.Name).Because("the cluster has %d, which is the limit", n).
+			WithHint("remove one: paas users remove NAME")
+	}
+	given := u.Rights
+	u.Rights, u.Password, u.CreatedAt, u.CreatedBy = cluster.Rights{Role: given.Role}, "", c.At, c.Actor
+	for _, app := range slices.Sorted(maps.Keys(given.Apps)) {
+		if _, err := liveApp(d, app); err != nil {
+			return Outcome{}, err
+		}
+		u.Rights = u.With(app, given.Apps[app])
+	}
+	d.PutUser(u)
+	c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name), Text: "user " + string(u.Name) + " created: " + u.Rights.String(), After: u.Rights.String()})
+	return Outcome{}, nil
+}
+
+// UpdateUser changes what a person may do; what is nil stays, and so do apps that are not
+// named. It is refused if it takes the last owner from the cluster.
+type UpdateUser struct {
+	By
+	Name     cluster.UserName
+	FullName *string
+	Role     *cluster.Role
+	// Apps are roles in single apps; RoleNone takes one away. One that the person has in the
+	// whole cluster is refused.
+	Apps map[cluster.AppName]cluster.Role
+	// Unlink forgets the person's account at the identity provider.
+	Unlink bool `cbor:",omitempty"`
+}
+
+func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	old, err := s.User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	u := *old
+	if c.FullName != nil {
+		u.FullName = *c.FullName
+	}
+	if c.Role != nil {
+		u.Rights = cluster.Rights{Role: *c.Role}
+		for _, app := range slices.Sorted(maps.Keys(old.Apps)) { // those below the new role are of no use
+			u.Rights = u.With(app, old.Apps[app])
+		}
+	}
+	for _, app := range slices.Sorted(maps.Keys(c.Apps)) {
+		if err := c.mayHave(d, &u, app); err != nil {
+			return Outcome{}, err
+		}
+		u.Rights = u.With(app, c.Apps[app])
+	}
+	if err := u.Validate(); err != nil {
+		return Outcome{}, err
+	}
+	if c.Unlink && u.Account != nil {
+		u.Account = nil
+		c.event(d, cluster.Event{Action: "user.unlinked", Target: string(u.Name), Text: string(u.Name) + " is linked to no account at the identity provider any more"})
+	}
+	if u.FullName == old.FullName && u.Account == old.Account && old.Covers(u.Rights) && u.Covers(old.Rights) {
+		return Outcome{}, errUnchanged
+	}
+	d.PutUser(u)
+	c.roles(d, old, &u, "")
+	if old.FullName != u.FullName {
+		c.event(d, cluster.Event{Action: "user.named", Target: string(u.Name), Text: string(u.Name) + " is called " + u.FullName, Before: old.FullName, After: u.FullName})
+	}
+	return Outcome{}, c.keepsOwner(s, d)
+}
+
+// mayHave refuses a role in an app that would change nothing.
+func (c UpdateUser) mayHave(d *cluster.Draft, u *cluster.User, app cluster.AppName) error {
+	if _, err := liveApp(d, app); err != nil {
+		return err
+	}
+	everywhere := "users set " + string(u.Name) + " --role ROLE"
+	switch role := c.Apps[app]; {
+	case role > cluster.RoleNone && role <= u.Role:
+		return cluster.Conflict("role_covered", "nothing is changed in app %s", app).
+			Because("%s is %s in the whole cluster, which includes it", u.Name, u.Role).WithHint("change that with: paas " + everywhere)
+	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone && u.Role > cluster.RoleNone:
+		return cluster.Conflict("role_covered", "%s keeps access to app %s", u.Name, app).
+			Because("%s is %s in the whole cluster", u.Name, u.Role).WithHint("change that with: paas " + everywhere)
+	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone:
+		return cluster.NotFound("access", "%s has no access to app %s", u.Name, app).WithHint("see who has it: paas access -a " + string(app))
+	}
+	return nil
+}
+
+// roles tells what a person may do now and could not before, or the other way round, of each
+// app by itself, so that it is in the events of the app. why is "" or ends each text.
+func (b By) roles(d *cluster.Draft, old, now *cluster.User, why string) {
+	name := string(now.Name)
+	tell := func(app cluster.AppName, before, after cluster.Role) {
+		text := name + ": " + before.String() + " → " + after.String()
+		if app != "" {
+			text += " in app " + string(app)
+		}
+		b.event(d, cluster.Event{Action: "user.role", App: app, Target: name, Text: text + why, Before: before.String(), After: after.String()})
+	}
+	if old.Role != now.Role {
+		tell("", old.Role, now.Role)
+	}
+	apps := cluster.CloneConfig(old.Apps)
+	maps.Copy(apps, now.Apps)
+	for _, app := range slices.Sorted(maps.Keys(apps)) {
+		if before, after := old.In(app), now.In(app); before != after {
+			tell(app, before, after)
+		}
+	}
+}
+
+// RemoveUser ends a person's access, and with it all of their tokens. It is refused for the
+// last owner.
+type RemoveUser struct {
+	By
+	Name cluster.UserName
+}
+
+func (c RemoveUser) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	u, err := s.User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	d.RemoveUser(c.Name)
+	c.event(d, cluster.Event{Action: "user.removed", Target: string(c.Name), Text: "user " + string(c.Name) + " removed, with all tokens", Before: u.Rights.String()})
+	return Outcome{}, c.keepsOwner(s, d)
+}
+
+// keepsOwner refuses a change that leaves a cluster without an owner that had one. From
+// the feature level cluster.LevelPeople on, that is: all servers have to agree.
+func (b By) keepsOwner(before *cluster.State, d *cluster.Draft) error {
+	if before.Settings().FeatureLevel < cluster.LevelPeople || !before.Owned(b.At) || d.State().Owned(b.At) {
+		return nil
+	}
+	return cluster.Conflict("last_owner", "nothing is changed").Because("the cluster would have no owner any more").
+		WithHint("make another one first: paas users invite NAME --role owner")
+}
+
+// SetPassword replaces a person's password. All browsers are logged out but the one that
+// holds Keep.
+type SetPassword struct {
+	By
+	Name cluster.UserName
+	Hash string // of package identity
+	Keep cluster.TokenID
+}
+
+func (c SetPassword) apply(d *cluster.Draft) (Outcome, error) {
+	old, err := d.State().User(c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if c.Hash == "" {
+		return Outcome{}, cluster.Invalid("password", "the password of %s has no hash", c.Name)
+	}
+	u := *old
+	u.Password = c.Hash
+	d.PutUser(u)
+	for t := range d.State().Tokens() {
+		switch {
+		case t.User != c.Name:
+		case t.ID != c.Keep && (t.Session || t.Once):
+			d.RemoveToken(t.ID)
+		case t.Invited:
+			settled := *t
+			settled.Invited = false
+			d.PutToken(settled)
+		}
+	}
+	c.event(d, cluster.Event{Action: "user.password", Target: string(c.Name), Text: string(c.Name) + " has a new password"})
+	return Outcome{}, nil
+}
+
+// ForgetTokens drops those of the tokens that have expired.
+type ForgetTokens struct {
+	By
+	IDs []cluster.TokenID
+}
+
+func (c ForgetTokens) apply(d *cluster.Draft) (Outcome, error) {
+	unchanged := errUnchanged
+	for _, id := range c.IDs {
+		t, err := d.State().Token(id)
+		if err != nil || !t.Expired(c.At) {
+			continue
+		}
+		unchanged = nil
+		d.RemoveToken(id)
+		if !t.Once && !t.Session { // its owner may look for it
+			c.event(d, cluster.Event{Action: "token.expired", Target: string(id), Text: "token " + t.Name + " expired and is forgotten"})
+		}
+	}
+	return Outcome{}, unchanged
+}

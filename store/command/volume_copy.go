@@ -1,0 +1,331 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+
+	"paas/cluster"
+)
+
+// RollBackCopy destroys a volume if it is still incomplete. It goes by the ID, because a move that was finished
+// meanwhile has given the name to the volume with the old data.
+type RollBackCopy struct {
+	By
+	App cluster.AppName
+	ID  cluster.VolumeID
+}
+
+func (c RollBackCopy) apply(d *cluster.Draft) (Outcome, error) {
+	v := d.State().VolumeByID(c.App, c.ID)
+	if v == nil || !v.Incomplete || v.Destroyed {
+		return Outcome{}, errUnchanged
+	}
+	return DestroyVolume{By: c.By, App: c.App, Name: v.Name}.apply(d)
+}
+
+// BeginVolume makes an incomplete volume on a node, for data to be copied into.
+type BeginVolume struct {
+	By
+	App  cluster.AppName
+	Name cluster.VolumeName
+	Node cluster.NodeID
+}
+
+func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
+	if _, err := d.State().Volume(c.App, c.Name); err == nil {
+		return Outcome{}, cluster.Conflict("volume_exists", "nothing was copied").Because("app %s has a volume %s already, and a copy overwrites nothing", c.App, c.Name).
+			WithHint(fmt.Sprintf("choose another name, or destroy that one: paas volumes destroy %s -a %s", c.Name, c.App))
+	}
+	if _, err := CreateVolume(c).apply(d); err != nil {
+		return Outcome{}, err
+	}
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete = true })
+	return Outcome{}, nil
+}
+
+// BeginMove begins to move volume Name: it makes the incomplete volume To on Node, and stops the process type that has
+// Name. FinishVolume finishes the move and RollBackCopy undoes it. Both start the process type again.
+type BeginMove struct {
+	By
+	App      cluster.AppName
+	Name, To cluster.VolumeName
+	Node     cluster.NodeID
+}
+
+func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
+	v, err := d.State().Volume(c.App, c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	for other := range d.State().VolumesOf(c.App) {
+		if v.Attached() && other.Resumes == v.Process {
+			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).Because("it is being moved already").
+				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
+		}
+	}
+	if _, err := (BeginVolume{By: c.By, App: c.App, Name: c.To, Node: c.Node}).apply(d); err != nil {
+		return Outcome{}, err
+	}
+	app, err := liveApp(d, c.App)
+	if err != nil || !v.Attached() || app.Current == 0 || app.Stops(v.Process) {
+		return Outcome{}, err
+	}
+	changeVolume(d, c.App, c.To, func(to *cluster.Volume) { to.Resumes = v.Process })
+	return Stop{By: c.By, App: c.App, Types: []cluster.ProcessType{v.Process}}.apply(d)
+}
+
+// resume starts the process type that was stopped for a move into v.
+func (b By) resume(d *cluster.Draft, v *cluster.Volume) {
+	if v.Resumes != "" {
+		// Stop changes nothing if it fails: the app is gone, or the process type was started meanwhile.
+		_, _ = Stop{By: b, App: v.App, Types: []cluster.ProcessType{v.Resumes}, Start: true}.apply(d)
+	}
+}
+
+// FinishVolume records that an incomplete volume has all its data. With Replaces it takes over that
+// volume's name and attachment, and leaves its own name to it. That is refused while a replica has that volume.
+type FinishVolume struct {
+	By
+	App      cluster.AppName
+	Name     cluster.VolumeName
+	Replaces cluster.VolumeName
+}
+
+func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
+	v, err := d.State().Volume(c.App, c.Name)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if !v.Incomplete {
+		return Outcome{}, cluster.Conflict("volume_exists", "the copy was given up").Because("another volume has taken the name %s", c.Name)
+	}
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete, v.Written, v.Resumes = false, true, "" })
+	c.resume(d, v)
+	if c.Replaces == "" {
+		return Outcome{}, nil
+	}
+	old, err := d.State().Volume(c.App, c.Replaces)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if a := d.State().HolderOf(old); a != nil {
+		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", old.Name).Because("%s began to use it during the copy", a.Instance()).WithHint("move it again")
+	}
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Process, v.Path = old.Process, old.Path })
+	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.Process, v.Path = "", "" })
+	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name), Text: fmt.Sprintf("volume %s moved; its old data stays in volume %s", old.Name, c.Name)})
+	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)
+}
+
+// changeVolume stores a changed copy of a volume, if it exists.
+func changeVolume(d *cluster.Draft, app cluster.AppName, name cluster.VolumeName, change func(*cluster.Volume)) {
+	if found, err := d.State().Volume(app, name); err == nil {
+		v := *found
+		change(&v)
+		d.PutVolume(v)
+	}
+}
+
+// swapNames gives each of two volumes the other one's name. Hosts find their data by its ID.
+func swapNames(d *cluster.Draft, app cluster.AppName, a, b cluster.VolumeName) error {
+	found, err := d.State().Volume(app, a)
+	if err != nil {
+		return err
+	}
+	changeVolume(d, app, b, func(v *cluster.Volume) { v.Name = a })
+	first := *found
+	first.Name = b
+	d.PutVolume(first)
+	return nil
+}
+
+// BeginCopy creates the incomplete volume Name on Node, and records the copy that the leader has to make into it. A
+// move also stops the process type of its source. A copy of kind CopyService creates Service instead, with its volume.
+type BeginCopy struct {
+	By
+	App     cluster.AppName
+	Name    cluster.VolumeName
+	Node    cluster.NodeID
+	Copy    cluster.VolumeCopy
+	Service *CreateService
+}
+
+func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
+	if c.Copy.ID == "" || d.State().CopyTarget(c.Copy.ID) != nil || (c.Copy.Kind == cluster.CopyService) != (c.Service != nil) {
+		return Outcome{}, cluster.Invalid("data_backup", "nothing was copied").Because("the copy is not valid")
+	}
+	var begin Command = BeginVolume{By: c.By, App: c.App, Name: c.Name, Node: c.Node}
+	switch c.Copy.Kind {
+	case cluster.CopyService:
+		create := *c.Service
+		create.By, create.Restore = c.By, true
+		begin, c.App, c.Name = create, create.Name, create.Service.Volume()
+	case cluster.CopyMove, cluster.CopyClone:
+		source, err := d.State().Volume(c.App, c.Copy.From)
+		if err == nil {
+			err = notMoving(d.State(), source)
+		}
+		if err != nil {
+			return Outcome{}, err
+		}
+		if c.Copy.Source = source.ID; c.Copy.Kind == cluster.CopyMove {
+			begin = BeginMove{By: c.By, App: c.App, Name: source.Name, To: c.Name, Node: c.Node}
+		}
+	}
+	if _, err := begin.apply(d); err != nil {
+		return Outcome{}, err
+	}
+	c.Copy.Phase, c.Copy.Attempts = cluster.CopyPreparing, 0
+	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Copy = &c.Copy })
+	return Outcome{}, nil
+}
+
+// notMoving refuses a source that is incomplete, or that another copy is about to replace.
+func notMoving(s *cluster.State, source *cluster.Volume) error {
+	for v := range s.VolumesOf(source.App) {
+		if v.Copy != nil && (v.ID == source.ID || v.Copy.Kind == cluster.CopyMove && v.Copy.Source == source.ID) {
+			return cluster.Conflict("volume_used", "nothing was copied").Because("%s is in progress", v.Operation()).
+				WithHint(fmt.Sprintf("wait for it; see: paas volumes -a %s\nor roll it back: %s", v.App, v.CancelAdvice()))
+		}
+	}
+	return nil
+}
+
+// unfinishedTarget returns the target of a copy that has yet to write its data, and can.
+func unfinishedTarget(s *cluster.State, id cluster.CopyID) (*cluster.Volume, error) {
+	v := s.CopyTarget(id)
+	if v == nil || !v.Incomplete {
+		return nil, cluster.Conflict("volume_used", "the copy has ended").WithHint("see: paas events")
+	}
+	return v, s.CopyObstacle(v)
+}
+
+// AttemptCopy has to precede each attempt to write the target. If an earlier attempt may have written to it, the
+// target is destroyed and replaced by an empty volume with a new ID. Moment is that of the backup in a restore.
+type AttemptCopy struct {
+	By
+	ID     cluster.CopyID
+	Moment time.Time
+}
+
+func (c AttemptCopy) apply(d *cluster.Draft) (Outcome, error) {
+	found, err := unfinishedTarget(d.State(), c.ID)
+	if err != nil {
+		return Outcome{}, err
+	}
+	v, next := *found, *found.Copy
+	if next.Attempts >= cluster.MaxCopyAttempts {
+		return Outcome{}, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).
+			Because("it was interrupted %d times", next.Attempts).WithHint("check the nodes, and run the command again: paas nodes")
+	}
+	if next.Phase == cluster.CopyWriting {
+		discard(d, found)
+		v.ID = nextVolumeID(d)
+		c.event(d, cluster.Event{Action: "copy.restarted", App: v.App, Target: string(v.Name),
+			Text: v.Operation() + " was interrupted, and starts again"})
+	}
+	next.Phase, next.Attempts, next.Moment = cluster.CopyWriting, next.Attempts+1, c.Moment
+	v.Copy = &next
+	d.PutVolume(v)
+	return Outcome{}, nil
+}
+
+// discard destroys an incomplete volume. Its node removes the data.
+func discard(d *cluster.Draft, found *cluster.Volume) {
+	if _, err := d.State().Node(found.Node); err != nil {
+		d.RemoveVolume(found)
+		return
+	}
+	v := *found
+	v.Destroyed, v.Copy, v.Resumes, v.Process, v.Path = true, nil, "", "", ""
+	d.PutVolume(v)
+}
+
+// FinishCopy records that Volume, the target of the newest attempt, has all data. A move swaps it with its source and
+// starts what it stopped. The copy ends, except that of a service, which enters the phase CopyStarting.
+type FinishCopy struct {
+	By
+	ID     cluster.CopyID
+	Volume cluster.VolumeID
+}
+
+func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
+	v, err := unfinishedTarget(d.State(), c.ID)
+	if err != nil {
+		return Outcome{}, err
+	}
+	if v.ID != c.Volume || v.Copy.Phase != cluster.CopyWriting {
+		return Outcome{}, volumeChanged(v.App, c.Volume)
+	}
+	finish := FinishVolume{By: c.By, App: v.App, Name: v.Name}
+	var next *cluster.VolumeCopy
+	switch v.Copy.Kind {
+	case cluster.CopyService:
+		next = new(*v.Copy)
+		next.Phase = cluster.CopyStarting
+	case cluster.CopyMove:
+		source := d.State().VolumeByID(v.App, v.Copy.Source)
+		if finish.Replaces = source.Name; d.State().IsLeftover(source) {
+			d.AddLeftoverVolume(v)
+		}
+	default:
+		c.finished(d, v, "")
+	}
+	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = next })
+	return finish.apply(d)
+}
+
+// finished records the end of a copy. problem is a later step that failed, or "".
+func (b By) finished(d *cluster.Draft, v *cluster.Volume, problem string) {
+	text := v.Operation() + " is finished"
+	if problem != "" {
+		text += ", but: " + problem
+	}
+	b.event(d, cluster.Event{Action: "copy.finished", App: v.App, Target: string(v.Name), Text: text})
+}
+
+// EndCopy ends a copy. It is rolled back for the reason Why, unless it restores a service that runs. Nothing changes
+// while that service is being rolled out.
+type EndCopy struct {
+	By
+	ID  cluster.CopyID
+	Why string
+}
+
+func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
+	s := d.State()
+	v := s.CopyTarget(c.ID)
+	if v == nil {
+		return Outcome{}, errUnchanged
+	}
+	app, err := s.App(v.App)
+	service := err == nil && v.Copy.Kind == cluster.CopyService && v.Attached()
+	if service && app.Current == 0 && s.ActiveDeployment(v.App) != nil {
+		return Outcome{}, errUnchanged
+	}
+	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
+	if service && app.Current != 0 {
+		c.finished(d, v, c.Why)
+		return Outcome{}, nil
+	}
+	why := cmp.Or(c.Why, "it was cancelled")
+	if !v.Incomplete {
+		why += fmt.Sprintf("; the restored data stays in volume %s", v.Name)
+	}
+	c.rolledBack(d, v, why)
+	if service {
+		if _, err := (DestroyApp{By: c.By, Name: v.App}).apply(d); err != nil {
+			return Outcome{}, nil // it has changed nothing: an app is linked to the service, which the user has to undo
+		}
+	}
+	if v.Incomplete {
+		discard(d, v)
+		c.resume(d, v)
+	}
+	return Outcome{}, nil
+}
+
+func (b By) rolledBack(d *cluster.Draft, v *cluster.Volume, why string) {
+	b.event(d, cluster.Event{Action: "copy.failed", App: v.App, Target: string(v.Name), Text: v.Operation() + " was rolled back: " + why})
+}
