@@ -12,59 +12,58 @@ import (
 type (
 	// AlertName names an alert rule.
 	AlertName string
-	// AlertID names one firing of a rule for ever: 16 lower-case hex digits.
+	// AlertID identifies one firing of a rule: 16 lower-case hex digits.
 	AlertID string
 	// TargetName names an alert target.
 	TargetName string
-	// Severity says how soon a person should look.
+	// Severity is the urgency of an alert.
 	Severity string
-	// TargetKind says what a target understands.
+	// TargetKind is the protocol of an alert target.
 	TargetKind string
 )
 
-// The severities, the worst first.
+// The severities, most urgent first.
 const (
-	SeverityCritical Severity = "critical" // something does not work, or soon will not
-	SeverityWarning  Severity = "warning"  // it needs a look today
+	SeverityCritical Severity = "critical" // something is broken, or soon will be
+	SeverityWarning  Severity = "warning"  // needs attention today
 	SeverityInfo     Severity = "info"     // it can wait
 )
 
 // The kinds of targets.
 const (
 	TargetWebhook      TargetKind = "webhook"      // JSON, signed
-	TargetSlack        TargetKind = "slack"        // {"text": …}, which many chats understand
+	TargetSlack        TargetKind = "slack"        // {"text": …}, which many chat services accept
 	TargetEmail        TargetKind = "email"        // SMTP
-	TargetAlertmanager TargetKind = "alertmanager" // its API, version 2
+	TargetAlertmanager TargetKind = "alertmanager" // API version 2
 )
 
-// LevelAlerts is the feature level from which alerts can be written down.
+// LevelAlerts is the feature level that introduced alerts.
 const LevelAlerts = 3
 
 const (
-	// maxAlertFor bounds how long a condition may have to last: the servers look back over
-	// all of that time.
+	// maxAlertFor limits AlertRule.For, because each evaluation queries that whole period.
 	maxAlertFor = 24 * time.Hour
-	// maxSilence bounds a silence: a rule without any use is turned off.
+	// maxSilence limits the length of a silence. A rule that is never wanted should be turned off.
 	maxSilence = 90 * 24 * time.Hour
 	// maxAlertQuery bounds a query, in bytes.
 	maxAlertQuery = 4000
 )
 
-// AlertRule says which condition people are told of.
+// AlertRule defines a condition that users are notified of.
 type AlertRule struct {
 	Name AlertName `json:"name"`
-	// Query is in PromQL: each series of its answer is one alert. In the state it is empty
-	// if only Off was changed of a rule that the product brings.
+	// Query is a PromQL query; each series in its result is one alert. It is empty in a stored rule that only overrides
+	// Off of a default rule.
 	Query string `json:"query"`
-	// For is the least time that the condition has to last.
+	// For is the time that the condition must hold before the alert fires.
 	For      time.Duration `json:"for_ns,omitempty"`
 	Severity Severity      `json:"severity,omitempty"`
-	// Summary is for people; {{label}} stands for a label of the series, {{value}} for its value.
+	// Summary is a message template. {{label}} expands to a label of the series, and {{value}} to its value.
 	Summary string `json:"summary"`
 	Off     bool   `json:"off,omitempty"`
 }
 
-// Alert is one firing of a rule: it is kept until all targets know that it began and ended.
+// Alert is one firing of a rule. It is kept until every target has been notified of its start and its end.
 type Alert struct {
 	ID       AlertID           `json:"id"`
 	Rule     AlertName         `json:"rule"`
@@ -73,18 +72,18 @@ type Alert struct {
 	Summary  string            `json:"summary"`
 	Since    time.Time         `json:"since"`
 	Ended    time.Time         `json:"ended,omitzero"` // zero while the condition lasts
-	// Told says which targets know of it, and what.
+	// Told records the last notification that each target received.
 	Told map[TargetName]AlertNews `json:"told,omitempty"`
 }
 
-// AlertNews says what a target was told of an alert.
+// AlertNews is the kind of a notification about an alert.
 type AlertNews uint8
 
-// What a target knows; the zero value is nothing.
+// The kinds of notifications. The zero value means none.
 const (
 	NewsNone  AlertNews = iota
-	NewsBegun           // that it fires
-	NewsEnded           // that it ended
+	NewsBegun           // the alert fires
+	NewsEnded           // the alert is resolved
 )
 
 var alertNewsNames = []string{"nothing", "begun", "ended"}
@@ -95,31 +94,30 @@ func (n *AlertNews) UnmarshalText(b []byte) error {
 	return enumParse("alert news", alertNewsNames, n, b)
 }
 
-// AlertTarget is told of alerts.
+// AlertTarget is a notification channel for alerts.
 type AlertTarget struct {
 	Name TargetName `json:"name"`
 	Kind TargetKind `json:"kind"`
-	// Shown is its address without what must stay secret: the host of a URL, or the
-	// address of an e-mail.
+	// Shown is the part of the address that is safe to display: the host of a URL, or an email address.
 	Shown string `json:"address"`
-	// Access lets the servers reach it. It is sealed.
+	// Access holds the encrypted address and credentials.
 	Access    Secret    `json:"access"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 }
 
-// Silence keeps targets from being told of new alerts.
+// Silence suppresses notifications of new alerts.
 type Silence struct {
 	Rule AlertName `json:"rule"`
-	// Labels are those that an alert has to have; none are needed for all of the rule's.
+	// Labels restricts the silence to alerts with these labels. If empty, it matches all alerts of the rule.
 	Labels map[string]string `json:"labels,omitempty"`
 	Until  time.Time         `json:"until"`
 	By     string            `json:"by"`
-	// Reason is one line for people; "" is none.
+	// Reason is an optional one-line comment.
 	Reason string `json:"reason,omitempty"`
 }
 
-// Validate reports why n cannot name a rule.
+// Validate checks that n is a valid rule name.
 func (n AlertName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert", "alert name %s is not valid", quote(string(n))).
@@ -128,7 +126,7 @@ func (n AlertName) Validate() error {
 	return nil
 }
 
-// Validate reports why n cannot name a target.
+// Validate checks that n is a valid target name.
 func (n TargetName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert_target", "target name %s is not valid", quote(string(n))).
@@ -137,7 +135,7 @@ func (n TargetName) Validate() error {
 	return nil
 }
 
-// Validate reports why no target can be of kind k.
+// Validate checks that k is a known kind.
 func (k TargetKind) Validate() error {
 	kinds := []TargetKind{TargetWebhook, TargetSlack, TargetEmail, TargetAlertmanager}
 	if !slices.Contains(kinds, k) {
@@ -146,10 +144,10 @@ func (k TargetKind) Validate() error {
 	return nil
 }
 
-// Severities lists them, the worst first.
+// Severities returns all severities, most urgent first.
 func Severities() []Severity { return []Severity{SeverityCritical, SeverityWarning, SeverityInfo} }
 
-// Validate reports why r cannot be kept.
+// Validate checks the rule's fields. It does not parse the query.
 func (r *AlertRule) Validate() error {
 	if err := r.Name.Validate(); err != nil {
 		return err
@@ -170,7 +168,7 @@ func (r *AlertRule) Validate() error {
 	return ValidateLine("summary", r.Summary)
 }
 
-// Validate reports why t cannot be kept.
+// Validate checks the target's fields.
 func (t *AlertTarget) Validate() error {
 	if err := t.Name.Validate(); err != nil {
 		return err
@@ -184,7 +182,7 @@ func (t *AlertTarget) Validate() error {
 	return ValidateLine("address", t.Shown)
 }
 
-// Validate reports why s cannot be kept at a time.
+// Validate checks the silence's fields, and its length counted from now.
 func (s *Silence) Validate(now time.Time) error {
 	if err := s.Rule.Validate(); err != nil {
 		return err
@@ -208,10 +206,10 @@ func (s *Silence) Validate(now time.Time) error {
 	return nil
 }
 
-// Metrics' labels have such names.
+// labelNameRE matches the name of a metric label.
 var labelNameRE = Pattern(`^[a-zA-Z_][a-zA-Z0-9_]{0,62}$`)
 
-// covers reports whether s is about a at a time.
+// covers reports whether s matches a and has not expired.
 func (s *Silence) covers(a *Alert, now time.Time) bool {
 	if s.Rule != a.Rule || !now.Before(s.Until) {
 		return false
@@ -224,10 +222,10 @@ func (s *Silence) covers(a *Alert, now time.Time) bool {
 	return true
 }
 
-// key tells silences apart: one of a rule and labels replaces the one before it.
+// key identifies a silence. A new silence replaces an old one with the same rule and labels.
 func (s *Silence) key() string { return string(s.Rule) + "/" + LabelText(s.Labels) }
 
-// LabelText is labels as people write them, by name: "app=blog process=web".
+// LabelText formats labels, sorted by name: "app=blog process=web".
 func LabelText(labels map[string]string) string {
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -239,11 +237,11 @@ func LabelText(labels map[string]string) string {
 // Firing reports whether a's condition lasts.
 func (a *Alert) Firing() bool { return a.Ended.IsZero() }
 
-// placeholder stands for a label in a summary.
+// placeholder matches a label reference in a summary.
 var placeholder = Pattern(`\{\{([a-zA-Z_][a-zA-Z0-9_]*)\}\}`)
 
-// Fill puts an alert's labels and value into the summary of its rule. The result is one line. A
-// label that the alert does not have is named as missing.
+// Fill expands the rule's summary with an alert's labels and value, and returns one line. A missing label expands to
+// "(no LABEL)".
 func (r *AlertRule) Fill(labels map[string]string, value string) string {
 	text := strings.ReplaceAll(r.Summary, "{{value}}", value)
 	for _, name := range slices.Sorted(maps.Keys(labels)) {
@@ -257,7 +255,7 @@ func (r *AlertRule) Fill(labels map[string]string, value string) string {
 	return text
 }
 
-// CompareAlerts puts the worst first, then the oldest.
+// CompareAlerts orders alerts by severity, most urgent first, and then by age, oldest first.
 func CompareAlerts(a, b *Alert) int {
 	return cmp.Or(cmp.Compare(slices.Index(Severities(), a.Severity), slices.Index(Severities(), b.Severity)), a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
 }

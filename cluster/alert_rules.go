@@ -5,12 +5,11 @@ import (
 	"time"
 )
 
-// AlertUnmeasured fires when nothing is measured any more. No query can find that, so the
-// leader does.
+// AlertUnmeasured fires when no metrics are collected. No query can detect that, so the leader checks it directly.
 const AlertUnmeasured AlertName = "not-measured"
 
-// DefaultAlertRules are on from the start. An operator's rule of the same name takes the
-// place of one.
+// DefaultAlertRules returns the built-in rules, which are on by default. An operator's rule replaces the built-in rule
+// of the same name.
 func DefaultAlertRules() []AlertRule { return slices.Clone(defaultAlertRules) }
 
 var defaultAlertRules = []AlertRule{
@@ -40,7 +39,7 @@ var defaultAlertRules = []AlertRule{
 		Summary: "one of 20 requests to {{app}} waits longer than {{value}} s"},
 	{Name: "link-down", Severity: SeverityWarning, Query: `paas_link_outage_seconds >= 30`,
 		Summary: "{{app}} on host {{node}} cannot connect to {{target}}"},
-	{Name: "certificate-expiry", Severity: SeverityWarning, // short-lived ones are renewed when a third of their life is left
+	{Name: "certificate-expiry", Severity: SeverityWarning, // short-lived certificates are renewed with a third of their lifetime left
 		Query: `(paas_certificate_expiry_timestamp_seconds - time()) / 86400 < 14` +
 			` unless paas_certificate_expiry_timestamp_seconds - time() > paas_certificate_life_seconds / 5`,
 		Summary: "the certificate for {{host}} expires in {{value}} days"},

@@ -8,7 +8,7 @@ import (
 // appMatcherRE finds the matchers of the label app in PromQL. Its groups are the operator and the value.
 var appMatcherRE = Pattern(`\bapp\s*(=~|!~|!=|=)\s*["'` + "`" + `]([^"'` + "`" + `]*)["'` + "`]")
 
-// IsAbout reports whether r's query selects an app by name, and no other app.
+// IsAbout reports whether r's query selects app by name, and no other app.
 func (r *AlertRule) IsAbout(app AppName) bool {
 	named := false
 	for _, m := range appMatcherRE().FindAllStringSubmatch(r.Query, -1) {
@@ -20,8 +20,8 @@ func (r *AlertRule) IsAbout(app AppName) bool {
 	return named
 }
 
-// renamedInLists replaces a name where it is one alternative of a regular expression for the label app.
-func renamedInLists(query string, from, to AppName) string {
+// renameInRegexps replaces from with to where it is an alternative in a regular expression that matches the label app.
+func renameInRegexps(query string, from, to AppName) string {
 	return appMatcherRE().ReplaceAllStringFunc(query, func(matcher string) string {
 		at := appMatcherRE().FindStringSubmatchIndex(matcher)
 		names := strings.Split(matcher[at[4]:at[5]], "|")

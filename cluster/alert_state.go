@@ -7,8 +7,7 @@ import (
 	"time"
 )
 
-// AlertRules returns the rules that count, by name: the operators' own and, where they said
-// nothing, the default ones.
+// AlertRules returns the effective rules, sorted by name: the default rules merged with the operators' rules.
 func (s *State) AlertRules() []AlertRule {
 	all := DefaultAlertRules()
 	if s.Settings().FeatureLevel < LevelRecovery { // commands look rules up, and older servers must get the same result
@@ -29,7 +28,7 @@ func (s *State) AlertRules() []AlertRule {
 	return all
 }
 
-// AlertRule returns the rule of that name that counts, or an Error of KindNotFound.
+// AlertRule returns the effective rule with the given name, or an Error of KindNotFound.
 func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
 	var names []string
 	for _, r := range s.AlertRules() {
@@ -45,13 +44,13 @@ func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
 	return nil, e.WithHint("list them with: paas alerts")
 }
 
-// OwnAlertRule returns what operators said of a rule.
+// OwnAlertRule returns a rule as operators stored it, without the defaults.
 func (s *State) OwnAlertRule(name AlertName) (*AlertRule, bool) { return s.alertRules.get(name) }
 
-// Alerts yields the alerts that fire, and those whose end a target has yet to be told.
+// Alerts yields the firing alerts, and the resolved alerts for which a notification is pending.
 func (s *State) Alerts() iter.Seq[*Alert] { return s.alerts.all() }
 
-// Alert returns one of them.
+// Alert returns the alert with the given ID.
 func (s *State) Alert(id AlertID) (*Alert, bool) { return s.alerts.get(id) }
 
 // AlertTarget returns a target, or an Error of KindNotFound.
@@ -65,10 +64,10 @@ func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
 // AlertTargets yields all targets by name.
 func (s *State) AlertTargets() iter.Seq[*AlertTarget] { return s.alertTargets.all() }
 
-// Silences yields all silences by rule, those that are over included until the next change.
+// Silences yields all silences, sorted by rule. Expired silences remain until the next PutSilence.
 func (s *State) Silences() iter.Seq[*Silence] { return s.silences.all() }
 
-// Silenced reports whether new alerts like a are kept from targets at a time.
+// Silenced reports whether a silence matches a at the given time.
 func (s *State) Silenced(a *Alert, now time.Time) bool {
 	for x := range s.silences.all() {
 		if x.covers(a, now) {
@@ -78,9 +77,9 @@ func (s *State) Silenced(a *Alert, now time.Time) bool {
 	return false
 }
 
-// Owes says what a target has yet to be told of a: NewsNone is nothing. Who was told of a
-// beginning is told of the end, silence or not. An alert that ended before a target could
-// be told of its beginning is told as ended, once.
+// Owes returns the notification about a that is pending for t, or NewsNone. A target that was notified of the start is
+// always notified of the end, even during a silence. If the alert was resolved before the first notification, the
+// target gets only NewsEnded.
 func (s *State) Owes(a *Alert, t *AlertTarget, now time.Time) AlertNews {
 	told := a.Told[t.Name]
 	switch {
@@ -94,16 +93,16 @@ func (s *State) Owes(a *Alert, t *AlertTarget, now time.Time) AlertNews {
 	return NewsNone
 }
 
-// PutAlertRule stores what operators say of a rule.
+// PutAlertRule stores an operator's rule.
 func (d *Draft) PutAlertRule(r AlertRule) { d.s.alertRules = d.s.alertRules.set(r.Name, &r) }
 
-// RemoveAlertRule drops what operators said of a rule; a default one is as it was.
+// RemoveAlertRule removes an operator's rule. A default rule of the same name applies again.
 func (d *Draft) RemoveAlertRule(name AlertName) { d.s.alertRules = d.s.alertRules.del(name) }
 
 // PutAlert stores a, new or changed.
 func (d *Draft) PutAlert(a Alert) { d.s.alerts = d.s.alerts.set(a.ID, &a) }
 
-// ForgetAlerts drops the alerts that ended and that no target has to be told of any more.
+// ForgetAlerts removes the resolved alerts that have no pending notification.
 func (d *Draft) ForgetAlerts(now time.Time) {
 	s := d.State()
 	for a := range s.alerts.all() {
@@ -120,7 +119,7 @@ func (d *Draft) ForgetAlerts(now time.Time) {
 // PutAlertTarget stores t, new or changed.
 func (d *Draft) PutAlertTarget(t AlertTarget) { d.s.alertTargets = d.s.alertTargets.set(t.Name, &t) }
 
-// RemoveAlertTarget drops a target, and what it was told.
+// RemoveAlertTarget removes a target and the records of its notifications.
 func (d *Draft) RemoveAlertTarget(name TargetName) {
 	d.s.alertTargets = d.s.alertTargets.del(name)
 	for a := range d.State().alerts.all() {
@@ -133,8 +132,7 @@ func (d *Draft) RemoveAlertTarget(name TargetName) {
 	}
 }
 
-// PutSilence stores x in the place of one with the same rule and labels, and drops those
-// that are over.
+// PutSilence stores x, replacing any silence with the same rule and labels. It also removes expired silences.
 func (d *Draft) PutSilence(x Silence, now time.Time) {
 	d.s.silences = d.s.silences.set(x.key(), &x)
 	for old := range d.State().silences.all() {

@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// ArchiveID names an archive, and its folder wherever backups lie. It is random.
+// ArchiveID is the random ID of an archive. It also names the archive's directory in backup storage.
 type ArchiveID string
 
 var archiveIDRE = Pattern(`^[0-9a-f]{16}$`)
 
-// Validate reports why id cannot name an archive.
+// Validate checks that id is well formed.
 func (id ArchiveID) Validate() error {
 	if !archiveIDRE().MatchString(string(id)) {
 		return Invalid("data_backup", "archive ID %s is not valid", quote(string(id)))
@@ -20,11 +20,11 @@ func (id ArchiveID) Validate() error {
 	return nil
 }
 
-// BackupsKept is the time for which backups are kept, also after their volume or app was destroyed.
+// BackupsKept is the retention period of backups. It also applies after their volume or app is destroyed.
 const BackupsKept = 7 * 24 * time.Hour
 
-// Archive stands for the backups of a volume or a service. The state does not list them: the names
-// of their files do (server/archive).
+// Archive is the set of backups of a volume or a service. The state does not list the backups; their file names do (see
+// server/archive).
 type Archive struct {
 	ID     ArchiveID  `json:"id"`
 	App    AppName    `json:"app"`
@@ -35,52 +35,52 @@ type Archive struct {
 	CreatedAt time.Time `json:"created_at"`
 	// EndedAt is set when the volume or its app is destroyed.
 	EndedAt time.Time `json:"ended_at,omitzero"`
-	// Rehearsal is the last one; nil before the first.
+	// Rehearsal is the latest restore test, or nil before the first.
 	Rehearsal *Rehearsal `json:"rehearsal,omitempty"`
-	// Proven is the time of the newest full backup that a rehearsal restored. Only older ones expire.
+	// Proven is the time of the newest full backup that passed a restore test. Only older backups expire.
 	Proven time.Time `json:"proven,omitzero"`
 	// Inherited is nil unless the archive came with a restore from the bucket. Only that restore writes it.
 	Inherited *Inheritance `json:"-" cbor:"inherited,omitempty"`
 }
 
-// Inheritance marks an archive as another cluster's, which may still run: it is read, and never changed.
+// Inheritance marks an archive as read-only because it belongs to another cluster, which may still be running.
 type Inheritance struct {
-	// Volume is the one that the archive backed up at the restore; "" if the archive had ended before.
+	// Volume is the archive's volume at the time of the restore, or "" if the archive had already ended.
 	Volume VolumeID `json:"volume,omitempty"`
 	// Scheduled is the setting that the volume's next archive gets.
 	Scheduled bool `json:"scheduled,omitempty"`
-	// Wait is how long a leader waits for a host that has the volume, before it restores the volume from the archive.
+	// Wait is the time that the leader waits for a host with the volume before it restores the volume from the archive.
 	Wait time.Duration `json:"wait_ns,omitempty"`
 }
 
-// Rehearsal is the result of restoring the newest backup for a test.
+// Rehearsal is the result of a restore test of the newest backup.
 type Rehearsal struct {
 	At     time.Time     `json:"at"`
 	Took   time.Duration `json:"took_ns"`
 	Failed bool          `json:"failed,omitempty"`
-	// Result says in one line what was found, or what failed.
+	// Result describes the restored data or the failure, in one line.
 	Result string `json:"result"`
 }
 
-// BackupSettings hold for all archives.
+// BackupSettings apply to all archives.
 type BackupSettings struct {
-	// Key is an identity of age, to which all backups are encrypted. It never changes.
+	// Key is the age identity to which all backups are encrypted. It never changes.
 	Key Secret `json:"key"`
 	// Bucket gets a copy of each backup; nil if only servers do.
 	Bucket       *Bucket `json:"bucket,omitempty"`
 	BucketSecret Secret  `json:"bucket_secret"`
-	// RestoredAt is when the cluster was last restored from a backup; zero if never. Only a restore writes it. It
-	// keeps the cluster's scheduled backups apart from those of its original.
+	// RestoredAt is the time of the cluster's last restore from a backup, or zero. Only a restore writes it. It keeps
+	// the cluster's scheduled backups apart from the original cluster's.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
 }
 
-// Bucket is a place in S3-compatible storage.
+// Bucket is a location in S3-compatible storage.
 type Bucket struct {
 	// URL is https://HOST/BUCKET, with or without /FOLDER.
 	URL    string `json:"url"`
 	Region string `json:"region,omitempty"`
 	KeyID  string `json:"key_id"`
-	// CA (PEM) signs the server's certificate; "" means the system's authorities.
+	// CA is the PEM certificate that signs the server's certificate. If empty, the system's roots are used.
 	CA string `json:"ca,omitempty"`
 }
 
@@ -89,7 +89,7 @@ var (
 	bucketWordRE = Pattern(`^[!-~]{0,200}$`)
 )
 
-// Parts returns the bucket's server, its name, and the folder in it. An error says why b is not valid.
+// Parts validates b and returns its server, bucket name and folder.
 func (b *Bucket) Parts() (server *url.URL, name, folder string, err error) {
 	bad := Invalid("bucket", "the bucket is not valid").WithHint("name it like this: paas backup storage set https://s3.example.com/BUCKET --key-id ID")
 	u, err := url.Parse(b.URL)
@@ -118,7 +118,7 @@ func (s *State) Archive(id ArchiveID) *Archive {
 	return a
 }
 
-// ArchiveOf returns the archive that takes new backups of a volume; nil if there is none.
+// ArchiveOf returns the archive that receives a volume's new backups, or nil.
 func (s *State) ArchiveOf(app AppName, volume VolumeName) *Archive {
 	for a := range s.Archives() {
 		if a.App == app && a.Volume == volume && a.EndedAt.IsZero() {

@@ -10,56 +10,52 @@ import (
 	"unicode/utf8"
 )
 
-// Autoscale lets the load of a process type decide how many replicas it has. Each target
-// that is not zero counts, and the one that asks for most replicas wins.
+// Autoscale is a policy that sets the number of replicas of a process type from its load. Every nonzero target applies,
+// and the target that needs the most replicas wins.
 type Autoscale struct {
 	Min int `json:"min"`
 	Max int `json:"max"`
-	// CPUPercent is of what a replica may count on: its reserved processors, or one
-	// processor if it reserves none.
+	// CPUPercent is relative to the replica's CPU reservation, or to one core if it has none.
 	CPUPercent int `json:"cpu,omitempty"`
-	// MemoryPercent is of the replica's limit.
+	// MemoryPercent is relative to the replica's memory limit.
 	MemoryPercent int `json:"memory,omitempty"`
-	// HostCPUPercent is of the processors of the hosts that replicas run on.
+	// HostCPUPercent is the CPU usage of the hosts that run the replicas.
 	HostCPUPercent int `json:"host_cpu,omitempty"`
-	// Requests and InFlight are targets for one replica: those that it answers in a second, and
-	// those that it has under way.
+	// Requests (per second) and InFlight (concurrent requests) are targets for one replica.
 	Requests int `json:"rps,omitempty"`
 	InFlight int `json:"in_flight,omitempty"`
-	// P95 is how long the slowest twentieth of the requests may take at least.
+	// P95 is the target for the 95th percentile of the response time.
 	P95 time.Duration `json:"p95_ns,omitempty"`
-	// DownWindow sets how long less load has to last before replicas go; 0 means
-	// DefaultDownWindow.
+	// DownWindow is the time that load must stay low before replicas are removed. Zero means DefaultDownWindow.
 	DownWindow time.Duration `json:"down_window_ns,omitempty"`
-	// Idle is the time without a request after which the last web replica goes, where Min
-	// is 0. The next request starts one.
+	// Idle is the time without a request after which the last web replica is removed, if Min is 0. The next request
+	// starts a replica.
 	Idle time.Duration `json:"idle_ns,omitempty"`
-	// Schedule decides Min by the clock: each line is CRON=MIN, in UTC, and the one that
-	// applied last counts.
+	// Schedule overrides Min by time of day. Each line is CRON=MIN, in UTC, and the line that matched last applies.
 	Schedule []string `json:"schedule,omitempty"`
-	// Query is PromQL with one number for an answer, of which a replica takes Target.
+	// Query is a PromQL query that returns one number. Each replica handles Target of it.
 	Query  string  `json:"query,omitempty"`
 	Target float64 `json:"target,omitempty"`
 }
 
 const (
-	// DefaultDownWindow is that of Kubernetes' autoscaler.
+	// DefaultDownWindow is the same as in the Kubernetes autoscaler.
 	DefaultDownWindow = 5 * time.Minute
-	// DefaultCPUPercent is the target of a process type for which none was given.
+	// DefaultCPUPercent is the target of a policy that names no target.
 	DefaultCPUPercent = 70
-	// DefaultMostReplicas is the upper limit of one for which none was given.
+	// DefaultMostReplicas is the default for Max.
 	DefaultMostReplicas = 10
 
-	// DefaultIdle is the Idle of a minimum of 0 for which none was given.
+	// DefaultIdle is the default for Idle when Min is 0.
 	DefaultIdle = 10 * time.Minute
 
 	maxDownWindow = time.Hour
-	// minIdle is longer than a leader needs to hear of a request.
+	// minIdle is longer than the leader needs to learn of a request.
 	minIdle, maxIdle = 10 * time.Second, 7 * 24 * time.Hour
 	maxQuery         = 2000
 )
 
-// Window returns how long less load has to last before replicas go.
+// Window returns DownWindow or its default.
 func (a *Autoscale) Window() time.Duration {
 	if a.DownWindow > 0 {
 		return a.DownWindow
@@ -67,12 +63,12 @@ func (a *Autoscale) Window() time.Duration {
 	return DefaultDownWindow
 }
 
-// Targets reports whether anything says how much load is right.
+// Targets reports whether the policy has at least one target.
 func (a *Autoscale) Targets() bool {
 	return a.CPUPercent != 0 || a.MemoryPercent != 0 || a.HostCPUPercent != 0 || a.Requests != 0 || a.InFlight != 0 || a.P95 != 0 || a.Query != ""
 }
 
-// Equal reports whether both say the same.
+// Equal reports whether a and b are the same policy.
 func (a Autoscale) Equal(b Autoscale) bool {
 	same := slices.Equal(a.Schedule, b.Schedule)
 	a.Schedule, b.Schedule = nil, nil
@@ -82,7 +78,7 @@ func (a Autoscale) Equal(b Autoscale) bool {
 // Clamp returns the number nearest to n that the limits allow.
 func (a *Autoscale) Clamp(n int) int { return max(a.Min, min(n, a.Max)) }
 
-// String names the limits and the targets.
+// String describes the limits and the targets.
 func (a Autoscale) String() string {
 	text := fmt.Sprintf("%d to %d replicas", a.Min, a.Max)
 	if len(a.Schedule) > 0 {
@@ -105,7 +101,7 @@ func (a Autoscale) String() string {
 	if a.Query != "" {
 		text += fmt.Sprintf(", %v of %s", a.Target, a.Query)
 	}
-	if a.Idle > 0 && a.mayHaveNone() {
+	if a.Idle > 0 && a.mayScaleToZero() {
 		text += fmt.Sprintf(", none after %v without a request", a.Idle)
 	}
 	if len(a.Schedule) > 0 {
@@ -114,17 +110,17 @@ func (a Autoscale) String() string {
 	return text
 }
 
-// Sleeps reports whether a web process may have no replica until a request comes.
+// Sleeps reports whether the app's web process may scale to zero until a request arrives.
 func (a *App) Sleeps() bool {
 	policy, ok := a.Autoscale[ProcessWeb]
-	return ok && a.Current != 0 && !a.Stops(ProcessWeb) && policy.mayHaveNone()
+	return ok && a.Current != 0 && !a.Stops(ProcessWeb) && policy.mayScaleToZero()
 }
 
-// Asleep reports whether the next request starts the app's only web replica.
+// Asleep reports whether the web process is scaled to zero, so that the next request starts a replica.
 func (a *App) Asleep() bool { return a.Sleeps() && a.Quantity(ProcessWeb) == 0 }
 
-// mayHaveNone reports whether the least is 0 at some time.
-func (a *Autoscale) mayHaveNone() bool {
+// mayScaleToZero reports whether the minimum is 0 at any time.
+func (a *Autoscale) mayScaleToZero() bool {
 	all, err := a.minimums()
 	return err == nil && all[0] == 0
 }
@@ -135,7 +131,7 @@ func (a *Autoscale) ValidateFor(t ProcessType) error {
 		return Invalid("autoscale", "%s has no requests to be scaled by", t).Because("routers send them to web only").
 			WithHint("scale it by CPU or memory")
 	}
-	if err := a.Validate(); err != nil || !a.mayHaveNone() && a.Idle == 0 {
+	if err := a.Validate(); err != nil || !a.mayScaleToZero() && a.Idle == 0 {
 		return err
 	}
 	switch {
@@ -154,7 +150,7 @@ func isQuery(s string) bool {
 	return len(s) <= maxQuery && utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// Validate refuses limits and targets that no load could meet.
+// Validate checks the limits, the schedule and the targets.
 func (a *Autoscale) Validate() error {
 	if a.Min < 0 || a.Max < max(a.Min, 1) || a.Max > MaxReplicas {
 		return Invalid("autoscale", "replicas cannot be kept between %d and %d", a.Min, a.Max).

@@ -1,7 +1,7 @@
 package cluster
 
-// Born identifies an app in what nodes report, because a rename or a new app may change the meaning of a name while a
-// report is on its way. It is 0 for a nil app and for one without a creation time.
+// Born identifies an app in node reports, because a rename or a new app may change the meaning of a name while a report
+// is in flight. It is 0 for a nil app and for an app without a creation time.
 func (a *App) Born() int64 {
 	if a == nil || a.CreatedAt.IsZero() {
 		return 0
@@ -9,14 +9,14 @@ func (a *App) Born() int64 {
 	return a.CreatedAt.UnixNano()
 }
 
-// BornOf returns App.Born of the app with a name; 0 if there is none.
+// BornOf returns App.Born of the named app, or 0 if there is none.
 func (s *State) BornOf(name AppName) int64 {
 	a, _ := s.apps.get(name)
 	return a.Born()
 }
 
-// Reporter returns the current name of the app that a node knows by name and born. It returns "" if that app is gone
-// and its name now leads to another one. If born is 0, as from an older node, the name decides.
+// Reporter returns the current name of the app that a node reports with name and born. It returns "" if that app is
+// gone and another app has its name. Older nodes send a born of 0; then only the name is used.
 func (s *State) Reporter(name AppName, born int64) AppName {
 	now := s.Called(name)
 	if born == 0 || s.BornOf(now) == born {

@@ -6,31 +6,31 @@ import (
 	"strings"
 )
 
-// CacheUse counts what the routers' caches have done for an app since the routers began.
+// CacheUse holds an app's router cache statistics since the routers started.
 type CacheUse struct {
 	App     AppName `json:"app"`
 	Entries int     `json:"entries"` // in memory
-	Bytes   int64   `json:"bytes"`   // of them
-	// Hits are requests that no replica was asked for, Stale those of them that got an answer which had just run out.
+	Bytes   int64   `json:"bytes"`   // size of the entries
+	// Hits counts requests served from the cache. Stale counts the hits that got a recently expired response.
 	Hits  uint64 `json:"hits"`
 	Stale uint64 `json:"stale"`
-	// Kept are answers of replicas that later requests could get, Passed those for one client.
+	// Kept counts responses from replicas that were cacheable, and Passed the responses that were not.
 	Kept   uint64 `json:"kept"`
 	Passed uint64 `json:"passed"`
-	// Forgot are answers that a purge has just removed from memory, and ForgotCopies those from the disk. Only routers say
-	// so, to the server that asked for the purge.
+	// Forgot counts the responses that a purge removed from memory, and ForgotCopies those removed from disk. Routers
+	// set them only in their reply to a purge.
 	Forgot       int `json:"-" cbor:"forgot,omitempty"`
 	ForgotCopies int `json:"-" cbor:"forgot_copies,omitempty"`
 }
 
-// Add adds what another router says of the same app.
+// Add adds another router's statistics for the same app.
 func (c *CacheUse) Add(o *CacheUse) {
 	c.Entries, c.Bytes = c.Entries+o.Entries, c.Bytes+o.Bytes
 	c.Forgot, c.ForgotCopies = c.Forgot+o.Forgot, c.ForgotCopies+o.ForgotCopies
 	c.Hits, c.Stale, c.Kept, c.Passed = c.Hits+o.Hits, c.Stale+o.Stale, c.Kept+o.Kept, c.Passed+o.Passed
 }
 
-// HitPercent is the part of the requests that no replica was asked for; 0 without any.
+// HitPercent returns the percentage of requests served from the cache, or 0 if there were no requests.
 func (c *CacheUse) HitPercent() float64 {
 	all := c.Hits + c.Kept + c.Passed
 	if all == 0 {
@@ -42,8 +42,8 @@ func (c *CacheUse) HitPercent() float64 {
 // MaxCachePaths bounds the paths of one purge.
 const MaxCachePaths = 100
 
-// ValidateCachePaths checks what a purge names: paths of an app's addresses, without host and query. A last * stands
-// for all that begin so.
+// ValidateCachePaths checks the paths of a purge. They are URL paths without host or query; a trailing * matches any
+// suffix.
 func ValidateCachePaths(paths []string) error {
 	if len(paths) > MaxCachePaths {
 		return Invalid("path", "nothing was purged").Because("%d paths are more than %d", len(paths), MaxCachePaths).WithHint("name what they have in common: /blog/*")
@@ -66,7 +66,7 @@ func ValidateCachePaths(paths []string) error {
 	return nil
 }
 
-// pathOfURL is the path of an address that was copied from a browser, "" if text is none or the path cannot be purged.
+// pathOfURL returns the path of a full URL, or "" if text is not a URL or its path cannot be purged.
 func pathOfURL(text string) string {
 	u, err := url.Parse(text)
 	if err != nil || u.Host == "" {

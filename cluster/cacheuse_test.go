@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestCachePathsAreThoseOfAddresses(t *testing.T) {
+func TestValidateCachePaths(t *testing.T) {
 	for path, ok := range map[string]bool{"/": true, "/a/b": true, "/a/*": true, "/*": true, "/caf%C3%A9": true,
 		"": false, "a": false, "https://a/b": false, "/a?b": false, "/a#b": false, "/a b": false, "/a\n": false, "/café": false, "/*/a": false, "/" + strings.Repeat("a", 3000): false} {
 		if err := ValidateCachePaths([]string{path}); (err == nil) != ok {

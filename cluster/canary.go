@@ -9,33 +9,33 @@ import (
 )
 
 const (
-	// DefaultCanaryTime is the length of a canary. It is enough for faults that show under load
-	// only, such as a pool of connections that runs dry.
+	// DefaultCanaryTime is the default length of a canary. It is long enough for faults that show only under load, such
+	// as an exhausted connection pool.
 	DefaultCanaryTime = 5 * time.Minute
-	// MostCanaryTime bounds how long a canary may last: the app's next deploy waits for it.
+	// MostCanaryTime is the maximum length of a canary. The app's next deployment waits for it.
 	MostCanaryTime = 24 * time.Hour
-	// LevelCanaries is the feature level from which on releases can begin as a canary.
+	// LevelCanaries is the feature level that introduced canaries.
 	LevelCanaries = 3
-	// CodeCanaryErrors and CodeCanarySlow are the Failures of deployments whose release did
-	// worse than the current one while it was a canary.
+	// CodeCanaryErrors and CodeCanarySlow are the failure codes of a deployment whose canary did worse than the current
+	// release.
 	CodeCanaryErrors = "canary.errors"
 	CodeCanarySlow   = "canary.slow"
 )
 
-// Canary is the share of an app's requests that a new release gets beside the current one
-// until it has shown that it does as well.
+// Canary is the share of an app's requests that a new release receives until it has proved as good as the current
+// release.
 type Canary struct {
-	// Release is the new one; 0 in a wish for a canary.
+	// Release is the new release. It is 0 in a request for a canary.
 	Release ReleaseVersion `json:"release,omitempty"`
-	// Percent of the requests go to it, 1 to 99; 0 in a wish is no canary.
+	// Percent is the share of requests, 1 to 99. In a request for a canary, 0 means no canary.
 	Percent int `json:"percent"`
-	// Time is its length; 0 means DefaultCanaryTime.
+	// Time is the canary's length. Zero means DefaultCanaryTime.
 	Time time.Duration `json:"time_ns,omitempty"`
-	// Since is the time at which it began to get requests; zero while its replicas start.
+	// Since is the time at which the canary began to receive requests. It is zero while its replicas start.
 	Since time.Time `json:"since,omitzero"`
 }
 
-// String says for people what the canary does.
+// String describes the canary's status.
 func (c *Canary) String() string {
 	if c.Since.IsZero() {
 		return fmt.Sprintf("%s starts as a canary", c.Release)
@@ -54,11 +54,11 @@ func (c *Canary) Ends() time.Time {
 	return c.Since.Add(c.Time)
 }
 
-// Replicas returns the number of replicas that try the new release beside wanted ones of the current one:
-// so many that none of them gets more requests than it will when all are new.
+// Replicas returns the number of canary replicas for a process with wanted replicas. There are enough that none gets
+// more requests than it will after the rollout.
 func (c *Canary) Replicas(wanted int) int { return (c.Percent*wanted + 99) / 100 }
 
-// Validate checks a wish for a canary.
+// Validate checks a request for a canary.
 func (c *Canary) Validate() error {
 	if c.Release != 0 || !c.Since.IsZero() || c.Percent < 0 || c.Percent > 99 || c.Time < 0 || c.Time > MostCanaryTime {
 		return Invalid("canary", "the canary is not valid").Because("it gets 1 to 99 percent of the requests, for a day at most")
@@ -66,7 +66,7 @@ func (c *Canary) Validate() error {
 	return nil
 }
 
-// ParsePercent reads the share of a canary: "10%" or "10". 0 is no canary.
+// ParsePercent parses a canary's share, "10%" or "10". Zero means no canary.
 func ParsePercent(text string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(text), "%")))
 	if err != nil || n < 0 || n > 99 {
@@ -82,20 +82,20 @@ type CanaryStep uint8
 // The steps, in their order.
 const (
 	CanaryNone   CanaryStep = iota
-	CanaryServes            // its replicas are ready: it gets its share from now on
-	CanaryEnds              // it does well enough, or was promoted: the rollout goes on
+	CanaryServes            // its replicas are ready and start to receive their share
+	CanaryEnds              // it passed or was promoted, and the rollout continues
 )
 
-// RouteCanary says which of a route's upstreams get a fixed share of the requests.
+// RouteCanary lists the upstreams of a route that receive a fixed share of its requests.
 type RouteCanary struct {
 	Release ReleaseVersion `json:"release"`
-	// Percent is 0 until all of its replicas are ready: they get no request before, unless no
-	// other replica serves.
+	// Percent is 0 until all canary replicas are ready. Until then they receive requests only if no other replica
+	// serves.
 	Percent     int            `json:"percent,omitempty"`
 	Allocations []AllocationID `json:"allocations"`
 }
 
-// Same reports whether routers would do the same with o. Both may be nil.
+// Same reports whether c and o route requests alike. Either may be nil.
 func (c *RouteCanary) Same(o *RouteCanary) bool {
 	if c == nil || o == nil {
 		return c == o
@@ -103,7 +103,7 @@ func (c *RouteCanary) Same(o *RouteCanary) bool {
 	return c.Release == o.Release && c.Percent == o.Percent && slices.Equal(c.Allocations, o.Allocations)
 }
 
-// canaryOf says which upstreams of a belong to its canary; nil if none do.
+// canaryOf returns the upstreams that belong to a's canary, or nil if none do.
 func (s *State) canaryOf(a *App, upstreams []Upstream) *RouteCanary {
 	if a == nil || a.Canary == nil {
 		return nil
@@ -123,24 +123,24 @@ func (s *State) canaryOf(a *App, upstreams []Upstream) *RouteCanary {
 	return c
 }
 
-// Answers counts what a release answered.
+// Answers holds the response statistics of a release.
 type Answers struct {
 	Requests uint64 `json:"requests"`
-	// Failed are answers with a status of 5xx, and requests that got none.
+	// Failed counts 5xx responses and requests without a response.
 	Failed uint64 `json:"failed"`
-	// Latencies leave out the first answers, until a new release is warm.
+	// Latencies excludes the first responses, while a new release warms up.
 	Latencies Latencies `json:"latencies"`
 }
 
-// Add counts what o counted, too.
+// Add adds o's counts to a.
 func (a *Answers) Add(o *Answers) {
 	a.Requests += o.Requests
 	a.Failed += o.Failed
 	a.Latencies.Add(&o.Latencies)
 }
 
-// Comparison counts what one router, or all of them, saw of an app's canary and of its other
-// replicas over the same time: since the canary began, or the router.
+// Comparison holds the statistics of an app's canary and of its other replicas, from one router or from all. Both cover
+// the same period: since the canary began or the router started.
 type Comparison struct {
 	App     AppName        `json:"app"`
 	Release ReleaseVersion `json:"release"` // of the canary

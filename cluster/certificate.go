@@ -9,9 +9,9 @@ import (
 var certificateIDRE = Pattern(`^[0-9a-f]{12}$`)
 
 const (
-	// maxChain bounds the PEM text of an uploaded chain: real ones have some 6 KiB.
+	// maxChain limits the PEM text of an uploaded chain. Real chains have about 6 KiB.
 	maxChain = 64 << 10
-	// maxCertificateNames is more than any public authority signs.
+	// maxCertificateNames is more than any public CA signs.
 	maxCertificateNames = 1000
 )
 
@@ -19,24 +19,24 @@ const (
 // SHA-256 fingerprint.
 type CertificateID string
 
-// Certificate is one that an operator uploaded, or that the servers ordered. Routers serve it for the hosts that it
-// covers, and order none for them.
+// Certificate is a certificate that an operator uploaded or the servers ordered. Routers serve it for the hosts that it
+// covers, and order no certificates for those hosts.
 type Certificate struct {
 	ID CertificateID `json:"id"`
 	// Names are sorted; "*.shop.example.com" covers one label.
 	Names     []Hostname `json:"names"`
-	Issuer    string     `json:"issuer"` // for people
+	Issuer    string     `json:"issuer"` // for display
 	NotBefore time.Time  `json:"not_before"`
 	NotAfter  time.Time  `json:"not_after"`
-	Chain     string     `json:"chain"`        // PEM, the hosts' own first
-	Key       Secret     `json:"key,omitzero"` // PEM when it is opened
-	// Ordered says that the servers got it from an authority, and renew it.
+	Chain     string     `json:"chain"`        // PEM, leaf first
+	Key       Secret     `json:"key,omitzero"` // PEM once decrypted
+	// Ordered is set if the servers obtained the certificate from a CA. They also renew it.
 	Ordered   bool      `json:"ordered,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 }
 
-// Validate reports why c cannot be kept.
+// Validate checks the certificate's ID, sizes and names.
 func (c *Certificate) Validate() error {
 	bad := func(why string) error {
 		return Invalid("certificate", "the certificate cannot be kept").Because("%s", why)
@@ -59,7 +59,7 @@ func (c *Certificate) Validate() error {
 	return nil
 }
 
-// Wildcard reports whether h stands for all names one label below its parent.
+// Wildcard reports whether h begins with "*.", and so matches every name one label below its parent.
 func (h Hostname) Wildcard() bool { return strings.HasPrefix(string(h), "*.") }
 
 // wildcard returns the only wildcard that covers h.
@@ -68,8 +68,7 @@ func (h Hostname) wildcard() Hostname {
 	return Hostname("*." + parent)
 }
 
-// ValidateRoute reports why h cannot be routed: it is a host name, or a wildcard such as
-// "*.shop.example.com".
+// ValidateRoute checks that h is a host name or a wildcard such as "*.shop.example.com".
 func (h Hostname) ValidateRoute() error {
 	if parent, ok := strings.CutPrefix(string(h), "*."); ok {
 		if err := Hostname(parent).Validate(); err != nil {
@@ -81,11 +80,10 @@ func (h Hostname) ValidateRoute() error {
 	return h.Validate()
 }
 
-// Coverage finds the uploaded certificates of hosts.
+// Coverage maps host names and wildcards to stored certificates.
 type Coverage map[Hostname]*Certificate
 
-// Coverage returns what the uploaded certificates cover. Of several for one name the
-// latest upload counts.
+// Coverage indexes the stored certificates by name. If several have the same name, the newest wins.
 func (s *State) Coverage() Coverage {
 	m := Coverage{}
 	for c := range s.Certificates() {
@@ -98,8 +96,7 @@ func (s *State) Coverage() Coverage {
 	return m
 }
 
-// Of returns the certificate that routers serve for h, one with exactly that name
-// before a wildcard; nil if there is none.
+// Of returns the certificate that routers serve for h, or nil. An exact name takes precedence over a wildcard.
 func (m Coverage) Of(h Hostname) *Certificate {
 	if c := m[h]; c != nil || h.Wildcard() {
 		return c
@@ -118,7 +115,7 @@ func (s *State) Certificate(id CertificateID) (*Certificate, error) {
 // Certificates yields the uploaded certificates by ID.
 func (s *State) Certificates() iter.Seq[*Certificate] { return s.certificates.all() }
 
-// CertificateReading measures one that host is served with.
+// CertificateReading returns the expiry metrics of the certificate that serves host.
 func CertificateReading(host Hostname, notBefore, notAfter time.Time) Reading {
 	r := Reading{Labels: []string{"host", string(host)}}
 	r.Add(MetricCertificateExpiry, float64(notAfter.Unix()))

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestChangesBetweenNameWhatDiffers(t *testing.T) {
+func TestChangesBetween(t *testing.T) {
 	d := (&State{}).Draft(1)
 	d.PutApp(App{Name: "blog"})
 	d.PutApp(App{Name: "shop"})

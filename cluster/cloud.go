@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// MetadataNetworks are the addresses where clouds tell a machine its secrets. Neither apps nor
-// targets that people name reach them. OpenStack's IPv6 address is not among them: it is link-local,
-// so no bridge passes it on, and no such address is a target.
+// MetadataNetworks returns the addresses of cloud metadata services, which hand out a machine's credentials. Neither
+// apps nor user-supplied targets may reach them. OpenStack's IPv6 address is omitted: it is link-local, so no bridge
+// forwards it and it is never a valid target.
 func MetadataNetworks() []netip.Prefix { return slices.Clone(metadataNetworks) }
 
 var metadataNetworks = []netip.Prefix{
@@ -16,7 +16,7 @@ var metadataNetworks = []netip.Prefix{
 	netip.MustParsePrefix("192.0.0.192/32"),         // Oracle
 	netip.MustParsePrefix("168.63.129.16/32"),       // Azure's agent
 	netip.MustParsePrefix("fd00:ec2::254/128"),      // AWS
-	netip.MustParsePrefix("fd00:ec2::23/128"),       // AWS: the identities of pods
+	netip.MustParsePrefix("fd00:ec2::23/128"),       // AWS pod identity
 	netip.MustParsePrefix("fd20:ce::254/128"),       // Google
 	netip.MustParsePrefix("fd00:c1::a9fe:a9fe/128"), // Oracle
 	netip.MustParsePrefix("fd00:100::100:200/128"),  // Alibaba
@@ -24,7 +24,7 @@ var metadataNetworks = []netip.Prefix{
 	netip.MustParsePrefix("fd00:a9fe:a9fe::1/128"),  // Akamai
 }
 
-// ServesMetadata reports whether ip is one of MetadataNetworks.
+// ServesMetadata reports whether ip is in MetadataNetworks.
 func ServesMetadata(ip netip.Addr) bool {
 	return slices.ContainsFunc(metadataNetworks, func(n netip.Prefix) bool { return n.Contains(ip) })
 }

@@ -5,12 +5,11 @@ import (
 	"slices"
 )
 
-// ConfigDifference is one key of which two configs say different things. Neither says
-// the value: that is a secret.
+// ConfigDifference is a key that differs between two configs. It omits the values, which are secret.
 type ConfigDifference struct {
 	Key string
 	Had bool // the first config has the key
-	Has bool // the second one has it
+	Has bool // the second config has the key
 }
 
 // ConfigDifferences returns the keys that differ, sorted. Secrets that came through the

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestCronsLastTime(t *testing.T) {
+func TestLast(t *testing.T) {
 	for _, c := range []struct{ cron, at, want string }{
 		{"0 8 * * *", "2026-03-01 08:00", "2026-03-01 08:00"},
 		{"0 8 * * *", "2026-03-01 07:59", "2026-02-28 08:00"},
@@ -44,7 +44,7 @@ func TestCronsLastTime(t *testing.T) {
 	}
 }
 
-func TestCronRefuses(t *testing.T) {
+func TestParseErrors(t *testing.T) {
 	for text, why := range map[string]string{
 		"": "0 fields", "0 8 * *": "4 fields", "60 8 * * *": "minute", "0 24 * * *": "hour", "0 8 0 * *": "day of the month", "0 8 * 13 *": "month",
 		"0 8 * * 8": "day of the week", "0 8 * * mo": "day of the week", "0 8 * * monday": "day of the week", "5-1 * * * *": "minute", "*/0 * * * *": "minute",
@@ -56,9 +56,8 @@ func TestCronRefuses(t *testing.T) {
 	}
 }
 
-// TestCronMatchesEachMinute: the last time is the newest minute whose numbers are all in the
-// sets.
-func TestCronMatchesEachMinute(t *testing.T) {
+// The last time is the newest minute whose fields are all in the sets.
+func TestLastMatchesLinearSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := cron{minutes: rapid.Uint64Range(1, 1<<60-1).Draw(t, "minutes"), hours: rapid.Uint64Range(1, 1<<24-1).Draw(t, "hours"), days: 1<<32 - 2,
 			months: 1<<13 - 2, weekdays: rapid.Uint64Range(1, 1<<7-1).Draw(t, "weekdays")}
@@ -90,7 +89,7 @@ func TestScheduleSetsTheMinimum(t *testing.T) {
 	}
 }
 
-func TestAutoscaleThatMayHaveNone(t *testing.T) {
+func TestValidateScaleToZero(t *testing.T) {
 	for name, c := range map[string]struct {
 		of     ProcessType
 		policy Autoscale

@@ -7,13 +7,13 @@ import (
 	"time"
 )
 
-// The DNS providers at which the cluster can prove that its domain is its own.
+// The DNS providers through which the cluster can prove that it controls its domain.
 const (
 	DNSCloudflare   = "cloudflare"
 	DNSRoute53      = "route53"
 	DNSDigitalOcean = "digitalocean"
 	DNSHetzner      = "hetzner"
-	// DNSUpdates is any DNS server that takes updates by RFC 2136, such as BIND, Knot and PowerDNS.
+	// DNSUpdates is any DNS server that accepts RFC 2136 updates, such as BIND, Knot or PowerDNS.
 	DNSUpdates = "rfc2136"
 )
 
@@ -22,23 +22,23 @@ func DNSProviders() []string {
 	return []string{DNSCloudflare, DNSRoute53, DNSDigitalOcean, DNSHetzner, DNSUpdates}
 }
 
-// DNSAccount is one at a DNS provider. The servers write records there to get one certificate for
-// all names under the apps' domain.
+// DNSAccount is an account at a DNS provider. The servers write records through it to obtain a wildcard certificate for
+// the apps' domain.
 type DNSAccount struct {
 	Provider string `json:"provider"`
 	// KeyID names the secret: an access key's ID at Route 53, the TSIG key's name for RFC 2136,
 	// with its algorithm in front if that is not hmac-sha256 ("hmac-sha512:paas").
 	KeyID string `json:"key_id,omitempty"`
-	// Server is the DNS server that takes updates, IP:port.
+	// Server is the IP:port of the DNS server that accepts updates.
 	Server string `json:"server,omitempty"`
 	Secret Secret `json:"secret,omitzero"`
-	// OrderKey is the private key (PEM when it is opened) of the account at the certificate authority.
+	// OrderKey is the private key of the account at the CA, PEM once decrypted.
 	OrderKey  Secret    `json:"order_key,omitzero"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 }
 
-// keyNameRE is for access key IDs and names of TSIG keys.
+// keyNameRE matches access key IDs and TSIG key names.
 var keyNameRE = Pattern(`^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$`)
 
 // TSIG returns the algorithm and the name of the key that signs updates.
@@ -49,7 +49,7 @@ func (a *DNSAccount) TSIG() (algorithm, key string) {
 	return "hmac-sha256", a.KeyID
 }
 
-// Validate reports why a cannot be used.
+// Validate checks that a has the fields that its provider needs, and no others.
 func (a *DNSAccount) Validate() error {
 	if !slices.Contains(DNSProviders(), a.Provider) {
 		return Invalid("dns_provider", "%s is no DNS provider that paas knows", quote(a.Provider)).WithHint("it is one of: " + strings.Join(DNSProviders(), ", "))
@@ -70,8 +70,8 @@ func (a *DNSAccount) Validate() error {
 	return nil
 }
 
-// DNSAccount is the cluster's account at a DNS provider; nil if it has none.
+// DNSAccount returns the cluster's DNS account, or nil.
 func (s *State) DNSAccount() *DNSAccount { return s.dnsAccount }
 
-// PutDNSAccount replaces the account at a DNS provider; nil takes it away.
+// PutDNSAccount replaces the DNS account. Nil removes it.
 func (d *Draft) PutDNSAccount(a *DNSAccount) { d.s.dnsAccount = a }

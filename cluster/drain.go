@@ -12,19 +12,19 @@ import (
 )
 
 const (
-	// MaxDrains bounds the drains of one app, and those of the whole cluster: every server
-	// keeps some megabytes for each while its target does not answer.
+	// MaxDrains limits the drains of one app, and also the cluster-wide drains. Every server buffers several megabytes
+	// for each drain whose target is down.
 	MaxDrains = 10
-	// maxDrainURL and maxDrainHeaders bound a target; maxDrainCA is some hundred authorities.
+	// Limits of a DrainTarget. maxDrainCA fits about a hundred CA certificates.
 	maxDrainURL     = 2000
 	maxDrainHeaders = 20
 	maxDrainCA      = 256 << 10
 )
 
-// DrainName names a drain in the whole cluster.
+// DrainName is a drain's name. It is unique in the cluster.
 type DrainName string
 
-// Validate reports why n cannot be a drain's name.
+// Validate checks that n is a valid drain name.
 func (n DrainName) Validate() error {
 	if !hostLabelRE().MatchString(string(n)) {
 		return Invalid("drain_name", "drain name %s is not valid", quote(string(n))).
@@ -33,23 +33,23 @@ func (n DrainName) Validate() error {
 	return nil
 }
 
-// Drain sends lines of output to a server outside of the cluster while they are written.
+// Drain streams logs to a server outside the cluster.
 type Drain struct {
 	Name DrainName `json:"name"`
-	// App is whose lines it gets; "" means those of the whole cluster.
+	// App is the app whose logs are sent. If empty, the logs of the whole cluster are sent.
 	App     AppName        `json:"app,omitempty"`
 	Sources []OutputSource `json:"sources,omitempty"` // none means all
-	// Address is the target's URL without what may be a secret: see DrainTarget.Address.
+	// Address is the target's URL without the parts that may be secret; see DrainTarget.Address.
 	Address string `json:"address"`
-	Target  Secret `json:"target,omitzero"` // a DrainTarget as JSON when it is opened
-	// Inside lets it reach the servers' own addresses. Only admins make such drains: what
-	// listens there may take an app's lines for commands.
+	Target  Secret `json:"target,omitzero"` // a DrainTarget as JSON once decrypted
+	// Inside allows the drain to connect to the servers' own addresses. Only admins can set it, because a service that
+	// listens there might interpret an app's log lines as commands.
 	Inside    bool      `json:"inside,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
 }
 
-// Validate reports why d cannot be kept.
+// Validate checks the drain's fields.
 func (d *Drain) Validate() error {
 	if err := d.Name.Validate(); err != nil {
 		return err
@@ -65,7 +65,7 @@ func (d *Drain) Validate() error {
 	return ValidateSources(d.Sources)
 }
 
-// ValidateSources reports which of all is no source of output, or is named twice.
+// ValidateSources checks that every log source is known and listed once.
 func ValidateSources(all []OutputSource) error {
 	for i, s := range all {
 		if !slices.Contains(OutputSources(), s) {
@@ -78,7 +78,7 @@ func ValidateSources(all []OutputSource) error {
 	return nil
 }
 
-// ParseHeader reads a header of a drain's requests as people write it: "Name: value".
+// ParseHeader parses an HTTP header of a drain, given as "Name: value".
 func ParseHeader(text string) (name, value string, err error) {
 	name, value, ok := strings.Cut(text, ":")
 	if !ok {
@@ -87,10 +87,10 @@ func ParseHeader(text string) (name, value string, err error) {
 	return strings.TrimSpace(name), strings.TrimSpace(value), nil
 }
 
-// Measures reports whether d gets measurements instead of lines.
+// Measures reports whether d receives metrics instead of logs.
 func (d *Drain) Measures() bool { return strings.HasPrefix(d.Address, string(DrainPrometheus)+"+") }
 
-// Takes reports whether d gets what a source writes of an app; "" is no app.
+// Takes reports whether d receives the logs of app from source. An empty app means logs that belong to no app.
 func (d *Drain) Takes(app AppName, source OutputSource) bool {
 	return (d.App == "" || d.App == app) && (len(d.Sources) == 0 || slices.Contains(d.Sources, source))
 }
@@ -101,34 +101,34 @@ type DrainProtocol string
 // The protocols of drains.
 const (
 	DrainSyslog DrainProtocol = "syslog" // RFC 5424 over TCP
-	DrainNDJSON DrainProtocol = "https"  // one JSON object a line
+	DrainNDJSON DrainProtocol = "https"  // one JSON object per line
 	DrainOTLP   DrainProtocol = "otlp"   // OpenTelemetry's logs as JSON over HTTP
 	DrainLoki   DrainProtocol = "loki"   // Loki's push API
-	// DrainPrometheus is Prometheus' remote write. It gets measurements, not lines.
+	// DrainPrometheus is Prometheus remote write. It receives metrics, not logs.
 	DrainPrometheus DrainProtocol = "prometheus"
 )
 
-// DrainTarget says where a drain sends lines, and has the secrets that it needs for that.
+// DrainTarget holds a drain's destination and credentials.
 type DrainTarget struct {
 	// URL begins with one of drainSchemes.
 	URL string `json:"url"`
 	// Headers are sent with every request; syslog has none.
 	Headers map[string]string `json:"headers,omitempty"`
-	// CA is the PEM text of the only authorities that are trusted; "" means the host's.
+	// CA holds the trusted CA certificates as PEM. If empty, the host's roots are used.
 	CA string `json:"ca,omitempty"`
-	// Key signs what is sent as NDJSON.
+	// Key signs NDJSON requests.
 	Key string `json:"key,omitempty"`
 }
 
-// drainScheme holds what a URL's scheme says.
+// drainScheme holds the settings that a URL scheme implies.
 type drainScheme struct {
 	protocol DrainProtocol
 	plain    string // the scheme of the connection: tcp, tls, http or https
-	port     string // the usual one
-	path     string // what the URL's path ends with
+	port     string // the default port
+	path     string // the required suffix of the URL's path
 }
 
-// drainSchemes are those that a target's URL may have.
+// drainSchemes lists the schemes that a target's URL may have.
 var drainSchemes = map[string]drainScheme{
 	"syslog":     {DrainSyslog, "tcp", "514", ""},
 	"syslog+tls": {DrainSyslog, "tls", "6514", ""},
@@ -143,7 +143,7 @@ var drainSchemes = map[string]drainScheme{
 	"prometheus+http":  {DrainPrometheus, "http", "80", "/api/v1/write"},
 }
 
-// DrainEnd is a target's URL, understood.
+// DrainEnd is the parsed URL of a target.
 type DrainEnd struct {
 	Protocol DrainProtocol
 	// URL has the scheme of the connection (tcp, tls, http, https), a port, and the path
@@ -151,7 +151,7 @@ type DrainEnd struct {
 	URL *url.URL
 }
 
-// End reads the target's URL. What is wrong with it is said without repeating it.
+// End parses the target's URL. Errors do not repeat the URL, which may hold a secret.
 func (t *DrainTarget) End() (*DrainEnd, error) {
 	bad := Invalid("url", "the drain's URL is not valid").WithHint("it looks like syslog+tls://logs.example.com:6514, https://logs.example.com/lines,\notlp+https://otel.example.com:4318 or loki+https://loki.example.com")
 	if len(t.URL) > maxDrainURL || strings.ContainsFunc(t.URL, func(r rune) bool { return r <= ' ' || r > '~' }) {
@@ -159,13 +159,13 @@ func (t *DrainTarget) End() (*DrainEnd, error) {
 	}
 	u, err := url.Parse(t.URL)
 	if err != nil {
-		return nil, bad.Because("it cannot be read as one") // err repeats it, and with it a password
+		return nil, bad.Because("it cannot be read as one") // err repeats the URL, including any password
 	}
 	scheme, ok := drainSchemes[u.Scheme]
 	switch {
 	case !ok:
 		return nil, bad.Because("its scheme is none of syslog, syslog+tls, https, otlp+https, loki+https, and http, otlp+http, loki+http")
-	case !reachableHost(u.Hostname()):
+	case !validHost(u.Hostname()):
 		return nil, bad.Because("it names no host")
 	case u.Fragment != "" || u.Opaque != "":
 		return nil, bad.Because("it has a part that no server is told, after #")
@@ -193,8 +193,8 @@ func joinPort(host, port string) string {
 	return host + ":" + port
 }
 
-// reachableHost reports whether h is an address, or a name of one label or more.
-func reachableHost(h string) bool {
+// validHost reports whether h is an IP address or a valid host name.
+func validHost(h string) bool {
 	if _, err := netip.ParseAddr(h); err == nil {
 		return true
 	}
@@ -206,8 +206,8 @@ func reachableHost(h string) bool {
 	return len(h) <= 253
 }
 
-// Address is the URL for people: scheme, host and port. Users, passwords, paths and queries
-// are left out, since log services put their tokens there.
+// Address returns the URL for display: scheme, host and port. It omits user, password, path and query, because log
+// services put their tokens there.
 func (t *DrainTarget) Address() string {
 	u, err := url.Parse(t.URL)
 	if err != nil {
@@ -220,7 +220,7 @@ func (t *DrainTarget) Address() string {
 	return address
 }
 
-// Validate reports why nothing can be sent to t.
+// Validate checks the target's URL, headers and CA.
 func (t *DrainTarget) Validate() error {
 	end, err := t.End()
 	if err != nil {
@@ -233,7 +233,7 @@ func (t *DrainTarget) Validate() error {
 		return Invalid("headers", "a drain cannot have %d headers", len(t.Headers)).Because("the limit is %d", maxDrainHeaders)
 	}
 	for name, value := range t.Headers { // any of them: order does not matter
-		if !headerRE().MatchString(name) || ownHeader(name) {
+		if !headerRE().MatchString(name) || reservedHeader(name) {
 			return Invalid("headers", "a drain cannot have a header %s", quote(name)).Because("it is no header's name, or one that paas sets itself")
 		}
 		if len(value) > maxDrainURL || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' }) {
@@ -251,8 +251,8 @@ func (t *DrainTarget) Validate() error {
 
 var headerRE = Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$`)
 
-// ownHeader reports whether a header belongs to the requests themselves.
-func ownHeader(name string) bool {
+// reservedHeader reports whether the drain's HTTP client sets the header itself.
+func reservedHeader(name string) bool {
 	name = strings.ToLower(name)
 	return strings.HasPrefix(name, "content-") || strings.HasPrefix(name, "paas-") ||
 		slices.Contains([]string{"host", "connection", "transfer-encoding", "te", "trailer", "upgrade", "expect", "keep-alive"}, name)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestDrainTargetsAreUnderstood(t *testing.T) {
+func TestDrainTargetsAreParsed(t *testing.T) {
 	for _, c := range []struct{ url, protocol, end, address string }{
 		{"syslog://logs.example.com", "syslog", "tcp://logs.example.com:514", "syslog://logs.example.com"},
 		{"syslog+tls://10.0.0.1:7000/", "syslog", "tls://10.0.0.1:7000/", "syslog+tls://10.0.0.1:7000"},
@@ -29,7 +29,7 @@ func TestDrainTargetsAreUnderstood(t *testing.T) {
 	}
 }
 
-func TestDrainTargetsThatCannotBeAreRefused(t *testing.T) {
+func TestInvalidDrainTargetsAreRejected(t *testing.T) {
 	for why, c := range map[string]DrainTarget{
 		"no URL":              {URL: ""},
 		"no scheme":           {URL: "logs.example.com:514"},
@@ -55,8 +55,7 @@ func TestDrainTargetsThatCannotBeAreRefused(t *testing.T) {
 	}
 }
 
-// FuzzDrainTarget looks for a URL that is taken and cannot be connected to, or that shows
-// more than it may.
+// FuzzDrainTarget looks for a URL that is accepted but cannot be dialed, or whose Address reveals a secret.
 func FuzzDrainTarget(f *testing.F) {
 	for _, url := range []string{"syslog://logs.example.com", "https://me:hidden@logs.example.com:443/hidden?hidden#", "otlp+https://[::1]/", "loki+http://a%2eb/%2e%2e/", "https://a:/"} {
 		f.Add(url)

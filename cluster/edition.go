@@ -1,7 +1,7 @@
 package cluster
 
-// Edition tells a release from all others of its app, and from those of earlier apps with the same name; 0 if that
-// is not known. Routers keep answers by it.
+// Edition distinguishes r from all other releases of its app and of earlier apps with the same name. It is 0 if
+// unknown. Routers use it in cache keys.
 func (r *Release) Edition() int64 {
 	if r.CreatedAt.IsZero() {
 		return 0
@@ -9,7 +9,7 @@ func (r *Release) Edition() int64 {
 	return r.CreatedAt.UnixNano()
 }
 
-// edition is that of the release which serves a; 0 if there is none.
+// edition returns the Edition of a's current release, or 0 if there is none.
 func (s *State) edition(a *App) int64 {
 	if a == nil || a.Current == 0 {
 		return 0
@@ -20,14 +20,14 @@ func (s *State) edition(a *App) int64 {
 	return 0
 }
 
-// Static reports whether the web process is the file server of static sites. The builder sets ReservedBytes for them
-// alone, so this also holds for releases that earlier versions stored.
+// Static reports whether the web process is the file server for static sites. The builder sets ReservedBytes only for
+// static sites, so this also works for releases that earlier versions stored.
 func (r *Release) Static() bool {
 	web := r.Processes[ProcessWeb]
 	return web.ReservedBytes > 0 && len(web.Command) == 0
 }
 
-// static reports whether the current release of a, and that of each of its upstreams, is a static site.
+// static reports whether a's current release and the releases of all its upstreams are static sites.
 func (s *State) static(a *App, upstreams []Upstream) bool {
 	is := func(v ReleaseVersion) bool {
 		r, ok := s.releases.get(releaseKey(a.Name, v))

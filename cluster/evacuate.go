@@ -2,8 +2,8 @@ package cluster
 
 import "fmt"
 
-// MountedVolume returns the current record of an allocation's first volume, which it must have. The name in a Mount
-// is that of the time of placement, and a failover swaps names.
+// MountedVolume returns the current record of an allocation's first volume. The allocation must have a mount. The name
+// in a Mount dates from the placement, and a failover swaps names.
 func (s *State) MountedVolume(a *Allocation) *Volume {
 	m := a.Mounts[0]
 	for v := range s.VolumesOf(a.App) {

@@ -6,50 +6,47 @@ import (
 	"time"
 )
 
-// Codes are a person's second factor: an app that shows another code every 30 seconds, and
-// recovery codes for when it is lost.
+// Codes is a user's second factor: a TOTP authenticator with a 30-second period, and recovery codes.
 type Codes struct {
-	// Secret is the key from which the app makes codes.
+	// Secret is the TOTP key.
 	Secret Secret    `json:"secret"`
 	Since  time.Time `json:"since"`
-	// Step numbers the last period whose code was used. Older codes work no more.
+	// Step is the last period whose code was used. Codes up to that period are rejected.
 	Step int64 `json:"step"`
-	// Recovery holds hashes of package identity of the recovery codes that were not used.
+	// Recovery holds the hashes of the unused recovery codes, as computed by package identity.
 	Recovery [][]byte `json:"recovery,omitempty"`
 }
 
-// MaxPasskeys bounds those of a person.
+// MaxPasskeys limits the passkeys of one user.
 const MaxPasskeys = 20
 
-// Passkey is a key that a person's device holds. It logs them in by itself, because the device
-// knows its owner.
+// Passkey is a WebAuthn credential on a user's device. It needs no password, because the device verifies its owner.
 type Passkey struct {
-	// ID is the device's own name for the key.
+	// ID is the credential ID.
 	ID        []byte    `json:"id"`
 	Name      string    `json:"name"`
 	CreatedAt time.Time `json:"created_at"`
-	// Host is the only one at which browsers offer the passkey.
+	// Host is the only host for which browsers offer the passkey.
 	Host      string `json:"host"`
 	PublicKey []byte `json:"public_key"`
-	// Synced says that the key may be on several devices of the person.
+	// Synced is set if the key may be on several of the user's devices.
 	Synced bool `json:"synced,omitempty"`
-	// AskedAt dates the last question that the passkey answered. Answers to older ones count
-	// no more.
+	// AskedAt is the time of the last challenge that the passkey signed. Responses to older challenges are rejected.
 	AskedAt time.Time `json:"asked_at,omitzero"`
 }
 
-// Proof records a right code or passkey that a person showed. It works once.
+// Proof records a valid code or passkey that a user presented. It can be used once.
 type Proof struct {
-	// Step is the period of a code; 0 if it was none.
+	// Step is the period of a TOTP code, or 0 for other proofs.
 	Step int64 `json:"step,omitempty"`
 	// Recovery is the hash of a recovery code.
 	Recovery []byte `json:"recovery,omitempty"`
-	// Passkey is the ID of one, and AskedAt when it was asked.
+	// Passkey is the ID of a passkey, and AskedAt the time of its challenge.
 	Passkey []byte    `json:"passkey,omitempty"`
 	AskedAt time.Time `json:"asked_at,omitzero"`
 }
 
-// String says for events what the person logged in with.
+// String names the login method for the audit log.
 func (p Proof) String() string {
 	switch {
 	case len(p.Passkey) > 0:
@@ -60,7 +57,8 @@ func (p Proof) String() string {
 	return "a password and a recovery code"
 }
 
-// Spend returns u without what p stands for, or an Error of KindConflict if u has it no more.
+// Spend returns u with p marked as used. It returns an Error of KindConflict if p was already used or its factor was
+// removed.
 func (u User) Spend(p Proof) (User, error) {
 	if len(p.Passkey) > 0 {
 		return u.spendPasskey(p)
@@ -92,7 +90,7 @@ func (u User) spendPasskey(p Proof) (User, error) {
 	return u, nil
 }
 
-// Passkey returns the place of one among u's; -1 if there is none with the ID.
+// Passkey returns the index of the passkey with the given ID, or -1.
 func (u User) Passkey(id []byte) int {
 	return slices.IndexFunc(u.Passkeys, func(k Passkey) bool { return bytes.Equal(k.ID, id) })
 }

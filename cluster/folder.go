@@ -7,12 +7,11 @@ import (
 	"unicode/utf8"
 )
 
-// maxFolderBytes bounds a folder's path: twenty levels of long names.
+// maxFolderBytes limits a folder's path. It allows twenty levels of long names.
 const maxFolderBytes = 500
 
-// ParseFolder returns the clean form of a folder within a source tree: "apps/api" for
-// "./apps/api/", and "" for the root. A path that is absolute or leaves the tree is of
-// KindInvalid.
+// ParseFolder returns the clean form of a folder within a source tree: "apps/api" for "./apps/api/", and "" for the
+// root. It returns an Error of KindInvalid for a path that is absolute or leaves the tree.
 func ParseFolder(text string) (string, error) {
 	wrong := func(why string) (string, error) {
 		return "", Invalid("folder", "folder %s cannot hold the app", quote(text)).Because("%s", why).

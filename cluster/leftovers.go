@@ -6,9 +6,9 @@ import (
 )
 
 // Leftovers records the volumes and backups that earlier apps left under an app's name. A role in the app gives no
-// right to them. What is not listed is a leftover if it is older than the app: older servers recorded nothing.
+// right to them. Older servers recorded nothing, so an unlisted item is a leftover if it is older than the app.
 type Leftovers struct {
-	// Volumes is true for a leftover, and false for one that was handed over to the app.
+	// Volumes is true for a leftover, and false for a volume that was handed over to the app.
 	Volumes  map[VolumeID]bool `json:"volumes,omitempty"`
 	Archives []ArchiveID       `json:"archives,omitempty"`
 }
@@ -23,10 +23,10 @@ func (a *App) leftovers() Leftovers {
 // IsLeftover reports whether v is unattached, and comes from an earlier app with the name of the current one.
 func (s *State) IsLeftover(v *Volume) bool {
 	app, ok := s.apps.get(v.App)
-	return ok && !v.Attached() && app.foreign(v)
+	return ok && !v.Attached() && app.isForeignVolume(v)
 }
 
-func (a *App) foreign(v *Volume) bool {
+func (a *App) isForeignVolume(v *Volume) bool {
 	if left, listed := a.leftovers().Volumes[v.ID]; listed {
 		return left
 	}
@@ -39,8 +39,8 @@ func (s *State) IsLeftoverArchive(x *Archive) bool {
 	return ok && (slices.Contains(app.leftovers().Archives, x.ID) || x.CreatedAt.Before(app.CreatedAt))
 }
 
-// LeftoversFor returns the Leftovers of an app that takes a free name; before is that app, or nil for a new one. The
-// result is nil if there are none, and below LevelRecovery.
+// LeftoversFor returns the Leftovers of an app that takes a free name. before is that app, or nil for a new app. The
+// result is nil if there are no leftovers, and below LevelRecovery.
 func (s *State) LeftoversFor(name AppName, before *App) *Leftovers {
 	if s.settings.FeatureLevel < LevelRecovery {
 		return nil
@@ -58,7 +58,7 @@ func (s *State) LeftoversFor(name AppName, before *App) *Leftovers {
 	return l.stored()
 }
 
-// stored returns l as a snapshot restores it: empty parts are nil.
+// stored returns l in the form that a snapshot restores: empty parts are nil.
 func (l Leftovers) stored() *Leftovers {
 	if len(l.Volumes) == 0 {
 		l.Volumes = nil
@@ -83,10 +83,10 @@ func (d *Draft) changeLeftovers(app App, change func(*Leftovers)) {
 	d.PutApp(app)
 }
 
-// HandOver makes a leftover volume the app's own, along with the archive that takes its new backups.
+// HandOver gives a leftover volume to the app, along with the archive that receives its new backups.
 func (d *Draft) HandOver(v *Volume) {
 	app, ok := d.s.apps.get(v.App)
-	if !ok || !app.foreign(v) {
+	if !ok || !app.isForeignVolume(v) {
 		return
 	}
 	d.changeLeftovers(*app, func(l *Leftovers) {

@@ -10,30 +10,30 @@ import (
 // Link lets the containers of an app connect to another app or to a service, in that direction only.
 type Link struct {
 	To AppName `json:"to"`
-	// Host is the name that the containers connect to. It stays when To is renamed.
+	// Host is the name that the containers connect to. It does not change when To is renamed.
 	Host Hostname `json:"host"`
 	// Variable is the config variable that holds the URL; "" if another link took it over.
 	Variable string `json:"variable"`
-	// Number chooses the address of Host. No two links of an app have the same: 0 to LinkNumbers-1.
+	// Number selects the address of Host. It is unique among the app's links, from 0 to LinkNumbers-1.
 	Number int `json:"number"`
 }
 
 const (
-	// MaxLinks bounds the links that lead from one app.
+	// MaxLinks limits the outgoing links of one app.
 	MaxLinks = 200
-	// LinkNumbers is the number of addresses for them.
+	// LinkNumbers is the number of addresses available for an app's links.
 	LinkNumbers = 240
-	// LevelLinks is the feature level from which on hosts have a gateway.
+	// LevelLinks is the feature level that introduced the hosts' gateways.
 	LevelLinks = 3
-	// LinkedWebPort leads to the port on which the linked app listens, whichever that is.
+	// LinkedWebPort is forwarded to whichever port the linked app listens on.
 	LinkedWebPort = 80
 )
 
-// LinkNetwork holds the addresses that each host's gateway answers for its own containers. No
-// packet to them leaves the host. The range is reserved (RFC 2544), so it hides no real network.
+// LinkNetwork returns the addresses that each host's gateway serves for its own containers. Packets to them never leave
+// the host. The range is reserved (RFC 2544), so it hides no real network.
 func LinkNetwork() netip.Prefix { return netip.PrefixFrom(linkAddress(0), 24) }
 
-// LinkResolver is the address of the gateway's name server.
+// LinkResolver returns the address of the gateway's DNS server.
 func LinkResolver() netip.Addr { return linkAddress(1) }
 
 // Address returns the address of l.Host in the app's containers.
@@ -41,8 +41,8 @@ func (l Link) Address() netip.Addr { return linkAddress(10 + l.Number) }
 
 func linkAddress(n int) netip.Addr { return netip.AddrFrom4([4]byte{198, 19, 255, byte(n)}) }
 
-// LinkTo returns the app's link to another one. If it has none, it returns the one that it would
-// get, without a variable.
+// LinkTo returns the app's link to another app. If there is none, it returns the link that would be created, without a
+// variable.
 func (a *App) LinkTo(to AppName) (l Link, exists bool) {
 	if i := slices.IndexFunc(a.Links, func(l Link) bool { return l.To == to }); i >= 0 {
 		return a.Links[i], true
@@ -62,8 +62,8 @@ func URLVariable(app AppName) string {
 	return strings.ToUpper(strings.ReplaceAll(string(app), "-", "_")) + "_URL"
 }
 
-// LinkedProcess returns the process type that links lead to: web, else the first one that has a
-// port; "" if there is none.
+// LinkedProcess returns the process type that links connect to: web, or else the first type with a port. It returns ""
+// if there is none.
 func (r *Release) LinkedProcess() ProcessType {
 	if r.Processes[ProcessWeb].Port > 0 {
 		return ProcessWeb
@@ -76,7 +76,7 @@ func (r *Release) LinkedProcess() ProcessType {
 	return ""
 }
 
-// LinkedTo lists the apps that have a link to an app, sorted.
+// LinkedTo returns the apps that have a link to the given app, sorted.
 func (s *State) LinkedTo(to AppName) []AppName {
 	var from []AppName
 	for a := range s.Apps() {
@@ -87,7 +87,7 @@ func (s *State) LinkedTo(to AppName) []AppName {
 	return from
 }
 
-// MoveLinks lets all links to one app lead to another name. Their hosts and addresses stay.
+// MoveLinks points all links to from at to. Their hosts and addresses do not change.
 func (d *Draft) MoveLinks(from, to AppName) {
 	for found := range d.State().Apps() {
 		if i := slices.IndexFunc(found.Links, func(l Link) bool { return l.To == from }); i >= 0 {

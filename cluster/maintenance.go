@@ -6,20 +6,20 @@ import (
 	"unicode/utf8"
 )
 
-// Maintenance says that visitors get a page in place of an app.
+// Maintenance records that an app is in maintenance mode: visitors get a static page instead.
 type Maintenance struct {
 	Since time.Time `json:"since"`
 	By    string    `json:"by"`
-	// Page is the app's own, in HTML; "" is the routers'.
+	// Page is the app's custom HTML page. If empty, routers serve their default page.
 	Page string `json:"-" cbor:"page,omitempty"`
-	// Own says that there is a Page.
+	// Own is set if there is a custom Page.
 	Own bool `json:"own_page,omitempty"`
 }
 
-// MaxPageBytes bounds an app's own page: every router has it in memory, and gets it with every change of routes.
+// MaxPageBytes limits a custom page. Every router keeps the page in memory and receives it with each route update.
 const MaxPageBytes = 64 << 10
 
-// ValidatePage reports why text cannot be an app's own page for visitors.
+// ValidatePage checks that text is HTML in UTF-8, and at most MaxPageBytes long.
 func ValidatePage(text string) error {
 	e := Invalid("page", "the page cannot be shown to visitors")
 	switch {

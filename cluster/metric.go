@@ -2,8 +2,8 @@ package cluster
 
 import "slices"
 
-// Names of the platform's metrics, by source. All amounts are in base units: seconds, bytes.
-// A name that ends in _total counts up from the start of its source.
+// Names of the platform's metrics, by source. All values are in base units: seconds and bytes. A name that ends in
+// _total is a counter since the start of its source.
 const (
 	MetricNodeUp              = "paas_node_up"
 	MetricNodeCPU             = "paas_node_cpu_seconds_total"

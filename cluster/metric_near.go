@@ -6,16 +6,15 @@ import (
 	"strings"
 )
 
-// UnknownMetric is a metric that a query names although nothing was ever measured under
-// that name.
+// UnknownMetric is a metric that a query names but that has never had a sample.
 type UnknownMetric struct {
 	Name string `json:"name"`
-	// Near are up to three names that exist and look like it, the nearest first.
+	// Near lists up to three existing names that are similar, the closest first.
 	Near []string `json:"near,omitempty"`
 }
 
-// NearestMetrics returns up to three of names that look like a metric's name: those with a
-// letter or two that differ, else those that share most of its words.
+// NearestMetrics returns up to three of names that are similar to name. It prefers names that differ by a letter or
+// two, and falls back to names that share the most words.
 func NearestMetrics(name string, names []string) []string {
 	if near := Nearest(name, names); len(near) > 0 {
 		return near
@@ -39,7 +38,7 @@ func NearestMetrics(name string, names []string) []string {
 	return found[:min(3, len(found))]
 }
 
-// metricWords are the words of a metric's name, without those that say nothing about it.
+// metricWords splits a metric's name into words, and drops "paas" and "total".
 func metricWords(name string) []string {
 	return slices.DeleteFunc(strings.Split(name, "_"), func(w string) bool { return w == "" || w == "paas" || w == "total" })
 }

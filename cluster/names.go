@@ -25,9 +25,9 @@ func (d *Draft) releaseName(name AppName) {
 	}
 }
 
-// ClaimName prepares a free name for a new or renamed app. It removes what older servers left of an earlier app, and
-// makes that app's events the cluster's, which users with a role only in the new app cannot see. It does nothing
-// below LevelRecovery.
+// ClaimName prepares a free name for a new or renamed app. It removes the records that older servers left of an earlier
+// app, and reassigns that app's events to the cluster, where users with a role only in the new app cannot see them. It
+// does nothing below LevelRecovery.
 func (d *Draft) ClaimName(name AppName) {
 	if d.s.settings.FeatureLevel >= LevelRecovery {
 		d.releaseName(name)
@@ -35,7 +35,7 @@ func (d *Draft) ClaimName(name AppName) {
 	}
 }
 
-// moveEvents gives the events of one app to another one, or with "" to the cluster.
+// moveEvents reassigns the events of an app to another app, or to the cluster if to is "".
 func (d *Draft) moveEvents(from, to AppName) {
 	if d.s.events.tree == nil {
 		return
@@ -57,14 +57,15 @@ func (s *State) RightsAtSignIn(p *Provider, had Rights, groups []string, email s
 	current.Groups = slices.Clone(p.Groups)
 	for i, g := range p.Groups {
 		if a, ok := s.apps.get(g.App); ok && a.CreatedAt.After(p.CreatedAt) {
-			current.Groups[i].Role = RoleNone // the entry stays, and so revokes what it gave before
+			current.Groups[i].Role = RoleNone // the entry stays, so that it revokes the role that it gave before
 		}
 	}
 	return current.RightsOf(had, groups, email)
 }
 
-// NamedAt returns since when each of the names, current or former, has belonged to the app that has it now. Names of
-// no app are left out. Older servers recorded a rename only as an event; without that, the app's creation is used.
+// NamedAt returns the time since which each name, current or former, has belonged to its present app. It omits names
+// that belong to no app. Older servers recorded a rename only as an event; without that event, the app's creation time
+// is used.
 func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
 	since, recorded := map[AppName]time.Time{}, map[AppName]time.Time{}
 	for _, name := range names {
@@ -85,8 +86,8 @@ func (s *State) NamedAt(names []AppName) map[AppName]time.Time {
 	return since
 }
 
-// LastNamedAt is NamedAt that also covers destroyed apps, for the tokens that outlive them. A destroyed app's time is
-// that of its oldest event under the name, or now if none is kept.
+// LastNamedAt is like NamedAt but also covers destroyed apps, for the tokens that outlive them. For a destroyed app it
+// returns the time of the oldest event under the name, or now if no event is left.
 func (s *State) LastNamedAt(names []AppName, now time.Time) map[AppName]time.Time {
 	since := s.NamedAt(names)
 	for _, name := range names {

@@ -8,19 +8,19 @@ import (
 	"unicode/utf8"
 )
 
-// OutputSource says who wrote a line of output.
+// OutputSource is the origin of a log line.
 type OutputSource string
 
-// The sources of output.
+// The sources of logs.
 const (
 	OutputApp      OutputSource = "app"      // a replica
 	OutputRouter   OutputSource = "router"   // one line for each request
 	OutputBuild    OutputSource = "build"    // a build or a release command
-	OutputPlatform OutputSource = "platform" // what the cluster did
-	OutputAudit    OutputSource = "audit"    // who changed what
+	OutputPlatform OutputSource = "platform" // actions of the cluster
+	OutputAudit    OutputSource = "audit"    // the audit log
 )
 
-// OutputSources lists them.
+// OutputSources returns all log sources.
 func OutputSources() []OutputSource {
 	return []OutputSource{OutputApp, OutputRouter, OutputBuild, OutputPlatform, OutputAudit}
 }
@@ -28,7 +28,7 @@ func OutputSources() []OutputSource {
 // MaxOutputText bounds a line's text, in bytes.
 const MaxOutputText = 16 << 10
 
-// OutputStream holds lines of one source.
+// OutputStream holds log lines from one source.
 type OutputStream struct {
 	// Labels name the source: name, value, name, value… See OutputLabels.
 	Labels []string     `json:"l"`
@@ -37,7 +37,7 @@ type OutputStream struct {
 	Born int64 `json:"b,omitempty"`
 }
 
-// OutputLine is one line.
+// OutputLine is one log line.
 type OutputLine struct {
 	At   int64  `json:"t"` // Unix time in ns
 	Text string `json:"x"`
@@ -45,27 +45,26 @@ type OutputLine struct {
 	Fields []string `json:"f,omitempty"`
 }
 
-// OutputSearch chooses lines that are kept. Zero fields choose nothing, so that the zero
-// value finds everything.
+// OutputSearch filters stored log lines. A zero field does not filter, so the zero value matches everything.
 type OutputSearch struct {
 	Apps     []AppName      `json:"apps,omitempty"`
 	Sources  []OutputSource `json:"sources,omitempty"`
 	Process  ProcessType    `json:"process,omitempty"`
 	Instance string         `json:"instance,omitempty"` // "web.3"
 	Release  ReleaseVersion `json:"release,omitempty"`
-	Level    string         `json:"level,omitempty"` // this one or a worse one: debug, info, warn, error
+	Level    string         `json:"level,omitempty"` // the minimum level: debug, info, warn or error
 	Since    time.Time      `json:"since,omitzero"`
-	Until    time.Time      `json:"until,omitzero"`  // not included
+	Until    time.Time      `json:"until,omitzero"`  // exclusive
 	Grep     string         `json:"grep,omitempty"`  // a regular expression
 	Query    string         `json:"query,omitempty"` // in LogsQL
-	// Last chooses the newest N lines; 0 chooses all.
+	// Last limits the result to the newest N lines. Zero means no limit.
 	Last int `json:"last,omitempty"`
-	// AppsSince hides the lines that each of these names got before a time. Servers set it; the API does not have it.
+	// AppsSince hides the lines logged under each of these names before the given time. Servers set it; it is not part
+	// of the API.
 	AppsSince map[AppName]time.Time `json:"apps_since,omitempty"`
 }
 
-// Validate reports why q cannot be searched for. Whether Query can be read is for the database
-// to say.
+// Validate checks the filters. The syntax of Query is left to the log database.
 func (q *OutputSearch) Validate() error {
 	if q.Process != "" {
 		if err := q.Process.Validate(); err != nil {
@@ -86,7 +85,7 @@ func (q *OutputSearch) Validate() error {
 	return ValidateQuery(q.Query)
 }
 
-// ValidateQuery reports why no database can read a query.
+// ValidateQuery checks that a query is UTF-8 without NUL bytes.
 func ValidateQuery(text string) error {
 	if !utf8.ValidString(text) || strings.ContainsRune(text, 0) {
 		return Invalid("query", "the query cannot be read").Because("it is not UTF-8, or holds a NUL byte")
@@ -94,5 +93,5 @@ func ValidateQuery(text string) error {
 	return nil
 }
 
-// OutputLevels are the levels of lines, the least first.
+// OutputLevels returns the log levels, lowest first.
 func OutputLevels() []string { return []string{"debug", "info", "warn", "error"} }

@@ -7,23 +7,23 @@ import (
 	"time"
 )
 
-// Pair is the record of a service with a standby. It alone says whether the standby may take over.
+// Pair is the record of a service with a standby. It alone determines whether the standby may take over.
 // services/DESIGN.md explains the phases and the lease.
 type Pair struct {
 	Phase PairPhase `json:"phase"`
 	Since time.Time `json:"since"`
-	// Sync makes each commit wait for the standby while that is in step.
+	// Sync makes each commit wait for the standby while the standby is in sync.
 	Sync bool `json:"sync,omitempty"`
-	// Version rises with each change. A database ignores orders that are older than its last one.
+	// Version increases with each change. A database ignores orders older than the last order that it received.
 	Version int64 `json:"version"`
-	// Copy rises when the standby has to copy all data again.
+	// Copy increases when the standby has to copy all data again.
 	Copy int64 `json:"copy,omitempty"`
 
 	// The remaining fields are set from LevelRecovery on.
 
-	// Seeded says that the standby has had a copy of the data. From then on a primary without data is refused.
+	// Seeded is set once the standby has had a copy of the data. From then on a primary without data is refused.
 	Seeded bool `json:"seeded,omitempty"`
-	// Forced says that the standby takes over although it was not in step.
+	// Forced is set if the standby takes over although it was not in sync.
 	Forced bool `json:"forced,omitempty"`
 	// Paused turns automatic failover off.
 	Paused bool `json:"paused,omitempty"`
@@ -35,18 +35,18 @@ type Pair struct {
 	Failover *Failover `json:"failover,omitempty"`
 }
 
-// Failover records an unplanned failover and what it lost.
+// Failover records an unplanned failover and the data that it lost.
 type Failover struct {
 	At time.Time `json:"at"`
 	// Version is the pair's version at which the standby was promoted; 0 after a later promotion.
 	Version int64 `json:"version"`
-	// Lossless says that the standby had every acknowledged commit.
+	// Lossless is set if the standby had every acknowledged commit.
 	Lossless bool `json:"lossless,omitempty"`
 	// LastCommit is the time of the newest commit that the standby had; zero if unknown.
 	LastCommit time.Time `json:"last_commit,omitzero"`
 	// LostBytes is a lower bound of the log that only the former primary has.
 	LostBytes int64 `json:"lost_bytes,omitempty"`
-	// Counted says that the former primary has returned, and has found LostCommits commits that only it has.
+	// Counted is set once the former primary has returned and counted the commits that only it has, LostCommits.
 	Counted     bool  `json:"counted,omitempty"`
 	LostCommits int64 `json:"lost_commits,omitempty"`
 }
@@ -79,13 +79,14 @@ func (p *Pair) LeaseTime() time.Duration { return cmp.Or(p.Lease, PairLease) }
 // FenceTime returns the longest lease that may be in force.
 func (p *Pair) FenceTime() time.Duration { return max(p.Fence, p.LeaseTime()) }
 
-// Renewed returns p with a higher Version. Versions follow the clock, so they also rise from one standby to the next.
+// Renewed returns p with a higher Version. Versions follow the clock, so they also increase from one standby to the
+// next.
 func (p Pair) Renewed(at time.Time) *Pair {
 	p.Version = max(p.Version+1, at.UnixMilli())
 	return &p
 }
 
-// Moved returns p in a phase, with a Version above after. A move from PairAlone to itself orders a new copy.
+// Moved returns p in the given phase, with a Version above after. A move from PairAlone to PairAlone orders a new copy.
 func (p Pair) Moved(phase PairPhase, at time.Time, after int64) *Pair {
 	p.Version = max(p.Version, after)
 	next := p.Renewed(at)
@@ -99,7 +100,7 @@ func (p Pair) Moved(phase PairPhase, at time.Time, after int64) *Pair {
 	return next
 }
 
-// Recorded returns next, which follows p, with the fields of LevelRecovery that derive from the move.
+// Recorded returns next, the successor of p, with Seeded and Forced derived from the transition.
 func (p *Pair) Recorded(next Pair) *Pair {
 	next.Seeded = p.IsSeeded() || next.IsSeeded()
 	next.Forced = next.Phase == PairFencing && (p.Phase == PairAlone || p.Phase == PairJoining)
@@ -111,7 +112,7 @@ func (p *Pair) IsSeeded() bool {
 	return p.Seeded || p.Phase == PairJoining || p.Phase == PairInStep || p.Phase.ChangesPrimary()
 }
 
-// PairPhase says how far primary and standby depend on each other.
+// PairPhase is the replication state of a primary and its standby.
 type PairPhase string
 
 // The phases of a pair.
@@ -120,7 +121,7 @@ const (
 	PairJoining   PairPhase = "joining"   // the primary begins to need a lease
 	PairInStep    PairPhase = "in-step"   // the standby can take over
 	PairSwitching PairPhase = "switching" // the primary stops, and sends the rest to the standby
-	PairFencing   PairPhase = "fencing"   // the primary's lease runs out
+	PairFencing   PairPhase = "fencing"   // the primary's lease is expiring
 	PairPromoting PairPhase = "promoting" // the roles are swapped, and the new primary opens
 	PairEnding    PairPhase = "ending"    // the primary stops depending on the standby
 	PairEnded     PairPhase = "ended"     // the record is removed
@@ -128,12 +129,13 @@ const (
 	PairUnconfirmed PairPhase = "unconfirmed"
 )
 
-// PairLease is the shortest lease: the time for which a primary whose standby can take over runs unconfirmed.
+// PairLease is the shortest lease. A lease is the time that a primary may run without confirmation while its standby
+// can take over.
 const PairLease = 4 * time.Second
 
-// pairSteps lists the phases that may follow each one. Only a person moves a pair from alone or joining to fencing,
-// or swaps the roles back when the new primary is lost before it opens.
-var pairSteps = map[PairPhase][]PairPhase{
+// pairTransitions lists the phases that may follow each phase. Only an operator moves a pair from alone or joining to
+// fencing, or swaps the roles back when the new primary is lost before it opens.
+var pairTransitions = map[PairPhase][]PairPhase{
 	PairAlone:     {PairAlone, PairJoining, PairFencing, PairEnding},
 	PairJoining:   {PairAlone, PairInStep, PairFencing, PairEnding},
 	PairInStep:    {PairAlone, PairSwitching, PairFencing, PairEnding},
@@ -146,14 +148,14 @@ var pairSteps = map[PairPhase][]PairPhase{
 }
 
 // LeadsTo reports whether next may follow p.
-func (p PairPhase) LeadsTo(next PairPhase) bool { return slices.Contains(pairSteps[p], next) }
+func (p PairPhase) LeadsTo(next PairPhase) bool { return slices.Contains(pairTransitions[p], next) }
 
-// ChangesPrimary reports whether a failover goes on.
+// ChangesPrimary reports whether a failover is in progress.
 func (p PairPhase) ChangesPrimary() bool {
 	return p == PairSwitching || p == PairFencing || p == PairPromoting
 }
 
-// String describes the standby for people.
+// String describes the standby's status.
 func (p *Pair) String() string {
 	switch {
 	case p.Phase == PairInStep && p.Sync:

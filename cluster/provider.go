@@ -11,40 +11,39 @@ import (
 )
 
 const (
-	// maxGroupRoles and maxProviderDomains bound what each login looks at.
+	// maxGroupRoles and maxProviderDomains limit the work of each login.
 	maxGroupRoles, maxProviderDomains = 200, 50
 	// maxProviderText bounds an address, an ID and a group's name, in bytes.
 	maxProviderText = 500
-	// DefaultProviderSession limits how long a browser stays logged in through the provider: a
-	// person whom the provider knows no more is out after it at the latest.
+	// DefaultProviderSession is the default length of a browser session through the provider. A user who is removed at
+	// the provider loses access after this time at the latest.
 	DefaultProviderSession = 24 * time.Hour
-	// Sessions through the provider last leastProviderSession to mostProviderSession, which is
-	// also how long those with a password last.
-	leastProviderSession, mostProviderSession = 5 * time.Minute, 30 * 24 * time.Hour
+	// The limits of Provider.Session. The maximum is also the length of a password session.
+	minProviderSession, maxProviderSession = 5 * time.Minute, 30 * 24 * time.Hour
 )
 
-// GoogleIssuer is the address of Google's accounts. Anyone can open one, also with an email
-// address that belonged to another person before.
+// GoogleIssuer is the issuer of Google accounts. Anyone can open such an account, even with an email address that used
+// to belong to someone else.
 const GoogleIssuer = "https://accounts.google.com"
 
-// Provider is the identity provider through which people sign in, with OpenID Connect.
+// Provider is the OpenID Connect identity provider through which users sign in.
 type Provider struct {
-	// Issuer is its address, exactly as it calls itself, and Name is for people.
+	// Issuer is the provider's URL, exactly as the provider reports it. Name is its display name.
 	Issuer string `json:"issuer"`
 	Name   string `json:"name"`
-	// ClientID is the provider's name for this cluster. The secret is a password for that; some need none.
+	// ClientID and ClientSecret are the cluster's credentials at the provider. Some providers need no secret.
 	ClientID     string `json:"client_id"`
 	ClientSecret Secret `json:"client_secret,omitzero"`
-	// CA is the PEM text of the only authorities that are trusted; "" means the host's.
+	// CA holds the trusted CA certificates as PEM. If empty, the host's roots are used.
 	CA string `json:"ca,omitempty"`
-	// Groups say what its groups may do here. GroupsClaim is where it names a person's groups.
+	// Groups maps the provider's groups to roles. GroupsClaim names the claim that lists a user's groups.
 	Groups      []GroupRole `json:"groups,omitempty"`
 	GroupsClaim string      `json:"groups_claim"`
-	// Default is the least role in the whole cluster of who signs in. With Domains it is only
-	// for email addresses under one of them.
+	// Default is the minimum cluster-wide role of a user who signs in. If Domains is set, it applies only to email
+	// addresses in those domains.
 	Default Role     `json:"default,omitempty"`
 	Domains []string `json:"domains,omitempty"`
-	// TrustEmail counts its email addresses as verified although it does not say so.
+	// TrustEmail treats email addresses as verified even if the provider does not mark them so.
 	TrustEmail bool `json:"trust_email,omitempty"`
 	// Session limits how long a browser stays logged in.
 	Session   time.Duration `json:"session_ns"`
@@ -52,22 +51,21 @@ type Provider struct {
 	CreatedBy string        `json:"created_by"`
 }
 
-// GroupRole gives a role to the members of one of the provider's groups: in an app, or with
-// App "" in the whole cluster.
+// GroupRole gives a role to the members of one of the provider's groups. The role applies to App, or to the whole
+// cluster if App is empty.
 type GroupRole struct {
 	Group string  `json:"group"`
 	Role  Role    `json:"role"`
 	App   AppName `json:"app,omitempty"`
 }
 
-// ProviderAccount identifies a person at an identity provider. Unlike an email address, a
-// subject is never given to another person.
+// ProviderAccount identifies a user at an identity provider. Unlike an email address, a subject is never reassigned.
 type ProviderAccount struct {
 	Issuer  string `json:"issuer"`
 	Subject string `json:"subject"`
 }
 
-// String is the form in which people write g: ops=operator, or blog-team=developer@blog.
+// String formats g as ops=operator, or blog-team=developer@blog.
 func (g GroupRole) String() string {
 	text := g.Group + "=" + g.Role.String()
 	if g.App != "" {
@@ -76,7 +74,7 @@ func (g GroupRole) String() string {
 	return text
 }
 
-// ParseGroupRole reads what GroupRole.String writes. A group's name may hold "=".
+// ParseGroupRole parses the format of GroupRole.String. A group's name may contain "=".
 func ParseGroupRole(text string) (GroupRole, error) {
 	var g GroupRole
 	bad := Invalid("group", "%s does not say what a group may do", quote(text)).WithHint("for example: ops=operator, or blog-team=developer@blog for one app")
@@ -94,7 +92,7 @@ func ParseGroupRole(text string) (GroupRole, error) {
 	return g, g.Validate()
 }
 
-// Validate reports why no group can have g.
+// Validate checks the group's name, role and app.
 func (g GroupRole) Validate() error {
 	if len(g.Group) > maxProviderText || ValidateLine("group", g.Group) != nil {
 		return Invalid("group", "group %s is not valid", quote(g.Group)).Because("its name is one line of 1 to %d printable characters", maxLine)
@@ -108,7 +106,7 @@ func (g GroupRole) Validate() error {
 	return g.App.Validate()
 }
 
-// Validate reports why people cannot sign in through p.
+// Validate checks the provider's settings. It does not contact the provider.
 func (p *Provider) Validate() error {
 	if err := ValidateIssuer(p.Issuer); err != nil {
 		return err
@@ -126,7 +124,7 @@ func (p *Provider) Validate() error {
 	if len(p.CA) > maxDrainCA || p.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(p.CA)) {
 		return Invalid("ca", "the provider's certificate authority cannot be read").Because("it is no PEM text with a certificate, or larger than 256 KiB")
 	}
-	if p.Session < leastProviderSession || p.Session > mostProviderSession {
+	if p.Session < minProviderSession || p.Session > maxProviderSession {
 		return Invalid("session", "a login cannot last %s", p.Session).Because("it lasts 5 minutes to 30 days").WithHint("for example: --session 12h")
 	}
 	return p.validateRoles()
@@ -155,7 +153,7 @@ func (p *Provider) validateRoles() error {
 	return p.Default.validate()
 }
 
-// ValidateIssuer reports why text cannot be an identity provider's address.
+// ValidateIssuer checks that text is a valid issuer URL.
 func ValidateIssuer(text string) error {
 	bad := Invalid("issuer", "%s is no identity provider's address", quote(text)).WithHint("for example: https://id.example.com/realms/main")
 	if len(text) > maxProviderText || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
@@ -163,7 +161,7 @@ func ValidateIssuer(text string) error {
 	}
 	u, err := url.Parse(text)
 	switch {
-	case err != nil || !reachableHost(u.Hostname()) || u.Opaque != "":
+	case err != nil || !validHost(u.Hostname()) || u.Opaque != "":
 		return bad.Because("it names no host")
 	case !SecureURL(u):
 		return bad.Because("it does not begin with https://, which only addresses of the host itself may do without")
@@ -173,7 +171,7 @@ func ValidateIssuer(text string) error {
 	return nil
 }
 
-// ValidateClientSecret reports why no provider gives such a secret, without repeating it.
+// ValidateClientSecret checks the length and characters of a client secret. The error does not repeat the secret.
 func ValidateClientSecret(secret Redacted) error {
 	if len(secret) > maxProviderText || strings.ContainsFunc(secret.Reveal(), func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return Invalid("client_secret", "the client secret is not valid").Because("it is at most %d printable ASCII characters without spaces", maxProviderText)
@@ -181,16 +179,15 @@ func ValidateClientSecret(secret Redacted) error {
 	return nil
 }
 
-// SecureURL reports whether what is sent to u cannot be read on the way: it has TLS, or never
-// leaves the host.
+// SecureURL reports whether requests to u are safe from eavesdropping: they use TLS or stay on the host.
 func SecureURL(u *url.URL) bool {
 	ip, err := netip.ParseAddr(u.Hostname())
 	return u.Scheme == "https" || u.Scheme == "http" && (u.Hostname() == "localhost" || err == nil && ip.Unmap().IsLoopback())
 }
 
-// RightsOf decides what a person may do who signs in and is in groups of the provider's; had
-// are their rights until now. Where any group has a role, in an app or in the whole cluster,
-// groups alone decide, the highest first. Elsewhere a role stays that an owner gave.
+// RightsOf returns the rights of a user at sign-in, given their previous rights and their groups. In an app, or in the
+// whole cluster, for which any group has a role, only the groups decide and the highest role wins. Elsewhere the user
+// keeps the role that an owner gave.
 func (p *Provider) RightsOf(had Rights, groups []string, email string) Rights {
 	decided, given := map[AppName]bool{}, map[AppName]Role{}
 	for _, g := range p.Groups {
@@ -203,7 +200,7 @@ func (p *Provider) RightsOf(had Rights, groups []string, email string) Rights {
 	if decided[""] {
 		everywhere = given[""]
 	}
-	if p.welcomes(email) {
+	if p.defaultAppliesTo(email) {
 		everywhere = max(everywhere, p.Default)
 	}
 	r := Rights{Role: everywhere}
@@ -219,19 +216,19 @@ func (p *Provider) RightsOf(had Rights, groups []string, email string) Rights {
 	return r
 }
 
-// groupPath is a group's name without the slash that Keycloak puts in front of it.
+// groupPath strips the leading slash that Keycloak adds to a group's name.
 func groupPath(group string) string { return strings.TrimPrefix(group, "/") }
 
-// welcomes reports whether the default role is for an email address.
-func (p *Provider) welcomes(email string) bool {
+// defaultAppliesTo reports whether the default role applies to an email address.
+func (p *Provider) defaultAppliesTo(email string) bool {
 	_, domain, _ := strings.Cut(email, "@")
 	return len(p.Domains) == 0 || slices.ContainsFunc(p.Domains, func(d string) bool { return strings.EqualFold(d, domain) })
 }
 
-// Provider is the identity provider of the cluster; nil if it has none.
+// Provider returns the cluster's identity provider, or nil.
 func (s *State) Provider() *Provider { return s.provider }
 
-// UserAt returns the person who has an account at an identity provider; nil if none is linked.
+// UserAt returns the user linked to an account at an identity provider, or nil.
 func (s *State) UserAt(a ProviderAccount) *User {
 	for u := range s.users.all() {
 		if u.Account != nil && *u.Account == a {
@@ -241,5 +238,5 @@ func (s *State) UserAt(a ProviderAccount) *User {
 	return nil
 }
 
-// PutProvider replaces the identity provider; nil takes it away.
+// PutProvider replaces the identity provider. Nil removes it.
 func (d *Draft) PutProvider(p *Provider) { d.s.provider = p }

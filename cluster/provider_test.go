@@ -37,8 +37,7 @@ func TestGroupsGiveRoles(t *testing.T) {
 	}
 }
 
-// Where any group has a role, the person's groups alone decide. Elsewhere what they had stays.
-// The next login with the same groups changes nothing.
+// Where any group has a role, only the user's groups decide. Elsewhere the user keeps the previous role.
 func TestGroupsDecideWhereTheyHaveRoles(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		role := rapid.Custom(func(t *rapid.T) Role { return Role(rapid.IntRange(1, int(RoleOwner)).Draw(t, "role")) })
@@ -78,7 +77,7 @@ func TestGroupsDecideWhereTheyHaveRoles(t *testing.T) {
 	})
 }
 
-func TestGroupRolesAreRead(t *testing.T) {
+func TestParseGroupRole(t *testing.T) {
 	for text, want := range map[string]GroupRole{
 		"ops=operator":             {"ops", RoleOperator, ""},
 		"blog-team=developer@blog": {"blog-team", RoleDeveloper, "blog"},

@@ -5,12 +5,12 @@ import "time"
 // ReadingInterval is the time between two readings of a source.
 const ReadingInterval = 5 * time.Second
 
-// Reading holds the values of one source at one moment. A source is a replica, a host, or what
-// a router sends to one app.
+// Reading holds the metric samples of one source at one moment. A source is a replica, a host, or a router's traffic to
+// one app.
 type Reading struct {
 	// Labels name the source: name, value, name, value…
 	Labels []string `json:"l"`
-	// Names are those of the metrics. A name may have labels of its own: `name{le="0.1"}`.
+	// Names are the metric names. A name may have labels of its own: `name{le="0.1"}`.
 	Names  []string  `json:"n"`
 	Values []float64 `json:"v"`
 	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.

@@ -10,20 +10,20 @@ import (
 )
 
 const (
-	// LevelRenames is the feature level from which apps can get another name. Agents below it
-	// find a volume by the name that its app has.
+	// LevelRenames is the feature level that introduced renaming apps. Agents below it look a volume up by the name of
+	// its app.
 	LevelRenames = 3
-	// maxFormerNames bounds the earlier names that lead to an app.
+	// maxFormerNames limits the former names that still resolve to an app.
 	maxFormerNames = 20
 )
 
-// AppKey is the name under which servers keep what belongs to an app: its repository, and the
-// seals of its config values. An app keeps its key for ever, and no other app has the same.
+// AppKey is the name under which servers store an app's repository and encrypt its config values. An app's key is
+// unique and never changes.
 type AppKey string
 
 var appKeyRE = Pattern(`^[a-z]([a-z0-9-]{0,38}[a-z0-9])?(_[0-9]{1,20})?$`)
 
-// Validate reports why k is no app's key.
+// Validate checks that k is well formed.
 func (k AppKey) Validate() error {
 	if !appKeyRE().MatchString(string(k)) {
 		return Invalid("app_name", "%s is no app's key", quote(string(k)))
@@ -31,10 +31,10 @@ func (k AppKey) Validate() error {
 	return nil
 }
 
-// Key returns the app's key: the name that it was made with, unless that was taken.
+// Key returns the app's key: its original name, unless another app already had that key.
 func (a *App) Key() AppKey { return cmp.Or(a.FixedKey, AppKey(a.Name)) }
 
-// KeyOf returns the key of the app that is called name.
+// KeyOf returns the key of the named app.
 func (s *State) KeyOf(name AppName) AppKey {
 	if a, ok := s.apps.get(name); ok {
 		return a.Key()
@@ -42,8 +42,8 @@ func (s *State) KeyOf(name AppName) AppKey {
 	return AppKey(name)
 }
 
-// Called returns the present name of the app that was called name before. It returns name itself if an
-// app is called so, or never was.
+// Called resolves a former name to the app's current name. It returns name unchanged if an app has that name now, or if
+// no app ever had it.
 func (s *State) Called(name AppName) AppName {
 	if _, ok := s.apps.get(name); ok {
 		return name
@@ -56,7 +56,7 @@ func (s *State) Called(name AppName) AppName {
 	return name
 }
 
-// WithFormer returns names together with those that these apps had before.
+// WithFormer returns names together with the former names of these apps.
 func (s *State) WithFormer(names []AppName) []AppName {
 	all := slices.Clone(names)
 	for _, name := range names {
@@ -67,8 +67,8 @@ func (s *State) WithFormer(names []AppName) []AppName {
 	return all
 }
 
-// NewKey returns the FixedKey of a new app called name. It is "" unless another app, which was called so
-// before, keeps its things under the name.
+// NewKey returns the FixedKey for a new app with the given name. It is "" unless a renamed app still uses that name as
+// its key.
 func (d *Draft) NewKey(name AppName) AppKey {
 	for a := range d.s.apps.all() {
 		if a.Key() == AppKey(name) {
@@ -78,24 +78,24 @@ func (d *Draft) NewKey(name AppName) AppKey {
 	return ""
 }
 
-// ForgetFormerName has name lead to none of the apps that were called so before.
+// ForgetFormerName removes name from the former names of all apps.
 func (d *Draft) ForgetFormerName(name AppName) {
 	for a := range d.State().Apps() {
 		if slices.Contains(a.FormerNames, name) {
 			changed := *a
-			changed.FormerNames = without(a.FormerNames, name)
+			changed.FormerNames = withoutName(a.FormerNames, name)
 			changed.NamedAt = changed.ownNames(a.NamedAt)
 			d.PutApp(changed)
 		}
 	}
 }
 
-func without(names []AppName, name AppName) []AppName {
+func withoutName(names []AppName, name AppName) []AppName {
 	return slices.DeleteFunc(slices.Clone(names), func(n AppName) bool { return n == name })
 }
 
-// RenameApp gives app another name, which is free, and with it everything that is recorded under the
-// one that it has. Its Leftovers stay under the old name.
+// RenameApp renames app to a free name, along with all records stored under its old name. Its Leftovers stay under the
+// old name.
 func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
 	from, stay := app.Name, app.leftovers()
 	since := d.State().NamedAt(d.State().WithFormer([]AppName{from}))
@@ -108,14 +108,14 @@ func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
 	if app.FixedKey = app.Key(); app.FixedKey == AppKey(to) {
 		app.FixedKey = ""
 	}
-	app.FormerNames = append(without(app.FormerNames, to), from)
+	app.FormerNames = append(withoutName(app.FormerNames, to), from)
 	app.FormerNames = app.FormerNames[max(0, len(app.FormerNames)-maxFormerNames):]
 	app.Name, app.Autoscale = to, CloneConfig(app.Autoscale)
 	if d.s.settings.FeatureLevel >= LevelRecovery {
 		app.NamedAt = app.ownNames(since)
 	}
 	for t, policy := range app.Autoscale { // each type once: order does not matter
-		policy.Query = renamedQuery(policy.Query, from, to)
+		policy.Query = renameInQuery(policy.Query, from, to)
 		app.Autoscale[t] = policy
 	}
 	if len(app.Autoscale) == 0 {
@@ -137,7 +137,7 @@ func (d *Draft) RenameApp(app App, to AppName, at time.Time) {
 	}
 }
 
-// renameReleases is RenameApp for what was built and deployed.
+// renameReleases moves the app's releases, builds, deployments and repository.
 func (d *Draft) renameReleases(from, to AppName) {
 	s := d.State()
 	for r := range s.Releases(from) {
@@ -166,7 +166,7 @@ func (d *Draft) renameReleases(from, to AppName) {
 	}
 }
 
-// renameReplicas is RenameApp for what runs, and for its data.
+// renameReplicas moves the app's allocations and volumes.
 func (d *Draft) renameReplicas(from, to AppName, stay Leftovers) {
 	s := d.State()
 	for a := range s.AllocationsOf(from) {
@@ -186,7 +186,7 @@ func (d *Draft) renameReplicas(from, to AppName, stay Leftovers) {
 	}
 }
 
-// renameHosts is RenameApp for host names, and for where output goes.
+// renameHosts moves the app's domains and drains.
 func (d *Draft) renameHosts(from, to AppName) {
 	s := d.State()
 	for x := range s.Domains() {
@@ -209,7 +209,7 @@ func (d *Draft) renameHosts(from, to AppName) {
 	}
 }
 
-// renameRights is RenameApp for those who may do something with it.
+// renameRights updates the users, tokens and SSO groups that have a role in the app.
 func (d *Draft) renameRights(from, to AppName) {
 	s := d.State()
 	for u := range s.Users() {
@@ -222,7 +222,7 @@ func (d *Draft) renameRights(from, to AppName) {
 	for t := range s.Tokens() {
 		if slices.Contains(t.Apps, from) {
 			now := *t
-			now.Apps = append(without(t.Apps, from), to)
+			now.Apps = append(withoutName(t.Apps, from), to)
 			d.PutToken(now)
 		}
 	}
@@ -239,7 +239,7 @@ func (d *Draft) renameRights(from, to AppName) {
 	d.PutProvider(&now)
 }
 
-// renameRecords is RenameApp for the audit and for alerts.
+// renameRecords updates the app's events, alerts, alert rules and silences.
 func (d *Draft) renameRecords(from, to AppName) {
 	s := d.State()
 	d.moveEvents(from, to)
@@ -252,9 +252,9 @@ func (d *Draft) renameRecords(from, to AppName) {
 		}
 	}
 	for r := range s.alertRules.all() {
-		query := renamedQuery(r.Query, from, to)
+		query := renameInQuery(r.Query, from, to)
 		if s.settings.FeatureLevel >= LevelRecovery {
-			query = renamedInLists(query, from, to)
+			query = renameInRegexps(query, from, to)
 		}
 		if query != r.Query {
 			now := *r
@@ -273,12 +273,12 @@ func (d *Draft) renameRecords(from, to AppName) {
 	}
 }
 
-// renamedQuery returns a query in PromQL that compares the label app with to where it did with from.
-func renamedQuery(query string, from, to AppName) string {
-	return comparison(from, "!?=").ReplaceAllString(query, `app$1"`+string(to)+`"`)
+// renameInQuery rewrites the matchers in a PromQL query that compare the label app with from.
+func renameInQuery(query string, from, to AppName) string {
+	return appMatcher(from, "!?=").ReplaceAllString(query, `app$1"`+string(to)+`"`)
 }
 
-// Past returns a query in PromQL that also finds what was measured under the names that the app had.
+// Past rewrites a PromQL query so that it also matches samples recorded under the app's former names.
 func (a *App) Past(query string) string {
 	if len(a.FormerNames) == 0 {
 		return query
@@ -287,10 +287,11 @@ func (a *App) Past(query string) string {
 	for _, n := range a.FormerNames {
 		names = append(names, string(n))
 	}
-	return comparison(a.Name, "=").ReplaceAllString(query, `app=~"`+strings.Join(names, "|")+`"`)
+	return appMatcher(a.Name, "=").ReplaceAllString(query, `app=~"`+strings.Join(names, "|")+`"`)
 }
 
-// comparison finds the label app beside an operator and an app's name, of which no character is special.
-func comparison(name AppName, operator string) *regexp.Regexp {
+// appMatcher returns a regular expression for the label app, an operator and an app's name. App names have no special
+// characters.
+func appMatcher(name AppName, operator string) *regexp.Regexp {
 	return regexp.MustCompile(`\bapp(\s*` + operator + `\s*)["'` + "`]" + string(name) + `["'` + "`]")
 }

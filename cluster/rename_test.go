@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestPastIsFoundUnderFormerNames(t *testing.T) {
+func TestQueriesMatchFormerNames(t *testing.T) {
 	d := (&State{}).Draft(1)
 	d.PutApp(App{Name: "blog"})
 	d.PutApp(App{Name: "shop"})

@@ -1,7 +1,7 @@
 package cluster
 
-// Reservation describes the room that a node keeps free for one replica. What a node has reserved
-// for all of its replicas never exceeds its size.
+// Reservation is the capacity that a node sets aside for one replica. The sum of a node's reservations never exceeds
+// its capacity.
 type Reservation struct {
 	MemoryBytes int64
 	CPUMilli    int64
@@ -12,23 +12,22 @@ func (r Reservation) Add(o Reservation) Reservation {
 	return Reservation{MemoryBytes: r.MemoryBytes + o.MemoryBytes, CPUMilli: r.CPUMilli + o.CPUMilli}
 }
 
-// Sub returns r without o.
+// Sub returns r minus o.
 func (r Reservation) Sub(o Reservation) Reservation {
 	return Reservation{MemoryBytes: r.MemoryBytes - o.MemoryBytes, CPUMilli: r.CPUMilli - o.CPUMilli}
 }
 
-// LevelReservations is the feature level from which CPU is reserved only for
-// processes that ask for it. Below it every process reserves its weight, because
-// servers of the first version do so when they check a plan.
+// LevelReservations is the feature level from which CPU is reserved only for processes that request it. Below it every
+// process reserves its weight, because servers of the first version do so when they check a plan.
 const LevelReservations = 3
 
-// Reserves returns what a node keeps free for one replica of p.
+// Reserves returns the reservation for one replica of p.
 func (s *Settings) Reserves(p Process) Reservation {
 	r := Reservation{MemoryBytes: p.MemoryBytes, CPUMilli: p.CPUMilli}
 	if s.FeatureLevel < LevelReservations {
 		return r
 	}
-	if !p.asksForCPU() {
+	if !p.requestsCPU() {
 		r.CPUMilli = 0
 	}
 	if p.ReservedBytes > 0 {
@@ -37,6 +36,6 @@ func (s *Settings) Reserves(p Process) Reservation {
 	return r
 }
 
-// asksForCPU reports whether p's cpu setting was given. Releases of the first version
-// do not say so: there every other value than the default was given.
-func (p *Process) asksForCPU() bool { return p.CPUReserved || p.CPUMilli != DefaultCPUMilli }
+// requestsCPU reports whether p's cpu setting was given explicitly. Releases of the first version do not record that, so
+// any value but the default is taken as explicit.
+func (p *Process) requestsCPU() bool { return p.CPUReserved || p.CPUMilli != DefaultCPUMilli }

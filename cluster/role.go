@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// Role says what a person may do. Higher roles include lower ones.
+// Role is a level of permissions. Higher roles include lower ones.
 type Role uint8
 
 const (
 	RoleNone      Role = iota
-	RoleViewer         // see everything but config values, output and shells
-	RoleDeveloper      // deploy, scale, restart, change config, domains and volumes, read output, run commands
-	RoleOperator       // destroy apps and volumes, and handle nodes, certificates, alerts and drains
-	RoleOwner          // handle people, the tokens of others, servers and backups
+	RoleViewer         // see everything but config values, logs and shells
+	RoleDeveloper      // deploy, scale, restart, change config, domains and volumes, read logs, run commands
+	RoleOperator       // destroy apps and volumes, and manage nodes, certificates, alerts and drains
+	RoleOwner          // manage users, other users' tokens, servers and backups
 	rolesEnd           // keep last
 )
 
@@ -25,7 +25,7 @@ func (r Role) String() string                { return enumName(roleNames, r) }
 func (r Role) MarshalText() ([]byte, error)  { return []byte(r.String()), nil }
 func (r *Role) UnmarshalText(b []byte) error { return enumParse("role", roleNames, r, b) }
 
-// Role returns the role of a token of scope s that belongs to no person.
+// Role returns the role of a token of scope s that belongs to no user.
 func (s Scope) Role() Role {
 	switch s {
 	case ScopeRead:
@@ -38,7 +38,7 @@ func (s Scope) Role() Role {
 	return RoleNone
 }
 
-// Scope is the highest one that allows no more than r.
+// Scope returns the highest scope that allows no more than r.
 func (r Role) Scope() Scope {
 	s := ScopeAdmin
 	for s.Role() > r {
@@ -47,14 +47,14 @@ func (r Role) Scope() Scope {
 	return s
 }
 
-// Rights are a role in the whole cluster, and higher ones in single apps.
+// Rights are a cluster-wide role, and higher roles in individual apps.
 type Rights struct {
 	Role Role `json:"role"`
 	// Apps has only roles above Role.
 	Apps map[AppName]Role `json:"apps,omitempty"`
 }
 
-// ScopeRights are the rights of a token that belongs to no person; no apps means all.
+// ScopeRights returns the rights of a token that belongs to no user. Empty apps means all apps.
 func ScopeRights(s Scope, apps []AppName) Rights {
 	if len(apps) == 0 {
 		return Rights{Role: s.Role()}
@@ -66,10 +66,10 @@ func ScopeRights(s Scope, apps []AppName) Rights {
 	return r
 }
 
-// In is the role in an app; app "" means the whole cluster.
+// In returns the role in app, or the cluster-wide role if app is "".
 func (r Rights) In(app AppName) Role { return max(r.Role, r.Apps[app]) }
 
-// Highest is the highest role that r has anywhere.
+// Highest returns the highest role that r has anywhere.
 func (r Rights) Highest() Role {
 	highest := r.Role
 	for _, role := range r.Apps { // the maximum: order does not matter
@@ -78,8 +78,8 @@ func (r Rights) Highest() Role {
 	return highest
 }
 
-// Where lists the apps, sorted, in which r has the role; everywhere says that it has it in
-// the whole cluster, and apps is then nil.
+// Where returns the apps in which r has at least the given role, sorted. If r has it cluster-wide, Where returns nil
+// and true.
 func (r Rights) Where(role Role) (apps []AppName, everywhere bool) {
 	if r.Role >= role {
 		return nil, true
@@ -109,7 +109,7 @@ func (r Rights) Covers(o Rights) bool {
 func (r Rights) Within(o Rights) Rights {
 	both := Rights{Role: min(r.Role, o.Role)}
 	for _, one := range []Rights{r, o} {
-		for app := range one.Apps { // each by itself: order does not matter
+		for app := range one.Apps { // each app is independent: order does not matter
 			if role := min(r.In(app), o.In(app)); role > both.Role {
 				if both.Apps == nil {
 					both.Apps = map[AppName]Role{}
@@ -121,7 +121,7 @@ func (r Rights) Within(o Rights) Rights {
 	return both
 }
 
-// With returns r with another role in one app; RoleNone takes it away.
+// With returns r with the given role in app. RoleNone removes the app's role.
 func (r Rights) With(app AppName, role Role) Rights {
 	apps := CloneConfig(r.Apps)
 	delete(apps, app)
@@ -134,8 +134,8 @@ func (r Rights) With(app AppName, role Role) Rights {
 	return Rights{Role: r.Role, Apps: apps}
 }
 
-// Scope says r in the words of tokens, for clients that know no roles: a scope, and the
-// apps that it is for; none means all. It never says more than r allows.
+// Scope expresses r as a token scope and a list of apps, for clients that do not know roles. An empty list means all
+// apps. The result never allows more than r.
 func (r Rights) Scope() (Scope, []AppName) {
 	if r.Role > RoleNone || len(r.Apps) == 0 {
 		return r.Role.Scope(), nil
@@ -147,7 +147,7 @@ func (r Rights) Scope() (Scope, []AppName) {
 	return least.Scope(), apps
 }
 
-// String is for people: "viewer; developer in blog and shop".
+// String formats r as in "viewer; developer in blog and shop".
 func (r Rights) String() string {
 	var parts []string
 	if r.Role > RoleNone || len(r.Apps) == 0 {
@@ -167,7 +167,7 @@ func (r Rights) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// Validate reports why no person can have r.
+// Validate checks that all roles and app names are valid.
 func (r Rights) Validate() error {
 	if err := r.Role.validate(); err != nil {
 		return err

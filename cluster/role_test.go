@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// Tokens without a person go on as they did: a scope is a role.
+// For a token without a user, the scope determines the role.
 func TestScopesAndRoles(t *testing.T) {
 	for scope, role := range map[Scope]Role{ScopeNone: RoleNone, ScopeRead: RoleViewer, ScopeDeploy: RoleDeveloper, ScopeAdmin: RoleOwner, 9: RoleNone} {
 		if got := scope.Role(); got != role {
@@ -66,8 +66,8 @@ func drawRights(t *rapid.T, label string) Rights {
 	return r
 }
 
-// What two rights have in common is exactly what both allow, app by app.
-func TestRightsWithinEachOther(t *testing.T) {
+// The intersection of two rights allows exactly the roles that both allow, app by app.
+func TestRightsIntersection(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		a, b := drawRights(rt, "a"), drawRights(rt, "b")
 		both := a.Within(b)

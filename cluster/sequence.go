@@ -1,6 +1,6 @@
 package cluster
 
-// Sequence returns the last number that an ID got.
+// Sequence returns the last number used in an ID.
 func (s *State) Sequence() uint64 { return s.sequence }
 
 // SkipSequence makes NextSequence continue above n.

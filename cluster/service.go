@@ -8,13 +8,13 @@ type Service struct {
 	Kind    string `json:"kind"`    // "postgres"
 	Version string `json:"version"` // the major one: "17"
 	Port    int    `json:"port"`
-	// Cache makes a full server forget what was not used for the longest time.
+	// Cache makes a full server evict the least recently used keys.
 	Cache bool `json:"cache,omitempty"`
-	// Swapped says that the second of its two process types is the primary: each failover changes it.
+	// Swapped is set if the second of the two process types is the primary. Each failover toggles it.
 	Swapped bool `json:"swapped,omitempty"`
 }
 
-// Login lets apps into a service.
+// Login holds the credentials with which apps connect to a service.
 type Login struct {
 	User     string `json:"user"`
 	Password Secret `json:"password"`
@@ -45,7 +45,7 @@ func (s Service) Volume() VolumeName {
 	return VolumeName(s.Kind + "-" + strings.ReplaceAll(s.Version, ".", "-"))
 }
 
-// NoService refuses a change if the app is a service. refusal says what does not happen: "nothing was deployed".
+// NoService returns an error if the app is a service. refusal is the error's message, such as "nothing was deployed".
 func (a *App) NoService(refusal string) error {
 	if a.Service == nil {
 		return nil
@@ -54,7 +54,7 @@ func (a *App) NoService(refusal string) error {
 		WithHint("see what can be changed: paas services --help")
 }
 
-// IsService refuses an app that is no service.
+// IsService returns an error unless the app is a service.
 func (a *App) IsService() error {
 	if a.Service != nil {
 		return nil
@@ -62,7 +62,7 @@ func (a *App) IsService() error {
 	return Conflict("service", "%s is an app, not a service", a.Name).WithHint("list the services: paas services")
 }
 
-// Holds reports whether new connections to the service have to wait, because its writer changes.
+// Holds reports whether new connections to the service must wait because its primary is changing.
 func (a *App) Holds() bool {
 	return a.Pair != nil && a.Pair.Phase.ChangesPrimary() || a.Upgrade != nil && a.Upgrade.Phase == UpgradeSwitching
 }

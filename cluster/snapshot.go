@@ -85,7 +85,7 @@ func (p *Snapshot) State() *State {
 	for _, v := range p.Volumes {
 		d.PutVolume(v)
 	}
-	d.restorePeople(p)
+	d.restoreUsers(p)
 	d.restoreEvents(p.Events)
 	for _, f := range p.Files {
 		d.PutFile(f)

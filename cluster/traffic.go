@@ -10,48 +10,47 @@ import (
 	"time"
 )
 
-// TrafficRules say which requests routers pass on to an app. The zero value passes all on. A value
-// is never changed once an app has it.
+// TrafficRules determine which requests routers forward to an app. The zero value forwards all. A value is never
+// modified once an app has it.
 type TrafficRules struct {
-	// User is the name that people have to give, with a password, before they see the app; "" if
-	// it is open to all.
+	// User is the user name for basic authentication, or "" if the app is open to all.
 	User string `json:"user,omitempty"`
-	// PasswordHash is one of package identity. Routers get it as Route.PasswordHash.
+	// PasswordHash is a hash from package identity. Routers get it as Route.PasswordHash.
 	PasswordHash string `json:"-" cbor:"password_hash,omitempty"`
-	// Allow are the only addresses that may ask, if there are any, and Deny are those that may not:
-	// prefixes such as 192.0.2.0/24.
+	// Allow and Deny list client prefixes such as 192.0.2.0/24. If Allow is not empty, only its addresses are admitted.
+	// Addresses in Deny never are.
 	Allow []string `json:"allow,omitempty"`
 	Deny  []string `json:"deny,omitempty"`
-	// Rate limits the requests of one client address; the zero Rate does not.
+	// Rate limits the requests of each client address. The zero Rate means no limit.
 	Rate Rate `json:"rate,omitzero"`
-	// Sticky sends a browser to the replica that answered it before, for as long as it serves.
+	// Sticky sends a browser to the same replica for as long as that replica serves.
 	Sticky bool `json:"sticky,omitempty"`
-	// Uncached lets every request reach a replica, also those that a router could answer from its cache.
+	// Uncached turns the routers' cache off, so that every request reaches a replica.
 	Uncached bool `json:"uncached,omitempty"`
 	// Cached lets routers store every response that is marked for shared caches. By default they store only the files
 	// of static sites and responses marked public and immutable. It is stored from LevelRecovery on.
 	Cached bool `json:"cached,omitempty"`
 }
 
-// MaxPrefixes bounds each list of addresses: routers go through it for each request.
+// MaxPrefixes limits each address list, because routers scan it for every request.
 const MaxPrefixes = 500
 
-// Equal reports whether both say the same.
+// Equal reports whether t and u are the same rules.
 func (t TrafficRules) Equal(u TrafficRules) bool {
 	same := slices.Equal(t.Allow, u.Allow) && slices.Equal(t.Deny, u.Deny)
 	t.Allow, t.Deny, u.Allow, u.Deny = nil, nil, nil, nil
 	return same && reflect.DeepEqual(t, u)
 }
 
-// SameTraffic reports whether both are nil or say the same.
+// SameTraffic reports whether a and b are both nil or equal.
 func SameTraffic(a, b *TrafficRules) bool {
 	return a == b || a != nil && b != nil && a.Equal(*b)
 }
 
-// Empty reports whether t passes everything on.
+// Empty reports whether t has no rules.
 func (t TrafficRules) Empty() bool { return t.Equal(TrafficRules{}) }
 
-// Admits reports whether the lists of addresses let client in.
+// Admits reports whether Allow and Deny admit client.
 func (t TrafficRules) Admits(client netip.Addr) bool {
 	within := func(word string) bool {
 		p, err := netip.ParsePrefix(word)
@@ -60,7 +59,7 @@ func (t TrafficRules) Admits(client netip.Addr) bool {
 	return !slices.ContainsFunc(t.Deny, within) && (len(t.Allow) == 0 || slices.ContainsFunc(t.Allow, within))
 }
 
-// With returns t with each rule that differs between was and now as now has it, and without a password.
+// With applies the differences between was and now to t. The result has no user or password.
 func (t TrafficRules) With(was, now TrafficRules) TrafficRules {
 	to, old, changed := reflect.ValueOf(&t).Elem(), reflect.ValueOf(was), reflect.ValueOf(now)
 	for i := range to.NumField() {
@@ -75,10 +74,10 @@ func (t TrafficRules) With(was, now TrafficRules) TrafficRules {
 	return t
 }
 
-// Since names, after word, the rules that t has and was has not, and those that are gone: "word: sticky sessions;
-// no longer: 5/s for each address". It is "" if both say the same.
+// Since describes the rules added and removed since was, after the prefix word: "word: sticky sessions; no longer: 5/s
+// for each address". It returns "" if nothing changed.
 func (t TrafficRules) Since(was TrafficRules, word string) string {
-	now, before := t.words(), was.words()
+	now, before := t.descriptions(), was.descriptions()
 	added := slices.DeleteFunc(slices.Clone(now), func(w string) bool { return slices.Contains(before, w) })
 	gone := slices.DeleteFunc(before, func(w string) bool { return slices.Contains(now, w) })
 	if len(added)+len(gone) == 0 {
@@ -93,15 +92,15 @@ func (t TrafficRules) Since(was TrafficRules, word string) string {
 	return word
 }
 
-// String names the rules, never the password.
+// String describes the rules. It never includes the password.
 func (t TrafficRules) String() string {
-	if all := t.words(); len(all) > 0 {
+	if all := t.descriptions(); len(all) > 0 {
 		return strings.Join(all, "; ")
 	}
 	return "all requests are passed on"
 }
 
-func (t TrafficRules) words() (all []string) {
+func (t TrafficRules) descriptions() (all []string) {
 	if t.User != "" {
 		all = append(all, "password for "+t.User)
 	}
@@ -126,7 +125,7 @@ func (t TrafficRules) words() (all []string) {
 	return all
 }
 
-// Validate refuses rules that routers could not apply. It does not ask for a password.
+// Validate checks that routers can apply the rules. It does not require a password.
 func (t *TrafficRules) Validate() error {
 	if t.Cached && t.Uncached {
 		return Invalid("cache", "the cache cannot be both on and off")
@@ -155,8 +154,8 @@ func (t *TrafficRules) Validate() error {
 	return t.Rate.validate()
 }
 
-// ParsePrefix reads an address or a range of them for the field name, and returns the range in its
-// one form: "192.0.2.7" becomes 192.0.2.7/32.
+// ParsePrefix parses an address or a CIDR range and returns it in canonical form: "192.0.2.7" becomes 192.0.2.7/32.
+// name is the field to name in errors.
 func ParsePrefix(name, word string) (netip.Prefix, error) {
 	p, err := netip.ParsePrefix(word)
 	if a, err2 := netip.ParseAddr(word); err2 == nil && a.Zone() == "" {
@@ -169,7 +168,7 @@ func ParsePrefix(name, word string) (netip.Prefix, error) {
 	return p.Masked(), nil
 }
 
-// ParsePrefixes reads a list of them, and returns each once in its one form, in order.
+// ParsePrefixes is ParsePrefix for a list. The result is sorted and has no duplicates.
 func ParsePrefixes(name string, words []string) ([]string, error) {
 	var all []string
 	for _, word := range words {
@@ -183,13 +182,13 @@ func ParsePrefixes(name string, words []string) ([]string, error) {
 	return slices.Compact(all), nil
 }
 
-// Rate is a number of requests in a time. So many may also come at once.
+// Rate is a number of requests per period. The same number is allowed as a burst.
 type Rate struct {
 	Requests int
 	Per      time.Duration
 }
 
-// ratePeriods are the times that a Rate is written with, by their sign.
+// ratePeriods lists the periods of a Rate with their unit suffixes.
 var ratePeriods = [...]struct {
 	sign string
 	time time.Duration
@@ -211,7 +210,7 @@ func ParseRate(s string) (Rate, error) {
 		WithHint("for example, twenty in a second from each address: --rate 20/s")
 }
 
-// String returns a text that ParseRate reads; "" for the zero Rate.
+// String formats r for ParseRate. It returns "" for the zero Rate.
 func (r Rate) String() string {
 	for _, p := range ratePeriods {
 		if p.time == r.Per {
@@ -221,10 +220,10 @@ func (r Rate) String() string {
 	return ""
 }
 
-// MarshalText is for JSON. CBOR stores the fields.
+// MarshalText formats r for JSON. CBOR stores the fields instead.
 func (r Rate) MarshalText() ([]byte, error) { return []byte(r.String()), nil }
 
-// UnmarshalText reads what MarshalText writes.
+// UnmarshalText parses the format of MarshalText.
 func (r *Rate) UnmarshalText(b []byte) (err error) {
 	if *r = (Rate{}); len(b) > 0 {
 		*r, err = ParseRate(string(b))
@@ -242,8 +241,8 @@ func (r Rate) validate() error {
 	return nil
 }
 
-// ValidateFor is Validate for the rules that a release has for process type t. A release holds no
-// secrets, so that the password is the app's.
+// ValidateFor is Validate for the rules that a release has for a process type. A release holds no secrets, so it cannot
+// set a password.
 func (t *TrafficRules) ValidateFor(of ProcessType) error {
 	switch {
 	case of != ProcessWeb:

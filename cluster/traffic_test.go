@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestPrefixesHaveOneForm(t *testing.T) {
+func TestPrefixesAreCanonical(t *testing.T) {
 	got, err := ParsePrefixes("allow", []string{"2001:DB8::1/32", "192.0.2.7", "192.0.2.9/24", "192.0.2.0/24"})
 	if diff := cmp.Diff([]string{"192.0.2.0/24", "192.0.2.7/32", "2001:db8::/32"}, got); err != nil || diff != "" {
 		t.Errorf("%v, %s", err, diff)
@@ -21,7 +21,7 @@ func TestPrefixesHaveOneForm(t *testing.T) {
 	}
 }
 
-func TestRateIsWrittenAsItIsRead(t *testing.T) {
+func TestRateRoundTrips(t *testing.T) {
 	for text, want := range map[string]Rate{"20/s": {20, time.Second}, "1/m": {1, time.Minute}, "1000000/h": {1_000_000, time.Hour}} {
 		if got, err := ParseRate(text); err != nil || got != want || got.String() != text {
 			t.Errorf("%s = %v, %v", text, got, err)

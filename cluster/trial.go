@@ -6,19 +6,19 @@ import (
 )
 
 const (
-	// TrialTime is the trial of a release, which begins when it goes live. If the release does
-	// not stay up, the one before it serves again. Half a minute covers programs that
-	// die of what they do after their start, such as a first connection that times out.
+	// TrialTime is the length of a release's trial, which begins when it goes live. If the release crashes during the
+	// trial, the previous release serves again. Half a minute covers programs that fail soon after startup, such as
+	// when their first connection times out.
 	TrialTime = 30 * time.Second
-	// CodeRelapsed is the Failure of a deployment whose release went live and did not stay up.
+	// CodeRelapsed is the failure code of a deployment whose release crashed during its trial.
 	CodeRelapsed = "live.crashed"
-	// LevelTrials is the feature level from which on releases can be taken back.
+	// LevelTrials is the feature level that introduced automatic rollbacks after a failed trial.
 	LevelTrials = 3
 )
 
-// OnTrial returns the deployment that made app's current release serve, if that release
-// is on trial at now and the one before it can serve again; else nil. A newer deployment
-// interrupts a trial: the time counts anew from its end.
+// OnTrial returns the deployment of app's current release if that release is on trial at now and the previous release
+// can serve again. Otherwise it returns nil. A newer deployment interrupts a trial, which restarts when that deployment
+// ends.
 func (s *State) OnTrial(app *App, now time.Time) *Deployment {
 	var x *Deployment
 	var since time.Time
@@ -42,14 +42,14 @@ func (s *State) OnTrial(app *App, now time.Time) *Deployment {
 	return x
 }
 
-// Judged reports whether a release is judged by the replicas of t: requests reach web. A
-// release without web is judged by all types.
+// Judged reports whether the replicas of type t decide the outcome of a trial. Only web replicas do, unless the release
+// has no web process.
 func (r *Release) Judged(t ProcessType) bool {
 	_, web := r.Processes[ProcessWeb]
 	return t == ProcessWeb || !web
 }
 
-// Fate says in words what became of the release of a deployment that did not succeed.
+// Fate describes the outcome of an unsuccessful deployment's release, such as "did not start".
 func (x *Deployment) Fate() string {
 	switch {
 	case x.State == DeploymentCancelled:

@@ -2,8 +2,8 @@ package cluster
 
 import "time"
 
-// Upgrade joins two services of different major versions. Both have one. The service that serves
-// takes the apps' connections, and the other one follows it.
+// Upgrade joins two services of different major versions; each of them has an Upgrade. One serves the apps'
+// connections, and the other replicates from it.
 type Upgrade struct {
 	Other  AppName      `json:"other"`
 	Serves bool         `json:"serves,omitempty"`
@@ -11,7 +11,7 @@ type Upgrade struct {
 	Since  time.Time    `json:"since"`
 }
 
-// UpgradePhase says how far an upgrade is.
+// UpgradePhase is the progress of an upgrade.
 type UpgradePhase string
 
 // The phases of an upgrade.
@@ -23,10 +23,11 @@ const (
 	UpgradeEnded     UpgradePhase = "ended"     // the record is removed
 )
 
-// WayBack is the time after a switch for which the other service follows.
+// WayBack is the time after a switch during which the other service keeps replicating, so that the switch can be
+// undone.
 const WayBack = 24 * time.Hour
 
-// NoUpgrade refuses a change while the service takes part in an upgrade. refusal says what does not happen.
+// NoUpgrade returns an error if the service is part of an upgrade. refusal is the error's message.
 func (a *App) NoUpgrade(refusal string) error {
 	if a.Upgrade == nil {
 		return nil
@@ -41,17 +42,17 @@ const (
 	upgradeLink
 )
 
-// PrimaryLink leads from a service's standby to its primary.
+// PrimaryLink returns the link from a service's standby to its primary.
 func PrimaryLink(service AppName) Link {
 	return Link{To: service, Host: "primary.internal", Number: primaryLink}
 }
 
-// UpgradeLink leads to the other service of an upgrade.
+// UpgradeLink returns the link to the other service of an upgrade.
 func UpgradeLink(other AppName) Link {
 	return Link{To: other, Host: "other.internal", Number: upgradeLink}
 }
 
-// AllLinks returns the links of an app, or those that a service needs for replication.
+// AllLinks returns the links of an app, or the replication links of a service.
 func (a *App) AllLinks() []Link {
 	if a.Service == nil {
 		return a.Links

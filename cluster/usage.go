@@ -5,42 +5,42 @@ import (
 	"time"
 )
 
-// Usage holds what one host measured since its last report, a second or two ago. It lives in
-// the leader's memory, never in Raft.
+// Usage holds a host's load since its last report, a second or two ago. It is kept in the leader's memory, never in
+// Raft.
 type Usage struct {
-	// For is the time that it was measured over.
+	// For is the length of the measured interval.
 	For time.Duration `json:"for_ns"`
-	// CPUPercent and MemoryPercent are of the whole machine.
+	// CPUPercent and MemoryPercent cover the whole machine.
 	CPUPercent    float64 `json:"cpu_percent"`
 	MemoryPercent float64 `json:"memory_percent"`
-	// Replicas are those that run on the host.
+	// Replicas lists the replicas that run on the host.
 	Replicas []ReplicaUsage `json:"replicas,omitempty"`
-	// Traffic counts what the host's router sent to apps, wherever their replicas run.
+	// Traffic counts the requests that the host's router forwarded, wherever their replicas run.
 	Traffic []Traffic `json:"traffic,omitempty"`
-	// Canaries compare releases since their canary began: a report that is lost costs nothing.
+	// Canaries are cumulative since each canary began, so a lost report loses no data.
 	Canaries []Comparison `json:"canaries,omitempty"`
 }
 
-// ReplicaUsage holds what one replica used.
+// ReplicaUsage holds the resource usage of one replica.
 type ReplicaUsage struct {
 	ID          AllocationID `json:"id"`
-	CPUMilli    int64        `json:"cpu_milli"`    // thousandths of a processor, mean
+	CPUMilli    int64        `json:"cpu_milli"`    // mean, in thousandths of a core
 	MemoryBytes int64        `json:"memory_bytes"` // without file pages that the kernel can drop
 }
 
-// Traffic counts what one router sent to the web replicas of an app.
+// Traffic counts the requests that one router forwarded to an app's web replicas.
 type Traffic struct {
 	App       AppName   `json:"app"`
-	Requests  uint64    `json:"requests"`  // that came in that time
-	InFlight  int       `json:"in_flight"` // at its end
-	Latencies Latencies `json:"latencies"` // of answers that began in that time
+	Requests  uint64    `json:"requests"`  // received during the interval
+	InFlight  int       `json:"in_flight"` // at the end of the interval
+	Latencies Latencies `json:"latencies"` // of responses that began during the interval
 }
 
-// latencyBuckets reach from half a millisecond to a minute, each 1.4 times the one before.
+// latencyBuckets is the number of buckets. They range from half a millisecond to a minute, in steps of a factor of 1.4.
 const latencyBuckets = 36
 
-// Latencies counts how long answers took to begin, by size: the i-th number counts those of
-// up to LatencyBound(i), the last one all that took longer.
+// Latencies is a histogram of the time until a response began. Bucket i counts times up to LatencyBound(i); the last
+// bucket also counts all longer times.
 type Latencies [latencyBuckets]uint64
 
 // LatencyBound returns the upper end of bucket i.
@@ -56,15 +56,14 @@ func LatencyBucket(d time.Duration) int {
 	return min(int(math.Ceil(2*math.Log2(float64(d)/float64(500*time.Microsecond))-1e-9)), latencyBuckets-1)
 }
 
-// Add counts what o counted, too.
+// Add adds o's counts to l.
 func (l *Latencies) Add(o *Latencies) {
 	for i, n := range o {
 		l[i] += n
 	}
 }
 
-// Quantile returns how long at most the part q of the answers took, to the next bound; 0 if
-// there was none.
+// Quantile returns the upper bound of the bucket that holds quantile q, or 0 if l is empty.
 func (l *Latencies) Quantile(q float64) time.Duration {
 	var all, sum uint64
 	for _, n := range l {

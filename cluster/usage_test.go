@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestLatencyBucketsHoldWhatTheyCount(t *testing.T) {
+func TestLatencyBucketBounds(t *testing.T) {
 	if last := LatencyBound(latencyBuckets - 1); last < time.Minute {
 		t.Errorf("the last bound is %v, want a minute at least", last)
 	}

@@ -9,30 +9,29 @@ import (
 	"unicode/utf8"
 )
 
-// LevelPeople is the feature level from which people, their tokens, and what events say
-// beyond one line can be written down.
+// LevelPeople is the feature level that introduced users, their tokens, and the detail fields of events.
 const LevelPeople = 3
 
-// UserName names a person in the whole cluster: an email address or a short name.
+// UserName is a user's unique name: an email address or a short name.
 type UserName string
 
 const (
-	// MaxUsers bounds the people of a cluster: every server keeps them in memory.
+	// MaxUsers limits the users of a cluster, because every server keeps them in memory.
 	MaxUsers    = 1000
 	maxUserName = 120
-	// MinPassword and MaxPassword bound a password, in characters: length is what makes one
-	// hard to guess, and a longer one only costs time.
+	// MinPassword and MaxPassword limit the length of a password, in characters. The minimum makes it hard to guess;
+	// the maximum limits the hashing time.
 	MinPassword, MaxPassword = 12, 200
-	// leastVariety is the least number of different characters in a password.
-	leastVariety = 5
+	// minDistinctChars is the minimum number of distinct characters in a password.
+	minDistinctChars = 5
 )
 
 var userNameRE = Pattern(`^[a-z0-9]([a-z0-9._+-]{0,62}[a-z0-9])?(@([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)?$`)
 
-// platformActors are names that events give to the cluster's own parts.
+// platformActors are the actor names that events use for the cluster's own components.
 var platformActors = []string{"paas", "scheduler"}
 
-// Validate reports why n cannot be a person's name.
+// Validate checks that n is a valid user name.
 func (n UserName) Validate() error {
 	e := Invalid("user_name", "user name %s is not valid", quote(string(n)))
 	switch {
@@ -48,24 +47,24 @@ func (n UserName) Validate() error {
 	return e
 }
 
-// User is a person. Their tokens may do what they may, and end with them.
+// User is a user account. A user's tokens have at most the user's rights, and are removed with the user.
 type User struct {
 	Name     UserName `json:"name"`
 	FullName string   `json:"full_name,omitempty"`
 	Rights
-	// Password is a hash of package identity; "" until the person chose a password.
+	// Password is a hash from package identity, or "" until the user sets a password.
 	Password string `json:"-" cbor:"password,omitempty"`
-	// Codes are asked for beside the password; nil if the person has none.
+	// Codes is the second factor that is required with the password, or nil.
 	Codes *Codes `json:"-" cbor:"codes,omitempty"`
 	// Passkeys are in the order in which they were added.
 	Passkeys  []Passkey `json:"-" cbor:"passkeys,omitempty"`
 	CreatedAt time.Time `json:"created_at"`
 	CreatedBy string    `json:"created_by"`
-	// Account identifies the person at the identity provider; nil until they sign in through it.
+	// Account identifies the user at the identity provider. It is nil until they sign in through it.
 	Account *ProviderAccount `json:"account,omitempty"`
 }
 
-// Validate reports why u cannot be kept.
+// Validate checks the user's names and rights.
 func (u *User) Validate() error {
 	if err := u.Name.Validate(); err != nil {
 		return err
@@ -78,7 +77,7 @@ func (u *User) Validate() error {
 	return u.Rights.Validate()
 }
 
-// ValidatePassword reports why a person cannot have the password, without repeating it.
+// ValidatePassword checks a new password for the named user. The error does not repeat the password.
 func ValidatePassword(name UserName, password Redacted) error {
 	text := password.Reveal()
 	e := Invalid("password", "the password is not taken")
@@ -88,14 +87,14 @@ func ValidatePassword(name UserName, password Redacted) error {
 		return e.Because("it has %d characters; %d to %d are possible", n, MinPassword, MaxPassword).WithHint("put four or five words together")
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
 		return e.Because("it holds what no keyboard types")
-	case variety(text) < leastVariety || strings.EqualFold(text, string(name)):
+	case distinctChars(text) < minDistinctChars || strings.EqualFold(text, string(name)):
 		return e.Because("it is too easy to guess").WithHint("put four or five words together")
 	}
 	return nil
 }
 
-// variety counts the different characters of s.
-func variety(s string) int {
+// distinctChars counts the distinct characters of s.
+func distinctChars(s string) int {
 	seen := map[rune]bool{}
 	for _, r := range s {
 		seen[r] = true
@@ -103,7 +102,7 @@ func variety(s string) int {
 	return len(seen)
 }
 
-// User returns a person, or an Error of KindNotFound.
+// User returns the named user, or an Error of KindNotFound.
 func (s *State) User(name UserName) (*User, error) {
 	if u, ok := s.users.get(name); ok {
 		return u, nil
@@ -119,8 +118,8 @@ func (s *State) User(name UserName) (*User, error) {
 	return nil, e.WithHint("list them with: paas users")
 }
 
-// PasswordOf returns the hash of a person's password; "" if there is no such person or no
-// password. Unlike User it takes the same time for all names.
+// PasswordOf returns a user's password hash, or "" if there is no such user or no password. Unlike User, it takes the
+// same time for all names.
 func (s *State) PasswordOf(name UserName) string {
 	if u, ok := s.users.get(name); ok {
 		return u.Password
@@ -128,11 +127,10 @@ func (s *State) PasswordOf(name UserName) string {
 	return ""
 }
 
-// Users yields all people by name.
+// Users yields all users, sorted by name.
 func (s *State) Users() iter.Seq[*User] { return s.users.all() }
 
-// RightsOf returns a token's rights in this state: those it was made with, limited to those
-// of its person.
+// RightsOf returns a token's effective rights: the rights it was created with, limited to its user's current rights.
 func (s *State) RightsOf(t *Token) Rights {
 	own := ScopeRights(t.Scope, t.Apps)
 	if t.User == "" {
@@ -145,8 +143,8 @@ func (s *State) RightsOf(t *Token) Rights {
 	return own.Within(u.Rights)
 }
 
-// Owned reports whether the cluster has an owner at a moment: a person, or an admin token
-// that neither belongs to a person nor to a browser.
+// Owned reports whether the cluster has an owner at the given time. An owner is a user with RoleOwner, or an admin
+// token that belongs to neither a user nor a browser session.
 func (s *State) Owned(at time.Time) bool {
 	for u := range s.users.all() {
 		if u.Role == RoleOwner {
@@ -164,7 +162,7 @@ func (s *State) Owned(at time.Time) bool {
 // PutUser stores u, new or changed.
 func (d *Draft) PutUser(u User) { d.s.users = d.s.users.set(u.Name, &u) }
 
-// RemoveUser drops a person with their tokens.
+// RemoveUser removes a user and their tokens.
 func (d *Draft) RemoveUser(name UserName) {
 	for t := range d.State().Tokens() {
 		if t.User == name {
@@ -174,7 +172,7 @@ func (d *Draft) RemoveUser(name UserName) {
 	d.s.users = d.s.users.del(name)
 }
 
-func (d *Draft) restorePeople(p *Snapshot) {
+func (d *Draft) restoreUsers(p *Snapshot) {
 	for _, t := range p.Tokens {
 		d.PutToken(t)
 	}
@@ -183,7 +181,7 @@ func (d *Draft) restorePeople(p *Snapshot) {
 	}
 }
 
-// removeRoles takes an app out of the rights of all people.
+// removeRoles removes app from the rights of all users.
 func (d *Draft) removeRoles(app AppName) {
 	for u := range d.State().Users() {
 		if u.Apps[app] > RoleNone {

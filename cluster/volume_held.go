@@ -8,7 +8,7 @@ import (
 // HeldVolume is a volume of the cluster as a node finds it in its container engine. It never goes through Raft.
 type HeldVolume struct {
 	ID VolumeID `json:"id"`
-	// App and Name are those that the volume had when the node created it.
+	// App and Name are the values that the volume had when the node created it.
 	App  AppName    `json:"app"`
 	Name VolumeName `json:"name"`
 	// Born is Volume.Born; 0 if an older version created it.
@@ -40,8 +40,8 @@ type VolumeRef struct {
 	Mount
 }
 
-// Find returns the index of the volume that r means, or -1. Where either side lacks Born, the ID decides for a
-// written volume, and a fresh one also has to have the same app and name.
+// Find returns the index of the volume that r refers to, or -1. If either side lacks Born, the ID is enough for a
+// written volume; a fresh volume must also have the same app and name.
 func (r VolumeRef) Find(held []HeldVolume) int {
 	if i := slices.IndexFunc(held, func(h HeldVolume) bool { return h.ID == r.Volume && h.Born == r.Born && r.Born != 0 }); i >= 0 {
 		return i
@@ -59,7 +59,7 @@ func (r VolumeRef) Find(held []HeldVolume) int {
 	return found
 }
 
-// Born tells v from another volume with its ID. It is 0 for a volume without a creation time.
+// Born distinguishes v from another volume with the same ID. It is 0 for a volume without a creation time.
 func (v *Volume) Born() int64 {
 	if v.CreatedAt.IsZero() {
 		return 0
@@ -85,12 +85,12 @@ func (n *Node) Succeeds(old *Node) bool {
 	return n.ID != old.ID && old.State == NodeDown && n.Name == old.Name && n.Address == old.Address && n.Address != ""
 }
 
-// AcceptLossAdvice is the command that replaces a missing volume with an empty one. volume is its name or ID.
+// AcceptLossAdvice returns the command that replaces a missing volume with an empty one. volume is its name or ID.
 func AcceptLossAdvice(app AppName, volume string) string {
 	return "paas volumes accept-loss " + volume + " -a " + string(app)
 }
 
-// NoStandbyHas refuses to give up the data of v if it is the volume of a primary with a standby.
+// NoStandbyHas returns an error if v is the volume of a primary whose standby may still have the data.
 func (a *App) NoStandbyHas(v *Volume) error {
 	if a.Pair == nil || a.Pair.Phase == PairEnding || v.Name != a.Service.Volume() {
 		return nil

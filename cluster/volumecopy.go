@@ -29,7 +29,7 @@ const (
 	CopyStarting  CopyPhase = "starting"  // the target is complete, and its service does not run yet
 )
 
-// MaxCopyAttempts limits how often a copy starts, because the copy itself may be what ends each leader.
+// MaxCopyAttempts limits how often a copy starts, because the copy itself may be the reason why each leader fails.
 const MaxCopyAttempts = 5
 
 // VolumeCopy records an operation that fills a volume, so that any leader can finish it. It is part of the target
@@ -46,7 +46,7 @@ type VolumeCopy struct {
 	Archive ArchiveID `json:"archive,omitempty"`
 	Moment  time.Time `json:"moment,omitzero"`
 	Latest  bool      `json:"latest,omitempty"`
-	// Plan and Standby ("", "async" or "sync") are those of a restored service.
+	// Plan and Standby ("", "async" or "sync") are the settings of a restored service.
 	Plan    string `json:"plan,omitempty"`
 	Standby string `json:"standby,omitempty"`
 }
@@ -72,7 +72,7 @@ func (v *Volume) Operation() string {
 	return fmt.Sprintf("the %s of volume %s into %s", v.Copy.Kind, v.Copy.From, v.Name)
 }
 
-// CancelAdvice is the command that rolls back the copy into v. v.Copy must be set.
+// CancelAdvice returns the command that rolls back the copy into v. v.Copy must be set.
 func (v *Volume) CancelAdvice() string {
 	if v.Copy.Kind == CopyService {
 		return fmt.Sprintf("paas services destroy %s --confirm %[1]s", v.App)

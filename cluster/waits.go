@@ -7,9 +7,8 @@ import (
 	"time"
 )
 
-// Waits says what keeps an app's replicas of release v from serving: one line for each
-// reason, which begins with the replicas that it concerns. all are the app's replicas,
-// unplaced those that fit nowhere.
+// Waits explains why an app's replicas of release v are not serving yet. It returns one line per reason, prefixed with
+// the affected replicas. all lists the app's replicas, and unplaced the replicas that fit on no node.
 func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 	var reasons []string
 	names := map[string][]string{}
@@ -24,7 +23,7 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 	}
 	for _, a := range all {
 		if a.Release == v && a.Desired == DesiredRun {
-			add(a.Instance(), a.waitsFor())
+			add(a.Instance(), a.waitReason())
 		} else if a.Desired != DesiredRun && a.Live() && len(a.Mounts) > 0 {
 			add(a.Instance(), fmt.Sprintf("the one of %s is ending, and holds volume %s until then", a.Release, a.Mounts[0].Name))
 		}
@@ -41,8 +40,8 @@ func Waits(all []*Allocation, v ReleaseVersion, unplaced []Unplaced) []string {
 	return lines
 }
 
-// waitsFor is why a does not serve; "" if it does.
-func (a *Allocation) waitsFor() string {
+// waitReason returns the reason why a is not serving, or "" if it is.
+func (a *Allocation) waitReason() string {
 	what := map[AllocationState]string{
 		AllocationPending:   "its node has yet to begin",
 		AllocationPulling:   "waits for its image",
@@ -61,27 +60,28 @@ func (a *Allocation) waitsFor() string {
 	return what + ": " + reason
 }
 
-// Ahead is a change of an app that the next one waits for.
+// Ahead describes a change to an app that blocks the next change.
 type Ahead struct {
 	What   string // "the deployment of v8 to end (Deploy 1a2b3c4 by ada, began 2m0s ago)"
-	Cancel string // the command that ends it
+	Cancel string // the command that cancels it
 }
 
-// Ahead describes x to who waits for it. rel is its release; nil if that is not known.
+// Ahead describes x as a blocking change. rel is its release, or nil if unknown.
 func (x *Deployment) Ahead(rel *Release, now time.Time) Ahead {
 	about := ""
 	if rel != nil {
 		about = fmt.Sprintf("%s by %s, ", rel.Description, rel.CreatedBy)
 	}
-	return Ahead{What: fmt.Sprintf("the deployment of %s to end (%sbegan %s ago)", x.Release, about, sinceBegan(x.CreatedAt, now)),
+	return Ahead{What: fmt.Sprintf("the deployment of %s to end (%sbegan %s ago)", x.Release, about, elapsed(x.CreatedAt, now)),
 		Cancel: fmt.Sprintf("paas deployments cancel %s -a %s", x.ID, x.App)}
 }
 
-// Ahead describes b to who waits for it.
+// Ahead describes b as a blocking change.
 func (b *Build) Ahead(now time.Time) Ahead {
-	return Ahead{What: fmt.Sprintf("build %s to end (by %s, began %s ago)", b.ID, b.CreatedBy, sinceBegan(b.CreatedAt, now)),
+	return Ahead{What: fmt.Sprintf("build %s to end (by %s, began %s ago)", b.ID, b.CreatedBy, elapsed(b.CreatedAt, now)),
 		Cancel: fmt.Sprintf("paas builds cancel %s -a %s", b.ID, b.App)}
 }
 
-// sinceBegan rounds to seconds. Clocks of two hosts may differ.
-func sinceBegan(began, now time.Time) time.Duration { return max(0, now.Sub(began)).Round(time.Second) }
+// elapsed returns the elapsed time, rounded to seconds. It is never negative, although the clocks of two hosts may
+// differ.
+func elapsed(began, now time.Time) time.Duration { return max(0, now.Sub(began)).Round(time.Second) }

@@ -33,7 +33,7 @@ func TestWaitsNamesEachReasonOnce(t *testing.T) {
 	}
 }
 
-func TestAheadNamesWhoWhatAndTheWayOut(t *testing.T) {
+func TestAheadNamesActorAndCancelCommand(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	x := &Deployment{ID: "d-8", App: "blog", Release: 3, CreatedAt: now.Add(-90 * time.Second)}
 	b := &Build{ID: "b-4", App: "blog", CreatedBy: "ada", CreatedAt: now.Add(time.Second)}

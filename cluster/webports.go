@@ -2,15 +2,15 @@ package cluster
 
 import "strconv"
 
-// WebPorts are the ports at which a cluster's routers answer browsers; 0 means the usual one.
+// WebPorts are the ports on which a cluster's routers serve browsers. Zero means the default port.
 type WebPorts struct {
 	HTTP, HTTPS int
-	// PlainLoopback says that private names are answered without TLS, too, on the routers' own hosts.
+	// PlainLoopback is set if routers also serve private names without TLS on their own hosts.
 	PlainLoopback bool
 }
 
-// URL returns the address at which host opens without a warning, if there is one. Browsers trust
-// plain HTTP on their own host, and no certificate of a private name.
+// URL returns a URL for host that opens without a browser warning, where possible. Browsers trust plain HTTP on their
+// own host, but not the certificate of a private name.
 func (p WebPorts) URL(host Hostname) string {
 	if p.PlainLoopback && host.Private() {
 		return webURL("http://", host, p.HTTP, 80)
@@ -18,7 +18,7 @@ func (p WebPorts) URL(host Hostname) string {
 	return p.SecureURL(host)
 }
 
-// SecureURL returns host's address for HTTPS.
+// SecureURL returns the HTTPS URL of host.
 func (p WebPorts) SecureURL(host Hostname) string { return webURL("https://", host, p.HTTPS, 443) }
 
 func webURL(scheme string, host Hostname, port, usual int) string {
