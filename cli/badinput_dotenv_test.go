@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"paas/cluster"
+	"paas/cluster/dotenv"
 )
 
 // dotenvForms are the ways in which a file says a value; each returns false for
@@ -32,7 +33,7 @@ var unknownEscapes = strings.NewReplacer("b", `\b`, "\u00e9", "\\\u00e9")
 
 // What is parsed is a map from text to text: its keys and its values are the fields.
 func TestBadInputOfEveryDotenvField(t *testing.T) {
-	if parsed := reflect.TypeOf(cluster.ParseDotenv).Out(0); parsed != reflect.TypeFor[map[string]string]() {
+	if parsed := reflect.TypeOf(dotenv.Parse).Out(0); parsed != reflect.TypeFor[map[string]string]() {
 		t.Fatalf("a .env file has new fields, %v: add them here", parsed)
 	}
 	for _, key := range slices.Concat(hostile, []string{"PORT", "PAAS_APP", "export", "export X", "A\tB", "a.b", "a-b", "1A", "=", "'A'", `"A"`}) {

@@ -8,6 +8,7 @@ import (
 
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/dotenv"
 )
 
 // maxDotenvBytes bounds a .env file; all values of an app together are smaller.
@@ -33,7 +34,7 @@ func parseDotenv(data []byte) (set map[string]cluster.Redacted, left []string, e
 	if err != nil {
 		return nil, nil, notText("dotenv", err)
 	}
-	parsed, left, err := cluster.ParseDotenv(text)
+	parsed, left, err := dotenv.Parse(text)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -29,7 +29,7 @@ func exportConfig(ctx context.Context, in *invocation) error {
 	return err
 }
 
-// exported quotes a value so that POSIX shells and cluster.ParseDotenv read the same: a single quote has no place between
+// exported quotes a value so that POSIX shells and dotenv.Parse read the same: a single quote has no place between
 // single ones in a .env file, and between double ones both give these backslashes one meaning.
 func exported(value string) string {
 	if !strings.Contains(value, "'") {

@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"paas/cluster"
+	"paas/cluster/dotenv"
 )
 
 // TestExportedValuesAreReadBack by config import, and by a shell.
@@ -22,7 +22,7 @@ func TestExportedValuesAreReadBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		value := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"'", `"`, `\`, "$", "`", "$(id)", "!", "#", " ", "\n", "\t", "=", "é", "a", "n", "${HOME}", "\r"}), 0, 8).Draw(t, "parts"), "")
 		value = regexp.MustCompile(`\r+\n`).ReplaceAllString(value, "\n") // import reads Windows line ends as plain ones, and the command warns
-		got, _, err := cluster.ParseDotenv("export KEY=" + exported(value) + "\n")
+		got, _, err := dotenv.Parse("export KEY=" + exported(value) + "\n")
 		if err != nil || got["KEY"] != value {
 			t.Fatalf("%q is read as %q, %v", value, got["KEY"], err)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/dotenv"
 )
 
 func TestParseDays(t *testing.T) {
@@ -57,7 +58,7 @@ func FuzzParseScale(f *testing.F) {
 func TestParseDotenv(t *testing.T) {
 	const file = "\ufeff# comment\r\n\nA=1\nexport B = two \nC='single $x \\n # kept' # comment\nD=\"a\\nb \\\"q\\\" \\$x\"\n" +
 		"E=\nF=url://host/#frag\nG=word # comment\nH=\"over\ntwo lines\"\nexport=x\nA=last\nI=#only\nJ=a=b\n"
-	got, _, err := cluster.ParseDotenv(file)
+	got, _, err := dotenv.Parse(file)
 	want := map[string]string{"A": "last", "B": "two", "C": `single $x \n # kept`, "D": "a\nb \"q\" $x", "E": "", "F": "url://host/#frag",
 		"G": "word", "H": "over\ntwo lines", "export": "x", "I": "", "J": "a=b"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
@@ -72,7 +73,7 @@ func TestDotenvErrorsNameTheLineAndNoSecret(t *testing.T) {
 		{"A=1\nsecret-without-equals\n", "line 2"}, {"A=\"secret\nnever closed", "line 1"}, {"\n\nA='secret' tail\n", "line 3"},
 		{"A=\"x\ny\" secret", "line 2"}, {"secret key=1", "line 1"}, {"=secret", "line 1"},
 	} {
-		_, _, err := cluster.ParseDotenv(c.text)
+		_, _, err := dotenv.Parse(c.text)
 		if err == nil || !strings.Contains(err.Error(), c.line) || strings.Contains(err.Error(), "secret") || exitCode(err) != exitUsage {
 			t.Errorf("%q: %v", c.text, err)
 		}
@@ -84,7 +85,7 @@ func FuzzParseDotenv(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		set, _, err := cluster.ParseDotenv(text)
+		set, _, err := dotenv.Parse(text)
 		if err != nil {
 			return
 		}
@@ -95,7 +96,7 @@ func FuzzParseDotenv(f *testing.F) {
 			}
 			b.WriteString(key + "=\"" + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(set[key]) + "\"\n")
 		}
-		again, _, err := cluster.ParseDotenv(b.String())
+		again, _, err := dotenv.Parse(b.String())
 		// Line ends are the file's, not the value's.
 		for k, v := range set {
 			set[k] = strings.ReplaceAll(v, "\r\n", "\n")

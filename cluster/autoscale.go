@@ -1,13 +1,17 @@
 package cluster
 
 import (
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
+
+	"paas/cluster/cron"
 )
 
 // Autoscale is a policy that sets the number of replicas of a process type from its load. Every nonzero target applies,
@@ -191,4 +195,60 @@ func (a *Autoscale) Validate() error {
 		return Invalid("autoscale", "nothing says how much load is right").WithHint(fmt.Sprintf("for example: --cpu %d", DefaultCPUPercent))
 	}
 	return nil
+}
+
+// maxSchedule bounds the lines of a schedule.
+const maxSchedule = 50
+
+// parseScheduled parses a line of a schedule, CRON=MIN.
+func parseScheduled(line string) (when cron.Schedule, least int, err error) {
+	text, number, ok := strings.Cut(line, "=")
+	least, bad := strconv.Atoi(strings.TrimSpace(number))
+	if !ok || bad != nil || least < 0 || least > MaxReplicas {
+		return when, 0, Invalid("schedule", "%s is no line of a schedule", quote(line)).Because("it is CRON=MIN, with a MIN of 0 to %d", MaxReplicas).
+			WithHint("for example, 5 at least on weekdays from 8:00 UTC on: --schedule '0 8 * * mon-fri=5'")
+	}
+	switch when, err = cron.Parse(text); {
+	case errors.Is(err, cron.ErrNever):
+		return when, 0, Invalid("schedule", "%s never comes", quote(text)).Because("%v", err)
+	case err != nil:
+		return when, 0, Invalid("schedule", "%s is no time of a schedule", quote(text)).Because("%v", err).
+			WithHint("for example, on weekdays at 8:00 UTC: 0 8 * * mon-fri")
+	}
+	return when, least, nil
+}
+
+// At returns a with Min set by the schedule line that matched last at time t. Without a schedule Min is unchanged.
+func (a Autoscale) At(t time.Time) Autoscale {
+	var newest time.Time
+	for _, line := range a.Schedule {
+		when, least, err := parseScheduled(line)
+		if err != nil {
+			continue // Validate rejects such lines
+		}
+		if last := when.Last(t); !last.Before(newest) {
+			newest, a.Min = last, least
+		}
+	}
+	return a
+}
+
+// minimums returns every value that Min can have over time, sorted.
+func (a *Autoscale) minimums() ([]int, error) {
+	if len(a.Schedule) == 0 {
+		return []int{a.Min}, nil
+	}
+	if len(a.Schedule) > maxSchedule {
+		return nil, Invalid("schedule", "the schedule is too long").Because("it has %d lines, at most %d are kept", len(a.Schedule), maxSchedule)
+	}
+	var all []int
+	for _, line := range a.Schedule {
+		_, least, err := parseScheduled(line)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, least)
+	}
+	slices.Sort(all)
+	return all, nil
 }

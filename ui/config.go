@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/dotenv"
 )
 
 // The form has spareRows empty rows for new keys. More keys fit into a .env file.
@@ -94,7 +95,7 @@ const setPrefix, putPrefix = "set.", "put."
 
 // unread says why a .env file cannot be read.
 func unread(text string) error {
-	_, _, err := cluster.ParseDotenv(text)
+	_, _, err := dotenv.Parse(text)
 	return err
 }
 
@@ -102,7 +103,7 @@ func unread(text string) error {
 // and a value, and keys to remove. What stands later in this list counts.
 func (v *visit) configChange() (api.ChangeConfig, error) {
 	in, form := api.ChangeConfig{Set: map[string]cluster.Redacted{}}, v.request.PostForm
-	file, _, err := cluster.ParseDotenv(form.Get("env")) // an empty one has no keys
+	file, _, err := dotenv.Parse(form.Get("env")) // an empty one has no keys
 	for k, value := range file {
 		in.Set[k] = cluster.Redacted(value)
 	}
@@ -181,7 +182,7 @@ func askConfig(ctx context.Context, v *visit) (*view, error) {
 	} else {
 		c.Text = []string{"Nothing restarts: the first release gets them."}
 	}
-	if _, left, err := cluster.ParseDotenv(v.request.PostForm.Get("env")); err == nil && len(left) > 0 {
+	if _, left, err := dotenv.Parse(v.request.PostForm.Get("env")); err == nil && len(left) > 0 {
 		c.Text = append(c.Text, "Left out, since the platform sets them: "+strings.Join(left, ", ")+".")
 	}
 	return confirm(v.appView(a, "", "Config", "/config"), c, configCommand(a.Name, in)), nil

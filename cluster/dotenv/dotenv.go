@@ -1,18 +1,21 @@
-package cluster
+package dotenv
 
 import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"paas/cluster"
 )
 
-// ParseDotenv reads a .env file as common tools write them: KEY=VALUE lines,
-// "export " in front, comments, single quotes that mean every character,
-// double quotes with \n \r \t \" \\ \$ that may span lines. Nothing is expanded:
-// $NAME stays as it is. A key that comes twice has its last value. Keys that the
-// platform sets, PORT for one, are in left and not in set: files from elsewhere have them.
-func ParseDotenv(text string) (set map[string]string, left []string, err error) {
-	d := dotenv{rest: strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"), line: 1}
+// Parse parses a .env file. It accepts KEY=VALUE lines with an optional "export " prefix, comments, single-quoted
+// literals, and double-quoted values with the escapes \n \r \t \" \\ \$. Quoted values may span lines. $NAME is not
+// expanded, and the last value of a repeated key wins.
+//
+// Files from other platforms often have keys that paas sets itself, such as PORT. These are returned in reserved,
+// sorted, and not in set.
+func Parse(text string) (set map[string]string, reserved []string, err error) {
+	d := parser{rest: strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\r\n", "\n"), line: 1}
 	set = map[string]string{}
 	for d.skipBlank() {
 		key, err := d.key()
@@ -23,30 +26,30 @@ func ParseDotenv(text string) (set map[string]string, left []string, err error) 
 		switch {
 		case err != nil:
 			return nil, nil, err
-		case ReservedConfigKey(key):
-			left = append(left, key)
+		case cluster.ReservedConfigKey(key):
+			reserved = append(reserved, key)
 		default:
 			set[key] = value
 		}
 	}
-	slices.Sort(left)
-	return set, slices.Compact(left), nil
+	slices.Sort(reserved)
+	return set, slices.Compact(reserved), nil
 }
 
-// dotenv reads a file of settings; rest is the part that is left.
-type dotenv struct {
+// parser holds the unread text and the number of its first line.
+type parser struct {
 	rest string
 	line int
 }
 
-// fail names the line and never its content: it may be a secret.
-func (d *dotenv) fail(why string) *Error {
-	return Invalid("dotenv", "line %d cannot be read", d.line).Because("%s", why).
+// fail returns an error that names the line but not its content, which may be a secret.
+func (d *parser) fail(why string) *cluster.Error {
+	return cluster.Invalid("dotenv", "line %d cannot be read", d.line).Because("%s", why).
 		WithHint("a line has the form KEY=VALUE, KEY='VALUE' or KEY=\"VALUE\"")
 }
 
-// skipBlank goes to the next assignment, if there is one.
-func (d *dotenv) skipBlank() bool {
+// skipBlank advances to the next assignment, and reports whether there is one.
+func (d *parser) skipBlank() bool {
 	for d.rest != "" {
 		line, _, _ := strings.Cut(d.rest, "\n")
 		if t := strings.TrimSpace(line); t != "" && t[0] != '#' {
@@ -57,8 +60,8 @@ func (d *dotenv) skipBlank() bool {
 	return false
 }
 
-// nextLine drops the rest of the line and returns it.
-func (d *dotenv) nextLine() string {
+// nextLine consumes the rest of the line and returns it.
+func (d *parser) nextLine() string {
 	line, rest, _ := strings.Cut(d.rest, "\n")
 	d.rest = rest
 	d.line++
@@ -66,7 +69,7 @@ func (d *dotenv) nextLine() string {
 }
 
 // key reads up to the "=".
-func (d *dotenv) key() (string, error) {
+func (d *parser) key() (string, error) {
 	line, _, _ := strings.Cut(d.rest, "\n")
 	i := strings.IndexByte(line, '=')
 	if i < 0 {
@@ -76,14 +79,14 @@ func (d *dotenv) key() (string, error) {
 	if name, ok := strings.CutPrefix(key, "export"); ok && name != strings.TrimLeft(name, " \t") {
 		key = strings.TrimSpace(name)
 	}
-	if ValidateConfigKey(key) != nil && !ReservedConfigKey(key) {
+	if cluster.ValidateConfigKey(key) != nil && !cluster.ReservedConfigKey(key) {
 		return "", d.fail("what stands before = is no key that can be set")
 	}
 	d.rest = strings.TrimLeft(d.rest[i+1:], " \t")
 	return key, nil
 }
 
-func (d *dotenv) value() (string, error) {
+func (d *parser) value() (string, error) {
 	if d.rest != "" && (d.rest[0] == '"' || d.rest[0] == '\'') {
 		return d.quoted()
 	}
@@ -111,8 +114,8 @@ func inTypographicQuotes(value string) bool {
 	return strings.ContainsRune("\u201c\u201d\u201e\u2018\u2019\u201a", begin) && strings.ContainsRune("\u201c\u201d\u2018\u2019", end)
 }
 
-// quoted reads a value in quotes and demands that nothing follows it.
-func (d *dotenv) quoted() (string, error) {
+// quoted reads a value in quotes. Only a comment may follow it.
+func (d *parser) quoted() (string, error) {
 	quote, begin := d.rest[0], d.line
 	var b strings.Builder
 	for i := 1; i < len(d.rest); i++ {
@@ -121,7 +124,7 @@ func (d *dotenv) quoted() (string, error) {
 		case c == quote:
 			d.line += strings.Count(d.rest[:i], "\n")
 			d.rest = d.rest[i+1:]
-			if left := strings.TrimSpace(d.nextLine()); left != "" && left[0] != '#' {
+			if tail := strings.TrimSpace(d.nextLine()); tail != "" && tail[0] != '#' {
 				d.line--
 				return "", d.fail("something follows the closing quote")
 			}
@@ -149,5 +152,5 @@ func unescape(c byte) string {
 	case '"', '\\', '$', '\'', '`':
 		return string(c)
 	}
-	return string([]byte{'\\', c}) // c may be the first byte of a letter
+	return string([]byte{'\\', c}) // c may be the first byte of a multi-byte character
 }
