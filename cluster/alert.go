@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -48,20 +49,6 @@ const (
 	// maxAlertQuery bounds a query, in bytes.
 	maxAlertQuery = 4000
 )
-
-// AlertRule defines a condition that users are notified of.
-type AlertRule struct {
-	Name AlertName `json:"name"`
-	// Query is a PromQL query; each series in its result is one alert. It is empty in a stored rule that only overrides
-	// Off of a default rule.
-	Query string `json:"query"`
-	// For is the time that the condition must hold before the alert fires.
-	For      time.Duration `json:"for_ns,omitempty"`
-	Severity Severity      `json:"severity,omitempty"`
-	// Summary is a message template. {{label}} expands to a label of the series, and {{value}} to its value.
-	Summary string `json:"summary"`
-	Off     bool   `json:"off,omitempty"`
-}
 
 // Alert is one firing of a rule. It is kept until every target has been notified of its start and its end.
 type Alert struct {
@@ -147,27 +134,6 @@ func (k TargetKind) Validate() error {
 // Severities returns all severities, most urgent first.
 func Severities() []Severity { return []Severity{SeverityCritical, SeverityWarning, SeverityInfo} }
 
-// Validate checks the rule's fields. It does not parse the query.
-func (r *AlertRule) Validate() error {
-	if err := r.Name.Validate(); err != nil {
-		return err
-	}
-	if err := ValidateQuery(r.Query); err != nil {
-		return err
-	}
-	if strings.TrimSpace(r.Query) == "" || len(r.Query) > maxAlertQuery {
-		return Invalid("query", "the rule needs a query of 1 to %d bytes", maxAlertQuery).
-			WithHint("for example: --query 'paas_node_memory_used_bytes / paas_node_memory_bytes > 0.95'")
-	}
-	if r.For < 0 || r.For > maxAlertFor {
-		return Invalid("for", "a condition cannot have to last %v", r.For).Because("it is at most %v", maxAlertFor).WithHint("for example: --for 5m")
-	}
-	if !slices.Contains(Severities(), r.Severity) {
-		return Invalid("severity", "severity %s is not known", quote(string(r.Severity))).Because("known: %v", Severities())
-	}
-	return ValidateLine("summary", r.Summary)
-}
-
 // Validate checks the target's fields.
 func (t *AlertTarget) Validate() error {
 	if err := t.Name.Validate(); err != nil {
@@ -237,25 +203,96 @@ func LabelText(labels map[string]string) string {
 // Firing reports whether a's condition lasts.
 func (a *Alert) Firing() bool { return a.Ended.IsZero() }
 
-// placeholder matches a label reference in a summary.
-var placeholder = Pattern(`\{\{([a-zA-Z_][a-zA-Z0-9_]*)\}\}`)
-
-// Fill expands the rule's summary with an alert's labels and value, and returns one line. A missing label expands to
-// "(no LABEL)".
-func (r *AlertRule) Fill(labels map[string]string, value string) string {
-	text := strings.ReplaceAll(r.Summary, "{{value}}", value)
-	for _, name := range slices.Sorted(maps.Keys(labels)) {
-		text = strings.ReplaceAll(text, "{{"+name+"}}", labels[name])
-	}
-	text = placeholder().ReplaceAllString(text, "(no $1)")
-	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "?")), " ")
-	if r := []rune(text); len(r) > 300 {
-		text = string(r[:299]) + "…"
-	}
-	return text
-}
-
 // CompareAlerts orders alerts by severity, most urgent first, and then by age, oldest first.
 func CompareAlerts(a, b *Alert) int {
 	return cmp.Or(cmp.Compare(slices.Index(Severities(), a.Severity), slices.Index(Severities(), b.Severity)), a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
+}
+
+// Alerts yields the firing alerts, and the resolved alerts for which a notification is pending.
+func (s *State) Alerts() iter.Seq[*Alert] { return s.alerts.all() }
+
+// Alert returns the alert with the given ID.
+func (s *State) Alert(id AlertID) (*Alert, bool) { return s.alerts.get(id) }
+
+// AlertTarget returns a target, or an Error of KindNotFound.
+func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
+	if t, ok := s.alertTargets.get(name); ok {
+		return t, nil
+	}
+	return nil, NotFound("alert_target", "no alert target %s", quote(string(name))).WithHint("list them with: paas alerts targets")
+}
+
+// AlertTargets yields all targets by name.
+func (s *State) AlertTargets() iter.Seq[*AlertTarget] { return s.alertTargets.all() }
+
+// Silences yields all silences, sorted by rule. Expired silences remain until the next PutSilence.
+func (s *State) Silences() iter.Seq[*Silence] { return s.silences.all() }
+
+// Silenced reports whether a silence matches a at the given time.
+func (s *State) Silenced(a *Alert, now time.Time) bool {
+	for x := range s.silences.all() {
+		if x.covers(a, now) {
+			return true
+		}
+	}
+	return false
+}
+
+// Owes returns the notification about a that is pending for t, or NewsNone. A target that was notified of the start is
+// always notified of the end, even during a silence. If the alert was resolved before the first notification, the
+// target gets only NewsEnded.
+func (s *State) Owes(a *Alert, t *AlertTarget, now time.Time) AlertNews {
+	told := a.Told[t.Name]
+	switch {
+	case a.Firing() && told == NewsNone && !s.Silenced(a, now):
+		return NewsBegun
+	case a.Firing() || told == NewsEnded:
+		return NewsNone
+	case told == NewsBegun, t.CreatedAt.Before(a.Ended) && !s.Silenced(a, now):
+		return NewsEnded
+	}
+	return NewsNone
+}
+
+// PutAlert stores a, new or changed.
+func (d *Draft) PutAlert(a Alert) { d.s.alerts = d.s.alerts.set(a.ID, &a) }
+
+// ForgetAlerts removes the resolved alerts that have no pending notification.
+func (d *Draft) ForgetAlerts(now time.Time) {
+	s := d.State()
+	for a := range s.alerts.all() {
+		owed := a.Firing()
+		for t := range s.alertTargets.all() {
+			owed = owed || s.Owes(a, t, now) != NewsNone
+		}
+		if !owed {
+			d.s.alerts = d.s.alerts.del(a.ID)
+		}
+	}
+}
+
+// PutAlertTarget stores t, new or changed.
+func (d *Draft) PutAlertTarget(t AlertTarget) { d.s.alertTargets = d.s.alertTargets.set(t.Name, &t) }
+
+// RemoveAlertTarget removes a target and the records of its notifications.
+func (d *Draft) RemoveAlertTarget(name TargetName) {
+	d.s.alertTargets = d.s.alertTargets.del(name)
+	for a := range d.State().alerts.all() {
+		if a.Told[name] != NewsNone {
+			changed := *a
+			changed.Told = CloneConfig(a.Told)
+			delete(changed.Told, name)
+			d.PutAlert(changed)
+		}
+	}
+}
+
+// PutSilence stores x, replacing any silence with the same rule and labels. It also removes expired silences.
+func (d *Draft) PutSilence(x Silence, now time.Time) {
+	d.s.silences = d.s.silences.set(x.key(), &x)
+	for old := range d.State().silences.all() {
+		if !now.Before(old.Until) {
+			d.s.silences = d.s.silences.del(old.key())
+		}
+	}
 }

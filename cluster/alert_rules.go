@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -83,4 +85,132 @@ var recoveryAlertRules = []AlertName{
 	"backup-failed", "volume-missing", "data-backup-gap", "database-unwritable", "database-failover", "failover-paused",
 	"volume-unwritable",
 	"link-down",
+}
+
+// appMatcherRE finds the matchers of the label app in PromQL. Its groups are the operator and the value.
+var appMatcherRE = Pattern(`\bapp\s*(=~|!~|!=|=)\s*["'` + "`" + `]([^"'` + "`" + `]*)["'` + "`]")
+
+// IsAbout reports whether r's query selects app by name, and no other app.
+func (r *AlertRule) IsAbout(app AppName) bool {
+	named := false
+	for _, m := range appMatcherRE().FindAllStringSubmatch(r.Query, -1) {
+		if m[1][0] != '=' || m[2] != string(app) {
+			return false
+		}
+		named = true
+	}
+	return named
+}
+
+// renameInRegexps replaces from with to where it is an alternative in a regular expression that matches the label app.
+func renameInRegexps(query string, from, to AppName) string {
+	return appMatcherRE().ReplaceAllStringFunc(query, func(matcher string) string {
+		at := appMatcherRE().FindStringSubmatchIndex(matcher)
+		names := strings.Split(matcher[at[4]:at[5]], "|")
+		i := slices.Index(names, string(from))
+		if i < 0 || !strings.HasSuffix(matcher[at[2]:at[3]], "~") {
+			return matcher
+		}
+		names[i] = string(to)
+		return matcher[:at[4]] + strings.Join(names, "|") + matcher[at[5]:]
+	})
+}
+
+// AlertRules returns the effective rules, sorted by name: the default rules merged with the operators' rules.
+func (s *State) AlertRules() []AlertRule {
+	all := DefaultAlertRules()
+	if s.Settings().FeatureLevel < LevelRecovery { // commands look rules up, and older servers must get the same result
+		all = slices.DeleteFunc(all, func(r AlertRule) bool { return slices.Contains(recoveryAlertRules, r.Name) })
+	}
+	for own := range s.alertRules.all() {
+		i := slices.IndexFunc(all, func(r AlertRule) bool { return r.Name == own.Name })
+		switch {
+		case own.Query == "" && i >= 0:
+			all[i].Off = own.Off
+		case own.Query != "" && i >= 0:
+			all[i] = *own
+		case own.Query != "":
+			all = append(all, *own)
+		}
+	}
+	slices.SortFunc(all, func(a, b AlertRule) int { return strings.Compare(string(a.Name), string(b.Name)) })
+	return all
+}
+
+// AlertRule returns the effective rule with the given name, or an Error of KindNotFound.
+func (s *State) AlertRule(name AlertName) (*AlertRule, error) {
+	var names []string
+	for _, r := range s.AlertRules() {
+		if r.Name == name {
+			return &r, nil
+		}
+		names = append(names, string(r.Name))
+	}
+	e := NotFound("alert", "no alert rule %s", quote(string(name)))
+	if near := Nearest(string(name), names); len(near) > 0 {
+		e = e.Because("nearest: %s", strings.Join(near, ", "))
+	}
+	return nil, e.WithHint("list them with: paas alerts")
+}
+
+// OwnAlertRule returns a rule as operators stored it, without the defaults.
+func (s *State) OwnAlertRule(name AlertName) (*AlertRule, bool) { return s.alertRules.get(name) }
+
+// PutAlertRule stores an operator's rule.
+func (d *Draft) PutAlertRule(r AlertRule) { d.s.alertRules = d.s.alertRules.set(r.Name, &r) }
+
+// RemoveAlertRule removes an operator's rule. A default rule of the same name applies again.
+func (d *Draft) RemoveAlertRule(name AlertName) { d.s.alertRules = d.s.alertRules.del(name) }
+
+// AlertRule defines a condition that users are notified of.
+type AlertRule struct {
+	Name AlertName `json:"name"`
+	// Query is a PromQL query; each series in its result is one alert. It is empty in a stored rule that only overrides
+	// Off of a default rule.
+	Query string `json:"query"`
+	// For is the time that the condition must hold before the alert fires.
+	For      time.Duration `json:"for_ns,omitempty"`
+	Severity Severity      `json:"severity,omitempty"`
+	// Summary is a message template. {{label}} expands to a label of the series, and {{value}} to its value.
+	Summary string `json:"summary"`
+	Off     bool   `json:"off,omitempty"`
+}
+
+// Validate checks the rule's fields. It does not parse the query.
+func (r *AlertRule) Validate() error {
+	if err := r.Name.Validate(); err != nil {
+		return err
+	}
+	if err := ValidateQuery(r.Query); err != nil {
+		return err
+	}
+	if strings.TrimSpace(r.Query) == "" || len(r.Query) > maxAlertQuery {
+		return Invalid("query", "the rule needs a query of 1 to %d bytes", maxAlertQuery).
+			WithHint("for example: --query 'paas_node_memory_used_bytes / paas_node_memory_bytes > 0.95'")
+	}
+	if r.For < 0 || r.For > maxAlertFor {
+		return Invalid("for", "a condition cannot have to last %v", r.For).Because("it is at most %v", maxAlertFor).WithHint("for example: --for 5m")
+	}
+	if !slices.Contains(Severities(), r.Severity) {
+		return Invalid("severity", "severity %s is not known", quote(string(r.Severity))).Because("known: %v", Severities())
+	}
+	return ValidateLine("summary", r.Summary)
+}
+
+// placeholder matches a label reference in a summary.
+var placeholder = Pattern(`\{\{([a-zA-Z_][a-zA-Z0-9_]*)\}\}`)
+
+// Fill expands the rule's summary with an alert's labels and value, and returns one line. A missing label expands to
+// "(no LABEL)".
+func (r *AlertRule) Fill(labels map[string]string, value string) string {
+	text := strings.ReplaceAll(r.Summary, "{{value}}", value)
+	for _, name := range slices.Sorted(maps.Keys(labels)) {
+		text = strings.ReplaceAll(text, "{{"+name+"}}", labels[name])
+	}
+	text = placeholder().ReplaceAllString(text, "(no $1)")
+	text = strings.Join(strings.Fields(strings.ToValidUTF8(text, "?")), " ")
+	if r := []rune(text); len(r) > 300 {
+		text = string(r[:299]) + "…"
+	}
+	return text
 }

@@ -187,3 +187,9 @@ func CloneConfig[K comparable, V any](m map[K]V) map[K]V {
 	}
 	return maps.Clone(m)
 }
+
+// Sequence returns the last number used in an ID.
+func (s *State) Sequence() uint64 { return s.sequence }
+
+// SkipSequence makes NextSequence continue above n.
+func (d *Draft) SkipSequence(n uint64) { d.s.sequence = max(d.s.sequence, n) }

@@ -1,6 +1,11 @@
 package cluster
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+)
 
 // Names of the platform's metrics, by source. All values are in base units: seconds and bytes. A name that ends in
 // _total is a counter since the start of its source.
@@ -160,4 +165,62 @@ var metrics = []Metric{
 	{MetricRaftIndex, "counter", "Commands that the server has applied"},
 	{MetricServers, "gauge", "Servers that vote"},
 	{MetricServersUp, "gauge", "Servers that vote and are heard"},
+}
+
+// UnknownMetric is a metric that a query names but that has never had a sample.
+type UnknownMetric struct {
+	Name string `json:"name"`
+	// Near lists up to three existing names that are similar, the closest first.
+	Near []string `json:"near,omitempty"`
+}
+
+// NearestMetrics returns up to three of names that are similar to name. It prefers names that differ by a letter or
+// two, and falls back to names that share the most words.
+func NearestMetrics(name string, names []string) []string {
+	if near := Nearest(name, names); len(near) > 0 {
+		return near
+	}
+	words := metricWords(name)
+	shared := map[string]int{}
+	var found []string
+	for _, n := range names {
+		for _, w := range metricWords(n) {
+			if slices.Contains(words, w) {
+				shared[n]++
+			}
+		}
+		if shared[n] > 0 {
+			found = append(found, n)
+		}
+	}
+	slices.SortFunc(found, func(a, b string) int {
+		return cmp.Or(cmp.Compare(shared[b], shared[a]), cmp.Compare(len(a), len(b)), strings.Compare(a, b))
+	})
+	return found[:min(3, len(found))]
+}
+
+// metricWords splits a metric's name into words, and drops "paas" and "total".
+func metricWords(name string) []string {
+	return slices.DeleteFunc(strings.Split(name, "_"), func(w string) bool { return w == "" || w == "paas" || w == "total" })
+}
+
+// ReadingInterval is the time between two readings of a source.
+const ReadingInterval = 5 * time.Second
+
+// Reading holds the metric samples of one source at one moment. A source is a replica, a host, or a router's traffic to
+// one app.
+type Reading struct {
+	// Labels name the source: name, value, name, value…
+	Labels []string `json:"l"`
+	// Names are the metric names. A name may have labels of its own: `name{le="0.1"}`.
+	Names  []string  `json:"n"`
+	Values []float64 `json:"v"`
+	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.
+	Born int64 `json:"b,omitempty"`
+}
+
+// Add appends one value.
+func (r *Reading) Add(name string, value float64) {
+	r.Names = append(r.Names, name)
+	r.Values = append(r.Values, value)
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -195,4 +196,151 @@ func (s *State) DestroyedOn(node NodeID) []*Volume {
 		}
 	}
 	return out
+}
+
+// MountedVolume returns the current record of an allocation's first volume. The allocation must have a mount. The name
+// in a Mount dates from the placement, and a failover swaps names.
+func (s *State) MountedVolume(a *Allocation) *Volume {
+	m := a.Mounts[0]
+	for v := range s.VolumesOf(a.App) {
+		if v.ID == m.Volume {
+			return v
+		}
+	}
+	return &Volume{ID: m.Volume, App: a.App, Name: m.Name, Node: a.Node, Process: a.Type}
+}
+
+// EvacuationAdvice returns the commands that let the replica of an attached volume run on another node.
+func (s *State) EvacuationAdvice(v *Volume) string {
+	move := fmt.Sprintf("paas volumes move %s --node NODE -a %s", v.Name, v.App)
+	n, err := s.Node(v.Node)
+	down := err == nil && n.State == NodeDown
+	app, err := s.App(v.App)
+	switch {
+	case (err != nil || app.Service == nil) && down:
+		return DetachAdvice(v.App, v.Name) + " (it starts without the data)"
+	case err != nil || app.Service == nil:
+		return move + " (or without the data: " + DetachAdvice(v.App, v.Name) + ")"
+	case app.Pair == nil && down:
+		return fmt.Sprintf("paas services restore %s NEW", v.App)
+	case app.Pair == nil:
+		return move
+	case v.Process == app.Service.Process():
+		return fmt.Sprintf("paas services fail-over %s (the primary is here)", v.App)
+	}
+	on := "on"
+	if app.Pair.Sync {
+		on += " --sync"
+	}
+	return fmt.Sprintf("paas services standby %s off; paas volumes destroy %s -a %[1]s; paas services standby %[1]s %[3]s",
+		v.App, v.Name, on)
+}
+
+// PrimaryDrains reports whether a is the primary of a service on a node that is being drained, and the standby is not.
+func (s *State) PrimaryDrains(a *Allocation) bool {
+	app, err := s.App(a.App)
+	if err != nil || app.Pair == nil || a.Type != app.Service.Process() {
+		return false
+	}
+	draining := func(member *Allocation) bool {
+		n, err := s.Node(member.Node)
+		return err == nil && n.Draining
+	}
+	standby := s.Member(a.App, app.Service.Standby())
+	return draining(a) && standby != nil && !draining(standby)
+}
+
+// HeldVolume is a volume of the cluster as a node finds it in its container engine. It never goes through Raft.
+type HeldVolume struct {
+	ID VolumeID `json:"id"`
+	// App and Name are the values that the volume had when the node created it.
+	App  AppName    `json:"app"`
+	Name VolumeName `json:"name"`
+	// Born is Volume.Born; 0 if an older version created it.
+	Born       int64         `json:"-" cbor:"born,omitempty"`
+	DockerName string        `json:"docker_name"`
+	Content    VolumeContent `json:"content,omitempty"`
+}
+
+// VolumeContent describes a volume's directory.
+type VolumeContent string
+
+// The contents of a volume.
+const (
+	ContentUnknown VolumeContent = ""        // paas has no access to the directory
+	ContentData    VolumeContent = "data"    // it is not empty
+	ContentUnused  VolumeContent = "unused"  // it has always been empty
+	ContentEmptied VolumeContent = "emptied" // its replica emptied it, or it was empty when the node first looked
+	ContentLost    VolumeContent = "lost"    // it is gone, or was emptied or replaced while no replica used it
+)
+
+// Lacks reports whether a volume with content c lacks the data that m expects. A database never empties its volume.
+func (c VolumeContent) Lacks(m Mount) bool {
+	return c == ContentLost || c == ContentEmptied && m.Database && !m.Fresh
+}
+
+// VolumeRef identifies a volume to a node. An ID is not enough: older versions repeated IDs after a restore.
+type VolumeRef struct {
+	App AppName
+	Mount
+}
+
+// Find returns the index of the volume that r refers to, or -1. If either side lacks Born, the ID is enough for a
+// written volume; a fresh volume must also have the same app and name.
+func (r VolumeRef) Find(held []HeldVolume) int {
+	if i := slices.IndexFunc(held, func(h HeldVolume) bool { return h.ID == r.Volume && h.Born == r.Born && r.Born != 0 }); i >= 0 {
+		return i
+	}
+	found := -1
+	for i, h := range held {
+		switch {
+		case h.ID != r.Volume || h.Born != 0 && r.Born != 0:
+		case h.App == r.App && h.Name == r.Name:
+			return i
+		case !r.Fresh && found < 0:
+			found = i
+		}
+	}
+	return found
+}
+
+// Born distinguishes v from another volume with the same ID. It is 0 for a volume without a creation time.
+func (v *Volume) Born() int64 {
+	if v.CreatedAt.IsZero() {
+		return 0
+	}
+	return v.CreatedAt.UnixNano()
+}
+
+// RefOf identifies v to a node.
+func (s *State) RefOf(v *Volume) VolumeRef {
+	app, _ := s.apps.get(v.App)
+	database := app != nil && app.Service != nil
+	return VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(), Database: database}}
+}
+
+// VolumeByID returns the record of an app's volume, or nil.
+func (s *State) VolumeByID(app AppName, id VolumeID) *Volume {
+	v, _ := s.volumes.get(sequenceKey(app, id))
+	return v
+}
+
+// Succeeds reports whether n is the host of old under a new node ID: old is down, and n has its name and address.
+func (n *Node) Succeeds(old *Node) bool {
+	return n.ID != old.ID && old.State == NodeDown && n.Name == old.Name && n.Address == old.Address && n.Address != ""
+}
+
+// AcceptLossAdvice returns the command that replaces a missing volume with an empty one. volume is its name or ID.
+func AcceptLossAdvice(app AppName, volume string) string {
+	return "paas volumes accept-loss " + volume + " -a " + string(app)
+}
+
+// NoStandbyHas returns an error if v is the volume of a primary whose standby may still have the data.
+func (a *App) NoStandbyHas(v *Volume) error {
+	if a.Pair == nil || a.Pair.Phase == PairEnding || v.Name != a.Service.Volume() {
+		return nil
+	}
+	return Conflict("standby", "volume %s was not replaced", v.Name).Because("it is the primary's, and the standby may have the data").
+		WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW\n"+
+			"or give the standby up first: paas services standby %[1]s off --accept-loss", a.Name))
 }

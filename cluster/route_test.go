@@ -184,3 +184,59 @@ func TestRoutesSayWhichCertificatesEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestRouteIsStaticOnlyWhileNothingElseServes(t *testing.T) {
+	d := (&State{}).Draft(1)
+	site := Process{MemoryBytes: 64 << 20, ReservedBytes: 16 << 20}
+	d.PutRelease(Release{App: "blog", Version: 1, Processes: map[ProcessType]Process{ProcessWeb: site}})
+	d.PutRelease(Release{App: "blog", Version: 2, Processes: map[ProcessType]Process{ProcessWeb: {MemoryBytes: 64 << 20}}})
+	d.PutAllocation(Allocation{ID: "a-1", App: "blog", Release: 1})
+	d.PutAllocation(Allocation{ID: "a-2", App: "blog", Release: 2})
+	for _, c := range []struct {
+		current   ReleaseVersion
+		upstreams []Upstream
+		want      bool
+	}{
+		{1, nil, true},
+		{1, []Upstream{{Allocation: "a-1"}}, true},
+		{1, []Upstream{{Allocation: "a-1"}, {Allocation: "a-2"}}, false},
+		{2, []Upstream{{Allocation: "a-2"}}, false},
+	} {
+		d.PutApp(App{Name: "blog", Current: c.current})
+		if got := d.State().RoutesTo(func(AppName) []Upstream { return c.upstreams }).Routes[0].Static; got != c.want {
+			t.Errorf("v%d with %v: static is %v", c.current, c.upstreams, got)
+		}
+	}
+}
+
+func TestAddressesOpenWithoutAWarningWhereTheyCan(t *testing.T) {
+	for _, tt := range []struct {
+		ports        WebPorts
+		host         Hostname
+		want, secure string
+	}{
+		{WebPorts{8080, 8443, true}, "blog.localhost", "http://blog.localhost:8080", "https://blog.localhost:8443"},
+		{WebPorts{8080, 8443, true}, "APP.localhost", "http://APP.localhost:8080", "https://APP.localhost:8443"},
+		{WebPorts{8080, 8443, true}, "blog.test", "http://blog.test:8080", "https://blog.test:8443"},
+		{WebPorts{8080, 8443, true}, "blog.example.com", "https://blog.example.com:8443", "https://blog.example.com:8443"},
+		{WebPorts{8080, 8443, false}, "blog.localhost", "https://blog.localhost:8443", "https://blog.localhost:8443"},
+		{WebPorts{80, 443, true}, "blog.localhost", "http://blog.localhost", "https://blog.localhost"},
+		{WebPorts{}, "blog.localhost", "https://blog.localhost", "https://blog.localhost"},
+	} {
+		if got := tt.ports.URL(tt.host); got != tt.want {
+			t.Errorf("%+v: URL(%s) = %s, want %s", tt.ports, tt.host, got, tt.want)
+		}
+		if got := tt.ports.SecureURL(tt.host); got != tt.secure {
+			t.Errorf("%+v: SecureURL(%s) = %s, want %s", tt.ports, tt.host, got, tt.secure)
+		}
+	}
+}
+
+func TestPagesAreHTML(t *testing.T) {
+	for text, good := range map[string]bool{"<h1>Zurück um 8</h1>": true, "": false, "Back soon": false, "\x89PNG<\xff": false, "<p>\x00": false,
+		"<p>" + strings.Repeat("a", MaxPageBytes-3): true, "<p>" + strings.Repeat("a", MaxPageBytes-2): false} {
+		if err := ValidatePage(text); (err == nil) != good {
+			t.Errorf("%.20q of %d bytes: %v", text, len(text), err)
+		}
+	}
+}
