@@ -108,7 +108,8 @@ type Silence struct {
 func (n AlertName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert", "alert name %s is not valid", quote(string(n))).
-			Because("it is lower-case letters, digits and hyphens, and begins with a letter").WithHint("list the rules with: paas alerts")
+			Because("it is lower-case letters, digits and hyphens, and begins with a letter").
+			WithHint("list the rules with: paas alerts")
 	}
 	return nil
 }
@@ -117,7 +118,8 @@ func (n AlertName) Validate() error {
 func (n TargetName) Validate() error {
 	if !processTypeRE().MatchString(string(n)) {
 		return Invalid("alert_target", "target name %s is not valid", quote(string(n))).
-			Because("it is lower-case letters, digits and hyphens, and begins with a letter").WithHint("list the targets with: paas alerts targets")
+			Because("it is lower-case letters, digits and hyphens, and begins with a letter").
+			WithHint("list the targets with: paas alerts targets")
 	}
 	return nil
 }
@@ -154,7 +156,8 @@ func (s *Silence) Validate(now time.Time) error {
 		return err
 	}
 	if s.Until.Sub(now) > maxSilence {
-		return Invalid("for", "a silence lasts at most %d days", int(maxSilence.Hours()/24)).WithHint("turn the rule off: paas alerts off " + string(s.Rule))
+		return Invalid("for", "a silence lasts at most %d days", int(maxSilence.Hours()/24)).
+			WithHint("turn the rule off: paas alerts off " + string(s.Rule))
 	}
 	if s.Reason != "" {
 		if err := ValidateLine("reason", s.Reason); err != nil {
@@ -166,7 +169,8 @@ func (s *Silence) Validate(now time.Time) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Labels)) {
 		if !labelNameRE().MatchString(name) || len(s.Labels[name]) > maxLine || !utf8.ValidString(s.Labels[name]) {
-			return Invalid("label", "label %s is not valid", quote(name)).WithHint("labels look like node=h4; paas alerts shows those that alerts have")
+			return Invalid("label", "label %s is not valid", quote(name)).
+				WithHint("labels look like node=h4; paas alerts shows those that alerts have")
 		}
 	}
 	return nil
@@ -205,7 +209,8 @@ func (a *Alert) Firing() bool { return a.Ended.IsZero() }
 
 // CompareAlerts orders alerts by severity, most urgent first, and then by age, oldest first.
 func CompareAlerts(a, b *Alert) int {
-	return cmp.Or(cmp.Compare(slices.Index(Severities(), a.Severity), slices.Index(Severities(), b.Severity)), a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
+	return cmp.Or(cmp.Compare(slices.Index(Severities(), a.Severity), slices.Index(Severities(), b.Severity)),
+		a.Since.Compare(b.Since), cmp.Compare(a.ID, b.ID))
 }
 
 // Alerts yields the firing alerts, and the resolved alerts for which a notification is pending.
@@ -219,7 +224,8 @@ func (s *State) AlertTarget(name TargetName) (*AlertTarget, error) {
 	if t, ok := s.alertTargets.get(name); ok {
 		return t, nil
 	}
-	return nil, NotFound("alert_target", "no alert target %s", quote(string(name))).WithHint("list them with: paas alerts targets")
+	return nil, NotFound("alert_target", "no alert target %s", quote(string(name))).
+		WithHint("list them with: paas alerts targets")
 }
 
 // AlertTargets yields all targets by name.

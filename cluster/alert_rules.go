@@ -17,11 +17,14 @@ func DefaultAlertRules() []AlertRule { return slices.Clone(defaultAlertRules) }
 var defaultAlertRules = []AlertRule{
 	{Name: "node-down", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_node_up == 0`,
 		Summary: "host {{node}} is not heard"},
-	{Name: "quorum-at-risk", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_servers_up <= floor(paas_servers / 2) + 1 and paas_servers > 2`,
+	{Name: "quorum-at-risk", Severity: SeverityCritical, For: 30 * time.Second,
+		Query:   `paas_servers_up <= floor(paas_servers / 2) + 1 and paas_servers > 2`,
 		Summary: "only {{value}} servers are up: if one more is lost, nothing can be changed"},
-	{Name: "replicas-missing", Severity: SeverityCritical, For: 5 * time.Minute, Query: `paas_app_instances_wanted - on (app, process) paas_app_instances{state="healthy"} > 0`,
+	{Name: "replicas-missing", Severity: SeverityCritical, For: 5 * time.Minute,
+		Query:   `paas_app_instances_wanted - on (app, process) paas_app_instances{state="healthy"} > 0`,
 		Summary: "{{value}} replicas of {{app}}'s {{process}} are missing"},
-	{Name: "crash-loop", Severity: SeverityCritical, Query: `round(max by (app, process) (increase(paas_instance_restarts_total[10m]))) >= 3`,
+	{Name: "crash-loop", Severity: SeverityCritical,
+		Query:   `round(max by (app, process) (increase(paas_instance_restarts_total[10m]))) >= 3`,
 		Summary: "a replica of {{app}}'s {{process}} ended {{value}} times in 10 minutes"},
 	{Name: "out-of-memory", Severity: SeverityWarning,
 		Query: `max by (app, process) (increase(paas_instance_oom_kills_total[10m])) > 0` +
@@ -45,7 +48,8 @@ var defaultAlertRules = []AlertRule{
 		Query: `(paas_certificate_expiry_timestamp_seconds - time()) / 86400 < 14` +
 			` unless paas_certificate_expiry_timestamp_seconds - time() > paas_certificate_life_seconds / 5`,
 		Summary: "the certificate for {{host}} expires in {{value}} days"},
-	{Name: "disk-full", Severity: SeverityCritical, For: 2 * time.Minute, Query: `100 * paas_node_filesystem_free_bytes / paas_node_filesystem_size_bytes < 10`,
+	{Name: "disk-full", Severity: SeverityCritical, For: 2 * time.Minute,
+		Query:   `100 * paas_node_filesystem_free_bytes / paas_node_filesystem_size_bytes < 10`,
 		Summary: "{{path}} of host {{node}} has {{value}} % left"},
 	{Name: "backup-age", Severity: SeverityWarning, Query: `(time() - paas_backup_timestamp_seconds) / 86400 > 7`,
 		Summary: "the newest backup is {{value}} days old"},
@@ -64,7 +68,8 @@ var defaultAlertRules = []AlertRule{
 		Summary: "the backup of {{app}}'s {{volume}} failed its rehearsal"},
 	{Name: "data-backup-uncopied", Severity: SeverityWarning, For: 15 * time.Minute, Query: `paas_volume_backup_uncopied == 1`,
 		Summary: "a server or the bucket does not take the backups of {{app}}'s {{volume}}"},
-	{Name: "standby-behind", Severity: SeverityWarning, For: 2 * time.Minute, Query: `paas_service_standby_in_step == 0 or paas_service_standby_lag_seconds > 30`,
+	{Name: "standby-behind", Severity: SeverityWarning, For: 2 * time.Minute,
+		Query:   `paas_service_standby_in_step == 0 or paas_service_standby_lag_seconds > 30`,
 		Summary: "the standby of {{app}} is missing or behind"},
 	{Name: "database-unwritable", Severity: SeverityCritical, For: 30 * time.Second, Query: `paas_service_writable == 0`,
 		Summary: "{{app}} does not commit writes"},
@@ -72,9 +77,11 @@ var defaultAlertRules = []AlertRule{
 		Summary: "{{app}} failed over to its standby"},
 	{Name: "failover-paused", Severity: SeverityWarning, For: 6 * time.Hour, Query: `paas_service_failover_paused == 1`,
 		Summary: "automatic failover of {{app}} is still paused"},
-	{Name: "database-connections", Severity: SeverityWarning, For: 2 * time.Minute, Query: `100 * paas_service_connections / paas_service_connections_limit > 85`,
+	{Name: "database-connections", Severity: SeverityWarning, For: 2 * time.Minute,
+		Query:   `100 * paas_service_connections / paas_service_connections_limit > 85`,
 		Summary: "{{app}} uses {{value}} % of its connections"},
-	{Name: "database-full", Severity: SeverityWarning, For: 2 * time.Minute, Query: `100 * paas_service_size_bytes / paas_service_size_limit_bytes > 85`,
+	{Name: "database-full", Severity: SeverityWarning, For: 2 * time.Minute,
+		Query:   `100 * paas_service_size_bytes / paas_service_size_limit_bytes > 85`,
 		Summary: "{{app}} is {{value}} % full"},
 	{Name: AlertUnmeasured, Severity: SeverityCritical, For: 5 * time.Minute, Query: `absent(paas_servers)`,
 		Summary: "nothing is measured, so no other alert can be found"},
@@ -189,7 +196,8 @@ func (r *AlertRule) Validate() error {
 			WithHint("for example: --query 'paas_node_memory_used_bytes / paas_node_memory_bytes > 0.95'")
 	}
 	if r.For < 0 || r.For > maxAlertFor {
-		return Invalid("for", "a condition cannot have to last %v", r.For).Because("it is at most %v", maxAlertFor).WithHint("for example: --for 5m")
+		return Invalid("for", "a condition cannot have to last %v", r.For).Because("it is at most %v", maxAlertFor).
+			WithHint("for example: --for 5m")
 	}
 	if !slices.Contains(Severities(), r.Severity) {
 		return Invalid("severity", "severity %s is not known", quote(string(r.Severity))).Because("known: %v", Severities())

@@ -69,7 +69,8 @@ func (a *Autoscale) Window() time.Duration {
 
 // Targets reports whether the policy has at least one target.
 func (a *Autoscale) Targets() bool {
-	return a.CPUPercent != 0 || a.MemoryPercent != 0 || a.HostCPUPercent != 0 || a.Requests != 0 || a.InFlight != 0 || a.P95 != 0 || a.Query != ""
+	return a.CPUPercent != 0 || a.MemoryPercent != 0 || a.HostCPUPercent != 0 || a.Requests != 0 || a.InFlight != 0 ||
+		a.P95 != 0 || a.Query != ""
 }
 
 // Equal reports whether a and b are the same policy.
@@ -142,7 +143,8 @@ func (a *Autoscale) ValidateFor(t ProcessType) error {
 	case t != ProcessWeb && a.Idle > 0:
 		return Invalid("idle", "%s has no requests that --idle could wait for", t).Because("routers send them to web only")
 	case t != ProcessWeb && a.Query == "":
-		return Invalid("autoscale", "%s cannot be scaled to zero by its load", t).Because("without a replica there is no load that would start it again").
+		return Invalid("autoscale", "%s cannot be scaled to zero by its load", t).
+			Because("without a replica there is no load that would start it again").
 			WithHint(fmt.Sprintf("keep one: --min 1; or let what waits for it decide: --query and --target; or stop it by hand: paas scale %s=0", t))
 	case t == ProcessWeb && a.Idle == 0:
 		return Invalid("autoscale", "nothing says when the last replica may go").WithHint("for example: --min 0 --idle 10m")
@@ -158,15 +160,18 @@ func isQuery(s string) bool {
 func (a *Autoscale) Validate() error {
 	if a.Min < 0 || a.Max < max(a.Min, 1) || a.Max > MaxReplicas {
 		return Invalid("autoscale", "replicas cannot be kept between %d and %d", a.Min, a.Max).
-			Because("--max is 1 to %d, and --min is not above it", MaxReplicas).WithHint("for example: paas autoscale set web --min 2 --max 10")
+			Because("--max is 1 to %d, and --min is not above it", MaxReplicas).
+			WithHint("for example: paas autoscale set web --min 2 --max 10")
 	}
 	if all, err := a.minimums(); err != nil {
 		return err
 	} else if most := all[len(all)-1]; most > a.Max {
-		return Invalid("schedule", "the schedule asks for %d replicas at least", most).Because("the most are %d", a.Max).WithHint(fmt.Sprintf("allow them: --max %d", most))
+		return Invalid("schedule", "the schedule asks for %d replicas at least", most).Because("the most are %d", a.Max).
+			WithHint(fmt.Sprintf("allow them: --max %d", most))
 	}
 	if a.Idle != 0 && (a.Idle < minIdle || a.Idle > maxIdle) {
-		return Invalid("idle", "%v is no time for --idle", a.Idle).Because("it is %v to %v", minIdle, maxIdle).WithHint("for example: --min 0 --idle 10m")
+		return Invalid("idle", "%v is no time for --idle", a.Idle).Because("it is %v to %v", minIdle, maxIdle).
+			WithHint("for example: --min 0 --idle 10m")
 	}
 	for _, p := range []struct {
 		name  string
@@ -192,7 +197,8 @@ func (a *Autoscale) Validate() error {
 			WithHint("for example, one replica for 100 jobs: --query 'sum(jobs_waiting)' --target 100")
 	}
 	if !a.Targets() {
-		return Invalid("autoscale", "nothing says how much load is right").WithHint(fmt.Sprintf("for example: --cpu %d", DefaultCPUPercent))
+		return Invalid("autoscale", "nothing says how much load is right").
+			WithHint(fmt.Sprintf("for example: --cpu %d", DefaultCPUPercent))
 	}
 	return nil
 }
@@ -205,7 +211,8 @@ func parseScheduled(line string) (when cron.Schedule, least int, err error) {
 	text, number, ok := strings.Cut(line, "=")
 	least, bad := strconv.Atoi(strings.TrimSpace(number))
 	if !ok || bad != nil || least < 0 || least > MaxReplicas {
-		return when, 0, Invalid("schedule", "%s is no line of a schedule", quote(line)).Because("it is CRON=MIN, with a MIN of 0 to %d", MaxReplicas).
+		return when, 0, Invalid("schedule", "%s is no line of a schedule", quote(line)).
+			Because("it is CRON=MIN, with a MIN of 0 to %d", MaxReplicas).
 			WithHint("for example, 5 at least on weekdays from 8:00 UTC on: --schedule '0 8 * * mon-fri=5'")
 	}
 	switch when, err = cron.Parse(text); {
@@ -239,7 +246,8 @@ func (a *Autoscale) minimums() ([]int, error) {
 		return []int{a.Min}, nil
 	}
 	if len(a.Schedule) > maxSchedule {
-		return nil, Invalid("schedule", "the schedule is too long").Because("it has %d lines, at most %d are kept", len(a.Schedule), maxSchedule)
+		return nil, Invalid("schedule", "the schedule is too long").
+			Because("it has %d lines, at most %d are kept", len(a.Schedule), maxSchedule)
 	}
 	var all []int
 	for _, line := range a.Schedule {

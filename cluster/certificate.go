@@ -75,7 +75,8 @@ func (h Hostname) ValidateRoute() error {
 	if parent, ok := strings.CutPrefix(string(h), "*."); ok {
 		if err := Hostname(parent).Validate(); err != nil {
 			return Invalid("hostname", "wildcard %s is not valid", quote(string(h))).
-				Because("after *. it needs a host name with at least one dot").WithHint("a wildcard looks like '*.shop.example.com'")
+				Because("after *. it needs a host name with at least one dot").
+				WithHint("a wildcard looks like '*.shop.example.com'")
 		}
 		return nil
 	}
@@ -170,7 +171,8 @@ func (a *DNSAccount) TSIG() (algorithm, key string) {
 // Validate checks that a has the fields that its provider needs, and no others.
 func (a *DNSAccount) Validate() error {
 	if !slices.Contains(DNSProviders(), a.Provider) {
-		return Invalid("dns_provider", "%s is no DNS provider that paas knows", quote(a.Provider)).WithHint("it is one of: " + strings.Join(DNSProviders(), ", "))
+		return Invalid("dns_provider", "%s is no DNS provider that paas knows", quote(a.Provider)).
+			WithHint("it is one of: " + strings.Join(DNSProviders(), ", "))
 	}
 	algorithm, key := a.TSIG()
 	named := a.Provider == DNSRoute53 || a.Provider == DNSUpdates
@@ -180,10 +182,13 @@ func (a *DNSAccount) Validate() error {
 			Because("route53 wants the access key's ID, rfc2136 the key's name, and the others none")
 	case a.Provider != DNSUpdates && strings.Contains(a.KeyID, ":"),
 		!slices.Contains([]string{"hmac-sha256", "hmac-sha384", "hmac-sha512"}, algorithm):
-		return Invalid("key_id", "the key's algorithm is not known").WithHint("write it as hmac-sha256:NAME, hmac-sha384:NAME or hmac-sha512:NAME")
+		return Invalid("key_id", "the key's algorithm is not known").
+			WithHint("write it as hmac-sha256:NAME, hmac-sha384:NAME or hmac-sha512:NAME")
 	}
-	if _, err := netip.ParseAddrPort(a.Server); (err == nil) != (a.Provider == DNSUpdates) || a.Provider != DNSUpdates && a.Server != "" {
-		return Invalid("dns_server", "the DNS server's address is not valid").Because("rfc2136 wants IP:PORT, and the others none")
+	if _, err := netip.ParseAddrPort(a.Server); (err == nil) != (a.Provider == DNSUpdates) ||
+		a.Provider != DNSUpdates && a.Server != "" {
+		return Invalid("dns_server", "the DNS server's address is not valid").
+			Because("rfc2136 wants IP:PORT, and the others none")
 	}
 	return nil
 }

@@ -28,8 +28,10 @@ func ChangesBetween(old, now *State) Changes {
 	markChangedApps(old.domains, now.domains, apps, func(d *Domain) AppName { return d.App })
 	markChangedApps(old.volumes, now.volumes, apps, func(v *Volume) AppName { return v.App })
 	c := Changes{Index: now.index, Cluster: old.settings.FeatureLevel != now.settings.FeatureLevel || !old.settings.BackedUpAt.Equal(now.settings.BackedUpAt) ||
-		old.nodes != now.nodes || old.tokens != now.tokens || old.users != now.users || old.provider != now.provider || old.joins != now.joins || old.certificates != now.certificates ||
-		old.archives != now.archives || old.drains != now.drains || old.alertRules != now.alertRules || old.alerts != now.alerts ||
+		old.nodes != now.nodes || old.tokens != now.tokens || old.users != now.users || old.provider != now.provider ||
+		old.joins != now.joins || old.certificates != now.certificates ||
+		old.archives != now.archives || old.drains != now.drains || old.alertRules != now.alertRules ||
+		old.alerts != now.alerts ||
 		old.alertTargets != now.alertTargets || old.silences != now.silences}
 	for name := range apps { // sorted below
 		c.Apps = append(c.Apps, name)
@@ -65,7 +67,8 @@ type Marks struct {
 // Marks returns what s has.
 func (s *State) Marks() Marks {
 	return Marks{Apps: s.apps.mark(""), Releases: s.releases.mark(""), Allocations: s.allocations.mark(""),
-		Nodes: s.nodes.mark(""), Removed: s.removed.mark(""), Domains: s.domains.mark(""), Volumes: s.volumes.mark(""), Certificates: s.certificates.mark(""), DNSAccount: s.dnsAccount}
+		Nodes: s.nodes.mark(""), Removed: s.removed.mark(""), Domains: s.domains.mark(""), Volumes: s.volumes.mark(""),
+		Certificates: s.certificates.mark(""), DNSAccount: s.dnsAccount}
 }
 
 // MarkOf is the mark of an app's allocations.

@@ -69,7 +69,8 @@ func (d *Drain) Validate() error {
 func ValidateSources(all []OutputSource) error {
 	for i, s := range all {
 		if !slices.Contains(OutputSources(), s) {
-			return Invalid("source", "source %s is not known", quote(string(s))).WithHint("use: app, router, build, platform or audit")
+			return Invalid("source", "source %s is not known", quote(string(s))).
+				WithHint("use: app, router, build, platform or audit")
 		}
 		if slices.Contains(all[:i], s) {
 			return Invalid("source", "source %s is named twice", s)
@@ -82,7 +83,8 @@ func ValidateSources(all []OutputSource) error {
 func ParseHeader(text string) (name, value string, err error) {
 	name, value, ok := strings.Cut(text, ":")
 	if !ok {
-		return "", "", Invalid("header", "the header cannot be read").Because("it has no colon").WithHint("write it as 'Name: value'")
+		return "", "", Invalid("header", "the header cannot be read").Because("it has no colon").
+			WithHint("write it as 'Name: value'")
 	}
 	return strings.TrimSpace(name), strings.TrimSpace(value), nil
 }
@@ -153,7 +155,8 @@ type DrainEnd struct {
 
 // End parses the target's URL. Errors do not repeat the URL, which may hold a secret.
 func (t *DrainTarget) End() (*DrainEnd, error) {
-	bad := Invalid("url", "the drain's URL is not valid").WithHint("it looks like syslog+tls://logs.example.com:6514, https://logs.example.com/lines,\notlp+https://otel.example.com:4318 or loki+https://loki.example.com")
+	bad := Invalid("url", "the drain's URL is not valid").
+		WithHint("it looks like syslog+tls://logs.example.com:6514, https://logs.example.com/lines,\notlp+https://otel.example.com:4318 or loki+https://loki.example.com")
 	if len(t.URL) > maxDrainURL || strings.ContainsFunc(t.URL, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil, bad.Because("it is at most %d printable ASCII characters without spaces", maxDrainURL)
 	}
@@ -234,17 +237,21 @@ func (t *DrainTarget) Validate() error {
 	}
 	for name, value := range t.Headers { // any of them: order does not matter
 		if !headerRE().MatchString(name) || reservedHeader(name) {
-			return Invalid("headers", "a drain cannot have a header %s", quote(name)).Because("it is no header's name, or one that paas sets itself")
+			return Invalid("headers", "a drain cannot have a header %s", quote(name)).
+				Because("it is no header's name, or one that paas sets itself")
 		}
 		if len(value) > maxDrainURL || strings.ContainsFunc(value, func(r rune) bool { return r < ' ' || r > '~' }) {
-			return Invalid("headers", "the value of header %s is not valid", name).Because("it is at most %d printable ASCII characters", maxDrainURL)
+			return Invalid("headers", "the value of header %s is not valid", name).
+				Because("it is at most %d printable ASCII characters", maxDrainURL)
 		}
 	}
 	if t.CA != "" && (len(t.CA) > maxDrainCA || !x509.NewCertPool().AppendCertsFromPEM([]byte(t.CA))) {
-		return Invalid("ca", "the drain's certificate authority cannot be read").Because("it is no PEM text with a certificate, or larger than 256 KiB")
+		return Invalid("ca", "the drain's certificate authority cannot be read").
+			Because("it is no PEM text with a certificate, or larger than 256 KiB")
 	}
 	if t.CA != "" && (end.URL.Scheme == "tcp" || end.URL.Scheme == "http") {
-		return Invalid("ca", "the drain needs no certificate authority").Because("its URL is one without TLS").WithHint("use syslog+tls:// or https://")
+		return Invalid("ca", "the drain needs no certificate authority").Because("its URL is one without TLS").
+			WithHint("use syslog+tls:// or https://")
 	}
 	return nil
 }
@@ -255,7 +262,8 @@ var headerRE = Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,99}$`)
 func reservedHeader(name string) bool {
 	name = strings.ToLower(name)
 	return strings.HasPrefix(name, "content-") || strings.HasPrefix(name, "paas-") ||
-		slices.Contains([]string{"host", "connection", "transfer-encoding", "te", "trailer", "upgrade", "expect", "keep-alive"}, name)
+		slices.Contains([]string{"host", "connection", "transfer-encoding", "te", "trailer", "upgrade", "expect",
+			"keep-alive"}, name)
 }
 
 // Drain returns a drain, or an Error of KindNotFound.

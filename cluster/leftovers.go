@@ -202,7 +202,8 @@ func (s *State) LastNamedAt(names []AppName, now time.Time) map[AppName]time.Tim
 		}
 		at := now
 		for e := range s.events.all() {
-			if e.App == name && (e.At.Before(at) || e.Target == string(name) && (e.Action == "app.renamed" || e.Action == "app.created")) {
+			if e.App == name && (e.At.Before(at) ||
+				e.Target == string(name) && (e.Action == "app.renamed" || e.Action == "app.created")) {
 				at = e.At
 			}
 		}

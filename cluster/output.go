@@ -77,7 +77,8 @@ func (q *OutputSearch) Validate() error {
 		}
 	}
 	if _, err := regexp.Compile(q.Grep); err != nil {
-		return Invalid("grep", "the regular expression cannot be read").Because("%v", err).WithHint("put a backslash before a character that is meant as it is")
+		return Invalid("grep", "the regular expression cannot be read").Because("%v", err).
+			WithHint("put a backslash before a character that is meant as it is")
 	}
 	if err := ValidateQuery(q.Grep); err != nil {
 		return err

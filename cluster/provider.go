@@ -77,7 +77,8 @@ func (g GroupRole) String() string {
 // ParseGroupRole parses the format of GroupRole.String. A group's name may contain "=".
 func ParseGroupRole(text string) (GroupRole, error) {
 	var g GroupRole
-	bad := Invalid("group", "%s does not say what a group may do", quote(text)).WithHint("for example: ops=operator, or blog-team=developer@blog for one app")
+	bad := Invalid("group", "%s does not say what a group may do", quote(text)).
+		WithHint("for example: ops=operator, or blog-team=developer@blog for one app")
 	i := strings.LastIndex(text, "=")
 	if i < 0 {
 		return g, bad.Because("it has no =")
@@ -95,7 +96,8 @@ func ParseGroupRole(text string) (GroupRole, error) {
 // Validate checks the group's name, role and app.
 func (g GroupRole) Validate() error {
 	if len(g.Group) > maxProviderText || ValidateLine("group", g.Group) != nil {
-		return Invalid("group", "group %s is not valid", quote(g.Group)).Because("its name is one line of 1 to %d printable characters", maxLine)
+		return Invalid("group", "group %s is not valid", quote(g.Group)).
+			Because("its name is one line of 1 to %d printable characters", maxLine)
 	}
 	if g.Role == RoleNone || g.Role >= rolesEnd {
 		return Invalid("role", "group %s has no role", g.Group).Because("the roles are %s", strings.Join(roleNames[1:], ", "))
@@ -115,24 +117,28 @@ func (p *Provider) Validate() error {
 		return err
 	}
 	if p.ClientID == "" || len(p.ClientID) > maxProviderText || strings.ContainsFunc(p.ClientID, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return Invalid("client_id", "the client ID %s is not valid", quote(p.ClientID)).Because("it is 1 to %d printable ASCII characters without spaces", maxProviderText).
+		return Invalid("client_id", "the client ID %s is not valid", quote(p.ClientID)).
+			Because("it is 1 to %d printable ASCII characters without spaces", maxProviderText).
 			WithHint("make a client for paas at the provider, which shows its ID: --client-id ID")
 	}
 	if err := ValidateLine("groups claim", p.GroupsClaim); err != nil {
 		return err
 	}
 	if len(p.CA) > maxDrainCA || p.CA != "" && !x509.NewCertPool().AppendCertsFromPEM([]byte(p.CA)) {
-		return Invalid("ca", "the provider's certificate authority cannot be read").Because("it is no PEM text with a certificate, or larger than 256 KiB")
+		return Invalid("ca", "the provider's certificate authority cannot be read").
+			Because("it is no PEM text with a certificate, or larger than 256 KiB")
 	}
 	if p.Session < minProviderSession || p.Session > maxProviderSession {
-		return Invalid("session", "a login cannot last %s", p.Session).Because("it lasts 5 minutes to 30 days").WithHint("for example: --session 12h")
+		return Invalid("session", "a login cannot last %s", p.Session).Because("it lasts 5 minutes to 30 days").
+			WithHint("for example: --session 12h")
 	}
 	return p.validateRoles()
 }
 
 func (p *Provider) validateRoles() error {
 	if len(p.Groups) > maxGroupRoles || len(p.Domains) > maxProviderDomains {
-		return Invalid("group", "the provider has too many groups or domains").Because("the limits are %d and %d", maxGroupRoles, maxProviderDomains)
+		return Invalid("group", "the provider has too many groups or domains").
+			Because("the limits are %d and %d", maxGroupRoles, maxProviderDomains)
 	}
 	for _, g := range p.Groups {
 		if err := g.Validate(); err != nil {
@@ -146,16 +152,20 @@ func (p *Provider) validateRoles() error {
 	}
 	switch {
 	case p.Default == RoleNone && len(p.Domains) > 0:
-		return Invalid("domains", "email domains decide nothing yet").Because("they say who has the default role, and there is none").WithHint("for example: --default viewer --domain example.com")
+		return Invalid("domains", "email domains decide nothing yet").
+			Because("they say who has the default role, and there is none").
+			WithHint("for example: --default viewer --domain example.com")
 	case p.Default > RoleNone && len(p.Domains) == 0 && p.Issuer == GoogleIssuer:
-		return Invalid("domains", "the default role needs an email domain").Because("anybody can have an account at Google").WithHint("for example: --default viewer --domain example.com")
+		return Invalid("domains", "the default role needs an email domain").
+			Because("anybody can have an account at Google").WithHint("for example: --default viewer --domain example.com")
 	}
 	return p.Default.validate()
 }
 
 // ValidateIssuer checks that text is a valid issuer URL.
 func ValidateIssuer(text string) error {
-	bad := Invalid("issuer", "%s is no identity provider's address", quote(text)).WithHint("for example: https://id.example.com/realms/main")
+	bad := Invalid("issuer", "%s is no identity provider's address", quote(text)).
+		WithHint("for example: https://id.example.com/realms/main")
 	if len(text) > maxProviderText || strings.ContainsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return bad.Because("it is at most %d printable ASCII characters without spaces", maxProviderText)
 	}
@@ -174,7 +184,8 @@ func ValidateIssuer(text string) error {
 // ValidateClientSecret checks the length and characters of a client secret. The error does not repeat the secret.
 func ValidateClientSecret(secret Redacted) error {
 	if len(secret) > maxProviderText || strings.ContainsFunc(secret.Reveal(), func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return Invalid("client_secret", "the client secret is not valid").Because("it is at most %d printable ASCII characters without spaces", maxProviderText)
+		return Invalid("client_secret", "the client secret is not valid").
+			Because("it is at most %d printable ASCII characters without spaces", maxProviderText)
 	}
 	return nil
 }

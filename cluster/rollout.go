@@ -70,7 +70,8 @@ func (c *Canary) Validate() error {
 func ParsePercent(text string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(text), "%")))
 	if err != nil || n < 0 || n > 99 {
-		return 0, Invalid("canary", "%s is no share of the requests", quote(text)).Because("it has to be a whole number from 1%% to 99%%, or 0 for no canary").
+		return 0, Invalid("canary", "%s is no share of the requests", quote(text)).
+			Because("it has to be a whole number from 1%% to 99%%, or 0 for no canary").
 			WithHint("give a tenth of them to the new release: 10%")
 	}
 	return n, nil

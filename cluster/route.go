@@ -95,7 +95,8 @@ func ValidatePage(text string) error {
 	e := Invalid("page", "the page cannot be shown to visitors")
 	switch {
 	case len(text) > MaxPageBytes:
-		return e.Because("it has %d bytes, and %d are possible", len(text), MaxPageBytes).WithHint("keep pictures on another host, and the styles short")
+		return e.Because("it has %d bytes, and %d are possible", len(text), MaxPageBytes).
+			WithHint("keep pictures on another host, and the styles short")
 	case !utf8.ValidString(text) || strings.ContainsRune(text, 0):
 		return e.Because("it is no text in UTF-8").WithHint("give an HTML file")
 	case !strings.Contains(text, "<"):

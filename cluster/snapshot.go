@@ -48,8 +48,10 @@ func (s *State) Snapshot() *Snapshot {
 		Deployments: values(s.deployments), Allocations: values(s.allocations), Nodes: values(s.nodes),
 		Domains: values(s.domains), Volumes: values(s.volumes), Tokens: values(s.tokens), Events: values(s.events),
 		Files: values(s.files), Locks: values(s.locks), Joins: values(s.joins), Removed: values(s.removed),
-		Repositories: values(s.repositories), Certificates: values(s.certificates), Users: values(s.users), Drains: values(s.drains),
-		AlertRules: values(s.alertRules), Alerts: values(s.alerts), AlertTargets: values(s.alertTargets), Silences: values(s.silences),
+		Repositories: values(s.repositories), Certificates: values(s.certificates), Users: values(s.users),
+		Drains:     values(s.drains),
+		AlertRules: values(s.alertRules), Alerts: values(s.alerts), AlertTargets: values(s.alertTargets),
+		Silences: values(s.silences),
 		Provider: s.provider, DNSAccount: s.dnsAccount, Archives: values(s.archives), Backups: s.backups,
 	}
 }

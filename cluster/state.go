@@ -232,7 +232,8 @@ func (s *State) RoutesTo(upstreams func(AppName) []Upstream) *RouteTable {
 	add := func(h Hostname, app AppName, redirect Hostname) {
 		a, ok := s.apps.get(app)
 		idle := ok && (a.Current == 0 || a.Quantity(ProcessWeb) == 0)
-		rt := Route{Host: h, App: app, Upstreams: upstreams(app), Internal: h.Private() || h.Wildcard(), Idle: idle, Stopped: ok && a.Stops(ProcessWeb), Redirect: redirect}
+		rt := Route{Host: h, App: app, Upstreams: upstreams(app), Internal: h.Private() || h.Wildcard(), Idle: idle,
+			Stopped: ok && a.Stops(ProcessWeb), Redirect: redirect}
 		rt.Wakes = ok && !rt.Stopped && (a.Sleeps() || len(rt.Upstreams) == 0) && s.wakes(a)
 		rt.Grows = ok && s.grows(a, len(rt.Upstreams))
 		if ok && a.Traffic != nil {
@@ -273,7 +274,9 @@ func (s *State) ownRoute() (Route, bool) {
 	}
 	for n := range s.nodes.all() {
 		if n.Server {
-			rt.Upstreams = append(rt.Upstreams, Upstream{Allocation: AllocationID("server-" + string(n.ID)), Instance: "server", Node: n.ID, Zone: n.Zone, Server: true})
+			rt.Upstreams = append(rt.Upstreams,
+				Upstream{Allocation: AllocationID("server-" + string(n.ID)), Instance: "server", Node: n.ID, Zone: n.Zone,
+					Server: true})
 		}
 	}
 	if c := s.Coverage().Of(host); c != nil {
@@ -308,7 +311,8 @@ func (s *State) grows(a *App, serving int) bool {
 		return false
 	}
 	for x := range s.AllocationsOf(a.Name) {
-		if x.Type == ProcessWeb && x.Desired == DesiredRun && x.Release == a.Current && x.Observed.State < AllocationHealthy && x.Observed.Restarts == 0 {
+		if x.Type == ProcessWeb && x.Desired == DesiredRun && x.Release == a.Current &&
+			x.Observed.State < AllocationHealthy && x.Observed.Restarts == 0 {
 			return true
 		}
 	}

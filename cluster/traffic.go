@@ -142,7 +142,8 @@ func (t *TrafficRules) Validate() error {
 		of   []string
 	}{{"allow", t.Allow}, {"deny", t.Deny}} {
 		if len(list.of) > MaxPrefixes {
-			return Invalid(list.name, "the list of addresses was not taken").Because("it has %d, the limit is %d", len(list.of), MaxPrefixes).
+			return Invalid(list.name, "the list of addresses was not taken").
+				Because("it has %d, the limit is %d", len(list.of), MaxPrefixes).
 				WithHint("put neighbours together: 192.0.2.0/24 stands for 256 addresses")
 		}
 		for _, word := range list.of {
@@ -164,7 +165,8 @@ func ParsePrefix(name, word string) (netip.Prefix, error) {
 		p, err = netip.PrefixFrom(a, a.BitLen()), nil
 	}
 	if err != nil || p.Addr().Is4In6() {
-		return netip.Prefix{}, Invalid(name, "%s is no address", quote(word)).Because("it is neither one address nor a range of them").
+		return netip.Prefix{}, Invalid(name, "%s is no address", quote(word)).
+			Because("it is neither one address nor a range of them").
 			WithHint(fmt.Sprintf("write it like --%s 192.0.2.7 or --%s 192.0.2.0/24,2001:db8::/32", name, name))
 	}
 	return p.Masked(), nil
@@ -208,7 +210,8 @@ func ParseRate(s string) (Rate, error) {
 			return Rate{n, p.time}, nil
 		}
 	}
-	return Rate{}, Invalid("rate", "%s is no rate", quote(s)).Because("it is a number of 1 to %d requests and a time: /s, /m or /h", maxRate).
+	return Rate{}, Invalid("rate", "%s is no rate", quote(s)).
+		Because("it is a number of 1 to %d requests and a time: /s, /m or /h", maxRate).
 		WithHint("for example, twenty in a second from each address: --rate 20/s")
 }
 
@@ -238,7 +241,8 @@ func (r Rate) validate() error {
 		return nil
 	}
 	if again, err := ParseRate(r.String()); err != nil || again != r {
-		return Invalid("rate", "%d requests in %v are no rate that routers know", r.Requests, r.Per).WithHint("for example: --rate 20/s")
+		return Invalid("rate", "%d requests in %v are no rate that routers know", r.Requests, r.Per).
+			WithHint("for example: --rate 20/s")
 	}
 	return nil
 }
@@ -295,7 +299,8 @@ const MaxCachePaths = 100
 // suffix.
 func ValidateCachePaths(paths []string) error {
 	if len(paths) > MaxCachePaths {
-		return Invalid("path", "nothing was purged").Because("%d paths are more than %d", len(paths), MaxCachePaths).WithHint("name what they have in common: /blog/*")
+		return Invalid("path", "nothing was purged").Because("%d paths are more than %d", len(paths), MaxCachePaths).
+			WithHint("name what they have in common: /blog/*")
 	}
 	for _, p := range paths {
 		switch {
@@ -309,7 +314,8 @@ func ValidateCachePaths(paths []string) error {
 			return Invalid("path", "nothing was purged").Because("%.100q is no path as browsers send it", p).
 				WithHint("leave out the query, as a path stands for all of its queries, and encode what is not ASCII: /caf%C3%A9")
 		case strings.Contains(strings.TrimSuffix(p, "*"), "*"):
-			return Invalid("path", "nothing was purged").Because("the * in %.100q is not at its end", p).WithHint("name the beginning: /blog/*")
+			return Invalid("path", "nothing was purged").Because("the * in %.100q is not at its end", p).
+				WithHint("name the beginning: /blog/*")
 		}
 	}
 	return nil

@@ -42,7 +42,8 @@ func (n UserName) Validate() error {
 		return nil
 	}
 	e = e.Because("a name is an email address or up to 64 letters, digits and . _ + -, in lower case")
-	if lower := UserName(strings.ToLower(string(n))); lower != n && len(n) <= maxUserName && userNameRE().MatchString(string(lower)) {
+	if lower := UserName(strings.ToLower(string(n))); lower != n && len(n) <= maxUserName &&
+		userNameRE().MatchString(string(lower)) {
 		return e.WithHint("write it as " + string(lower))
 	}
 	return e
@@ -85,7 +86,8 @@ func ValidatePassword(name UserName, password Redacted) error {
 	n := utf8.RuneCountInString(text)
 	switch {
 	case n < MinPassword || n > MaxPassword:
-		return e.Because("it has %d characters; %d to %d are possible", n, MinPassword, MaxPassword).WithHint("put four or five words together")
+		return e.Because("it has %d characters; %d to %d are possible", n, MinPassword, MaxPassword).
+			WithHint("put four or five words together")
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
 		return e.Because("it holds what no keyboard types")
 	case distinctChars(text) < minDistinctChars || strings.EqualFold(text, string(name)):
@@ -270,7 +272,8 @@ func (u User) Spend(p Proof) (User, error) {
 func (u User) spendPasskey(p Proof) (User, error) {
 	i := u.Passkey(p.Passkey)
 	if i < 0 || !p.AskedAt.After(u.Passkeys[i].AskedAt) {
-		return u, Conflict("passkey_used", "the passkey does not count").Because("its answer was used already, or it was removed").WithHint("try again")
+		return u, Conflict("passkey_used", "the passkey does not count").
+			Because("its answer was used already, or it was removed").WithHint("try again")
 	}
 	u.Passkeys = slices.Clone(u.Passkeys)
 	u.Passkeys[i].AskedAt = p.AskedAt

@@ -316,7 +316,8 @@ func (v *Volume) Born() int64 {
 func (s *State) RefOf(v *Volume) VolumeRef {
 	app, _ := s.apps.get(v.App)
 	database := app != nil && app.Service != nil
-	return VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(), Database: database}}
+	return VolumeRef{v.App, Mount{Volume: v.ID, Name: v.Name, Path: v.Path, Fresh: !v.Written, Born: v.Born(),
+		Database: database}}
 }
 
 // VolumeByID returns the record of an app's volume, or nil.
@@ -340,7 +341,8 @@ func (a *App) NoStandbyHas(v *Volume) error {
 	if a.Pair == nil || a.Pair.Phase == PairEnding || v.Name != a.Service.Volume() {
 		return nil
 	}
-	return Conflict("standby", "volume %s was not replaced", v.Name).Because("it is the primary's, and the standby may have the data").
+	return Conflict("standby", "volume %s was not replaced", v.Name).
+		Because("it is the primary's, and the standby may have the data").
 		WithHint(fmt.Sprintf("let the standby take over: paas services fail-over %s\nif both are lost: paas services restore %[1]s NEW\n"+
 			"or give the standby up first: paas services standby %[1]s off --accept-loss", a.Name))
 }

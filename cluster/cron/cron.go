@@ -37,7 +37,8 @@ var fieldSpecs = [5]struct {
 func Parse(text string) (Schedule, error) {
 	fields := strings.Fields(text)
 	if len(fields) != len(fieldSpecs) {
-		return Schedule{}, fmt.Errorf("it has %d fields, not 5: minute, hour, day of the month, month, day of the week", len(fields))
+		return Schedule{}, fmt.Errorf("it has %d fields, not 5: minute, hour, day of the month, month, day of the week",
+			len(fields))
 	}
 	var sets [len(fieldSpecs)]uint64
 	for i, field := range fields {

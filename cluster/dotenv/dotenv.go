@@ -111,7 +111,8 @@ func (d *parser) value() (string, error) {
 func inTypographicQuotes(value string) bool {
 	begin, _ := utf8.DecodeRuneInString(value)
 	end, _ := utf8.DecodeLastRuneInString(value)
-	return strings.ContainsRune("\u201c\u201d\u201e\u2018\u2019\u201a", begin) && strings.ContainsRune("\u201c\u201d\u2018\u2019", end)
+	return strings.ContainsRune("\u201c\u201d\u201e\u2018\u2019\u201a", begin) &&
+		strings.ContainsRune("\u201c\u201d\u2018\u2019", end)
 }
 
 // quoted reads a value in quotes. Only a comment may follow it.
