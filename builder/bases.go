@@ -18,14 +18,18 @@ import (
 // ours reports whether a reference names an image of this cluster: one in its
 // registry, by whatever name the host goes, or one of the builder's own.
 func (b *Builder) ours(ref string) bool {
+	return isClusterImage(b.config.Cluster, b.Endpoint().Address, ref)
+}
+
+func isClusterImage(id cluster.ClusterID, registryAddress, ref string) bool {
 	ref = strings.ToLower(strings.TrimSpace(ref))
-	_, port, _ := net.SplitHostPort(b.registry.endpoint.Address)
+	_, port, _ := net.SplitHostPort(registryAddress)
 	host, _, found := strings.Cut(ref, "/")
 	if found && strings.HasSuffix(host, ":"+port) {
 		return true
 	}
 	named, err := reference.ParseNormalizedNamed(ref)
-	return err == nil && strings.HasPrefix(reference.FamiliarName(named), namesOf(b.config.Cluster))
+	return err == nil && strings.HasPrefix(reference.FamiliarName(named), namesOf(id))
 }
 
 // ofAnother reports whether the engine has ref as an image that was built here
@@ -172,7 +176,7 @@ func (j *job) begins(ctx context.Context, refs ...string) error {
 
 // vetImage refuses a prebuilt image that is another app's.
 func (j *job) vetImage(ref string) error {
-	own := j.b.registry.endpoint.Address + "/" + repositoryOf(j.req.Key)
+	own := j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key)
 	if j.b.ours(ref) && !strings.HasPrefix(ref, own+"@") && !strings.HasPrefix(ref, own+":") {
 		return detect.NotYours(ref)
 	}

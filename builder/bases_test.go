@@ -11,8 +11,8 @@ import (
 
 // rulesForTest know one registry, at 127.0.0.1:5555, and one cluster, c1.
 func rulesForTest() detect.DockerfileRules {
-	b := &Builder{config: Config{Cluster: "c1"}, registry: &blobStore{endpoint: cluster.RegistryEndpoint{Address: "127.0.0.1:5555"}}}
-	return detect.DockerfileRules{File: "Dockerfile", Ours: b.ours, Modern: true}
+	ours := func(ref string) bool { return isClusterImage("c1", "127.0.0.1:5555", ref) }
+	return detect.DockerfileRules{File: "Dockerfile", Ours: ours, Modern: true}
 }
 
 func TestDockerfileMayNotReachTheHost(t *testing.T) {

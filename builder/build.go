@@ -247,7 +247,7 @@ func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *tre
 
 func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) (*Result, error) {
 	s.labels = map[string]string{labelCluster: string(j.b.config.Cluster), labelApp: string(j.req.Key)}
-	s.tag = j.b.registry.endpoint.Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
+	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
 	s.stages = stagesRepository(j.b.config.Cluster) + ":" + string(j.req.Key) + "."
 	s.anew = !j.req.Renew.IsZero()
 	j.step("Building (%s in %s)", plain.Bytes(s.context.bytes), count(len(s.context.files), "file"))
@@ -288,8 +288,8 @@ func (j *job) untag(ctx context.Context, ref string) {
 func (j *job) build(ctx context.Context, began time.Time, s buildSpec) (string, error) {
 	var sent atomic.Int64
 	s.limits, s.network, s.covered = j.b.config.Limits, j.b.config.Network, j.b.config.Cluster.Network()
-	s.caches = cacheSpace(j.b.registry.endpoint.Password, j.req.Key)
-	s.config, s.configVersion = j.config(), j.config().version(j.b.registry.endpoint.Password)
+	s.caches = cacheSpace(j.b.Endpoint().Password, j.req.Key)
+	s.config, s.configVersion = j.config(), j.config().version(j.b.Endpoint().Password)
 	s.sent = func() { sent.Store(int64(time.Since(began))) }
 	kind, err := j.b.engine.best(ctx, j.b.config.Engine, s.network)
 	if err != nil {

@@ -13,7 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"paas/builder/registry"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Config makes a Builder.
@@ -24,7 +26,7 @@ type Config struct {
 	Cluster  cluster.ClusterID
 	Registry RegistryConfig
 	// Sources are the other servers' registries; nil if there can be none.
-	Sources Sources
+	Sources registry.Sources
 	// Network is the network of build steps: "" is the engine's default bridge,
 	// "host" the host's own. Operators set it, apps cannot.
 	Network string
@@ -113,24 +115,15 @@ type Builder struct {
 	config    Config
 	logger    *slog.Logger
 	engine    *engine
-	registry  *blobStore
-	sources   Sources
-	flights   chan *flight  // to be begun by Run
-	wanting   chan struct{} // capacity 1: something to be kept may be missing
-	told      chan struct{} // closed when somebody first said what to keep
-	telling   sync.Once     // closes told
+	registry  *registry.Registry
 	slots     chan struct{} // a build puts one in and takes it out
 	dirty     chan struct{} // capacity 1: a collection failed and has to be tried again
 	active    atomic.Int32  // builds under way
 	binary    binaryHash
 	unlimited sync.Once // says once that steps have no limits
 
-	mu    sync.Mutex
-	keep  map[imageKey]bool      // what Retain was last told; nil before
-	later bool                   // the last collection left what was fresh or in use
-	fresh map[imageKey]time.Time // when this process pushed it, copied it or saw it pulled
-	// flying are the images on their way here.
-	flying map[imageKey]*flight
+	mu     sync.Mutex
+	later  bool                       // the last collection left what was fresh or in use
 	asked  map[string]time.Time       // base images: when this process last asked their registry
 	misses map[string]time.Time       // base images: when this process could not pull them
 	shown  map[cluster.AppName]string // the Dockerfile that an app's pusher has seen last
@@ -149,32 +142,46 @@ func New(c Config) (*Builder, error) {
 		return nil, err
 	}
 	b := &Builder{
-		config: c, logger: logger, engine: e, sources: c.Sources, flights: make(chan *flight), wanting: make(chan struct{}, 1), told: make(chan struct{}),
+		config: c, logger: logger, engine: e,
 		slots: make(chan struct{}, c.Limits.Concurrent), dirty: make(chan struct{}, 1),
-		fresh: map[imageKey]time.Time{}, flying: map[imageKey]*flight{}, asked: map[string]time.Time{}, misses: map[string]time.Time{}, shown: map[cluster.AppName]string{},
+		asked: map[string]time.Time{}, misses: map[string]time.Time{}, shown: map[cluster.AppName]string{},
 	}
-	if b.sources == nil {
-		b.sources = noSources{}
-	}
-	if b.registry, err = newRegistry(filepath.Join(c.Dir, "registry"), c.Registry, b.rotten, logger); err != nil {
+	b.registry, err = registry.New(registry.Config{Dir: registryDir(c.Dir), Addr: c.Registry.Addr, Sources: c.Sources, Logger: logger})
+	if err != nil {
 		return nil, err
 	}
-	b.registry.fetch = b.pull
-	b.registry.pulled = func(m cluster.Content) { b.touch(cluster.Image{Repository: m.Repository, Digest: m.Digest}) }
 	return b, nil
 }
 
 // Endpoint says where the registry listens and how to log in.
-func (b *Builder) Endpoint() cluster.RegistryEndpoint { return b.registry.endpoint }
+func (b *Builder) Endpoint() cluster.RegistryEndpoint { return b.registry.Endpoint() }
 
 // Contents serves what the registry holds, by digest and without a password: GET and
 // HEAD of the registry's protocol, for hosts that have proved who they are.
-func (b *Builder) Contents() http.Handler { return b.registry.contents }
+func (b *Builder) Contents() http.Handler { return b.registry.Contents() }
 
 // Has reports whether the registry holds an image, layers included.
 func (b *Builder) Has(ctx context.Context, image cluster.Image) bool {
-	return b.registry.has(ctx, image)
+	return b.registry.Has(ctx, image)
 }
+
+// Hold sets the images to keep. Run copies the missing ones from other servers.
+func (b *Builder) Hold(keep map[cluster.Image]bool) { b.registry.Hold(keep) }
+
+// Ensure waits until the registry holds an image; see registry.Registry.Ensure.
+func (b *Builder) Ensure(ctx context.Context, image cluster.Image) error {
+	return b.registry.Ensure(ctx, image)
+}
+
+// Read calls take for each piece of an image; see registry.Registry.Read.
+func (b *Builder) Read(ctx context.Context, image cluster.Image, take func(registry.Piece) error) error {
+	return b.registry.Read(ctx, image, take)
+}
+
+// Put adds a piece of an image to the registry of a Builder that is not running. dir is its Config.Dir.
+func Put(dir string, p registry.Piece) error { return registry.Put(registryDir(dir), p) }
+
+func registryDir(dir string) string { return filepath.Join(dir, "registry") }
 
 // retryEvery is the first pause after a collection that failed; it doubles up to retryMost.
 const (
@@ -186,11 +193,8 @@ const (
 // completes collections that failed or left something, until ctx ends.
 func (b *Builder) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return b.registry.run(ctx) })
+	g.Go(func() error { return b.registry.Run(ctx) })
 	g.Go(func() error { b.recollect(ctx); return nil })
-	g.Go(func() error { b.flyAll(ctx); return nil })
-	g.Go(func() error { b.catchUp(ctx); return nil })
-	g.Go(func() error { b.scrub(ctx); return nil })
 	err := g.Wait()
 	_ = b.engine.client().Close() // idle connections only
 	if err != nil {
@@ -207,7 +211,7 @@ func (b *Builder) recollect(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(freshFor):
+		case <-time.After(registry.GracePeriod):
 			if !b.leftLater() {
 				continue
 			}
@@ -221,7 +225,7 @@ func (b *Builder) recollect(ctx context.Context) {
 		if err := b.collect(ctx); err != nil && ctx.Err() == nil {
 			b.logger.Warn("images not cleaned up, trying again", "err", err)
 			pause = min(2*pause, retryMost)
-			b.markDirty()
+			wait.Notify(b.dirty)
 			continue
 		}
 		pause = retryEvery
@@ -232,11 +236,4 @@ func (b *Builder) leftLater() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.later
-}
-
-func (b *Builder) markDirty() {
-	select {
-	case b.dirty <- struct{}{}:
-	default:
-	}
 }

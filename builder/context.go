@@ -276,3 +276,16 @@ func sortedKeys[V any](m map[string]V) []string {
 	slices.Sort(keys)
 	return keys
 }
+
+// siteHidden are files at the root of a tree that describe the app and are no
+// part of the site.
+var siteHidden = []string{detect.ManifestFile, detect.ProcFile, detect.AppJSONFile, "node_modules", "Dockerfile"}
+
+// inSite reports whether a file of the site's folder is to be served.
+func inSite(dir, name string) bool {
+	rel := strings.TrimPrefix(name, dir+"/")
+	if base := path.Base(name); strings.HasPrefix(base, ".") && base != ".well-known" {
+		return false
+	}
+	return dir != "." || !slices.Contains(siteHidden, rel)
+}

@@ -289,3 +289,12 @@ func decodeAux(aux json.RawMessage) ([]byte, error) {
 	}
 	return b, nil
 }
+
+// noSpace is the kernel's ENOSPC in the engine's own words (strerror).
+const noSpace = "no space left on device"
+
+// engineOutOfSpace reports whether the engine could not write. A step that met a
+// full file system says so in its output alone and ends with a code of its own.
+func engineOutOfSpace(e *engineError) bool {
+	return strings.Contains(strings.ToLower(e.text), noSpace) && !stepEndedRE().MatchString(e.text)
+}

@@ -69,35 +69,53 @@ func short(d time.Duration) string { return d.Round(10 * time.Millisecond).Strin
 func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image, error) {
 	b := j.b
 	image := cluster.Image{Repository: repositoryOf(j.req.Key), SizeBytes: facts.SizeBytes, Arch: facts.Arch}
-	end, err := b.registry.beginPush(ctx)
+	end, err := b.registry.BeginPush(ctx)
 	if err != nil {
 		return image, err
 	}
 	defer end()
-	local := b.registry.endpoint.Address + "/" + image.Repository
+	local := b.Endpoint().Address + "/" + image.Repository
 	tag := strings.TrimPrefix(facts.ID, "sha256:")[:12]
 	if err := b.engine.tag(ctx, facts.ID, local+":"+tag); err != nil {
 		return image, err
 	}
 	// The registry alone knows the digest: engines report another one, or none, of
 	// images for several platforms, of which they push what they have.
-	if image.Digest, err = b.registry.tagged(ctx, image.Repository, tag); err != nil {
+	if image.Digest, err = b.registry.Tagged(ctx, image.Repository, tag); err != nil {
 		return image, err
 	}
-	if image.Digest == "" || !b.registry.has(ctx, image) {
+	if image.Digest == "" || !b.registry.Has(ctx, image) {
 		j.step("Storing the image (%s)", plain.Bytes(facts.SizeBytes))
-		if err := b.engine.push(ctx, local+":"+tag, b.registry.endpoint); err != nil {
+		if err := b.engine.push(ctx, local+":"+tag, b.registry.Endpoint()); err != nil {
 			return image, err
 		}
-		if image.Digest, err = b.registry.tagged(ctx, image.Repository, tag); err != nil {
+		if image.Digest, err = b.registry.Tagged(ctx, image.Repository, tag); err != nil {
 			return image, err
 		}
 		if image.Digest == "" {
 			return image, fmt.Errorf("push image %s:%s: the registry has no such tag afterwards", image.Repository, tag)
 		}
 	}
-	b.mu.Lock()
-	b.fresh[keyOf(image)] = time.Now()
-	b.mu.Unlock()
+	b.registry.Touch(image)
 	return image, nil
+}
+
+// orBefore returns the request's image of before if the new one holds the same.
+func (j *job) orBefore(ctx context.Context, image cluster.Image) cluster.Image {
+	before := j.req.Before
+	if before.Digest == "" || before.Digest == image.Digest {
+		return image
+	}
+	same := false
+	err := j.b.Ensure(ctx, before)
+	if err == nil {
+		same, err = j.b.registry.Equivalent(ctx, before, image)
+	}
+	if err != nil && ctx.Err() == nil {
+		j.b.logger.Warn("an image cannot be compared with the one before, it counts as another", "app", string(j.req.App), "err", err)
+	}
+	if same {
+		return before
+	}
+	return image
 }

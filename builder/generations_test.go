@@ -15,6 +15,8 @@ import (
 
 	"github.com/docker/docker/api/types/versions"
 
+	"paas/builder/registry"
+	"paas/builder/registry/registrytest"
 	"paas/cluster"
 )
 
@@ -60,7 +62,7 @@ var generations = []generation{
 type fakeEngine struct {
 	t        *testing.T
 	now      atomic.Pointer[generation]
-	registry *blobStore
+	registry cluster.RegistryEndpoint
 	pushes   atomic.Int32
 }
 
@@ -84,7 +86,7 @@ func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	fill := func(text, tag, digest string) {
-		_, _ = io.WriteString(w, strings.NewReplacer("REGISTRY", f.registry.endpoint.Address, "TAG", tag, "DIGEST", digest).Replace(text))
+		_, _ = io.WriteString(w, strings.NewReplacer("REGISTRY", f.registry.Address, "TAG", tag, "DIGEST", digest).Replace(text))
 	}
 	switch {
 	case path == "/_ping":
@@ -92,7 +94,7 @@ func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case pushRE.MatchString(path):
 		tag := r.URL.Query().Get("tag")
 		f.pushes.Add(1)
-		fill(g.pushed, tag, f.registry.putTagged(f.t, "apps/blog", tag, "layer").Digest)
+		fill(g.pushed, tag, registrytest.Push(f.t, f.registry, "apps/blog", tag, "layer").Digest)
 	case strings.HasSuffix(path, "/tag"):
 		w.WriteHeader(http.StatusCreated)
 	case strings.HasSuffix(path, "/json"):
@@ -113,7 +115,7 @@ func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fake.registry = b.registry
+	fake.registry = b.Endpoint()
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	fake.now.Store(&generations[0])
@@ -136,8 +138,8 @@ func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 			t.Errorf("Docker %s: the registry does not have %s", generations[i].version, res.Image.Digest)
 		}
 		stored := cluster.Image{Repository: "apps/blog", Digest: res.Image.Digest}
-		kept := ownedImage{ID: configID, Refs: []string{b.registry.endpoint.Address + "/apps/blog:" + strings.TrimPrefix(configID, "sha256:")[:12]}}
-		if !b.keeps(t.Context(), kept, map[imageKey]bool{keyOf(stored): true}) {
+		kept := ownedImage{ID: configID, Refs: []string{b.Endpoint().Address + "/apps/blog:" + strings.TrimPrefix(configID, "sha256:")[:12]}}
+		if !b.keeps(t.Context(), kept, map[registry.Key]bool{registry.KeyOf(stored): true}) {
 			t.Errorf("Docker %s: the engine's image of a release would be removed", generations[i].version)
 		}
 	}
@@ -156,8 +158,10 @@ func TestStaticSiteFollowsAnExchangedEngine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer b.registry.listener.Close()
-	fake.registry = b.registry
+	stopped, cancel := context.WithCancel(t.Context())
+	cancel()
+	defer func() { _ = b.Run(stopped) }() // closes the registry's port
+	fake.registry = b.Endpoint()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "index.html"), []byte("hello"), 0o600); err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/distribution/distribution/v3/configuration"
 	"github.com/distribution/distribution/v3/registry/handlers"
 
 	"paas/cluster"
@@ -100,7 +101,11 @@ func TestDockerStepsAreConfined(t *testing.T) {
 // hostileBase publishes an image with a trigger and takes it from the engine.
 func hostileBase(t *testing.T, trigger string) string {
 	t.Helper()
-	app := handlers.NewApp(t.Context(), registryConfig(t.TempDir(), identity.NewID()))
+	config := &configuration.Configuration{
+		Storage: configuration.Storage{"filesystem": configuration.Parameters{"rootdirectory": t.TempDir()}},
+	}
+	config.HTTP.Secret, config.HTTP.RelativeURLs = identity.NewID(), true
+	app := handlers.NewApp(t.Context(), config)
 	srv := httptest.NewServer(app)
 	t.Cleanup(srv.Close)
 	ref := srv.Listener.Addr().(*net.TCPAddr).String() + "/base:1"

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -36,11 +37,8 @@ func (h *harness) blobBytes(t *testing.T) int64 {
 
 // age makes every image old enough to be dropped.
 func (h *harness) age() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for k := range h.fresh {
-		h.fresh[k] = time.Now().Add(-2 * freshFor)
-	}
+	h.Hold(nil) // Kept expires nothing before the first Hold
+	h.registry.Kept(time.Now().Add(2 * registry.GracePeriod))
 }
 
 func TestDockerRetain(t *testing.T) {
@@ -96,7 +94,7 @@ func TestDockerRetain(t *testing.T) {
 // TestDockerRetainWaits holds a collection while builds push, and the reverse.
 func TestDockerRetainWaits(t *testing.T) {
 	h := newHarness(t, nil)
-	pushed, err := h.registry.beginPush(t.Context())
+	pushed, err := h.registry.BeginPush(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +105,7 @@ func TestDockerRetainWaits(t *testing.T) {
 	}
 	pushed()
 
-	collected, err := h.registry.beginCollection(t.Context())
+	collected, err := h.registry.BeginCollection(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -46,19 +45,6 @@ func namesOf(id cluster.ClusterID) string {
 // stagesRepository names the stages of classic builds, tagged APP.N.
 func stagesRepository(id cluster.ClusterID) string { return namesOf(id) + "stages" }
 
-// siteHidden are files at the root of a tree that describe the app and are no
-// part of the site.
-var siteHidden = []string{detect.ManifestFile, detect.ProcFile, detect.AppJSONFile, "node_modules", "Dockerfile"}
-
-// inSite reports whether a file of the site's folder is to be served.
-func inSite(dir, name string) bool {
-	rel := strings.TrimPrefix(name, dir+"/")
-	if base := path.Base(name); strings.HasPrefix(base, ".") && base != ".well-known" {
-		return false
-	}
-	return dir != "." || !slices.Contains(siteHidden, rel)
-}
-
 // static builds a site: a COPY on the base image.
 func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 	if _, err := j.b.engine.agree(ctx); err != nil {
@@ -94,7 +80,7 @@ func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 // store ask the registry of a name before they look at what they have, and a name
 // without a registry means Docker Hub, which may be behind a firewall that never answers.
 func (b *Builder) staticName(sum string) string {
-	return b.registry.endpoint.Address + "/static:" + sum
+	return b.Endpoint().Address + "/static:" + sum
 }
 
 // staticBase is the name of the base image for the file server in use; "" when no

@@ -1,6 +1,7 @@
-package builder
+package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -33,9 +35,21 @@ import (
 // registryUser is the only one there is.
 const registryUser = "paas"
 
-// blobStore is the embedded OCI registry: blobs on disk, served to the local
-// engine on a loopback port behind a password.
-type blobStore struct {
+// Config configures a Registry.
+type Config struct {
+	// Dir holds the registry's blobs, its address and its password.
+	Dir string
+	// Addr is a loopback host:port. If empty, a free port is chosen once per Dir.
+	Addr string
+	// Sources are the other servers' registries, or nil if there are none.
+	Sources Sources
+	// Logger may be nil.
+	Logger *slog.Logger
+}
+
+// Registry is the embedded OCI registry. It stores blobs on disk and serves them to the local engine on a
+// password-protected loopback port. Its methods may be called concurrently.
+type Registry struct {
 	endpoint cluster.RegistryEndpoint
 	listener net.Listener
 	app      *handlers.App
@@ -43,11 +57,18 @@ type blobStore struct {
 	driver   driver.StorageDriver
 	names    distribution.Namespace
 	contents *contents
-	// fetch gets content from other servers that this host's engine asks for and that
-	// is not here; pulled is told which manifest it asked for. Both are set before run.
-	fetch  func(context.Context, cluster.Content) error
-	pulled func(cluster.Content)
-	logger *slog.Logger
+	sources  Sources
+	logger   *slog.Logger
+
+	flights chan *flight  // copies for Run to start
+	wanting chan struct{} // capacity 1: a held image may be missing
+	told    chan struct{} // closed by the first Hold
+	telling sync.Once     // closes told
+
+	mu     sync.Mutex
+	keep   map[Key]bool      // the argument of the last Hold; nil before the first
+	fresh  map[Key]time.Time // when this process last pushed, copied or served an image
+	flying map[Key]*flight   // copies in progress
 
 	// gate keeps garbage collection and pushes apart: a push holds one part of it
 	// from its first byte to its last, a collection all of it. A blob that no
@@ -60,8 +81,8 @@ type blobStore struct {
 // wholeGate is what a collection takes of the gate.
 const wholeGate = 1 << 20
 
-// beginPush waits for a collection to end; end must be called.
-func (r *blobStore) beginPush(ctx context.Context) (end func(), err error) {
+// BeginPush waits for a collection to end; end must be called.
+func (r *Registry) BeginPush(ctx context.Context) (end func(), err error) {
 	if err := r.gate.Acquire(ctx, 1); err != nil {
 		return nil, fmt.Errorf("wait for the registry: %w", err)
 	}
@@ -72,17 +93,17 @@ func (r *blobStore) beginPush(ctx context.Context) (end func(), err error) {
 	}, nil
 }
 
-// beginCollection waits for pushes to end and keeps new ones waiting until end.
-func (r *blobStore) beginCollection(ctx context.Context) (end func(), err error) {
+// BeginCollection waits for pushes to end and keeps new ones waiting until end.
+func (r *Registry) BeginCollection(ctx context.Context) (end func(), err error) {
 	if err := r.gate.Acquire(ctx, wholeGate); err != nil {
 		return nil, fmt.Errorf("wait for pushes: %w", err)
 	}
 	return func() { r.gate.Release(wholeGate) }, nil
 }
 
-// newRegistry binds the port; nothing is served before run.
-// rotten is told of content that was no more what it had been, and was dropped.
-func newRegistry(dir string, c RegistryConfig, rotten func(cluster.Content, error), logger *slog.Logger) (*blobStore, error) {
+// New opens the registry in c.Dir and binds its port, so that Endpoint is known. Nothing is served before Run.
+func New(c Config) (*Registry, error) {
+	dir, logger := c.Dir, cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open registry: %w", err)
 	}
@@ -94,11 +115,15 @@ func newRegistry(dir string, c RegistryConfig, rotten func(cluster.Content, erro
 	// failed pushes and through serve's 5xx lines.
 	logrus.SetOutput(io.Discard)
 	root := filepath.Join(dir, "blobs")
-	r := &blobStore{logger: logger, gate: semaphore.NewWeighted(wholeGate), contents: newContents(root, rotten),
-		fetch: func(_ context.Context, c cluster.Content) error {
-			return cluster.NotFound("image_content", "%s is not here", c)
-		},
-		pulled: func(cluster.Content) {}}
+	r := &Registry{
+		logger: logger, sources: c.Sources, gate: semaphore.NewWeighted(wholeGate),
+		flights: make(chan *flight), wanting: make(chan struct{}, 1), told: make(chan struct{}),
+		fresh: map[Key]time.Time{}, flying: map[Key]*flight{},
+	}
+	if r.sources == nil {
+		r.sources = noSources{}
+	}
+	r.contents = newContents(root, r.rotten)
 	if r.driver, err = filesystem.FromParameters(map[string]any{"rootdirectory": root}); err != nil {
 		return nil, fmt.Errorf("open registry: %w", err)
 	}
@@ -182,8 +207,25 @@ func keepAddress(path string, ln net.Listener) error {
 	return nil
 }
 
-// run serves until ctx ends.
-func (r *blobStore) run(ctx context.Context) error {
+// Endpoint returns the registry's address and credentials.
+func (r *Registry) Endpoint() cluster.RegistryEndpoint { return r.endpoint }
+
+// Contents returns a handler for GET and HEAD of the registry protocol, by digest. It asks for no password, so the
+// caller must authenticate the hosts that reach it.
+func (r *Registry) Contents() http.Handler { return r.contents }
+
+// Run serves the registry, copies missing images and verifies stored ones, until ctx ends.
+func (r *Registry) Run(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return r.serve(ctx) })
+	g.Go(func() error { r.flyAll(ctx); return nil })
+	g.Go(func() error { r.catchUp(ctx); return nil })
+	g.Go(func() error { r.scrub(ctx); return nil })
+	return g.Wait()
+}
+
+// serve runs the HTTP server until ctx ends.
+func (r *Registry) serve(ctx context.Context) error {
 	srv := &http.Server{
 		Handler: r.handler, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute,
 		ErrorLog: slog.NewLogLogger(r.logger.Handler(), slog.LevelDebug),
@@ -209,7 +251,7 @@ func (r *blobStore) run(ctx context.Context) error {
 
 // forgetUploads removes what pushes left unfinished. It must run before anything
 // is served, or by who holds the gate.
-func (r *blobStore) forgetUploads(ctx context.Context) {
+func (r *Registry) forgetUploads(ctx context.Context) {
 	// A registry that never took a push has no such folder, and PurgeUploads hides
 	// that behind an error of no type.
 	if _, err := r.driver.Stat(ctx, "/docker/registry/v2/repositories"); absent(err) {
@@ -225,7 +267,7 @@ func (r *blobStore) forgetUploads(ctx context.Context) {
 
 // guard asks for the password, lets nobody write but the builder's own pushes,
 // and logs what the library could not do.
-func (r *blobStore) guard(next http.Handler) http.Handler {
+func (r *Registry) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		user, password, _ := req.BasicAuth()
 		if !r.endpoint.Admits(user, password) {
@@ -249,7 +291,7 @@ func (r *blobStore) guard(next http.Handler) http.Handler {
 
 // answer reads content by digest here, and leaves the rest of the protocol to next: tags,
 // and what pushes say.
-func (r *blobStore) answer(w http.ResponseWriter, req *http.Request, next http.Handler) {
+func (r *Registry) answer(w http.ResponseWriter, req *http.Request, next http.Handler) {
 	c, ok := cluster.ParseContent(req.URL.Path)
 	read := req.Method == http.MethodGet || req.Method == http.MethodHead && c.Kind == cluster.ContentManifest
 	switch {
@@ -260,14 +302,14 @@ func (r *blobStore) answer(w http.ResponseWriter, req *http.Request, next http.H
 		unknown(w, c)
 		return
 	case read && r.contents.missing(c):
-		err := r.fetch(req.Context(), c)
+		err := r.pull(req.Context(), c)
 		if err != nil && cluster.KindOf(err) != cluster.KindNotFound {
 			refuse(w, http.StatusServiceUnavailable, "UNAVAILABLE", plain.Line(err.Error()))
 			return
 		}
 	}
 	if c.Kind == cluster.ContentManifest {
-		r.pulled(c)
+		r.Touch(cluster.Image{Repository: c.Repository, Digest: c.Digest})
 	}
 	r.contents.serve(w, req, c)
 }
@@ -287,7 +329,7 @@ func (s *statusRecorder) WriteHeader(status int) {
 func (s *statusRecorder) Unwrap() http.ResponseWriter { return s.ResponseWriter }
 
 // manifests returns a repository's manifests.
-func (r *blobStore) manifests(ctx context.Context, repository string) (distribution.Repository, distribution.ManifestService, error) {
+func (r *Registry) manifests(ctx context.Context, repository string) (distribution.Repository, distribution.ManifestService, error) {
 	named, err := reference.WithName(repository)
 	if err != nil {
 		return nil, nil, fmt.Errorf("open repository %s: %w", repository, err)
@@ -303,8 +345,8 @@ func (r *blobStore) manifests(ctx context.Context, repository string) (distribut
 	return repo, m, nil
 }
 
-// tagged returns the digest of the manifest that a tag names; "" if there is none.
-func (r *blobStore) tagged(ctx context.Context, repository, tag string) (string, error) {
+// Tagged returns the digest of the manifest that a tag names; "" if there is none.
+func (r *Registry) Tagged(ctx context.Context, repository, tag string) (string, error) {
 	repo, _, err := r.manifests(ctx, repository)
 	if err != nil {
 		return "", err
@@ -320,12 +362,12 @@ func (r *blobStore) tagged(ctx context.Context, repository, tag string) (string,
 	return d.Digest.String(), nil
 }
 
-// has reports whether an image's manifest and everything it names is there, by size.
-func (r *blobStore) has(ctx context.Context, image cluster.Image) bool {
+// Has reports whether an image's manifest and everything it names is there, by size.
+func (r *Registry) Has(ctx context.Context, image cluster.Image) bool {
 	return r.complete(ctx, image.Manifest())
 }
 
-func (r *blobStore) complete(ctx context.Context, c cluster.Content) bool {
+func (r *Registry) complete(ctx context.Context, c cluster.Content) bool {
 	if _, ok := cluster.ParseContent(c.Path()); !ok || ctx.Err() != nil {
 		return false
 	}

@@ -1,4 +1,4 @@
-package builder
+package registry
 
 import (
 	"archive/tar"
@@ -20,35 +20,16 @@ import (
 	"paas/cluster"
 )
 
-// orBefore returns the request's image of before if the new one holds the same.
-func (j *job) orBefore(ctx context.Context, image cluster.Image) cluster.Image {
-	before := j.req.Before
-	if before.Digest == "" || before.Digest == image.Digest {
-		return image
-	}
-	same := false
-	err := j.b.Ensure(ctx, before)
-	if err == nil {
-		same, err = j.b.registry.contents.alike(ctx, before, image)
-	}
-	if err != nil && ctx.Err() == nil {
-		j.b.logger.Warn("an image cannot be compared with the one before, it counts as another", "app", string(j.req.App), "err", err)
-	}
-	if same {
-		return before
-	}
-	return image
-}
-
 // imageParts holds the settings and the layers of an image.
 type imageParts struct {
 	settings map[string]any // of its containers
 	layers   []cluster.Content
 }
 
-// alike reports whether two images hold the same: how their containers run, and their files.
+// Equivalent reports whether two images hold the same: how their containers run, and their files.
 // Times do not count, and neither do notes of installing: each build has its own.
-func (s *contents) alike(ctx context.Context, a, b cluster.Image) (bool, error) {
+func (r *Registry) Equivalent(ctx context.Context, a, b cluster.Image) (bool, error) {
+	s := r.contents
 	x, err := s.parts(a.Manifest())
 	if err != nil {
 		return false, err

@@ -1,4 +1,4 @@
-package builder
+package registry
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	"github.com/distribution/distribution/v3"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -22,47 +23,35 @@ const (
 
 // scrub reads what is to be kept, slowly, when the builder has learned what that is
 // and then once a day. What is damaged is dropped by that, and copied again.
-func (b *Builder) scrub(ctx context.Context) {
+func (r *Registry) scrub(ctx context.Context) {
 	select {
-	case <-b.told:
+	case <-r.told:
 	case <-ctx.Done():
 		return
 	}
 	for {
 		again := scrubEvery
-		for _, image := range b.held() {
-			parts := b.registry.parts(image.Manifest())
+		for _, image := range r.held() {
+			parts := r.parts(image.Manifest())
 			if len(parts) == 0 {
 				again = scrubAgain // its manifest is about to be copied, the rest was not read
 			}
 			for _, c := range parts {
 				began := time.Now()
-				_ = b.registry.contents.check(c) // who has to know is told by rotten
-				if !pause(ctx, scrubShare*time.Since(began)) {
+				_ = r.contents.check(c) // who has to know is told by rotten
+				if wait.Sleep(ctx, scrubShare*time.Since(began)) != nil {
 					return
 				}
 			}
 		}
-		if !pause(ctx, again) {
+		if wait.Sleep(ctx, again) != nil {
 			return
 		}
 	}
 }
 
-// pause waits for d; false if ctx ended before.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // parts are a manifest and all that it names.
-func (r *blobStore) parts(c cluster.Content) []cluster.Content {
+func (r *Registry) parts(c cluster.Content) []cluster.Content {
 	data, err := r.contents.read(c)
 	if err != nil {
 		return nil // catchUp is about to fetch it

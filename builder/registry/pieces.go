@@ -1,4 +1,4 @@
-package builder
+package registry
 
 import (
 	"context"
@@ -26,11 +26,11 @@ type Piece struct {
 
 // Read gives take all pieces of an image, its manifest last. What is missing here comes from
 // other servers first: an error of KindNotFound says that none of them has it.
-func (b *Builder) Read(ctx context.Context, image cluster.Image, take func(Piece) error) error {
-	if err := b.Ensure(ctx, image); err != nil {
+func (r *Registry) Read(ctx context.Context, image cluster.Image, take func(Piece) error) error {
+	if err := r.Ensure(ctx, image); err != nil {
 		return err
 	}
-	s := b.registry.contents
+	s := r.contents
 	files, err := s.openImage(image.Manifest()) // open files outlive a collection
 	defer func() {
 		for _, f := range files {
@@ -94,13 +94,13 @@ func (s *contents) openImage(c cluster.Content) (files []openContent, err error)
 	return files, open(c)
 }
 
-// Put adds a piece to the registry of a Builder that does not run; dir is its Config.Dir. Pieces come
+// Put adds a piece to the registry in dir, which must not be running. Pieces come
 // in the order of Read.
 func Put(dir string, p Piece) error {
 	if _, ok := cluster.ParseContent(p.Path()); !ok {
 		return fmt.Errorf("store a piece of an image: %.80q is no digest", p.Digest)
 	}
-	s := &contents{root: filepath.Join(dir, "registry", "blobs")}
+	s := &contents{root: filepath.Join(dir, "blobs")}
 	if p.Body != nil {
 		if err := writeContent(s.file(p.Content), p.Verified(p.Body, p.Size)); err != nil {
 			return fmt.Errorf("store %s: %w", p.Content, err)

@@ -1,11 +1,10 @@
-package builder
+package registry
 
 import (
 	"bytes"
 	"context"
 	"errors"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -15,12 +14,12 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // peers are other servers: what each answers, in the order in which they are asked.
 type peers []http.Handler
 
-// Fetch implements Sources.
 func (p peers) Fetch(_ context.Context, c cluster.Content, take func(io.Reader, int64) error) error {
 	err := error(cluster.NotFound("image_content", "no server has %s", c))
 	for _, h := range p {
@@ -52,27 +51,17 @@ func flipped(b []byte) []byte {
 	return b
 }
 
-// copier is a builder without an engine: its registry and what copies images.
-func copier(t *testing.T, from Sources) *Builder {
+// copier starts a registry that copies images from the given sources.
+func copier(t *testing.T, from Sources) *Registry {
 	t.Helper()
-	b := &Builder{logger: slog.New(slog.DiscardHandler), sources: from, flights: make(chan *flight), wanting: make(chan struct{}, 1), told: make(chan struct{}),
-		fresh: map[imageKey]time.Time{}, flying: map[imageKey]*flight{}}
-	b.registry, _ = openRegistry(t, t.TempDir(), RegistryConfig{})
-	b.registry.contents.rotten = b.rotten
-	b.registry.fetch = b.pull
-	ctx, cancel := context.WithCancel(context.Background())
-	var running sync.WaitGroup
-	running.Go(func() { b.flyAll(ctx) })
-	running.Go(func() { b.catchUp(ctx) })
-	running.Go(func() { b.scrub(ctx) })
-	t.Cleanup(func() { cancel(); running.Wait() })
-	return b
+	r, _ := openRegistry(t, t.TempDir(), Config{Sources: from})
+	return r
 }
 
 func TestEnsureCopiesAnImage(t *testing.T) {
-	origin, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	origin, _ := openRegistry(t, t.TempDir(), Config{})
 	image := origin.put(t, "apps/blog", "layer")
-	lacks, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	lacks, _ := openRegistry(t, t.TempDir(), Config{})
 	for name, from := range map[string]peers{
 		"from one":                 {origin.contents},
 		"not from who lacks it":    {lacks.contents, origin.contents},
@@ -90,11 +79,11 @@ func TestEnsureCopiesAnImage(t *testing.T) {
 				t.Error("the image is not there")
 			}
 			for _, path := range []string{image.Manifest().Path(), "/v2/apps/blog/blobs/" + digestOf([]byte("layer"))} {
-				if resp := b.registry.ask(t, http.MethodGet, path, "", nil); resp.StatusCode != http.StatusOK {
+				if resp := b.ask(t, http.MethodGet, path, "", nil); resp.StatusCode != http.StatusOK {
 					t.Errorf("%s: %s", path, resp.Status)
 				}
 			}
-			if n, err := b.registry.drop(t.Context(), map[imageKey]bool{keyOf(image): true}); n != 0 || err != nil || !b.Has(t.Context(), image) {
+			if n, err := b.Drop(t.Context(), map[Key]bool{KeyOf(image): true}); n != 0 || err != nil || !b.Has(t.Context(), image) {
 				t.Errorf("a collection: %d %v", n, err)
 			}
 		})
@@ -103,7 +92,7 @@ func TestEnsureCopiesAnImage(t *testing.T) {
 
 // TestFalseContentIsNeverStored has no peer that is right.
 func TestFalseContentIsNeverStored(t *testing.T) {
-	origin, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	origin, _ := openRegistry(t, t.TempDir(), Config{})
 	image := origin.put(t, "apps/blog", "layer")
 	layer := digestOf([]byte("layer"))
 	b := copier(t, peers{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -121,14 +110,14 @@ func TestFalseContentIsNeverStored(t *testing.T) {
 		t.Error("the image is said to be there")
 	}
 	for _, path := range []string{image.Manifest().Path(), "/v2/apps/blog/blobs/" + layer} {
-		if resp := b.registry.ask(t, http.MethodHead, path, "", nil); resp.StatusCode == http.StatusOK {
+		if resp := b.ask(t, http.MethodHead, path, "", nil); resp.StatusCode == http.StatusOK {
 			t.Errorf("%s: %s", path, resp.Status)
 		}
 	}
 }
 
 func TestEnsureSharesLayers(t *testing.T) {
-	origin, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	origin, _ := openRegistry(t, t.TempDir(), Config{})
 	a, b := origin.put(t, "apps/a", "shared"), origin.put(t, "apps/b", "shared")
 	var asked atomic.Int32
 	to := copier(t, peers{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -149,7 +138,7 @@ func TestEnsureSharesLayers(t *testing.T) {
 
 // TestEnsureOnceAtATime lets many ask for one image.
 func TestEnsureOnceAtATime(t *testing.T) {
-	origin, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	origin, _ := openRegistry(t, t.TempDir(), Config{})
 	image := origin.put(t, "apps/blog", "layer")
 	var asked atomic.Int32
 	gate := make(chan struct{})
@@ -180,7 +169,7 @@ func TestEnsureOnceAtATime(t *testing.T) {
 
 // TestRotHeals damages every file of an image, one after the other.
 func TestRotHeals(t *testing.T) {
-	origin, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	origin, _ := openRegistry(t, t.TempDir(), Config{})
 	image := origin.put(t, "apps/blog", "layer")
 	b := copier(t, peers{origin.contents})
 	if err := b.Ensure(t.Context(), image); err != nil {
@@ -197,16 +186,16 @@ func TestRotHeals(t *testing.T) {
 			"empty": func(path string) error { return os.Truncate(path, 0) },
 			"gone":  os.Remove,
 		} {
-			if err := damage(b.registry.contents.file(c)); err != nil {
+			if err := damage(b.contents.file(c)); err != nil {
 				t.Fatal(err)
 			}
-			b.registry.contents.checked = map[string]time.Time{} // a minute later
+			b.contents.checked = map[string]time.Time{} // a minute later
 			rec := httptest.NewRecorder()
 			b.Contents().ServeHTTP(rec, httptest.NewRequest(http.MethodGet, c.Path(), nil))
 			if _, err := io.ReadAll(c.Verified(rec.Body, int64(rec.Body.Len()))); rec.Code == http.StatusOK && err != nil {
 				t.Fatalf("%s %s: false bytes are served to another host", name, c)
 			}
-			if resp := b.registry.ask(t, http.MethodGet, c.Path(), "", nil); resp.StatusCode != http.StatusOK {
+			if resp := b.ask(t, http.MethodGet, c.Path(), "", nil); resp.StatusCode != http.StatusOK {
 				t.Errorf("%s %s: the engine is told %s", name, c, resp.Status)
 			}
 			if !b.Has(t.Context(), image) {
@@ -219,7 +208,7 @@ func TestRotHeals(t *testing.T) {
 // TestHeldImagesComeByThemselves says what to keep to a registry that has nothing, while
 // its peer is away at first; and has a layer rot that nobody reads.
 func TestHeldImagesComeByThemselves(t *testing.T) {
-	origin, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	origin, _ := openRegistry(t, t.TempDir(), Config{})
 	one, two := origin.put(t, "apps/a", "one"), origin.put(t, "apps/b", "two")
 	var asked atomic.Int32
 	from := peers{http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -232,32 +221,20 @@ func TestHeldImagesComeByThemselves(t *testing.T) {
 	b := copier(t, from)
 	both := map[cluster.Image]bool{one: true, two: true}
 	b.Hold(both)
-	await(t, "both images", func() bool { return b.Has(t.Context(), one) && b.Has(t.Context(), two) })
+	await.True(t, "both images", func() bool { return b.Has(t.Context(), one) && b.Has(t.Context(), two) })
 
 	again := copier(t, from) // a process later
-	again.registry.contents.root = b.registry.contents.root
+	again.contents.root = b.contents.root
 	blob := cluster.Content{Repository: "apps/a", Digest: digestOf([]byte("one"))}
-	path := again.registry.contents.file(blob)
+	path := again.contents.file(blob)
 	if err := os.WriteFile(path, []byte("0ne"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	again.registry.driver = b.registry.driver
-	again.registry.names = b.registry.names
+	again.driver = b.driver
+	again.names = b.names
 	again.Hold(both)
-	await(t, "the layer is whole", func() bool {
+	await.True(t, "the layer is whole", func() bool {
 		data, err := os.ReadFile(path)
 		return err == nil && string(data) == "one"
 	})
-}
-
-// await waits until cond holds.
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	for !cond() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain: %s", what)
-		}
-		<-time.After(10 * time.Millisecond)
-	}
 }

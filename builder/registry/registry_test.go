@@ -1,13 +1,8 @@
-package builder
+package registry
 
 import (
-	"bytes"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/json"
 	"fmt"
-	"io"
 	"log/slog"
 	"math/rand/v2"
 	"net"
@@ -18,19 +13,23 @@ import (
 	"testing"
 	"time"
 
+	"github.com/opencontainers/go-digest"
+
+	"paas/builder/registry/registrytest"
 	"paas/cluster"
 )
 
 // openRegistry starts a registry; stop ends it and waits.
-func openRegistry(t *testing.T, dir string, c RegistryConfig) (r *blobStore, stop func()) {
+func openRegistry(t *testing.T, dir string, c Config) (r *Registry, stop func()) {
 	t.Helper()
-	r, err := newRegistry(dir, c, func(cluster.Content, error) {}, slog.New(slog.DiscardHandler))
+	c.Dir = dir
+	r, err := New(c)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
-	go func() { done <- r.run(ctx) }()
+	go func() { done <- r.Run(ctx) }()
 	stopped := false
 	stop = func() {
 		if stopped {
@@ -46,80 +45,36 @@ func openRegistry(t *testing.T, dir string, c RegistryConfig) (r *blobStore, sto
 	return r, stop
 }
 
-// ask sends one request, with the password.
-func (r *blobStore) ask(t *testing.T, method, path, contentType string, body []byte) *http.Response {
+// ask sends one authenticated request.
+func (r *Registry) ask(t *testing.T, method, path, contentType string, body []byte) *http.Response {
 	t.Helper()
-	url := path
-	if strings.HasPrefix(path, "/") {
-		url = "http://" + r.endpoint.Address + path
-	}
-	req, err := http.NewRequestWithContext(t.Context(), method, url, bytes.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	req.SetBasicAuth(r.endpoint.Username, r.endpoint.Password.Reveal())
-	req.Header.Set("Content-Type", contentType)
-	resp, err := http.DefaultClient.Do(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, _ = io.Copy(io.Discard, resp.Body)
-	resp.Body.Close()
-	return resp
+	return registrytest.Request(t, r.endpoint, method, path, contentType, body)
 }
 
-func digestOf(b []byte) string {
-	sum := sha256.Sum256(b)
-	return "sha256:" + hex.EncodeToString(sum[:])
-}
-
-// put pushes an image of one layer, as an engine would, and returns its name.
-func (r *blobStore) put(t *testing.T, repository, layer string) cluster.Image {
+// put pushes an image of one layer.
+func (r *Registry) put(t *testing.T, repository, layer string) cluster.Image {
 	t.Helper()
-	return r.putTagged(t, repository, "tag-"+digestOf([]byte(layer))[7:15], layer)
-}
-
-func (r *blobStore) putTagged(t *testing.T, repository, tag, layer string) cluster.Image {
-	t.Helper()
-	end, err := r.beginPush(t.Context())
+	end, err := r.BeginPush(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer end()
-	config := []byte(`{"architecture":"amd64","os":"linux","layer":"` + layer + `"}`)
-	descriptors := make([]map[string]any, 2)
-	for i, blob := range [][]byte{config, []byte(layer)} {
-		start := r.ask(t, http.MethodPost, "/v2/"+repository+"/blobs/uploads/", "", nil)
-		at := start.Header.Get("Location")
-		done := r.ask(t, http.MethodPut, at+"&digest="+digestOf(blob), "application/octet-stream", blob)
-		if done.StatusCode != http.StatusCreated {
-			t.Fatalf("upload: %s", done.Status)
-		}
-		kind := []string{"application/vnd.docker.container.image.v1+json", "application/vnd.docker.image.rootfs.diff.tar.gzip"}[i]
-		descriptors[i] = map[string]any{"mediaType": kind, "size": len(blob), "digest": digestOf(blob)}
-	}
-	const kind = "application/vnd.docker.distribution.manifest.v2+json"
-	manifest, err := json.Marshal(map[string]any{"schemaVersion": 2, "mediaType": kind, "config": descriptors[0], "layers": descriptors[1:]})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if resp := r.ask(t, http.MethodPut, "/v2/"+repository+"/manifests/"+tag, kind, manifest); resp.StatusCode != http.StatusCreated {
-		t.Fatalf("manifest: %s", resp.Status)
-	}
-	return cluster.Image{Repository: repository, Digest: digestOf(manifest)}
+	return registrytest.Push(t, r.endpoint, repository, "tag-"+digestOf([]byte(layer))[7:15], layer)
 }
 
+func digestOf(b []byte) string { return digest.FromBytes(b).String() }
+
 func TestRegistryDrop(t *testing.T) {
-	r, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
-	if n, err := r.drop(t.Context(), nil); n != 0 || err != nil {
+	r, _ := openRegistry(t, t.TempDir(), Config{})
+	if n, err := r.Drop(t.Context(), nil); n != 0 || err != nil {
 		t.Errorf("an empty registry: %d %v", n, err)
 	}
 	a, b, other := r.put(t, "apps/blog", "one"), r.put(t, "apps/blog", "two"), r.put(t, "apps/shop", "one")
 	for range 2 { // the second pass finds nothing to do
-		if _, err := r.drop(t.Context(), map[imageKey]bool{keyOf(b): true}); err != nil {
+		if _, err := r.Drop(t.Context(), map[Key]bool{KeyOf(b): true}); err != nil {
 			t.Fatal(err)
 		}
-		if r.has(t.Context(), a) || r.has(t.Context(), other) || !r.has(t.Context(), b) {
+		if r.Has(t.Context(), a) || r.Has(t.Context(), other) || !r.Has(t.Context(), b) {
 			t.Fatal("wrong images dropped")
 		}
 	}
@@ -131,37 +86,37 @@ func TestRegistryDrop(t *testing.T) {
 	if names, err := r.repositories(t.Context()); err != nil || len(names) != 1 || names[0] != "apps/blog" {
 		t.Errorf("repositories %v %v", names, err)
 	}
-	if again := r.put(t, "apps/shop", "one"); again != other || !r.has(t.Context(), again) {
+	if again := r.put(t, "apps/shop", "one"); again != other || !r.Has(t.Context(), again) {
 		t.Errorf("a dropped image does not come back: %v", again)
 	}
 }
 
 // TestRegistryKeepsSharedLayers drops one of two images with the same layer.
 func TestRegistryKeepsSharedLayers(t *testing.T) {
-	r, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	r, _ := openRegistry(t, t.TempDir(), Config{})
 	a, b := r.put(t, "apps/a", "shared"), r.put(t, "apps/b", "shared")
-	if _, err := r.drop(t.Context(), map[imageKey]bool{keyOf(a): true}); err != nil {
+	if _, err := r.Drop(t.Context(), map[Key]bool{KeyOf(a): true}); err != nil {
 		t.Fatal(err)
 	}
-	if !r.has(t.Context(), a) || r.has(t.Context(), b) {
+	if !r.Has(t.Context(), a) || r.Has(t.Context(), b) {
 		t.Error("wrong image dropped")
 	}
 }
 
 func TestRegistryHasWholeImagesOnly(t *testing.T) {
 	dir := t.TempDir()
-	r, _ := openRegistry(t, dir, RegistryConfig{})
+	r, _ := openRegistry(t, dir, Config{})
 	image := r.put(t, "apps/blog", "layer")
 	layer := strings.TrimPrefix(digestOf([]byte("layer")), "sha256:")
 	path := filepath.Join(dir, "blobs/docker/registry/v2/blobs/sha256", layer[:2], layer, "data")
 	if err := os.Remove(path); err != nil {
 		t.Fatal(err)
 	}
-	if r.has(t.Context(), image) {
+	if r.Has(t.Context(), image) {
 		t.Error("an image without its layer is there")
 	}
 	for _, bad := range []cluster.Image{{}, {Repository: "apps/blog", Digest: "latest"}, {Repository: "../etc", Digest: image.Digest}, {Repository: "apps/none", Digest: image.Digest}} {
-		if r.has(t.Context(), bad) {
+		if r.Has(t.Context(), bad) {
 			t.Errorf("%v is there", bad)
 		}
 	}
@@ -169,7 +124,7 @@ func TestRegistryHasWholeImagesOnly(t *testing.T) {
 
 func TestRegistryGuard(t *testing.T) {
 	dir := t.TempDir()
-	r, _ := openRegistry(t, dir, RegistryConfig{})
+	r, _ := openRegistry(t, dir, Config{})
 	for name, login := range map[string][2]string{"nobody": {}, "wrong password": {registryUser, "x"}, "wrong user": {"root", r.endpoint.Password.Reveal()}} {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+r.endpoint.Address+"/v2/", nil)
 		if err != nil {
@@ -206,11 +161,11 @@ func TestRegistryGuard(t *testing.T) {
 func TestRegistryKeepsAddressAndPassword(t *testing.T) {
 	dir := t.TempDir()
 	// The kernel hands out no port as low as this one, so no other process takes it between two starts.
-	r, stop := openRegistry(t, dir, RegistryConfig{Addr: fmt.Sprintf("127.%d.%d.%d:19445", 1+rand.N(254), rand.N(256), rand.N(256))})
+	r, stop := openRegistry(t, dir, Config{Addr: fmt.Sprintf("127.%d.%d.%d:19445", 1+rand.N(254), rand.N(256), rand.N(256))})
 	image := r.put(t, "apps/blog", "layer")
 	stop()
-	again, stop := openRegistry(t, dir, RegistryConfig{})
-	if again.endpoint != r.endpoint || !again.has(t.Context(), image) {
+	again, stop := openRegistry(t, dir, Config{})
+	if again.endpoint != r.endpoint || !again.Has(t.Context(), image) {
 		t.Errorf("%v, then %v", r.endpoint.Address, again.endpoint.Address)
 	}
 	stop()
@@ -219,7 +174,7 @@ func TestRegistryKeepsAddressAndPassword(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer taken.Close()
-	other, _ := openRegistry(t, dir, RegistryConfig{})
+	other, _ := openRegistry(t, dir, Config{})
 	if other.endpoint.Address == r.endpoint.Address {
 		t.Error("the port is taken")
 	}
@@ -230,20 +185,20 @@ func TestRegistryKeepsAddressAndPassword(t *testing.T) {
 
 func TestRegistryAddress(t *testing.T) {
 	for _, bad := range []string{"0.0.0.0:5000", "5000", "example.com:5000", "[::]:5000", "192.0.2.1:1"} {
-		if _, err := newRegistry(t.TempDir(), RegistryConfig{Addr: bad}, nil, slog.New(slog.DiscardHandler)); cluster.KindOf(err) != cluster.KindInvalid {
+		if _, err := New(Config{Dir: t.TempDir(), Addr: bad}); cluster.KindOf(err) != cluster.KindInvalid {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}
-	r, _ := openRegistry(t, t.TempDir(), RegistryConfig{Addr: "127.0.0.1:0"})
-	if _, err := newRegistry(t.TempDir(), RegistryConfig{Addr: r.endpoint.Address}, nil, slog.New(slog.DiscardHandler)); cluster.KindOf(err) != cluster.KindConflict {
+	r, _ := openRegistry(t, t.TempDir(), Config{Addr: "127.0.0.1:0"})
+	if _, err := New(Config{Dir: t.TempDir(), Addr: r.endpoint.Address}); cluster.KindOf(err) != cluster.KindConflict {
 		t.Errorf("taken: %v", err)
 	}
 }
 
 func TestRegistryForgetsUnfinishedUploads(t *testing.T) {
 	dir := t.TempDir()
-	r, stop := openRegistry(t, dir, RegistryConfig{})
-	end, err := r.beginPush(t.Context())
+	r, stop := openRegistry(t, dir, Config{})
+	end, err := r.BeginPush(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -260,36 +215,36 @@ func TestRegistryForgetsUnfinishedUploads(t *testing.T) {
 	if len(uploads()) != 1 {
 		t.Fatalf("uploads %v", uploads())
 	}
-	openRegistry(t, dir, RegistryConfig{})
+	openRegistry(t, dir, Config{})
 	if len(uploads()) != 0 {
 		t.Errorf("uploads %v", uploads())
 	}
 }
 
 func TestCollectionAndPushesExcludeEachOther(t *testing.T) {
-	r, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
-	endA, err := r.beginPush(t.Context())
+	r, _ := openRegistry(t, t.TempDir(), Config{})
+	endA, err := r.BeginPush(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	endB, err := r.beginPush(t.Context()) // pushes run side by side
+	endB, err := r.BeginPush(t.Context()) // pushes run side by side
 	if err != nil {
 		t.Fatal(err)
 	}
 	soon, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if _, err := r.beginCollection(soon); err == nil {
+	if _, err := r.BeginCollection(soon); err == nil {
 		t.Error("a collection began during a push")
 	}
 	endA()
 	endB()
-	end, err := r.beginCollection(t.Context())
+	end, err := r.BeginCollection(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	soon, cancel = context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if _, err := r.beginPush(soon); err == nil {
+	if _, err := r.BeginPush(soon); err == nil {
 		t.Error("a push began during a collection")
 	}
 	end()
@@ -297,13 +252,13 @@ func TestCollectionAndPushesExcludeEachOther(t *testing.T) {
 
 func TestKeptIncludesFreshImages(t *testing.T) {
 	now := time.Now()
-	b := &Builder{fresh: map[imageKey]time.Time{{"apps/a", "new"}: now.Add(-time.Minute), {"apps/a", "old"}: now.Add(-2 * freshFor)}}
-	if b.kept(now) != nil {
+	b := &Registry{fresh: map[Key]time.Time{{"apps/a", "new"}: now.Add(-time.Minute), {"apps/a", "old"}: now.Add(-2 * GracePeriod)}}
+	if b.Kept(now) != nil {
 		t.Error("something is dropped before anybody said what to keep")
 	}
-	b.keep = map[imageKey]bool{{"apps/b", "kept"}: true}
-	got := b.kept(now)
-	if len(got) != 2 || !got[imageKey{"apps/a", "new"}] || !got[imageKey{"apps/b", "kept"}] || len(b.fresh) != 1 {
+	b.keep = map[Key]bool{{"apps/b", "kept"}: true}
+	got := b.Kept(now)
+	if len(got) != 2 || !got[Key{"apps/a", "new"}] || !got[Key{"apps/b", "kept"}] || len(b.fresh) != 1 {
 		t.Errorf("%v", got)
 	}
 }
@@ -311,7 +266,7 @@ func TestKeptIncludesFreshImages(t *testing.T) {
 // TestAPushSendsWhatOnlyAnotherRepositoryHas: an engine that is told that a blob is
 // there names it in a manifest without sending it.
 func TestAPushSendsWhatOnlyAnotherRepositoryHas(t *testing.T) {
-	r, _ := openRegistry(t, t.TempDir(), RegistryConfig{})
+	r, _ := openRegistry(t, t.TempDir(), Config{})
 	r.put(t, "apps/blog", "one")
 	layer := "/blobs/" + digestOf([]byte("one"))
 	for repository, want := range map[string]int{"apps/blog": http.StatusOK, "apps/shop": http.StatusNotFound} {
@@ -337,5 +292,32 @@ func TestTheRegistrysAddressIsWrittenDown(t *testing.T) {
 		if kept, err := os.ReadFile(path); err != nil || string(kept) != ln.Addr().String() {
 			t.Errorf("%q: the file says %q, %v; the registry listens on %s", configured, kept, err, ln.Addr())
 		}
+	}
+}
+
+// What a push that broke off left is dropped without a restart.
+func TestTrimDropsUnfinishedUploads(t *testing.T) {
+	dir := t.TempDir()
+	r, _ := openRegistry(t, dir, Config{})
+	if err := r.sweep(t.Context()); err != nil {
+		t.Errorf("nothing was ever pushed: %v", err)
+	}
+	end, err := r.BeginPush(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	begun := r.ask(t, http.MethodPost, "/v2/apps/blog/blobs/uploads/", "", nil)
+	r.ask(t, http.MethodPatch, begun.Header.Get("Location"), "application/octet-stream", make([]byte, 1<<20))
+	end()
+	const unfinished = "blobs/docker/registry/v2/repositories/apps/blog/_uploads/*/data"
+	if all, _ := filepath.Glob(filepath.Join(dir, unfinished)); len(all) != 1 {
+		t.Fatalf("before: %v", all)
+	}
+	r.forgetUploads(t.Context())
+	if err := r.sweep(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if all, _ := filepath.Glob(filepath.Join(dir, unfinished)); len(all) != 0 {
+		t.Errorf("after: %v", all)
 	}
 }

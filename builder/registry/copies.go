@@ -1,4 +1,4 @@
-package builder
+package registry
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Sources are the registries of other servers.
@@ -29,7 +30,6 @@ type Sources interface {
 // noSources is a registry alone.
 type noSources struct{}
 
-// Fetch implements Sources.
 func (noSources) Fetch(_ context.Context, c cluster.Content, _ func(io.Reader, int64) error) error {
 	return cluster.NotFound("image_content", "there is no other server that could have %s", c)
 }
@@ -39,7 +39,7 @@ const copyStreams = 4
 
 // copyImage fetches what is missing of an image, and last its manifest: an image that
 // is listed is whole.
-func (r *blobStore) copyImage(ctx context.Context, from Sources, image cluster.Image) error {
+func (r *Registry) copyImage(ctx context.Context, from Sources, image cluster.Image) error {
 	if err := r.gate.Acquire(ctx, 1); err != nil {
 		return fmt.Errorf("wait for the registry: %w", err)
 	}
@@ -48,7 +48,7 @@ func (r *blobStore) copyImage(ctx context.Context, from Sources, image cluster.I
 }
 
 // copyManifest fetches a manifest with all that it names.
-func (r *blobStore) copyManifest(ctx context.Context, from Sources, c cluster.Content) error {
+func (r *Registry) copyManifest(ctx context.Context, from Sources, c cluster.Content) error {
 	data, err := r.contents.read(c)
 	if errors.Is(err, fs.ErrNotExist) {
 		data, err = fetchManifest(ctx, from, c)
@@ -88,7 +88,7 @@ func fetchManifest(ctx context.Context, from Sources, c cluster.Content) (data [
 
 // copyReferences fetches what a manifest names. Of the images in a list only those
 // that the others have: a registry holds one platform's.
-func (r *blobStore) copyReferences(ctx context.Context, from Sources, repository string, refs []v1.Descriptor) error {
+func (r *Registry) copyReferences(ctx context.Context, from Sources, repository string, refs []v1.Descriptor) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(copyStreams)
 	for _, ref := range refs {
@@ -116,7 +116,7 @@ func isManifest(d v1.Descriptor) bool {
 
 // copyBlob fetches a blob unless it is here. size is what its manifest says, -1 if that
 // is not known.
-func (r *blobStore) copyBlob(ctx context.Context, from Sources, c cluster.Content, size int64) error {
+func (r *Registry) copyBlob(ctx context.Context, from Sources, c cluster.Content, size int64) error {
 	if r.contents.whole(c, size) {
 		// It is another repository's, or this one's: layers are shared between apps.
 		return r.driver.PutContent(ctx, layerPath(c), []byte(c.Digest))
@@ -157,19 +157,19 @@ type flight struct {
 }
 
 // Ensure makes sure that the registry holds an image: it fetches what is missing from
-// other servers, and keeps the image for freshFor even if nobody else names it. It
+// other servers, and keeps the image for GracePeriod even if nobody else names it. It
 // works while Run does; when ctx ends the copy goes on.
-func (b *Builder) Ensure(ctx context.Context, image cluster.Image) error {
-	if b.registry.has(ctx, image) {
-		b.touch(image)
+func (r *Registry) Ensure(ctx context.Context, image cluster.Image) error {
+	if r.Has(ctx, image) {
+		r.Touch(image)
 		return nil
 	}
-	f, begun := b.join(image)
+	f, begun := r.join(image)
 	if begun {
 		select {
-		case b.flights <- f:
+		case r.flights <- f:
 		case <-ctx.Done():
-			b.land(f, ctx.Err())
+			r.land(f, ctx.Err())
 		}
 	}
 	select {
@@ -182,67 +182,67 @@ func (b *Builder) Ensure(ctx context.Context, image cluster.Image) error {
 
 // pull fetches what this host's engine asks for: the whole image behind a manifest, a
 // blob that was lost.
-func (b *Builder) pull(ctx context.Context, c cluster.Content) error {
+func (r *Registry) pull(ctx context.Context, c cluster.Content) error {
 	if c.Kind == cluster.ContentManifest {
-		return b.Ensure(ctx, cluster.Image{Repository: c.Repository, Digest: c.Digest})
+		return r.Ensure(ctx, cluster.Image{Repository: c.Repository, Digest: c.Digest})
 	}
-	if err := b.registry.gate.Acquire(ctx, 1); err != nil {
+	if err := r.gate.Acquire(ctx, 1); err != nil {
 		return err
 	}
-	defer b.registry.gate.Release(1)
-	return b.registry.copyBlob(ctx, b.sources, c, -1)
+	defer r.gate.Release(1)
+	return r.copyBlob(ctx, r.sources, c, -1)
 }
 
 // rotten is told what the registry dropped; it is fetched again.
-func (b *Builder) rotten(c cluster.Content, err error) {
-	b.logger.Warn("a damaged part of an image was dropped, it is fetched again from another server", "content", c.String(), "err", err)
-	b.want()
+func (r *Registry) rotten(c cluster.Content, err error) {
+	r.logger.Warn("a damaged part of an image was dropped, it is fetched again from another server", "content", c.String(), "err", err)
+	wait.Notify(r.wanting)
 }
 
 // join returns the image's flight, and whether it has to be begun.
-func (b *Builder) join(image cluster.Image) (f *flight, begun bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	key := keyOf(image)
-	if f := b.flying[key]; f != nil {
+func (r *Registry) join(image cluster.Image) (f *flight, begun bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	key := KeyOf(image)
+	if f := r.flying[key]; f != nil {
 		return f, false
 	}
 	f = &flight{image: image, done: make(chan struct{})}
-	b.flying[key] = f
+	r.flying[key] = f
 	return f, true
 }
 
 // land ends a flight.
-func (b *Builder) land(f *flight, err error) {
-	b.mu.Lock()
-	delete(b.flying, keyOf(f.image))
-	b.mu.Unlock()
+func (r *Registry) land(f *flight, err error) {
+	r.mu.Lock()
+	delete(r.flying, KeyOf(f.image))
+	r.mu.Unlock()
 	f.err = err
 	close(f.done)
 }
 
-// touch keeps an image for a while.
-func (b *Builder) touch(image cluster.Image) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.fresh[keyOf(image)] = time.Now()
+// Touch keeps an image for a while.
+func (r *Registry) Touch(image cluster.Image) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.fresh[KeyOf(image)] = time.Now()
 }
 
 // flyAll runs flights until ctx ends.
-func (b *Builder) flyAll(ctx context.Context) {
+func (r *Registry) flyAll(ctx context.Context) {
 	var g errgroup.Group
 	defer func() { _ = g.Wait() }() // they say it to who waits for them
 	for {
 		select {
-		case f := <-b.flights:
+		case f := <-r.flights:
 			g.Go(func() error {
-				b.touch(f.image) // a collection may come before its first byte
-				err := b.registry.copyImage(ctx, b.sources, f.image)
+				r.Touch(f.image) // a collection may come before its first byte
+				err := r.copyImage(ctx, r.sources, f.image)
 				if err == nil {
-					b.touch(f.image)
-					b.logger.Info("image copied", "repository", f.image.Repository, "digest", f.image.Digest)
+					r.Touch(f.image)
+					r.logger.Info("image copied", "repository", f.image.Repository, "digest", f.image.Digest)
 				}
-				b.land(f, err)
+				r.land(f, err)
 				return nil
 			})
 		case <-ctx.Done():
@@ -255,27 +255,28 @@ const (
 	// catchUps is how many images are copied at once that nobody waits for.
 	catchUps = 2
 	// catchUpFirst is the first pause after images could not be copied; it doubles up to
-	// retryMost.
+	// catchUpMost.
 	catchUpFirst = time.Second
+	catchUpMost  = 5 * time.Minute
 )
 
 // catchUp copies what is to be kept and is not here, whenever that may have changed.
-func (b *Builder) catchUp(ctx context.Context) {
-	wait, warned := catchUpFirst, false
+func (r *Registry) catchUp(ctx context.Context) {
+	delay, warned := catchUpFirst, false
 	for {
 		again := time.Hour
-		if err := b.fill(ctx); err != nil && ctx.Err() == nil {
+		if err := r.fill(ctx); err != nil && ctx.Err() == nil {
 			if !warned {
-				b.logger.Warn("images of releases are missing here, trying again", "err", err)
+				r.logger.Warn("images of releases are missing here, trying again", "err", err)
 			}
-			again, warned = wait, true
-			wait = min(2*wait, retryMost)
+			again, warned = delay, true
+			delay = min(2*delay, catchUpMost)
 		} else {
-			wait, warned = catchUpFirst, false
+			delay, warned = catchUpFirst, false
 		}
 		t := time.NewTimer(again)
 		select {
-		case <-b.wanting:
+		case <-r.wanting:
 		case <-t.C:
 		case <-ctx.Done():
 			t.Stop()
@@ -286,14 +287,14 @@ func (b *Builder) catchUp(ctx context.Context) {
 }
 
 // fill copies every image to be kept that is not here.
-func (b *Builder) fill(ctx context.Context) error {
-	images := b.lacking(ctx)
+func (r *Registry) fill(ctx context.Context) error {
+	images := r.lacking(ctx)
 	errs := make([]error, len(images))
 	var g errgroup.Group
 	g.SetLimit(catchUps)
 	for i, image := range images {
 		g.Go(func() error {
-			if err := b.Ensure(ctx, image); err != nil {
+			if err := r.Ensure(ctx, image); err != nil {
 				errs[i] = fmt.Errorf("image %s@%.19s: %w", image.Repository, image.Digest, err)
 			}
 			return nil // the others are copied all the same
@@ -303,30 +304,22 @@ func (b *Builder) fill(ctx context.Context) error {
 }
 
 // lacking are the images to be kept that are not here.
-func (b *Builder) lacking(ctx context.Context) []cluster.Image {
-	return slices.DeleteFunc(b.held(), func(i cluster.Image) bool { return b.registry.has(ctx, i) })
+func (r *Registry) lacking(ctx context.Context) []cluster.Image {
+	return slices.DeleteFunc(r.held(), func(i cluster.Image) bool { return r.Has(ctx, i) })
 }
 
 // held are the images to be kept, in a fixed order.
-func (b *Builder) held() []cluster.Image {
-	b.mu.Lock()
-	defer b.mu.Unlock()
+func (r *Registry) held() []cluster.Image {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	var all []cluster.Image
-	for k := range b.keep {
-		if k.repository != "" { // one that only some engine has
-			all = append(all, cluster.Image{Repository: k.repository, Digest: k.digest})
+	for k := range r.keep {
+		if k.Repository != "" { // one that only some engine has
+			all = append(all, cluster.Image{Repository: k.Repository, Digest: k.Digest})
 		}
 	}
 	slices.SortFunc(all, func(x, y cluster.Image) int {
 		return strings.Compare(x.Repository+x.Digest, y.Repository+y.Digest)
 	})
 	return all
-}
-
-// want wakes catchUp.
-func (b *Builder) want() {
-	select {
-	case b.wanting <- struct{}{}:
-	default: // it will look anyway
-	}
 }
