@@ -13,6 +13,7 @@ import (
 	"paas/builder/detect"
 	"paas/builder/plain"
 	"paas/builder/recipe"
+	"paas/builder/source"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -56,8 +57,8 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 	if errors.As(err, &ended) {
 		return nil, j.buildFailed(ended)
 	}
-	if outOfSpace(err) {
-		return nil, diskFull("cannot build", err)
+	if source.OutOfSpace(err) {
+		return nil, source.DiskFull("cannot build", err)
 	}
 	return nil, err
 }
@@ -112,7 +113,7 @@ func (j *job) warn(text string) {
 // buildFailed tells the pusher, who may have lost the lines above, and the log.
 func (j *job) buildFailed(e *engineError) error {
 	if engineOutOfSpace(e) {
-		return diskFull("cannot build", e)
+		return source.DiskFull("cannot build", e)
 	}
 	reason := plain.Line(strings.ReplaceAll(plainBuildError(e.text), "\n", "; "))
 	j.out.lineOnce(" !     ", reason)
@@ -226,22 +227,22 @@ func (j *job) ownDockerfile(ctx context.Context, root *os.Root) (*Result, error)
 // contextOf lists what a tree's own Dockerfile gets. apart is its text if .dockerignore
 // keeps it out of the context. The classic builder needs it there, with .dockerignore, and
 // takes both out by itself.
-func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *tree, apart []byte, err error) {
+func (j *job) contextOf(ctx context.Context, root *os.Root, text []byte) (t *source.Context, apart []byte, err error) {
 	kind, err := j.b.engine.best(ctx, j.b.config.Engine, j.b.config.Network)
 	if err != nil {
 		return nil, nil, err
 	}
-	spec := treeSpec{dir: ".", dockerfile: j.found.Dockerfile}
+	spec := source.Spec{Dir: ".", Dockerfile: j.found.Dockerfile}
 	if kind == EngineBuildKit {
-		if t, err = listTree(ctx, root, spec, j.b.config.Limits); err != nil || !t.lacks(j.found.Dockerfile) {
+		if t, err = source.List(ctx, root, spec, j.b.config.Limits.Source); err != nil || !t.Lacks(j.found.Dockerfile) {
 			return t, nil, err
 		}
-		if t.syncable() {
+		if t.Syncable() {
 			return t, text, nil
 		}
 	}
-	spec.keep = []string{j.found.Dockerfile, dockerIgnoreFile}
-	t, err = listTree(ctx, root, spec, j.b.config.Limits)
+	spec.Keep = []string{j.found.Dockerfile, source.DockerIgnoreFile}
+	t, err = source.List(ctx, root, spec, j.b.config.Limits.Source)
 	return t, nil, err
 }
 
@@ -250,7 +251,7 @@ func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) 
 	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
 	s.stages = stagesRepository(j.b.config.Cluster) + ":" + string(j.req.Key) + "."
 	s.anew = !j.req.Renew.IsZero()
-	j.step("Building (%s in %s)", plain.Bytes(s.context.bytes), count(len(s.context.files), "file"))
+	j.step("Building (%s in %s)", plain.Bytes(s.context.Bytes()), count(s.context.Len(), "file"))
 	defer j.untag(ctx, s.tag)
 	id, err := j.build(ctx, began, s)
 	if err != nil {
@@ -304,7 +305,7 @@ func (j *job) build(ctx context.Context, began time.Time, s buildSpec) (string, 
 
 func (j *job) buildWith(ctx context.Context, kind Engine, s buildSpec) (string, error) {
 	if s.text != nil {
-		s.context.extra[s.dockerfile] = []byte(s.text(kind))
+		s.context.Add(s.dockerfile, []byte(s.text(kind)))
 	}
 	if kind == EngineClassic {
 		return j.b.engine.classic(ctx, s, j.out)

@@ -13,6 +13,7 @@ import (
 	"github.com/moby/buildkit/session"
 	"golang.org/x/sync/errgroup"
 
+	"paas/builder/source"
 	"paas/identity"
 )
 
@@ -36,7 +37,7 @@ type buildSpec struct {
 	configVersion string
 	limits        Limits
 	parent        string // control group of the classic builder's containers, "" for the engine's own
-	context       *tree
+	context       *source.Context
 	// sent is called by other goroutines when the engine has the whole context, and may be
 	// before that.
 	sent func()
@@ -66,7 +67,7 @@ func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string
 	}
 	sess.Allow(s.config.secrets())
 	if s.apart != nil {
-		sess.Allow(synced(s.context, s.apart, s.sent))
+		sess.Allow(s.context.SyncProvider(s.apart, s.sent))
 	}
 	a := e.agreed.Load()
 	dial, closeDialer, err := a.sessionDialer()
@@ -114,12 +115,12 @@ func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string
 // upload sends the context for the build of that ID.
 func (e *engine) upload(ctx context.Context, s buildSpec, id string) error {
 	r, w := io.Pipe()
-	defer r.Close() // ends writeTo when the engine does not read on
+	defer r.Close() // ends WriteTar when the engine does not read on
 	var written error
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		written = s.context.writeTo(ctx, w)
+		written = s.context.WriteTar(ctx, w)
 		_ = w.CloseWithError(written) // never fails
 	}()
 	resp, err := e.client().ImageBuild(ctx, r, build.ImageBuildOptions{
@@ -129,7 +130,7 @@ func (e *engine) upload(ctx context.Context, s buildSpec, id string) error {
 		_, err = io.Copy(io.Discard, resp.Body)
 		err = errors.Join(err, resp.Body.Close())
 	}
-	_ = r.Close() // never fails; writeTo must end before its error is read
+	_ = r.Close() // never fails; WriteTar must end before its error is read
 	<-done
 	if written != nil && !errors.Is(written, io.ErrClosedPipe) {
 		return written
@@ -143,7 +144,7 @@ func (e *engine) solve(ctx context.Context, s buildSpec, id, sessionID string, o
 	o.BuildArgs[cacheSpaceArg], o.BuildArgs[configVersionArg] = &s.caches, &s.configVersion
 	o.Version, o.SessionID, o.RemoteContext = build.BuilderBuildKit, sessionID, "upload-request"
 	if s.apart != nil {
-		o.RemoteContext, o.Dockerfile = "client-session", apartName
+		o.RemoteContext, o.Dockerfile = "client-session", source.SyncedDockerfile
 	}
 	if o.NetworkMode == "bridge" {
 		o.NetworkMode = "default"

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"time"
@@ -14,6 +15,7 @@ import (
 
 	"paas/builder/detect"
 	"paas/builder/recipe"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
@@ -39,15 +41,16 @@ func (j *job) buildpacks(ctx context.Context, root *os.Root) (*Result, error) {
 		j.warn("project.toml chooses neither buildpacks nor variables here: the builder's own order counts, and [build] args in paas.toml sets variables")
 	}
 	began := time.Now()
-	t, err := listTree(ctx, root, treeSpec{
-		dir: ".", under: recipe.BuildpacksSource, extra: recipe.BuildpacksFiles(run), skip: func(name string) bool { return name == ".git" },
-	}, j.b.config.Limits)
+	t, err := source.List(ctx, root, source.Spec{
+		Dir: ".", Under: recipe.BuildpacksSource, Extra: recipe.BuildpacksFiles(run),
+		Skip: func(name string) bool { return name == ".git" },
+	}, j.b.config.Limits.Source)
 	if err != nil {
 		return nil, err
 	}
-	config := slices.DeleteFunc(sortedKeys(j.req.Config), func(name string) bool { return name == configSecret })
+	config := slices.DeleteFunc(slices.Sorted(maps.Keys(j.req.Config)), func(name string) bool { return name == configSecret })
 	text := func(e Engine) string {
-		return packs.Dockerfile(recipe.Options{Classic: e == EngineClassic}, config, sortedKeys(settings.Args))
+		return packs.Dockerfile(recipe.Options{Classic: e == EngineClassic}, config, slices.Sorted(maps.Keys(settings.Args)))
 	}
 	result, err := j.buildAndFinish(ctx, began, buildSpec{context: t, dockerfile: generatedName, args: settings.Args, text: text})
 	if ended, ok := errors.AsType[*engineError](err); ok && undetectedRE().MatchString(ended.text) {

@@ -30,7 +30,7 @@ func (e *engine) classic(ctx context.Context, s buildSpec, out *output) (string,
 	var written error
 	go func() {
 		defer close(done)
-		written = s.context.writeTo(ctx, w)
+		written = s.context.WriteTar(ctx, w)
 		if written == nil {
 			s.sent()
 		}
@@ -38,7 +38,7 @@ func (e *engine) classic(ctx context.Context, s buildSpec, out *output) (string,
 	}()
 	image, stages, err := e.classicBuild(ctx, s, r, out)
 	e.nameStages(ctx, s.stages, stages)
-	_ = r.Close() // never fails; ends writeTo when the engine does not read on
+	_ = r.Close() // never fails; ends WriteTar when the engine does not read on
 	<-done
 	if written != nil && err != nil && !errors.Is(written, io.ErrClosedPipe) {
 		return "", written

@@ -5,11 +5,12 @@ import (
 	"syscall"
 	"testing"
 
+	"paas/builder/source"
 	"paas/cluster"
 )
 
 func TestFullDiskIsTheHosts(t *testing.T) {
-	if err := diskFull("cannot unpack", fmt.Errorf("write: %w", syscall.ENOSPC)); cluster.KindOf(err) != cluster.KindUnplaceable {
+	if err := source.DiskFull("cannot unpack", fmt.Errorf("write: %w", syscall.ENOSPC)); cluster.KindOf(err) != cluster.KindUnplaceable {
 		t.Errorf("%v", err)
 	}
 	for text, want := range map[string]bool{

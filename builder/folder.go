@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"paas/builder/detect"
+	"paas/builder/source"
 )
 
 // openFolder opens the folder of the source tree that the app lies in. Nothing outside
@@ -23,7 +24,7 @@ func (j *job) openFolder(ctx context.Context) (*os.Root, error) {
 	if dir != "." {
 		j.step("The app lies in folder %s", dir)
 	}
-	missing, err := unfetched(ctx, tree.FS(), dir)
+	missing, err := source.Unfetched(ctx, tree.FS(), dir)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/builder/recipe"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
@@ -54,10 +55,10 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	}
 	j.showDockerfile(text(kind))
 	began := time.Now()
-	t, err := listTree(ctx, root, treeSpec{
-		dir: ".", extra: map[string][]byte{},
-		skip: func(name string) bool { return name == ".git" || name == generatedName },
-	}, j.b.config.Limits)
+	t, err := source.List(ctx, root, source.Spec{
+		Dir:  ".",
+		Skip: func(name string) bool { return name == ".git" || name == generatedName },
+	}, j.b.config.Limits.Source)
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"paas/builder/detect"
 	"paas/builder/recipe"
 	"paas/builder/site"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
@@ -56,22 +56,22 @@ func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
 	}
 	began := time.Now()
 	dir := j.found.Dir
-	t, err := listTree(ctx, root, treeSpec{
-		dir: dir, under: siteFolder, extra: map[string][]byte{},
-		skip: func(name string) bool { return !inSite(dir, name) },
-	}, j.b.config.Limits)
+	t, err := source.List(ctx, root, source.Spec{
+		Dir: dir, Under: siteFolder,
+		Skip: func(name string) bool { return !source.InSite(dir, name) },
+	}, j.b.config.Limits.Source)
 	if err != nil {
 		return nil, err
 	}
-	if len(t.files) == 0 {
+	if t.Len() == 0 {
 		return nil, detect.Failed("static", "there is no file to serve").Because("folder %s is empty", dir)
 	}
-	toFinish := func(f treeFile) bool {
-		return site.Finishes(strings.TrimPrefix(t.nameOf(f), siteFolder+"/"), f.info.Size())
+	toFinish := func(name string, size int64) bool {
+		return site.Finishes(strings.TrimPrefix(name, siteFolder+"/"), size)
 	}
-	text := recipe.Site(siteFolder, j.settings.Manifest.Build, recipe.Options{SiteServer: base, Finished: !slices.ContainsFunc(t.files, toFinish)})
+	text := recipe.Site(siteFolder, j.settings.Manifest.Build, recipe.Options{SiteServer: base, Finished: !t.Contains(toFinish)})
 	j.out.indented(text)
-	t.extra[generatedName] = []byte(text)
+	t.Add(generatedName, []byte(text))
 	return j.buildAndFinish(ctx, began, buildSpec{context: t, dockerfile: generatedName})
 }
 
@@ -122,14 +122,11 @@ func (j *job) buildBase(ctx context.Context, binary, tag string) error {
 		return fmt.Errorf("read the file server of static sites: %w", err)
 	}
 	defer root.Close()
-	info, err := root.Stat(filepath.Base(binary))
+	t, err := source.SingleFile(root, filepath.Base(binary), "paas")
 	if err != nil {
 		return fmt.Errorf("read the file server of static sites: %w", err)
 	}
-	t := &tree{
-		root: root, dir: ".", extra: map[string][]byte{"Dockerfile": []byte(staticBaseText)},
-		files: []treeFile{{name: filepath.Base(binary), as: "paas", info: info}},
-	}
+	t.Add("Dockerfile", []byte(staticBaseText))
 	phases := j.phases
 	j.phases = map[string]time.Duration{} // the base is no part of the deploy's own times
 	_, err = j.build(ctx, time.Now(), buildSpec{

@@ -13,9 +13,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/builder"
 	"paas/builder/detect"
 	"paas/builder/recipe"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
@@ -69,11 +69,11 @@ func copySource(ctx context.Context, dir, to string) error {
 	r, w := io.Pipe()
 	archived := make(chan error, 1) // sent once
 	go func() {
-		err := builder.Archive(ctx, dir, w)
+		err := source.Archive(ctx, dir, w)
 		w.CloseWithError(err)
 		archived <- err
 	}()
-	err := builder.Unpack(ctx, r, to, builder.Limits{})
+	err := source.Unpack(ctx, r, to, source.Limits{})
 	_ = r.Close() // ends an archive that was refused
 	if bad := <-archived; bad != nil && !errors.Is(bad, io.ErrClosedPipe) {
 		return bad

@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder"
+	"paas/builder/source"
 	"paas/cluster"
 )
 
@@ -107,19 +107,19 @@ func (d *rollout) leave() leaving {
 
 // upload sends the tree while it is read.
 func (d *rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
-	source := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder, Fresh: d.Bool("fresh")}
+	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder, Fresh: d.Bool("fresh")}
 	if hash, dirty := gitHead(ctx, tree.dir); hash != "" && !dirty {
-		source.Commit = hash
+		request.Commit = hash
 	}
 	r, w := io.Pipe()
 	archived := make(chan error, 1) // sent once
 	go func() {
-		err := builder.Archive(ctx, tree.dir, w)
+		err := source.Archive(ctx, tree.dir, w)
 		w.CloseWithError(err)
 		archived <- err
 	}()
-	source.Archive = r
-	res, err := d.client.DeploySource(ctx, d.app, source, report)
+	request.Archive = r
+	res, err := d.client.DeploySource(ctx, d.app, request, report)
 	_ = r.Close() // an upload that was refused is not read to its end
 	if bad := <-archived; bad != nil && cluster.KindOf(bad) == cluster.KindBuildFailed {
 		return res, bad // why the server saw the upload break off

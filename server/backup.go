@@ -13,7 +13,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/api"
-	"paas/builder"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/git"
@@ -175,7 +175,7 @@ func (a *saver) write(ctx context.Context, out partWriter, st *cluster.State, im
 	}
 	known := map[string]bool{}
 	for _, image := range images {
-		err := a.images.Read(ctx, image, func(p builder.Piece) error {
+		err := a.images.Read(ctx, image, func(p registry.Piece) error {
 			h := partHead{Kind: partImage, Content: p.Content, Size: p.Size, Known: known[p.Digest]}
 			if h.Known {
 				return out.write(h, nil)

@@ -14,7 +14,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/api"
-	"paas/builder"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/statebackup"
@@ -223,7 +223,7 @@ func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Write
 // addImages adds all images that it can, and returns the first failure. One that no server has cannot serve, either.
 func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
 	for _, image := range servingImages(st) {
-		err := s.images.Read(ctx, image, func(p builder.Piece) error {
+		err := s.images.Read(ctx, image, func(p registry.Piece) error {
 			return addPart(ctx, w, partHead{Kind: partImage, Content: p.Content, Size: p.Size}, p.Digest, func(to io.Writer) error {
 				_, err := io.Copy(to, p.Body)
 				return err

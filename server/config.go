@@ -15,6 +15,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/builder"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/issuance"
 	"paas/telemetry"
@@ -100,7 +101,7 @@ type ImageStore interface {
 	// Ensure copies an image, if it is missing, and waits for it.
 	Ensure(ctx context.Context, image cluster.Image) error
 	// Read gives take all pieces of an image, its manifest last.
-	Read(ctx context.Context, image cluster.Image, take func(builder.Piece) error) error
+	Read(ctx context.Context, image cluster.Image, take func(registry.Piece) error) error
 	// Contents serves other hosts.
 	Contents() http.Handler
 }

@@ -13,6 +13,7 @@ import (
 
 	"paas/api"
 	"paas/builder"
+	"paas/builder/source"
 	"paas/cluster"
 	"paas/services"
 	"paas/store/command"
@@ -93,7 +94,7 @@ func (d *deployer) DeploySource(ctx context.Context, app cluster.AppName, in api
 	}
 	return d.deploy(ctx, newReport(send), job{app: app, commit: in.Commit, description: plain(in.Description), canary: in.Canary, appFolder: in.AppFolder, renew: renewal(in.Fresh),
 		unpack: func(ctx context.Context, dir string) error {
-			return builder.Unpack(ctx, in.Archive, dir, builder.Limits{})
+			return source.Unpack(ctx, in.Archive, dir, source.Limits{})
 		}})
 }
 

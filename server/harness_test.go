@@ -26,6 +26,7 @@ import (
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/builder/detect"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
@@ -383,7 +384,7 @@ func (s *stubImages) Hold(map[cluster.Image]bool) {}
 
 func (s *stubImages) Ensure(context.Context, cluster.Image) error { return nil }
 
-func (s *stubImages) Read(context.Context, cluster.Image, func(builder.Piece) error) error {
+func (s *stubImages) Read(context.Context, cluster.Image, func(registry.Piece) error) error {
 	return nil
 }
 

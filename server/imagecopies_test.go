@@ -15,6 +15,7 @@ import (
 
 	"paas/api"
 	"paas/builder"
+	"paas/builder/registry"
 	"paas/cluster"
 )
 
@@ -29,7 +30,7 @@ type realImages struct {
 // made is content by digest.
 type made struct {
 	bytes  map[string][]byte
-	others builder.Sources
+	others registry.Sources
 }
 
 // realRegistry is for stubImages.real.

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"paas/api"
-	"paas/builder"
+	"paas/builder/source"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/git"
@@ -283,7 +283,7 @@ func (g *gitServer) unpackCommit(ctx context.Context, repo, commit string, env [
 		defer close(done)
 		w.CloseWithError(g.repos.Archive(ctx, repo, commit, env, w)) // nil is the end of the archive
 	}()
-	err := builder.Unpack(ctx, r, dir, builder.Limits{})
+	err := source.Unpack(ctx, r, dir, source.Limits{})
 	r.CloseWithError(io.ErrClosedPipe) // frees the writer if Unpack gave up
 	cancel(nil)
 	<-done

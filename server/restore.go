@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/builder"
+	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/git"
@@ -205,7 +206,7 @@ func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error)
 		case partGit:
 			return b.restoreRepository(ctx, repos, h, body)
 		case partImage:
-			p := builder.Piece{Content: h.Content, Size: h.Size, Body: body}
+			p := registry.Piece{Content: h.Content, Size: h.Size, Body: body}
 			if h.Known {
 				p.Body = nil
 			}

@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"archive/tar"
@@ -48,8 +48,8 @@ func Unpack(ctx context.Context, r io.Reader, dir string, l Limits) error {
 		if err != nil {
 			return badArchive("%s", err).Wrap(err)
 		}
-		if err := u.entry(ctx, h, in); outOfSpace(err) {
-			return diskFull("cannot unpack the source", err)
+		if err := u.entry(ctx, h, in); OutOfSpace(err) {
+			return DiskFull("cannot unpack the source", err)
 		} else if err != nil {
 			return err
 		}
@@ -164,7 +164,7 @@ func (u *unpacker) folder(name string) error {
 
 // unmade tells a disk without room from a name that cannot be.
 func (u *unpacker) unmade(name string, err error) error {
-	if outOfSpace(err) {
+	if OutOfSpace(err) {
 		return fmt.Errorf("unpack %s: %w", plain.Quote(name), err)
 	}
 	return badArchive("%s cannot be made", plain.Quote(name)).Wrap(err)

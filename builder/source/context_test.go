@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"archive/tar"
@@ -61,14 +61,14 @@ func names(t testing.TB, r io.Reader) []string {
 }
 
 // packed lists and writes a tree.
-func packed(t *testing.T, root *os.Root, spec treeSpec) []string {
+func packed(t *testing.T, root *os.Root, spec Spec) []string {
 	t.Helper()
-	tr, err := listTree(t.Context(), root, spec, Limits{}.withDefaults())
+	tr, err := List(t.Context(), root, spec, Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	if err := tr.writeTo(t.Context(), &b); err != nil {
+	if err := tr.WriteTar(t.Context(), &b); err != nil {
 		t.Fatal(err)
 	}
 	all := names(t, &b)
@@ -89,8 +89,8 @@ func TestASiteLeavesOutWhatDockerignoreNames(t *testing.T) {
 		"web\n**/*.map\n!web/out/in/a.map\n":  {"site/index.html", "site/in/", "site/in/a.map"},
 		"*\n!web\n":                           {"site/a.map", "site/index.html", "site/in/", "site/in/a.map"},
 	} {
-		root := folder(t, map[string]string{dockerIgnoreFile: ignore, "web/out/index.html": "", "web/out/a.map": "", "web/out/in/a.map": "", "secret.txt": ""})
-		got := packed(t, root, treeSpec{dir: "web/out", under: "site"})
+		root := folder(t, map[string]string{DockerIgnoreFile: ignore, "web/out/index.html": "", "web/out/a.map": "", "web/out/in/a.map": "", "secret.txt": ""})
+		got := packed(t, root, Spec{Dir: "web/out", Under: "site"})
 		slices.Sort(got)
 		slices.Sort(want)
 		if diff := cmp.Diff(want, got); diff != "" {
@@ -104,7 +104,7 @@ func TestContext(t *testing.T) {
 		"Dockerfile": "", "a.txt": "", "log/x.log": "", "log/keep.log": "", "node_modules/m/x.js": "", "src/.env": "", "src/main.go": "",
 		".dockerignore": "# nothing of\nnode_modules\n**/.env\nlog/*\n!log/keep.log\nDockerfile\n",
 	})
-	got := packed(t, root, treeSpec{dir: ".", keep: []string{"Dockerfile", dockerIgnoreFile}, extra: map[string][]byte{".paas.Dockerfile": []byte("FROM x")}})
+	got := packed(t, root, Spec{Dir: ".", Keep: []string{"Dockerfile", DockerIgnoreFile}, Extra: map[string][]byte{".paas.Dockerfile": []byte("FROM x")}})
 	want := []string{".dockerignore", "Dockerfile", "a.txt", "log/", "log/keep.log", "src/", "src/main.go", ".paas.Dockerfile"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -114,18 +114,18 @@ func TestContext(t *testing.T) {
 // TestContextOfADockerfileWithItsOwnIgnoreFile: it goes before the tree's, as in BuildKit.
 func TestContextOfADockerfileWithItsOwnIgnoreFile(t *testing.T) {
 	root := folder(t, map[string]string{"deploy/web": "", "deploy/web.dockerignore": "docs\ndeploy\n", ".dockerignore": "*", "docs/a": "", "main.go": ""})
-	got := packed(t, root, treeSpec{dir: ".", dockerfile: "deploy/web", keep: []string{"deploy/web"}})
+	got := packed(t, root, Spec{Dir: ".", Dockerfile: "deploy/web", Keep: []string{"deploy/web"}})
 	if diff := cmp.Diff([]string{".dockerignore", "deploy/web", "main.go"}, got); diff != "" {
 		t.Error(diff)
 	}
-	got = packed(t, root, treeSpec{dir: ".", dockerfile: "Dockerfile"})
+	got = packed(t, root, Spec{Dir: ".", Dockerfile: "Dockerfile"})
 	if len(got) != 0 {
 		t.Errorf("without one of its own: %q", got)
 	}
 	if err := root.WriteFile("deploy/web.dockerignore", []byte("[a-"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := listTree(t.Context(), root, treeSpec{dir: ".", dockerfile: "deploy/web"}, Limits{}.withDefaults()); err == nil || !strings.Contains(err.Error(), "deploy/web.dockerignore") {
+	if _, err := List(t.Context(), root, Spec{Dir: ".", Dockerfile: "deploy/web"}, Limits{}); err == nil || !strings.Contains(err.Error(), "deploy/web.dockerignore") {
 		t.Errorf("a bad pattern: %v", err)
 	}
 }
@@ -157,12 +157,12 @@ func TestLinksStayAsTheyAre(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unpacked.Close()
-	tr, err := listTree(t.Context(), unpacked, treeSpec{dir: "."}, Limits{}.withDefaults())
+	tr, err := List(t.Context(), unpacked, Spec{Dir: "."}, Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var b bytes.Buffer
-	if err := tr.writeTo(t.Context(), &b); err != nil {
+	if err := tr.WriteTar(t.Context(), &b); err != nil {
 		t.Fatal(err)
 	}
 	for in := tar.NewReader(&b); ; {
@@ -187,13 +187,13 @@ func TestLinksStayAsTheyAre(t *testing.T) {
 
 func TestContextOfAFolder(t *testing.T) {
 	root := folder(t, map[string]string{"public/index.html": "", "public/.git/x": "", "public/.well-known/a": "", "public/Procfile": "", "paas.toml": "", ".dockerignore": "*"})
-	got := packed(t, root, treeSpec{dir: "public", under: "site", skip: func(n string) bool { return !inSite("public", n) }})
+	got := packed(t, root, Spec{Dir: "public", Under: "site", Skip: func(n string) bool { return !InSite("public", n) }})
 	want := []string{"site/.well-known/", "site/.well-known/a", "site/Procfile", "site/index.html"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
 	root = folder(t, map[string]string{"index.html": "", "paas.toml": "", "Procfile": "", "app.json": "", "docs/Procfile": "", ".env": ""})
-	got = packed(t, root, treeSpec{dir: ".", under: "site", skip: func(n string) bool { return !inSite(".", n) }})
+	got = packed(t, root, Spec{Dir: ".", Under: "site", Skip: func(n string) bool { return !InSite(".", n) }})
 	if diff := cmp.Diff([]string{"site/docs/", "site/docs/Procfile", "site/index.html"}, got); diff != "" {
 		t.Error(diff)
 	}
@@ -212,12 +212,12 @@ func TestContextIsReproducible(t *testing.T) {
 		if err := root.Chtimes("a", time.Unix(5, 0), time.Unix(5, 0)); err != nil {
 			t.Fatal(err)
 		}
-		tr, err := listTree(t.Context(), root, treeSpec{dir: "."}, Limits{}.withDefaults())
+		tr, err := List(t.Context(), root, Spec{Dir: "."}, Limits{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var b bytes.Buffer
-		if err := tr.writeTo(t.Context(), &b); err != nil {
+		if err := tr.WriteTar(t.Context(), &b); err != nil {
 			t.Fatal(err)
 		}
 		if first != nil && !bytes.Equal(first, b.Bytes()) {
@@ -230,12 +230,12 @@ func TestContextIsReproducible(t *testing.T) {
 // Engines decide by the first kilobyte what they were sent.
 func TestContextBeginsLikeATar(t *testing.T) {
 	for _, name := range []string{"\u00c4pfel.txt", "\xff\xfe.txt", strings.Repeat("n", 200)} {
-		tr, err := listTree(t.Context(), folder(t, map[string]string{name: "x", "\u00f6.txt": "y"}), treeSpec{dir: "."}, Limits{}.withDefaults())
+		tr, err := List(t.Context(), folder(t, map[string]string{name: "x", "\u00f6.txt": "y"}), Spec{Dir: "."}, Limits{})
 		if err != nil {
 			t.Fatal(err)
 		}
 		var b bytes.Buffer
-		if err := tr.writeTo(t.Context(), &b); err != nil {
+		if err := tr.WriteTar(t.Context(), &b); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := tar.NewReader(bytes.NewReader(b.Bytes()[:1024])).Next(); err != nil {
@@ -245,7 +245,7 @@ func TestContextBeginsLikeATar(t *testing.T) {
 }
 
 func TestContextRefuses(t *testing.T) {
-	spec := treeSpec{dir: "."}
+	spec := Spec{Dir: "."}
 	for name, c := range map[string]struct {
 		limits Limits
 		ignore string
@@ -258,11 +258,11 @@ func TestContextRefuses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			root := folder(t, map[string]string{"a": "11", "b": "22", "c": "33"})
 			if c.ignore != "" {
-				if err := root.WriteFile(dockerIgnoreFile, []byte(c.ignore), 0o644); err != nil {
+				if err := root.WriteFile(DockerIgnoreFile, []byte(c.ignore), 0o644); err != nil {
 					t.Fatal(err)
 				}
 			}
-			_, err := listTree(t.Context(), root, spec, c.limits.withDefaults())
+			_, err := List(t.Context(), root, spec, c.limits)
 			if cluster.KindOf(err) != cluster.KindBuildFailed || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("error %v, want one of KindBuildFailed with %q", err, c.want)
 			}
@@ -270,7 +270,7 @@ func TestContextRefuses(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := listTree(ctx, folder(t, nil), spec, Limits{}.withDefaults()); !errors.Is(err, context.Canceled) {
+	if _, err := List(ctx, folder(t, nil), spec, Limits{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("cancelled: %v", err)
 	}
 }
@@ -279,7 +279,7 @@ func TestContextRefuses(t *testing.T) {
 // after it was listed.
 func TestContextFileReplacedByALink(t *testing.T) {
 	root := folder(t, map[string]string{"a": "12345678"})
-	tr, err := listTree(t.Context(), root, treeSpec{dir: "."}, Limits{}.withDefaults())
+	tr, err := List(t.Context(), root, Spec{Dir: "."}, Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -289,7 +289,7 @@ func TestContextFileReplacedByALink(t *testing.T) {
 	if err := os.Symlink("/etc/passwd", filepath.Join(root.Name(), "a")); err != nil {
 		t.Fatal(err)
 	}
-	if err := tr.writeTo(t.Context(), io.Discard); err == nil {
+	if err := tr.WriteTar(t.Context(), io.Discard); err == nil {
 		t.Error("a file outside the tree was sent")
 	}
 }
@@ -300,7 +300,7 @@ func FuzzDockerIgnore(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, patterns string) {
 		root := folder(t, map[string]string{"Dockerfile": "", "a/b/c": "", "x": "", ".dockerignore": patterns})
-		tr, err := listTree(t.Context(), root, treeSpec{dir: ".", keep: []string{"Dockerfile"}}, Limits{}.withDefaults())
+		tr, err := List(t.Context(), root, Spec{Dir: ".", Keep: []string{"Dockerfile"}}, Limits{})
 		if err != nil {
 			if cluster.KindOf(err) != cluster.KindBuildFailed {
 				t.Fatalf("error %v, want one of KindBuildFailed", err)

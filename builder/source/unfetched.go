@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"bytes"
@@ -21,9 +21,9 @@ const (
 	namedFiles = 5
 )
 
-// unfetched says what a folder of a tree stands for and does not hold: files of Git LFS
+// Unfetched says what a folder of a tree stands for and does not hold: files of Git LFS
 // and the contents of submodules, neither of which a push carries.
-func unfetched(ctx context.Context, fsys fs.FS, dir string) ([]string, error) {
+func Unfetched(ctx context.Context, fsys fs.FS, dir string) ([]string, error) {
 	var warnings []string
 	if modules := emptyModules(fsys, dir); len(modules) > 0 {
 		warnings = append(warnings, fmt.Sprintf("Submodules are not fetched, these folders are empty: %s. Commit their files, or have the build fetch them", someOf(modules)))

@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"io/fs"

@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"errors"
@@ -15,12 +15,12 @@ import (
 // synchronised lists a tree as BuildKit is offered it.
 func synchronised(t *testing.T, files map[string]string) (syncedFiles, *int) {
 	t.Helper()
-	tr, err := listTree(t.Context(), folder(t, files), treeSpec{dir: ".", dockerfile: "Dockerfile"}, Limits{}.withDefaults())
+	tr, err := List(t.Context(), folder(t, files), Spec{Dir: ".", Dockerfile: "Dockerfile"}, Limits{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !tr.lacks("Dockerfile") || !tr.syncable() {
-		t.Errorf("lacks the Dockerfile: %t, syncable: %t", tr.lacks("Dockerfile"), tr.syncable())
+	if !tr.Lacks("Dockerfile") || !tr.Syncable() {
+		t.Errorf("lacks the Dockerfile: %t, syncable: %t", tr.Lacks("Dockerfile"), tr.Syncable())
 	}
 	sent := new(int)
 	return tr.synced(func() { *sent++ }), sent

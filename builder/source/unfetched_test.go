@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"fmt"
@@ -17,23 +17,23 @@ func TestUnfetchedFilesAreNamed(t *testing.T) {
 		".gitmodules": text("[submodule \"a\"]\n\tpath = vendor/a\n\turl = https://example.com/a\n[submodule \"b\"]\n\tpath = vendor/b\n[submodule \"c\"]\n\tpath = ../c\n"),
 		"vendor/a":    &fstest.MapFile{Mode: 0o755 | 1<<31}, "vendor/b/file": text("there"),
 	}
-	got, err := unfetched(t.Context(), tree, ".")
+	got, err := Unfetched(t.Context(), tree, ".")
 	if err != nil || len(got) != 2 || !strings.Contains(got[0], "empty: vendor/a. ") || !strings.Contains(got[1], "only: art/logo.psd. Send them: git lfs pull && paas deploy ") {
 		t.Errorf("got %q, %v", got, err)
 	}
-	if got, err := unfetched(t.Context(), tree, "art"); err != nil || len(got) != 1 || !strings.Contains(got[0], "only: art/logo.psd. ") {
+	if got, err := Unfetched(t.Context(), tree, "art"); err != nil || len(got) != 1 || !strings.Contains(got[0], "only: art/logo.psd. ") {
 		t.Errorf("in folder art: %q, %v", got, err)
 	}
 	delete(tree, ".gitattributes") // a text about LFS is no pointer
 	delete(tree, ".gitmodules")
-	if got, err := unfetched(t.Context(), tree, "."); err != nil || len(got) != 0 {
+	if got, err := Unfetched(t.Context(), tree, "."); err != nil || len(got) != 0 {
 		t.Errorf("got %q, %v, want nothing", got, err)
 	}
 	many := fstest.MapFS{"data/.gitattributes": text("* filter=lfs\n")}
 	for i := range 12 {
 		many[fmt.Sprintf("data/%02d\x1b[31m", i)] = text(pointerText)
 	}
-	if got, err := unfetched(t.Context(), many, "."); err != nil || len(got) != 1 || !strings.Contains(got[0], "data/04?[31m and 7 more") {
+	if got, err := Unfetched(t.Context(), many, "."); err != nil || len(got) != 1 || !strings.Contains(got[0], "data/04?[31m and 7 more") {
 		t.Errorf("got %q, %v", got, err)
 	}
 }

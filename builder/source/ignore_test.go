@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"bytes"
@@ -26,7 +26,7 @@ func TestIgnoreFilesInEveryFormThatEditorsSave(t *testing.T) {
 	for form, text := range ignoreForms() {
 		for _, name := range []string{".dockerignore", ".DockerIgnore"} {
 			root := folder(t, map[string]string{name: text, "index.html": "", "secret.txt": ""})
-			got := packed(t, root, treeSpec{dir: ".", under: "site", skip: func(n string) bool { return !inSite(".", n) }})
+			got := packed(t, root, Spec{Dir: ".", Under: "site", Skip: func(n string) bool { return !InSite(".", n) }})
 			if diff := cmp.Diff([]string{"site/index.html"}, got); diff != "" {
 				t.Errorf("%s, %s: %s", name, form, diff)
 			}

@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"archive/tar"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"slices"
@@ -19,51 +20,53 @@ import (
 	"paas/builder/plain"
 )
 
-// tree is a build context: what of a source tree the engine gets. Names are
+// Context is a build context: what of a source tree the engine gets. Names are
 // slash-separated and sorted. Links are sent as they are, wherever they point; nothing
 // is read through one that leaves root.
-type tree struct {
+type Context struct {
 	root  *os.Root
 	dir   string // folder of root that is sent, "." for all
 	under string // folder of the context that it goes to, "" for its root
-	files []treeFile
+	files []entry
 	bytes int64
 	extra map[string][]byte // files that the builder adds
 }
 
-type treeFile struct {
+type entry struct {
 	name string // in root
 	as   string // in the context, where that is not the same
 	info fs.FileInfo
 	link string
 }
 
-// treeSpec says what goes into a tree.
-type treeSpec struct {
-	dir, under string
-	dockerfile string   // the tree's own; DOCKERFILE.dockerignore goes before .dockerignore
-	keep       []string // files that neither can take away
-	skip       func(name string) bool
-	extra      map[string][]byte
+// Spec selects the files of a Context.
+type Spec struct {
+	Dir        string                 // the folder to send, "." for all
+	Under      string                 // its path in the context, "" for the root
+	Dockerfile string                 // the tree's Dockerfile; DOCKERFILE.dockerignore overrides .dockerignore
+	Keep       []string               // files that no ignore file can exclude
+	Skip       func(name string) bool // excludes further files; may be nil
+	Extra      map[string][]byte      // generated files to add, by name
 }
 
-// listTree walks a source tree. The caller closes root after the tree was sent.
-func listTree(ctx context.Context, root *os.Root, spec treeSpec, l Limits) (*tree, error) {
+// List walks a source tree. The caller closes root after the tree was sent.
+func List(ctx context.Context, root *os.Root, spec Spec, l Limits) (*Context, error) {
+	l = l.withDefaults()
 	fsys := root.FS()
-	t := &tree{root: root, dir: spec.dir, under: spec.under, extra: spec.extra}
+	t := &Context{root: root, dir: spec.Dir, under: spec.Under, extra: spec.Extra}
 	ignore, from, err := dockerIgnore(fsys, spec)
 	if err != nil {
 		return nil, err
 	}
 	parents := map[string]patternmatcher.MatchInfo{}
-	err = fs.WalkDir(fsys, spec.dir, func(name string, d fs.DirEntry, err error) error {
+	err = fs.WalkDir(fsys, spec.Dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return fmt.Errorf("read source tree: %w", err)
 		}
-		if name == spec.dir {
+		if name == spec.Dir {
 			return ctx.Err()
 		}
-		if spec.skip != nil && spec.skip(name) {
+		if spec.Skip != nil && spec.Skip(name) {
 			return skip(d)
 		}
 		out, err := excluded(ignore, parents, name)
@@ -87,6 +90,34 @@ func listTree(ctx context.Context, root *os.Root, spec treeSpec, l Limits) (*tre
 	return t, nil
 }
 
+// SingleFile returns a Context that holds the file name of root under the name as.
+func SingleFile(root *os.Root, name, as string) (*Context, error) {
+	info, err := root.Stat(name)
+	if err != nil {
+		return nil, err
+	}
+	return &Context{root: root, dir: ".", files: []entry{{name: name, as: as, info: info}}}, nil
+}
+
+// Add adds a generated file to the context, or replaces one.
+func (t *Context) Add(name string, data []byte) {
+	if t.extra == nil {
+		t.extra = map[string][]byte{}
+	}
+	t.extra[name] = data
+}
+
+// Len returns the number of files, folders and links, not counting generated files.
+func (t *Context) Len() int { return len(t.files) }
+
+// Bytes returns the total size of the files, not counting generated files.
+func (t *Context) Bytes() int64 { return t.bytes }
+
+// Contains reports whether match is true for any entry, given its name in the context and its size.
+func (t *Context) Contains(match func(name string, size int64) bool) bool {
+	return slices.ContainsFunc(t.files, func(f entry) bool { return match(t.nameOf(f), f.info.Size()) })
+}
+
 func skip(d fs.DirEntry) error {
 	if d.IsDir() {
 		return fs.SkipDir
@@ -94,13 +125,14 @@ func skip(d fs.DirEntry) error {
 	return nil
 }
 
-const dockerIgnoreFile = ".dockerignore"
+// DockerIgnoreFile lists the files to leave out of a build context.
+const DockerIgnoreFile = ".dockerignore"
 
 // dockerIgnore reads what a tree's own Dockerfile or all builds of it leave out, and
 // returns the file that says it. Patterns that leave out the folder that is sent do not
 // count: paas.toml asks for it.
-func dockerIgnore(fsys fs.FS, spec treeSpec) (m *patternmatcher.PatternMatcher, file string, err error) {
-	file, text, err := ignoreText(fsys, spec.dockerfile)
+func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file string, err error) {
+	file, text, err := ignoreText(fsys, spec.Dockerfile)
 	if err != nil {
 		return nil, file, err
 	}
@@ -108,10 +140,10 @@ func dockerIgnore(fsys fs.FS, spec treeSpec) (m *patternmatcher.PatternMatcher, 
 	if err != nil {
 		return nil, file, detect.FailedAt(file, 0, "%s", err)
 	}
-	if spec.dir != "." {
-		patterns = slices.DeleteFunc(patterns, func(p string) bool { return leavesOut(p, spec.dir) })
+	if spec.Dir != "." {
+		patterns = slices.DeleteFunc(patterns, func(p string) bool { return leavesOut(p, spec.Dir) })
 	}
-	for _, k := range spec.keep {
+	for _, k := range spec.Keep {
 		if len(patterns) > 0 {
 			patterns = append(patterns, "!"+k)
 		}
@@ -135,13 +167,13 @@ func leavesOut(pattern, dir string) bool {
 // ignoreText reads DOCKERFILE.dockerignore, else .dockerignore; "" if there is neither.
 func ignoreText(fsys fs.FS, dockerfile string) (file, text string, err error) {
 	if dockerfile != "" {
-		file = dockerfile + dockerIgnoreFile
+		file = dockerfile + DockerIgnoreFile
 		if data, ok, err := detect.ReadSmall(fsys, file); ok || err != nil {
 			return file, string(data), err
 		}
 	}
-	data, _, err := detect.ReadSmall(fsys, dockerIgnoreFile)
-	return dockerIgnoreFile, string(data), err
+	data, _, err := detect.ReadSmall(fsys, DockerIgnoreFile)
+	return DockerIgnoreFile, string(data), err
 }
 
 // excluded asks the matcher, remembering the answer for the folder of name.
@@ -155,12 +187,12 @@ func excluded(m *patternmatcher.PatternMatcher, parents map[string]patternmatche
 }
 
 // add takes one entry in. Folders whose files are all left out are harmless.
-func (t *tree) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
+func (t *Context) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
 	info, err := d.Info()
 	if err != nil {
 		return fmt.Errorf("read source tree: %w", err)
 	}
-	f := treeFile{name: name, info: info}
+	f := entry{name: name, info: info}
 	switch mode := info.Mode(); {
 	case mode.IsDir():
 	case mode.IsRegular():
@@ -184,9 +216,9 @@ func (t *tree) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
 	return nil
 }
 
-// writeTo writes the tree as tar. Owners are dropped, so equal trees give equal
+// WriteTar writes the tree as tar. Owners are dropped, so equal trees give equal
 // bytes whoever pushed them.
-func (t *tree) writeTo(ctx context.Context, w io.Writer) error {
+func (t *Context) WriteTar(ctx context.Context, w io.Writer) error {
 	tw := tar.NewWriter(w)
 	// BuildKit looks at the first kilobyte to see whether it gets a tar or a lone
 	// Dockerfile, and misjudges one that begins with a PAX header, as any name beyond
@@ -202,7 +234,7 @@ func (t *tree) writeTo(ctx context.Context, w io.Writer) error {
 			return fmt.Errorf("send %s: %w", f.name, err)
 		}
 	}
-	for _, name := range sortedKeys(t.extra) {
+	for _, name := range slices.Sorted(maps.Keys(t.extra)) {
 		h := &tar.Header{Name: name, Mode: 0o644, Size: int64(len(t.extra[name])), ModTime: time.Unix(0, 0)}
 		if err := tw.WriteHeader(h); err != nil {
 			return fmt.Errorf("send %s: %w", name, err)
@@ -214,7 +246,7 @@ func (t *tree) writeTo(ctx context.Context, w io.Writer) error {
 	return tw.Close()
 }
 
-func (t *tree) write(tw *tar.Writer, f treeFile) error {
+func (t *Context) write(tw *tar.Writer, f entry) error {
 	h, err := tar.FileInfoHeader(plainInfo{f.info}, f.link)
 	if err != nil {
 		return err
@@ -242,7 +274,7 @@ func (t *tree) write(tw *tar.Writer, f treeFile) error {
 }
 
 // nameOf is where a file goes in the context.
-func (t *tree) nameOf(f treeFile) string {
+func (t *Context) nameOf(f entry) string {
 	switch {
 	case f.as != "":
 		return f.as
@@ -268,21 +300,12 @@ func (p plainInfo) Mode() fs.FileMode {
 	return m.Type() | 0o755
 }
 
-func sortedKeys[V any](m map[string]V) []string {
-	keys := make([]string, 0, len(m))
-	for k := range m {
-		keys = append(keys, k)
-	}
-	slices.Sort(keys)
-	return keys
-}
-
 // siteHidden are files at the root of a tree that describe the app and are no
 // part of the site.
 var siteHidden = []string{detect.ManifestFile, detect.ProcFile, detect.AppJSONFile, "node_modules", "Dockerfile"}
 
-// inSite reports whether a file of the site's folder is to be served.
-func inSite(dir, name string) bool {
+// InSite reports whether a file of the site's folder is to be served.
+func InSite(dir, name string) bool {
 	rel := strings.TrimPrefix(name, dir+"/")
 	if base := path.Base(name); strings.HasPrefix(base, ".") && base != ".well-known" {
 		return false

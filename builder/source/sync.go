@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"bytes"
@@ -23,8 +23,8 @@ import (
 // fetches the context and the Dockerfile apart, file by file, as from docker build.
 
 const (
-	// apartName is the Dockerfile's name in the folder of its own.
-	apartName = "Dockerfile"
+	// SyncedDockerfile is the Dockerfile's name in the folder of its own.
+	SyncedDockerfile = "Dockerfile"
 	// ignoredAlready is that Dockerfile's ignore file: BuildKit would apply the context's
 	// once more, which may be another one.
 	ignoredAlready = "# the context holds what the build may see\n"
@@ -38,8 +38,8 @@ type syncedFile struct {
 	open func() (io.ReadCloser, error)
 }
 
-// lacks reports whether a file was left out.
-func (t *tree) lacks(name string) bool {
+// Lacks reports whether a file was left out.
+func (t *Context) Lacks(name string) bool {
 	for _, f := range t.files {
 		if f.name == name {
 			return false
@@ -48,8 +48,8 @@ func (t *tree) lacks(name string) bool {
 	return true
 }
 
-// syncable reports whether BuildKit's protocol can say all names.
-func (t *tree) syncable() bool {
+// Syncable reports whether BuildKit's protocol can say all names.
+func (t *Context) Syncable() bool {
 	for _, f := range t.files {
 		if !utf8.ValidString(f.name) || !utf8.ValidString(f.link) {
 			return false
@@ -58,8 +58,8 @@ func (t *tree) syncable() bool {
 	return true
 }
 
-// synced offers the context and its Dockerfile. sent is called after each file.
-func synced(t *tree, dockerfile []byte, sent func()) session.Attachable {
+// SyncProvider offers the context and its Dockerfile to a BuildKit session. sent is called after each file.
+func (t *Context) SyncProvider(dockerfile []byte, sent func()) session.Attachable {
 	text := func(name string, data []byte) syncedFile {
 		return syncedFile{&types.Stat{Path: name, Mode: 0o644, Size: int64(len(data))}, func() (io.ReadCloser, error) {
 			return io.NopCloser(bytes.NewReader(data)), nil
@@ -67,13 +67,13 @@ func synced(t *tree, dockerfile []byte, sent func()) session.Attachable {
 	}
 	return filesync.NewFSSyncProvider(filesync.StaticDirSource{
 		"context":    t.synced(sent),
-		"dockerfile": syncedFiles{text(apartName, dockerfile), text(apartName+dockerIgnoreFile, []byte(ignoredAlready))},
+		"dockerfile": syncedFiles{text(SyncedDockerfile, dockerfile), text(SyncedDockerfile+DockerIgnoreFile, []byte(ignoredAlready))},
 	})
 }
 
 // synced lists a whole tree. The folder of a file that an exception brought back may have
 // been left out: it is made up.
-func (t *tree) synced(sent func()) syncedFiles {
+func (t *Context) synced(sent func()) syncedFiles {
 	var out syncedFiles
 	folders := map[string]bool{".": true}
 	var folder func(name string)

@@ -1,4 +1,4 @@
-package builder
+package source
 
 import (
 	"compress/gzip"
@@ -25,12 +25,12 @@ func Archive(ctx context.Context, dir string, w io.Writer) error {
 		return err
 	}
 	z := gzip.NewWriter(w)
-	return errors.Join(t.writeTo(ctx, z), z.Close())
+	return errors.Join(t.WriteTar(ctx, z), z.Close())
 }
 
-func workTree(ctx context.Context, root *os.Root) (*tree, error) {
+func workTree(ctx context.Context, root *os.Root) (*Context, error) {
 	fsys := root.FS()
-	t := &tree{root: root, dir: "."}
+	t := &Context{root: root, dir: "."}
 	rules := map[string][]ignoreRule{} // by folder, inherited ones included
 	limits := Limits{}.withDefaults()
 	err := fs.WalkDir(fsys, ".", func(name string, d fs.DirEntry, err error) error {
