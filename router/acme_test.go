@@ -32,6 +32,8 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/scripts/await"
+	"paas/wait"
 )
 
 // pebble is an ACME server on loopback that validates for real: it asks the
@@ -126,11 +128,11 @@ func startPebbleRefusing(t *testing.T, percent, httpPort, tlsPort int, more map[
 	tr := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: pool}}
 	t.Cleanup(tr.CloseIdleConnections)
 	c := &http.Client{Transport: tr}
-	await(t, "pebble's directory", func() bool {
+	await.True(t, "pebble's directory", func() bool {
 		resp, err := c.Get(p.acme.Directory)
 		return err == nil && resp.Body.Close() == nil
 	})
-	await(t, "pebble", func() bool {
+	await.True(t, "pebble", func() bool {
 		resp, err := c.Get("https://" + admin + "/roots/0")
 		if err != nil {
 			return false
@@ -365,7 +367,7 @@ func TestACMEFailuresOfThreeRouters(t *testing.T) {
 	}
 	key := issuance.HostKey(issuance.Authority(p.acme.Directory), "shop.example.com")
 	var kept issuance.HostOrders
-	await(t, "the failure to be kept", func() bool {
+	await.True(t, "the failure to be kept", func() bool {
 		b, _, err := s.LoadFile(t.Context(), key)
 		return err == nil && json.Unmarshal(b, &kept) == nil && kept.Problem != ""
 	})
@@ -384,7 +386,7 @@ func TestACMEWaitsForTheName(t *testing.T) {
 	asked := make(chan struct{}, 1)
 	r := start(t, s, func(c *Config) {
 		c.Lookup = func(context.Context, string) ([]netip.Addr, error) {
-			signal(asked)
+			wait.Notify(asked)
 			return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
 		}
 	})

@@ -15,14 +15,14 @@ type alone struct {
 func (r *Router) alone() *alone {
 	a := &alone{r: r}
 	a.pace.limits = &r.limits
-	a.pace.begin(r.clock.time())
-	r.clock.add(a)
+	a.pace.begin(r.clock.Now())
+	r.clock.Add(a)
 	return a
 }
 
-func (a *alone) end() { a.r.clock.remove(a) }
+func (a *alone) end() { a.r.clock.Remove(a) }
 
-func (a *alone) look(now time.Duration) int32 {
+func (a *alone) Check(now time.Duration) int32 {
 	if why := a.pace.judge(now); why != notEnded {
 		a.pace.end(why)
 	}
@@ -31,6 +31,6 @@ func (a *alone) look(now time.Duration) int32 {
 
 func (a *alone) early(*wire.Head) {} // for clients
 
-func (a *alone) leave() {}
-func (a *alone) drain() {}
-func (a *alone) cut()   { a.pace.end(endedGone) }
+func (a *alone) Hangup() {}
+func (a *alone) Drain()  {}
+func (a *alone) Abort()  { a.pace.end(endedGone) }

@@ -47,7 +47,7 @@ func (s *client1) early(h *wire.Head) {
 
 // keeps reports whether client and router let the connection go on after this request.
 func (s *client1) keeps() bool {
-	return s.head.KeepAlive() && !s.head.Switches && !s.r.clock.ending.Load()
+	return s.head.KeepAlive() && !s.head.Switches && !s.r.clock.Draining()
 }
 
 // answerHead writes the head that the client gets.
@@ -56,7 +56,7 @@ func (s *client1) answerHead(out []byte, h *wire.Head) (head []byte, chunked, ke
 	out = append(append(append(out, "HTTP/1.1 "...), h.Line...), "\r\n"...)
 	out = h.AppendAnswer(out)
 	if !h.Dated { // RFC 9110, 6.6.1
-		out = append(append(append(out, "Date: "...), *s.r.clock.date.Load()...), "\r\n"...)
+		out = append(append(append(out, "Date: "...), s.r.clock.Date()...), "\r\n"...)
 	}
 	out = s.stick(out, h)
 	keep = s.keeps() && !s.unread.Load() // after an answer to half a request it is unclear where the next one begins
@@ -94,7 +94,7 @@ func (s *client1) copy(a reply, out []byte, chunked bool) (spare []byte, whole b
 			_, _ = s.write(out) // what came, and then an end that no client takes for the real one
 			return out, false
 		}
-		s.pace.moved.Store(int64(s.r.clock.time()))
+		s.pace.moved.Store(int64(s.r.clock.Now()))
 		s.ex.sent += int64(len(data))
 		if chunked {
 			if len(data) > 0 {
@@ -130,10 +130,10 @@ func (s *client1) copy(a reply, out []byte, chunked bool) (spare []byte, whole b
 
 // write sends to the client, who may take Limits.Idle for it.
 func (s *client1) write(p []byte) (int, error) {
-	s.pace.writing.Store(max(1, int64(s.r.clock.time())))
+	s.pace.writing.Store(max(1, int64(s.r.clock.Now())))
 	n, err := s.conn.Write(p)
 	s.pace.writing.Store(0)
-	s.pace.moved.Store(int64(s.r.clock.time()))
+	s.pace.moved.Store(int64(s.r.clock.Now()))
 	return n, err
 }
 
@@ -178,7 +178,7 @@ func (s *client1) tunnel(a reply) bool {
 	out = append(out, c.buf[c.r:c.w]...)
 	c.r = c.w
 	_, err := s.write(out)
-	if s.enter(phaseUpgraded); err != nil || s.r.clock.ending.Load() {
+	if s.enter(phaseUpgraded); err != nil || s.r.clock.Draining() {
 		return s.end(a, false)
 	}
 	s.pace.stop() // it may be silent

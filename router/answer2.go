@@ -31,7 +31,7 @@ func (st *stream) answer(a reply, method []byte) bool {
 		if err != nil {
 			return st.breakOff(block)
 		}
-		st.pace.moved.Store(int64(st.conn.r.clock.time()))
+		st.pace.moved.Store(int64(st.conn.r.clock.Now()))
 		st.ex.sent += int64(len(data))
 		var trailers []byte
 		if done {
@@ -64,7 +64,7 @@ func (st *stream) block(block []byte, h *wire.Head) []byte {
 		}
 	}
 	if !h.Dated && h.Status >= 200 {
-		block = wire.AppendPair(block, []byte("date"), []byte(*st.conn.r.clock.date.Load()))
+		block = wire.AppendPair(block, []byte("date"), []byte(st.conn.r.clock.Date()))
 	}
 	if h.Status >= 200 {
 		block = st.stick(st.offer3(block), h)

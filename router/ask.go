@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -97,7 +98,7 @@ func (r *Router) find(ex *exchange, p *pace, tried []*upstream) (*upstream, erro
 	p.on(waiter(cancel))
 	defer p.off()
 	up, err := r.queue(ctx, ex)
-	p.moved.Store(int64(r.clock.time()))
+	p.moved.Store(int64(r.clock.Now()))
 	return up, err
 }
 
@@ -121,7 +122,7 @@ func (r *Router) askOne(ex *exchange, up *upstream, q *request) (reply, error) {
 		if err == nil {
 			return c, nil
 		}
-		unsent := c.reused && errors.Is(err, errSpoke)
+		unsent := c.reused && errors.Is(err, socket.ErrNotIdle)
 		switch {
 		case q.pace.why() != notEnded || !unsent && (!stale || !q.repeats):
 			return nil, err

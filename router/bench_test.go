@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/socket"
 )
 
 // The benchmark's replica and its load come from a child process, so that the
@@ -205,7 +206,7 @@ func TestConnectionsAreCheap(t *testing.T) {
 	} {
 		t.Run(tt.what, func(t *testing.T) {
 			replica, run := child(t)
-			r := start(t, newStore(t), func(c *Config) { c.Logger, c.Limits.FirstByte, c.Limits.Shutdown = nil, time.Hour, tick })
+			r := start(t, newStore(t), func(c *Config) { c.Logger, c.Limits.FirstByte, c.Limits.Shutdown = nil, time.Hour, socket.Tick })
 			r.SetTable(tableOf(1, routeTo("a.localhost", replica)))
 			job := tt.few
 			job.Address, job.CA = r.HTTPSAddr().String(), r.store.ca.CertificatePEM()

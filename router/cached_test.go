@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 	"paas/router/cache"
 	"paas/router/wire"
+	"paas/scripts/await"
 )
 
 // cachedApp is an app whose answers say how often it was asked.
@@ -346,7 +347,7 @@ func TestCacheLetsRequestsGoOn(t *testing.T) {
 	for range 20 {
 		all.Go(func() { a.ask(t, c, "/") })
 	}
-	await(t, "all to reach the replica", func() bool { return a.asked.Load() == 20 })
+	await.True(t, "all to reach the replica", func() bool { return a.asked.Load() == 20 })
 	close(release)
 	all.Wait()
 }
@@ -380,7 +381,7 @@ func TestCacheFillsWithoutItsClient(t *testing.T) {
 		_, _ = io.ReadFull(resp.Body, make([]byte, 100))
 		leave()
 		_ = resp.Body.Close()
-		await(t, "the client to be gone", func() bool { return a.Traffic()[0].InFlight == 0 })
+		await.True(t, "the client to be gone", func() bool { return a.Traffic()[0].InFlight == 0 })
 		close(release)
 		a.rest(t)
 		if _, body := a.ask(t, a.client(t), "/"+proto); body != half+half || a.asked.Load() != 1 {
@@ -464,7 +465,7 @@ func TestCacheBridgesWhatIsStale(t *testing.T) {
 	if resp, body := a.ask(t, c, "/"); body != "1" || !strings.Contains(resp.Header.Get("Cache-Status"), "ttl=-") {
 		t.Errorf("while the app is asked: %s %v", body, resp.Header)
 	}
-	await(t, "the new answer", func() bool { _, body := a.ask(t, c, "/"); return body == "6" })
+	await.True(t, "the new answer", func() bool { _, body := a.ask(t, c, "/"); return body == "6" })
 
 	a.set(a.counting("Cache-Control: public, max-age=60, stale-if-error=60", old))
 	a.ask(t, c, "/errors")
@@ -552,12 +553,12 @@ func TestCacheSurvivesRestarts(t *testing.T) {
 	a := startCached(t, keep, nil)
 	a.set(a.counting("Cache-Control: s-maxage=600"))
 	a.ask(t, a.client(t), "/")
-	await(t, "the file", func() bool { return a.cache.disk.Files() == 1 })
+	await.True(t, "the file", func() bool { return a.cache.disk.Files() == 1 })
 	if err := a.stop(); err != nil {
 		t.Fatal(err)
 	}
 	next := &cachedApp{running: start(t, a.store, keep)}
-	await(t, "the files to be found", func() bool {
+	await.True(t, "the files to be found", func() bool {
 		return next.cache.disk.Files() == 1 && next.table.Load().route("a.localhost").load.cached.shares.Load()
 	})
 	if resp, body := next.ask(t, next.client(t), "/"); body != "1" || !strings.Contains(resp.Header.Get("Cache-Status"), "hit") || a.asked.Load() != 1 {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // withCanary is a route whose last replica gets some percent of the requests.
@@ -84,7 +85,7 @@ func TestNoRequestIsLostToACanary(t *testing.T) {
 			t.Fatalf("got %d %s", status, body)
 		}
 	}
-	await(t, "all answers to be counted", func() bool { return r.Canaries()[0].Old.Requests == 50 })
+	await.True(t, "all answers to be counted", func() bool { return r.Canaries()[0].Old.Requests == 50 })
 	if seen := r.Canaries()[0]; seen.New.Failed == 0 || seen.New.Failed != seen.New.Requests || seen.Old.Requests != 50 || seen.Old.Failed != 0 {
 		t.Errorf("it counted %+v", seen)
 	}

@@ -11,6 +11,8 @@ import (
 
 	"github.com/caddyserver/certmagic"
 	"go.uber.org/zap"
+
+	"paas/wait"
 )
 
 // Certificates are wanted for the hosts of the table and for nothing else. Each
@@ -106,8 +108,8 @@ func newCerts(r *Router) *certs {
 
 // refresh makes run look at the table again.
 func (c *certs) refresh() {
-	signal(c.wake)
-	signal(c.moved)
+	wait.Notify(c.wake)
+	wait.Notify(c.moved)
 }
 
 func (c *certs) setACME(a ACMEConfig) {
@@ -121,7 +123,7 @@ func (c *certs) setACME(a ACMEConfig) {
 		c.signers.Store(c.signersLocked())
 	}
 	c.refresh()
-	signal(c.r.unsaved)
+	wait.Notify(c.r.unsaved)
 }
 
 func (c *certs) settings() ACMEConfig {
@@ -328,9 +330,9 @@ func (c *certs) persist(ctx context.Context, cfg *certmagic.Config, host string,
 		if ctx.Err() != nil {
 			return false
 		}
-		wait, level := retry.next(err)
+		delay, level := retry.next(err)
 		c.r.log.Log(ctx, level, "certificate not obtained", "host", host, "err", err)
-		pause(ctx, wait)
+		_ = wait.Sleep(ctx, delay)
 	}
 }
 

@@ -20,13 +20,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestCertificateIsReadyBeforeTheFirstRequest(t *testing.T) {
 	r := start(t, newStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	begin := time.Now()
-	await(t, "the certificate", func() bool {
+	await.True(t, "the certificate", func() bool {
 		r.certs.mu.Lock()
 		defer r.certs.mu.Unlock()
 		h := r.certs.hosts["a.localhost"]
@@ -63,7 +64,7 @@ func TestHandshakesWaitForOneCertificate(t *testing.T) {
 			_ = readAll(t, resp)
 		})
 	}
-	await(t, "a handshake to begin", func() bool { return r.Table().Index == 1 })
+	await.True(t, "a handshake to begin", func() bool { return r.Table().Index == 1 })
 	s.setDown(false)
 	wg.Wait()
 	if got := s.signatures(); got != 1 {
@@ -123,7 +124,7 @@ func TestHostThatLeftIsRefusedAndForgotten(t *testing.T) {
 	if _, err := tls.Dial("tcp", r.HTTPSAddr().String(), r.tls("a.localhost")); err == nil {
 		t.Error("new handshake succeeded")
 	}
-	await(t, "its certificate to be dropped", func() bool {
+	await.True(t, "its certificate to be dropped", func() bool {
 		return r.certs.find("a.localhost", kindEdge) == nil
 	})
 	r.SetTable(tableOf(3, routeTo("a.localhost", up)))

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -91,15 +92,15 @@ func (r *Router) servePlain(c net.Conn) { r.serve1(&client1{r: r, conn: c}) }
 // serve1 answers requests one after the other. It closes the connection.
 func (r *Router) serve1(s *client1) {
 	c := s.conn
-	s.peer, s.fd = r.peerOf(c), int32(fdOf(c))
+	s.peer, s.fd = r.peerOf(c), int32(socket.FD(c))
 	s.pace.limits = &r.limits
 	s.limit(r.limits.Header)
-	s.lastCall = r.clock.time() + firstRequestTime
-	r.clock.add(s)
+	s.lastCall = r.clock.Now() + firstRequestTime
+	r.clock.Add(s)
 	s.answerAll()
 	r.lend.Put(s.buf)
 	_ = c.SetDeadline(time.Now().Add(time.Second)) // for TLS's good-bye
-	r.clock.remove(s)
+	r.clock.Remove(s)
 	_ = c.Close()
 }
 
@@ -110,23 +111,23 @@ func (s *client1) answerAll() {
 }
 
 // limit cuts the connection after d.
-func (s *client1) limit(d time.Duration) { s.until.Store(int64(s.r.clock.time() + d)) }
+func (s *client1) limit(d time.Duration) { s.until.Store(int64(s.r.clock.Now() + d)) }
 
 // enter moves the connection to another phase.
 func (s *client1) enter(p phase) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p == phaseIdle && s.phase == phaseBusy {
-		s.lastCall = s.r.clock.time() + nextRequestTime
+		s.lastCall = s.r.clock.Now() + nextRequestTime
 	}
-	if s.phase = p; p == phaseIdle && s.r.clock.ending.Load() {
+	if s.phase = p; p == phaseIdle && s.r.clock.Draining() {
 		s.until.Store(int64(s.lastCall))
 	}
 }
 
-func (s *client1) look(now time.Duration) int32 {
+func (s *client1) Check(now time.Duration) int32 {
 	if until := s.until.Load(); until != 0 && int64(now) >= until {
-		s.cut()
+		s.Abort()
 		return -1
 	}
 	if why := s.pace.judge(now); why != notEnded {
@@ -151,33 +152,33 @@ func (s *client1) give(why cause) {
 		s.r.counters.slowClients.Add(1)
 	}
 	if why == endedSlowRead {
-		s.cut()
+		s.Abort()
 		return
 	}
 	s.limit(s.r.limits.Header)
-	_ = s.conn.SetReadDeadline(longPast()) // an upload ends
+	_ = s.conn.SetReadDeadline(socket.PastDeadline()) // an upload ends
 }
 
-func (s *client1) leave() {
+func (s *client1) Hangup() {
 	if s.pace.end(endedGone) {
-		s.cut()
+		s.Abort()
 	}
 }
 
-func (s *client1) drain() {
+func (s *client1) Drain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch s.phase {
 	case phaseIdle:
 		s.until.Store(int64(s.lastCall))
 	case phaseUpgraded:
-		s.cut()
+		s.Abort()
 	}
 }
 
-func (s *client1) cut() {
+func (s *client1) Abort() {
 	s.pace.end(endedGone)
-	_ = s.conn.SetDeadline(longPast())
+	_ = s.conn.SetDeadline(socket.PastDeadline())
 }
 
 // next reads the head of a request, whose first byte has to come within wait.

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -80,14 +81,14 @@ func (r *Router) serve2(c *tls.Conn, sni string) {
 		[2]uint32{uint32(http2.SettingInitialWindowSize), streamWindow}, [2]uint32{uint32(http2.SettingMaxHeaderListSize), maxBlock},
 		[2]uint32{uint32(http2.SettingEnableConnectProtocol), 1})
 	s.out = wire.AppendNumber(s.out, wire.FrameWindow, 0, clientWindow-65535)
-	s.until.Store(int64(r.clock.time() + r.limits.Header))
-	s.lastCall = r.clock.time() + firstRequestTime
-	r.clock.add(s)
+	s.until.Store(int64(r.clock.Now() + r.limits.Header))
+	s.lastCall = r.clock.Now() + firstRequestTime
+	r.clock.Add(s)
 	if s.end(s.takeAll()) {
 		linger(c, 4*maxFrame)
 	}
 	_ = c.SetDeadline(time.Now().Add(time.Second)) // for TLS's good-bye
-	r.clock.remove(s)
+	r.clock.Remove(s)
 	_ = c.Close()
 }
 
@@ -152,11 +153,11 @@ func (s *client2) end(err error) (told bool) {
 	return code != http2.ErrCodeNo || s.leaving
 }
 
-func (s *client2) look(now time.Duration) int32 {
+func (s *client2) Check(now time.Duration) int32 {
 	idle := int64(s.r.limits.Idle)
 	if at := s.writing.Load(); at != 0 && int64(now)-at > idle {
 		s.r.counters.slowClients.Add(1)
-		s.cut()
+		s.Abort()
 		return -1
 	}
 	s.mu.Lock()
@@ -168,34 +169,34 @@ func (s *client2) look(now time.Duration) int32 {
 		}
 	}
 	s.mu.Unlock()
-	if s.r.clock.ending.Load() {
-		s.drain()
+	if s.r.clock.Draining() {
+		s.Drain()
 	}
 	silent := int64(now) - s.heard.Load()
 	switch until := s.until.Load(); {
 	case running == 0 && until != 0 && int64(now) >= until:
 		s.leaveAll()
 	case running > 0 && silent > int64(pingAfter)+idle:
-		s.cut()
+		s.Abort()
 	case running > 0 && silent > int64(pingAfter) && !s.pinged.Swap(true):
 		s.say(append(wire.AppendFrame(nil, wire.FramePing, 0, 0, 8), "paas\x00\x00\x00\x00"...))
 	}
 	return -1 // the reader hears of it when the client leaves
 }
 
-func (s *client2) leave() {}
+func (s *client2) Hangup() {}
 
-// drain lets a new connection make its first request: not all clients repeat that one if it is refused.
-func (s *client2) drain() {
+// Drain lets a new connection make its first request: not all clients repeat that one if it is refused.
+func (s *client2) Drain() {
 	s.mu.Lock()
-	fresh := s.last == 0 && s.r.clock.time() < s.lastCall
+	fresh := s.last == 0 && s.r.clock.Now() < s.lastCall
 	s.mu.Unlock()
 	if !fresh {
 		s.leaveAll()
 	}
 }
 
-func (s *client2) cut() { _ = s.conn.SetDeadline(longPast()) }
+func (s *client2) Abort() { _ = s.conn.SetDeadline(socket.PastDeadline()) }
 
 // leaveAll lets the connection end when its streams have. Clients ask elsewhere for what comes later.
 func (s *client2) leaveAll() {
@@ -218,7 +219,7 @@ func (s *client2) leaveAll() {
 // another goroutine's write, which calls left afterwards. The caller holds mu.
 func (s *client2) left() {
 	if s.leaving && s.running == 0 && !s.flushing && len(s.out) == 0 && s.conn != nil {
-		_ = s.conn.SetReadDeadline(longPast())
+		_ = s.conn.SetReadDeadline(socket.PastDeadline())
 	}
 }
 
@@ -233,9 +234,9 @@ func (s *client2) say(frames []byte) {
 // read takes frames until the connection ends.
 func (s *client2) read() error {
 	for {
-		s.until.Store(int64(s.r.clock.time() + s.r.limits.KeepAlive))
+		s.until.Store(int64(s.r.clock.Now() + s.r.limits.KeepAlive))
 		f, err := s.fr.ReadFrame()
-		s.heard.Store(int64(s.r.clock.time()))
+		s.heard.Store(int64(s.r.clock.Now()))
 		s.pinged.Store(false)
 		switch {
 		case s.flooded():

@@ -10,6 +10,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 	"golang.org/x/net/http2/hpack"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -33,12 +34,12 @@ func (p *quicPort) meet(ctx context.Context, c *quic.Conn) context.Context {
 	s := &client3{quic: c}
 	s.r, s.peer, s.sni, s.streams = p.r, p.r.peerOf(c), strings.ToLower(c.ConnectionState().TLS.ServerName), map[uint32]*stream{}
 	s.room.L = &s.mu
-	p.r.clock.add(s)
-	context.AfterFunc(c.Context(), func() { p.r.clock.remove(s) })
+	p.r.clock.Add(s)
+	context.AfterFunc(c.Context(), func() { p.r.clock.Remove(s) })
 	return context.WithValue(ctx, client3Key{}, s)
 }
 
-func (s *client3) look(now time.Duration) int32 {
+func (s *client3) Check(now time.Duration) int32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.resets -= (s.resets + 7) / 8
@@ -48,17 +49,17 @@ func (s *client3) look(now time.Duration) int32 {
 		}
 	}
 	if s.leaving && s.running == 0 {
-		s.lingered += tick
+		s.lingered += socket.Tick
 	}
 	if s.lingered > lingerTime || s.resets > 2*maxStreams {
-		s.cut()
+		s.Abort()
 	}
 	return -1 // quic-go hears of it when the client leaves
 }
 
-// drain lets the connection end when its streams have. quic-go tells the client (GOAWAY), which gets
+// Drain lets the connection end when its streams have. quic-go tells the client (GOAWAY), which gets
 // lingerTime to read that: an end that comes first would leave it unclear what was served.
-func (s *client3) drain() {
+func (s *client3) Drain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.leaving = true
@@ -69,7 +70,7 @@ func (s *client3) drain() {
 	}
 }
 
-func (s *client3) cut() {
+func (s *client3) Abort() {
 	s.r.active.Go(func() { _ = s.quic.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "") })
 }
 

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -61,7 +62,7 @@ func (s *client1) admit() (failure, bool) {
 // begin finds out whom the request is for and where it comes from.
 func (s *client1) begin() {
 	s.ex = exchange{fields: &s.head, start: time.Now(), protocol: s.protocol(), upgrade: s.head.Switches}
-	s.pace.begin(s.r.clock.time())
+	s.pace.begin(s.r.clock.Now())
 	s.until.Store(0)
 	s.unread.Store(s.head.Chunked || s.head.Length > 0)
 	if string(s.head.Host) != s.named.raw || s.named.raw == "" {
@@ -203,10 +204,10 @@ func (s *client1) upload(to body) {
 		s.pace.reading.Store(false)
 		n += k
 		s.pace.uploaded.Add(int64(k))
-		s.pace.moved.Store(int64(s.r.clock.time()))
+		s.pace.moved.Store(int64(s.r.clock.Now()))
 		if err != nil {
 			if !s.halted.Load() && s.pace.why() == notEnded { // the client is gone, and the replica waits for the rest
-				s.leave()
+				s.Hangup()
 			}
 			return
 		}
@@ -255,14 +256,14 @@ func (s *client1) pass(to body, p []byte, left *int64, chunks *wire.Chunks) (use
 // uploaded notes that the request is complete.
 func (s *client1) uploaded() {
 	s.unread.Store(false)
-	s.pace.complete(s.r.clock.time())
+	s.pace.complete(s.r.clock.Now())
 }
 
 // stop ends an upload that hangs, and waits for it.
 func (s *client1) stop() {
 	if s.unread.Load() {
 		s.halted.Store(true)
-		_ = s.conn.SetReadDeadline(longPast())
+		_ = s.conn.SetReadDeadline(socket.PastDeadline())
 	}
 	s.uploading.Wait()
 }
@@ -302,7 +303,7 @@ func (s *client1) say(status int, fields [][2]string, body []byte) bool {
 	for _, field := range fields {
 		out = wire.AppendField(out, []byte(field[0]), []byte(field[1]))
 	}
-	out = s.appendConnection(append(append(append(out, "Date: "...), *s.r.clock.date.Load()...), "\r\n"...), keep)
+	out = s.appendConnection(append(append(append(out, "Date: "...), s.r.clock.Date()...), "\r\n"...), keep)
 	out = append(out, "\r\n"...)
 	if string(s.head.Method) != http.MethodHead {
 		out = append(out, body...)

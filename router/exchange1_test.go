@@ -14,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/wire"
+	"paas/scripts/await"
 )
 
 // rawBackend is a replica that serve leads byte by byte, a connection at a time.
@@ -69,7 +70,7 @@ func TestWhatFollowsABodyIsTheNextRequest(t *testing.T) {
 	}
 	want := "POST /good GET /next0 POST /break GET /next1 POST /good GET /next2"
 	var got []string
-	await(t, "the last line", func() bool {
+	await.True(t, "the last line", func() bool {
 		for _, s := range r.Requests() {
 			for _, line := range s.Lines {
 				got = append(got, strings.Join(strings.Fields(line.Text)[:2], " "))
@@ -106,7 +107,7 @@ func TestNoAnswerReachesAnotherClient(t *testing.T) {
 	if resp, err := client.Head("https://a.localhost/"); err != nil || resp.StatusCode != 200 {
 		t.Fatal(resp, err)
 	}
-	await(t, "the connection to be idle", func() bool { return r.load("raw") == 0 })
+	await.True(t, "the connection to be idle", func() bool { return r.load("raw") == 0 })
 	close(late)
 	<-sent
 	if status, body := get(t, client, "https://a.localhost/"); status != 200 || body != "mine" {
@@ -169,7 +170,7 @@ func TestClientsThatLeaveAreNoticed(t *testing.T) {
 		<-begun
 		cancel()
 		_ = resp.Body.Close()
-		await(t, resp.Proto+": the replica to be free", func() bool { return r.load("a-1") == 0 })
+		await.True(t, resp.Proto+": the replica to be free", func() bool { return r.load("a-1") == 0 })
 
 		ctx, cancel = context.WithCancel(context.Background())
 		req, _ = http.NewRequestWithContext(ctx, "GET", "https://asleep.localhost/", nil)
@@ -180,10 +181,10 @@ func TestClientsThatLeaveAreNoticed(t *testing.T) {
 				_ = resp.Body.Close()
 			}
 		}()
-		await(t, "the request to wait", func() bool { return len(r.Status().Waiting) == 1 })
+		await.True(t, "the request to wait", func() bool { return len(r.Status().Waiting) == 1 })
 		cancel()
 		<-over
-		await(t, resp.Proto+": the line to be empty", func() bool { return len(r.Status().Waiting) == 0 })
+		await.True(t, resp.Proto+": the line to be empty", func() bool { return len(r.Status().Waiting) == 0 })
 	}
 }
 
@@ -205,10 +206,10 @@ func TestConnectionsEndWithTheirLastAnswer(t *testing.T) {
 	}
 	stopped := make(chan struct{})
 	go func() { defer close(stopped); _ = r.stop() }()
-	await(t, "the end to begin", r.clock.ending.Load)
+	await.True(t, "the end to begin", r.clock.Draining)
 	close(more)
 	_ = readAll(t, resp)
-	await(t, "the router to end", func() bool {
+	await.True(t, "the router to end", func() bool {
 		select {
 		case <-stopped:
 			return true

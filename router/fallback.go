@@ -69,12 +69,12 @@ func (f *fallback) provide(ctx context.Context, c *certs, name string) {
 			}
 			return
 		}
-		wait, level := retry.next(err)
+		delay, level := retry.next(err)
 		c.r.log.Log(ctx, level, "certificate not obtained", "host", name, "err", err)
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(wait):
+		case <-time.After(delay):
 		}
 	}
 }

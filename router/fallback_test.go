@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // below is a table of a cluster with a domain.
@@ -25,7 +26,7 @@ func shake(r *running, name string) (*tls.Conn, error) {
 // answers waits until the fallback is there, which no handshake waits for.
 func answers(t *testing.T, r *running) {
 	t.Helper()
-	await(t, "the fallback's certificate", func() bool {
+	await.True(t, "the fallback's certificate", func() bool {
 		c, err := shake(r, "")
 		if err == nil {
 			_ = c.Close()
@@ -117,7 +118,7 @@ func TestFallbackIsMadeOncePerDomain(t *testing.T) {
 	answers(t, r)
 	s.setDown(false)
 	r.SetTable(below("two.example", tableOf(2)))
-	await(t, "the new domain's certificate", func() bool {
+	await.True(t, "the new domain's certificate", func() bool {
 		c, err := shake(r, "x.two.example")
 		if err != nil {
 			return false

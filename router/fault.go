@@ -3,6 +3,8 @@ package router
 import (
 	"net"
 	"runtime/debug"
+
+	"paas/router/socket"
 )
 
 // survive is deferred by what works for one client. A fault of the router's own ends that client's
@@ -11,7 +13,7 @@ func (r *Router) survive(c net.Conn) {
 	if fault := recover(); fault != nil {
 		r.log.Error("a connection was cut: the router has a fault", "fault", fault, "stack", string(debug.Stack()))
 		if c != nil { // over HTTP/3 only the stream ends
-			_ = c.SetDeadline(longPast())
+			_ = c.SetDeadline(socket.PastDeadline())
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // TestAFaultEndsOneConnection: dialling stands for any part of the router that has one.
@@ -28,7 +29,7 @@ func TestAFaultEndsOneConnection(t *testing.T) {
 			t.Errorf("another connection: %d %s", status, body)
 		}
 	}
-	await(t, "all requests to be forgotten", func() bool {
+	await.True(t, "all requests to be forgotten", func() bool {
 		for _, app := range r.Traffic() {
 			if app.InFlight > 0 {
 				return false

@@ -129,7 +129,7 @@ func (f *fill) goOn(v *visit) reply {
 func (f *fill) readAll(p *pace) {
 	for {
 		data, done, err := f.from.part(true)
-		now := f.r.clock.time()
+		now := f.r.clock.Now()
 		p.moved.Store(int64(now))
 		f.mu.Lock()
 		fits := f.fits(len(data)) && (!f.gone || done || now-f.left < aloneFor)
@@ -194,7 +194,7 @@ func (f *fill) keep() {
 func (f *fill) giveUp(err error) {
 	f.r.cache.store.Unreserve(f.room)
 	if err == nil {
-		f.visit.flight.pass(f.r.clock.begun.Add(f.r.clock.time()))
+		f.visit.flight.pass(f.r.clock.Wall())
 	}
 	f.visit.flight.end()
 }
@@ -228,7 +228,7 @@ func (f *fill) part(wait bool) (data []byte, done bool, err error) {
 // leave notes that the client wants nothing more. The caller holds mu.
 func (f *fill) leave() {
 	if !f.gone {
-		f.gone, f.left = true, f.r.clock.time()
+		f.gone, f.left = true, f.r.clock.Now()
 	}
 }
 

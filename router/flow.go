@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/net/http2"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -49,7 +50,7 @@ func (s *client2) takeData(f *http2.DataFrame) error {
 	st.got += int64(len(data))
 	st.held += int64(len(data))
 	st.pace.uploaded.Store(st.got)
-	st.pace.moved.Store(int64(s.r.clock.time()))
+	st.pace.moved.Store(int64(s.r.clock.Now()))
 	if st.held > streamWindow || st.length >= 0 && st.got > st.length {
 		st.cancel()
 		s.resetLocked(st.id, http2.ErrCodeProtocol)
@@ -155,7 +156,7 @@ func (st *stream) pour(to body) bool {
 		p, st.body = st.body, p[:0]
 		s.mu.Unlock()
 		if last {
-			st.pace.complete(s.r.clock.time())
+			st.pace.complete(s.r.clock.Now())
 		}
 		if len(p) > 0 {
 			_, err := to.Write(p)
@@ -165,7 +166,7 @@ func (st *stream) pour(to body) bool {
 			if err != nil {
 				return false
 			}
-			st.pace.moved.Store(int64(s.r.clock.time()))
+			st.pace.moved.Store(int64(s.r.clock.Now()))
 		}
 		if last {
 			return to.end(st.trailers) == nil
@@ -243,7 +244,7 @@ func (st *stream) send(head, data []byte, last bool) error {
 
 // wait is for the client to take something, or to allow more. The caller holds mu.
 func (st *stream) wait() {
-	st.pace.writing.Store(max(1, int64(st.conn.r.clock.time())))
+	st.pace.writing.Store(max(1, int64(st.conn.r.clock.Now())))
 	st.conn.room.Wait()
 	st.pace.writing.Store(0)
 }
@@ -287,14 +288,14 @@ func (s *client2) flush() {
 		p := s.out
 		s.out = s.r.lend.Small()[:0]
 		s.mu.Unlock()
-		s.writing.Store(max(1, int64(s.r.clock.time())))
+		s.writing.Store(max(1, int64(s.r.clock.Now())))
 		_, err := s.conn.Write(p)
 		s.writing.Store(0)
 		s.mu.Lock()
 		s.r.lend.Put(p)
 		if err != nil {
 			s.dead = err
-			_ = s.conn.SetReadDeadline(longPast())
+			_ = s.conn.SetReadDeadline(socket.PastDeadline())
 		}
 		s.room.Broadcast()
 	}

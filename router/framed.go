@@ -73,7 +73,7 @@ func (r *Router) askStream(ex *exchange, up *upstream, q *request) (a reply, reu
 		f.late = &lateBody{PipeReader: reader, begin: func() { q.upload(&pipedBody{writer, req.Trailer}) }}
 		req.Body = f.late
 	} else {
-		q.pace.asked.Store(max(1, int64(r.clock.time())))
+		q.pace.asked.Store(max(1, int64(r.clock.Now())))
 	}
 	if ex.grpc {
 		q.pace.asked.Store(-1) // a call may wait for its first event: Limits.Idle counts

@@ -12,6 +12,8 @@ import (
 
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
+
+	"paas/scripts/await"
 )
 
 // frames is an HTTP/2 client that a test leads frame by frame.
@@ -179,7 +181,7 @@ func TestAllStreamsCanBeUsed(t *testing.T) {
 	for range maxStreams - 1 {
 		f.ask("GET", "/hang", true)
 	}
-	await(t, "all others to hang", func() bool { return waiting.Load() == maxStreams-1 })
+	await.True(t, "all others to hang", func() bool { return waiting.Load() == maxStreams-1 })
 	for range 2000 {
 		if status, reset := f.ended(f.ask("GET", "/", true)); status != "200" {
 			t.Fatalf("a client with %d streams: %s %v", maxStreams, status, reset)

@@ -20,6 +20,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"paas/cluster"
+	"paas/router/socket"
+	"paas/scripts/await"
 )
 
 // caller is a replica that speaks gRPC and nothing else.
@@ -117,7 +119,7 @@ func TestGRPCCalls(t *testing.T) {
 	case <-ctx.Done():
 		t.Error("the replica was not told that the client gave up")
 	}
-	await(t, "all calls to end", func() bool { return r.load("a-1") == 0 })
+	await.True(t, "all calls to end", func() bool { return r.load("a-1") == 0 })
 }
 
 // TestSlowCallsAreNoSilence: a replica that speaks gRPC only refuses pings, and that is
@@ -137,8 +139,8 @@ func TestSlowCallsAreNoSilence(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer u.release()
-	await(t, "the call", func() bool { return u.silence.since.Load() != 0 })
-	await(t, "a ping to end the silence", func() bool { return u.silence.since.Load() == 0 })
+	await.True(t, "the call", func() bool { return u.silence.since.Load() != 0 })
+	await.True(t, "a ping to end the silence", func() bool { return u.silence.since.Load() == 0 })
 	close(replica.slow)
 	if err := <-ended; err != nil {
 		t.Error(err)
@@ -178,7 +180,7 @@ func TestGRPCStreamsBothWaysAndDrains(t *testing.T) {
 	if _, err := stream.Recv(); status.Code(err) != codes.Unavailable || !strings.Contains(err.Error(), "H-broken") {
 		t.Errorf("the replica died in the middle: %v, want Unavailable", err)
 	}
-	await(t, "the stream to be forgotten", func() bool { return len(r.Status().InFlight) == 0 })
+	await.True(t, "the stream to be forgotten", func() bool { return len(r.Status().InFlight) == 0 })
 }
 
 func TestRouterAnswersGRPCWithAStatus(t *testing.T) {
@@ -265,8 +267,8 @@ func TestCallsMayWaitForTheirFirstEvent(t *testing.T) {
 	defer cancel()
 	go func() {
 		defer close(replica.slow)
-		begun := r.clock.time()
-		await(t, "the limit to pass", func() bool { return r.clock.time()-begun > 8*tick })
+		begun := r.clock.Now()
+		await.True(t, "the limit to pass", func() bool { return r.clock.Now()-begun > 8*socket.Tick })
 	}()
 	if _, err := r.grpc(t, "a.localhost").UnaryCall(ctx, &testpb.SimpleRequest{Payload: words("slow")}); err != nil {
 		t.Error(err)

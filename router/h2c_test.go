@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // h2cBackend is a replica that speaks HTTP/2 without TLS, and HTTP/1 only if both.
@@ -51,7 +52,7 @@ func TestH2CReplicasGetEverythingOverHTTP2(t *testing.T) {
 		}
 	}
 	seen := map[string]bool{}
-	await(t, "answers of both releases", func() bool {
+	await.True(t, "answers of both releases", func() bool {
 		status, body := get(t, r.client(t), "https://both.localhost/")
 		if status != 200 {
 			t.Fatalf("%d %q", status, body)

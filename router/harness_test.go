@@ -27,6 +27,8 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/router/socket"
+	"paas/scripts/await"
 )
 
 func TestMain(m *testing.M) {
@@ -222,14 +224,14 @@ func start(t testing.TB, s *store, change func(*Config)) *running {
 // the client has it, so a test rests before it looks at any of that.
 func (r *running) rest(t testing.TB) {
 	t.Helper()
-	await(t, "all requests to be over", func() bool {
+	await.True(t, "all requests to be over", func() bool {
 		busy := false
-		r.clock.each(func(w watched) { busy = busy || atWork(w) })
+		r.clock.Each(func(w socket.Client) { busy = busy || atWork(w) })
 		return !busy
 	})
 }
 
-func atWork(w watched) bool {
+func atWork(w socket.Client) bool {
 	switch c := w.(type) {
 	case *client1:
 		c.mu.Lock()
@@ -358,20 +360,6 @@ func readAll(t testing.TB, resp *http.Response) string {
 		t.Fatalf("read answer: %v", err)
 	}
 	return string(b)
-}
-
-// await polls cond until it holds; the deadline is generous because machines are slow.
-func await(t testing.TB, what string, cond func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(20 * time.Second)
-	tick := time.NewTicker(2 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited too long: %s", what)
-		}
-		<-tick.C
-	}
 }
 
 // countingBackend is a replica that counts its open connections.

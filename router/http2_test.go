@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // Frames and flags of RFC 9113.
@@ -243,7 +244,7 @@ func TestHTTP2AbuseHurtsNobodyElse(t *testing.T) {
 		if w.memory > calm.memory+most {
 			t.Errorf("%s: memory grew from %d to %d MiB", tt.name, calm.memory>>20, w.memory>>20)
 		}
-		await(t, tt.name+" to leave nothing", func() bool { return now.Load() == 0 && runtime.NumGoroutine() <= base+20 })
+		await.True(t, tt.name+" to leave nothing", func() bool { return now.Load() == 0 && runtime.NumGoroutine() <= base+20 })
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"paas/scripts/await"
 )
 
 // TestHTTP3ClientsHearOfACrash: the router that comes after one that was killed tells them at once.
@@ -53,7 +55,7 @@ func TestHTTP3HasTheSameLimits(t *testing.T) {
 		if body := readAll(t, resp); resp.StatusCode != 408 || !strings.Contains(body, failSlowClient.code) {
 			t.Errorf("answer %d %q", resp.StatusCode, body)
 		}
-		await(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
+		await.True(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
 	})
 	t.Run("an answer that is not read", func(t *testing.T) {
 		before := r.Metrics().SlowClients
@@ -62,7 +64,7 @@ func TestHTTP3HasTheSameLimits(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer resp.Body.Close()
-		await(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
+		await.True(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
 		r.rest(t)
 		if got := r.Metrics().SlowClients - before; got != 1 {
 			t.Errorf("%d slow clients were counted, want 1", got)
@@ -76,7 +78,7 @@ func TestHTTP3HasTheSameLimits(t *testing.T) {
 		if _, err := r.client3(t).Get("https://nobody.example.com/"); err == nil || !strings.Contains(err.Error(), "unrecognized name") {
 			t.Errorf("the handshake ended with %v", err)
 		}
-		await(t, "the handshake to be counted", func() bool { return r.Metrics().Handshakes == before+1 })
-		await(t, "no handshake to be under way", func() bool { return r.quic.shaking.Load() == 0 })
+		await.True(t, "the handshake to be counted", func() bool { return r.Metrics().Handshakes == before+1 })
+		await.True(t, "no handshake to be under way", func() bool { return r.quic.shaking.Load() == 0 })
 	})
 }

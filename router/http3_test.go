@@ -24,6 +24,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // withHTTP3 names the address, because a port that the kernel finds free for TCP may be taken for UDP.
@@ -86,7 +87,7 @@ func TestHTTP3AsksAsHTTP2(t *testing.T) {
 			t.Errorf("%s %s over HTTP/2:\n%s\nand over HTTP/3:\n%s", tt[0], tt[1], two, three)
 		}
 	}
-	await(t, "the log of requests", func() bool {
+	await.True(t, "the log of requests", func() bool {
 		for _, s := range r.Requests() {
 			for _, l := range s.Lines {
 				if slices.Contains(l.Fields, "HTTP/3") {
@@ -196,7 +197,7 @@ func TestHTTP3Refuses(t *testing.T) {
 	}))))
 	table.Domain = "localhost" // its certificate is for names without an app, too
 	r.SetTable(table)
-	await(t, "that certificate", func() bool {
+	await.True(t, "that certificate", func() bool {
 		resp, err := r.client3(t).Get("https://nobody.localhost/")
 		if err == nil {
 			_ = resp.Body.Close()
@@ -267,7 +268,7 @@ func TestHTTP3ClientThatGoesAwayFreesItsReplica(t *testing.T) {
 			t.Errorf("%s: answered", how)
 		}
 		<-left
-		await(t, "the request to end", func() bool { return r.load("a-1") == 0 })
+		await.True(t, "the request to end", func() bool { return r.load("a-1") == 0 })
 		cancel()
 	}
 	if m := r.Metrics(); m.Broken+m.Timeouts+m.Ejections != 0 {
@@ -311,7 +312,7 @@ func TestHTTP3ShutdownLosesNothing(t *testing.T) {
 			}
 		})
 	}
-	await(t, "requests", func() bool { return answered.Load() > 100 })
+	await.True(t, "requests", func() bool { return answered.Load() > 100 })
 	began := time.Now()
 	if err := r.stop(); err != nil {
 		t.Error(err)
@@ -406,7 +407,7 @@ func TestWebSocketsOverHTTP3(t *testing.T) {
 		t.Errorf("came back as %q, %v", b, err)
 	}
 	_ = conn.CloseWithError(0, "")
-	await(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
+	await.True(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
 }
 
 // TestHTTP3NeedsItsPort: the error says which one.

@@ -59,7 +59,7 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 	replica := &http.Server{Handler: h, Protocols: new(http.Protocols)}
 	replica.Protocols.SetHTTP1(true)
 	replica.Protocols.SetUnencryptedHTTP2(true)
-	go b.r.clock.run(ctx, b.r.expireLinks)
+	go b.r.clock.Run(ctx, b.r.expireLinks)
 	go replica.Serve(back)
 	test(t, b)
 	for _, c := range b.clients {

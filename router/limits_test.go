@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // trickle writes one byte per pause until the connection ends.
@@ -127,7 +128,7 @@ func TestSlowReadersAreCut(t *testing.T) {
 		case <-time.After(20 * time.Second):
 			t.Errorf("%s: a client that reads nothing is still served", name)
 		}
-		await(t, "the request to end", func() bool { return r.load("a-1") == 0 })
+		await.True(t, "the request to end", func() bool { return r.load("a-1") == 0 })
 		_ = resp.Body.Close()
 	}
 }
@@ -303,7 +304,7 @@ func TestPOSTHardlyMeetsAClosingConnection(t *testing.T) {
 		r.mu.Lock()
 		up := r.upstreamLocked(cluster.Upstream{})
 		r.mu.Unlock()
-		go r.clock.run(t.Context(), r.expireLinks)
+		go r.clock.Run(t.Context(), r.expireLinks)
 		q := request{method: []byte("POST"), out: []byte("POST / HTTP/1.1\r\nHost: replica\r\nContent-Length: 4\r\n\r\nbody"), pace: &pace{limits: &r.limits}}
 		for gap := time.Second; gap < 3*time.Second; gap += 5 * time.Millisecond {
 			a, err := r.askOne(&exchange{}, up, &q)

@@ -4,6 +4,8 @@ import (
 	"container/list"
 	"sync"
 	"sync/atomic"
+
+	"paas/wait"
 )
 
 // line is the requests to one app that wait for a replica, whichever it will be: first come, first served.
@@ -65,6 +67,6 @@ func (l *line) moved() {
 
 func (l *line) lookLocked() {
 	if e := l.places.Front(); e != nil {
-		signal(e.Value.(*place).look)
+		wait.Notify(e.Value.(*place).look)
 	}
 }

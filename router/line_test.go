@@ -18,6 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // model is a replica that answers in fake time: so many requests at once, the others one after the other.
@@ -169,10 +170,10 @@ func TestNewReplicaTakesWhatWaits(t *testing.T) {
 			answers <- readAll(t, resp)
 		}()
 		if i < leastSlots { // two requests that come at the same instant may both take the last slot
-			await(t, "the replica to have a request", func() bool { return len(arrived) > i })
+			await.True(t, "the replica to have a request", func() bool { return len(arrived) > i })
 		}
 	}
-	await(t, "all requests to be there", func() bool { return r.Traffic()[0].InFlight == most && r.load("a-1") == leastSlots })
+	await.True(t, "all requests to be there", func() bool { return r.Traffic()[0].InFlight == most && r.load("a-1") == leastSlots })
 	if status, body := get(t, c, "https://a.localhost/"); status != 503 || !strings.Contains(body, "H-busy") {
 		t.Errorf("one too many got %d %q, want 503 at once", status, body)
 	}

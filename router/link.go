@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -16,7 +17,7 @@ import (
 // that takes one finds out whether it is still good.
 type links struct {
 	dial  func(context.Context) (net.Conn, error)
-	clock *sweeper
+	clock *socket.Sweeper
 	lend  *wire.Lender
 	keep  time.Duration // Limits.UpstreamIdle
 
@@ -58,7 +59,7 @@ func (l *links) get(asks bool) (*link, error) {
 		if c == nil {
 			break
 		}
-		if l.clock.time()-c.since < l.keep && (asks || c.quiet()) {
+		if l.clock.Now()-c.since < l.keep && (asks || c.quiet()) {
 			c.reused = true
 			return c, nil
 		}
@@ -73,7 +74,7 @@ func (l *links) open() (*link, error) {
 	if err != nil {
 		return nil, &dialError{err}
 	}
-	return &link{conn: socketOver(conn), fd: fdOf(conn), home: l}, nil
+	return &link{conn: socket.Wrap(conn), fd: socket.FD(conn), home: l}, nil
 }
 
 func (l *links) pop() *link {
@@ -111,37 +112,10 @@ func (c *link) quiet() bool {
 	if c.fd < 0 {
 		return true
 	}
-	return silent(uintptr(c.fd))
+	return socket.IsIdle(uintptr(c.fd))
 }
 
-// fdOf returns the socket below a connection, or -1. It is good until the connection is closed.
-func fdOf(c net.Conn) int {
-	fd := -1
-	if s := socketOf(c); s != nil {
-		if raw, err := s.SyscallConn(); err == nil {
-			_ = raw.Control(func(n uintptr) { fd = int(n) })
-		}
-	}
-	return fd
-}
-
-// socketOf finds the TCP connection below TLS and what else is around it; nil if there is none.
-func socketOf(c net.Conn) *net.TCPConn {
-	for {
-		switch under := c.(type) {
-		case *net.TCPConn:
-			return under
-		case interface{ NetConn() net.Conn }: // TLS, remoteConn
-			c = under.NetConn()
-		case interface{ Raw() net.Conn }: // the PROXY protocol
-			c = under.Raw()
-		default:
-			return nil
-		}
-	}
-}
-
-func (c *link) interrupt() { _ = c.conn.SetDeadline(longPast()) } // long past
+func (c *link) interrupt() { _ = c.conn.SetDeadline(socket.PastDeadline()) } // long past
 
 // ask sends a request, and waits for the head of its answer. If none comes, the connection is given
 // back, and stale says that it had been idle and brought no byte of an answer.
@@ -158,10 +132,10 @@ func (c *link) ask(q *request) (stale bool, err error) {
 
 // send writes a request and reads the head of its answer.
 func (c *link) send(q *request) error {
-	if s, ok := c.conn.(*socket); ok && q.upload == nil {
-		q.pace.asked.Store(max(1, int64(c.home.clock.time())))
+	if s, ok := c.conn.(*socket.Conn); ok && q.upload == nil {
+		q.pace.asked.Store(max(1, int64(c.home.clock.Now())))
 		var err error
-		if c.buf, c.w, err = s.ask(q.out, c.home.lend); err != nil {
+		if c.buf, c.w, err = s.RoundTrip(q.out, c.home.lend); err != nil {
 			return err
 		}
 		return c.readHead(q.method)
@@ -172,7 +146,7 @@ func (c *link) send(q *request) error {
 	if q.upload != nil {
 		q.upload(&linkBody{conn: c.conn, chunked: q.chunked})
 	} else {
-		q.pace.asked.Store(max(1, int64(c.home.clock.time())))
+		q.pace.asked.Store(max(1, int64(c.home.clock.Now())))
 	}
 	return c.readHead(q.method)
 }
@@ -301,7 +275,7 @@ func (c *link) done(whole bool) {
 		_ = c.conn.Close()
 		return
 	}
-	c.since = c.home.clock.time()
+	c.since = c.home.clock.Now()
 	c.home.mu.Lock()
 	defer c.home.mu.Unlock()
 	c.home.idle = append(c.home.idle, c)

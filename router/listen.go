@@ -11,6 +11,8 @@ import (
 
 	"github.com/mholt/acmez/v3"
 	"golang.org/x/sync/errgroup"
+
+	"paas/router/socket"
 )
 
 const (
@@ -19,7 +21,7 @@ const (
 	firstRequestTime = 4 * time.Second
 	// nextRequestTime limits how long after an answer it waits for the next request. Busy clients thus
 	// learn from an answer that the connection ends, and lose no request that is on its way.
-	nextRequestTime = 3 * tick
+	nextRequestTime = 3 * socket.Tick
 )
 
 // serve answers on both listeners until ctx ends, then lets requests finish for
@@ -29,19 +31,23 @@ func (r *Router) serve(ctx context.Context, plain, secure net.Listener) error {
 	defer stop()
 	handshakes, endHandshakes := context.WithCancel(base)
 	defer endHandshakes()
-	r.active.Go(func() { r.clock.run(base, r.expireLinks) })
+	r.active.Go(func() { r.clock.Run(base, r.expireLinks) })
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return r.accept(ctx, r.config.Trusted.listener(sockets{plain}, r.limits), r.servePlain) })
-	g.Go(func() error { return r.acceptTLS(handshakes, r.config.Trusted.listener(sockets{secure}, r.limits)) })
+	g.Go(func() error {
+		return r.accept(ctx, r.config.Trusted.listener(socket.WrapListener(plain), r.limits), r.servePlain)
+	})
+	g.Go(func() error {
+		return r.acceptTLS(handshakes, r.config.Trusted.listener(socket.WrapListener(secure), r.limits))
+	})
 	g.Go(func() error { return r.quic.serve(ctx) })
 	<-ctx.Done()
 	_ = secure.Close()
 	_ = plain.Close()
-	r.clock.drain()
+	r.clock.Drain()
 	defer time.AfterFunc(min(firstRequestTime, r.limits.Shutdown/2), endHandshakes).Stop()
-	defer time.AfterFunc(r.limits.Shutdown, func() { r.clock.each(watched.cut) }).Stop()
+	defer time.AfterFunc(r.limits.Shutdown, func() { r.clock.Each(socket.Client.Abort) }).Stop()
 	err := g.Wait()
-	r.clock.empty(base)
+	r.clock.Wait(base)
 	stop()
 	r.active.Wait()
 	return err
@@ -100,4 +106,17 @@ func (r *Router) handshake(ctx context.Context, c *tls.Conn, clients *sync.WaitG
 	default:
 		clients.Go(func() { r.serveSecure(c, sni) })
 	}
+}
+
+// listen binds an address for clients.
+func (c *Config) listen(address string) (net.Listener, error) {
+	open := c.Listen
+	if open == nil {
+		open = net.Listen
+	}
+	l, err := open("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return socket.LimitUnsent(l), nil
 }

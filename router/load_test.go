@@ -12,12 +12,15 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"paas/router/socket"
+	"paas/scripts/await"
 )
 
 // TestOneAppCannotTakeAll lets an app hang with more requests than it may have.
 func TestOneAppCannotTakeAll(t *testing.T) {
 	const most, asked = 100, 140
-	r := start(t, newStore(t), func(c *Config) { c.Limits.InFlight, c.Limits.UpstreamIdle = most, tick })
+	r := start(t, newStore(t), func(c *Config) { c.Limits.InFlight, c.Limits.UpstreamIdle = most, socket.Tick })
 	hang, arrived := make(chan struct{}), make(chan struct{}, asked)
 	slow := routeTo("slow.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		arrived <- struct{}{}
@@ -71,7 +74,7 @@ func TestOneAppCannotTakeAll(t *testing.T) {
 		t.Errorf("after the hang: %d", code)
 	}
 	client.CloseIdleConnections()
-	await(t, "the goroutines to end", func() bool { return runtime.NumGoroutine() <= base+20 })
+	await.True(t, "the goroutines to end", func() bool { return runtime.NumGoroutine() <= base+20 })
 }
 
 // TestUpgradedConnectionsCount: a WebSocket is in flight for as long as it is open.

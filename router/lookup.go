@@ -134,7 +134,7 @@ func (v *visit) take(a reply, old *cache.Entry) reply {
 		v.note(h, cachePass, statusPassed)
 		return a
 	}
-	f := v.fill(a, cache.NewEntry(h, &v.asked, terms, *v.r.clock.date.Load()))
+	f := v.fill(a, cache.NewEntry(h, &v.asked, terms, v.r.clock.Date()))
 	if f == nil {
 		v.flight.pass(now)
 		v.note(h, cachePass, statusPassed)
@@ -145,7 +145,7 @@ func (v *visit) take(a reply, old *cache.Entry) reply {
 
 // renew keeps an entry that the app has confirmed.
 func (v *visit) renew(a reply, old *cache.Entry, now time.Time) reply {
-	e, ok := old.Renewed(a.head(), &v.asked, v.scope.Policy, now, *v.r.clock.date.Load())
+	e, ok := old.Renewed(a.head(), &v.asked, v.scope.Policy, now, v.r.clock.Date())
 	a.done(v.q.pace.off())
 	if !ok {
 		v.r.cache.store.Forget(v.scope, v.key)
@@ -223,7 +223,7 @@ func (v *visit) replace(old *cache.Entry) {
 	a = v.take(a, old)
 	for done := false; !done && err == nil; {
 		_, done, err = a.part(true)
-		v.q.pace.moved.Store(int64(v.r.clock.time()))
+		v.q.pace.moved.Store(int64(v.r.clock.Now()))
 	}
 	a.done(v.q.pace.off() && err == nil)
 }

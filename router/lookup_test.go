@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestCacheTellsVariantsApartAfterEarlyHints(t *testing.T) {
@@ -130,7 +131,7 @@ func TestOldAnswersHideNoErrorsOfACanary(t *testing.T) {
 			t.Errorf("%s: got %d %q", age, resp.StatusCode, body)
 		}
 		r.rest(t)
-		await(t, "the error to be counted: "+age, func() bool { return r.Canaries()[0].New.Failed == before.Failed+1 })
+		await.True(t, "the error to be counted: "+age, func() bool { return r.Canaries()[0].New.Failed == before.Failed+1 })
 		if n := r.Canaries()[0].New.Requests - before.Requests; n != 1 {
 			t.Errorf("%s: %d requests were counted, want 1", age, n)
 		}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/await"
 	"paas/scripts/namesearch"
 )
 
@@ -24,7 +25,7 @@ func TestRouterForgetsOldNames(t *testing.T) {
 	r.SetTable(tableOf(1, route("a.localhost", "journal"), route("b.localhost", "bakery")))
 	get(t, r.client(t), "https://a.localhost/")
 	get(t, r.client(t), "https://b.localhost/")
-	await(t, "the cache's files", func() bool { return r.cache.disk.Files() == 2 })
+	await.True(t, "the cache's files", func() bool { return r.cache.disk.Files() == 2 })
 	r.rest(t)
 	busy := r.table.Load().route("a.localhost").load
 	busy.enter(1) // a WebSocket outlives the rename
@@ -33,7 +34,7 @@ func TestRouterForgetsOldNames(t *testing.T) {
 	r.Requests()
 	get(t, r.client(t), "https://a.localhost/")
 	for name, want := range map[string]bool{"journal": false, "bakery": false, "gazette": true} {
-		await(t, "the files of "+name, func() bool {
+		await.True(t, "the files of "+name, func() bool {
 			files, err := namesearch.InFiles(dir, name)
 			return err == nil && len(files) > 0 == want
 		})
@@ -77,7 +78,7 @@ func TestNextAppOfANameGetsNoRequestsOfTheFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	var streams []cluster.OutputStream
-	await(t, "the request's line", func() bool {
+	await.True(t, "the request's line", func() bool {
 		streams = append(streams, r.Requests()...)
 		return len(streams) > 0 && len(r.displaced) == 0
 	})

@@ -22,6 +22,7 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/scripts/await"
 )
 
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
@@ -193,7 +194,7 @@ func TestRetryAfterHoldsForTheWholeDomain(t *testing.T) {
 	r := start(t, s, func(config *Config) { config.ACME = c })
 	r.SetTable(tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("x")))))
 	var d issuance.DomainOrders
-	await(t, "the refusal to be kept", func() bool {
+	await.True(t, "the refusal to be kept", func() bool {
 		b, _, err := s.LoadFile(t.Context(), issuance.DomainKey(issuance.Authority(c.Directory), "example.com"))
 		return err == nil && json.Unmarshal(b, &d) == nil && !d.Until.IsZero()
 	})

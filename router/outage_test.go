@@ -15,6 +15,7 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/scripts/await"
 )
 
 // keepPublic puts a public certificate with this serial number where routers keep theirs. It has
@@ -75,7 +76,7 @@ func TestOldCertificatesServeWhileTheAuthorityIsDown(t *testing.T) {
 	for i := range routers {
 		routers[i] = begin(i)
 		routers[i].SetTable(tableOf(1, routes...))
-		await(t, "the certificates", func() bool { return old(routers[i]) })
+		await.True(t, "the certificates", func() bool { return old(routers[i]) })
 	}
 	for _, reachable := range []bool{true, false} {
 		s.setDown(!reachable)

@@ -4,10 +4,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-)
 
-// longPast is a deadline that makes what waits on a connection return at once.
-func longPast() time.Time { return time.Unix(1, 0) }
+	"paas/router/socket"
+)
 
 // cause says why an exchange was ended by something else than its client and its replica.
 type cause int32
@@ -122,7 +121,7 @@ func (p *pace) judge(now time.Duration) cause {
 	if begun == 0 {
 		return notEnded
 	}
-	now -= tick // notes may be that much older than what they are about
+	now -= socket.Tick // notes may be that much older than what they are about
 	if begun != p.judged {
 		p.judged, p.counted, p.next = begun, 0, begun+p.limits.Idle
 	}
@@ -158,3 +157,7 @@ func (p *pace) silent(now time.Duration) bool {
 	p.asking = now
 	return true
 }
+
+// silentFor is how long an exchange must be quiet before the router asks the kernel whether the client is still
+// connected. Most responses are faster and need no check.
+const silentFor = 300 * time.Millisecond

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // What a router needs to serve before it reaches any server: the last table,
@@ -77,7 +78,7 @@ func (r *Router) keep(ctx context.Context) error {
 		}
 		if err := r.save(); err != nil {
 			r.log.Warn("router state not saved", "err", err)
-			signal(r.unsaved)
+			wait.Notify(r.unsaved)
 			select {
 			case <-ctx.Done():
 			case <-time.After(5 * time.Second):

@@ -16,6 +16,7 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestRoutesByHost(t *testing.T) {
@@ -289,7 +290,7 @@ func TestShutdownLetsRequestsFinishAndEndsWebSockets(t *testing.T) {
 	<-entered
 	stopped := make(chan error, 1)
 	go func() { stopped <- r.stop() }()
-	await(t, "the listener to close", func() bool {
+	await.True(t, "the listener to close", func() bool {
 		c, err := r.dialer()(ctx, "tcp", "a:443")
 		if err == nil {
 			_ = c.Close()
@@ -356,7 +357,7 @@ func TestClientThatGoesAwayFreesItsReplica(t *testing.T) {
 			t.Errorf("%s: answered", name)
 		}
 		<-left
-		await(t, "the request to end", func() bool { return r.load("a-1") == 0 })
+		await.True(t, "the request to end", func() bool { return r.load("a-1") == 0 })
 	}
 	if m := r.Metrics(); m.Broken+m.Timeouts+m.Ejections != 0 {
 		t.Errorf("a client that left was held against the replica: %+v", m)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // TestCountsBeginAtZero: also when an app was asked before its counts were read for the first
@@ -25,7 +26,7 @@ func TestCountsBeginAtZero(t *testing.T) {
 		for range n {
 			get(t, client, "https://new.localhost"+path)
 		}
-		await(t, "all requests to be counted", func() bool {
+		await.True(t, "all requests to be counted", func() bool {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			l := r.loads["app"]

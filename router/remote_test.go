@@ -116,7 +116,7 @@ func amongHosts(t *testing.T, h http.Handler, test func(*testing.T, *bubble, []*
 		following := make(chan error, 2)
 		go func() { following <- b.r.follow(ctx) }()
 		go func() { following <- b.r.listen(ctx) }()
-		go b.r.clock.run(ctx, b.r.expireLinks)
+		go b.r.clock.Run(ctx, b.r.expireLinks)
 		test(t, b, list)
 		for _, c := range b.clients {
 			_ = c.Close()

@@ -2,7 +2,11 @@
 
 package router
 
-import "testing"
+import (
+	"testing"
+
+	"paas/scripts/await"
+)
 
 // TestACMERenewsACertificateBeforeItExpires starts certmagic's maintenance itself, which otherwise runs every 10 minutes.
 func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
@@ -21,7 +25,7 @@ func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
 		if err := r.certs.caches[kindACME].RenewManagedCertificates(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		await(t, "the renewed certificate", func() bool { return !leafOf(t, r, host).Equal(old) }) // no handshake may fail
+		await.True(t, "the renewed certificate", func() bool { return !leafOf(t, r, host).Equal(old) }) // no handshake may fail
 		if fresh := p.issued(t, r, host); fresh.Equal(old) || fresh.NotAfter.Before(old.NotAfter) {
 			t.Errorf("the certificate was valid until %v, and is until %v", old.NotAfter, fresh.NotAfter)
 		}

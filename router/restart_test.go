@@ -11,6 +11,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"paas/router/socket"
+	"paas/scripts/await"
 )
 
 // heldPort is a port that stays open between two routers, as those do that systemd holds.
@@ -55,7 +58,7 @@ func TestRestartsUnderLoadLoseNoRequest(t *testing.T) {
 				before := last
 				last = time.Now()
 				resp, err := c.Post("https://a.localhost/", "text/plain", strings.NewReader("order"))
-				if err != nil && name == "HTTP/1.1" && time.Since(before) >= nextRequestTime-tick && stalled.Add(1) <= 2 {
+				if err != nil && name == "HTTP/1.1" && time.Since(before) >= nextRequestTime-socket.Tick && stalled.Add(1) <= 2 {
 					continue // a router that ends does not wait so long for the next request on a connection
 				}
 				if err != nil {
@@ -72,7 +75,7 @@ func TestRestartsUnderLoadLoseNoRequest(t *testing.T) {
 	}
 	for range 10 {
 		before := answered.Load()
-		await(t, "more answers", func() bool { return answered.Load() > before+100 || t.Failed() })
+		await.True(t, "more answers", func() bool { return answered.Load() > before+100 || t.Failed() })
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}
@@ -92,7 +95,7 @@ func TestANewConnectionGetsItsFirstAnswerFromARouterThatEnds(t *testing.T) {
 	f := r.frames(t)
 	stopped := make(chan error, 1)
 	go func() { stopped <- r.stop() }()
-	await(t, "the end to begin", r.clock.ending.Load)
+	await.True(t, "the end to begin", r.clock.Draining)
 	if status, reset := f.ended(f.ask("GET", "/", true)); status != "404" {
 		t.Errorf("status %q, reset %v", status, reset)
 	}

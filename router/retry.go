@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/http"
 	"syscall"
+
+	"paas/router/socket"
 )
 
 const (
@@ -46,7 +48,7 @@ func (e *takenError) Unwrap() error { return e.err }
 // ends after it has read all. A tunnel that breaks off says none either.
 func unread(err error) bool {
 	var host *HostError
-	return errors.As(err, &host) || errors.Is(err, errSpoke) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF)
+	return errors.As(err, &host) || errors.Is(err, socket.ErrNotIdle) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // mayRepeat reports whether a failed request may go to another replica.

@@ -17,6 +17,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -119,7 +120,7 @@ type Router struct {
 	certs         *certs
 	counters      counters
 	active        sync.WaitGroup // connections of clients
-	clock         *sweeper
+	clock         *socket.Sweeper
 	lend          wire.Lender
 	packers       packers
 	passwords     *identity.Passwords
@@ -186,7 +187,7 @@ func newRouter(c Config) *Router {
 		displaced:  map[*appLoad]cluster.AppName{},
 		remotes:    map[cluster.NodeID]*remote{},
 		watches:    make(chan *remote, 64),
-		clock:      newSweeper(),
+		clock:      socket.NewSweeper(),
 		passwords:  identity.NewPasswords(),
 	}
 	if r.dial == nil {

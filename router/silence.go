@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/socket"
 )
 
 // silence is what a router knows of a replica that takes requests and answers
@@ -83,7 +84,7 @@ func (r *Router) expireLinks() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, u := range r.upstreams {
-		u.links.expire(r.clock.time() - r.limits.UpstreamIdle)
+		u.links.expire(r.clock.Now() - r.limits.UpstreamIdle)
 	}
 }
 
@@ -139,7 +140,7 @@ func (r *Router) pingOnce(ctx context.Context, u *upstream) error {
 		return err
 	}
 	defer func() { _ = conn.Close() }() // nothing more is wanted of it
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(longPast()) })
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(socket.PastDeadline()) })
 	defer stop()
 	if _, err := fmt.Fprintf(conn, "OPTIONS * HTTP/1.1\r\nHost: %s\r\nUser-Agent: paas-router/1\r\nConnection: close\r\n\r\n", u.Address); err != nil {
 		return err

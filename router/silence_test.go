@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // frozen is a replica that can be made to hang, as a stopped process does:
@@ -105,7 +106,7 @@ func TestReplicaThatHangsIsLeftOutUntilItAnswers(t *testing.T) {
 		bad.freeze()
 		began := time.Now()
 		<-r.Changed() // the table
-		await(t, "the ejection", func() bool {
+		await.True(t, "the ejection", func() bool {
 			if resp, err := c.Get("https://a.localhost/"); err == nil {
 				_ = readAll(t, resp)
 			}
@@ -126,11 +127,11 @@ func TestReplicaThatHangsIsLeftOutUntilItAnswers(t *testing.T) {
 		}
 		bad.melt()
 		was := bad.answered.Load()
-		await(t, "requests to the replica that answers again", func() bool {
+		await.True(t, "requests to the replica that answers again", func() bool {
 			get(t, c, "https://a.localhost/")
 			return bad.answered.Load() > was
 		})
-		await(t, "the news that it answers", func() bool { <-r.Changed(); return len(r.Status().Silent) == 0 })
+		await.True(t, "the news that it answers", func() bool { <-r.Changed(); return len(r.Status().Silent) == 0 })
 	})
 }
 
@@ -159,8 +160,8 @@ func TestSlowEndpointIsNoSilence(t *testing.T) {
 			_ = resp.Body.Close()
 			done <- resp.StatusCode
 		}()
-		await(t, "the slow request", func() bool { return slow.answered.Load() == 1 })
-		await(t, "a ping", func() bool { return slow.pings.Load() > 0 })
+		await.True(t, "the slow request", func() bool { return slow.answered.Load() == 1 })
+		await.True(t, "a ping", func() bool { return slow.pings.Load() > 0 })
 		if status, body := get(t, c, "https://a.localhost/"); status != 200 || body != "slow one" {
 			t.Errorf("beside the slow request: %d %q", status, body)
 		}
@@ -177,7 +178,7 @@ func TestClientsThatLeaveAreNotHeldAgainstAReplica(t *testing.T) {
 		slow := b.freezing(t, "a-1", http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) { <-req.Context().Done() }))
 		r.SetTable(tableOf(1, routeTo("a.localhost", slow.Upstream, b.freezing(t, "a-2", say("x")).Upstream)))
 		c := impatient(t, b)
-		await(t, "pings", func() bool {
+		await.True(t, "pings", func() bool {
 			if resp, err := c.Get("https://a.localhost/"); err == nil {
 				_ = readAll(t, resp)
 			}

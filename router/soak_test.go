@@ -21,6 +21,8 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/scripts/await"
+	"paas/wait"
 )
 
 // soakRound is the time under load between two looks at what the router holds.
@@ -43,8 +45,8 @@ func TestFaultSoak(t *testing.T) {
 	var heap []uint64
 	for began := time.Now(); time.Since(began) < length; {
 		s.load(t, min(soakRound, length/4))
-		await(t, "requests to end", func() bool { return r.load("a-0")+r.load("a-1")+r.load("a-2") == 0 })
-		time.AfterFunc(6*time.Second, func() { signal(s.rested) })
+		await.True(t, "requests to end", func() bool { return r.load("a-0")+r.load("a-1")+r.load("a-2") == 0 })
+		time.AfterFunc(6*time.Second, func() { wait.Notify(s.rested) })
 		<-s.rested // connections to replicas end
 		heap, goroutines = append(heap, inUse()>>10), append(goroutines, runtime.NumGoroutine())
 		t.Logf("%v: %d requests, %d table changes, %d goroutines, %d KB", time.Since(began).Round(time.Second), s.requests.Load(), s.changes.Load(), goroutines[len(goroutines)-1], heap[len(heap)-1])

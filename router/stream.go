@@ -164,7 +164,7 @@ func (st *stream) run(bare bool) {
 	s := st.conn
 	s.r.counters.requests.Add(1)
 	st.pace.limits = &s.r.limits
-	st.pace.begin(s.r.clock.time())
+	st.pace.begin(s.r.clock.Now())
 	whole := st.exchange(bare)
 	st.finish()
 	s.mu.Lock()
@@ -326,7 +326,7 @@ func (st *stream) refuse(f failure) bool {
 // say sends an answer of the router itself.
 func (st *stream) say(status int, fields [][2]string, body []byte) bool {
 	st.ex.status = status
-	block := st.offer3(wire.AppendPair(wire.AppendStatus(nil, status), []byte("date"), []byte(*st.conn.r.clock.date.Load())))
+	block := st.offer3(wire.AppendPair(wire.AppendStatus(nil, status), []byte("date"), []byte(st.conn.r.clock.Date())))
 	for _, f := range fields {
 		block = wire.AppendPair(block, []byte(f[0]), []byte(f[1]))
 	}

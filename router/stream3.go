@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/net/http2/hpack"
 
+	"paas/router/socket"
 	"paas/router/wire"
 )
 
@@ -78,10 +79,10 @@ func (q *stream3) halt() {
 		return
 	}
 	if q.st.stopped {
-		_ = q.control.SetReadDeadline(longPast())
+		_ = q.control.SetReadDeadline(socket.PastDeadline())
 	}
 	if q.st.over {
-		_ = q.control.SetWriteDeadline(longPast())
+		_ = q.control.SetWriteDeadline(socket.PastDeadline())
 	}
 }
 
@@ -106,18 +107,18 @@ func (q *stream3) pour(to body) bool {
 		}
 		got += int64(n)
 		st.pace.uploaded.Store(got)
-		st.pace.moved.Store(int64(clock.time()))
+		st.pace.moved.Store(int64(clock.Now()))
 		if last = last || got == st.length; last { // before the replica can answer to the last byte
 			st.conn.mu.Lock()
 			st.ended = true
 			st.conn.mu.Unlock()
-			st.pace.complete(clock.time())
+			st.pace.complete(clock.Now())
 		}
 		if n > 0 {
 			if _, err := to.Write(b[:n]); err != nil {
 				return false
 			}
-			st.pace.moved.Store(int64(clock.time()))
+			st.pace.moved.Store(int64(clock.Now()))
 		}
 		if last {
 			return to.end(q.trailers()) == nil
@@ -147,7 +148,7 @@ func (q *stream3) send(head, data []byte, last bool) error {
 	if over {
 		return errReset
 	}
-	st.pace.writing.Store(max(1, int64(st.conn.r.clock.time())))
+	st.pace.writing.Store(max(1, int64(st.conn.r.clock.Now())))
 	defer st.pace.writing.Store(0)
 	fresh := !q.begun
 	if head != nil {

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
+
+	"paas/scripts/await"
 )
 
 func TestWebSocketEchoesAndIsCountedUntilItEnds(t *testing.T) {
@@ -57,7 +59,7 @@ func TestWebSocketEchoesAndIsCountedUntilItEnds(t *testing.T) {
 		t.Errorf("status = %+v, want a-1 in flight", s)
 	}
 	_ = c.Close(websocket.StatusNormalClosure, "")
-	await(t, "the WebSocket to be forgotten", func() bool { return len(r.Status().InFlight) == 0 })
+	await.True(t, "the WebSocket to be forgotten", func() bool { return len(r.Status().InFlight) == 0 })
 }
 
 func TestRefusedUpgradeEndsTheConnection(t *testing.T) {

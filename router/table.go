@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // table is one route table, ready for look-ups. It is never changed: a new one
@@ -79,7 +80,7 @@ func (r *Router) SetTable(t *cluster.RouteTable) {
 		return
 	}
 	r.install(t)
-	signal(r.unsaved)
+	wait.Notify(r.unsaved)
 }
 
 func (r *Router) install(t *cluster.RouteTable) {
@@ -117,7 +118,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 	r.forgetLoadsLocked(next)
 	r.mu.Unlock()
 	r.certs.refresh()
-	signal(r.changed)
+	wait.Notify(r.changed)
 }
 
 // upstreamLocked returns the state kept for u, new if there is none.
@@ -126,7 +127,7 @@ func (r *Router) upstreamLocked(u cluster.Upstream) *upstream {
 	up := r.upstreams[key]
 	if up == nil {
 		host := r.remoteLocked(u.Node)
-		up = &upstream{Upstream: u, host: host, pools: r.newPools(u, host), changed: func() { signal(r.changed) },
+		up = &upstream{Upstream: u, host: host, pools: r.newPools(u, host), changed: func() { wait.Notify(r.changed) },
 			links: &links{clock: r.clock, lend: &r.lend, keep: r.limits.UpstreamIdle, dial: func(ctx context.Context) (net.Conn, error) { return r.connect(ctx, u, host) }}}
 		r.upstreams[key] = up
 	}
@@ -226,11 +227,3 @@ func (r *Router) Status() cluster.RouterStatus {
 
 // Changed gets a value when Status has changed. Capacity 1, one reader.
 func (r *Router) Changed() <-chan struct{} { return r.changed }
-
-// signal marks a level-triggered channel dirty.
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

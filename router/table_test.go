@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // TestDrainedReplicaNeverSeesAnotherRequest is the promise that the rest of the
@@ -57,7 +58,7 @@ func TestDrainedReplicaNeverSeesAnotherRequest(t *testing.T) {
 	}
 	for index := range rounds {
 		before := total()
-		await(t, "some load", func() bool { return total() > before+20 })
+		await.True(t, "some load", func() bool { return total() > before+20 })
 		changeTable(t, r, uint64(index+2), ups, out[:])
 	}
 	cancel()
@@ -91,7 +92,7 @@ func changeTable(t *testing.T, r *running, index uint64, ups []cluster.Upstream,
 		if in[i] {
 			continue
 		}
-		await(t, "a replica to drain", func() bool {
+		await.True(t, "a replica to drain", func() bool {
 			s := r.Status()
 			return s.Index >= index && s.InFlight[ups[i].Allocation] == 0
 		})
@@ -185,7 +186,7 @@ func TestRequestsInFlightFinishOnARemovedReplica(t *testing.T) {
 	if body := <-got; body != "old" {
 		t.Errorf("request in flight = %q, want old", body)
 	}
-	await(t, "the end to be signalled", func() bool { <-r.Changed(); return len(r.Status().InFlight) == 0 })
+	await.True(t, "the end to be signalled", func() bool { <-r.Changed(); return len(r.Status().InFlight) == 0 })
 }
 
 func TestIdleConnectionsOfRemovedReplicasAreClosed(t *testing.T) {
@@ -204,7 +205,7 @@ func TestIdleConnectionsOfRemovedReplicasAreClosed(t *testing.T) {
 		t.Fatalf("connections = %d, %d, want one each", open[0].Load(), open[1].Load())
 	}
 	r.SetTable(tableOf(2, both[1]))
-	await(t, "the removed replica's connection to close", func() bool { return open[0].Load() == 0 })
+	await.True(t, "the removed replica's connection to close", func() bool { return open[0].Load() == 0 })
 	if open[1].Load() != 1 {
 		t.Error("the other replica's connection was closed too")
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/caddyserver/certmagic"
+
+	"paas/wait"
 )
 
 const (
@@ -22,6 +24,6 @@ func (c *certs) tidy(ctx context.Context) {
 		if err != nil && ctx.Err() == nil {
 			c.r.log.Warn("ended certificates not deleted", "err", err)
 		}
-		pause(ctx, tidyEvery)
+		_ = wait.Sleep(ctx, tidyEvery)
 	}
 }

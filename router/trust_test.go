@@ -16,6 +16,7 @@ import (
 	"github.com/pires/go-proxyproto"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestParseProxies(t *testing.T) {
@@ -179,7 +180,7 @@ func TestWithoutANameHostDecides(t *testing.T) {
 		tr := c.Transport.(*http.Transport)
 		tr.TLSClientConfig.InsecureSkipVerify = true
 		tr.TLSClientConfig.ServerName = "127.0.0.1" // crypto/tls names no address
-		await(t, "the cluster's own certificate", func() bool {
+		await.True(t, "the cluster's own certificate", func() bool {
 			resp, err := c.Get("https://a.localhost/")
 			if err == nil {
 				_ = resp.Body.Close()

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -90,9 +91,9 @@ func (u *uploads) load(ctx context.Context, id cluster.CertificateID, x *uploade
 			close(x.ready)
 			return
 		}
-		wait, level := retry.next(err)
+		delay, level := retry.next(err)
 		u.log.Log(ctx, level, "uploaded certificate not loaded", "certificate", id, "err", err)
-		pause(ctx, wait)
+		_ = wait.Sleep(ctx, delay)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // uploadedPEM is a certificate with its key, as servers offer it.
@@ -106,8 +107,8 @@ func TestUploadedCertificatesAreServed(t *testing.T) {
 	serves(r)
 	s.setDown(false)
 	r.SetTable(tableOf(2, publicRoute("eu.shop.example.com", eu)))
-	await(t, "the edge CA's certificate", func() bool { return leafOf(t, r, "eu.shop.example.com").SerialNumber.Int64() != 7 })
-	await(t, "the key to be deleted", func() bool {
+	await.True(t, "the edge CA's certificate", func() bool { return leafOf(t, r, "eu.shop.example.com").SerialNumber.Int64() != 7 })
+	await.True(t, "the key to be deleted", func() bool {
 		_, err := r.disk.stat("certificates/uploaded/00000000000a")
 		return errors.Is(err, fs.ErrNotExist)
 	})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // chooseNow returns a replica for an exchange, or an error for which waits is true. Requests wait in their app's line
@@ -33,7 +34,7 @@ func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream, error) {
 	p := l.join()
 	defer func() {
 		if l.leave(p) {
-			signal(r.changed)
+			wait.Notify(r.changed)
 		}
 		ex.delay = time.Since(ex.start)
 	}()
@@ -50,7 +51,7 @@ func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream, error) {
 				return u, err
 			}
 			if asleep := err == errAsleep; l.asleep.Swap(asleep) != asleep {
-				signal(r.changed) // Status names the app, which makes the leader start a replica of it
+				wait.Notify(r.changed) // Status names the app, which makes the leader start a replica of it
 			}
 			replaced, again = t.replaced, time.After(r.limits.Silence) // for replicas that fall silent, or are back
 		}

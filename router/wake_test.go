@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // asleep is a route whose app has no replica until the first request.
@@ -44,11 +45,11 @@ func TestRequestsWaitForASleepingApp(t *testing.T) {
 			answered.Add(1)
 		})
 	}
-	await(t, "the status to name the app", func() bool {
+	await.True(t, "the status to name the app", func() bool {
 		<-r.Changed()
 		return slices.Equal(r.Status().Waiting, []cluster.AppName{"app"})
 	})
-	await(t, "all requests to wait", func() bool { return r.Traffic()[0].InFlight == 100 })
+	await.True(t, "all requests to wait", func() bool { return r.Traffic()[0].InFlight == 100 })
 	starting := asleep()
 	starting.Idle = false
 	r.SetTable(tableOf(2, starting))

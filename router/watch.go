@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // A host that lost its power says nothing, and neither TCP nor a request's own
@@ -69,7 +70,7 @@ func (r *Router) watchHost(ctx context.Context, n *remote) {
 		if !r.deaf(n) {
 			n.cut()
 		}
-		pause(ctx, watchRetry)
+		_ = wait.Sleep(ctx, watchRetry)
 	}
 }
 
@@ -101,7 +102,7 @@ func (r *Router) converse(ctx context.Context, n *remote) error {
 		}
 		doubts.Stop()
 		r.trust(n)
-		pause(ctx, watchEvery)
+		_ = wait.Sleep(ctx, watchEvery)
 	}
 	return nil
 }
@@ -217,15 +218,5 @@ func (r *Router) blameHost(up *upstream, err error) {
 	slow := errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded)
 	if up.host != nil && errors.As(err, &host) && !slow && !errors.Is(err, context.Canceled) {
 		r.doubt(up.host, err)
-	}
-}
-
-// pause waits for d, or until ctx ends.
-func pause(ctx context.Context, d time.Duration) {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-	case <-ctx.Done():
 	}
 }

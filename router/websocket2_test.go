@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"github.com/coder/websocket"
+
+	"paas/scripts/await"
 )
 
 // TestWebSocketsOverHTTP2: browsers open them on the connection that they have. The app sees an
@@ -35,7 +37,7 @@ func TestWebSocketsOverHTTP2(t *testing.T) {
 	if kind, block := a.next(); kind != h2Headers || bytes.IndexByte(block[:2], 0x88) < 0 || !bytes.Contains(block, []byte("echo")) || bytes.Contains(block, []byte("sec-websocket-accept")) {
 		t.Fatalf("answered by frame %d, %q", kind, block)
 	}
-	await(t, "the socket to count", func() bool { return r.load("a-1") == 1 })
+	await.True(t, "the socket to count", func() bool { return r.load("a-1") == 1 })
 	for _, n := range []int{5, 100, 60000} { // masked with zeros, as text
 		text := bytes.Repeat([]byte("x"), n)
 		frame, answer := append([]byte{0x81, 0x80 | 127}, binary.BigEndian.AppendUint64(nil, uint64(n))...), []byte{}
@@ -54,7 +56,7 @@ func TestWebSocketsOverHTTP2(t *testing.T) {
 		_, _ = a.conn.Write(h2Frame(8, 0, 1, binary.BigEndian.AppendUint32(nil, uint32(len(answer)))))
 	}
 	_, _ = a.conn.Write(h2Frame(h2Reset, 0, 1, []byte{0, 0, 0, 8}))
-	await(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
+	await.True(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
 }
 
 // next returns the next frame of stream 1, or a goodbye.

@@ -1,4 +1,4 @@
-package router
+package socket
 
 import (
 	"errors"
@@ -12,10 +12,11 @@ import (
 // nothing. The client's own buffer takes some, too.
 func TestUnreadAnswersStayWithTheApp(t *testing.T) {
 	t.Parallel()
-	l, err := new(Config).listen("127.0.0.1:0")
+	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
+	l = LimitUnsent(l)
 	defer l.Close()
 	client, err := net.Dial("tcp", l.Addr().String())
 	if err != nil {

@@ -1,4 +1,4 @@
-package router
+package socket
 
 import (
 	"net"
@@ -16,19 +16,6 @@ const unsent = 256 << 10
 // unsentListener is a listener of TCP whose connections have that bound.
 type unsentListener struct{ net.Listener }
 
-// listen binds an address for clients.
-func (c *Config) listen(address string) (net.Listener, error) {
-	open := c.Listen
-	if open == nil {
-		open = net.Listen
-	}
-	l, err := open("tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	return unsentListener{l}, nil
-}
-
 func (l unsentListener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
@@ -41,3 +28,6 @@ func (l unsentListener) Accept() (net.Conn, error) {
 	}
 	return c, nil
 }
+
+// LimitUnsent wraps a TCP listener so that the kernel buffers at most 256 KiB of unsent data per connection.
+func LimitUnsent(l net.Listener) net.Listener { return unsentListener{l} }

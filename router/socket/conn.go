@@ -1,4 +1,4 @@
-package router
+package socket
 
 import (
 	"errors"
@@ -7,15 +7,16 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 	"unsafe"
 
 	"paas/router/wire"
 )
 
-// socket is a TCP connection that reads and writes without telling Go's scheduler. These system calls
+// Conn is a TCP connection that reads and writes without telling Go's scheduler. These system calls
 // never wait, and most are over before the scheduler could use the time for another goroutine. Telling
 // it would cost a tenth of what a request costs.
-type socket struct {
+type Conn struct {
 	*net.TCPConn
 	raw      syscall.RawConn
 	in, out  transfer
@@ -34,8 +35,8 @@ type transfer struct {
 	errno syscall.Errno
 }
 
-// socketOver returns c as a socket if it is a TCP connection, else c.
-func socketOver(c net.Conn) net.Conn {
+// Wrap returns c as a socket if it is a TCP connection, else c.
+func Wrap(c net.Conn) net.Conn {
 	t, ok := c.(*net.TCPConn)
 	if !ok {
 		return c
@@ -44,15 +45,15 @@ func socketOver(c net.Conn) net.Conn {
 	if err != nil {
 		return c
 	}
-	s := &socket{TCPConn: t, raw: raw}
+	s := &Conn{TCPConn: t, raw: raw}
 	s.incoming, s.outgoing, s.asking = s.receive, s.transmit, s.exchange
 	return s
 }
 
 // NetConn returns the connection below.
-func (s *socket) NetConn() net.Conn { return s.TCPConn }
+func (s *Conn) NetConn() net.Conn { return s.TCPConn }
 
-func (s *socket) Read(p []byte) (int, error) {
+func (s *Conn) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
@@ -73,7 +74,7 @@ func (s *socket) Read(p []byte) (int, error) {
 	return t.n, nil
 }
 
-func (s *socket) Write(p []byte) (int, error) {
+func (s *Conn) Write(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
@@ -89,14 +90,14 @@ func (s *socket) Write(p []byte) (int, error) {
 	return t.n, err
 }
 
-// errSpoke says that a replica closed an idle connection, or sent something that was not asked for.
-var errSpoke = errors.New("the idle connection was not silent")
+// ErrNotIdle says that a replica closed an idle connection, or sent something that was not asked for.
+var ErrNotIdle = errors.New("the idle connection was not silent")
 
-// ask sends all of request and reads the beginning of the answer into a buffer that it borrows
+// RoundTrip sends all of request and reads the beginning of the answer into a buffer that it borrows
 // from lend only when the answer is there: the processor still has that one in its cache. It returns errSpoke if the
 // other side was not silent before: nothing was sent then. A read that comes right after the write
 // finds nothing as a rule, so ask spares that system call.
-func (s *socket) ask(request []byte, lend *wire.Lender) (p []byte, n int, err error) {
+func (s *Conn) RoundTrip(request []byte, lend *wire.Lender) (p []byte, n int, err error) {
 	in, out := &s.in, &s.out
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -115,7 +116,7 @@ func (s *socket) ask(request []byte, lend *wire.Lender) (p []byte, n int, err er
 	switch {
 	case err != nil:
 	case !s.asked:
-		err = errSpoke
+		err = ErrNotIdle
 	case out.errno != 0:
 		err = s.failed("write", out.errno)
 	case in.errno != 0:
@@ -128,33 +129,33 @@ func (s *socket) ask(request []byte, lend *wire.Lender) (p []byte, n int, err er
 
 // exchange sends the request when it is called first, and then receives. Go notes from before the first
 // call on when something comes, so an answer cannot be missed.
-func (s *socket) exchange(fd uintptr) bool {
+func (s *Conn) exchange(fd uintptr) bool {
 	if s.asked {
 		if s.in.p == nil {
 			s.in.p = s.lend.Small()
 		}
 		return s.receive(fd)
 	}
-	if !silent(fd) {
+	if !IsIdle(fd) {
 		return true
 	}
 	s.asked = true
 	return !s.transmit(fd) || s.out.errno != 0
 }
 
-// silent reports whether an idle connection is open and nothing came on it, as far as the kernel knows.
-func silent(fd uintptr) bool {
+// IsIdle reports whether an idle connection is open and nothing came on it, as far as the kernel knows.
+func IsIdle(fd uintptr) bool {
 	var b [1]byte
 	_, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b[0])), 1, syscall.MSG_PEEK|syscall.MSG_DONTWAIT, 0, 0)
 	return errno == syscall.EAGAIN
 }
 
-func (s *socket) failed(op string, errno syscall.Errno) error {
+func (s *Conn) failed(op string, errno syscall.Errno) error {
 	return &net.OpError{Op: op, Net: "tcp", Source: s.LocalAddr(), Addr: s.RemoteAddr(), Err: os.NewSyscallError(op, errno)}
 }
 
 // receive reads once. It reports false if there is nothing yet.
-func (s *socket) receive(fd uintptr) bool {
+func (s *Conn) receive(fd uintptr) bool {
 	t := &s.in
 	for {
 		n, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&t.p[0])), uintptr(len(t.p)), syscall.MSG_DONTWAIT, 0, 0)
@@ -172,7 +173,7 @@ func (s *socket) receive(fd uintptr) bool {
 }
 
 // transmit writes as much as the kernel takes. It reports false while some is left.
-func (s *socket) transmit(fd uintptr) bool {
+func (s *Conn) transmit(fd uintptr) bool {
 	t := &s.out
 	for t.n < len(t.p) {
 		n, _, errno := syscall.RawSyscall6(syscall.SYS_SENDTO, fd, uintptr(unsafe.Pointer(&t.p[t.n])), uintptr(len(t.p)-t.n), syscall.MSG_DONTWAIT|syscall.MSG_NOSIGNAL, 0, 0)
@@ -191,14 +192,47 @@ func (s *socket) transmit(fd uintptr) bool {
 	return true
 }
 
-// sockets accepts connections as sockets.
-type sockets struct{ net.Listener }
+// listener accepts connections as sockets.
+type listener struct{ net.Listener }
 
 // Accept waits for the next client.
-func (l sockets) Accept() (net.Conn, error) {
+func (l listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return socketOver(c), nil
+	return Wrap(c), nil
 }
+
+// FD returns the socket below a connection, or -1. It is good until the connection is closed.
+func FD(c net.Conn) int {
+	fd := -1
+	if s := tcpConn(c); s != nil {
+		if raw, err := s.SyscallConn(); err == nil {
+			_ = raw.Control(func(n uintptr) { fd = int(n) })
+		}
+	}
+	return fd
+}
+
+// tcpConn finds the TCP connection below TLS and what else is around it; nil if there is none.
+func tcpConn(c net.Conn) *net.TCPConn {
+	for {
+		switch under := c.(type) {
+		case *net.TCPConn:
+			return under
+		case interface{ NetConn() net.Conn }: // TLS, remoteConn
+			c = under.NetConn()
+		case interface{ Raw() net.Conn }: // the PROXY protocol
+			c = under.Raw()
+		default:
+			return nil
+		}
+	}
+}
+
+// PastDeadline returns a deadline in the past, which makes pending reads and writes fail immediately.
+func PastDeadline() time.Time { return time.Unix(1, 0) }
+
+// WrapListener returns a listener that passes each accepted connection through Wrap.
+func WrapListener(l net.Listener) net.Listener { return listener{l} }

@@ -1,4 +1,4 @@
-package router
+package socket
 
 import (
 	"bytes"
@@ -12,8 +12,8 @@ import (
 	"paas/router/wire"
 )
 
-// sockets2 returns both ends of a connection, the first one as a socket.
-func sockets2(t *testing.T) (*socket, *net.TCPConn) {
+// connPair returns both ends of a connection, the first one as a socket.
+func connPair(t *testing.T) (*Conn, *net.TCPConn) {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -29,12 +29,12 @@ func sockets2(t *testing.T) (*socket, *net.TCPConn) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _, _ = near.Close(), far.Close() })
-	return socketOver(near).(*socket), far.(*net.TCPConn)
+	return Wrap(near).(*Conn), far.(*net.TCPConn)
 }
 
 // TestAskReadsTheAnswer also sends a request that is larger than the kernel takes at once.
 func TestAskReadsTheAnswer(t *testing.T) {
-	near, far := sockets2(t)
+	near, far := connPair(t)
 	for _, size := range []int{1, 4 << 10, 16 << 20, 1} {
 		request := bytes.Repeat([]byte("r"), size)
 		go func() {
@@ -45,7 +45,7 @@ func TestAskReadsTheAnswer(t *testing.T) {
 				_, _ = far.Write([]byte("wrong"))
 			}
 		}()
-		p, n, err := near.ask(request, new(wire.Lender))
+		p, n, err := near.RoundTrip(request, new(wire.Lender))
 		if string(p[:n]) != "answer" || err != nil {
 			t.Fatalf("%d bytes: got %q, %v", size, p[:n], err)
 		}
@@ -58,13 +58,13 @@ func TestAskSendsOnlyIntoSilence(t *testing.T) {
 		"spoke":  func(far *net.TCPConn) error { _, err := far.Write([]byte("x")); return err },
 		"closed": (*net.TCPConn).CloseWrite,
 	} {
-		near, far := sockets2(t)
+		near, far := connPair(t)
 		if err := disturb(far); err != nil {
 			t.Fatal(err)
 		}
-		for silent(uintptr(fdOf(near))) { // until the byte has arrived
+		for IsIdle(uintptr(FD(near))) { // until the byte has arrived
 		}
-		if _, n, err := near.ask([]byte("request"), new(wire.Lender)); n != 0 || !errors.Is(err, errSpoke) {
+		if _, n, err := near.RoundTrip([]byte("request"), new(wire.Lender)); n != 0 || !errors.Is(err, ErrNotIdle) {
 			t.Errorf("%s: got %d bytes, %v", name, n, err)
 		}
 		_ = near.Close()
@@ -75,10 +75,10 @@ func TestAskSendsOnlyIntoSilence(t *testing.T) {
 }
 
 func TestAskEnds(t *testing.T) {
-	near, far := sockets2(t)
+	near, far := connPair(t)
 	var p [16]byte
 	_ = near.SetDeadline(time.Now().Add(time.Millisecond))
-	if _, _, err := near.ask([]byte("request"), new(wire.Lender)); !errors.Is(err, os.ErrDeadlineExceeded) {
+	if _, _, err := near.RoundTrip([]byte("request"), new(wire.Lender)); !errors.Is(err, os.ErrDeadlineExceeded) {
 		t.Errorf("after the deadline: %v", err)
 	}
 	_ = near.SetDeadline(time.Time{})
@@ -87,7 +87,7 @@ func TestAskEnds(t *testing.T) {
 		t.Error("a read from a closed connection succeeded")
 	}
 	_ = near.Close()
-	if _, _, err := near.ask([]byte("request"), new(wire.Lender)); !errors.Is(err, net.ErrClosed) {
+	if _, _, err := near.RoundTrip([]byte("request"), new(wire.Lender)); !errors.Is(err, net.ErrClosed) {
 		t.Errorf("after Close: %v", err)
 	}
 }

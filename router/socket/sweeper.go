@@ -1,0 +1,170 @@
+package socket
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"paas/wait"
+)
+
+// Tick is the interval between deadline checks, and thus the most by which a deadline is late.
+const Tick = 100 * time.Millisecond
+
+// Sweeper ends what has run out of time on the connections of clients. To move a deadline
+// costs one store, and to look at 10,000 of them 0.1 ms; a timer for each exchange costs more
+// than parsing its head.
+type Sweeper struct {
+	start time.Time
+	now   atomic.Int64           // since begun, a tick old at most
+	date  atomic.Pointer[string] // for answers that say none
+
+	draining atomic.Bool   // connections are to end soon, those to come included
+	gone     chan struct{} // capacity 1; sent by remove while all are to end
+
+	mu     sync.Mutex
+	all    map[Client]struct{}
+	polls  []unix.PollFd
+	polled []Client
+}
+
+// Client is the connection of a client.
+type Client interface {
+	// Check ends what has run out of time at now. If a client has waited for long, it returns
+	// its socket, or else -1.
+	Check(now time.Duration) int32
+	// Hangup is called when the client of that socket has closed it.
+	Hangup()
+	// Drain ends the connection as soon as no request is under way.
+	Drain()
+	// Abort ends it at once.
+	Abort()
+}
+
+// NewSweeper returns a Sweeper whose clock starts now.
+func NewSweeper() *Sweeper {
+	s := &Sweeper{start: time.Now(), all: map[Client]struct{}{}, gone: make(chan struct{}, 1)}
+	s.advance()
+	return s
+}
+
+// Now is the time since begun, a tick old at most.
+func (s *Sweeper) Now() time.Duration { return time.Duration(s.now.Load()) }
+
+// Wall returns the wall-clock time that corresponds to Now.
+func (s *Sweeper) Wall() time.Time { return s.start.Add(s.Now()) }
+
+// Date returns the current value of the HTTP Date header.
+func (s *Sweeper) Date() string { return *s.date.Load() }
+
+// Draining reports whether Drain has been called.
+func (s *Sweeper) Draining() bool { return s.draining.Load() }
+
+func (s *Sweeper) advance() {
+	now := time.Now()
+	s.now.Store(int64(now.Sub(s.start)))
+	if date := now.UTC().Format(http.TimeFormat); s.date.Load() == nil || *s.date.Load() != date {
+		s.date.Store(&date)
+	}
+}
+
+// Add registers a connection. During shutdown it is drained immediately.
+func (s *Sweeper) Add(w Client) {
+	s.mu.Lock()
+	s.all[w] = struct{}{}
+	s.mu.Unlock()
+	if s.draining.Load() {
+		w.Drain()
+	}
+}
+
+// Remove must come before the connection is closed: its socket may be another one's then.
+func (s *Sweeper) Remove(w Client) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.all, w)
+	if s.draining.Load() {
+		wait.Notify(s.gone)
+	}
+}
+
+// Run looks at all connections until ctx ends, and calls rarely every few ticks.
+func (s *Sweeper) Run(ctx context.Context, rarely func()) {
+	t := time.NewTicker(Tick)
+	defer t.Stop()
+	for n := 0; ; n++ {
+		select {
+		case <-t.C:
+			s.advance()
+			s.sweep()
+			if n%5 == 0 {
+				rarely()
+			}
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+func (s *Sweeper) sweep() {
+	now := s.Now()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.polls, s.polled = s.polls[:0], s.polled[:0]
+	for w := range s.all {
+		if fd := w.Check(now); fd >= 0 {
+			s.polls, s.polled = append(s.polls, unix.PollFd{Fd: fd, Events: unix.POLLRDHUP}), append(s.polled, w)
+		}
+	}
+	if len(s.polls) == 0 {
+		return
+	}
+	if n, err := unix.Poll(s.polls, 0); n <= 0 || err != nil {
+		return // the next tick asks again
+	}
+	for i, p := range s.polls {
+		if p.Revents != 0 {
+			s.polled[i].Hangup()
+		}
+	}
+}
+
+// Each calls f for every connection.
+func (s *Sweeper) Each(f func(Client)) {
+	s.mu.Lock()
+	all := make([]Client, 0, len(s.all))
+	for w := range s.all {
+		all = append(all, w)
+	}
+	s.mu.Unlock()
+	for _, w := range all {
+		f(w)
+	}
+}
+
+// Wait waits until no connection is left, or ctx ends.
+func (s *Sweeper) Wait(ctx context.Context) {
+	for {
+		s.mu.Lock()
+		left := len(s.all)
+		s.mu.Unlock()
+		if left == 0 {
+			return
+		}
+		select {
+		case <-s.gone:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// Drain lets all connections end soon, those to come included.
+func (s *Sweeper) Drain() {
+	s.draining.Store(true)
+	s.Each(Client.Drain)
+}
