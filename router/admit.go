@@ -30,7 +30,7 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 		return failure{status: http.StatusPermanentRedirect, to: r.address(string(rt.Redirect))}, false
 	}
 	if rt.rules != nil {
-		if f, ok := rt.rules.admit(ex); !ok {
+		if f, ok := rt.applyRules(ex); !ok {
 			return f, false
 		}
 	}

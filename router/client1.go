@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"paas/router/access"
 	"paas/router/socket"
 	"paas/router/wire"
 )
@@ -74,11 +75,11 @@ func (r *Router) peerOf(c interface{ RemoteAddr() net.Addr }) peer {
 	if remote == nil {
 		return peer{}
 	}
-	addr, ok := parseHop(remote.String())
+	addr, ok := access.ParseAddr(remote.String())
 	if !ok {
 		return peer{text: remote.String()}
 	}
-	return peer{text: addr.String(), addr: addr, trusted: r.config.Trusted.trusts(addr)}
+	return peer{text: addr.String(), addr: addr, trusted: r.config.Trusted.Trusts(addr)}
 }
 
 // serveSecure answers the requests of a connection whose handshake named sni.

@@ -2,10 +2,14 @@ package router
 
 import (
 	"net/http"
+	"net/netip"
 	"strconv"
+	"strings"
 	"time"
 
 	"paas/cluster"
+	"paas/router/access"
+	"paas/router/wire"
 )
 
 // lingerTime keeps a connection open after an answer to a request that was not read to its end:
@@ -15,9 +19,9 @@ const lingerTime = 500 * time.Millisecond
 // exchange is one request and its answer.
 type exchange struct {
 	origin
-	fields    fields // that the client sent
-	sticks    bool   // the app wants clients to stay with a replica
-	badge     string // of the replica that the client was at
+	fields    access.Header // that the client sent
+	sticks    bool          // the app wants clients to stay with a replica
+	badge     string        // of the replica that the client was at
 	start     time.Time
 	protocol  string               // that the client speaks
 	host      string               // as in the table
@@ -105,4 +109,40 @@ func (ex *exchange) stamp(out []byte) []byte {
 	out = append(append(out, "X-Request-Id: "...), ex.id...)
 	out = strconv.AppendInt(append(out, "\r\nX-Request-Start: "...), ex.start.UnixMilli(), 10) // Heroku's unit
 	return append(out, "\r\n"...)
+}
+
+// origin describes the sender of a request.
+type origin struct {
+	id     string // names the request in logs and error pages
+	client string // address
+	scheme string // that the client used
+	public string // host that the client asked for, and the port if it named one; "" means the request's own
+	port   string // that the client connected to
+}
+
+// values are the fields of a request by name, in any case.
+type values interface{ Values(name string) []string }
+
+// believe takes over what a proxy at peer says of a request, if it has a meaning.
+func (o *origin) believe(trusted access.Proxies, peer netip.Addr, host string, h values) {
+	said := func(name string) string {
+		if v := h.Values(name); len(v) > 0 {
+			return v[0]
+		}
+		return ""
+	}
+	o.client = trusted.ClientAddr(peer, h.Values("X-Forwarded-For")).String()
+	if id := said("X-Request-Id"); len(id) <= 128 && wire.IsToken([]byte(id)) {
+		o.id = id
+	}
+	o.port = "443"
+	if strings.EqualFold(said("X-Forwarded-Proto"), "http") {
+		o.scheme, o.port = "http", "80"
+	}
+	o.public = said("X-Forwarded-Host")
+	for _, authority := range []string{host, o.public, "x:" + said("X-Forwarded-Port")} {
+		if _, port, ok := parseHost(authority); ok && port != "" {
+			o.port = port
+		}
+	}
 }

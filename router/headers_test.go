@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"paas/router/access"
 	"paas/router/wire"
 )
 
@@ -66,7 +67,7 @@ func readHeader(t *testing.T, c net.Conn) http.Header {
 }
 
 func TestForwardedQuotesIPv6(t *testing.T) {
-	addr, ok := parseHop("[fe80::1%eth0]:1234")
+	addr, ok := access.ParseAddr("[fe80::1%eth0]:1234")
 	o := origin{client: addr.String(), public: "a.b", scheme: "https"}
 	lines := string(o.append(nil))
 	if !ok || !strings.Contains(lines, "Forwarded: for=\"[fe80::1]\";host=\"a.b\";proto=https\r\n") || !strings.Contains(lines, "X-Forwarded-For: fe80::1\r\n") {

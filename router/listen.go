@@ -34,10 +34,10 @@ func (r *Router) serve(ctx context.Context, plain, secure net.Listener) error {
 	r.active.Go(func() { r.clock.Run(base, r.expireLinks) })
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
-		return r.accept(ctx, r.config.Trusted.listener(socket.WrapListener(plain), r.limits), r.servePlain)
+		return r.accept(ctx, r.config.Trusted.Listener(socket.WrapListener(plain), r.limits.Header), r.servePlain)
 	})
 	g.Go(func() error {
-		return r.acceptTLS(handshakes, r.config.Trusted.listener(socket.WrapListener(secure), r.limits))
+		return r.acceptTLS(handshakes, r.config.Trusted.Listener(socket.WrapListener(secure), r.limits.Header))
 	})
 	g.Go(func() error { return r.quic.serve(ctx) })
 	<-ctx.Done()

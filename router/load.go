@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/access"
 )
 
 // appLoad counts what an app has in flight: requests being answered, streams and
@@ -24,11 +25,11 @@ type appLoad struct {
 	received, sent atomic.Uint64 // bytes of bodies
 	log            requestLog
 	cached         appCache
-	told           introduced // guarded by the router's mu
-	rules          *rules     // likewise
-	seen           *seen      // likewise; nil without a canary
-	born           int64      // App.Born; likewise
-	newest         *table     // that has the app; likewise
+	told           introduced    // guarded by the router's mu
+	rules          *access.Rules // likewise
+	seen           *seen         // likewise; nil without a canary
+	born           int64         // App.Born; likewise
+	newest         *table        // that has the app; likewise
 }
 
 // answerClasses are the kinds of answers that are counted, by the first digit of their

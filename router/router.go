@@ -17,6 +17,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/router/access"
 	"paas/router/socket"
 	"paas/router/wire"
 )
@@ -33,7 +34,7 @@ type Config struct {
 	HTTP3 bool
 	// Trusted are the proxies in front of the router; none means that every client's
 	// address is the one it connects from.
-	Trusted Proxies
+	Trusted access.Proxies
 	// PlainLoopback answers private names on the plain port, too, on connections that never leave
 	// this host: browsers trust them without a certificate. Without it they are sent to HTTPS.
 	PlainLoopback bool
@@ -228,3 +229,9 @@ func (r *Router) HTTPSAddr() net.Addr { return r.secure.Addr() }
 // SetACME replaces Config.ACME, for later starts too. Certificates in use stay in
 // use until a new one was issued.
 func (r *Router) SetACME(c ACMEConfig) { r.certs.setACME(c) }
+
+// Proxies are the address ranges of trusted proxies.
+type Proxies = access.Proxies
+
+// ParseProxies parses the values of --trust-proxy; see access.ParseProxies.
+func ParseProxies(words []string) (Proxies, error) { return access.ParseProxies(words) }

@@ -6,11 +6,11 @@ import (
 	"math"
 	"net/http"
 	"net/netip"
-	"slices"
 	"strconv"
 	"time"
 
 	"paas/cluster"
+	"paas/router/access"
 	"paas/router/wire"
 )
 
@@ -32,79 +32,6 @@ func byRule(status int) bool {
 func (f failure) later(wait time.Duration) failure {
 	f.retry = strconv.Itoa(int(max(1, math.Ceil(wait.Seconds()))))
 	return f
-}
-
-// rules are those of an app, ready to be applied. They are never changed.
-type rules struct {
-	source      cluster.TrafficRules
-	hash        string
-	allow, deny []netip.Prefix
-	rate        *limiter // nil: no limit
-	gate        *gate    // nil: open to all
-}
-
-// rulesLocked returns the rules of a route; nil if it has none. What they have counted and who is known
-// goes on when others of them change.
-func (r *Router) rulesLocked(rt *cluster.Route) *rules {
-	l := r.loadLocked(rt.App, rt.Born)
-	old := l.rules
-	switch {
-	case rt.Traffic == nil:
-		l.rules = nil
-		return nil
-	case old != nil && old.hash == rt.PasswordHash && old.source.Equal(*rt.Traffic):
-		return old
-	case old == nil:
-		old = &rules{}
-	}
-	n := &rules{source: *rt.Traffic, hash: rt.PasswordHash, allow: prefixes(rt.Traffic.Allow), deny: prefixes(rt.Traffic.Deny), rate: old.rate, gate: old.gate}
-	if n.source.Rate == (cluster.Rate{}) {
-		n.rate = nil
-	} else if n.rate == nil || n.source.Rate != old.source.Rate {
-		n.rate = newLimiter(n.source.Rate)
-	}
-	if n.source.User == "" {
-		n.gate = nil
-	} else if n.gate == nil || n.source.User != old.source.User || n.hash != old.hash {
-		n.gate = newGate(n.source.User, n.hash, r.passwords)
-	}
-	l.rules = n
-	return n
-}
-
-// prefixes reads a list that was checked when it was set.
-func prefixes(words []string) (all []netip.Prefix) {
-	for _, word := range words {
-		if p, err := netip.ParsePrefix(word); err == nil {
-			all = append(all, p)
-		}
-	}
-	return all
-}
-
-// admit decides whether a request may go on to the app. What only the router needs of it goes no further.
-func (u *rules) admit(ex *exchange) (failure, bool) {
-	client, _ := netip.ParseAddr(ex.client) // the zero address is in no list, and has a rate like others
-	within := func(p netip.Prefix) bool { return p.Contains(client) }
-	if slices.ContainsFunc(u.deny, within) || len(u.source.Allow) > 0 && !slices.ContainsFunc(u.allow, within) {
-		return failAddress, false
-	}
-	if u.rate != nil {
-		if wait := u.rate.take(client, ex.start); wait > 0 {
-			return failRate.later(wait).because("Your address may send %s, and has sent more.", allowance(u.source.Rate)), false
-		}
-	}
-	if ex.sticks = u.source.Sticky; ex.sticks {
-		ex.badge = readBadge(ex.fields.Get("cookie"))
-	}
-	if u.gate == nil {
-		return failure{}, true
-	}
-	f, ok := u.gate.admit(ex.fields.Get("authorization"), client, ex.start)
-	if ok {
-		ex.fields.Drop("authorization")
-	}
-	return f, ok
 }
 
 // allowance is a rate for people.
@@ -129,15 +56,6 @@ func period(d time.Duration) string {
 	return fmt.Sprintf("%g hours", d.Hours())
 }
 
-// fields are those of a request. Names are lower-case.
-type fields interface {
-	// Get returns the value of the first field with a name; nil if there is none.
-	Get(name string) []byte
-	// Drop keeps all fields with a name from the replica.
-	Drop(name string)
-}
-
-// Get implements fields.
 func (st *stream) Get(name string) []byte {
 	for line := range bytes.Lines(st.out) {
 		if value, ok := valueOf(line, name); ok {
@@ -147,7 +65,6 @@ func (st *stream) Get(name string) []byte {
 	return nil
 }
 
-// Drop implements fields.
 func (st *stream) Drop(name string) {
 	left := st.out[:0]
 	for line := range bytes.Lines(st.out) {
@@ -164,4 +81,27 @@ func valueOf(line []byte, name string) ([]byte, bool) {
 		return nil, false
 	}
 	return bytes.TrimSpace(line[len(name)+1:]), true
+}
+
+// applyRules checks a request against the traffic rules of its route, which must have some.
+func (rt *route) applyRules(ex *exchange) (failure, bool) {
+	client, _ := netip.ParseAddr(ex.client)
+	switch v := rt.rules.Admit(client, ex.fields, ex.start); v.Reason {
+	case access.Admitted:
+		if ex.sticks = rt.Traffic.Sticky; ex.sticks {
+			ex.badge = readBadge(ex.fields.Get("cookie"))
+		}
+		return failure{}, true
+	case access.RateLimited:
+		f := failRate.later(v.RetryAfter)
+		return f.because("Your address may send %s, and has sent more.", allowance(rt.Traffic.Rate)), false
+	case access.WrongPassword:
+		return failPassword, false
+	case access.TooManyGuesses:
+		return failGuesses.later(v.RetryAfter), false
+	case access.Overloaded:
+		return failBusy.because("Too many passwords are being tried at this moment."), false
+	default:
+		return failAddress, false
+	}
 }

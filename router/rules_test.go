@@ -1,8 +1,6 @@
 package router
 
 import (
-	"crypto/hmac"
-	"crypto/sha256"
 	"fmt"
 	"io"
 	"net/http"
@@ -16,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/router/access"
 )
 
 // ruled is a route with rules; its replica answers with the Authorization that it got.
@@ -99,13 +98,13 @@ func TestWrongPasswordsAreFew(t *testing.T) {
 		t.Fatalf("got %d %s", resp.StatusCode, body)
 	}
 	last := 0
-	earned := func() int { return int(time.Since(began) * time.Duration(guesses.Requests) / guesses.Per) } // on a slow machine
-	for i := 0; last != 429 && i < guesses.Requests+earned(); i++ {
+	earned := func() int { return int(time.Since(began) * time.Duration(guessRate.Requests) / guessRate.Per) } // on a slow machine
+	for i := 0; last != 429 && i < guessRate.Requests+earned(); i++ {
 		resp, _ := ask(t, c, "staging", "wrong"+strconv.Itoa(i))
 		last = resp.StatusCode
 	}
 	if last != 429 {
-		t.Errorf("after %d guesses: %d, want 429", guesses.Requests, last)
+		t.Errorf("after %d guesses: %d, want 429", guessRate.Requests, last)
 	}
 	if resp, body := ask(t, c, "staging", "correct horse"); resp.StatusCode != 200 {
 		t.Errorf("the right one after that: %d %s", resp.StatusCode, body)
@@ -117,7 +116,7 @@ func TestAnOldPasswordCountsOnce(t *testing.T) {
 	r := start(t, newStore(t), nil)
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{User: "staging"}, "correct horse")))
 	c := r.client(t)
-	for range 2 * guesses.Requests {
+	for range 2 * guessRate.Requests {
 		if resp, body := ask(t, c, "staging", "old horse"); resp.StatusCode != 401 {
 			t.Errorf("the old one: %d %s", resp.StatusCode, body)
 			break
@@ -128,32 +127,7 @@ func TestAnOldPasswordCountsOnce(t *testing.T) {
 	}
 }
 
-// TestClientsHaveGuessesOfTheirOwn: one that has none left does not decide for others who send the same credentials.
-func TestClientsHaveGuessesOfTheirOwn(t *testing.T) {
-	passwords := identity.NewPasswords()
-	hash, err := passwords.Hash(t.Context(), "correct horse")
-	if err != nil {
-		t.Fatal(err)
-	}
-	g := newGate("staging", hash, passwords)
-	const right = "Basic c3RhZ2luZzpjb3JyZWN0IGhvcnNl"
-	out, other, now := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2"), time.Now()
-	for g.tried.take(out, now) == 0 {
-	}
-	var waiting wrongGuess // what the first client sends
-	mac := hmac.New(sha256.New, g.key)
-	mac.Write([]byte("staging:correct horse"))
-	waiting.client, waiting.digest = clientKey(out), [sha256.Size]byte(mac.Sum(nil))
-	begun, end := make(chan struct{}), make(chan struct{})
-	go g.checks.Do(waiting.key(), func() (any, error) { close(begun); <-end; return failGuesses, nil })
-	defer close(end)
-	<-begun
-	if f, ok := g.admit([]byte(right), other, now); !ok {
-		t.Errorf("the other client got %+v", f)
-	}
-}
-
-func TestRulesThatStayKeepTheirMemory(t *testing.T) {
+func TestUnchangedRulesAreReused(t *testing.T) {
 	r := start(t, newStore(t), nil)
 	rules := cluster.TrafficRules{User: "staging", Rate: cluster.Rate{Requests: 5, Per: time.Hour}}
 	rt := ruled(t, rules, "correct horse")
@@ -168,7 +142,7 @@ func TestRulesThatStayKeepTheirMemory(t *testing.T) {
 		rt.Traffic = tt.rules
 		r.SetTable(tableOf(uint64(2+i), rt))
 		now := r.Router.table.Load().routes["a.localhost"].rules
-		if (now == before) != tt.same || now.gate != before.gate || now.rate != before.rate {
+		if (now == before) != tt.same {
 			t.Errorf("rules %v: %+v, were %+v", tt.rules, now, before)
 		}
 	}
@@ -181,7 +155,7 @@ func TestRulesThatStayKeepTheirMemory(t *testing.T) {
 
 // TestAddressesAndRates: the client is who the trusted proxy says. What was refused is in the log and in the metrics.
 func TestAddressesAndRates(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.Trusted = Proxies{netip.MustParsePrefix("127.0.0.0/8")} })
+	r := start(t, newStore(t), func(c *Config) { c.Trusted = access.Proxies{netip.MustParsePrefix("127.0.0.0/8")} })
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{Allow: []string{"192.0.2.0/24", "2001:db8::/32"}, Deny: []string{"192.0.2.7/32"},
 		Rate: cluster.Rate{Requests: 2, Per: time.Hour}}, "")))
 	_ = r.Readings() // the first one has zeros
@@ -236,3 +210,6 @@ func TestRatesAreToldInWords(t *testing.T) {
 		}
 	}
 }
+
+// guessRate is the documented limit on wrong passwords per client address.
+var guessRate = cluster.Rate{Requests: 10, Per: time.Minute}

@@ -23,7 +23,7 @@ func badge(a cluster.AllocationID) string {
 
 // badges returns the replicas of a route by badge; nil if its app does not want sessions to be sticky.
 func (rt *route) badges() map[string]*upstream {
-	if rt.rules == nil || !rt.rules.source.Sticky {
+	if rt.Traffic == nil || !rt.Traffic.Sticky {
 		return nil
 	}
 	all := make(map[string]*upstream, len(rt.Upstreams))

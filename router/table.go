@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/access"
 	"paas/wait"
 )
 
@@ -28,7 +29,7 @@ type route struct {
 	pool pool
 	load *appLoad // shared by all hosts of the app
 	// rules are the app's, shared likewise; nil passes all requests on.
-	rules  *rules
+	rules  *access.Rules
 	sticky map[string]*upstream // by badge
 	// editions are whose answers the cache may give.
 	editions editions
@@ -89,7 +90,9 @@ func (r *Router) install(t *cluster.RouteTable) {
 	next := &table{source: t, routes: make(map[string]*route, len(t.Routes)), wildcards: map[string]*route{},
 		allocations: make(map[cluster.AllocationID]bool, len(last.allocations)), replaced: make(chan struct{})}
 	for _, rt := range t.Routes {
-		n := &route{Route: rt, load: r.loadLocked(rt.App, rt.Born), rules: r.rulesLocked(&rt), editions: editionsOf(&rt), page: t.Pages[rt.App]}
+		load := r.loadLocked(rt.App, rt.Born)
+		load.rules = access.NewRules(&rt, load.rules, r.passwords)
+		n := &route{Route: rt, load: load, rules: load.rules, editions: editionsOf(&rt), page: t.Pages[rt.App]}
 		n.load.newest = next
 		n.canary = n.load.canaryLocked(rt.Canary, now)
 		for _, u := range rt.Upstreams {

@@ -1,4 +1,4 @@
-package router
+package access
 
 import (
 	"context"
@@ -26,13 +26,13 @@ const (
 	maxCredentials = 2000
 )
 
-// guesses limits the passwords that an address may try and that are not known to be right: each costs some 20 ms of a
+// guessLimit limits the passwords that an address may try and that are not known to be right: each costs some 20 ms of a
 // processor.
-var guesses = cluster.Rate{Requests: 10, Per: time.Minute}
+var guessLimit = cluster.Rate{Requests: 10, Per: time.Minute}
 
-// gate lets in requests that bring the right name and password. Their hash takes long to compute, so that the right ones are
+// basicAuth lets in requests that bring the right name and password. Their hash takes long to compute, so that the right ones are
 // remembered as a digest with a key of this process.
-type gate struct {
+type basicAuth struct {
 	user, hash string
 	passwords  *identity.Passwords
 	key        []byte
@@ -42,40 +42,40 @@ type gate struct {
 	checks     singleflight.Group // a browser asks for a whole page at once
 }
 
-func newGate(user, hash string, p *identity.Passwords) *gate {
+func newBasicAuth(user, hash string, p *identity.Passwords) *basicAuth {
 	key := make([]byte, sha256.Size)
 	_, _ = rand.Read(key) // never fails
-	return &gate{user: user, hash: hash, passwords: p, key: key, tried: newLimiter(guesses)}
+	return &basicAuth{user: user, hash: hash, passwords: p, key: key, tried: newLimiter(guessLimit)}
 }
 
 // admit judges the value of a request's field Authorization.
-func (g *gate) admit(authorization []byte, client netip.Addr, at time.Time) (failure, bool) {
+func (g *basicAuth) admit(authorization []byte, client netip.Addr, at time.Time) Verdict {
 	given, ok := basicPair(authorization)
 	if !ok {
-		return failPassword, false
+		return Verdict{Reason: WrongPassword}
 	}
 	mac := hmac.New(sha256.New, g.key)
 	mac.Write([]byte(given))
 	digest := mac.Sum(nil)
 	if right := g.right.Load(); right != nil && hmac.Equal(*right, digest) {
-		return failure{}, true
+		return Verdict{}
 	}
 	guess := wrongGuess{client: clientKey(client), digest: [sha256.Size]byte(digest)}
 	if g.wrong.has(guess) {
-		return failPassword, false
+		return Verdict{Reason: WrongPassword}
 	}
-	fit, _, _ := g.checks.Do(guess.key(), func() (any, error) { return g.check(given, digest, client, at), nil })
-	f := fit.(failure)
-	if f.code == failPassword.code {
+	result, _, _ := g.checks.Do(guess.key(), func() (any, error) { return g.check(given, digest, client, at), nil })
+	v := result.(Verdict)
+	if v.Reason == WrongPassword {
 		g.wrong.add(guess)
 	}
-	return f, f.status == 0
+	return v
 }
 
-// check compares credentials with the hash. The zero failure is that they are right.
-func (g *gate) check(given string, digest []byte, client netip.Addr, at time.Time) failure {
+// check compares credentials with the hash.
+func (g *basicAuth) check(given string, digest []byte, client netip.Addr, at time.Time) Verdict {
 	if wait := g.tried.take(client, at); wait > 0 {
-		return failGuesses.later(wait)
+		return Verdict{TooManyGuesses, wait}
 	}
 	user, password, _ := strings.Cut(given, ":")
 	hash := g.hash
@@ -87,12 +87,12 @@ func (g *gate) check(given string, digest []byte, client netip.Addr, at time.Tim
 	right, err := g.passwords.Matches(ctx, hash, cluster.Redacted(password))
 	switch {
 	case err != nil:
-		return failBusy.because("Too many passwords are being tried at this moment.")
+		return Verdict{Reason: Overloaded}
 	case !right:
-		return failPassword
+		return Verdict{Reason: WrongPassword}
 	}
 	g.right.Store(&digest)
-	return failure{}
+	return Verdict{}
 }
 
 // wrongGuess is a password that was refused, as a digest of its gate, and the client that sent it.

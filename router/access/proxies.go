@@ -1,4 +1,4 @@
-package router
+package access
 
 import (
 	_ "embed"
@@ -6,11 +6,11 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/pires/go-proxyproto"
 
 	"paas/cluster"
-	"paas/router/wire"
 )
 
 // Proxies are the addresses whose word on where a request came from counts: load
@@ -65,17 +65,17 @@ func publishedRanges() (ranges map[string]Proxies, names []string) {
 	return ranges, names
 }
 
-func (p Proxies) trusts(a netip.Addr) bool {
+func (p Proxies) Trusts(a netip.Addr) bool {
 	return slices.ContainsFunc(p, func(known netip.Prefix) bool { return known.Contains(a) })
 }
 
-// client walks from the peer over X-Forwarded-For, from the right, for as long as the
+// ClientAddr walks from the peer over X-Forwarded-For, from the right, for as long as the
 // last address is a proxy's. What stands further left was written by who knows whom.
-func (p Proxies) client(peer netip.Addr, forwarded []string) netip.Addr {
+func (p Proxies) ClientAddr(peer netip.Addr, forwarded []string) netip.Addr {
 	for _, line := range slices.Backward(forwarded) {
-		for line != "" && p.trusts(peer) {
+		for line != "" && p.Trusts(peer) {
 			at := strings.LastIndexByte(line, ',')
-			next, ok := parseHop(line[at+1:])
+			next, ok := ParseAddr(line[at+1:])
 			if !ok {
 				return peer
 			}
@@ -85,8 +85,8 @@ func (p Proxies) client(peer netip.Addr, forwarded []string) netip.Addr {
 	return peer
 }
 
-// parseHop reads an address, with or without a port.
-func parseHop(s string) (netip.Addr, bool) {
+// ParseAddr reads an address, with or without a port.
+func ParseAddr(s string) (netip.Addr, bool) {
 	s = strings.Trim(s, " \t")
 	if ap, err := netip.ParseAddrPort(s); err == nil {
 		return plainAddr(ap.Addr()), true
@@ -98,51 +98,15 @@ func parseHop(s string) (netip.Addr, bool) {
 // plainAddr has no zone, which means nothing elsewhere, and is IPv4 if it can be.
 func plainAddr(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
 
-// listener reads the PROXY protocol, versions 1 and 2, from proxies that send it.
-func (p Proxies) listener(l net.Listener, limits Limits) net.Listener {
+// Listener reads the PROXY protocol, versions 1 and 2, from proxies that send it.
+func (p Proxies) Listener(l net.Listener, headerTimeout time.Duration) net.Listener {
 	if len(p) == 0 {
 		return l
 	}
-	return &proxyproto.Listener{Listener: l, ReadHeaderTimeout: limits.Header, ConnPolicy: func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
-		if a, ok := parseHop(o.Upstream.String()); ok && p.trusts(a) {
+	return &proxyproto.Listener{Listener: l, ReadHeaderTimeout: headerTimeout, ConnPolicy: func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
+		if a, ok := ParseAddr(o.Upstream.String()); ok && p.Trusts(a) {
 			return proxyproto.USE, nil
 		}
 		return proxyproto.SKIP, nil
 	}}
-}
-
-// origin describes the sender of a request.
-type origin struct {
-	id     string // names the request in logs and error pages
-	client string // address
-	scheme string // that the client used
-	public string // host that the client asked for, and the port if it named one; "" means the request's own
-	port   string // that the client connected to
-}
-
-// values are the fields of a request by name, in any case.
-type values interface{ Values(name string) []string }
-
-// believe takes over what a proxy at peer says of a request, if it has a meaning.
-func (o *origin) believe(trusted Proxies, peer netip.Addr, host string, h values) {
-	said := func(name string) string {
-		if v := h.Values(name); len(v) > 0 {
-			return v[0]
-		}
-		return ""
-	}
-	o.client = trusted.client(peer, h.Values("X-Forwarded-For")).String()
-	if id := said("X-Request-Id"); len(id) <= 128 && wire.IsToken([]byte(id)) {
-		o.id = id
-	}
-	o.port = "443"
-	if strings.EqualFold(said("X-Forwarded-Proto"), "http") {
-		o.scheme, o.port = "http", "80"
-	}
-	o.public = said("X-Forwarded-Host")
-	for _, authority := range []string{host, o.public, "x:" + said("X-Forwarded-Port")} {
-		if _, port, ok := parseHost(authority); ok && port != "" {
-			o.port = port
-		}
-	}
 }
