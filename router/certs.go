@@ -101,7 +101,7 @@ const (
 
 func newCerts(r *Router) *certs {
 	c := &certs{r: r, wake: make(chan struct{}, 1), moved: make(chan struct{}, 1), acme: r.config.ACME, hosts: map[string]*hostCert{},
-		issuers: map[string]bool{}, local: newLocalStorage(r.disk)}
+		issuers: map[string]bool{}, local: newLocalStorage(r.dir)}
 	c.uploads = newUploads(c.local, r.config.Certificates, r.log)
 	return c
 }

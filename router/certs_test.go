@@ -20,6 +20,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/cluster"
+	"paas/router/statedir"
 	"paas/scripts/await"
 )
 
@@ -208,7 +209,7 @@ func TestPublicHostIsServedWhileItsCertificateIsOrdered(t *testing.T) {
 
 func newTestStorage(t testing.TB, s *store, node cluster.NodeID) *storage {
 	t.Helper()
-	d := &disk{dir: quickDir(t)}
+	d := statedir.New(quickDir(t))
 	r := newRouter(Config{})
 	return newStorage(newLocalStorage(d), s, node, r.log)
 }
@@ -258,25 +259,6 @@ func TestStorageReadsFromDiskWhenNoServerAnswers(t *testing.T) {
 	}
 	if err := st.Delete(ctx, "certificates/ca"); err != nil || st.Exists(ctx, "certificates/ca/a.b/a.b.key") {
 		t.Errorf("Delete = %v", err)
-	}
-}
-
-func TestDiskIsNotLeft(t *testing.T) {
-	base := t.TempDir()
-	d := &disk{dir: filepath.Join(base, "in")}
-	if err := d.init(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Symlink(base, filepath.Join(d.dir, "link")); err != nil {
-		t.Fatal(err)
-	}
-	for _, name := range []string{"../out", "a/../../out", "/out", "link/out"} {
-		if err := d.write(name, []byte("x")); err == nil {
-			t.Errorf("wrote %s", name)
-		}
-	}
-	if _, err := os.Stat(filepath.Join(base, "out")); err == nil {
-		t.Error("a file lies outside")
 	}
 }
 
@@ -336,7 +318,7 @@ func TestLeaseIsExclusiveRenewedAndOutlivesNobody(t *testing.T) {
 }
 
 func TestLocalLocksExclude(t *testing.T) {
-	s := newLocalStorage(&disk{dir: t.TempDir()})
+	s := newLocalStorage(statedir.New(t.TempDir()))
 	var holders atomic.Int32
 	var wg sync.WaitGroup
 	for range 20 {

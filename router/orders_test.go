@@ -22,6 +22,7 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/router/statedir"
 	"paas/scripts/await"
 )
 
@@ -151,7 +152,7 @@ func TestKeysAreThoseOfTheLibrary(t *testing.T) {
 	for _, directory := range []string{letsEncrypt, "https://127.0.0.1:14000/dir", "https://acme.zerossl.com/v2/DV90", "https://ca.example.com"} {
 		cache := certmagic.NewCache(certmagic.CacheOptions{GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return nil, errDown }})
 		t.Cleanup(cache.Stop)
-		cfg := certmagic.New(cache, certmagic.Config{Storage: newLocalStorage(&disk{dir: t.TempDir()})})
+		cfg := certmagic.New(cache, certmagic.Config{Storage: newLocalStorage(statedir.New(t.TempDir()))})
 		issuer := certmagic.NewACMEIssuer(cfg, certmagic.ACMEIssuer{CA: directory})
 		want := certmagic.StorageKeys.SiteCert(issuer.IssuerKey(), "shop.example.com")
 		if got := issuance.CertificateKey(issuance.Authority(directory), "shop.example.com"); got != want {

@@ -37,7 +37,7 @@ func decodeTable(b []byte) (*cluster.RouteTable, error) {
 // loadTable installs the table file's table. A file that cannot be read costs
 // only the time until a server is reached, so it is no reason not to start.
 func (r *Router) loadTable() {
-	b, err := r.disk.read(tableFile)
+	b, err := r.dir.Read(tableFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return
 	}
@@ -54,7 +54,7 @@ func (r *Router) loadTable() {
 
 // loadACME returns the last settings that a server gave, or none.
 func (r *Router) loadACME() (a ACMEConfig) {
-	b, err := r.disk.read(acmeFile)
+	b, err := r.dir.Read(acmeFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return a
 	}
@@ -101,7 +101,7 @@ func (r *Router) save() error {
 	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.certs.settings()} {
 		b, err := json.Marshal(value)
 		if err == nil {
-			err = r.disk.write(name, b)
+			err = r.dir.Write(name, b)
 		}
 		if err != nil {
 			return fmt.Errorf("save %s: %w", name, err)

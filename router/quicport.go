@@ -81,12 +81,12 @@ func (p *quicPort) serve(ctx context.Context) error {
 // resetKey reads the key of resetFile, and makes it if there is none.
 func (r *Router) resetKey() *quic.StatelessResetKey {
 	var key quic.StatelessResetKey
-	if b, err := r.disk.read(resetFile); err == nil && len(b) == len(key) {
+	if b, err := r.dir.Read(resetFile); err == nil && len(b) == len(key) {
 		copy(key[:], b)
 		return &key
 	}
 	_, _ = rand.Read(key[:]) // never fails
-	if err := r.disk.write(resetFile, key[:]); err != nil {
+	if err := r.dir.Write(resetFile, key[:]); err != nil {
 		r.log.Warn("key for HTTP/3 not kept: after a crash clients wait for answers that do not come", "err", err)
 	}
 	return &key

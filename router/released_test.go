@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/cache"
+	"paas/router/statedir"
 	"paas/scripts/released"
 )
 
@@ -16,8 +17,8 @@ import (
 func TestReleasedRouterFilesOpen(t *testing.T) { released.Each(t, checkReleasedRouterFilesOpen) }
 
 func checkReleasedRouterFilesOpen(t *testing.T, format int, dir string) {
-	d := &disk{dir: filepath.Join(dir, "data", "agent", "router")}
-	data, err := d.read(tableFile)
+	d := statedir.New(filepath.Join(dir, "data", "agent", "router"))
+	data, err := d.Read(tableFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,7 +33,7 @@ func checkReleasedRouterFilesOpen(t *testing.T, format int, dir string) {
 	if hosts["blog.apps.example.test"] != 2 || hosts["www.example.test"] != 2 {
 		t.Errorf("replicas by host: %v", hosts)
 	}
-	certificates, err := newLocalStorage(d).List(t.Context(), "certificates", true)
+	certificates, err := d.List("certificates/certificates")
 	if err != nil || len(certificates) == 0 {
 		t.Errorf("certificates: %v, %v", certificates, err)
 	}

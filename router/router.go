@@ -19,6 +19,7 @@ import (
 	"paas/identity"
 	"paas/router/access"
 	"paas/router/socket"
+	"paas/router/statedir"
 	"paas/router/wire"
 )
 
@@ -117,7 +118,7 @@ type Router struct {
 	plain, secure net.Listener
 	quic          *quicPort // nil without Config.HTTP3
 	publicPort    string
-	disk          *disk
+	dir           *statedir.Dir
 	certs         *certs
 	counters      counters
 	active        sync.WaitGroup // connections of clients
@@ -148,7 +149,7 @@ func New(c Config) (*Router, error) {
 		return nil, errors.New("router: Config.Certificates is required")
 	}
 	r := newRouter(c)
-	if err := r.disk.init(); err != nil {
+	if err := r.dir.Create(); err != nil {
 		return nil, fmt.Errorf("prepare router directory: %w", err)
 	}
 	var err error
@@ -180,7 +181,7 @@ func newRouter(c Config) *Router {
 		log:        cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "router"),
 		dial:       c.Dial,
 		publicPort: strconv.Itoa(c.HTTPSPort),
-		disk:       &disk{dir: c.Dir},
+		dir:        statedir.New(c.Dir),
 		changed:    make(chan struct{}, 1),
 		unsaved:    make(chan struct{}, 1),
 		upstreams:  map[upstreamKey]*upstream{},

@@ -109,7 +109,7 @@ func TestUploadedCertificatesAreServed(t *testing.T) {
 	r.SetTable(tableOf(2, publicRoute("eu.shop.example.com", eu)))
 	await.True(t, "the edge CA's certificate", func() bool { return leafOf(t, r, "eu.shop.example.com").SerialNumber.Int64() != 7 })
 	await.True(t, "the key to be deleted", func() bool {
-		_, err := r.disk.stat("certificates/uploaded/00000000000a")
+		_, err := r.dir.Stat("certificates/uploaded/00000000000a")
 		return errors.Is(err, fs.ErrNotExist)
 	})
 }
