@@ -16,7 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/router"
+	"paas/router/certs"
 )
 
 const (
@@ -204,9 +204,9 @@ func (a *Agent) hello(ctx context.Context) mesh.Hello {
 // welcome takes what the server said of the cluster.
 func (a *Agent) welcome(w mesh.Welcome) {
 	if a.router != nil {
-		a.router.SetACME(router.ACMEConfig{Directory: w.ACME.Directory, Email: w.ACME.Email, CA: w.ACME.CA,
+		a.router.SetACME(certs.ACMEConfig{Directory: w.ACME.Directory, Email: w.ACME.Email, CA: w.ACME.CA,
 			KeyID: w.ACME.KeyID, MACKey: w.ACME.MACKey.Reveal(), Resolver: w.ACME.Resolver, Cluster: w.Cluster, Profile: w.ACME.Profile,
-			Second: router.SecondAuthority{Directory: w.ACME.Second.Directory, KeyID: w.ACME.Second.KeyID, MACKey: w.ACME.Second.MACKey.Reveal()}})
+			Second: certs.SecondAuthority{Directory: w.ACME.Second.Directory, KeyID: w.ACME.Second.KeyID, MACKey: w.ACME.Second.MACKey.Reveal()}})
 	}
 	a.connected.Do(func() { close(a.met) })
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 // accepted are requests that may look odd and are right, with what the replica has to see: method,
@@ -69,7 +70,7 @@ var accepted = []struct{ name, request, want string }{
 // TestOddRequestsAreServed sends each on a connection that then serves another one.
 func TestOddRequestsAreServed(t *testing.T) {
 	const host = "a.localhost"
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	replica := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		body, _ := io.ReadAll(req.Body)
 		fmt.Fprintf(w, "%s %s %s %s", req.Method, req.RequestURI, req.Host, body)

@@ -10,6 +10,7 @@ import (
 	"github.com/caddyserver/certmagic"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 // These take a minute or two, as one order in a hundred fails for its nonces and waits that long.
@@ -21,7 +22,7 @@ func TestACMEOrdersEachNameOnce(t *testing.T) {
 	pace := certmagic.RateLimitEvents
 	certmagic.RateLimitEvents = 1000 // the pace of one account would take the most of the time
 	t.Cleanup(func() { certmagic.RateLimitEvents = pace })
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	var routers []*running
 	for _, node := range []cluster.NodeID{"0123456789abcdef", "1123456789abcdef", "2123456789abcdef"} {
 		routers = append(routers, start(t, s, func(c *Config) { c.Node = node }))

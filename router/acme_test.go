@@ -32,6 +32,8 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/router/certs"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 	"paas/wait"
 )
@@ -39,7 +41,7 @@ import (
 // pebble is an ACME server on loopback that validates for real: it asks the
 // test's own DNS server, which says 127.0.0.1 to everything.
 type pebble struct {
-	acme  ACMEConfig
+	acme  certs.ACMEConfig
 	roots *x509.CertPool // what signed the certificates it issues
 	log   *lockedBuffer
 }
@@ -109,7 +111,7 @@ func startPebbleRefusing(t *testing.T, percent, httpPort, tlsPort int, more map[
 	if err := os.WriteFile(filepath.Join(dir, "config.json"), b, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	p := &pebble{acme: ACMEConfig{Directory: "https://" + addr + "/dir", Email: "ops@example.com", CA: ca, Cluster: "0123456789abcdef"}, log: &lockedBuffer{}}
+	p := &pebble{acme: certs.ACMEConfig{Directory: "https://" + addr + "/dir", Email: "ops@example.com", CA: ca, Cluster: "0123456789abcdef"}, log: &lockedBuffer{}}
 	cmd := exec.Command(bin, "-config", filepath.Join(dir, "config.json"), "-dnsserver", startDNS(t))
 	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", fmt.Sprintf("PEBBLE_WFE_NONCEREJECT=%d", percent))
 	cmd.Stdout, cmd.Stderr = p.log, p.log
@@ -225,7 +227,7 @@ func TestACMEChallenges(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			const closed = 1 // nothing listens on it: that challenge fails
 			httpPort, tlsPort := closed, closed
-			r := start(t, newStore(t), func(c *Config) {
+			r := start(t, certstest.NewStore(t), func(c *Config) {
 				c.Visit = func(ctx context.Context, network, address string) (net.Conn, error) {
 					port := tlsPort
 					if strings.HasSuffix(address, ":80") {
@@ -263,7 +265,7 @@ func TestACMEChallenges(t *testing.T) {
 // TestAnyRouterAnswersAndOneOrders: two routers share a storage. The ACME server
 // validates at one of them, whichever ordered.
 func TestAnyRouterAnswersAndOneOrders(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	dir := t.TempDir()
 	a := start(t, s, func(c *Config) { c.Dir = dir })
 	b := start(t, s, func(c *Config) { c.Node = "fedcba9876543210" })
@@ -289,7 +291,7 @@ func TestAnyRouterAnswersAndOneOrders(t *testing.T) {
 	if err := a.stop(); err != nil {
 		t.Fatal(err)
 	}
-	s.setDown(true)
+	s.SetDown(true)
 	again := start(t, s, func(c *Config) { c.Dir = dir }) // nobody tells it the ACME settings
 	if after := p.issued(t, again, "shop.example.com"); after.SerialNumber.Cmp(before.SerialNumber) != 0 {
 		t.Error("restart without servers served another certificate")
@@ -297,7 +299,7 @@ func TestAnyRouterAnswersAndOneOrders(t *testing.T) {
 }
 
 func TestACMEReplacesTheEdgeCertificateWithoutAGap(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("x")))))
 	if got := leafOf(t, r, "shop.example.com"); got.VerifyHostname("shop.example.com") != nil {
 		t.Fatal("no edge certificate")
@@ -325,13 +327,13 @@ func TestACMEReplacesTheEdgeCertificateWithoutAGap(t *testing.T) {
 // the edge CA's certificate. A connection opened then outlives the change to the public one.
 func TestACMETakesOverWithoutTouchingConnections(t *testing.T) {
 	connected := make(chan struct{})
-	r := start(t, newStore(t), func(c *Config) {
+	r := start(t, certstest.NewStore(t), func(c *Config) {
 		c.Lookup = func(ctx context.Context, host string) ([]netip.Addr, error) {
 			select { // the order waits for the early client
 			case <-connected:
 			case <-ctx.Done():
 			}
-			return toLoopback(ctx, host)
+			return certstest.LookupLoopback(ctx, host)
 		}
 	})
 	p := startPebble(t, portOf(r.HTTPAddr()), portOf(r.HTTPSAddr()))
@@ -355,7 +357,7 @@ func TestACMETakesOverWithoutTouchingConnections(t *testing.T) {
 // TestACMEFailuresOfThreeRouters: the name resolves, and the validation fails. Together
 // the routers ask once, and wait.
 func TestACMEFailuresOfThreeRouters(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	p := startPebble(t, 1, 1) // nothing listens there
 	table := tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("x"))))
 	var routers []*running
@@ -382,7 +384,7 @@ func TestACMEFailuresOfThreeRouters(t *testing.T) {
 
 // TestACMEWaitsForTheName: nothing is ordered before the name resolves.
 func TestACMEWaitsForTheName(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	asked := make(chan struct{}, 1)
 	r := start(t, s, func(c *Config) {
 		c.Lookup = func(context.Context, string) ([]netip.Addr, error) {
@@ -409,7 +411,7 @@ func TestACMEWaitsForTheName(t *testing.T) {
 // TestACMEAccountsThatAreBound: the authority takes accounts only with the key of one
 // that it knows already.
 func TestACMEAccountsThatAreBound(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	const key = "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W"
 	p := startPebbleWith(t, portOf(r.HTTPAddr()), portOf(r.HTTPSAddr()), map[string]any{"externalAccountBindingRequired": true, "externalAccountMACKeys": map[string]string{"kid-1": key}})
 	bound := p.acme
@@ -422,7 +424,7 @@ func TestACMEAccountsThatAreBound(t *testing.T) {
 // TestACMELeavesUploadedCertificatesAlone: nothing is ordered for a host that one covers.
 // Once it is removed, the host gets a public one; one that is uploaded later takes over at once.
 func TestACMELeavesUploadedCertificatesAlone(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	if err := s.StoreFile(t.Context(), "uploaded/00000000000a", uploadedPEM(t, "shop.example.com")); err != nil {
 		t.Fatal(err)
 	}
@@ -461,7 +463,7 @@ func TestACMEBehindSplitDNS(t *testing.T) {
 		"another resolver": {resolver: startDNS(t)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := start(t, newStore(t), func(config *Config) {
+			r := start(t, certstest.NewStore(t), func(config *Config) {
 				config.Lookup = c.lookup
 				config.Visit = func(ctx context.Context, network, _ string) (net.Conn, error) {
 					return (&net.Dialer{}).DialContext(ctx, network, inside.Address)

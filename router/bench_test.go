@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/router/socket"
 )
 
@@ -206,10 +207,10 @@ func TestConnectionsAreCheap(t *testing.T) {
 	} {
 		t.Run(tt.what, func(t *testing.T) {
 			replica, run := child(t)
-			r := start(t, newStore(t), func(c *Config) { c.Logger, c.Limits.FirstByte, c.Limits.Shutdown = nil, time.Hour, socket.Tick })
+			r := start(t, certstest.NewStore(t), func(c *Config) { c.Logger, c.Limits.FirstByte, c.Limits.Shutdown = nil, time.Hour, socket.Tick })
 			r.SetTable(tableOf(1, routeTo("a.localhost", replica)))
 			job := tt.few
-			job.Address, job.CA = r.HTTPSAddr().String(), r.store.ca.CertificatePEM()
+			job.Address, job.CA = r.HTTPSAddr().String(), r.store.CertificatePEM()
 			run(job)
 			before := inUse()
 			job.Idle *= tt.conns / 10
@@ -237,10 +238,10 @@ func BenchmarkProxy(b *testing.B) {
 	for _, proto := range []string{"HTTP1", "HTTP2", "HTTP3"} {
 		b.Run(proto, func(b *testing.B) {
 			replica, do := child(b)
-			r := start(b, newStore(b), func(c *Config) { c.HTTP3 = proto == "HTTP3" })
+			r := start(b, certstest.NewStore(b), func(c *Config) { c.HTTP3 = proto == "HTTP3" })
 			r.SetTable(tableOf(1, routeTo("a.localhost", replica)))
 			run := func(n int) {
-				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.ca.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2", HTTP3: proto == "HTTP3"})
+				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2", HTTP3: proto == "HTTP3"})
 			}
 			run(200) // connections, certificate
 			before := cpuTime()

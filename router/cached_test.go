@@ -14,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/cache"
+	"paas/router/certs/certstest"
 	"paas/router/wire"
 	"paas/scripts/await"
 )
@@ -29,7 +30,7 @@ type cachedApp struct {
 // startCached runs a router with one replica of release 1, which has shown that it has answers for all.
 func startCached(t *testing.T, change func(*Config), h http.HandlerFunc) *cachedApp {
 	t.Helper()
-	a := &cachedApp{running: start(t, newStore(t), change)}
+	a := &cachedApp{running: start(t, certstest.NewStore(t), change)}
 	a.answer.Store(&h)
 	a.up = backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/first" {
@@ -572,7 +573,7 @@ func BenchmarkCached(b *testing.B) {
 		b.Run(proto, func(b *testing.B) {
 			replica, do := child(b)
 			replica.Edition = 1
-			r := start(b, newStore(b), nil)
+			r := start(b, certstest.NewStore(b), nil)
 			r.SetTable(tableOf(1, cachedRoute("a.localhost", replica)))
 			head := "GET / HTTP/1.1\r\nHost: a.localhost\r\n\r\n"
 			asked := cache.ReadRequest([]byte(head))
@@ -582,7 +583,7 @@ func BenchmarkCached(b *testing.B) {
 			r.cache.store.Put(cache.Scope{App: "app", Edition: 1, Policy: cache.Shared}, "https://a.localhost/", e)
 			r.loads["app"].cached.shares.Store(true)
 			run := func(n int) {
-				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.ca.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2"})
+				do(childJob{Address: r.HTTPSAddr().String(), CA: r.store.CertificatePEM(), Requests: n, HTTP2: proto == "HTTP2"})
 			}
 			run(200) // connections, certificate
 			before := cpuTime()

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -28,7 +29,7 @@ func answer(status int, text string) http.Handler {
 }
 
 func TestACanaryGetsItsShareOfTheRequests(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	old, other, fresh := backend(t, "old", say("old")), backend(t, "other", say("old")), backend(t, "new", answer(500, "new"))
 	r.SetTable(tableOf(1, withCanary(10, old, fresh)))
 	c := r.client1(t)
@@ -69,7 +70,7 @@ func TestACanaryGetsItsShareOfTheRequests(t *testing.T) {
 // and is counted as having failed them.
 func TestNoRequestIsLostToACanary(t *testing.T) {
 	deaf := cluster.Upstream{Allocation: "deaf", Node: "n1", Zone: "a"}
-	r := start(t, newStore(t), func(c *Config) {
+	r := start(t, certstest.NewStore(t), func(c *Config) {
 		c.Dial = func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 			if u.Allocation == deaf.Allocation {
 				return nil, errors.New("connection refused")

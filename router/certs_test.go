@@ -4,53 +4,36 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"io/fs"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
-	"paas/cluster"
-	"paas/router/statedir"
+	"paas/issuance"
+	"paas/router/certs"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 func TestCertificateIsReadyBeforeTheFirstRequest(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	begin := time.Now()
-	await.True(t, "the certificate", func() bool {
-		r.certs.mu.Lock()
-		defer r.certs.mu.Unlock()
-		h := r.certs.hosts["a.localhost"]
-		if h == nil {
-			return false
-		}
-		select {
-		case <-h.ready:
-			return true
-		default:
-			return false
-		}
-	})
+	await.True(t, "the certificate", func() bool { return r.store.Signatures() == 1 })
 	t.Logf("certificate ready after %v", time.Since(begin))
-	r.store.setDown(true)
+	r.store.SetDown(true)
 	get(t, r.client(t), "https://a.localhost/")
 }
 
 func TestHandshakesWaitForOneCertificate(t *testing.T) {
 	t.Parallel()
-	s := newStore(t)
-	s.setDown(true)
+	s := certstest.NewStore(t)
+	s.SetDown(true)
 	r := start(t, s, nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	var wg sync.WaitGroup
@@ -66,17 +49,17 @@ func TestHandshakesWaitForOneCertificate(t *testing.T) {
 		})
 	}
 	await.True(t, "a handshake to begin", func() bool { return r.Table().Index == 1 })
-	s.setDown(false)
+	s.SetDown(false)
 	wg.Wait()
-	if got := s.signatures(); got != 1 {
+	if got := s.Signatures(); got != 1 {
 		t.Errorf("%d certificates signed, want 1", got)
 	}
 }
 
 func TestHandshakeWithoutCertificateEndsInTime(t *testing.T) {
 	t.Parallel()
-	s := newStore(t)
-	s.setDown(true)
+	s := certstest.NewStore(t)
+	s.SetDown(true)
 	r := start(t, s, func(c *Config) { c.Limits.Handshake = 300 * time.Millisecond })
 	r.SetTable(tableOf(1, routeTo("a.localhost")))
 	if _, err := tls.Dial("tcp", r.HTTPSAddr().String(), r.tls("a.localhost")); err == nil {
@@ -85,7 +68,7 @@ func TestHandshakeWithoutCertificateEndsInTime(t *testing.T) {
 }
 
 func TestHandshakesOutsideTheTableAreRefused(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	for _, name := range []string{"b.localhost", "localhost", "", "x.a.localhost"} {
 		cfg := &tls.Config{ServerName: name, InsecureSkipVerify: true} // only the server's answer matters
@@ -106,13 +89,13 @@ func TestHandshakesOutsideTheTableAreRefused(t *testing.T) {
 		t.Fatalf("TLS 1.2: %v", err)
 	}
 	_ = c.Close()
-	if got := r.store.signatures(); got != 1 {
+	if got := r.store.Signatures(); got != 1 {
 		t.Errorf("%d certificates signed, want 1: only for hosts of the table", got)
 	}
 }
 
-func TestHostThatLeftIsRefusedAndForgotten(t *testing.T) {
-	r := start(t, newStore(t), nil)
+func TestHostThatLeftIsRefused(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
 	up := backend(t, "a-1", say("x"))
 	r.SetTable(tableOf(1, routeTo("a.localhost", up), routeTo("b.localhost", up)))
 	c := r.client(t)
@@ -125,16 +108,13 @@ func TestHostThatLeftIsRefusedAndForgotten(t *testing.T) {
 	if _, err := tls.Dial("tcp", r.HTTPSAddr().String(), r.tls("a.localhost")); err == nil {
 		t.Error("new handshake succeeded")
 	}
-	await.True(t, "its certificate to be dropped", func() bool {
-		return r.certs.find("a.localhost", kindEdge) == nil
-	})
 	r.SetTable(tableOf(3, routeTo("a.localhost", up)))
 	get(t, r.client(t), "https://a.localhost/")
 }
 
 func TestKeysOnDiskAreTheRoutersAlone(t *testing.T) {
 	dir := t.TempDir()
-	r := start(t, newStore(t), func(c *Config) { c.Dir = dir })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir })
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	get(t, r.client(t), "https://a.localhost/")
 	if err := r.stop(); err != nil { // files come and go while it saves its table
@@ -161,7 +141,7 @@ func TestKeysOnDiskAreTheRoutersAlone(t *testing.T) {
 }
 
 func TestFailingIssuerDropsNoWorkingCertificate(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	public := routeTo("shop.example.com", backend(t, "a-1", say("x")))
 	public.Internal = false
 	r.SetTable(tableOf(1, public))
@@ -171,7 +151,7 @@ func TestFailingIssuerDropsNoWorkingCertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	r.SetACME(ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"})
+	r.SetACME(certs.ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"})
 	c, err := l.Accept() // the order was tried
 	if err != nil {
 		t.Fatal(err)
@@ -188,8 +168,8 @@ func TestPublicHostIsServedWhileItsCertificateIsOrdered(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	r := start(t, newStore(t), func(c *Config) {
-		c.ACME = ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"}
+	r := start(t, certstest.NewStore(t), func(c *Config) {
+		c.ACME = certs.ACMEConfig{Directory: "https://" + l.Addr().String() + "/dir", Email: "ops@example.com"}
 	})
 	begin := time.Now()
 	r.SetTable(tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("x")))))
@@ -207,139 +187,6 @@ func TestPublicHostIsServedWhileItsCertificateIsOrdered(t *testing.T) {
 	}
 }
 
-func newTestStorage(t testing.TB, s *store, node cluster.NodeID) *storage {
-	t.Helper()
-	d := statedir.New(quickDir(t))
-	r := newRouter(Config{})
-	return newStorage(newLocalStorage(d), s, node, r.log)
-}
-
-func TestStorageReadsFromDiskWhenNoServerAnswers(t *testing.T) {
-	ctx := t.Context()
-	s := newStore(t)
-	st := newTestStorage(t, s, "n1")
-	for k, v := range map[string]string{"certificates/ca/a.b/a.b.key": "key", "certificates/ca/a.b/a.b.crt": "crt", "acme/x": "x"} {
-		if err := st.Store(ctx, k, []byte(v)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	check := func(when string) {
-		t.Helper()
-		if v, err := st.Load(ctx, "certificates/ca/a.b/a.b.key"); err != nil || string(v) != "key" {
-			t.Errorf("%s: Load = %q, %v", when, v, err)
-		}
-		deep, err := st.List(ctx, "certificates/ca", true)
-		slices.Sort(deep)
-		if diff := cmp.Diff([]string{"certificates/ca/a.b/a.b.crt", "certificates/ca/a.b/a.b.key"}, deep); diff != "" || err != nil {
-			t.Errorf("%s: List = %v, %v", when, deep, err)
-		}
-		flat, err := st.List(ctx, "certificates/ca", false)
-		if diff := cmp.Diff([]string{"certificates/ca/a.b"}, flat); diff != "" || err != nil {
-			t.Errorf("%s: flat List = %v, %v", when, flat, err)
-		}
-		if !st.Exists(ctx, "certificates/ca/a.b") || !st.Exists(ctx, "acme/x") || st.Exists(ctx, "acm") {
-			t.Errorf("%s: Exists is wrong", when)
-		}
-		if info, err := st.Stat(ctx, "acme/x"); err != nil || info.Size != 1 || !info.IsTerminal {
-			t.Errorf("%s: Stat = %+v, %v", when, info, err)
-		}
-	}
-	check("with servers")
-	s.setDown(true)
-	check("without servers")
-	if _, err := st.Load(ctx, "absent"); err == nil || errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("absent without servers: %v, want an error that is not 'absent'", err)
-	}
-	if err := st.Store(ctx, "new", nil); err == nil {
-		t.Error("a write that reached no server succeeded")
-	}
-	s.setDown(false)
-	if _, err := st.Load(ctx, "absent"); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("absent: %v, want fs.ErrNotExist", err)
-	}
-	if err := st.Delete(ctx, "certificates/ca"); err != nil || st.Exists(ctx, "certificates/ca/a.b/a.b.key") {
-		t.Errorf("Delete = %v", err)
-	}
-}
-
-func TestLeaseIsExclusiveRenewedAndOutlivesNobody(t *testing.T) {
-	s := newStore(t)
-	a, b := newTestStorage(t, s, "n1"), newTestStorage(t, s, "n2")
-	synctest.Test(t, func(t *testing.T) {
-		s.ca = nil // unused here
-		var holders atomic.Int32
-		var wg sync.WaitGroup
-		for _, st := range []*storage{a, b, a} {
-			wg.Go(func() {
-				if err := st.Lock(t.Context(), "x"); err != nil {
-					t.Error(err)
-					return
-				}
-				if holders.Add(1) != 1 {
-					t.Error("two holders at once")
-				}
-				time.Sleep(5 * leaseTTL) // it is renewed all the while
-				holders.Add(-1)
-				if err := st.Unlock(t.Context(), "x"); err != nil {
-					t.Error(err)
-				}
-			})
-		}
-		wg.Wait()
-
-		// A router that dies holds nobody up for longer than the lease.
-		if err := s.Lock(t.Context(), "x", "n3/dead", leaseTTL); err != nil {
-			t.Fatal(err)
-		}
-		begin := time.Now()
-		if err := a.Lock(t.Context(), "x"); err != nil {
-			t.Fatal(err)
-		}
-		between(t, "lock of a dead router taken", time.Since(begin), leaseTTL-time.Second, leaseTTL+time.Second)
-
-		// Unlock works when the context has ended, and a waiter can give up.
-		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-		defer cancel()
-		if err := b.Lock(ctx, "x"); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("waiting for a held lock: %v", err)
-		}
-		if err := a.Unlock(ctx, "x"); err != nil {
-			t.Error(err)
-		}
-		if err := b.Lock(t.Context(), "x"); err != nil {
-			t.Error(err)
-		}
-		_ = b.Unlock(t.Context(), "x")
-		s.setDown(true)
-		if err := a.Lock(t.Context(), "x"); !errors.Is(err, errDown) {
-			t.Errorf("without servers: %v", err)
-		}
-	})
-}
-
-func TestLocalLocksExclude(t *testing.T) {
-	s := newLocalStorage(statedir.New(t.TempDir()))
-	var holders atomic.Int32
-	var wg sync.WaitGroup
-	for range 20 {
-		wg.Go(func() {
-			_ = s.Lock(t.Context(), "x")
-			if holders.Add(1) != 1 {
-				t.Error("two holders at once")
-			}
-			holders.Add(-1)
-			_ = s.Unlock(t.Context(), "x")
-		})
-	}
-	wg.Wait()
-	ctx, cancel := context.WithCancel(t.Context())
-	_ = s.Lock(ctx, "x")
-	cancel()
-	if err := s.Lock(ctx, "x"); !errors.Is(err, context.Canceled) {
-		t.Errorf("waiting with an ended context: %v", err)
-	}
-}
-
 // leafOf returns the certificate that a handshake for host gets.
 func leafOf(t testing.TB, r *running, host string) *x509.Certificate {
 	t.Helper()
@@ -352,13 +199,40 @@ func leafOf(t testing.TB, r *running, host string) *x509.Certificate {
 }
 
 func TestTwoRoutersWithOneName(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x"))))
 	for range 2 {
 		r := start(t, s, nil)
 		r.SetTable(table)
 		if leaf := leafOf(t, r, "a.localhost"); leaf.VerifyHostname("a.localhost") != nil {
 			t.Errorf("certificate is for %v", leaf.DNSNames)
+		}
+	}
+}
+
+// TestRoutersKnowEachOther: a question that came through a host's name is answered by any
+// router of the cluster, over HTTP and HTTPS.
+func TestRoutersKnowEachOther(t *testing.T) {
+	r := start(t, certstest.NewStore(t), nil)
+	r.SetACME(certs.ACMEConfig{Cluster: "0123456789abcdef"})
+	r.SetTable(tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("the app")))))
+	leafOf(t, r, "shop.example.com") // its certificate is there
+	public := func(context.Context, string) ([]netip.Addr, error) {
+		return []netip.Addr{netip.MustParseAddr("203.0.113.1")}, nil
+	}
+	for _, closed := range []string{"", "80"} {
+		asker := issuance.Asker{Cluster: "0123456789abcdef", Lookup: public, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
+			if _, port, _ := net.SplitHostPort(address); port == closed {
+				return certstest.DialRefused(ctx, network, address)
+			}
+			return r.dialer()(ctx, network, address)
+		}}
+		if got := asker.Ask(t.Context(), "shop.example.com"); got.Verdict != issuance.Here || got.HTTPS != (closed == "80") {
+			t.Errorf("without port %q: %+v, want here", closed, got)
+		}
+		asker.Cluster = "fedcba9876543210"
+		if got := asker.Ask(t.Context(), "shop.example.com"); got.Verdict != issuance.Elsewhere {
+			t.Errorf("another cluster asks: %+v, want elsewhere", got)
 		}
 	}
 }

@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 // TestStoppedAppsSaySo although a replica is still there to finish its requests.
 func TestStoppedAppsSaySo(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	rt := routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))
 	rt.Stopped, rt.Idle = true, true
 	r.SetTable(tableOf(1, rt))
@@ -29,7 +30,7 @@ func TestStoppedAppsSaySo(t *testing.T) {
 
 // TestMaintenanceShowsAPage while replicas go on running. Programs that ask for JSON get it.
 func TestMaintenanceShowsAPage(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	const own = "<h1>Closed for the night</h1>"
 	for _, tt := range []struct {
 		page, accept, contentType, want string
@@ -62,7 +63,7 @@ func TestMaintenanceShowsAPage(t *testing.T) {
 
 // TestHostsRedirectWithPathAndQuery whatever the client speaks, and from plain HTTP at once.
 func TestHostsRedirectWithPathAndQuery(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	rt := routeTo("www.a.localhost", backend(t, "a-1", http.NotFoundHandler()))
 	rt.Redirect, rt.Maintenance = "a.localhost", true
 	r.SetTable(tableOf(1, rt))

@@ -13,11 +13,13 @@ import (
 	"github.com/summerwind/h2spec/hpack"
 	"github.com/summerwind/h2spec/http2"
 	"github.com/summerwind/h2spec/spec"
+
+	"paas/router/certs/certstest"
 )
 
 // TestHTTP2Conformance runs h2spec, which covers HTTP/2 and HPACK section by section.
 func TestHTTP2Conformance(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, _ = io.Copy(io.Discard, req.Body)
 		_, _ = io.WriteString(w, "hello")

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/http2"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/router/wire"
 	"paas/scripts/await"
 )
@@ -42,7 +43,7 @@ func rawBackend(t *testing.T, serve func(net.Conn, *bufio.Reader)) cluster.Upstr
 
 // TestWhatFollowsABodyIsTheNextRequest: also when the one before failed. Each is logged as what it was.
 func TestWhatFollowsABodyIsTheNextRequest(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, _ = io.Copy(io.Discard, req.Body)
 		if req.URL.Path == "/break" {
@@ -85,7 +86,7 @@ func TestWhatFollowsABodyIsTheNextRequest(t *testing.T) {
 
 // TestNoAnswerReachesAnotherClient: a replica may send more than it was asked for.
 func TestNoAnswerReachesAnotherClient(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	late, sent := make(chan struct{}), make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", rawBackend(t, func(c net.Conn, br *bufio.Reader) {
 		for {
@@ -117,7 +118,7 @@ func TestNoAnswerReachesAnotherClient(t *testing.T) {
 
 // TestSlowUploadsLearnThatTheReplicaDied: the client has not sent all of the request.
 func TestSlowUploadsLearnThatTheReplicaDied(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", rawBackend(t, func(_ net.Conn, br *bufio.Reader) {
 		if req, err := http.ReadRequest(br); err == nil {
 			_, _ = io.ReadFull(req.Body, make([]byte, 2))
@@ -132,7 +133,7 @@ func TestSlowUploadsLearnThatTheReplicaDied(t *testing.T) {
 
 // TestThePlainPortServesNoApp: whatever its requests look like.
 func TestThePlainPortServesNoApp(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("over plain HTTP")))))
 	for _, field := range []string{"Trailer: Content-Length", "Trailer: X-T", "Accept: */*"} {
 		c, err := net.Dial("tcp", r.HTTPAddr().String())
@@ -151,7 +152,7 @@ func TestThePlainPortServesNoApp(t *testing.T) {
 // TestClientsThatLeaveAreNoticed: while they wait for a replica, and while their answer is silent.
 func TestClientsThatLeaveAreNoticed(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	sleeping := asleep()
 	sleeping.Host = "asleep.localhost"
 	begun := make(chan struct{}, 1)
@@ -192,7 +193,7 @@ func TestClientsThatLeaveAreNoticed(t *testing.T) {
 // are not kept for another request.
 func TestConnectionsEndWithTheirLastAnswer(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Shutdown = 1 << 40 })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Shutdown = 1 << 40 })
 	more := make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_ = http.NewResponseController(w).Flush()
@@ -221,7 +222,7 @@ func TestConnectionsEndWithTheirLastAnswer(t *testing.T) {
 
 // TestMessagesWithoutABodySaySo: HTTP/2 does not need a length for that, HTTP/1 does.
 func TestMessagesWithoutABodySaySo(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", rawBackend(t, func(c net.Conn, br *bufio.Reader) {
 		head, _ := http.ReadRequest(br)
 		fmt.Fprintf(c, "HTTP/1.0 200 OK\r\n\r\nlength %s", head.Header.Get("Content-Length"))

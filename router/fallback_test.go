@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -38,11 +39,11 @@ func answers(t *testing.T, r *running) {
 // TestNobodysNamesGetThePage: a name of the cluster's domain that no app has, and an
 // address, are answered with 404; strangers' names and misdirected requests are not.
 func TestNobodysNamesGetThePage(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(below("apps.example.com", tableOf(1, routeTo("a.apps.example.com", backend(t, "a-1", say("x"))))))
 	answers(t, r)
 	get(t, r.client(t), "https://a.apps.example.com/")
-	signed := r.store.signatures()
+	signed := r.store.Signatures()
 	for i := range 50 { // h2 and its verification; each is a new name
 		host := fmt.Sprintf("nobody-%d.apps.example.com", i)
 		if status, body := get(t, r.client(t), "https://"+host+"/"); status != 404 || !strings.Contains(body, "H-no-host") {
@@ -80,14 +81,14 @@ func TestNobodysNamesGetThePage(t *testing.T) {
 			t.Errorf("server name %q: %v, want unrecognized name", name, err)
 		}
 	}
-	if now := r.store.signatures(); now != signed || signed != 2 {
+	if now := r.store.Signatures(); now != signed || signed != 2 {
 		t.Errorf("%d certificates signed, then %d; want one for the host and one for all others", signed, now)
 	}
 }
 
 // TestNewHostsDoNotGetTheFallback: a host's handshake waits for its own certificate.
 func TestNewHostsDoNotGetTheFallback(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(below("apps.example.com", tableOf(1)))
 	answers(t, r)
 	r.SetTable(below("apps.example.com", tableOf(2, routeTo("a.apps.example.com", backend(t, "a-1", say("x"))))))
@@ -105,7 +106,7 @@ func TestNewHostsDoNotGetTheFallback(t *testing.T) {
 // needs another, and without a domain there is none.
 func TestFallbackIsMadeOncePerDomain(t *testing.T) {
 	dir := t.TempDir()
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	in := func(c *Config) { c.Dir = dir }
 	r := start(t, s, in)
 	r.SetTable(below("one.example", tableOf(1)))
@@ -113,10 +114,10 @@ func TestFallbackIsMadeOncePerDomain(t *testing.T) {
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
-	s.setDown(true)
+	s.SetDown(true)
 	r = start(t, s, in)
 	answers(t, r)
-	s.setDown(false)
+	s.SetDown(false)
 	r.SetTable(below("two.example", tableOf(2)))
 	await.True(t, "the new domain's certificate", func() bool {
 		c, err := shake(r, "x.two.example")
@@ -126,7 +127,7 @@ func TestFallbackIsMadeOncePerDomain(t *testing.T) {
 		defer c.Close()
 		return c.ConnectionState().PeerCertificates[0].DNSNames[0] == "*.two.example"
 	})
-	if got := s.signatures(); got != 2 {
+	if got := s.Signatures(); got != 2 {
 		t.Errorf("%d certificates signed, want 2", got)
 	}
 }

@@ -7,12 +7,13 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 // TestAFaultEndsOneConnection: dialling stands for any part of the router that has one.
 func TestAFaultEndsOneConnection(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) {
+	r := start(t, certstest.NewStore(t), func(c *Config) {
 		c.Dial = func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 			if u.Allocation == "fault" {
 				panic("a fault")

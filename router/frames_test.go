@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/http2"
 	"golang.org/x/net/http2/hpack"
 
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -103,7 +104,7 @@ func (f *frames) ended(id uint32) (status string, reset http2.ErrCode) {
 
 // TestAWindowMayBecomeNegative: a client may take back what it allowed, while an answer is under way.
 func TestAWindowMayBecomeNegative(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	more := make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, "hello")
@@ -129,7 +130,7 @@ func TestAWindowMayBecomeNegative(t *testing.T) {
 // TestRefusedBodiesGiveTheirWindowBack: a client may send more on a connection whose uploads were
 // answered without being read.
 func TestRefusedBodiesGiveTheirWindowBack(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", dead("a-1"))))
 	f := r.frames(t)
 	piece := make([]byte, 16<<10)
@@ -146,7 +147,7 @@ func TestRefusedBodiesGiveTheirWindowBack(t *testing.T) {
 // TestFramesThatResetAreBounded: who makes the router reset streams and reads nothing is hung up on.
 func TestFramesThatResetAreBounded(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	f := r.frames(t)
 	f.ask("GET", "/", true)
@@ -168,7 +169,7 @@ func TestFramesThatResetAreBounded(t *testing.T) {
 
 // TestAllStreamsCanBeUsed: one that was answered makes room for the next one at once.
 func TestAllStreamsCanBeUsed(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	var waiting atomic.Int64
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path == "/hang" {

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/router/socket"
 	"paas/scripts/await"
 )
@@ -92,7 +93,7 @@ func words(s string) *testpb.Payload { return &testpb.Payload{Body: []byte(s)} }
 
 func TestGRPCCalls(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	up, replica, _ := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up, dead("a-2"))))
 	c := r.grpc(t, "a.localhost")
@@ -126,7 +127,7 @@ func TestGRPCCalls(t *testing.T) {
 // an answer, too.
 func TestSlowCallsAreNoSilence(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Silence = brief })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Silence = brief })
 	up, replica, _ := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up)))
 	c, ended := r.grpc(t, "a.localhost"), make(chan error, 1)
@@ -151,7 +152,7 @@ func TestSlowCallsAreNoSilence(t *testing.T) {
 }
 
 func TestGRPCStreamsBothWaysAndDrains(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	up, _, server := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up)))
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
@@ -185,7 +186,7 @@ func TestGRPCStreamsBothWaysAndDrains(t *testing.T) {
 
 func TestRouterAnswersGRPCWithAStatus(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Idle = brief })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Idle = brief })
 	silent, replica, _ := grpcBackend(t, "a-2")
 	r.SetTable(tableOf(1, routeTo("down.localhost", dead("a-1")), routeTo("empty.localhost"), routeTo("silent.localhost", silent)))
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
@@ -224,7 +225,7 @@ func TestCallEnds(t *testing.T) {
 // deadline did nothing wrong, neither before its answer nor in the middle of it.
 func TestReplicasKeepTheDeadlineOfACall(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	up, _, _ := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up)))
 	for method, message := range map[string]proto.Message{
@@ -260,7 +261,7 @@ func TestReplicasKeepTheDeadlineOfACall(t *testing.T) {
 // TestCallsMayWaitForTheirFirstEvent: the client of a call says how long it waits.
 func TestCallsMayWaitForTheirFirstEvent(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { c.Limits.FirstByte = 100 * time.Millisecond })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.FirstByte = 100 * time.Millisecond })
 	up, replica, _ := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up)))
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)

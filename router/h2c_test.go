@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -36,7 +37,7 @@ var sayProtocol = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) 
 // TestH2CReplicasGetEverythingOverHTTP2: whatever clients speak, while replicas of the
 // release before still get HTTP/1.
 func TestH2CReplicasGetEverythingOverHTTP2(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("new.localhost", h2cBackend(t, "a-1", false, sayProtocol)),
 		routeTo("both.localhost", backend(t, "b-1", sayProtocol), h2cBackend(t, "b-2", false, sayProtocol))))
 	for name, c := range map[string]*http.Client{"HTTP/1 client": r.client1(t), "HTTP/2 client": r.client(t)} {
@@ -64,7 +65,7 @@ func TestH2CReplicasGetEverythingOverHTTP2(t *testing.T) {
 
 // TestUpgradesReachH2CReplicasOverHTTP1: there are none in HTTP/2.
 func TestUpgradesReachH2CReplicasOverHTTP1(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", h2cBackend(t, "a-1", true, sayProtocol))))
 	c := r.raw(t, "a.localhost")
 	fmt.Fprint(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n")

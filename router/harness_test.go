@@ -4,19 +4,15 @@ import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"io/fs"
 	"log/slog"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -26,7 +22,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
-	"paas/identity"
+	"paas/router/certs/certstest"
 	"paas/router/socket"
 	"paas/scripts/await"
 )
@@ -44,123 +40,10 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/caddyserver/certmagic.(*RingBufferRateLimiter).permit"))
 }
 
-// store is the servers' side of Certificates, in memory, with an edge CA.
-type store struct {
-	ca *identity.Authority
-
-	mu     sync.Mutex
-	down   bool
-	files  map[string][]byte
-	locks  map[string]lockState
-	signed int
-}
-
-type lockState struct {
-	holder  string
-	expires time.Time
-}
-
-var errDown = cluster.Errorf(cluster.KindUnavailable, "session", "no server can be reached")
-
-func newStore(t testing.TB) *store {
-	t.Helper()
-	ca, err := identity.NewAuthority("edge", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return &store{ca: ca, files: map[string][]byte{}, locks: map[string]lockState{}}
-}
-
-func (s *store) setDown(down bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.down = down
-}
-
-func (s *store) do(f func() error) error {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.down {
-		return errDown
-	}
-	return f()
-}
-
-func (s *store) LoadFile(_ context.Context, key string) (b []byte, _ time.Time, err error) {
-	err = s.do(func() error {
-		var ok bool
-		if b, ok = s.files[key]; !ok {
-			return fs.ErrNotExist
-		}
-		return nil
-	})
-	return b, time.Time{}, err
-}
-
-func (s *store) StoreFile(_ context.Context, key string, value []byte) error {
-	return s.do(func() error { s.files[key] = slices.Clone(value); return nil })
-}
-
-func (s *store) DeleteFile(_ context.Context, key string) error {
-	return s.do(func() error {
-		for k := range s.files {
-			if k == key || strings.HasPrefix(k, key+"/") {
-				delete(s.files, k)
-			}
-		}
-		return nil
-	})
-}
-
-func (s *store) ListFiles(_ context.Context, prefix string) (keys []string, err error) {
-	err = s.do(func() error {
-		for k := range s.files {
-			if strings.HasPrefix(k, prefix) {
-				keys = append(keys, k)
-			}
-		}
-		return nil
-	})
-	return keys, err
-}
-
-func (s *store) Lock(_ context.Context, name, holder string, ttl time.Duration) error {
-	return s.do(func() error {
-		l, ok := s.locks[name]
-		if ok && l.holder != holder && time.Now().Before(l.expires) {
-			if ttl == 0 {
-				return nil
-			}
-			return cluster.Conflict("lock", "lock %s is held", name)
-		}
-		if ttl == 0 {
-			delete(s.locks, name)
-			return nil
-		}
-		s.locks[name] = lockState{holder, time.Now().Add(ttl)}
-		return nil
-	})
-}
-
-func (s *store) SignEdge(_ context.Context, csr []byte) (pem []byte, err error) {
-	err = s.do(func() error {
-		s.signed++
-		pem, err = s.ca.SignHosts(csr, func(string) bool { return true }, time.Now())
-		return err
-	})
-	return pem, err
-}
-
-func (s *store) signatures() int {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.signed
-}
-
 // running is a router under test.
 type running struct {
 	*Router
-	store *store
+	store *certstest.Store
 	stop  func() error
 }
 
@@ -174,26 +57,10 @@ func ownAddress() string {
 	return fmt.Sprintf("127.%d.%d.%d:19443", 1+rand.N(254), rand.N(256), rand.N(256))
 }
 
-// quickDir is t.TempDir in memory, where the machine has such a place. Routers sync each file that
-// they write, which takes long on a busy disk.
-func quickDir(t testing.TB) string {
-	t.Helper()
-	dir, err := os.MkdirTemp("/dev/shm", "paas-router-test-")
-	if err != nil {
-		return t.TempDir()
-	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Error(err)
-		}
-	})
-	return dir
-}
-
 // start runs a router on loopback until the test ends.
-func start(t testing.TB, s *store, change func(*Config)) *running {
+func start(t testing.TB, s *certstest.Store, change func(*Config)) *running {
 	t.Helper()
-	c := Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: "0123456789abcdef", Zone: "a", Dir: quickDir(t), Certificates: s, Lookup: toLoopback, Visit: refused}
+	c := Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: "0123456789abcdef", Zone: "a", Dir: certstest.TempDir(t), Certificates: s, Lookup: certstest.LookupLoopback, Visit: certstest.DialRefused}
 	// A busy machine must not pass for a bad replica or client. Tests of these limits set their own.
 	c.Limits = Limits{Handshake: 30 * time.Second, Connect: 30 * time.Second, Silence: time.Minute}
 	if testing.Verbose() {
@@ -282,7 +149,7 @@ func (r *running) dialer() func(context.Context, string, string) (net.Conn, erro
 
 func (r *running) tls(serverName string) *tls.Config {
 	pool := x509.NewCertPool()
-	pool.AppendCertsFromPEM([]byte(r.store.ca.CertificatePEM()))
+	pool.AppendCertsFromPEM([]byte(r.store.CertificatePEM()))
 	return &tls.Config{RootCAs: pool, ServerName: serverName}
 }
 
@@ -320,16 +187,6 @@ func say(text string) http.Handler {
 
 func routeTo(host string, ups ...cluster.Upstream) cluster.Route {
 	return cluster.Route{Host: cluster.Hostname(host), App: "app", Upstreams: ups, Internal: true}
-}
-
-// toLoopback resolves every name, so that no test asks the world.
-func toLoopback(context.Context, string) ([]netip.Addr, error) {
-	return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
-}
-
-// refused leaves it unclear where a name leads, as a firewall does.
-func refused(context.Context, string, string) (net.Conn, error) {
-	return nil, errors.New("connection refused")
 }
 
 func publicRoute(host string, ups ...cluster.Upstream) cluster.Route {

@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/router/access"
+	"paas/router/certs/certstest"
 	"paas/router/wire"
 )
 
@@ -29,7 +30,7 @@ var spoofs = []string{
 }
 
 func TestReplicasSeeOnlyTheRoutersForwarding(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.HTTPSPort = 8443 })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.HTTPSPort = 8443 })
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		req.Header.Set("Host", req.Host)
 		_ = json.NewEncoder(w).Encode(req.Header)

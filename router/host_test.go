@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 func readRaw(t *testing.T, c net.Conn) (int, string) {
@@ -83,7 +84,7 @@ func FuzzParseHost(f *testing.F) {
 // TestNoAnswerCrossesApps plays host tricks against 150 apps: routers have been
 // known to change their way of matching when there are many.
 func TestNoAnswerCrossesApps(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	var routes []cluster.Route
 	for i := range 150 {
 		host := fmt.Sprintf("app-%d.localhost", i)
@@ -141,7 +142,7 @@ func TestNoAnswerCrossesApps(t *testing.T) {
 
 // TestOldClientsAreServed: they know HTTP/1.0 alone, and no Host.
 func TestOldClientsAreServed(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	cfg := r.tls("a.localhost")
 	cfg.NextProtos = []string{"http/1.0"}
@@ -157,7 +158,7 @@ func TestOldClientsAreServed(t *testing.T) {
 }
 
 func TestHTTP2HostMustAgreeWithAuthorityAndName(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("a"))), routeTo("b.localhost", backend(t, "a-2", say("b")))))
 	c := r.client(t)
 	for host, want := range map[string]int{"a.localhost": 200, "b.localhost": 421, "a.localhost:99999": 400} {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -164,7 +165,7 @@ func TestHTTP2AbuseHurtsNobodyElse(t *testing.T) {
 	}
 	const most = 256 << 20                            // what asks and what answers are here too
 	defer debug.SetGCPercent(debug.SetGCPercent(100)) // garbage counts, whatever GOGC is
-	r := start(t, newStore(t), func(c *Config) {
+	r := start(t, certstest.NewStore(t), func(c *Config) {
 		// The victim's replica shares the processors with all abusers.
 		c.Limits.Idle, c.Limits.Connect = 20*time.Second, 20*time.Second
 		c.Limits.InFlight = InFlightFor(512 << 20)
@@ -283,7 +284,7 @@ func victim(t *testing.T, c *http.Client, stop <-chan struct{}) (l looks) {
 // TestHTTP2HeadsCannotSmuggle: what HTTP/1 cannot say, or would say differently,
 // reaches no replica.
 func TestHTTP2HeadsCannotSmuggle(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	var mu sync.Mutex
 	var seen []string
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(_ http.ResponseWriter, req *http.Request) {

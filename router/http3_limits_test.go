@@ -9,12 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 // TestHTTP3ClientsHearOfACrash: the router that comes after one that was killed tells them at once.
 func TestHTTP3ClientsHearOfACrash(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x"))))
 	r.SetTable(table)
 	c := r.client3(t)
@@ -38,7 +39,7 @@ func TestHTTP3ClientsHearOfACrash(t *testing.T) {
 // TestHTTP3HasTheSameLimits: clients that send or take nothing lose their request, and no replica waits for them.
 func TestHTTP3HasTheSameLimits(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { withHTTP3(c); c.Limits.Idle = brief })
+	r := start(t, certstest.NewStore(t), func(c *Config) { withHTTP3(c); c.Limits.Idle = brief })
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, err := io.Copy(io.Discard, req.Body)
 		for ; err == nil; _, err = w.Write(make([]byte, 32<<10)) {

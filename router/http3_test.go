@@ -24,6 +24,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -47,7 +48,7 @@ func (r *running) client3(t testing.TB) *http.Client {
 
 // TestHTTP3AsksAsHTTP2: a replica gets the same head, and a client the same answer.
 func TestHTTP3AsksAsHTTP2(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		for _, own := range []string{"X-Request-Id", "X-Request-Start"} {
 			if req.Header.Get(own) == "" {
@@ -101,7 +102,7 @@ func TestHTTP3AsksAsHTTP2(t *testing.T) {
 
 // TestHTTP3MovesBodies: up and down, known and unknown length, more than any window, with trailers.
 func TestHTTP3MovesBodies(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	const size = 5 << 20
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		sum := sha256.New()
@@ -136,7 +137,7 @@ func TestHTTP3MovesBodies(t *testing.T) {
 
 // TestHTTP3StreamsBothWays: what one side has sent the other one has, whatever comes later.
 func TestHTTP3StreamsBothWays(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		control := http.NewResponseController(w)
 		_ = control.EnableFullDuplex()
@@ -184,7 +185,7 @@ func TestHTTP3StreamsBothWays(t *testing.T) {
 // TestHTTP3Refuses what HTTP/2 refuses, with the same pages.
 func TestHTTP3Refuses(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { withHTTP3(c); c.Limits.FirstByte = brief })
+	r := start(t, certstest.NewStore(t), func(c *Config) { withHTTP3(c); c.Limits.FirstByte = brief })
 	seen := make(chan struct{})
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.URL.Path == "/cut" {
@@ -245,7 +246,7 @@ func TestHTTP3Refuses(t *testing.T) {
 }
 
 func TestHTTP3ClientThatGoesAwayFreesItsReplica(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	entered, left := make(chan struct{}), make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		entered <- struct{}{}
@@ -279,7 +280,7 @@ func TestHTTP3ClientThatGoesAwayFreesItsReplica(t *testing.T) {
 // TestHTTP3ShutdownLosesNothing: each request that a replica got is answered to its end. Clients may
 // repeat the others.
 func TestHTTP3ShutdownLosesNothing(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { withHTTP3(c); c.Limits.Shutdown = time.Minute })
+	r := start(t, certstest.NewStore(t), func(c *Config) { withHTTP3(c); c.Limits.Shutdown = time.Minute })
 	var got, answered atomic.Int64
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		got.Add(1)
@@ -329,7 +330,7 @@ func TestHTTP3ShutdownLosesNothing(t *testing.T) {
 
 // TestHTTP3ServesNewCertificatesAtOnce: the next connection has it.
 func TestHTTP3ServesNewCertificatesAtOnce(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	if err := s.StoreFile(t.Context(), "uploaded/00000000000a", uploadedPEM(t, "a.localhost")); err != nil {
 		t.Fatal(err)
 	}
@@ -352,7 +353,7 @@ func TestHTTP3ServesNewCertificatesAtOnce(t *testing.T) {
 
 // TestHTTP3CallsOfGRPC: their status is in the trailers.
 func TestHTTP3CallsOfGRPC(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	up, _, _ := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up), routeTo("b.localhost")))
 	for host, want := range map[string]string{"a.localhost": "0", "b.localhost": "14"} {
@@ -369,7 +370,7 @@ func TestHTTP3CallsOfGRPC(t *testing.T) {
 
 // TestWebSocketsOverHTTP3 (RFC 9220): the app sees an ordinary upgrade.
 func TestWebSocketsOverHTTP3(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		c, err := websocket.Accept(w, req, nil)
 		if err != nil {
@@ -412,7 +413,7 @@ func TestWebSocketsOverHTTP3(t *testing.T) {
 
 // TestHTTP3NeedsItsPort: the error says which one.
 func TestHTTP3NeedsItsPort(t *testing.T) {
-	r := start(t, newStore(t), withHTTP3)
+	r := start(t, certstest.NewStore(t), withHTTP3)
 	address := r.HTTPSAddr().String()
 	if err := r.secure.Close(); err != nil {
 		t.Fatal(err)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -108,7 +109,7 @@ func TestSteadyUploadMayTakeForEver(t *testing.T) {
 // writes, and a goroutine that waits for one stops a bubble's clock.
 func TestSlowReadersAreCut(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Idle = brief })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Idle = brief })
 	gone := make(chan struct{}, 1)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		defer func() { gone <- struct{}{} }()
@@ -327,7 +328,7 @@ func TestPOSTHardlyMeetsAClosingConnection(t *testing.T) {
 
 func TestClientsThatStopSendingOverHTTP2AreCut(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Idle = brief })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Idle = brief })
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(drain)))))
 	pr, pw := io.Pipe()
 	go io.WriteString(pw, "x")

@@ -18,6 +18,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -145,7 +146,7 @@ func TestAStepOfLoadMovesToNewReplicas(t *testing.T) {
 // TestNewReplicaTakesWhatWaits: the same through sockets, with as many requests as an app may have.
 func TestNewReplicaTakesWhatWaits(t *testing.T) {
 	const most = leastSlots + 20
-	r := start(t, newStore(t), func(c *Config) { c.Limits.InFlight = most })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.InFlight = most })
 	arrived, release := make(chan struct{}, most), make(chan struct{})
 	old := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		arrived <- struct{}{}

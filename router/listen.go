@@ -120,3 +120,12 @@ func (c *Config) listen(address string) (net.Listener, error) {
 	}
 	return socket.LimitUnsent(l), nil
 }
+
+// tlsConfig configures the handshakes with clients.
+func (r *Router) tlsConfig() *tls.Config {
+	return &tls.Config{
+		MinVersion:     tls.VersionTLS12,
+		NextProtos:     []string{"h2", "http/1.1", "http/1.0", acmez.ACMETLS1Protocol},
+		GetCertificate: r.certs.GetCertificate,
+	}
+}

@@ -13,6 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paas/router/certs/certstest"
 	"paas/router/socket"
 	"paas/scripts/await"
 )
@@ -20,7 +21,7 @@ import (
 // TestOneAppCannotTakeAll lets an app hang with more requests than it may have.
 func TestOneAppCannotTakeAll(t *testing.T) {
 	const most, asked = 100, 140
-	r := start(t, newStore(t), func(c *Config) { c.Limits.InFlight, c.Limits.UpstreamIdle = most, socket.Tick })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.InFlight, c.Limits.UpstreamIdle = most, socket.Tick })
 	hang, arrived := make(chan struct{}), make(chan struct{}, asked)
 	slow := routeTo("slow.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		arrived <- struct{}{}

@@ -46,7 +46,7 @@ func (s *client1) stays() bool {
 func (r *Router) solve(w http.ResponseWriter, req *http.Request) {
 	host, _, ok := requestHost(req)
 	if rt := r.table.Load().route(host); ok && rt != nil {
-		r.certs.solveHTTP(w, req, host, rt)
+		r.certs.ServeChallenge(w, req, host, rt.spec())
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -102,7 +103,7 @@ func TestCacheKeepsNothingThatMayBeCut(t *testing.T) {
 // judged by it all the same.
 func TestOldAnswersHideNoErrorsOfACanary(t *testing.T) {
 	for _, age := range []string{"s-maxage=60, stale-if-error=600", "s-maxage=0, stale-while-revalidate=600"} {
-		r := start(t, newStore(t), nil)
+		r := start(t, certstest.NewStore(t), nil)
 		var broken atomic.Bool
 		up := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			if broken.Load() {

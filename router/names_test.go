@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 	"paas/scripts/namesearch"
 )
@@ -14,7 +15,7 @@ import (
 // TestRouterForgetsOldNames renames one app and destroys another. Both have cached responses, rules and log lines.
 func TestRouterForgetsOldNames(t *testing.T) {
 	dir := t.TempDir()
-	r := start(t, newStore(t), func(c *Config) { c.Dir, c.CacheDiskBytes = dir, 1<<20 })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Dir, c.CacheDiskBytes = dir, 1<<20 })
 	up := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Cache-Control", "s-maxage=600") }))
 	up.Edition = 1
 	route := func(host string, app cluster.AppName) cluster.Route {
@@ -53,7 +54,7 @@ func TestRouterForgetsOldNames(t *testing.T) {
 }
 
 func TestNextAppOfANameGetsNoRequestsOfTheFirst(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	arrived, release := make(chan struct{}), make(chan struct{})
 	rt := routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { close(arrived); <-release })))
 	rt.Born = 1

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 func plainLoopback(c *Config) { c.PlainLoopback, c.HTTPSPort = true, 8443 }
@@ -33,7 +34,7 @@ func TestPrivateNamesAreServedPlainOnLoopback(t *testing.T) {
 		{"a proxy's client without TLS", func(c *Config) { plainLoopback(c); trusting("127.0.0.0/8")(c) }, "http://blog.localhost/", 308},
 		{"unknown", plainLoopback, "http://other.localhost/", 404},
 	} {
-		r := start(t, newStore(t), tt.change)
+		r := start(t, certstest.NewStore(t), tt.change)
 		r.SetTable(table)
 		resp, err := r.client(t).Get(tt.url)
 		if err != nil {
@@ -66,7 +67,7 @@ func (farConn) LocalAddr() net.Addr  { return &net.TCPAddr{IP: net.IPv4(192, 0, 
 func (farConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 2), Port: 4711} }
 
 func TestPrivateNamesOfOtherHostsAreSentToHTTPS(t *testing.T) {
-	r := start(t, newStore(t), plainLoopback)
+	r := start(t, certstest.NewStore(t), plainLoopback)
 	r.SetTable(tableOf(1, routeTo("blog.localhost", backend(t, "a-1", say("x")))))
 	client, server := net.Pipe()
 	defer client.Close()
@@ -90,7 +91,7 @@ func TestAppsThatInsistOnHTTPSLeadThere(t *testing.T) {
 			w.WriteHeader(http.StatusMovedPermanently)
 		}
 	}
-	near, server := start(t, newStore(t), plainLoopback), start(t, newStore(t), func(c *Config) { c.HTTPSPort = 8443 })
+	near, server := start(t, certstest.NewStore(t), plainLoopback), start(t, certstest.NewStore(t), func(c *Config) { c.HTTPSPort = 8443 })
 	table := tableOf(1, routeTo("blog.localhost", backend(t, "a-1", http.HandlerFunc(app))))
 	near.SetTable(table)
 	server.SetTable(table)

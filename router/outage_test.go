@@ -15,12 +15,14 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/router/certs"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 // keepPublic puts a public certificate with this serial number where routers keep theirs. It has
 // lived for 88 days and ends in two.
-func keepPublic(t *testing.T, s *store, directory, host string, serial int64) {
+func keepPublic(t *testing.T, s *certstest.Store, directory, host string, serial int64) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -52,17 +54,17 @@ func keepPublic(t *testing.T, s *store, directory, host string, serial int64) {
 // end in two days. All routers restart one after the other, the last time without any server.
 func TestOldCertificatesServeWhileTheAuthorityIsDown(t *testing.T) {
 	const directory = "https://127.0.0.1:1/dir" // nothing listens there
-	s, up := newStore(t), backend(t, "a-1", say("x"))
+	s, up := certstest.NewStore(t), backend(t, "a-1", say("x"))
 	var routes []cluster.Route
 	for i := range 8 {
 		host := fmt.Sprintf("n%02d.example.com", i)
 		keepPublic(t, s, directory, host, int64(1000+i))
 		routes = append(routes, publicRoute(host, up))
 	}
-	dirs := []string{quickDir(t), quickDir(t), quickDir(t)}
+	dirs := []string{certstest.TempDir(t), certstest.TempDir(t), certstest.TempDir(t)}
 	begin := func(i int) *running {
 		return start(t, s, func(c *Config) {
-			c.Dir, c.Node, c.ACME = dirs[i], cluster.NodeID(fmt.Sprintf("%d123456789abcdef", i)), ACMEConfig{Directory: directory, Email: "ops@example.com"}
+			c.Dir, c.Node, c.ACME = dirs[i], cluster.NodeID(fmt.Sprintf("%d123456789abcdef", i)), certs.ACMEConfig{Directory: directory, Email: "ops@example.com"}
 		})
 	}
 	old := func(r *running) bool {
@@ -79,7 +81,7 @@ func TestOldCertificatesServeWhileTheAuthorityIsDown(t *testing.T) {
 		await.True(t, "the certificates", func() bool { return old(routers[i]) })
 	}
 	for _, reachable := range []bool{true, false} {
-		s.setDown(!reachable)
+		s.SetDown(!reachable)
 		for i, r := range routers {
 			if err := r.stop(); err != nil {
 				t.Fatal(err)

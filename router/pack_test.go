@@ -8,11 +8,13 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"paas/router/certs/certstest"
 )
 
 // TestTextIsCompressed: when the app does not do it, the client takes it, and nothing forbids it.
 func TestTextIsCompressed(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	page := strings.Repeat("<p>hello</p>\n", 10000)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		for _, line := range strings.Split(req.Header.Get("X-Answer"), "|") {
@@ -68,7 +70,7 @@ func TestTextIsCompressed(t *testing.T) {
 
 // TestCompressedPartsAreNotHeldBack: each line arrives before the app writes the next one.
 func TestCompressedPartsAreNotHeldBack(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	next := make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/plain")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs"
 	"paas/wait"
 )
 
@@ -53,7 +54,7 @@ func (r *Router) loadTable() {
 }
 
 // loadACME returns the last settings that a server gave, or none.
-func (r *Router) loadACME() (a ACMEConfig) {
+func (r *Router) loadACME() (a certs.ACMEConfig) {
 	b, err := r.dir.Read(acmeFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return a
@@ -63,7 +64,7 @@ func (r *Router) loadACME() (a ACMEConfig) {
 	}
 	if err != nil {
 		r.log.Warn("ACME settings not loaded", "err", err)
-		return ACMEConfig{}
+		return certs.ACMEConfig{}
 	}
 	return a
 }
@@ -98,7 +99,7 @@ func (r *Router) keepLast() error {
 }
 
 func (r *Router) save() error {
-	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.certs.settings()} {
+	for name, value := range map[string]any{tableFile: r.Table(), acmeFile: r.certs.ACME()} {
 		b, err := json.Marshal(value)
 		if err == nil {
 			err = r.dir.Write(name, b)

@@ -16,11 +16,12 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 func TestRoutesByHost(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(7,
 		routeTo("blog.localhost", backend(t, "a-1", say("blog"))),
 		routeTo("shop.localhost", backend(t, "a-2", say("shop"))),
@@ -53,7 +54,7 @@ func TestRoutesByHost(t *testing.T) {
 }
 
 func TestSpeaksHTTP2(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	resp, err := r.client(t).Get("https://a.localhost/")
 	if err != nil {
@@ -66,7 +67,7 @@ func TestSpeaksHTTP2(t *testing.T) {
 }
 
 func TestPathAndQueryStayAsTheyCame(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, r.RequestURI)
 	})))))
@@ -98,7 +99,7 @@ func TestPathAndQueryStayAsTheyCame(t *testing.T) {
 }
 
 func TestAnswerHeadersAreTheAppsOwn(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header()["Content-Type"] = nil
 		w.Header().Set("Connection", "X-Hop")
@@ -123,8 +124,8 @@ func TestAnswerHeadersAreTheAppsOwn(t *testing.T) {
 }
 
 func TestRedirectsToHTTPS(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.HTTPSPort = 443 })
-	r8443 := start(t, newStore(t), func(c *Config) { c.HTTPSPort = 8443 })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.HTTPSPort = 443 })
+	r8443 := start(t, certstest.NewStore(t), func(c *Config) { c.HTTPSPort = 8443 })
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x"))))
 	r.SetTable(table)
 	r8443.SetTable(table)
@@ -155,7 +156,7 @@ func TestRedirectsToHTTPS(t *testing.T) {
 }
 
 func TestErrorPagesSpeakTheClientsLanguage(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost"), routeTo("down.localhost", dead("a-1")),
 		routeTo("rude.localhost", backend(t, "a-2", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })))))
 	for _, tt := range []struct {
@@ -206,7 +207,7 @@ func TestErrorPagesStandAlone(t *testing.T) {
 }
 
 func TestDeadReplicaCostsNoRequest(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")), dead("a-2"), dead("a-3"))))
 	c := r.client(t)
 	for range 300 {
@@ -226,7 +227,7 @@ func TestDeadReplicaCostsNoRequest(t *testing.T) {
 }
 
 func TestRetriesOnlyWhatCannotHaveHadAnEffect(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	var ups []cluster.Upstream
 	for i := range 4 {
 		ups = append(ups, deaf(t, cluster.AllocationID(fmt.Sprintf("a-%d", i))))
@@ -250,7 +251,7 @@ func TestRetriesOnlyWhatCannotHaveHadAnEffect(t *testing.T) {
 }
 
 func TestShutdownLetsRequestsFinishAndEndsWebSockets(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.HTTPS = ownAddress() })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.HTTPS = ownAddress() })
 	entered, finish := make(chan struct{}), make(chan struct{})
 	slow := http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		close(entered)
@@ -311,7 +312,7 @@ func TestShutdownLetsRequestsFinishAndEndsWebSockets(t *testing.T) {
 
 func TestConnectionsThatReplicasCloseCostNoGET(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	s := httptest.NewUnstartedServer(say("x"))
 	s.Config.IdleTimeout = time.Millisecond // about when the next request comes
 	s.Start()
@@ -342,7 +343,7 @@ func TestConnectionsThatReplicasCloseCostNoGET(t *testing.T) {
 
 func TestClientThatGoesAwayFreesItsReplica(t *testing.T) {
 	t.Parallel()
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	entered, left := make(chan struct{}), make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		entered <- struct{}{}

@@ -1,8 +1,6 @@
 package router
 
 import (
-	"maps"
-	"slices"
 	"strconv"
 
 	"paas/cluster"
@@ -19,7 +17,7 @@ func (r *Router) Readings() []cluster.Reading {
 		all = append(all, reading)
 	}
 	r.mu.Unlock()
-	return append(all, r.certs.readings()...)
+	return append(all, r.certs.Readings()...)
 }
 
 // introduced remembers which counts of an app readings have named. Each count begins with a zero there,
@@ -84,20 +82,4 @@ func addDurations(r *cluster.Reading, l *cluster.Latencies) {
 	r.Add(cluster.MetricRouterDurations+`_bucket{le="+Inf"}`, float64(count))
 	r.Add(cluster.MetricRouterDurations+"_sum", sum)
 	r.Add(cluster.MetricRouterDurations+"_count", float64(count))
-}
-
-// readings say when public certificates end. Those of the cluster's own authority are
-// renewed by themselves.
-func (c *certs) readings() []cluster.Reading {
-	c.mu.Lock()
-	hosts := slices.Sorted(maps.Keys(c.hosts))
-	c.mu.Unlock()
-	var all []cluster.Reading
-	for _, host := range hosts {
-		cert := c.find(host, kindACME)
-		if cert != nil && cert.Leaf != nil {
-			all = append(all, cluster.CertificateReading(cluster.Hostname(host), cert.Leaf.NotBefore, cert.Leaf.NotAfter))
-		}
-	}
-	return all
 }

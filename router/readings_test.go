@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 // TestCountsBeginAtZero: also when an app was asked before its counts were read for the first
 // time, and whatever its answers are. What never occurs is not counted.
 func TestCountsBeginAtZero(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("new.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/missing" {
 			w.WriteHeader(http.StatusNotFound)

@@ -38,7 +38,7 @@ func (h redirectHandler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		// Not redirected: over TLS it would be the same, and worse for a name of strangers.
 		h.r.counters.noHost.Add(1)
 		failNoHost.write(w, req, newRequestID())
-	case h.r.certs.solveHTTP(w, req, host, rt):
+	case h.r.certs.ServeChallenge(w, req, host, rt.spec()):
 	default:
 		if rt.Redirect != "" { // at once, not first to its own HTTPS
 			host = string(rt.Redirect)

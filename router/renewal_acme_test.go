@@ -5,13 +5,14 @@ package router
 import (
 	"testing"
 
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 // TestACMERenewsACertificateBeforeItExpires starts certmagic's maintenance itself, which otherwise runs every 10 minutes.
 func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
 	const host, lifeSeconds = "shop.example.com", 600 // within its renewal window from the start
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	a, b := start(t, s, nil), start(t, s, func(c *Config) { c.Node = "fedcba9876543210" })
 	p := startPebbleRefusing(t, 0, portOf(b.HTTPAddr()), portOf(b.HTTPSAddr()), map[string]any{
 		"profiles": map[string]any{"default": map[string]any{"description": "short", "validityPeriod": lifeSeconds}}})
@@ -22,7 +23,7 @@ func TestACMERenewsACertificateBeforeItExpires(t *testing.T) {
 	}
 	for _, r := range []*running{a, b} {
 		old := p.issued(t, r, host)
-		if err := r.certs.caches[kindACME].RenewManagedCertificates(t.Context()); err != nil {
+		if err := r.certs.RenewDue(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		await.True(t, "the renewed certificate", func() bool { return !leafOf(t, r, host).Equal(old) }) // no handshake may fail

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/router/certs/certstest"
 	"paas/router/socket"
 	"paas/scripts/await"
 )
@@ -33,7 +34,7 @@ func heldPort(t *testing.T) *os.File {
 
 // The requests are POSTs, which no client repeats after a broken connection.
 func TestRestartsUnderLoadLoseNoRequest(t *testing.T) {
-	store, dir := newStore(t), t.TempDir()
+	store, dir := certstest.NewStore(t), t.TempDir()
 	held := map[string]*os.File{"http": heldPort(t), "https": heldPort(t)}
 	config := func(c *Config) {
 		c.Dir, c.HTTP, c.HTTPS = dir, "http", "https"
@@ -90,7 +91,7 @@ func TestRestartsUnderLoadLoseNoRequest(t *testing.T) {
 }
 
 func TestANewConnectionGetsItsFirstAnswerFromARouterThatEnds(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Shutdown = time.Minute })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Shutdown = time.Minute })
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))))
 	f := r.frames(t)
 	stopped := make(chan error, 1)

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 // deaf is a replica that closes connections before it has read a request.
@@ -83,7 +84,7 @@ func TestARequestEndsOneReplicaAtMost(t *testing.T) {
 		for _, path := range []string{"/die", "/break"} {
 			for _, before := range []int{0, 60} {
 				t.Run(fmt.Sprintf("%s%s after %d", protocol, path, before), func(t *testing.T) {
-					r := start(t, newStore(t), nil)
+					r := start(t, certstest.NewStore(t), nil)
 					var all []*mortal
 					var ups []cluster.Upstream
 					for i := range 3 {
@@ -120,7 +121,7 @@ func TestARequestEndsOneReplicaAtMost(t *testing.T) {
 
 // Requests that wait in a replica which ends by something else go to another one.
 func TestUnreadRequestsGoToAnotherReplica(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", deaf(t, "a-1"), backend(t, "a-2", say("x")))))
 	for range 50 {
 		if status, body := get(t, r.client(t), "https://a.localhost/"); status != 200 {

@@ -11,16 +11,17 @@ import (
 	"strconv"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
 	"paas/identity"
 	"paas/router/access"
+	"paas/router/certs"
 	"paas/router/socket"
 	"paas/router/statedir"
 	"paas/router/wire"
+	"paas/wait"
 )
 
 // Config is what a Router is made of.
@@ -43,14 +44,14 @@ type Config struct {
 	Zone          string // replicas of the same zone are preferred
 	// Dir keeps the last table and the certificates; it is made if absent.
 	Dir          string
-	Certificates Certificates
+	Certificates certs.Remote
 	// Dial connects to a replica; nil dials its address over TCP.
 	// An error that is its host's and not its own is a *HostError.
 	Dial func(ctx context.Context, u cluster.Upstream) (net.Conn, error)
 	// Probe connects to another host such that each byte comes back; nil: other
 	// hosts are not watched, and judged by their replicas only.
 	Probe func(ctx context.Context, node cluster.NodeID) (net.Conn, error)
-	ACME  ACMEConfig // zero means what SetACME was last given
+	ACME  certs.ACMEConfig // zero means what SetACME was last given
 	// Lookup resolves public host names, and Visit connects to where they lead, before
 	// certificates are ordered for them; nil: the system's resolver, and TCP.
 	Lookup func(ctx context.Context, host string) ([]netip.Addr, error)
@@ -60,53 +61,6 @@ type Config struct {
 	// Dir's disk copies of them; 0: none there.
 	CacheBytes, CacheDiskBytes int64
 	Logger                     *slog.Logger // nil discards
-}
-
-// ACMEConfig says how public host names get certificates. An empty Directory
-// means that every host gets one of the cluster's own edge CA.
-type ACMEConfig struct {
-	Directory string
-	Email     string
-	// CA (PEM) signs the directory's own TLS, for private ACME servers; "" means
-	// the system's roots.
-	CA string
-	// KeyID and MACKey (base64url) bind the ACME account to one that the authority knows
-	// already (RFC 8555, 7.3.4); "" for authorities that do not ask for it.
-	KeyID, MACKey string
-	// Profile is the kind of certificate to order, as the authority calls it; "" is its usual one.
-	Profile string
-	// Second is asked while the first authority takes no orders.
-	Second SecondAuthority
-	// Resolver is the DNS server (IP:port) at which names are looked up before certificates
-	// are ordered; "" means the host's own.
-	Resolver string
-	// Cluster tells this cluster's routers from others when a host name is followed.
-	Cluster cluster.ClusterID
-}
-
-// SecondAuthority is a certificate authority beside that of ACMEConfig, whose address, CA and
-// resolver hold for it, too. Directory is "" if there is none.
-type SecondAuthority struct{ Directory, KeyID, MACKey string }
-
-// second returns the configuration of the second authority.
-func (c ACMEConfig) second() ACMEConfig {
-	c.Directory, c.KeyID, c.MACKey = c.Second.Directory, c.Second.KeyID, c.Second.MACKey
-	c.Profile, c.Second = "", SecondAuthority{}
-	return c
-}
-
-// Certificates is the replicated certificate storage and the edge CA, as the
-// agent's session offers them. Absent files are fs.ErrNotExist.
-type Certificates interface {
-	LoadFile(ctx context.Context, key string) (value []byte, modified time.Time, err error)
-	StoreFile(ctx context.Context, key string, value []byte) error
-	DeleteFile(ctx context.Context, key string) error
-	ListFiles(ctx context.Context, prefix string) ([]string, error)
-	// Lock takes or renews a lease for ttl; another holder's is KindConflict. A ttl
-	// of 0 gives it back.
-	Lock(ctx context.Context, name, holder string, ttl time.Duration) error
-	// SignEdge signs a certificate request (DER); the answer is the PEM chain.
-	SignEdge(ctx context.Context, csr []byte) ([]byte, error)
 }
 
 // Router serves the route table. All methods are safe for concurrent use.
@@ -119,7 +73,7 @@ type Router struct {
 	quic          *quicPort // nil without Config.HTTP3
 	publicPort    string
 	dir           *statedir.Dir
-	certs         *certs
+	certs         *certs.Manager
 	counters      counters
 	active        sync.WaitGroup // connections of clients
 	clock         *socket.Sweeper
@@ -166,8 +120,8 @@ func New(c Config) (*Router, error) {
 	if r.quic, err = r.listen3(); err != nil {
 		return nil, errors.Join(err, r.plain.Close(), r.secure.Close())
 	}
-	if c.ACME == (ACMEConfig{}) {
-		r.certs.acme = r.loadACME()
+	if c.ACME == (certs.ACMEConfig{}) {
+		r.certs.SetACME(r.loadACME())
 	}
 	r.loadTable()
 	return r, nil
@@ -196,7 +150,11 @@ func newRouter(c Config) *Router {
 		r.dial = dialTCP
 	}
 	r.table.Store(&table{source: &cluster.RouteTable{}, replaced: make(chan struct{})})
-	r.certs = newCerts(r)
+	r.certs = certs.New(certs.Config{
+		Node: c.Node, Dir: r.dir, Remote: c.Certificates, ACME: c.ACME, Lookup: c.Lookup, Visit: c.Visit, Logger: r.log,
+		Table: func() certs.Table { return r.table.Load() },
+		Addrs: func() (net.Addr, net.Addr) { return r.HTTPAddr(), r.HTTPSAddr() },
+	})
 	r.cache = newCaching(&r.config, r.log)
 	return r
 }
@@ -204,9 +162,9 @@ func newRouter(c Config) *Router {
 // Run serves until ctx ends. It returns when every request was answered or cut
 // and all that it started has ended.
 func (r *Router) Run(ctx context.Context) error {
-	r.certs.open()
+	r.certs.Open()
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return r.certs.run(ctx) })
+	g.Go(func() error { return r.certs.Run(ctx) })
 	g.Go(func() error { return r.keep(ctx) })
 	g.Go(func() error { return r.keepAnswers(ctx) })
 	g.Go(func() error { return r.listen(ctx) })
@@ -229,7 +187,11 @@ func (r *Router) HTTPSAddr() net.Addr { return r.secure.Addr() }
 
 // SetACME replaces Config.ACME, for later starts too. Certificates in use stay in
 // use until a new one was issued.
-func (r *Router) SetACME(c ACMEConfig) { r.certs.setACME(c) }
+func (r *Router) SetACME(c certs.ACMEConfig) {
+	if r.certs.SetACME(c) {
+		wait.Notify(r.unsaved)
+	}
+}
 
 // Proxies are the address ranges of trusted proxies.
 type Proxies = access.Proxies

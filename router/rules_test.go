@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/router/access"
+	"paas/router/certs/certstest"
 )
 
 // ruled is a route with rules; its replica answers with the Authorization that it got.
@@ -58,7 +59,7 @@ func ask(t *testing.T, c *http.Client, user, password string) (*http.Response, s
 }
 
 func TestPasswordOpensTheApp(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{User: "staging"}, "correct horse")))
 	for name, c := range map[string]*http.Client{"h2": r.client(t), "h1": r.client1(t)} {
 		for _, tt := range []struct {
@@ -91,7 +92,7 @@ func TestPasswordOpensTheApp(t *testing.T) {
 
 // TestWrongPasswordsAreFew: each costs processor time. Who knows the right one is let in all the same.
 func TestWrongPasswordsAreFew(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{User: "staging"}, "correct horse")))
 	c, began := r.client(t), time.Now()
 	if resp, body := ask(t, c, "staging", "correct horse"); resp.StatusCode != 200 {
@@ -113,7 +114,7 @@ func TestWrongPasswordsAreFew(t *testing.T) {
 
 // TestAnOldPasswordCountsOnce: an open tab sends it again and again, and the right one is looked at all the same.
 func TestAnOldPasswordCountsOnce(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{User: "staging"}, "correct horse")))
 	c := r.client(t)
 	for range 2 * guessRate.Requests {
@@ -128,7 +129,7 @@ func TestAnOldPasswordCountsOnce(t *testing.T) {
 }
 
 func TestUnchangedRulesAreReused(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	rules := cluster.TrafficRules{User: "staging", Rate: cluster.Rate{Requests: 5, Per: time.Hour}}
 	rt := ruled(t, rules, "correct horse")
 	r.SetTable(tableOf(1, rt))
@@ -155,7 +156,7 @@ func TestUnchangedRulesAreReused(t *testing.T) {
 
 // TestAddressesAndRates: the client is who the trusted proxy says. What was refused is in the log and in the metrics.
 func TestAddressesAndRates(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.Trusted = access.Proxies{netip.MustParsePrefix("127.0.0.0/8")} })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Trusted = access.Proxies{netip.MustParsePrefix("127.0.0.0/8")} })
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{Allow: []string{"192.0.2.0/24", "2001:db8::/32"}, Deny: []string{"192.0.2.7/32"},
 		Rate: cluster.Rate{Requests: 2, Per: time.Hour}}, "")))
 	_ = r.Readings() // the first one has zeros

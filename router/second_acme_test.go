@@ -5,12 +5,14 @@ package router
 import (
 	"testing"
 	"time"
+
+	"paas/router/certs/certstest"
 )
 
 // TestACMESecondAuthority: the first one is away, so another one signs. Once the first is back,
 // hosts that are new go there, and it is asked for the kind of certificate that was chosen.
 func TestACMESecondAuthority(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	second := startPebble(t, portOf(r.HTTPAddr()), portOf(r.HTTPSAddr()))
 	set := second.acme
 	set.Second.Directory, set.Directory = set.Directory, "https://127.0.0.1:1/dir" // nothing listens there

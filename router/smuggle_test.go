@@ -9,6 +9,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"paas/router/certs/certstest"
 )
 
 // smuggles are heads that two parsers might read differently. None may reach a
@@ -65,7 +67,7 @@ var smuggles = map[string]string{
 
 func TestSmugglingIsRefused(t *testing.T) {
 	const host = "a.localhost"
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	var mu sync.Mutex
 	var seen []string
 	r.SetTable(tableOf(1, routeTo(host, backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -96,7 +98,7 @@ func TestSmugglingIsRefused(t *testing.T) {
 }
 
 func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		b, _ := io.ReadAll(req.Body)
 		fmt.Fprintf(w, "%s %s", req.URL.Path, b)
@@ -120,7 +122,7 @@ func TestPipelinedRequestsAreAnsweredInOrder(t *testing.T) {
 }
 
 func TestHugeHeadIsRefused(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 	c := r.raw(t, "a.localhost")
 	fmt.Fprintf(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\nX: %s\r\n\r\n", strings.Repeat("x", 31<<10))

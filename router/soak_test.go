@@ -21,6 +21,7 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 	"paas/wait"
 )
@@ -35,7 +36,7 @@ func TestFaultSoak(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := start(t, newStore(t), func(c *Config) { c.HTTP3, c.Limits.UpstreamIdle = true, 5*time.Second })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.HTTP3, c.Limits.UpstreamIdle = true, 5*time.Second })
 	s := &soak{running: r, rested: make(chan struct{}, 1)}
 	for i := range s.replicas {
 		s.replicas[i] = backend(t, cluster.AllocationID(fmt.Sprint("a-", i)), http.HandlerFunc(soaked))

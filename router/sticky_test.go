@@ -9,13 +9,14 @@ import (
 	"github.com/coder/websocket"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/router/wire"
 )
 
 // TestBrowsersStayWithTheirReplica: also over WebSockets, and when there are others with less to do. When the replica
 // leaves, breaks or is gone, another one takes over without a lost request.
 func TestBrowsersStayWithTheirReplica(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	ups := []cluster.Upstream{}
 	for _, id := range []cluster.AllocationID{"a-1", "a-2", "a-3", "a-4"} {
 		ups = append(ups, backend(t, id, http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

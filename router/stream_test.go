@@ -15,11 +15,12 @@ import (
 
 	"github.com/coder/websocket"
 
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 func TestWebSocketEchoesAndIsCountedUntilItEnds(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	up := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := websocket.Accept(w, r, nil)
 		if err != nil {
@@ -63,7 +64,7 @@ func TestWebSocketEchoesAndIsCountedUntilItEnds(t *testing.T) {
 }
 
 func TestRefusedUpgradeEndsTheConnection(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("no")))))
 	c := r.raw(t, "a.localhost")
 	fmt.Fprintf(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"+
@@ -75,7 +76,7 @@ func TestRefusedUpgradeEndsTheConnection(t *testing.T) {
 }
 
 func TestServerSentEventsAreNotHeldBack(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	next := make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
@@ -107,7 +108,7 @@ func TestServerSentEventsAreNotHeldBack(t *testing.T) {
 }
 
 func TestStreamsBothWaysAtOnce(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		rc := http.NewResponseController(w)
 		_ = rc.EnableFullDuplex()
@@ -145,7 +146,7 @@ func TestBigBodiesPassWithoutBeingKept(t *testing.T) {
 		t.Skip("moves 256 MiB")
 	}
 	const size = 64 << 20
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		h := crc32.NewIEEE()
 		if req.Method == "POST" {
@@ -200,7 +201,7 @@ func (p *pattern) Read(b []byte) (int, error) {
 }
 
 func TestAnswersWithoutBodiesAndWithTrailers(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		switch req.URL.Path {
 		case "/head":
@@ -262,7 +263,7 @@ func TestAnswersWithoutBodiesAndWithTrailers(t *testing.T) {
 // TestEarlyAnswersArrive: an app may answer before it has read the request. The
 // client must get that answer, not a reset.
 func TestEarlyAnswersArrive(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusRequestEntityTooLarge)
 	})))))
@@ -287,7 +288,7 @@ func TestEarlyAnswersArrive(t *testing.T) {
 
 // TestTrailersOfRequestsArrive: those that were announced, and none that only the router may set.
 func TestTrailersOfRequestsArrive(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, _ = io.Copy(io.Discard, req.Body)
 		fmt.Fprint(w, req.Trailer)

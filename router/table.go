@@ -63,6 +63,18 @@ func (t *table) route(host string) *route {
 	return t.wildcards[parent]
 }
 
+func (t *table) Source() *cluster.RouteTable      { return t.source }
+func (t *table) Exact(host string) *cluster.Route { return t.routes[host].spec() }
+func (t *table) Match(host string) *cluster.Route { return t.route(host).spec() }
+
+// spec returns the route as the control plane sent it, or nil if rt is nil.
+func (rt *route) spec() *cluster.Route {
+	if rt == nil {
+		return nil
+	}
+	return &rt.Route
+}
+
 var (
 	errNoHost    = errors.New("no app has this host")
 	errNoReplica = errors.New("no healthy replica")
@@ -120,7 +132,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 	r.forgetLocked()
 	r.forgetLoadsLocked(next)
 	r.mu.Unlock()
-	r.certs.refresh()
+	r.certs.Refresh()
 	wait.Notify(r.changed)
 }
 

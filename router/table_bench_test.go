@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 )
 
 // manyHosts is a table with n hosts besides a.localhost, one app to each.
@@ -21,7 +22,7 @@ func manyHosts(n int, replica cluster.Upstream) *cluster.RouteTable {
 // withHosts returns a router that does not run, and its table.
 func withHosts(b *testing.B, n int) (*Router, *cluster.RouteTable) {
 	b.Helper()
-	r, err := New(Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: "0123456789abcdef", Zone: "a", Dir: b.TempDir(), Certificates: newStore(b)})
+	r, err := New(Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: "0123456789abcdef", Zone: "a", Dir: b.TempDir(), Certificates: certstest.NewStore(b)})
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -24,7 +26,7 @@ import (
 // handler fails the test if it is called.
 func TestDrainedReplicaNeverSeesAnotherRequest(t *testing.T) {
 	const replicas = 6
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	var out [replicas]atomic.Bool
 	var served [replicas]atomic.Int64
 	var ups []cluster.Upstream
@@ -152,7 +154,7 @@ func TestHoldAndRetireNeverOverlap(t *testing.T) {
 }
 
 func TestRequestsInFlightFinishOnARemovedReplica(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	entered, finish := make(chan struct{}), make(chan struct{})
 	old := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		entered <- struct{}{}
@@ -190,7 +192,7 @@ func TestRequestsInFlightFinishOnARemovedReplica(t *testing.T) {
 }
 
 func TestIdleConnectionsOfRemovedReplicasAreClosed(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.Limits.UpstreamIdle = time.Hour })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.UpstreamIdle = time.Hour })
 	var open [2]atomic.Int64
 	var ups []cluster.Upstream
 	for i := range open {
@@ -212,7 +214,7 @@ func TestIdleConnectionsOfRemovedReplicasAreClosed(t *testing.T) {
 }
 
 func TestRestartedRouterServesItsLastTable(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	dir := t.TempDir()
 	up := backend(t, "a-1", say("still here"))
 	first := start(t, s, func(c *Config) { c.Dir = dir })
@@ -221,7 +223,7 @@ func TestRestartedRouterServesItsLastTable(t *testing.T) {
 	if err := first.stop(); err != nil {
 		t.Fatal(err)
 	}
-	s.setDown(true)
+	s.SetDown(true)
 	second := start(t, s, func(c *Config) { c.Dir = dir })
 	if got := second.Status().Index; got != 9 {
 		t.Errorf("index = %d, want 9", got)
@@ -229,7 +231,7 @@ func TestRestartedRouterServesItsLastTable(t *testing.T) {
 	if status, body := get(t, second.client(t), "https://a.localhost/"); status != 200 || body != "still here" {
 		t.Errorf("without any server: %d %q", status, body)
 	}
-	if got := s.signatures(); got != 1 {
+	if got := s.Signatures(); got != 1 {
 		t.Errorf("%d certificates signed, want 1", got)
 	}
 }
@@ -239,7 +241,7 @@ func TestBrokenTableFileIsNoObstacle(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, tableFile), []byte(`{"index":3,"routes":[{"host":"a`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	r := start(t, newStore(t), func(c *Config) { c.Dir = dir })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir })
 	if got := r.Status().Index; got != 0 {
 		t.Errorf("index = %d, want 0", got)
 	}
@@ -264,21 +266,21 @@ func FuzzDecodeTable(f *testing.F) {
 
 func TestRestartedRouterKnowsWhoSignsCertificates(t *testing.T) {
 	dir := t.TempDir()
-	want := ACMEConfig{Directory: "https://127.0.0.1:1/dir", Email: "ops@example.com"}
-	first := start(t, newStore(t), func(c *Config) { c.Dir = dir })
+	want := certs.ACMEConfig{Directory: "https://127.0.0.1:1/dir", Email: "ops@example.com"}
+	first := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir })
 	first.SetACME(want)
 	if err := first.stop(); err != nil {
 		t.Fatal(err)
 	}
-	second := start(t, newStore(t), func(c *Config) { c.Dir = dir })
-	if got := second.certs.settings(); got != want {
+	second := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir })
+	if got := second.certs.ACME(); got != want {
 		t.Errorf("settings = %+v, want %+v", got, want)
 	}
-	second.SetACME(ACMEConfig{})
+	second.SetACME(certs.ACMEConfig{})
 	if err := second.stop(); err != nil {
 		t.Fatal(err)
 	}
-	if got := start(t, newStore(t), func(c *Config) { c.Dir = dir }).certs.settings(); got != (ACMEConfig{}) {
+	if got := start(t, certstest.NewStore(t), func(c *Config) { c.Dir = dir }).certs.ACME(); got != (certs.ACMEConfig{}) {
 		t.Errorf("settings = %+v after they were taken back", got)
 	}
 }
@@ -286,7 +288,7 @@ func TestRestartedRouterKnowsWhoSignsCertificates(t *testing.T) {
 // TestTablesMayComeAtTheEnd: the session that brings them ends beside the router,
 // not before it. The race detector is the judge.
 func TestTablesMayComeAtTheEnd(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	ended, brought := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(brought)

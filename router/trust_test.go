@@ -16,6 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/access"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -35,7 +36,7 @@ const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 const told = "X-Forwarded-For: 6.6.6.6, 198.51.100.7\r\nX-Request-ID: edge-1\r\nTraceparent: " + traceparent + "\r\n"
 
 func TestTrustedProxiesAreBelieved(t *testing.T) {
-	r := start(t, newStore(t), trusting("127.0.0.1"))
+	r := start(t, certstest.NewStore(t), trusting("127.0.0.1"))
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(echoHeader))), routeTo("www.a.localhost"),
 		cluster.Route{Host: "b.localhost", App: "other", Internal: true}))
 	for _, tt := range []struct {
@@ -65,7 +66,7 @@ func TestTrustedProxiesAreBelieved(t *testing.T) {
 
 func TestAProxyThatEndsTLSIsNotRedirected(t *testing.T) {
 	for _, trusted := range []bool{true, false} {
-		r := start(t, newStore(t), trusting(map[bool]string{true: "127.0.0.0/8", false: "192.0.2.1"}[trusted]))
+		r := start(t, certstest.NewStore(t), trusting(map[bool]string{true: "127.0.0.0/8", false: "192.0.2.1"}[trusted]))
 		r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x")))))
 		for proto, want := range map[string]int{"https": map[bool]int{true: 200, false: 308}[trusted], "http": 308} {
 			req, _ := http.NewRequest("GET", "http://a.localhost/", nil)
@@ -86,7 +87,7 @@ func TestAProxyThatEndsTLSIsNotRedirected(t *testing.T) {
 func TestPROXYProtocol(t *testing.T) {
 	from := &net.TCPAddr{IP: net.ParseIP("198.51.100.7"), Port: 4711}
 	for _, trusted := range []string{"127.0.0.1", "192.0.2.1"} {
-		r := start(t, newStore(t), trusting(trusted))
+		r := start(t, certstest.NewStore(t), trusting(trusted))
 		r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(echoHeader)))))
 		for _, version := range []byte{0, 1, 2} {
 			want := "198.51.100.7"
@@ -118,7 +119,7 @@ func TestPROXYProtocol(t *testing.T) {
 
 // TestWithoutANameHostDecides: nginx names no server to what it proxies to.
 func TestWithoutANameHostDecides(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("a"))), routeTo("b.localhost", backend(t, "b-1", say("b"))))
 	table.Domain = "localhost"
 	r.SetTable(table)

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -52,11 +54,11 @@ func TestACertificateThatNothingRenewsIsServedUntilTheNextOne(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = authority.Close() }()
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	if err := s.StoreFile(t.Context(), "uploaded/00000000000a", uploadedPEM(t, "*.shop.example.com")); err != nil {
 		t.Fatal(err)
 	}
-	r := start(t, s, func(c *Config) { c.ACME = ACMEConfig{Directory: "https://" + authority.Addr().String() + "/dir"} })
+	r := start(t, s, func(c *Config) { c.ACME = certs.ACMEConfig{Directory: "https://" + authority.Addr().String() + "/dir"} })
 	rt := covered(publicRoute("eu.shop.example.com", backend(t, "a-1", say("x"))), "00000000000a")
 	rt.Ends = true
 	r.SetTable(tableOf(1, rt))
@@ -71,7 +73,7 @@ func TestACertificateThatNothingRenewsIsServedUntilTheNextOne(t *testing.T) {
 }
 
 func TestUploadedCertificatesAreServed(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	if err := s.StoreFile(t.Context(), "uploaded/00000000000a", uploadedPEM(t, "*.shop.example.com")); err != nil {
 		t.Fatal(err)
 	}
@@ -102,10 +104,10 @@ func TestUploadedCertificatesAreServed(t *testing.T) {
 	if err := r.stop(); err != nil {
 		t.Fatal(err)
 	}
-	s.setDown(true)
+	s.SetDown(true)
 	r = start(t, s, in)
 	serves(r)
-	s.setDown(false)
+	s.SetDown(false)
 	r.SetTable(tableOf(2, publicRoute("eu.shop.example.com", eu)))
 	await.True(t, "the edge CA's certificate", func() bool { return leafOf(t, r, "eu.shop.example.com").SerialNumber.Int64() != 7 })
 	await.True(t, "the key to be deleted", func() bool {

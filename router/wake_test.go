@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
@@ -23,7 +24,7 @@ func asleep(ups ...cluster.Upstream) cluster.Route {
 
 // TestRequestsWaitForASleepingApp: none is lost, and the leader is told at once.
 func TestRequestsWaitForASleepingApp(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, asleep()))
 	<-r.Changed()
 	if got := r.Status().Waiting; got != nil {
@@ -65,7 +66,7 @@ func TestRequestsWaitForASleepingApp(t *testing.T) {
 
 // TestWaitingEnds: without a leader no replica comes, and clients are told.
 func TestWaitingEnds(t *testing.T) {
-	r := start(t, newStore(t), func(c *Config) { c.Limits.Wake = 50 * time.Millisecond })
+	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Wake = 50 * time.Millisecond })
 	r.SetTable(tableOf(1, asleep()))
 	if status, body := get(t, r.client(t), "https://a.localhost/"); status != 503 || !strings.Contains(body, "H-no-replica") || !strings.Contains(body, "asleep") {
 		t.Errorf("answer = %d %q", status, body)
@@ -78,7 +79,7 @@ func TestWaitingEnds(t *testing.T) {
 // TestRequestsOutliveTheReplicaThatTheyTried: its end is known before the connection fails,
 // and another replica is on its way. While the replica is listed nothing is waited for.
 func TestRequestsOutliveTheReplicaThatTheyTried(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, asleep(backend(t, "a-1", say("here")))))
 	tried, err := r.choose("a.localhost", nil, (*route).any)
 	if err != nil {

@@ -10,13 +10,14 @@ import (
 
 	"github.com/coder/websocket"
 
+	"paas/router/certs/certstest"
 	"paas/scripts/await"
 )
 
 // TestWebSocketsOverHTTP2: browsers open them on the connection that they have. The app sees an
 // ordinary upgrade.
 func TestWebSocketsOverHTTP2(t *testing.T) {
-	r := start(t, newStore(t), nil)
+	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		c, err := websocket.Accept(w, req, &websocket.AcceptOptions{Subprotocols: []string{"echo"}})
 		if err != nil {

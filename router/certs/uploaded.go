@@ -1,4 +1,4 @@
-package router
+package certs
 
 import (
 	"context"
@@ -24,7 +24,7 @@ const (
 // ever, so what was loaded once is never loaded again.
 type uploads struct {
 	local  *localStorage
-	remote Certificates
+	remote Remote
 	log    *slog.Logger
 
 	mu   sync.Mutex
@@ -37,16 +37,16 @@ type uploaded struct {
 	cancel context.CancelFunc // nil until the first load
 }
 
-func newUploads(local *localStorage, remote Certificates, log *slog.Logger) *uploads {
+func newUploads(local *localStorage, remote Remote, log *slog.Logger) *uploads {
 	return &uploads{local: local, remote: remote, log: log, byID: map[cluster.CertificateID]*uploaded{}}
 }
 
 // reconcile drops what no route names any more, and loads what is missing in wg.
-func (u *uploads) reconcile(ctx context.Context, t *table, wg *sync.WaitGroup) {
+func (u *uploads) reconcile(ctx context.Context, t *cluster.RouteTable, wg *sync.WaitGroup) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	wanted := map[cluster.CertificateID]bool{}
-	for _, rt := range t.routes {
+	for _, rt := range t.Routes {
 		if rt.Certificate != "" {
 			wanted[rt.Certificate] = true
 		}

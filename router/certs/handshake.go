@@ -1,34 +1,28 @@
-package router
+package certs
 
 import (
 	"crypto/tls"
 	"fmt"
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/caddyserver/certmagic"
 	"github.com/mholt/acmez/v3"
 
+	"paas/cluster"
 	"paas/issuance"
 )
 
-// tlsConfig configures the handshakes with clients.
-func (r *Router) tlsConfig() *tls.Config {
-	return &tls.Config{
-		MinVersion:     tls.VersionTLS12,
-		NextProtos:     []string{"h2", "http/1.1", "http/1.0", acmez.ACMETLS1Protocol},
-		GetCertificate: r.certs.get,
-	}
-}
-
-// get finds the certificate for a handshake. No certificate and no error makes
+// GetCertificate finds the certificate for a handshake. No certificate and no error makes
 // crypto/tls answer unrecognized_name.
-func (c *certs) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+func (c *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	host := strings.ToLower(hello.ServerName)
-	t := c.r.table.Load()
-	rt := t.route(host)
+	t := c.config.Table()
+	rt := t.Match(host)
 	if rt == nil {
-		return c.fallback.get(hello, host, t.source.Domain), nil
+		return c.fallback.get(hello, host, t.Source().Domain), nil
 	}
 	if rt.Certificate != "" {
 		if cert := c.uploads.get(hello.Context(), rt.Certificate); cert != nil {
@@ -58,7 +52,7 @@ func (c *certs) get(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 }
 
 // find returns host's certificate of the kind k, else of the other kind, else nil.
-func (c *certs) find(host string, k certKind) *tls.Certificate {
+func (c *Manager) find(host string, k certKind) *tls.Certificate {
 	for _, kind := range []certKind{k, 1 - k, k} { // k may have come, and the other gone, since the first look
 		for _, cert := range c.caches[kind].AllMatchingCertificates(host) {
 			return &cert.Certificate
@@ -67,15 +61,31 @@ func (c *certs) find(host string, k certKind) *tls.Certificate {
 	return nil
 }
 
-// solveHTTP answers an ACME http-01 challenge of a host of the table, and routers that
+// ServeChallenge answers an ACME http-01 challenge of a host of the table, and routers that
 // ask where the host's name leads. It reports whether req was one of these.
-func (c *certs) solveHTTP(w http.ResponseWriter, req *http.Request, host string, rt *route) bool {
+func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host string, rt *cluster.Route) bool {
 	if !certmagic.LooksLikeHTTPChallenge(req) {
 		return false
 	}
-	if issuance.ServeQuestion(w, req, c.settings().Cluster, host) {
+	if issuance.ServeQuestion(w, req, c.ACME().Cluster, host) {
 		return true
 	}
 	s := c.signers.Load()
 	return !rt.Internal && s.public != nil && s.issuer.HandleHTTPChallenge(w, req)
+}
+
+// Readings say when public certificates end. Those of the cluster's own authority are
+// renewed by themselves.
+func (c *Manager) Readings() []cluster.Reading {
+	c.mu.Lock()
+	hosts := slices.Sorted(maps.Keys(c.hosts))
+	c.mu.Unlock()
+	var all []cluster.Reading
+	for _, host := range hosts {
+		cert := c.find(host, kindACME)
+		if cert != nil && cert.Leaf != nil {
+			all = append(all, cluster.CertificateReading(cluster.Hostname(host), cert.Leaf.NotBefore, cert.Leaf.NotAfter))
+		}
+	}
+	return all
 }

@@ -1,4 +1,4 @@
-package router
+package certs
 
 import (
 	"context"
@@ -26,7 +26,7 @@ type fallback struct {
 // wildcard is the fallback's only name.
 func wildcard(domain cluster.Hostname) string { return "*." + strings.ToLower(string(domain)) }
 
-func (c *certs) newFallback() *fallback {
+func (c *Manager) newFallback() *fallback {
 	f := &fallback{}
 	f.cache = certmagic.NewCache(certmagic.CacheOptions{Logger: c.zap(),
 		GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return f.cfg, nil }})
@@ -36,16 +36,16 @@ func (c *certs) newFallback() *fallback {
 
 // follow has the certificate of the table's domain in memory until ctx ends. A new
 // domain is told by changed.
-func (f *fallback) follow(ctx context.Context, c *certs, changed <-chan struct{}) {
+func (f *fallback) follow(ctx context.Context, c *Manager, changed <-chan struct{}) {
 	defer f.cache.Stop()
 	for ctx.Err() == nil {
-		domain := c.r.Table().Domain
+		domain := c.config.Table().Source().Domain
 		own, cancel := context.WithCancel(ctx)
 		var wg sync.WaitGroup
 		if domain != "" {
 			wg.Go(func() { f.provide(own, c, wildcard(domain)) })
 		}
-		for ctx.Err() == nil && c.r.Table().Domain == domain {
+		for ctx.Err() == nil && c.config.Table().Source().Domain == domain {
 			select {
 			case <-ctx.Done():
 			case <-changed:
@@ -58,7 +58,7 @@ func (f *fallback) follow(ctx context.Context, c *certs, changed <-chan struct{}
 }
 
 // provide gets the certificate into memory: from disk, else from its issuer.
-func (f *fallback) provide(ctx context.Context, c *certs, name string) {
+func (f *fallback) provide(ctx context.Context, c *Manager, name string) {
 	for retry := (retry{kind: kindEdge}); ; {
 		err := c.obtain(ctx, f.cfg, name)
 		if err == nil {
@@ -70,7 +70,7 @@ func (f *fallback) provide(ctx context.Context, c *certs, name string) {
 			return
 		}
 		delay, level := retry.next(err)
-		c.r.log.Log(ctx, level, "certificate not obtained", "host", name, "err", err)
+		c.log.Log(ctx, level, "certificate not obtained", "host", name, "err", err)
 		select {
 		case <-ctx.Done():
 			return

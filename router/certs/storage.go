@@ -1,4 +1,4 @@
-package router
+package certs
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func diskOnly(ctx context.Context) context.Context {
 // Writes go through, and fail when they cannot.
 type storage struct {
 	local  *localStorage
-	remote Certificates
+	remote Remote
 	node   cluster.NodeID
 	log    *slog.Logger
 
@@ -42,7 +42,7 @@ type storage struct {
 
 var _ certmagic.Storage = (*storage)(nil)
 
-func newStorage(local *localStorage, remote Certificates, node cluster.NodeID, log *slog.Logger) *storage {
+func newStorage(local *localStorage, remote Remote, node cluster.NodeID, log *slog.Logger) *storage {
 	return &storage{local: local, remote: remote, node: node, log: log, leases: map[string]*lease{}}
 }
 

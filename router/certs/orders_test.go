@@ -1,4 +1,4 @@
-package router
+package certs
 
 import (
 	"context"
@@ -22,6 +22,7 @@ import (
 
 	"paas/cluster"
 	"paas/issuance"
+	"paas/router/certs/certstest"
 	"paas/router/statedir"
 	"paas/scripts/await"
 )
@@ -32,11 +33,11 @@ const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 // resolves, and none can be reached, which leaves the decision to the limits.
 func threeRouters(t *testing.T) []*orders {
 	t.Helper()
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	var out []*orders
 	for _, node := range []cluster.NodeID{"n1", "n2", "n3"} {
 		out = append(out, &orders{storage: newTestStorage(t, s, node), authority: issuance.Authority(letsEncrypt), limits: issuance.LimitsOf(letsEncrypt),
-			asker: issuance.Asker{Cluster: "0123456789abcdef", Lookup: toLoopback, Dial: refused}})
+			asker: issuance.Asker{Cluster: "0123456789abcdef", Lookup: certstest.LookupLoopback, Dial: certstest.DialRefused}})
 	}
 	return out
 }
@@ -141,7 +142,7 @@ func TestNamesThatLeadElsewhereAreNotOrdered(t *testing.T) {
 	if !errors.As(err, &wait) || !strings.Contains(wait.why, "does not resolve yet") || time.Until(wait.until) > lookAgain {
 		t.Errorf("begin = %v", err)
 	}
-	o.asker.Lookup = toLoopback
+	o.asker.Lookup = certstest.LookupLoopback
 	if _, err := o.begin(t.Context(), "shop.example.com"); err != nil {
 		t.Errorf("with a record: %v", err)
 	}
@@ -150,7 +151,7 @@ func TestNamesThatLeadElsewhereAreNotOrdered(t *testing.T) {
 // TestKeysAreThoseOfTheLibrary: servers find certificates that certmagic stored.
 func TestKeysAreThoseOfTheLibrary(t *testing.T) {
 	for _, directory := range []string{letsEncrypt, "https://127.0.0.1:14000/dir", "https://acme.zerossl.com/v2/DV90", "https://ca.example.com"} {
-		cache := certmagic.NewCache(certmagic.CacheOptions{GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return nil, errDown }})
+		cache := certmagic.NewCache(certmagic.CacheOptions{GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return nil, certstest.ErrDown }})
 		t.Cleanup(cache.Stop)
 		cfg := certmagic.New(cache, certmagic.Config{Storage: newLocalStorage(statedir.New(t.TempDir()))})
 		issuer := certmagic.NewACMEIssuer(cfg, certmagic.ACMEIssuer{CA: directory})
@@ -190,10 +191,10 @@ func refusing(t *testing.T) ACMEConfig {
 // TestRetryAfterHoldsForTheWholeDomain: the authority is asked once, and what it said is
 // kept for the other hosts and the other routers.
 func TestRetryAfterHoldsForTheWholeDomain(t *testing.T) {
-	s := newStore(t)
+	s := certstest.NewStore(t)
 	c := refusing(t)
-	r := start(t, s, func(config *Config) { config.ACME = c })
-	r.SetTable(tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("x")))))
+	m, serve := startManager(t, s, c)
+	serve("shop.example.com")
 	var d issuance.DomainOrders
 	await.True(t, "the refusal to be kept", func() bool {
 		b, _, err := s.LoadFile(t.Context(), issuance.DomainKey(issuance.Authority(c.Directory), "example.com"))
@@ -202,39 +203,12 @@ func TestRetryAfterHoldsForTheWholeDomain(t *testing.T) {
 	if wait := time.Until(d.Until); wait < 55*time.Minute || wait > time.Hour {
 		t.Errorf("the next order waits %v, want an hour", wait)
 	}
-	issuer := r.certs.signers.Load().issuer
+	issuer := m.signers.Load().issuer
 	var wait *waitError
 	if _, err := issuer.orders.ready(t.Context(), "blog.example.com"); !errors.As(err, &wait) || time.Until(wait.until) < 55*time.Minute {
 		t.Errorf("another host of the domain: %v", err)
 	}
-	get(t, r.client(t), "https://shop.example.com/") // with the edge CA's certificate
-}
-
-// TestRoutersKnowEachOther: a question that came through a host's name is answered by any
-// router of the cluster, over HTTP and HTTPS.
-func TestRoutersKnowEachOther(t *testing.T) {
-	r := start(t, newStore(t), nil)
-	r.SetACME(ACMEConfig{Cluster: "0123456789abcdef"})
-	r.SetTable(tableOf(1, publicRoute("shop.example.com", backend(t, "a-1", say("the app")))))
-	leafOf(t, r, "shop.example.com") // its certificate is there
-	public := func(context.Context, string) ([]netip.Addr, error) {
-		return []netip.Addr{netip.MustParseAddr("203.0.113.1")}, nil
-	}
-	for _, closed := range []string{"", "80"} {
-		asker := issuance.Asker{Cluster: "0123456789abcdef", Lookup: public, Dial: func(ctx context.Context, network, address string) (net.Conn, error) {
-			if _, port, _ := net.SplitHostPort(address); port == closed {
-				return refused(ctx, network, address)
-			}
-			return r.dialer()(ctx, network, address)
-		}}
-		if got := asker.Ask(t.Context(), "shop.example.com"); got.Verdict != issuance.Here || got.HTTPS != (closed == "80") {
-			t.Errorf("without port %q: %+v, want here", closed, got)
-		}
-		asker.Cluster = "fedcba9876543210"
-		if got := asker.Ask(t.Context(), "shop.example.com"); got.Verdict != issuance.Elsewhere {
-			t.Errorf("another cluster asks: %+v, want elsewhere", got)
-		}
-	}
+	await.True(t, "a certificate of the edge CA", func() bool { return m.find("shop.example.com", kindEdge) != nil })
 }
 
 func TestRetriesWaitForServersAndAuthorities(t *testing.T) {

@@ -1,4 +1,4 @@
-package router
+package certs
 
 import (
 	"context"
@@ -55,7 +55,7 @@ func (r *retry) level(why string) slog.Level {
 const edgeIssuerKey = "paas-edge"
 
 // edgeIssuer has certificates signed by the cluster's edge CA.
-type edgeIssuer struct{ remote Certificates }
+type edgeIssuer struct{ remote Remote }
 
 // Issue sends the request to a server.
 func (i edgeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*certmagic.IssuedCertificate, error) {
@@ -119,27 +119,28 @@ func (i acmeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*c
 
 // newACMEIssuer makes an issuer whose challenges the router's own listeners
 // answer: certmagic finds the ports in use and leaves them alone.
-func (r *Router) newACMEIssuer(cfg *certmagic.Config, s *storage, c ACMEConfig, log *zap.Logger) (acmeIssuer, error) {
+func (c *Manager) newACMEIssuer(cfg *certmagic.Config, s *storage, a ACMEConfig, log *zap.Logger) (acmeIssuer, error) {
 	// A staging directory would be asked when an order is repeated, which orders does.
-	template := certmagic.ACMEIssuer{CA: c.Directory, TestCA: c.Directory, Email: c.Email, Profile: c.Profile, Agreed: true, Logger: log}
-	if c.CA != "" {
+	template := certmagic.ACMEIssuer{CA: a.Directory, TestCA: a.Directory, Email: a.Email, Profile: a.Profile, Agreed: true, Logger: log}
+	if a.CA != "" {
 		template.TrustedRoots = x509.NewCertPool()
-		if !template.TrustedRoots.AppendCertsFromPEM([]byte(c.CA)) {
+		if !template.TrustedRoots.AppendCertsFromPEM([]byte(a.CA)) {
 			return acmeIssuer{}, fmt.Errorf("ACME CA: no certificate in the PEM text")
 		}
 	}
-	if c.KeyID != "" {
-		template.ExternalAccount = &acme.EAB{KeyID: c.KeyID, MACKey: c.MACKey}
+	if a.KeyID != "" {
+		template.ExternalAccount = &acme.EAB{KeyID: a.KeyID, MACKey: a.MACKey}
 	}
-	template.ListenHost, template.AltHTTPPort = listenHostPort(r.plain)
-	_, template.AltTLSALPNPort = listenHostPort(r.secure)
-	orders := &orders{storage: s, authority: issuance.Authority(c.Directory), limits: issuance.LimitsOf(c.Directory),
-		asker: issuance.Asker{Cluster: c.Cluster, Resolver: c.Resolver, Lookup: r.config.Lookup, Dial: r.config.Visit}}
+	plain, secure := c.config.Addrs()
+	template.ListenHost, template.AltHTTPPort = listenHostPort(plain)
+	_, template.AltTLSALPNPort = listenHostPort(secure)
+	orders := &orders{storage: s, authority: issuance.Authority(a.Directory), limits: issuance.LimitsOf(a.Directory),
+		asker: issuance.Asker{Cluster: a.Cluster, Resolver: a.Resolver, Lookup: c.config.Lookup, Dial: c.config.Visit}}
 	return acmeIssuer{ACMEIssuer: certmagic.NewACMEIssuer(cfg, template), orders: orders}, nil
 }
 
-func listenHostPort(l net.Listener) (string, int) {
-	host, port, _ := net.SplitHostPort(l.Addr().String())
+func listenHostPort(a net.Addr) (string, int) {
+	host, port, _ := net.SplitHostPort(a.String())
 	n, _ := strconv.Atoi(port) // a listener's address has one
 	if ip := net.ParseIP(host); ip != nil && ip.IsUnspecified() {
 		host = ""

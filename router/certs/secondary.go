@@ -1,4 +1,4 @@
-package router
+package certs
 
 import (
 	"context"
@@ -12,13 +12,13 @@ import (
 // host that fails validation would fail it there, too, and use up both.
 
 // withSecond returns the authorities in their order. certs.mu is held.
-func (c *certs) withSecond(cfg *certmagic.Config, s *storage, first acmeIssuer) []certmagic.Issuer {
+func (c *Manager) withSecond(cfg *certmagic.Config, s *storage, first acmeIssuer) []certmagic.Issuer {
 	if c.acme.Second.Directory == "" {
 		return []certmagic.Issuer{first}
 	}
-	second, err := c.r.newACMEIssuer(cfg, s, c.acme.second(), c.zap())
+	second, err := c.newACMEIssuer(cfg, s, c.acme.second(), c.zap())
 	if err != nil {
-		c.r.log.Error("no second authority", "err", err)
+		c.log.Error("no second authority", "err", err)
 		return []certmagic.Issuer{first}
 	}
 	second.before = first.orders

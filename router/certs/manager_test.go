@@ -1,0 +1,74 @@
+package certs
+
+import (
+	"log/slog"
+	"net"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"go.uber.org/goleak"
+
+	"paas/cluster"
+	"paas/router/certs/certstest"
+	"paas/router/statedir"
+	"paas/scripts/await"
+)
+
+func TestMain(m *testing.M) {
+	// certmagic keeps one rate limiter per ACME account for the life of the process.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/caddyserver/certmagic.(*RingBufferRateLimiter).permit"))
+}
+
+// hostList is a route table without wildcards.
+type hostList struct{ cluster.RouteTable }
+
+func (l *hostList) Source() *cluster.RouteTable      { return &l.RouteTable }
+func (l *hostList) Match(host string) *cluster.Route { return l.Exact(host) }
+
+func (l *hostList) Exact(host string) *cluster.Route {
+	for i := range l.Routes {
+		if string(l.Routes[i].Host) == host {
+			return &l.Routes[i]
+		}
+	}
+	return nil
+}
+
+// startManager runs a Manager until the test ends. serve replaces the hosts of its table.
+func startManager(t *testing.T, s *certstest.Store, acme ACMEConfig) (m *Manager, serve func(hosts ...cluster.Hostname)) {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0") // occupies the port, so that certmagic does not listen itself
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = l.Close() })
+	var table atomic.Pointer[hostList]
+	table.Store(&hostList{})
+	m = New(Config{
+		Node: "n1", Dir: statedir.New(certstest.TempDir(t)), Remote: s, ACME: acme, Lookup: certstest.LookupLoopback, Visit: certstest.DialRefused,
+		Table:  func() Table { return table.Load() },
+		Addrs:  func() (net.Addr, net.Addr) { return l.Addr(), l.Addr() },
+		Logger: slog.New(slog.DiscardHandler),
+	})
+	m.Open()
+	var wg sync.WaitGroup
+	wg.Go(func() { _ = m.Run(t.Context()) })
+	t.Cleanup(wg.Wait)
+	return m, func(hosts ...cluster.Hostname) {
+		next := &hostList{cluster.RouteTable{Index: 1}}
+		for _, host := range hosts {
+			next.Routes = append(next.Routes, cluster.Route{Host: host})
+		}
+		table.Store(next)
+		m.Refresh()
+	}
+}
+
+func TestCertificatesFollowTheTable(t *testing.T) {
+	m, serve := startManager(t, certstest.NewStore(t), ACMEConfig{})
+	serve("a.localhost")
+	await.True(t, "the certificate", func() bool { return m.find("a.localhost", kindEdge) != nil })
+	serve()
+	await.True(t, "the certificate to be dropped", func() bool { return m.find("a.localhost", kindEdge) == nil })
+}

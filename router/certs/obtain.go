@@ -1,0 +1,158 @@
+package certs
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/caddyserver/certmagic"
+
+	"paas/wait"
+)
+
+// provide gets host's certificate into memory: from disk, which needs no server,
+// else from storage or its issuer, as often as it takes.
+func (c *Manager) provide(ctx context.Context, host string, h *hostCert, slots [2]chan struct{}) {
+	cfg := c.signers.Load().config(h.kind)
+	if cfg == nil { // ACME has just been turned off, and reconcile comes again
+		return
+	}
+	if cert, err := cfg.CacheManagedCertificate(diskOnly(ctx), host); err == nil {
+		c.provided(host, h)
+		if cert.NeedsRenewal(cfg) {
+			_ = c.caches[h.kind].RenewManagedCertificates(ctx) // never an error: it only queues
+		}
+		return
+	}
+	if h.kind == kindACME {
+		if _, err := cfg.CacheManagedCertificate(ctx, host); err == nil { // another router ordered it
+			c.provided(host, h)
+			return
+		}
+		var interim sync.WaitGroup
+		defer interim.Wait()
+		ictx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		interim.Go(func() { c.bridge(ictx, host, h, slots[kindEdge]) })
+	}
+	if c.persist(ctx, cfg, host, h.kind, slots[h.kind]) {
+		c.provided(host, h)
+	}
+}
+
+// bridge has host served with a certificate of the edge CA until the public one is there.
+func (c *Manager) bridge(ctx context.Context, host string, h *hostCert, slots chan struct{}) {
+	if c.persist(ctx, c.signers.Load().edge, host, kindEdge, slots) {
+		c.bridged(host, h)
+	}
+}
+
+// persist obtains a certificate until that succeeds, and reports whether it did
+// before ctx ended.
+func (c *Manager) persist(ctx context.Context, cfg *certmagic.Config, host string, k certKind, slots chan struct{}) bool {
+	for retry := (retry{kind: k}); ; {
+		select {
+		case <-ctx.Done():
+			return false
+		case slots <- struct{}{}:
+		}
+		err := c.obtain(ctx, cfg, host)
+		<-slots
+		if err == nil {
+			return true
+		}
+		if ctx.Err() != nil {
+			return false
+		}
+		delay, level := retry.next(err)
+		c.log.Log(ctx, level, "certificate not obtained", "host", host, "err", err)
+		_ = wait.Sleep(ctx, delay)
+	}
+}
+
+// obtain loads host's certificate from storage, ordering one if there is none.
+func (c *Manager) obtain(ctx context.Context, cfg *certmagic.Config, host string) error {
+	_, err := cfg.CacheManagedCertificate(ctx, host)
+	if err == nil {
+		return nil
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("%w: %w", errStorage, err)
+	}
+	if err := follow(ctx, cfg.Issuers, host); err != nil { // before anything is locked
+		return err
+	}
+	if err := cfg.ObtainCertSync(ctx, host); err != nil {
+		return err
+	}
+	_, err = cfg.CacheManagedCertificate(ctx, host)
+	return err
+}
+
+// provided lets handshakes go on with host's own certificate, and drops those that
+// served before it: of the other kind, and of former ACME issuers.
+func (c *Manager) provided(host string, h *hostCert) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.hosts[host]
+	if now == nil { // it left the table meanwhile
+		c.drop(host, h.kind)
+	}
+	if now != h {
+		return
+	}
+	h.own = true
+	h.release()
+	if h.kind == kindEdge {
+		c.drop(host, kindACME)
+		return
+	}
+	c.drop(host, kindEdge)
+	mine := c.signers.Load().public
+	for key := range c.issuers {
+		if mine != nil && !slices.ContainsFunc(mine.Issuers, func(i certmagic.Issuer) bool { return i.IssuerKey() == key }) {
+			c.caches[kindACME].RemoveManaged([]certmagic.SubjectIssuer{{Subject: host, IssuerKey: key}})
+		}
+	}
+}
+
+// bridged lets handshakes go on with the edge CA's certificate of a public host.
+func (c *Manager) bridged(host string, h *hostCert) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	now := c.hosts[host]
+	if now == nil || now == h && h.own { // it left the table, or has its own meanwhile
+		c.drop(host, kindEdge)
+	}
+	if now == h {
+		h.release()
+	}
+}
+
+const (
+	// tidyEvery is the interval between searches for expired certificates on disk.
+	tidyEvery = 24 * time.Hour
+	// endedFor is how long an expired certificate is kept.
+	endedFor = 14 * 24 * time.Hour
+)
+
+// tidy deletes certificates and keys from this router's disk that ended: those in use are renewed
+// long before. It returns when ctx ends.
+func (c *Manager) tidy(ctx context.Context) {
+	for ctx.Err() == nil {
+		err := certmagic.CleanStorage(ctx, c.local, certmagic.CleanStorageOptions{Logger: c.zap(), ExpiredCerts: true, ExpiredCertGracePeriod: endedFor})
+		if err != nil && ctx.Err() == nil {
+			c.log.Warn("ended certificates not deleted", "err", err)
+		}
+		_ = wait.Sleep(ctx, tidyEvery)
+	}
+}
+
+// RenewDue starts renewing the public certificates that are due, without waiting for the next maintenance pass.
+func (c *Manager) RenewDue(ctx context.Context) error {
+	return c.caches[kindACME].RenewManagedCertificates(ctx)
+}
