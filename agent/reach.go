@@ -10,7 +10,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/router"
+	"paas/router/upstream"
 )
 
 // reach is the near end of tunnels: how this node's router gets to other hosts.
@@ -37,7 +37,7 @@ func (r reach) upstream(ctx context.Context, u cluster.Upstream) (net.Conn, erro
 func (r reach) server(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
 	conn, err := r.dial(ctx, id, mesh.ALPNWeb)
 	if err != nil {
-		return nil, &router.HostError{Err: err}
+		return nil, &upstream.HostError{Err: err}
 	}
 	return conn, nil
 }
@@ -59,7 +59,7 @@ func (r reach) probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
 func (r reach) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Conn, tunnelStatus, error) {
 	conn, err := r.dial(ctx, id, mesh.ALPNTunnel)
 	if err != nil {
-		return nil, 0, &router.HostError{Err: err}
+		return nil, 0, &upstream.HostError{Err: err}
 	}
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // long past: reading ends
 	var status [1]byte
@@ -72,7 +72,7 @@ func (r reach) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Con
 	}
 	if err != nil {
 		_ = conn.NetConn().Close() // it is no tunnel
-		return nil, 0, &router.HostError{Err: fmt.Errorf("open tunnel to node %s: %w", id, err)}
+		return nil, 0, &upstream.HostError{Err: fmt.Errorf("open tunnel to node %s: %w", id, err)}
 	}
 	return conn, tunnelStatus(status[0]), nil
 }

@@ -16,7 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/router"
+	"paas/router/upstream"
 )
 
 const (
@@ -260,7 +260,7 @@ func TestTunnelRefusals(t *testing.T) {
 				_ = conn.Close()
 				t.Fatal("connected")
 			}
-			var host *router.HostError
+			var host *upstream.HostError
 			if errors.As(err, &host) != tt.host {
 				t.Errorf("blames the wrong one: %v", err)
 			}

@@ -5,13 +5,14 @@ import (
 	"math"
 	"net/http"
 
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
 // answer copies a reply to the client. It reports whether the connection may carry another request.
 func (s *client1) answer(a reply) bool {
 	for {
-		h := a.head()
+		h := a.Head()
 		if h.Status == http.StatusSwitchingProtocols {
 			return s.tunnel(a)
 		}
@@ -19,17 +20,17 @@ func (s *client1) answer(a reply) bool {
 			break
 		}
 		s.early(h)
-		if a.readHead(s.head.Method) != nil {
+		if a.ReadHead(s.head.Method) != nil {
 			return s.broken(a)
 		}
 	}
-	s.ex.status = a.head().Status
+	s.ex.status = a.Head().Status
 	s.pace.answered()
 	sent := a
 	if s.head.Minor == 1 { // HTTP/1.0 needs the length
 		sent = s.r.packers.pack(a, s.head.Get("accept-encoding"), s.head.Method)
 	}
-	out, chunked, keep := s.answerHead(s.r.lend.Small()[:0], sent.head())
+	out, chunked, keep := s.answerHead(s.r.lend.Small()[:0], sent.Head())
 	out, whole := s.copy(sent, out, chunked)
 	s.r.lend.Put(out)
 	release(sent)
@@ -60,13 +61,13 @@ func (s *client1) answerHead(out []byte, h *wire.Head) (head []byte, chunked, ke
 	}
 	out = s.stick(out, h)
 	keep = s.keeps() && !s.unread.Load() // after an answer to half a request it is unclear where the next one begins
-	if hasBody(h.Status, s.head.Method) && (h.Chunked || h.Length < 0) {
+	if upstream.HasBody(h.Status, s.head.Method) && (h.Chunked || h.Length < 0) {
 		if chunked = s.head.Minor == 1; chunked {
 			out = append(out, "Transfer-Encoding: chunked\r\n"...)
 		} else {
 			keep = false // only the connection's end ends the body
 		}
-	} else if h.Length == 0 && hasBody(h.Status, s.head.Method) && h.Get("content-length") == nil { // HTTP/2 needs none
+	} else if h.Length == 0 && upstream.HasBody(h.Status, s.head.Method) && h.Get("content-length") == nil { // HTTP/2 needs none
 		out = append(out, "Content-Length: 0\r\n"...)
 	}
 	return append(s.appendConnection(out, keep), "\r\n"...), chunked, keep
@@ -90,7 +91,7 @@ func (s *client1) copy(a reply, out []byte, chunked bool) (spare []byte, whole b
 	for done, wait := false, false; !done; {
 		var data []byte
 		var err error
-		if data, done, err = a.part(wait); err != nil {
+		if data, done, err = a.Part(wait); err != nil {
 			_, _ = s.write(out) // what came, and then an end that no client takes for the real one
 			return out, false
 		}
@@ -101,7 +102,7 @@ func (s *client1) copy(a reply, out []byte, chunked bool) (spare []byte, whole b
 				out = wire.AppendChunk(out, data)
 			}
 			if done {
-				out = wire.AppendLast(out, a.trailers())
+				out = wire.AppendLast(out, a.Trailers())
 			} else if wait = len(data) == 0; !wait && len(out) < 16<<10 {
 				continue
 			}
@@ -141,11 +142,11 @@ func (s *client1) write(p []byte) (int, error) {
 func (s *client1) end(a reply, whole bool) bool {
 	unread := s.unread.Load()
 	if unread {
-		a.interrupt() // the upload may wait for the replica
+		a.Interrupt() // the upload may wait for the replica
 	}
 	s.stop()
 	alone := s.pace.off() // not before: the replica may never take the last bytes
-	a.done(whole && alone && !unread)
+	a.Done(whole && alone && !unread)
 	if !whole || !alone {
 		return false
 	}
@@ -165,8 +166,8 @@ func (s *client1) broken(a reply) bool {
 
 // tunnel joins client and replica, which have agreed on another protocol, until either ends.
 func (s *client1) tunnel(a reply) bool {
-	c, ok := a.(*link)
-	h := a.head()
+	c, ok := a.(*upstream.Conn)
+	h := a.Head()
 	if !ok || s.unread.Load() || !s.head.Switches || !h.Switches || !bytes.EqualFold(h.Get("upgrade"), s.head.Get("upgrade")) {
 		return s.broken(a)
 	}
@@ -175,20 +176,19 @@ func (s *client1) tunnel(a reply) bool {
 	s.ex.status = h.Status
 	out := append(append([]byte("HTTP/1.1 "), h.Line...), "\r\n"...)
 	out = append(appendUpgrade(h.AppendAnswer(out), h), "\r\n"...)
-	out = append(out, c.buf[c.r:c.w]...)
-	c.r = c.w
+	out = append(out, c.TakeBuffered()...)
 	_, err := s.write(out)
 	if s.enter(phaseUpgraded); err != nil || s.r.clock.Draining() {
 		return s.end(a, false)
 	}
 	s.pace.stop() // it may be silent
 	s.uploading.Go(func() {
-		if _, err := c.conn.Write(s.buf[s.i:s.n]); err == nil {
-			s.r.join(c.conn, s.conn)
+		if _, err := c.NetConn().Write(s.buf[s.i:s.n]); err == nil {
+			s.r.join(c.NetConn(), s.conn)
 		}
 		s.i = s.n
 	})
-	s.r.join(s.conn, c.conn)
+	s.r.join(s.conn, c.NetConn())
 	s.uploading.Wait()
 	return s.end(a, false)
 }

@@ -5,29 +5,30 @@ import (
 
 	"golang.org/x/net/http2"
 
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
 // answer copies a reply to the client. It reports whether all of it was sent.
 func (st *stream) answer(a reply, method []byte) bool {
-	for a.head().Status < 200 {
-		if c, ok := a.(*link); ok && a.head().Status == 101 && st.ex.upgrade {
+	for a.Head().Status < 200 {
+		if c, ok := a.(*upstream.Conn); ok && a.Head().Status == 101 && st.ex.upgrade {
 			return st.tunnel(c)
 		}
-		if a.head().Status == 101 || st.send(st.block(nil, a.head()), nil, false) != nil || a.readHead(method) != nil {
+		if a.Head().Status == 101 || st.send(st.block(nil, a.Head()), nil, false) != nil || a.ReadHead(method) != nil {
 			f, ok := st.conn.r.explain(&st.ex, errCutShort, st.pace.why())
 			return ok && st.refuse(f)
 		}
 	}
-	st.ex.status = a.head().Status
+	st.ex.status = a.Head().Status
 	st.pace.answered()
 	a = st.conn.r.packers.pack(a, st.encodings, method)
 	defer release(a)
 	room := st.conn.r.lend.Small()
 	defer st.conn.r.lend.Put(room)
-	block := st.block(room[:0], a.head())
+	block := st.block(room[:0], a.Head())
 	for {
-		data, done, err := a.part(block == nil)
+		data, done, err := a.Part(block == nil)
 		if err != nil {
 			return st.breakOff(block)
 		}
@@ -35,7 +36,7 @@ func (st *stream) answer(a reply, method []byte) bool {
 		st.ex.sent += int64(len(data))
 		var trailers []byte
 		if done {
-			trailers = trailerBlock(a.trailers())
+			trailers = trailerBlock(a.Trailers())
 		}
 		if len(data) > 0 || block != nil || done && trailers == nil {
 			if st.send(block, data, done && trailers == nil) != nil {

@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/socket"
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -38,17 +39,17 @@ type body interface {
 // reply is an answer on its way from a replica, and what it comes on.
 type reply interface {
 	interrupter
-	// head is the head that was read last. It is good until part waits.
-	head() *wire.Head
-	// readHead reads the head that follows one with a status of 1xx.
-	readHead(method []byte) error
-	// part returns the next bytes of the body, which are good until the next call. done comes
+	// Head is the head that was read last. It is good until part waits.
+	Head() *wire.Head
+	// ReadHead reads the head that follows one with a status of 1xx.
+	ReadHead(method []byte) error
+	// Part returns the next bytes of the body, which are good until the next call. done comes
 	// with the last ones or after them. Without wait it returns none if none are here yet.
-	part(wait bool) (data []byte, done bool, err error)
-	// trailers are complete lines, good when the body is done.
-	trailers() []byte
-	// done ends the exchange; whole says whether the answer was read to its end.
-	done(whole bool)
+	Part(wait bool) (data []byte, done bool, err error)
+	// Trailers are complete lines, good when the body is done.
+	Trailers() []byte
+	// Done ends the exchange; whole says whether the answer was read to its end.
+	Done(whole bool)
 }
 
 var errEnded = errors.New("the exchange was ended before a replica was asked")
@@ -57,7 +58,7 @@ var errEnded = errors.New("the exchange was ended before a replica was asked")
 // that cannot have had an effect.
 func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 	ex.load.requests.Add(1)
-	var tried []*upstream
+	var tried []*upstream.Replica
 	var last error
 	for {
 		if q.pace.why() != notEnded {
@@ -73,11 +74,10 @@ func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 		ex.send(up)
 		a, err := r.askOne(ex, up, q)
 		if err == nil {
-			up.forgive()
-			up.heard()
+			up.Succeeded()
 			return a, nil
 		}
-		r.blame(up, err)
+		r.replicas.Failed(up, err)
 		tried, last = append(tried, up), err
 		if !mayRepeat(q, err, len(tried)) {
 			return nil, err
@@ -88,7 +88,7 @@ func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 }
 
 // find chooses a replica, and waits for one if the app sleeps or all are full.
-func (r *Router) find(ex *exchange, p *pace, tried []*upstream) (*upstream, error) {
+func (r *Router) find(ex *exchange, p *pace, tried []*upstream.Replica) (*upstream.Replica, error) {
 	if up, err := r.chooseNow(ex, tried); !waits(err) {
 		return up, err
 	}
@@ -105,29 +105,29 @@ func (r *Router) find(ex *exchange, p *pace, tried []*upstream) (*upstream, erro
 // waiter interrupts an exchange that waits for a replica.
 type waiter context.CancelFunc
 
-func (w waiter) interrupt() { w() }
+func (w waiter) Interrupt() { w() }
 
 // askOne asks one replica. A connection that the replica closed while it was idle says nothing
 // about the replica, so another one is used.
-func (r *Router) askOne(ex *exchange, up *upstream, q *request) (reply, error) {
+func (r *Router) askOne(ex *exchange, up *upstream.Replica, q *request) (reply, error) {
 	if ex.grpc || up.Protocol == cluster.ProtocolH2C && !ex.upgrade { // HTTP/2 has no upgrades, WebSockets among them
 		return r.askFramed(ex, up, q)
 	}
 	for {
-		c, err := up.links.get(q.upload == nil)
+		c, err := up.Conn(q.upload == nil)
 		if err != nil {
 			return nil, err
 		}
-		stale, err := c.ask(q)
+		stale, err := r.sendOn(c, q)
 		if err == nil {
 			return c, nil
 		}
-		unsent := c.reused && errors.Is(err, socket.ErrNotIdle)
+		unsent := c.Reused() && errors.Is(err, socket.ErrNotIdle)
 		switch {
 		case q.pace.why() != notEnded || !unsent && (!stale || !q.repeats):
 			return nil, err
 		case !unsent && !unread(err):
-			return askAfresh(up, q)
+			return r.askAfresh(up, q)
 		}
 	}
 }
@@ -135,18 +135,48 @@ func (r *Router) askOne(ex *exchange, up *upstream, q *request) (reply, error) {
 // askAfresh asks a replica once more that closed an idle connection when a request came on it. Either
 // it was about to close it anyway, or the request made it end: then it refuses connections by now, or
 // breaks the new one as well.
-func askAfresh(up *upstream, q *request) (reply, error) {
-	c, err := up.links.open()
+func (r *Router) askAfresh(up *upstream.Replica, q *request) (reply, error) {
+	c, err := up.Dial()
 	if err != nil {
 		return nil, &takenError{err}
 	}
-	if _, err = c.ask(q); err == nil {
+	if _, err = r.sendOn(c, q); err == nil {
 		return c, nil
 	}
 	if q.pace.why() == notEnded {
 		err = &takenError{err}
 	}
 	return nil, err
+}
+
+// sendOn sends a request over HTTP/1 and waits for the head of the response. On failure it closes the connection, and
+// stale reports whether that had been idle and delivered no byte of a response.
+func (r *Router) sendOn(c *upstream.Conn, q *request) (stale bool, err error) {
+	q.pace.on(c)
+	if err = r.roundTrip1(c, q); err == nil {
+		return false, nil
+	}
+	stale = c.Stale()
+	q.pace.off()
+	c.Done(false)
+	return stale, err
+}
+
+// roundTrip1 writes a request and reads the head of its response.
+func (r *Router) roundTrip1(c *upstream.Conn, q *request) error {
+	if q.upload == nil && c.CanRoundTrip() {
+		q.pace.asked.Store(max(1, int64(r.clock.Now())))
+		return c.RoundTrip(q.out, q.method)
+	}
+	if _, err := c.NetConn().Write(q.out); err != nil {
+		return err
+	}
+	if q.upload != nil {
+		q.upload(&linkBody{conn: c.NetConn(), chunked: q.chunked})
+	} else {
+		q.pace.asked.Store(max(1, int64(r.clock.Now())))
+	}
+	return c.ReadHead(q.method)
 }
 
 // linkBody writes a request's body to a replica over HTTP/1.

@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/cache"
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -75,7 +76,7 @@ func (r *Router) ask(ex *exchange, q *request) (reply, error) {
 	if err != nil || ex.app == nil {
 		return a, err
 	}
-	switch h := a.head(); {
+	switch h := a.Head(); {
 	case plain && h.Status >= 200 && cache.MayShare(h):
 		if v := r.visit(ex, q); v != nil {
 			ex.app.cached.shares.Store(true)
@@ -204,7 +205,7 @@ func (e editions) one() int64 {
 }
 
 // editionOf is the release of the replica that answers; 0 if that has left the table.
-func (rt *route) editionOf(up *upstream) int64 {
+func (rt *route) editionOf(up *upstream.Replica) int64 {
 	if rt == nil || up == nil {
 		return 0
 	}
@@ -253,13 +254,13 @@ type served struct {
 	body   []byte
 }
 
-func (s *served) head() *wire.Head      { return &s.answer }
-func (s *served) readHead([]byte) error { return nil }
-func (s *served) trailers() []byte      { return nil }
-func (s *served) interrupt()            {}
-func (s *served) done(bool)             {}
+func (s *served) Head() *wire.Head      { return &s.answer }
+func (s *served) ReadHead([]byte) error { return nil }
+func (s *served) Trailers() []byte      { return nil }
+func (s *served) Interrupt()            {}
+func (s *served) Done(bool)             {}
 
-func (s *served) part(bool) (data []byte, done bool, err error) { return s.body, true, nil }
+func (s *served) Part(bool) (data []byte, done bool, err error) { return s.body, true, nil }
 
 // serves says which releases a table's apps have answers of.
 func (t *table) serves() func(cache.Scope) bool {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/upstream"
 )
 
 // warmTime is the time for which the answers of a canary are not timed: a program that has just started
@@ -15,7 +16,7 @@ const warmTime = 20 * time.Second
 // canary holds the replicas of a route that get a fixed share of its requests, however many
 // others there are. A route without one costs a request one look at a nil pointer.
 type canary struct {
-	pool pool
+	pool upstream.Pool
 	seen *seen
 	// below is the part of 1<<32 turns that are the canary's.
 	below uint64
@@ -28,14 +29,7 @@ type seen struct {
 	release  cluster.ReleaseVersion
 	turns    atomic.Uint32
 	begun    time.Time // when the canary got its first share; zero: not yet
-	new, old side
-}
-
-// side counts the answers of one release.
-type side struct {
-	warm             time.Time
-	requests, failed atomic.Uint64
-	latencies        [len(cluster.Latencies{})]atomic.Uint64
+	new, old upstream.Stats
 }
 
 // canaryLocked returns the canary that a route of l's app has; nil if c is.
@@ -49,17 +43,18 @@ func (l *appLoad) canaryLocked(c *cluster.RouteCanary, now time.Time) *canary {
 	}
 	if l.seen.begun.IsZero() && c.Percent > 0 { // nobody counts in it yet
 		l.seen.begun = now
-		l.seen.new.warm, l.seen.old.warm = now.Add(warmTime), now.Add(warmTime)
+		l.seen.new.SetWarm(now.Add(warmTime))
+		l.seen.old.SetWarm(now.Add(warmTime))
 	}
 	return &canary{seen: l.seen, below: uint64(c.Percent) << 32 / 100}
 }
 
 // add puts a replica into the pool that it belongs to.
-func (rt *route) add(u *upstream, node cluster.NodeID, zone string) {
+func (rt *route) add(u *upstream.Replica, node cluster.NodeID, zone string) {
 	c := rt.canary
 	if c == nil {
-		u.side.Store(nil)
-		rt.pool.add(u, node, zone)
+		u.SetStats(nil)
+		rt.pool.Add(u, node, zone)
 		return
 	}
 	to, counts := &rt.pool, &c.seen.old
@@ -69,8 +64,8 @@ func (rt *route) add(u *upstream, node cluster.NodeID, zone string) {
 	if c.below == 0 || len(rt.Canary.Allocations) == 0 {
 		counts = nil // there is nothing to compare at the moment
 	}
-	u.side.Store(counts)
-	to.add(u, node, zone)
+	u.SetStats(counts)
+	to.Add(u, node, zone)
 }
 
 // turn reports whether the next request is the canary's. Multiples of the golden ratio spread
@@ -82,63 +77,48 @@ func (c *canary) turn() bool {
 
 // pick is pool.pick with the canary's share. A request that failed elsewhere goes to the release
 // that is known to do well; each one steps in where the other has no replica.
-func (rt *route) pick(skip []*upstream, now time.Time) *upstream {
+func (rt *route) pick(skip []*upstream.Replica, now time.Time) *upstream.Replica {
 	c := rt.canary
 	if c == nil {
-		return rt.pool.pick(skip, now)
+		return rt.pool.Pick(skip, now)
 	}
 	first, second := &rt.pool, &c.pool
 	if len(skip) == 0 && c.turn() {
 		first, second = second, first
 	}
-	usable := func(u *upstream) bool { return !u.out(now) && !slices.Contains(skip, u) }
-	if u := first.best(usable); u != nil {
+	usable := func(u *upstream.Replica) bool { return !u.Unavailable(now) && !slices.Contains(skip, u) }
+	if u := first.Best(usable); u != nil {
 		return u
 	}
-	if u := second.best(usable); u != nil {
+	if u := second.Best(usable); u != nil {
 		return u
 	}
-	if u := first.pick(skip, now); u != nil {
+	if u := first.Pick(skip, now); u != nil {
 		return u
 	}
-	return second.pick(skip, now)
+	return second.Pick(skip, now)
 }
 
 // tries notes the replica that is asked next. The one before it failed, although no client
 // may ever know.
-func (ex *exchange) tries(up *upstream) {
+func (ex *exchange) tries(up *upstream.Replica) {
 	if ex.side != nil {
-		ex.side.requests.Add(1)
-		ex.side.failed.Add(1)
+		ex.side.Count(true)
 	}
-	ex.side = up.side.Load()
+	ex.side = up.Stats()
 }
 
-// finished counts an exchange that is over. A nil side counts nothing.
-func (s *side) finished(ex *exchange) {
-	if s == nil {
+// countForCanary adds a finished exchange to the statistics of its replica's release, if there are any.
+func (ex *exchange) countForCanary() {
+	if ex.side == nil {
 		return
 	}
-	s.requests.Add(1)
-	if ex.status >= 500 || ex.failed != "" && ex.failed != failSlowClient.code {
-		s.failed.Add(1)
-	}
-	if ex.start.Before(s.warm) {
-		return
-	}
+	ex.side.Count(ex.status >= 500 || ex.failed != "" && ex.failed != failSlowClient.code)
 	took := ex.answered
 	if took == 0 { // the client left, and would have waited longer
 		took = time.Since(ex.start)
 	}
-	s.latencies[cluster.LatencyBucket(took-ex.delay)].Add(1)
-}
-
-func (s *side) answers() cluster.Answers {
-	a := cluster.Answers{Failed: s.failed.Load(), Requests: s.requests.Load()} // never more failed ones than requests
-	for i := range s.latencies {
-		a.Latencies[i] = s.latencies[i].Load()
-	}
-	return a
+	ex.side.Observe(ex.start, took-ex.delay)
 }
 
 // Canaries compares, for each app with a canary, what its new and its old replicas answered.
@@ -148,7 +128,7 @@ func (r *Router) Canaries() []cluster.Comparison {
 	var all []cluster.Comparison
 	for app, l := range r.loads {
 		if s := l.seen; s != nil && !s.begun.IsZero() {
-			all = append(all, cluster.Comparison{App: app, Release: s.release, New: s.new.answers(), Old: s.old.answers()})
+			all = append(all, cluster.Comparison{App: app, Release: s.release, New: s.new.Answers(), Old: s.old.Answers()})
 		}
 	}
 	return all
@@ -156,11 +136,11 @@ func (r *Router) Canaries() []cluster.Comparison {
 
 // keepSessions lets clients that met the canary stay there, if the app's sessions stay with their
 // replica: it gets its share of the new ones. sticky is nil without such sessions.
-func (c *canary) keepSessions(sticky map[string]*upstream) {
+func (c *canary) keepSessions(sticky map[string]*upstream.Replica) {
 	if c == nil || sticky == nil {
 		return
 	}
-	for _, u := range slices.Concat(c.pool.here, c.pool.near, c.pool.far) {
+	for _, u := range c.pool.All() {
 		sticky[badge(u.Allocation)] = u
 	}
 }

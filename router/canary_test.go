@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
+	"paas/router/upstream"
 	"paas/scripts/await"
 )
 
@@ -75,7 +76,7 @@ func TestNoRequestIsLostToACanary(t *testing.T) {
 			if u.Allocation == deaf.Allocation {
 				return nil, errors.New("connection refused")
 			}
-			return dialTCP(ctx, u)
+			return upstream.DialTCP(ctx, u)
 		}
 	})
 	old, fresh := backend(t, "old", say("old")), deaf
@@ -106,12 +107,12 @@ func TestFirstAnswersOfACanaryAreNotTimed(t *testing.T) {
 		took := func() {
 			ex := &exchange{start: time.Now(), status: 200, side: &c.seen.new}
 			time.Sleep(time.Second)
-			ex.side.finished(ex)
+			ex.countForCanary()
 		}
 		for range 25 {
 			took()
 		}
-		a := c.seen.new.answers()
+		a := c.seen.new.Answers()
 		if timed := a.Latencies[cluster.LatencyBucket(time.Second)]; a.Requests != 25 || timed != 5 {
 			t.Errorf("%d of %d answers were timed, want 5 of 25", timed, a.Requests)
 		}

@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/access"
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -36,14 +37,14 @@ type exchange struct {
 	replica   cluster.AllocationID // that answered; "" if none did
 	answered  time.Duration        // until its answer began
 	delay     time.Duration        // until it was sent to up; 0 if that was at once
-	turn      turn                 // in up's backlog
+	turn      upstream.Ticket      // in up's backlog
 	status    int                  // that the client got; 0 if it left before there was one
 	received  int64                // bytes of the request's body
 	sent      int64                // bytes of the answer's body
-	up        *upstream
+	up        *upstream.Replica
 	cache     cacheUse
-	unasked   bool  // no replica was
-	side      *side // compares up's release with another one; nil: nothing does
+	unasked   bool            // no replica was
+	side      *upstream.Stats // compares up's release with another one; nil: nothing does
 }
 
 // outlived reports whether the client of a gRPC call has given up by now. Replicas know
@@ -53,11 +54,10 @@ func (ex *exchange) outlived() bool {
 }
 
 // send gives the request to a replica that is held for it, and the one that had it before back.
-func (ex *exchange) send(up *upstream) {
+func (ex *exchange) send(up *upstream.Replica) {
 	ex.release()
-	ex.up, ex.turn = up, up.backlog.enter()
+	ex.up, ex.turn = up, up.Begin()
 	ex.tries(up)
-	up.asked()
 }
 
 // heard notes that the answer begins.
@@ -68,14 +68,14 @@ func (ex *exchange) heard() {
 	}
 	ex.load.answered(ex.answered)
 	ex.replica = ex.up.Allocation
-	ex.up.backlog.answered(ex.turn, ex.answered-ex.delay)
+	ex.up.Responded(ex.turn, ex.answered-ex.delay)
 	ex.load.line.moved()
 }
 
 // release gives back the replica, if there is one.
 func (ex *exchange) release() {
 	if ex.up != nil {
-		ex.up.release()
+		ex.up.Release()
 		ex.up = nil
 		ex.load.line.moved()
 	}
@@ -90,7 +90,7 @@ func (ex *exchange) finish(method, path []byte) {
 	if ex.app != nil {
 		ex.app.cached.leave(ex)
 		ex.app.finished(ex, method, path)
-		ex.side.finished(ex)
+		ex.countForCanary()
 	}
 }
 

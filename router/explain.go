@@ -3,6 +3,8 @@ package router
 import (
 	"errors"
 	"net"
+
+	"paas/router/upstream"
 )
 
 var errCutShort = errors.New("the answer ended in its head")
@@ -29,7 +31,7 @@ func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
 		return failTimeout.because("Neither the client nor the replica sent anything for %g s.", r.limits.Idle.Seconds()), true
 	}
 	var taken *takenError
-	var dial *dialError
+	var dial *upstream.DialError
 	var timeout net.Error
 	died := errors.As(err, &taken) // what came after that is only how it showed
 	switch {

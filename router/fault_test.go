@@ -8,6 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
+	"paas/router/upstream"
 	"paas/scripts/await"
 )
 
@@ -18,7 +19,7 @@ func TestAFaultEndsOneConnection(t *testing.T) {
 			if u.Allocation == "fault" {
 				panic("a fault")
 			}
-			return dialTCP(ctx, u)
+			return upstream.DialTCP(ctx, u)
 		}
 	})
 	r.SetTable(tableOf(1, routeTo("a.localhost", cluster.Upstream{Allocation: "fault"}), routeTo("b.localhost", backend(t, "b-1", say("good")))))

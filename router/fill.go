@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/router/cache"
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -42,10 +43,10 @@ type fill struct {
 
 // fill makes room for an answer; nil if there is none, no release to keep it for, or no end that shows it to be whole.
 func (v *visit) fill(a reply, e *cache.Entry) *fill {
-	if c, ok := a.(*link); ok && c.body == byClose { // a replica that crashed ends it, too
+	if c, ok := a.(*upstream.Conn); ok && c.EndsByClose() { // a replica that crashed ends it, too
 		return nil
 	}
-	h := a.head()
+	h := a.Head()
 	f := &fill{r: v.r, visit: v, scope: v.scope, entry: e, from: a, room: h.Length}
 	f.scope.Edition = v.r.table.Load().route(v.ex.host).editionOf(v.ex.up)
 	if h.Chunked || h.Length < 0 {
@@ -68,7 +69,7 @@ func (v *visit) fill(a reply, e *cache.Entry) *fill {
 // begin reads what is here, and returns what the client gets.
 func (f *fill) begin(v *visit) reply {
 	for {
-		data, done, err := f.from.part(false)
+		data, done, err := f.from.Part(false)
 		if err != nil || !f.fits(len(data)) {
 			f.body = append(f.body, data...)
 			f.giveUp(err)
@@ -78,7 +79,7 @@ func (f *fill) begin(v *visit) reply {
 		}
 		f.body = append(f.body, data...)
 		if done {
-			f.from.done(v.q.pace.off())
+			f.from.Done(v.q.pace.off())
 			f.keep()
 			return v.serve(f.entry, cacheMiss, v.kept())
 		}
@@ -99,7 +100,7 @@ func (v *visit) kept() string {
 // goOn lets a goroutine read the rest.
 func (f *fill) goOn(v *visit) reply {
 	up := v.ex.up
-	if !up.hold() { // it has left the table, and is not to be kept busy
+	if !up.Hold() { // it has left the table, and is not to be kept busy
 		f.giveUp(nil)
 		f.rest = f.from
 		v.note(&f.answer, cachePass, statusPassed)
@@ -118,7 +119,7 @@ func (f *fill) goOn(v *visit) reply {
 	alone.pace.on(f.from)
 	f.r.active.Go(func() {
 		defer f.visit.load.line.moved()
-		defer up.release()
+		defer up.Release()
 		defer alone.end()
 		f.readAll(&alone.pace)
 	})
@@ -128,7 +129,7 @@ func (f *fill) goOn(v *visit) reply {
 // readAll reads the answer to its end, or until it is too large.
 func (f *fill) readAll(p *pace) {
 	for {
-		data, done, err := f.from.part(true)
+		data, done, err := f.from.Part(true)
 		now := f.r.clock.Now()
 		p.moved.Store(int64(now))
 		f.mu.Lock()
@@ -148,10 +149,10 @@ func (f *fill) readAll(p *pace) {
 			return
 		case err != nil || !fits:
 			f.giveUp(err)
-			f.from.done(p.off() && done && err == nil)
+			f.from.Done(p.off() && done && err == nil)
 			return
 		case done:
-			f.from.done(p.off())
+			f.from.Done(p.off())
 			f.keep()
 			return
 		}
@@ -199,11 +200,11 @@ func (f *fill) giveUp(err error) {
 	f.visit.flight.end()
 }
 
-func (f *fill) head() *wire.Head      { return &f.answer }
-func (f *fill) readHead([]byte) error { return errors.ErrUnsupported } // it has been read
+func (f *fill) Head() *wire.Head      { return &f.answer }
+func (f *fill) ReadHead([]byte) error { return errors.ErrUnsupported } // it has been read
 
-// part returns what the client does not have yet.
-func (f *fill) part(wait bool) (data []byte, done bool, err error) {
+// Part returns what the client does not have yet.
+func (f *fill) Part(wait bool) (data []byte, done bool, err error) {
 	f.mu.Lock()
 	for wait && f.at == len(f.body) && !f.all && !f.gone && f.err == nil && f.rest == nil {
 		f.more.Wait()
@@ -220,7 +221,7 @@ func (f *fill) part(wait bool) (data []byte, done bool, err error) {
 	case err != nil:
 		return nil, false, err
 	case rest != nil:
-		return rest.part(wait)
+		return rest.Part(wait)
 	}
 	return nil, false, nil
 }
@@ -232,29 +233,29 @@ func (f *fill) leave() {
 	}
 }
 
-func (f *fill) trailers() []byte {
+func (f *fill) Trailers() []byte {
 	if f.rest != nil {
-		return f.rest.trailers()
+		return f.rest.Trailers()
 	}
 	return nil
 }
 
-func (f *fill) interrupt() {
+func (f *fill) Interrupt() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.leave()
 	if f.rest != nil {
-		f.rest.interrupt()
+		f.rest.Interrupt()
 	}
 	f.more.Broadcast()
 }
 
-func (f *fill) done(whole bool) {
+func (f *fill) Done(whole bool) {
 	f.mu.Lock()
 	f.leave()
 	rest := f.rest
 	f.mu.Unlock()
 	if rest != nil {
-		rest.done(whole)
+		rest.Done(whole)
 	}
 }

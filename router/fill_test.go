@@ -14,13 +14,13 @@ type endless struct {
 	ended bool
 }
 
-func (e *endless) interrupt()            {}
-func (e *endless) head() *wire.Head      { return &wire.Head{} }
-func (e *endless) readHead([]byte) error { return nil }
-func (e *endless) trailers() []byte      { return nil }
-func (e *endless) done(whole bool)       { e.ended = !whole }
+func (e *endless) Interrupt()            {}
+func (e *endless) Head() *wire.Head      { return &wire.Head{} }
+func (e *endless) ReadHead([]byte) error { return nil }
+func (e *endless) Trailers() []byte      { return nil }
+func (e *endless) Done(whole bool)       { e.ended = !whole }
 
-func (e *endless) part(bool) ([]byte, bool, error) {
+func (e *endless) Part(bool) ([]byte, bool, error) {
 	time.Sleep(10 * time.Second)
 	synctest.Wait() // lets the clock tick
 	e.parts++
@@ -38,7 +38,7 @@ func TestEndlessResponseIsNotReadForTheCacheAlone(t *testing.T) {
 		if !r.cache.store.Reserve(f.room) {
 			t.Fatal("the cache has no room")
 		}
-		f.interrupt()
+		f.Interrupt()
 		f.readAll(&pace{limits: &r.limits})
 		if from.parts != 6 || !from.ended {
 			t.Errorf("%d parts were read, want 6: a minute's; ended %v", from.parts, from.ended)

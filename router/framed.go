@@ -14,6 +14,7 @@ import (
 	"strconv"
 	"sync"
 
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -30,13 +31,13 @@ type framed struct {
 
 // askFramed sends a request over HTTP/2, and once more if the connection was not new and ended without
 // an answer, as askOne does.
-func (r *Router) askFramed(ex *exchange, up *upstream, q *request) (reply, error) {
+func (r *Router) askFramed(ex *exchange, up *upstream.Replica, q *request) (reply, error) {
 	a, reused, err := r.askStream(ex, up, q)
 	if !broke(q, err) {
 		return a, err
 	}
 	if reused && q.repeats {
-		var dial *dialError
+		var dial *upstream.DialError
 		if a, _, err = r.askStream(ex, up, q); !broke(q, err) && !errors.As(err, &dial) {
 			return a, err
 		}
@@ -46,13 +47,13 @@ func (r *Router) askFramed(ex *exchange, up *upstream, q *request) (reply, error
 
 // broke reports whether a replica may have taken a request that failed with err, and works on it no more.
 func broke(q *request, err error) bool {
-	var dial *dialError
+	var dial *upstream.DialError
 	var timeout net.Error
 	return err != nil && q.pace.why() == notEnded && !errors.As(err, &dial) && !(errors.As(err, &timeout) && timeout.Timeout())
 }
 
 // askStream sends a request on a stream of its own. reused says that the connection had served others.
-func (r *Router) askStream(ex *exchange, up *upstream, q *request) (a reply, reused bool, err error) {
+func (r *Router) askStream(ex *exchange, up *upstream.Replica, q *request) (a reply, reused bool, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	f := &framed{cancel: cancel, lend: &r.lend}
 	early := hints{tell: q.client.early}
@@ -79,15 +80,15 @@ func (r *Router) askStream(ex *exchange, up *upstream, q *request) (a reply, reu
 		q.pace.asked.Store(-1) // a call may wait for its first event: Limits.Idle counts
 	}
 	q.pace.on(f)
-	pool := up.pools.h2c
+	pool := up.H2C()
 	if ex.grpc {
-		pool = up.pools.calls
+		pool = up.GRPC()
 	}
 	resp, err := pool.RoundTrip(req)
 	early.end()
 	if err != nil {
 		q.pace.off()
-		f.interrupt()
+		f.Interrupt()
 		return nil, reused, err
 	}
 	f.resp, f.answer, f.ended = resp, *headOf(resp.StatusCode, resp.Header, resp.ContentLength), resp.ContentLength == 0
@@ -119,18 +120,18 @@ func headOf(status int, fields http.Header, length int64) *wire.Head {
 	return h
 }
 
-// interrupt also keeps an upload from beginning: the client's connection may serve another request by then.
-func (f *framed) interrupt() {
+// Interrupt also keeps an upload from beginning: the client's connection may serve another request by then.
+func (f *framed) Interrupt() {
 	f.cancel()
 	if f.late != nil {
 		f.late.once.Do(func() {})
 	}
 }
 
-func (f *framed) head() *wire.Head             { return &f.answer }
-func (f *framed) readHead(method []byte) error { return errors.ErrUnsupported } // early took those before
+func (f *framed) Head() *wire.Head             { return &f.answer }
+func (f *framed) ReadHead(method []byte) error { return errors.ErrUnsupported } // early took those before
 
-func (f *framed) part(wait bool) (data []byte, done bool, err error) {
+func (f *framed) Part(wait bool) (data []byte, done bool, err error) {
 	if f.ended || !wait {
 		return nil, f.ended, nil
 	}
@@ -145,7 +146,7 @@ func (f *framed) part(wait bool) (data []byte, done bool, err error) {
 	return f.buf[:n], f.ended, nil
 }
 
-func (f *framed) trailers() (lines []byte) {
+func (f *framed) Trailers() (lines []byte) {
 	for name, values := range f.resp.Trailer {
 		for _, v := range values {
 			lines = wire.AppendField(lines, []byte(name), []byte(v))
@@ -154,7 +155,7 @@ func (f *framed) trailers() (lines []byte) {
 	return lines
 }
 
-func (f *framed) done(bool) {
+func (f *framed) Done(bool) {
 	_ = f.resp.Body.Close()
 	f.cancel()
 	f.lend.Put(f.buf)

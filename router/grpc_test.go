@@ -139,9 +139,9 @@ func TestSlowCallsAreNoSilence(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer u.release()
-	await.True(t, "the call", func() bool { return u.silence.since.Load() != 0 })
-	await.True(t, "a ping to end the silence", func() bool { return u.silence.since.Load() == 0 })
+	defer u.Release()
+	await.True(t, "the call", u.Awaited)
+	await.True(t, "a ping to end the silence", func() bool { return !u.Awaited() })
 	close(replica.slow)
 	if err := <-ended; err != nil {
 		t.Error(err)

@@ -24,8 +24,9 @@ import (
 
 // bubble is a router in fake time: its clients and replicas sit at pipes.
 type bubble struct {
-	r   *Router
-	log *logged // nil: it is dropped
+	dial func(context.Context, cluster.Upstream) (net.Conn, error) // tests may replace it before a request
+	r    *Router
+	log  *logged // nil: it is dropped
 
 	clients []net.Conn
 }
@@ -45,7 +46,7 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 	ctx, cancel := context.WithCancel(t.Context())
 	back := newHandoff(nil)
 	b := &bubble{}
-	b.r = newRouter(Config{Zone: "a", HTTPSPort: 443, Dial: func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
+	b.dial = func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 		if u.Address == "black hole" {
 			<-ctx.Done()
 			return nil, ctx.Err()
@@ -53,13 +54,16 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 		client, server := net.Pipe()
 		back.give(server)
 		return client, nil
+	}
+	b.r = newRouter(Config{Zone: "a", HTTPSPort: 443, Dial: func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
+		return b.dial(ctx, u)
 	}})
 	b.r.lend.Spoils = true
 	b.r.SetTable(tableOf(1, routeTo("a.localhost", cluster.Upstream{Allocation: "a-1", Zone: "a"})))
 	replica := &http.Server{Handler: h, Protocols: new(http.Protocols)}
 	replica.Protocols.SetHTTP1(true)
 	replica.Protocols.SetUnencryptedHTTP2(true)
-	go b.r.clock.Run(ctx, b.r.expireLinks)
+	go b.r.clock.Run(ctx, b.r.replicas.ExpireIdle)
 	go replica.Serve(back)
 	test(t, b)
 	for _, c := range b.clients {
@@ -67,9 +71,7 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 	}
 	cancel()
 	_ = replica.Close()
-	for _, u := range b.r.upstreams {
-		u.closeIdle()
-	}
+	b.r.replicas.CloseIdle()
 }
 
 func (b *bubble) connect() net.Conn {

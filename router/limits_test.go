@@ -136,11 +136,9 @@ func TestSlowReadersAreCut(t *testing.T) {
 
 // load is how many requests a replica has in flight.
 func (r *Router) load(id cluster.AllocationID) (n int64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, u := range r.upstreams {
+	for u := range r.replicas.All() {
 		if u.Allocation == id {
-			n += u.load()
+			n += u.InFlight()
 		}
 	}
 	return n
@@ -302,23 +300,21 @@ func TestPOSTHardlyMeetsAClosingConnection(t *testing.T) {
 			back.give(server)
 			return lateEnd{client}, nil
 		}})
-		r.mu.Lock()
-		up := r.upstreamLocked(cluster.Upstream{})
-		r.mu.Unlock()
-		go r.clock.Run(t.Context(), r.expireLinks)
+		up := r.replicas.Get(cluster.Upstream{})
+		go r.clock.Run(t.Context(), r.replicas.ExpireIdle)
 		q := request{method: []byte("POST"), out: []byte("POST / HTTP/1.1\r\nHost: replica\r\nContent-Length: 4\r\n\r\nbody"), pace: &pace{limits: &r.limits}}
 		for gap := time.Second; gap < 3*time.Second; gap += 5 * time.Millisecond {
 			a, err := r.askOne(&exchange{}, up, &q)
 			if err != nil {
 				t.Fatalf("after %v: %v", gap, err)
 			}
-			if data, done, err := a.part(true); string(data) != "x" || !done || err != nil {
+			if data, done, err := a.Part(true); string(data) != "x" || !done || err != nil {
 				t.Fatalf("after %v: %q, %v", gap, data, err)
 			}
-			a.done(q.pace.off())
+			a.Done(q.pace.off())
 			time.Sleep(gap)
 		}
-		up.closeIdle()
+		r.replicas.CloseIdle()
 		if err := replica.Close(); err != nil && !errors.Is(err, http.ErrServerClosed) {
 			t.Error(err)
 		}

@@ -19,6 +19,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
+	"paas/router/upstream"
 	"paas/scripts/await"
 )
 
@@ -145,7 +146,7 @@ func TestAStepOfLoadMovesToNewReplicas(t *testing.T) {
 
 // TestNewReplicaTakesWhatWaits: the same through sockets, with as many requests as an app may have.
 func TestNewReplicaTakesWhatWaits(t *testing.T) {
-	const most = leastSlots + 20
+	const most = upstream.MinSlots + 20
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.InFlight = most })
 	arrived, release := make(chan struct{}, most), make(chan struct{})
 	old := backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -170,11 +171,11 @@ func TestNewReplicaTakesWhatWaits(t *testing.T) {
 			}
 			answers <- readAll(t, resp)
 		}()
-		if i < leastSlots { // two requests that come at the same instant may both take the last slot
+		if i < upstream.MinSlots { // two requests that come at the same instant may both take the last slot
 			await.True(t, "the replica to have a request", func() bool { return len(arrived) > i })
 		}
 	}
-	await.True(t, "all requests to be there", func() bool { return r.Traffic()[0].InFlight == most && r.load("a-1") == leastSlots })
+	await.True(t, "all requests to be there", func() bool { return r.Traffic()[0].InFlight == most && r.load("a-1") == upstream.MinSlots })
 	if status, body := get(t, c, "https://a.localhost/"); status != 503 || !strings.Contains(body, "H-busy") {
 		t.Errorf("one too many got %d %q, want 503 at once", status, body)
 	}
@@ -182,13 +183,13 @@ func TestNewReplicaTakesWhatWaits(t *testing.T) {
 		t.Errorf("%v asks for a replica although one serves", got)
 	}
 	table(2, old, backend(t, "a-2", say("new")))
-	for range most - leastSlots {
+	for range most - upstream.MinSlots {
 		if got := <-answers; got != "new" {
 			t.Errorf("a request that waited was answered %q", got)
 		}
 	}
 	close(release)
-	for range leastSlots {
+	for range upstream.MinSlots {
 		if got := <-answers; got != "old" {
 			t.Errorf("a request that the first replica had was answered %q", got)
 		}
@@ -315,7 +316,7 @@ func TestWaitingForMoreReplicasEnds(t *testing.T) {
 		answers := s.offer(10, 2*time.Second)()
 		for i, took := range answers {
 			want := time.Minute
-			if i >= leastSlots {
+			if i >= upstream.MinSlots {
 				want += s.r.limits.Slot
 			}
 			if took != want {

@@ -31,7 +31,7 @@ func (r *Router) serve(ctx context.Context, plain, secure net.Listener) error {
 	defer stop()
 	handshakes, endHandshakes := context.WithCancel(base)
 	defer endHandshakes()
-	r.active.Go(func() { r.clock.Run(base, r.expireLinks) })
+	r.active.Go(func() { r.clock.Run(base, r.replicas.ExpireIdle) })
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		return r.accept(ctx, r.config.Trusted.Listener(socket.WrapListener(plain), r.limits.Header), r.servePlain)

@@ -76,7 +76,7 @@ func (v *visit) wait(f *flight, patience time.Duration, now time.Time) bool {
 func (v *visit) pass(why string) (reply, error) {
 	a, err := v.r.forward(v.ex, v.q)
 	if err == nil {
-		v.note(a.head(), cachePass, why)
+		v.note(a.Head(), cachePass, why)
 	}
 	return a, err
 }
@@ -92,21 +92,21 @@ func (v *visit) lead(e *cache.Entry, use cache.Use) (reply, error) {
 	}
 	a, err := v.r.forward(v.ex, v.q)
 	v.q.out = own
-	if err == nil && a.head().Status < http.StatusInternalServerError {
+	if err == nil && a.Head().Status < http.StatusInternalServerError {
 		return v.take(a, old), nil
 	}
 	v.flight.end()
 	if use >= cache.AfterErrors && v.q.pace.why() == notEnded {
 		if err == nil {
 			v.q.pace.off()
-			a.done(false)
+			a.Done(false)
 		}
 		v.ex.release()
 		v.ex.judge(http.StatusBadGateway)
 		return v.serve(e, cacheStale, statusErrors), nil
 	}
 	if err == nil {
-		v.note(a.head(), cachePass, statusPassed)
+		v.note(a.Head(), cachePass, statusPassed)
 	}
 	return a, err
 }
@@ -114,13 +114,13 @@ func (v *visit) lead(e *cache.Entry, use cache.Use) (reply, error) {
 // judge counts what a replica answered, and the client does not get, where its release is compared with another one.
 func (ex *exchange) judge(status int) {
 	ex.status = status // until the client's own is known
-	ex.side.finished(ex)
+	ex.countForCanary()
 	ex.side = nil
 }
 
 // take decides what becomes of an answer, which may be to the question whether old is still good.
 func (v *visit) take(a reply, old *cache.Entry) reply {
-	h, now := a.head(), time.Now()
+	h, now := a.Head(), time.Now()
 	if h.Status < 200 {
 		v.asked = cache.ReadRequest(bytes.Clone(v.q.out)) // the answer comes when out was given back
 		return &preceded{a, v, old}
@@ -145,8 +145,8 @@ func (v *visit) take(a reply, old *cache.Entry) reply {
 
 // renew keeps an entry that the app has confirmed.
 func (v *visit) renew(a reply, old *cache.Entry, now time.Time) reply {
-	e, ok := old.Renewed(a.head(), &v.asked, v.scope.Policy, now, v.r.clock.Date())
-	a.done(v.q.pace.off())
+	e, ok := old.Renewed(a.Head(), &v.asked, v.scope.Policy, now, v.r.clock.Date())
+	a.Done(v.q.pace.off())
 	if !ok {
 		v.r.cache.store.Forget(v.scope, v.key)
 	} else if edition := v.r.table.Load().route(v.ex.host).editionOf(v.ex.up); edition == v.scope.Edition && v.current(edition) {
@@ -163,17 +163,17 @@ type preceded struct {
 	old   *cache.Entry
 }
 
-func (p *preceded) readHead(method []byte) error {
-	err := p.reply.readHead(method)
-	if err == nil && p.head().Status >= 200 {
+func (p *preceded) ReadHead(method []byte) error {
+	err := p.reply.ReadHead(method)
+	if err == nil && p.Head().Status >= 200 {
 		p.reply = p.visit.take(p.reply, p.old)
 	}
 	return err
 }
 
-func (p *preceded) done(whole bool) {
+func (p *preceded) Done(whole bool) {
 	p.visit.flight.end() // if it never came to an answer
-	p.reply.done(whole)
+	p.reply.Done(whole)
 }
 
 // refresh asks a replica for a new answer, while clients get the old one.
@@ -209,21 +209,21 @@ func (v *visit) replace(old *cache.Entry) {
 		return
 	}
 	v.ex.heard()
-	for a.head().Status < 200 && err == nil {
-		err = a.readHead(v.q.method)
+	for a.Head().Status < 200 && err == nil {
+		err = a.ReadHead(v.q.method)
 	}
-	if err != nil || a.head().Status >= http.StatusInternalServerError {
+	if err != nil || a.Head().Status >= http.StatusInternalServerError {
 		v.ex.judge(http.StatusBadGateway)
 		v.q.pace.off()
-		a.done(false)
+		a.Done(false)
 		return
 	}
-	v.ex.judge(a.head().Status)
+	v.ex.judge(a.Head().Status)
 	v.q.pace.answered()
 	a = v.take(a, old)
 	for done := false; !done && err == nil; {
-		_, done, err = a.part(true)
+		_, done, err = a.Part(true)
 		v.q.pace.moved.Store(int64(v.r.clock.Now()))
 	}
-	a.done(v.q.pace.off() && err == nil)
+	a.Done(v.q.pace.off() && err == nil)
 }

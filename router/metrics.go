@@ -4,7 +4,7 @@ import "sync/atomic"
 
 // counters count since the router was made.
 type counters struct {
-	requests, retries, ejections, noHost, noReplica, timeouts,
+	requests, retries, noHost, noReplica, timeouts,
 	unreachable, broken, slowClients, busy, misdirected, ambiguous, handshakes atomic.Uint64
 }
 
@@ -29,7 +29,7 @@ type Metrics struct {
 func (r *Router) Metrics() Metrics {
 	c := &r.counters
 	return Metrics{
-		Requests: c.requests.Load(), Retries: c.retries.Load(), Ejections: c.ejections.Load(),
+		Requests: c.requests.Load(), Retries: c.retries.Load(), Ejections: r.replicas.Ejections(),
 		NoHost: c.noHost.Load(), NoReplica: c.noReplica.Load(), Timeouts: c.timeouts.Load(),
 		Unreachable: c.unreachable.Load(), Broken: c.broken.Load(), SlowClients: c.slowClients.Load(),
 		Busy:        c.busy.Load(),

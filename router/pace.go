@@ -23,8 +23,8 @@ const (
 
 // interrupter is anything that an exchange waits for and the sweeper can end.
 type interrupter interface {
-	// interrupt makes reads and writes that are under way fail.
-	interrupt()
+	// Interrupt makes reads and writes that are under way fail.
+	Interrupt()
 }
 
 // pace notes how an exchange moves. The exchange stores, which costs next to nothing, and the
@@ -89,7 +89,7 @@ func (p *pace) on(x interrupter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.waiting = x; p.why() != notEnded {
-		x.interrupt()
+		x.Interrupt()
 	}
 }
 
@@ -110,7 +110,7 @@ func (p *pace) end(why cause) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.waiting != nil {
-		p.waiting.interrupt()
+		p.waiting.Interrupt()
 	}
 	return true
 }

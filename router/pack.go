@@ -7,6 +7,7 @@ import (
 
 	"github.com/klauspost/compress/gzip"
 
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -38,8 +39,8 @@ type packed struct {
 // pack returns a, or what compresses it. accepted is what the client accepts; nil for one that takes
 // a body only as long as it was announced.
 func (p *packers) pack(a reply, accepted, method []byte) reply {
-	h := a.head()
-	if !packable(h) || !hasBody(h.Status, method) {
+	h := a.Head()
+	if !packable(h) || !upstream.HasBody(h.Status, method) {
 		return a
 	}
 	if !wire.Names(h.Get("vary"), "accept-encoding") { // caches must not give the one form to everybody
@@ -142,13 +143,13 @@ func packedFields(all []wire.Field) []wire.Field {
 	return append(out, wire.Field{Name: []byte("Content-Encoding"), Value: []byte("gzip")})
 }
 
-func (p *packed) head() *wire.Head { return &p.answer }
+func (p *packed) Head() *wire.Head { return &p.answer }
 
-// part compresses what is here, and waits only if nothing is: nothing that an app has sent is held back.
-func (p *packed) part(wait bool) (data []byte, done bool, err error) {
+// Part compresses what is here, and waits only if nothing is: nothing that an app has sent is held back.
+func (p *packed) Part(wait bool) (data []byte, done bool, err error) {
 	p.out.Reset()
 	for written := false; ; {
-		data, done, err := p.reply.part(wait && !written)
+		data, done, err := p.reply.Part(wait && !written)
 		if err != nil {
 			return nil, false, err
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/upstream"
 )
 
 // farHost is another host with replicas, in fake time. Without power it says nothing
@@ -53,11 +54,11 @@ func newFarHost(id cluster.NodeID, h http.Handler) *farHost {
 // connect is a connection to the host whose other end is serve's.
 func (f *farHost) connect(ctx context.Context, serve func(net.Conn)) (net.Conn, error) {
 	if f.refuses.Load() {
-		return nil, &HostError{fmt.Errorf("connection refused")}
+		return nil, &upstream.HostError{fmt.Errorf("connection refused")}
 	}
 	if f.off.Load() {
 		<-ctx.Done()
-		return nil, &HostError{ctx.Err()}
+		return nil, &upstream.HostError{ctx.Err()}
 	}
 	near, wire := net.Pipe()
 	far, served := net.Pipe()
@@ -113,20 +114,16 @@ func amongHosts(t *testing.T, h http.Handler, test func(*testing.T, *bubble, []*
 				return hosts[id].connect(ctx, func(c net.Conn) { _, _ = io.Copy(c, c) })
 			}})
 		b.r.SetTable(tableOf(1, routeTo("a.localhost", ups...)))
-		following := make(chan error, 2)
-		go func() { following <- b.r.follow(ctx) }()
-		go func() { following <- b.r.listen(ctx) }()
-		go b.r.clock.Run(ctx, b.r.expireLinks)
+		following := make(chan error, 1)
+		go func() { following <- b.r.replicas.Run(ctx) }()
+		go b.r.clock.Run(ctx, b.r.replicas.ExpireIdle)
 		test(t, b, list)
 		for _, c := range b.clients {
 			_ = c.Close()
 		}
 		cancel()
 		<-following
-		<-following
-		for _, u := range b.r.upstreams {
-			u.closeIdle()
-		}
+		b.r.replicas.CloseIdle()
 		for _, f := range list {
 			f.off.Store(false)
 			_ = f.server.Close()
@@ -255,10 +252,8 @@ func TestIdleHostsAreNotWatched(t *testing.T) {
 		}
 		b.load(t, "GET", time.Second)()
 		time.Sleep(time.Minute)
-		for _, n := range b.r.remotes {
-			if n.watched.Load() {
-				t.Error("watched although nobody asks it for anything")
-			}
+		if _, probed := b.r.replicas.Hosts(); probed > 0 {
+			t.Errorf("%d hosts are probed although they get no requests", probed)
 		}
 		hosts[2].off.Store(true)
 		for _, o := range b.load(t, "GET", time.Second)() {
@@ -277,8 +272,8 @@ func TestHostOutOfTheTableIsForgotten(t *testing.T) {
 		b.r.SetTable(tableOf(2, routeTo("a.localhost", hosts[1].upstream(1))))
 		time.Sleep(10 * time.Second)
 		b.r.Status()
-		if len(b.r.remotes) != 1 {
-			t.Errorf("%d hosts are known", len(b.r.remotes))
+		if known, _ := b.r.replicas.Hosts(); known != 1 {
+			t.Errorf("%d hosts are known", known)
 		}
 		before := hosts[0].probes.Load()
 		time.Sleep(time.Minute)

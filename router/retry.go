@@ -1,7 +1,6 @@
 package router
 
 import (
-	"context"
 	"errors"
 	"io"
 	"net"
@@ -9,6 +8,7 @@ import (
 	"syscall"
 
 	"paas/router/socket"
+	"paas/router/upstream"
 )
 
 const (
@@ -18,21 +18,6 @@ const (
 	// nothing was sent, and each failure leaves that replica out for the others.
 	maxConnects = 3
 )
-
-// blame ejects a replica that refuses connections. Silence is judged elsewhere:
-// a request that was given up says nothing about it.
-func (r *Router) blame(up *upstream, err error) {
-	var dial *dialError
-	var timeout net.Error
-	if !errors.Is(err, context.Canceled) && !(errors.As(err, &timeout) && timeout.Timeout()) {
-		up.heard()
-	}
-	if !errors.As(err, &dial) || errors.Is(err, context.Canceled) {
-		return
-	}
-	r.blameHost(up, err)
-	r.refused(up, dial.err)
-}
 
 // takenError says that a replica took a request and ended the connection without an answer. The
 // request may be the reason, so no other replica gets it.
@@ -47,15 +32,15 @@ func (e *takenError) Unwrap() error { return e.err }
 // resets a connection that is closed with unread bytes, and says an orderly good-bye for a program that
 // ends after it has read all. A tunnel that breaks off says none either.
 func unread(err error) bool {
-	var host *HostError
+	var host *upstream.HostError
 	return errors.As(err, &host) || errors.Is(err, socket.ErrNotIdle) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // mayRepeat reports whether a failed request may go to another replica.
 func mayRepeat(q *request, err error, attempts int) bool {
 	var taken *takenError
-	var host *HostError
-	var dial *dialError
+	var host *upstream.HostError
+	var dial *upstream.DialError
 	var timeout net.Error
 	died := errors.As(err, &taken) && !errors.As(err, &host) // no request ends a host
 	switch {

@@ -20,6 +20,7 @@ import (
 	"paas/router/certs"
 	"paas/router/socket"
 	"paas/router/statedir"
+	"paas/router/upstream"
 	"paas/router/wire"
 	"paas/wait"
 )
@@ -68,7 +69,6 @@ type Router struct {
 	config        Config
 	limits        Limits
 	log           *slog.Logger
-	dial          func(ctx context.Context, u cluster.Upstream) (net.Conn, error)
 	plain, secure net.Listener
 	quic          *quicPort // nil without Config.HTTP3
 	publicPort    string
@@ -76,6 +76,7 @@ type Router struct {
 	certs         *certs.Manager
 	counters      counters
 	active        sync.WaitGroup // connections of clients
+	replicas      *upstream.Set
 	clock         *socket.Sweeper
 	lend          wire.Lender
 	packers       packers
@@ -85,14 +86,13 @@ type Router struct {
 	table   atomic.Pointer[table] // never nil
 	changed chan struct{}         // capacity 1; sent by whoever changes Status, never closed
 	unsaved chan struct{}         // capacity 1; sent by SetTable and SetACME, never closed
-	watches chan *remote          // sent by requests, never closed
+	watches chan *upstream.Remote // sent by requests, never closed
 
 	mu        sync.Mutex
-	upstreams map[upstreamKey]*upstream    // in the table, or left with holders
-	loads     map[cluster.AppName]*appLoad // in the table, or with something in flight
+	upstreams map[upstream.UpstreamKey]*upstream.Replica // in the table, or left with holders
+	loads     map[cluster.AppName]*appLoad               // in the table, or with something in flight
 	// displaced belong to apps whose name another app has now. They stay until Requests has taken their last lines.
 	displaced map[*appLoad]cluster.AppName
-	remotes   map[cluster.NodeID]*remote // those of upstreams
 }
 
 // New binds the listeners, so that the caller knows the ports, and loads the
@@ -133,22 +133,21 @@ func newRouter(c Config) *Router {
 		config:     c,
 		limits:     c.Limits.WithDefaults(),
 		log:        cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("component", "router"),
-		dial:       c.Dial,
 		publicPort: strconv.Itoa(c.HTTPSPort),
 		dir:        statedir.New(c.Dir),
 		changed:    make(chan struct{}, 1),
 		unsaved:    make(chan struct{}, 1),
-		upstreams:  map[upstreamKey]*upstream{},
 		loads:      map[cluster.AppName]*appLoad{},
 		displaced:  map[*appLoad]cluster.AppName{},
-		remotes:    map[cluster.NodeID]*remote{},
-		watches:    make(chan *remote, 64),
 		clock:      socket.NewSweeper(),
 		passwords:  identity.NewPasswords(),
 	}
-	if r.dial == nil {
-		r.dial = dialTCP
-	}
+	r.replicas = upstream.NewSet(upstream.Config{
+		Node: c.Node, Dial: c.Dial, Probe: c.Probe, Clock: r.clock, Buffers: &r.lend, Logger: r.log,
+		ConnectTimeout: r.limits.Connect, RemoteConnectTimeout: r.limits.Reach, FirstByteTimeout: r.limits.FirstByte,
+		SilenceTimeout: r.limits.Silence, IdleTimeout: r.limits.UpstreamIdle,
+		Changed: func() { wait.Notify(r.changed) },
+	})
 	r.table.Store(&table{source: &cluster.RouteTable{}, replaced: make(chan struct{})})
 	r.certs = certs.New(certs.Config{
 		Node: c.Node, Dir: r.dir, Remote: c.Certificates, ACME: c.ACME, Lookup: c.Lookup, Visit: c.Visit, Logger: r.log,
@@ -167,15 +166,10 @@ func (r *Router) Run(ctx context.Context) error {
 	g.Go(func() error { return r.certs.Run(ctx) })
 	g.Go(func() error { return r.keep(ctx) })
 	g.Go(func() error { return r.keepAnswers(ctx) })
-	g.Go(func() error { return r.listen(ctx) })
-	g.Go(func() error { return r.follow(ctx) })
+	g.Go(func() error { return r.replicas.Run(ctx) })
 	g.Go(func() error { return r.serve(ctx, r.plain, r.secure) })
 	err := g.Wait()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, u := range r.upstreams { // a last table may be on its way in
-		u.closeIdle()
-	}
+	r.replicas.CloseIdle()
 	return err
 }
 

@@ -30,7 +30,7 @@ func amongFrozen(t *testing.T, test func(*testing.T, *bubble)) {
 	inBubble(t, nil, func(t *testing.T, b *bubble) {
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()
-		go b.r.listen(ctx)
+		go b.r.replicas.Run(ctx)
 		test(t, b)
 	})
 }
@@ -60,10 +60,10 @@ func (b *bubble) freezing(t testing.TB, id cluster.AllocationID, h http.Handler)
 	server.DisableGeneralOptionsHandler = true // or net/http would answer pings by itself
 	server.Protocols.SetHTTP1(true)
 	server.Protocols.SetUnencryptedHTTP2(true)
-	back, others := newHandoff(nil), b.r.dial
+	back, others := newHandoff(nil), b.dial
 	go server.Serve(back)
 	t.Cleanup(func() { f.melt(); _ = server.Close() })
-	b.r.dial = func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
+	b.dial = func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 		if u.Allocation != id {
 			return others(ctx, u)
 		}

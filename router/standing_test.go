@@ -4,7 +4,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"paas/cluster"
@@ -66,9 +65,9 @@ func TestLostHostIsTwoLinesInTheLog(t *testing.T) {
 		}
 		wantLines(t, b.log.take(), "host ejected")
 		hosts[0].off.Store(false)
-		b.load(t, "GET", 2*settled)()
+		b.load(t, "GET", 2*recoveryDelay)()
 		wantLines(t, b.log.take(), `msg="host is back" component=router node=h1 out=`)
-		b.load(t, "GET", settled)()
+		b.load(t, "GET", recoveryDelay)()
 		time.Sleep(time.Hour)
 		wantLines(t, b.log.take())
 	})
@@ -89,39 +88,10 @@ func TestHostThatFaltersIsTwoLinesInTheLog(t *testing.T) {
 		if n := b.r.Metrics().Ejections; n < 10 {
 			t.Errorf("%d ejections: the host did not falter", n)
 		}
-		b.load(t, "GET", 2*settled)()
+		b.load(t, "GET", 2*recoveryDelay)()
 		wantLines(t, b.log.take(), "host ejected", "host is back")
 	})
 }
 
-func TestStandingIsToldOncePerBout(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var s standing
-		quiet := func() {
-			t.Helper()
-			if _, _, ok := s.recovered(time.Now()); ok {
-				t.Error("said to be back")
-			}
-		}
-		quiet()
-		if !s.failed(time.Now()) {
-			t.Error("the first failure is no news")
-		}
-		for range 1000 {
-			time.Sleep(settled - time.Millisecond)
-			quiet()
-			if s.failed(time.Now()) {
-				t.Fatal("told of twice")
-			}
-		}
-		quiet()
-		time.Sleep(settled)
-		if out, failures, ok := s.recovered(time.Now()); !ok || failures != 1001 || out != 1000*(settled-time.Millisecond) {
-			t.Errorf("back after %v and %d failures: %v", out, failures, ok)
-		}
-		quiet()
-		if !s.failed(time.Now()) {
-			t.Error("the next bout is no news")
-		}
-	})
-}
+// recoveryDelay is how long a host must be healthy until the router logs its return.
+const recoveryDelay = 5 * time.Second

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -22,12 +23,12 @@ func badge(a cluster.AllocationID) string {
 }
 
 // badges returns the replicas of a route by badge; nil if its app does not want sessions to be sticky.
-func (rt *route) badges() map[string]*upstream {
+func (rt *route) badges() map[string]*upstream.Replica {
 	if rt.Traffic == nil || !rt.Traffic.Sticky {
 		return nil
 	}
-	all := make(map[string]*upstream, len(rt.Upstreams))
-	for _, u := range slices.Concat(rt.pool.here, rt.pool.near, rt.pool.far) {
+	all := make(map[string]*upstream.Replica, len(rt.Upstreams))
+	for _, u := range rt.pool.All() {
 		all[badge(u.Allocation)] = u
 	}
 	return all
@@ -35,7 +36,7 @@ func (rt *route) badges() map[string]*upstream {
 
 // stay holds the replica that the client's cookie names; nil if there is none, or it cannot take the request now.
 // The client goes to another one then, and stays there.
-func (r *Router) stay(ex *exchange, skip []*upstream) *upstream {
+func (r *Router) stay(ex *exchange, skip []*upstream.Replica) *upstream.Replica {
 	if ex.badge == "" {
 		return nil
 	}
@@ -44,7 +45,7 @@ func (r *Router) stay(ex *exchange, skip []*upstream) *upstream {
 		return nil
 	}
 	u := rt.sticky[ex.badge]
-	if u == nil || slices.Contains(skip, u) || u.out(time.Now()) || u.full() || !u.hold() {
+	if u == nil || slices.Contains(skip, u) || u.Unavailable(time.Now()) || u.Full() || !u.Hold() {
 		return nil
 	}
 	return u

@@ -198,10 +198,10 @@ func (st *stream) exchange(bare bool) bool {
 	whole := st.answer(a, st.request.method)
 	sent := st.stop()
 	if !sent {
-		a.interrupt() // the upload may wait for the replica
+		a.Interrupt() // the upload may wait for the replica
 	}
 	st.uploading.Wait()
-	a.done(st.pace.off() && whole && sent)
+	a.Done(st.pace.off() && whole && sent)
 	return whole
 }
 

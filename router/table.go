@@ -1,15 +1,14 @@
 package router
 
 import (
-	"context"
 	"errors"
-	"net"
 	"slices"
 	"strings"
 	"time"
 
 	"paas/cluster"
 	"paas/router/access"
+	"paas/router/upstream"
 	"paas/wait"
 )
 
@@ -26,11 +25,11 @@ type table struct {
 // route is one host of a table.
 type route struct {
 	cluster.Route
-	pool pool
+	pool upstream.Pool
 	load *appLoad // shared by all hosts of the app
 	// rules are the app's, shared likewise; nil passes all requests on.
 	rules  *access.Rules
-	sticky map[string]*upstream // by badge
+	sticky map[string]*upstream.Replica // by badge
 	// editions are whose answers the cache may give.
 	editions editions
 	canary   *canary // nil without one
@@ -108,8 +107,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 		n.load.newest = next
 		n.canary = n.load.canaryLocked(rt.Canary, now)
 		for _, u := range rt.Upstreams {
-			up := r.upstreamLocked(u)
-			up.newest = next
+			up := r.replicas.Get(u)
 			n.add(up, r.config.Node, r.config.Zone)
 			next.allocations[u.Allocation] = true
 		}
@@ -123,50 +121,22 @@ func (r *Router) install(t *cluster.RouteTable) {
 		}
 	}
 	close(r.table.Swap(next).replaced)
-	for _, u := range r.upstreams {
-		if u.newest != next {
-			u.retire() // after the swap: whoever fails to hold it finds the new table
-		}
-	}
+	r.replicas.RetireUnlisted()
 	r.cache.store.Retain(next.serves())
-	r.forgetLocked()
+	r.replicas.Prune()
 	r.forgetLoadsLocked(next)
 	r.mu.Unlock()
 	r.certs.Refresh()
 	wait.Notify(r.changed)
 }
 
-// upstreamLocked returns the state kept for u, new if there is none.
-func (r *Router) upstreamLocked(u cluster.Upstream) *upstream {
-	key := keyOf(u)
-	up := r.upstreams[key]
-	if up == nil {
-		host := r.remoteLocked(u.Node)
-		up = &upstream{Upstream: u, host: host, pools: r.newPools(u, host), changed: func() { wait.Notify(r.changed) },
-			links: &links{clock: r.clock, lend: &r.lend, keep: r.limits.UpstreamIdle, dial: func(ctx context.Context) (net.Conn, error) { return r.connect(ctx, u, host) }}}
-		r.upstreams[key] = up
-	}
-	up.revive()
-	return up
-}
-
-// forgetLocked drops replicas that left the table and have no holder.
-func (r *Router) forgetLocked() {
-	for key, u := range r.upstreams {
-		if u.held.Load() == retiredBit {
-			delete(r.upstreams, key)
-		}
-	}
-	r.forgetRemotesLocked()
-}
-
 // any returns a replica that is not in skip, or an error that says why there is none.
-func (rt *route) any(skip []*upstream, now time.Time) (*upstream, error) {
+func (rt *route) any(skip []*upstream.Replica, now time.Time) (*upstream.Replica, error) {
 	u := rt.pick(skip, now)
 	switch {
 	case u != nil:
 		return u, nil
-	case rt.Wakes && (len(skip) == 0 || rt.pool.empty()): // what was skipped is gone, and the next one on its way
+	case rt.Wakes && (len(skip) == 0 || rt.pool.Empty()): // what was skipped is gone, and the next one on its way
 		return nil, errAsleep
 	case rt.Idle:
 		return nil, errIdleApp
@@ -176,12 +146,12 @@ func (rt *route) any(skip []*upstream, now time.Time) (*upstream, error) {
 
 // free is any while no more replicas start. While they do, full ones are left out: what they have would
 // wait there although the next replica could take it.
-func (rt *route) free(skip []*upstream, now time.Time) (*upstream, error) {
+func (rt *route) free(skip []*upstream.Replica, now time.Time) (*upstream.Replica, error) {
 	u, err := rt.any(skip, now)
-	if !rt.Grows || err != nil || now.Sub(rt.growing) >= growTime || u.out(now) || !u.full() {
+	if !rt.Grows || err != nil || now.Sub(rt.growing) >= growTime || u.Unavailable(now) || !u.Full() {
 		return u, err
 	}
-	u = rt.pool.best(func(u *upstream) bool { return !u.out(now) && !u.full() && !slices.Contains(skip, u) })
+	u = rt.pool.Best(func(u *upstream.Replica) bool { return !u.Unavailable(now) && !u.Full() && !slices.Contains(skip, u) })
 	if u == nil {
 		return nil, errFull
 	}
@@ -189,7 +159,7 @@ func (rt *route) free(skip []*upstream, now time.Time) (*upstream, error) {
 }
 
 // choose holds the replica for host that pick returns. The caller releases it.
-func (r *Router) choose(host string, skip []*upstream, pick func(*route, []*upstream, time.Time) (*upstream, error)) (*upstream, error) {
+func (r *Router) choose(host string, skip []*upstream.Replica, pick func(*route, []*upstream.Replica, time.Time) (*upstream.Replica, error)) (*upstream.Replica, error) {
 	for {
 		rt := r.table.Load().route(host)
 		if rt == nil {
@@ -199,7 +169,7 @@ func (r *Router) choose(host string, skip []*upstream, pick func(*route, []*upst
 		if err != nil {
 			return nil, err
 		}
-		if u.hold() {
+		if u.Hold() {
 			return u, nil
 		}
 		// u left the table after we read it, so a newer one is there already.
@@ -219,14 +189,14 @@ func (r *Router) Status() cluster.RouterStatus {
 	t := r.table.Load()
 	s := cluster.RouterStatus{Node: r.config.Node, Index: t.source.Index}
 	now := time.Now()
-	for _, u := range r.upstreams {
-		if since, mute := u.silent(now); mute && u.held.Load()&retiredBit == 0 {
+	for u := range r.replicas.All() {
+		if since, mute := u.Silent(now); mute {
 			if s.Silent == nil {
 				s.Silent = map[cluster.AllocationID]time.Time{}
 			}
 			s.Silent[u.Allocation] = since
 		}
-		n := u.load()
+		n := u.InFlight()
 		if n == 0 || t.allocations[u.Allocation] {
 			continue
 		}
@@ -235,7 +205,7 @@ func (r *Router) Status() cluster.RouterStatus {
 		}
 		s.InFlight[u.Allocation] += int(n)
 	}
-	r.forgetLocked()
+	r.replicas.Prune()
 	s.Waiting = r.waitingLocked()
 	return s
 }

@@ -59,7 +59,7 @@ func BenchmarkFind(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				u.release()
+				u.Release()
 			}
 		})
 	}

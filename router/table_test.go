@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -70,10 +71,8 @@ func TestDrainedReplicaNeverSeesAnotherRequest(t *testing.T) {
 			t.Errorf("replica %d served nothing", i)
 		}
 	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.upstreams) > replicas {
-		t.Errorf("%d upstreams are kept for %d replicas", len(r.upstreams), replicas)
+	if n := len(slices.Collect(r.replicas.All())); n > replicas {
+		t.Errorf("%d upstreams are kept for %d replicas", n, replicas)
 	}
 }
 
@@ -124,32 +123,6 @@ func hammer(ctx context.Context, t *testing.T, c *http.Client) {
 			t.Errorf("%s: %v", method, err)
 		}
 		cancel()
-	}
-}
-
-func TestHoldAndRetireNeverOverlap(t *testing.T) {
-	for range 2000 {
-		u := &upstream{pools: pools{&http.Transport{}, &http.Transport{}}, links: &links{}, changed: func() {}}
-		var after atomic.Bool
-		var wg sync.WaitGroup
-		for range 4 {
-			wg.Go(func() {
-				if u.hold() {
-					if after.Load() {
-						t.Error("held after it was seen empty")
-					}
-					u.release()
-				}
-			})
-		}
-		u.retire()
-		if u.load() == 0 {
-			after.Store(true)
-		}
-		wg.Wait()
-		if u.held.Load() != retiredBit {
-			t.Fatalf("held = %x", u.held.Load())
-		}
 	}
 }
 

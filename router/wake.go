@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/router/upstream"
 	"paas/wait"
 )
 
 // chooseNow returns a replica for an exchange, or an error for which waits is true. Requests wait in their app's line
 // while it is asleep or starting, and while more replicas start and those that serve are full. After others were tried,
 // those in skip, they wait only if no replica is left and the next one is on its way.
-func (r *Router) chooseNow(ex *exchange, skip []*upstream) (*upstream, error) {
+func (r *Router) chooseNow(ex *exchange, skip []*upstream.Replica) (*upstream.Replica, error) {
 	if u := r.stay(ex, skip); u != nil {
 		return u, nil
 	}
@@ -29,7 +30,7 @@ func (r *Router) chooseNow(ex *exchange, skip []*upstream) (*upstream, error) {
 func waits(err error) bool { return err == errAsleep || err == errFull }
 
 // queue chooses a replica for an exchange that has to wait. After Limits.Slot any replica will do.
-func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream, error) {
+func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream.Replica, error) {
 	l := &ex.load.line
 	p := l.join()
 	defer func() {

@@ -12,6 +12,7 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
+	"paas/router/upstream"
 	"paas/scripts/await"
 )
 
@@ -85,12 +86,12 @@ func TestRequestsOutliveTheReplicaThatTheyTried(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer tried.release()
-	if _, err := r.choose("a.localhost", []*upstream{tried}, (*route).any); !errors.Is(err, errNoReplica) {
+	defer tried.Release()
+	if _, err := r.choose("a.localhost", []*upstream.Replica{tried}, (*route).any); !errors.Is(err, errNoReplica) {
 		t.Errorf("while it is listed: %v", err)
 	}
 	r.SetTable(tableOf(2, asleep()))
-	if _, err := r.choose("a.localhost", []*upstream{tried}, (*route).any); !errors.Is(err, errAsleep) {
+	if _, err := r.choose("a.localhost", []*upstream.Replica{tried}, (*route).any); !errors.Is(err, errAsleep) {
 		t.Errorf("once it is gone: %v", err)
 	}
 }

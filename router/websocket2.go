@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 
+	"paas/router/upstream"
 	"paas/router/wire"
 )
 
@@ -23,7 +24,7 @@ func (st *stream) upgrade(protocol string) {
 }
 
 // tunnel joins the stream and a replica that has agreed, until either ends.
-func (st *stream) tunnel(c *link) bool {
+func (st *stream) tunnel(c *upstream.Conn) bool {
 	s := st.conn
 	st.ex.status = http.StatusSwitchingProtocols
 	s.mu.Lock()
@@ -34,8 +35,8 @@ func (st *stream) tunnel(c *link) bool {
 	s.mu.Unlock()
 	st.pace.stop() // it may be silent
 	block := wire.AppendStatus(nil, http.StatusOK)
-	for _, f := range c.answer.Fields {
-		if c.answer.Passes(f) && !bytes.EqualFold(f.Name, []byte("Sec-WebSocket-Accept")) { // the answer to a key that the client did not send
+	for _, f := range c.Head().Fields {
+		if c.Head().Passes(f) && !bytes.EqualFold(f.Name, []byte("Sec-WebSocket-Accept")) { // the answer to a key that the client did not send
 			block = wire.AppendPair(block, f.Name, f.Value)
 		}
 	}
@@ -45,14 +46,13 @@ func (st *stream) tunnel(c *link) bool {
 	uploaded := make(chan struct{})
 	go func() {
 		defer close(uploaded)
-		st.upload(&joinedBody{c.conn})
+		st.upload(&joinedBody{c.NetConn()})
 	}()
-	left := c.buf[c.r:c.w]
-	c.r = c.w
+	left := c.TakeBuffered()
 	send := func(p []byte) error { return st.send(nil, p, false) }
-	whole := (len(left) == 0 || send(left) == nil) && s.r.pump(send, c.conn) == nil && st.send(nil, nil, true) == nil
+	whole := (len(left) == 0 || send(left) == nil) && s.r.pump(send, c.NetConn()) == nil && st.send(nil, nil, true) == nil
 	st.stop()
-	c.interrupt()
+	c.Interrupt()
 	<-uploaded
 	return whole
 }

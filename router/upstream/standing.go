@@ -1,4 +1,4 @@
-package router
+package upstream
 
 import (
 	"errors"
@@ -54,10 +54,10 @@ func (s *standing) recovered(now time.Time) (out time.Duration, failures int, ok
 
 // refused notes that a request could not connect to u. What its host is to blame
 // for is told of the host alone: it may have hundreds of replicas.
-func (r *Router) refused(u *upstream, err error) {
+func (s *Set) refused(u *Replica, err error) {
 	now := time.Now()
 	if u.strike(now) {
-		r.counters.ejections.Add(1)
+		s.ejections.Add(1)
 	}
 	var host *HostError
 	if u.host != nil && errors.As(err, &host) && u.host.out.Load() {
@@ -65,28 +65,28 @@ func (r *Router) refused(u *upstream, err error) {
 		return
 	}
 	if u.standing.failed(now) {
-		r.log.Warn("replica ejected", "alloc", u.Allocation, "node", u.Node, "err", err)
+		s.log.Warn("replica ejected", "alloc", u.Allocation, "node", u.Node, "err", err)
 	}
 }
 
 // tellReturns logs what is well again.
-func (r *Router) tellReturns(now time.Time) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, u := range r.upstreams {
+func (s *Set) tellReturns(now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, u := range s.upstreams {
 		if u.mute.Load() || u.until.Load() != 0 || u.held.Load()&retiredBit != 0 {
 			continue
 		}
 		if out, failures, ok := u.standing.recovered(now); ok {
-			r.log.Info("replica is back", "alloc", u.Allocation, "node", u.Node, "out", out, "failures", failures)
+			s.log.Info("replica is back", "alloc", u.Allocation, "node", u.Node, "out", out, "failures", failures)
 		}
 	}
-	for _, n := range r.remotes {
+	for _, n := range s.remotes {
 		if n.out.Load() {
 			continue
 		}
 		if out, failures, ok := n.standing.recovered(now); ok {
-			r.log.Info("host is back", "node", string(n.node), "out", out, "failures", failures)
+			s.log.Info("host is back", "node", string(n.node), "out", out, "failures", failures)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package router
+package upstream
 
 import (
 	"math/rand/v2"
@@ -18,17 +18,21 @@ const (
 	spillZone = 8
 )
 
-// pool is the replicas of one app as this router sees them.
-type pool struct {
-	here []*upstream // own host
-	near []*upstream // own zone
-	far  []*upstream
+// Pool is the replicas of one app as this router sees them.
+type Pool struct {
+	here []*Replica // own host
+	near []*Replica // own zone
+	far  []*Replica
 }
 
-func (p *pool) empty() bool { return len(p.here)+len(p.near)+len(p.far) == 0 }
+// All returns the replicas of p, nearest first.
+func (p *Pool) All() []*Replica { return slices.Concat(p.here, p.near, p.far) }
 
-// add puts a replica where it is for a router on a node of a zone.
-func (p *pool) add(u *upstream, node cluster.NodeID, zone string) {
+// Empty reports whether p has no replica.
+func (p *Pool) Empty() bool { return len(p.here)+len(p.near)+len(p.far) == 0 }
+
+// Add puts a replica where it is for a router on a node of a zone.
+func (p *Pool) Add(u *Replica, node cluster.NodeID, zone string) {
 	to := &p.far
 	switch {
 	case u.Node == node:
@@ -39,17 +43,17 @@ func (p *pool) add(u *upstream, node cluster.NodeID, zone string) {
 	*to = append(*to, u)
 }
 
-// pick chooses a replica that is not in skip, or returns nil if there is none.
+// Pick chooses a replica that is not in skip, or returns nil if there is none.
 // Ejected ones are taken only when there is nothing else.
-func (p *pool) pick(skip []*upstream, now time.Time) *upstream {
-	if u := p.best(func(u *upstream) bool { return !u.out(now) && !slices.Contains(skip, u) }); u != nil {
+func (p *Pool) Pick(skip []*Replica, now time.Time) *Replica {
+	if u := p.Best(func(u *Replica) bool { return !u.Unavailable(now) && !slices.Contains(skip, u) }); u != nil {
 		return u
 	}
-	return p.best(func(u *upstream) bool { return !slices.Contains(skip, u) })
+	return p.Best(func(u *Replica) bool { return !slices.Contains(skip, u) })
 }
 
-// best chooses one of the usable ones, the nearest first.
-func (p *pool) best(usable func(*upstream) bool) *upstream {
+// Best chooses one of the usable ones, the nearest first.
+func (p *Pool) Best(usable func(*Replica) bool) *Replica {
 	u := twoChoices(p.here, usable)
 	u = spill(u, p.near, spillHere, usable)
 	return spill(u, p.far, spillZone, usable)
@@ -57,12 +61,12 @@ func (p *pool) best(usable func(*upstream) bool) *upstream {
 
 // spill returns u, or one of others if u has from in flight and that one less than
 // half as many.
-func spill(u *upstream, others []*upstream, from int64, usable func(*upstream) bool) *upstream {
-	if u != nil && u.load() < from {
+func spill(u *Replica, others []*Replica, from int64, usable func(*Replica) bool) *Replica {
+	if u != nil && u.InFlight() < from {
 		return u
 	}
 	other := twoChoices(others, usable)
-	if u == nil || other != nil && u.load() > 2*other.load() {
+	if u == nil || other != nil && u.InFlight() > 2*other.InFlight() {
 		return other
 	}
 	return u
@@ -70,19 +74,19 @@ func spill(u *upstream, others []*upstream, from int64, usable func(*upstream) b
 
 // twoChoices draws two of the usable ones and returns the less loaded: close to
 // the best of all of them, without every router running to the same one.
-func twoChoices(ups []*upstream, usable func(*upstream) bool) *upstream {
+func twoChoices(ups []*Replica, usable func(*Replica) bool) *Replica {
 	a := draw(ups, usable, nil)
 	if a == nil || len(ups) == 1 {
 		return a
 	}
-	if b := draw(ups, usable, a); b != nil && b.load() < a.load() {
+	if b := draw(ups, usable, a); b != nil && b.InFlight() < a.InFlight() {
 		return b
 	}
 	return a
 }
 
 // draw returns the first usable upstream other than not from a random place on.
-func draw(ups []*upstream, usable func(*upstream) bool, not *upstream) *upstream {
+func draw(ups []*Replica, usable func(*Replica) bool, not *Replica) *Replica {
 	if len(ups) == 0 {
 		return nil
 	}

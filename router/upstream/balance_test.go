@@ -1,4 +1,4 @@
-package router
+package upstream
 
 import (
 	"fmt"
@@ -11,19 +11,19 @@ import (
 	"paas/cluster"
 )
 
-func upstreams(n int, zone string) (ups []*upstream) {
+func upstreams(n int, zone string) (ups []*Replica) {
 	for i := range n {
-		ups = append(ups, &upstream{Upstream: cluster.Upstream{Allocation: cluster.AllocationID(fmt.Sprint(zone, i)), Zone: zone}, pools: pools{&http.Transport{}, &http.Transport{}}})
+		ups = append(ups, &Replica{Upstream: cluster.Upstream{Allocation: cluster.AllocationID(fmt.Sprint(zone, i)), Zone: zone}, pools: pools{&http.Transport{}, &http.Transport{}}})
 	}
 	return ups
 }
 
 func TestPickProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		p := pool{near: upstreams(rapid.IntRange(0, 5).Draw(t, "near"), "a"), far: upstreams(rapid.IntRange(0, 5).Draw(t, "far"), "b")}
-		all := append(append([]*upstream{}, p.near...), p.far...)
+		p := Pool{near: upstreams(rapid.IntRange(0, 5).Draw(t, "near"), "a"), far: upstreams(rapid.IntRange(0, 5).Draw(t, "far"), "b")}
+		all := append(append([]*Replica{}, p.near...), p.far...)
 		now := time.Now()
-		var skip []*upstream
+		var skip []*Replica
 		usable := 0
 		for i, u := range all {
 			u.held.Store(int64(rapid.IntRange(0, 40).Draw(t, fmt.Sprint("load", i))))
@@ -36,7 +36,7 @@ func TestPickProperties(t *testing.T) {
 				usable++
 			}
 		}
-		got := p.pick(skip, now)
+		got := p.Pick(skip, now)
 		if got == nil {
 			if len(skip) < len(all) {
 				t.Fatal("nothing picked though a replica was left: all of them may be ejected, never all left out")
@@ -55,7 +55,7 @@ func TestPickProperties(t *testing.T) {
 }
 
 func TestOwnZoneFirstThenSpillOver(t *testing.T) {
-	p := pool{near: upstreams(2, "a"), far: upstreams(2, "b")}
+	p := Pool{near: upstreams(2, "a"), far: upstreams(2, "b")}
 	now := time.Now()
 	load := func(near, far int64) {
 		for i := range 2 {
@@ -68,25 +68,25 @@ func TestOwnZoneFirstThenSpillOver(t *testing.T) {
 		zone      string
 	}{{0, 0, "a"}, {7, 0, "a"}, {8, 0, "b"}, {8, 4, "a"}, {100, 49, "b"}, {100, 50, "a"}} {
 		load(tt.near, tt.far)
-		if got := p.pick(nil, now).Zone; got != tt.zone {
+		if got := p.Pick(nil, now).Zone; got != tt.zone {
 			t.Errorf("near %d, far %d: zone %s, want %s", tt.near, tt.far, got, tt.zone)
 		}
 	}
 	load(0, 0)
 	p.near[0].strike(now)
 	p.near[1].strike(now)
-	if got := p.pick(nil, now).Zone; got != "b" {
+	if got := p.Pick(nil, now).Zone; got != "b" {
 		t.Errorf("own zone ejected: zone %s, want b", got)
 	}
 }
 
 func TestTwoChoicesKeepLoadsTogether(t *testing.T) {
-	p := pool{near: upstreams(10, "a")}
+	p := Pool{near: upstreams(10, "a")}
 	for range 10000 {
-		p.pick(nil, time.Now()).hold()
+		p.Pick(nil, time.Now()).Hold()
 	}
 	for _, u := range p.near {
-		if n := u.load(); n < 980 || n > 1020 {
+		if n := u.InFlight(); n < 980 || n > 1020 {
 			t.Errorf("%s has %d of 10000 requests, want about 1000", u.Allocation, n)
 		}
 	}

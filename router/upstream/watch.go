@@ -1,4 +1,4 @@
-package router
+package upstream
 
 import (
 	"context"
@@ -34,15 +34,15 @@ const (
 )
 
 // follow watches hosts, from their first request on, until ctx ends.
-func (r *Router) follow(ctx context.Context) error {
+func (s *Set) follow(ctx context.Context) error {
 	var hosts sync.WaitGroup
 	defer hosts.Wait()
 	for {
 		select {
-		case n := <-r.watches:
+		case n := <-s.watches:
 			hosts.Go(func() {
 				defer n.watched.Store(false)
-				r.watchHost(ctx, n)
+				s.watchHost(ctx, n)
 			})
 		case <-ctx.Done():
 			return nil
@@ -51,23 +51,23 @@ func (r *Router) follow(ctx context.Context) error {
 }
 
 // startWatch asks follow to watch a host. If it is not there, the next request asks again.
-func (r *Router) startWatch(n *remote) {
+func (s *Set) startWatch(n *Remote) {
 	select {
-	case r.watches <- n:
+	case s.watches <- n:
 	default:
 		n.watched.Store(false)
 	}
 }
 
 // watchHost keeps asking a host for signs of life while it is of interest.
-func (r *Router) watchHost(ctx context.Context, n *remote) {
+func (s *Set) watchHost(ctx context.Context, n *Remote) {
 	for ctx.Err() == nil && n.wanted(time.Now()) {
-		err := r.converse(ctx, n)
+		err := s.converse(ctx, n)
 		if err == nil || ctx.Err() != nil {
 			return
 		}
-		r.doubt(n, err)
-		if !r.deaf(n) {
+		s.doubt(n, err)
+		if !s.deaf(n) {
 			n.cut()
 		}
 		_ = wait.Sleep(ctx, watchRetry)
@@ -76,18 +76,18 @@ func (r *Router) watchHost(ctx context.Context, n *remote) {
 
 // converse asks on one connection, until an answer does not come in time or nobody is
 // interested any more.
-func (r *Router) converse(ctx context.Context, n *remote) error {
-	dialing, cancel := context.WithTimeout(ctx, r.limits.Reach)
+func (s *Set) converse(ctx context.Context, n *Remote) error {
+	dialing, cancel := context.WithTimeout(ctx, s.config.RemoteConnectTimeout)
 	defer cancel()
 	var armed atomic.Int64
 	armed.Store(time.Now().UnixNano())
 	doubts := time.AfterFunc(doubtAfter, func() {
 		if time.Now().UnixNano()-armed.Load() < int64(doubtAfter+watchSlack) {
-			r.doubt(n, errHostDoubt)
+			s.doubt(n, errHostDoubt)
 		}
 	})
 	defer doubts.Stop()
-	conn, err := r.config.Probe(dialing, n.node)
+	conn, err := s.config.Probe(dialing, n.node)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (r *Router) converse(ctx context.Context, n *remote) error {
 			return err
 		}
 		doubts.Stop()
-		r.trust(n)
+		s.trust(n)
 		_ = wait.Sleep(ctx, watchEvery)
 	}
 	return nil
@@ -127,11 +127,11 @@ func askForLife(conn net.Conn) error {
 // deaf reports whether all other hosts are out as well. Then it is this one that
 // hears nobody, and cutting what it has would only make it worse: requests go where
 // they went, as if nobody were out.
-func (r *Router) deaf(n *remote) bool {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+func (s *Set) deaf(n *Remote) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	others := 0
-	for _, o := range r.remotes {
+	for _, o := range s.remotes {
 		if o == n || !o.watched.Load() {
 			continue
 		}
@@ -144,35 +144,35 @@ func (r *Router) deaf(n *remote) bool {
 }
 
 // doubt leaves a host's replicas out until it answers.
-func (r *Router) doubt(n *remote, err error) {
+func (s *Set) doubt(n *Remote, err error) {
 	if n.standing.failed(time.Now()) {
-		r.log.Warn("host ejected: it does not answer", "node", string(n.node), "err", err)
+		s.log.Warn("host ejected: it does not answer", "node", string(n.node), "err", err)
 	}
 	if n.out.Swap(true) {
 		return
 	}
-	r.counters.ejections.Add(1)
+	s.ejections.Add(1)
 	n.giveUp()
-	for _, u := range r.upstreamsOn(n) {
+	for _, u := range s.upstreamsOn(n) {
 		u.closeIdle() // each would cost a request
 	}
 }
 
 // trust lets a host that answers take requests again.
-func (r *Router) trust(n *remote) {
+func (s *Set) trust(n *Remote) {
 	n.lost.Store(false)
 	if !n.out.Swap(false) {
 		return
 	}
-	for _, u := range r.upstreamsOn(n) {
+	for _, u := range s.upstreamsOn(n) {
 		u.forgive()
 	}
 }
 
-func (r *Router) upstreamsOn(n *remote) (out []*upstream) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, u := range r.upstreams {
+func (s *Set) upstreamsOn(n *Remote) (out []*Replica) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, u := range s.upstreams {
 		if u.host == n {
 			out = append(out, u)
 		}
@@ -182,29 +182,29 @@ func (r *Router) upstreamsOn(n *remote) (out []*upstream) {
 
 // remoteLocked returns the state kept for the host of a replica, new if there is none;
 // nil for this host, and if other hosts are not watched.
-func (r *Router) remoteLocked(id cluster.NodeID) *remote {
-	if id == r.config.Node || r.config.Probe == nil {
+func (s *Set) remoteLocked(id cluster.NodeID) *Remote {
+	if id == s.config.Node || s.config.Probe == nil {
 		return nil
 	}
-	n := r.remotes[id]
+	n := s.remotes[id]
 	if n == nil {
-		n = &remote{node: id, start: r.startWatch, conns: map[*remoteConn]struct{}{}, dials: map[*remoteConn]context.CancelFunc{}}
+		n = &Remote{node: id, start: s.startWatch, conns: map[*remoteConn]struct{}{}, dials: map[*remoteConn]context.CancelFunc{}}
 		n.listed.Store(true)
-		r.remotes[id] = n
+		s.remotes[id] = n
 	}
 	return n
 }
 
 // forgetRemotesLocked drops hosts without a replica.
-func (r *Router) forgetRemotesLocked() {
-	used := make(map[*remote]bool, len(r.remotes))
-	for _, u := range r.upstreams {
+func (s *Set) forgetRemotesLocked() {
+	used := make(map[*Remote]bool, len(s.remotes))
+	for _, u := range s.upstreams {
 		used[u.host] = true
 	}
-	for id, n := range r.remotes {
+	for id, n := range s.remotes {
 		if !used[n] {
 			n.listed.Store(false)
-			delete(r.remotes, id)
+			delete(s.remotes, id)
 		}
 	}
 }
@@ -212,11 +212,11 @@ func (r *Router) forgetRemotesLocked() {
 // blameHost doubts the host of a replica that could not be reached, if the error is
 // its host's. A connection that took too long proves nothing: one packet in a
 // hundred gets lost. The watch finds out.
-func (r *Router) blameHost(up *upstream, err error) {
+func (s *Set) blameHost(up *Replica, err error) {
 	var host *HostError
 	var timeout net.Error
 	slow := errors.As(err, &timeout) && timeout.Timeout() || errors.Is(err, context.DeadlineExceeded)
 	if up.host != nil && errors.As(err, &host) && !slow && !errors.Is(err, context.Canceled) {
-		r.doubt(up.host, err)
+		s.doubt(up.host, err)
 	}
 }

@@ -1,4 +1,4 @@
-package router
+package upstream
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 // silence is what a router knows of a replica that takes requests and answers
 // nothing: a stopped process whose kernel still accepts connections, a deadlock,
 // workers that are all stuck. An endpoint that is slow is none of that, and only
-// the replica knows which it is; so after Limits.Silence without any answer it is
+// the replica knows which it is; so after Config.SilenceTimeout without any answer it is
 // asked, and left out only if that stays unanswered, too. The zero silence is
 // nothing.
 type silence struct {
@@ -58,19 +58,19 @@ func (s *silence) suspicious(now time.Time, after time.Duration) bool {
 
 // listen pings replicas that have fallen silent until ctx ends, and tells what is well
 // again.
-func (r *Router) listen(ctx context.Context) error {
-	tick := time.NewTicker(r.limits.Silence / 2)
+func (s *Set) listen(ctx context.Context) error {
+	tick := time.NewTicker(s.config.SilenceTimeout / 2)
 	defer tick.Stop()
 	var pings sync.WaitGroup
 	defer pings.Wait()
 	for {
 		select {
 		case now := <-tick.C:
-			r.tellReturns(now)
-			for _, u := range r.suspects(now) {
+			s.tellReturns(now)
+			for _, u := range s.suspects(now) {
 				pings.Go(func() {
 					defer u.pinging.Store(false)
-					r.ping(ctx, u)
+					s.ping(ctx, u)
 				})
 			}
 		case <-ctx.Done():
@@ -79,24 +79,15 @@ func (r *Router) listen(ctx context.Context) error {
 	}
 }
 
-// expireLinks closes connections to replicas that have been idle for too long.
-func (r *Router) expireLinks() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, u := range r.upstreams {
-		u.links.expire(r.clock.Now() - r.limits.UpstreamIdle)
-	}
-}
-
 // suspects returns the replicas that have to be pinged, each for one ping.
-func (r *Router) suspects(now time.Time) (out []*upstream) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, u := range r.upstreams {
+func (s *Set) suspects(now time.Time) (out []*Replica) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, u := range s.upstreams {
 		if u.host != nil && u.host.out.Load() {
 			continue // nothing there answers
 		}
-		if u.held.Load()&retiredBit == 0 && u.suspicious(now, r.limits.Silence) && u.pinging.CompareAndSwap(false, true) {
+		if u.held.Load()&retiredBit == 0 && u.suspicious(now, s.config.SilenceTimeout) && u.pinging.CompareAndSwap(false, true) {
 			out = append(out, u)
 		}
 	}
@@ -105,10 +96,10 @@ func (r *Router) suspects(now time.Time) (out []*upstream) {
 
 // ping asks u for nothing: "OPTIONS *" is what RFC 9110, 9.3.7, has for that, and
 // servers answer it, well or badly, without the app's doing. Any answer will do.
-func (r *Router) ping(ctx context.Context, u *upstream) {
-	once, cancel := context.WithTimeout(ctx, r.limits.Silence)
+func (s *Set) ping(ctx context.Context, u *Replica) {
+	once, cancel := context.WithTimeout(ctx, s.config.SilenceTimeout)
 	defer cancel()
-	err := r.pingOnce(once, u)
+	err := s.pingOnce(once, u)
 	switch {
 	case ctx.Err() != nil:
 	case err == nil || once.Err() == nil: // refused or broken is an answer: it counts elsewhere
@@ -116,16 +107,16 @@ func (r *Router) ping(ctx context.Context, u *upstream) {
 	case u.host != nil && u.host.out.Load(): // the host was lost during the ping, which says nothing about the replica
 	case !u.mute.Swap(true):
 		u.changed()
-		r.counters.ejections.Add(1)
+		s.ejections.Add(1)
 		if u.standing.failed(time.Now()) {
-			r.log.Warn("replica ejected: it takes requests and answers none", "alloc", u.Allocation, "node", u.Node, "waiting", u.load())
+			s.log.Warn("replica ejected: it takes requests and answers none", "alloc", u.Allocation, "node", u.Node, "waiting", u.InFlight())
 		}
 	default:
 		u.standing.failed(time.Now())
 	}
 }
 
-func (r *Router) pingOnce(ctx context.Context, u *upstream) error {
+func (s *Set) pingOnce(ctx context.Context, u *Replica) error {
 	if u.Protocol == cluster.ProtocolH2C {
 		req := &http.Request{Method: http.MethodOptions, URL: &url.URL{Scheme: "http", Host: "replica", Opaque: "*"}, Host: u.Address,
 			Header: http.Header{"User-Agent": {"paas-router/1"}}}
@@ -135,7 +126,7 @@ func (r *Router) pingOnce(ctx context.Context, u *upstream) error {
 		}
 		return err
 	}
-	conn, err := r.connect(ctx, u.Upstream, u.host)
+	conn, err := s.connect(ctx, u.Upstream, u.host)
 	if err != nil {
 		return err
 	}

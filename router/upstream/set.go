@@ -1,0 +1,173 @@
+package upstream
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"log/slog"
+	"maps"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"paas/cluster"
+	"paas/router/socket"
+	"paas/router/wire"
+)
+
+// Config configures a Set. All timeouts must be positive.
+type Config struct {
+	Node cluster.NodeID // of this router
+	// Dial connects to a replica; nil dials its address over TCP. It returns a *HostError if the host is unreachable.
+	Dial func(ctx context.Context, u cluster.Upstream) (net.Conn, error)
+	// Probe opens a connection on which another host echoes each byte. If it is nil, hosts are not probed.
+	Probe func(ctx context.Context, node cluster.NodeID) (net.Conn, error)
+
+	ConnectTimeout       time.Duration // for a dial on this host
+	RemoteConnectTimeout time.Duration // for a dial to a probed host
+	FirstByteTimeout     time.Duration // for the head of an HTTP/2 response
+	SilenceTimeout       time.Duration // until a silent replica is pinged, and again until it is ejected
+	IdleTimeout          time.Duration // for unused connections
+
+	Clock   *socket.Sweeper
+	Buffers *wire.Lender
+	// Changed is called when a replica falls silent or recovers, or a retired one finishes a request. It must not block.
+	Changed func()
+	Logger  *slog.Logger
+}
+
+// Set holds the replicas that a router uses, and tracks their health and that of their hosts. It is safe for
+// concurrent use, except that a round of Get calls and its RetireUnlisted must not overlap another round or Prune.
+type Set struct {
+	config    Config
+	log       *slog.Logger
+	ejections atomic.Uint64
+	watches   chan *Remote // hosts to start probing; never closed
+
+	mu        sync.Mutex
+	round     uint64                     // number of RetireUnlisted calls so far
+	upstreams map[UpstreamKey]*Replica   // in the route table, or retired with requests in flight
+	remotes   map[cluster.NodeID]*Remote // the hosts of upstreams
+}
+
+// NewSet returns an empty Set.
+func NewSet(c Config) *Set {
+	if c.Dial == nil {
+		c.Dial = DialTCP
+	}
+	return &Set{
+		config: c, log: c.Logger, watches: make(chan *Remote, 64),
+		upstreams: map[UpstreamKey]*Replica{}, remotes: map[cluster.NodeID]*Remote{},
+	}
+}
+
+// Run pings silent replicas and probes other hosts until ctx ends.
+func (s *Set) Run(ctx context.Context) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.Go(func() error { return s.listen(ctx) })
+	g.Go(func() error { return s.follow(ctx) })
+	return g.Wait()
+}
+
+// Get returns the Replica for u, creating it if necessary, and lists it for the next route table.
+func (s *Set) Get(u cluster.Upstream) *Replica {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := keyOf(u)
+	up := s.upstreams[key]
+	if up == nil {
+		host := s.remoteLocked(u.Node)
+		up = &Replica{Upstream: u, host: host, pools: s.newPools(u, host), changed: s.config.Changed}
+		up.conns = &connPool{
+			clock: s.config.Clock, buffers: s.config.Buffers, idleTimeout: s.config.IdleTimeout,
+			dial: func(ctx context.Context) (net.Conn, error) { return s.connect(ctx, u, host) },
+		}
+		s.upstreams[key] = up
+	}
+	up.round = s.round
+	up.revive()
+	return up
+}
+
+// RetireUnlisted retires the replicas that Get has not returned since the previous call. The caller must publish its
+// new route table first, so that a request whose Hold fails finds that table.
+func (s *Set) RetireUnlisted() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, u := range s.upstreams {
+		if u.round != s.round {
+			u.retire()
+		}
+	}
+	s.round++
+}
+
+// Prune drops retired replicas without requests, and hosts without replicas.
+func (s *Set) Prune() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for key, u := range s.upstreams {
+		if u.held.Load() == retiredBit {
+			delete(s.upstreams, key)
+		}
+	}
+	s.forgetRemotesLocked()
+}
+
+// All yields every replica, including retired ones. The loop body must not call methods of s.
+func (s *Set) All() iter.Seq[*Replica] {
+	return func(yield func(*Replica) bool) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		maps.Values(s.upstreams)(yield)
+	}
+}
+
+// Hosts returns the number of other hosts with replicas, and how many of them are being probed.
+func (s *Set) Hosts() (known, probed int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, n := range s.remotes {
+		if n.watched.Load() {
+			probed++
+		}
+	}
+	return len(s.remotes), probed
+}
+
+// Ejections returns how often a replica or a host has been ejected.
+func (s *Set) Ejections() uint64 { return s.ejections.Load() }
+
+// CloseIdle closes all idle connections.
+func (s *Set) CloseIdle() {
+	for u := range s.All() {
+		u.closeIdle()
+	}
+}
+
+// ExpireIdle closes connections to replicas that have been idle for too long.
+func (s *Set) ExpireIdle() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, u := range s.upstreams {
+		u.conns.expire(s.config.Clock.Now() - s.config.IdleTimeout)
+	}
+}
+
+// Failed ejects a replica that refuses connections. Silence is judged elsewhere:
+// a request that was given up says nothing about it.
+func (s *Set) Failed(up *Replica, err error) {
+	var dial *DialError
+	var timeout net.Error
+	if !errors.Is(err, context.Canceled) && !(errors.As(err, &timeout) && timeout.Timeout()) {
+		up.heard()
+	}
+	if !errors.As(err, &dial) || errors.Is(err, context.Canceled) {
+		return
+	}
+	s.blameHost(up, err)
+	s.refused(up, dial.err)
+}
