@@ -2,11 +2,15 @@ package router
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"html"
+	"net"
 	"net/http"
 	"strconv"
 	"strings"
+
+	"paas/router/upstream"
 )
 
 // failure is an answer that the router itself gives. Its code is stable.
@@ -151,3 +155,56 @@ h1{font-size:1.5rem;line-height:1.25;margin:0 0 .75rem}p{margin:0 0 1rem}.s{marg
 code,dd{font-family:ui-monospace,monospace;font-size:.875em;overflow-wrap:anywhere}code{color:var(--t);white-space:nowrap}
 dl{display:grid;grid-template-columns:auto 1fr;gap:.25rem 1rem;margin:1.5rem 0 0;padding-top:1rem;border-top:1px solid var(--l);font-size:.875rem;color:var(--m)}dd{margin:0}`
 )
+
+var errCutShort = errors.New("the answer ended in its head")
+
+// explain says why a request got no answer. It reports false when the client went away.
+func (r *Router) explain(ex *exchange, err error, why cause) (failure, bool) {
+	f, ok := r.faultOf(ex, err, why)
+	if ok {
+		r.log.Debug("request failed", "host", ex.host, "code", f.code, "request", ex.id, "client", ex.client, "err", err)
+	}
+	return f, ok
+}
+
+func (r *Router) faultOf(ex *exchange, err error, why cause) (failure, bool) {
+	c := &r.counters
+	switch why {
+	case endedGone, endedSlowRead:
+		return failure{}, false
+	case endedSlowBody:
+		return failSlowClient, true
+	case endedUnclear:
+		return failBadRequest, true
+	case endedIdle:
+		return failTimeout.because("Neither the client nor the replica sent anything for %g s.", r.limits.Idle.Seconds()), true
+	}
+	var taken *takenError
+	var dial *upstream.DialError
+	var timeout net.Error
+	died := errors.As(err, &taken) // what came after that is only how it showed
+	switch {
+	case errors.Is(err, errNoHost):
+		c.noHost.Add(1)
+		return failNoHost, true
+	case errors.Is(err, errAsleep):
+		c.noReplica.Add(1)
+		return failNoReplica.because("The app was asleep or starting, and no replica of it served within %g s.", r.limits.Wake.Seconds()), true
+	case errors.Is(err, errNoReplica):
+		c.noReplica.Add(1)
+		return failNoReplica, true
+	case errors.Is(err, errIdleApp):
+		c.noReplica.Add(1)
+		return failIdle, true
+	case !died && errors.As(err, &dial):
+		c.unreachable.Add(1)
+		return failConnect, true
+	case why == endedLate, !died && errors.As(err, &timeout) && timeout.Timeout():
+		c.timeouts.Add(1)
+		return failTimeout.because("A replica did not begin to answer within %g s.", r.limits.FirstByte.Seconds()), true
+	case ex.outlived():
+		return failDeadline, true
+	}
+	c.broken.Add(1)
+	return failBroken, true
+}

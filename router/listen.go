@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
+	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -127,5 +128,16 @@ func (r *Router) tlsConfig() *tls.Config {
 		MinVersion:     tls.VersionTLS12,
 		NextProtos:     []string{"h2", "http/1.1", "http/1.0", acmez.ACMETLS1Protocol},
 		GetCertificate: r.certs.GetCertificate,
+	}
+}
+
+// survive is deferred by what works for one client. A fault of the router's own ends that client's
+// connection, as it does in net/http's servers, and not the apps of the whole host.
+func (r *Router) survive(c net.Conn) {
+	if fault := recover(); fault != nil {
+		r.log.Error("a connection was cut: the router has a fault", "fault", fault, "stack", string(debug.Stack()))
+		if c != nil { // over HTTP/3 only the stream ends
+			_ = c.SetDeadline(socket.PastDeadline())
+		}
 	}
 }

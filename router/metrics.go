@@ -1,6 +1,11 @@
 package router
 
-import "sync/atomic"
+import (
+	"strconv"
+	"sync/atomic"
+
+	"paas/cluster"
+)
 
 // counters count since the router was made.
 type counters struct {
@@ -35,4 +40,82 @@ func (r *Router) Metrics() Metrics {
 		Busy:        c.busy.Load(),
 		Misdirected: c.misdirected.Load(), Ambiguous: c.ambiguous.Load(), Handshakes: c.handshakes.Load(),
 	}
+}
+
+// Readings returns what apps were sent since they came into the table, and when the public
+// certificates of their hosts end.
+func (r *Router) Readings() []cluster.Reading {
+	r.mu.Lock()
+	all := make([]cluster.Reading, 0, len(r.loads)+1)
+	for app, l := range r.loads {
+		reading := cluster.Reading{Labels: []string{"app", string(app)}, Born: l.born}
+		l.read(&reading)
+		all = append(all, reading)
+	}
+	r.mu.Unlock()
+	return append(all, r.certs.Readings()...)
+}
+
+// introduced remembers which counts of an app readings have named. Each count begins with a zero there,
+// because a rate is taken between two readings: what the first one has is in none.
+type introduced struct {
+	bytes, durations bool
+	classes          [len(answerClasses)]bool
+	failures         [len(failureCodes)]bool
+}
+
+// begun returns n, but for the first time zero.
+func begun(told *bool, n uint64) float64 {
+	if !*told {
+		*told = true
+		return 0
+	}
+	return float64(n)
+}
+
+// read adds the app's counts to r. With many hosts and apps most answers never occur: a count is
+// left out until it is needed, but for those of good answers and of the server's errors, whose
+// share would be unknown otherwise. The caller holds the router's mu.
+func (l *appLoad) read(r *cluster.Reading) {
+	r.Add(cluster.MetricRouterActive, float64(l.n.Load()))
+	known := l.told.bytes
+	r.Add(cluster.MetricRouterReceived, begun(&l.told.bytes, l.received.Load()))
+	r.Add(cluster.MetricRouterSent, begun(&known, l.sent.Load()))
+	for i, class := range answerClasses {
+		if n := l.classes[i].Load(); n > 0 || class == "2xx" || class == "5xx" {
+			r.Add(cluster.MetricRouterRequests+`{code_class="`+class+`"}`, begun(&l.told.classes[i], n))
+		}
+	}
+	for i, code := range failureCodes {
+		if n := l.failures[i].Load(); n > 0 {
+			r.Add(cluster.MetricRouterErrors+`{code="`+code+`"}`, begun(&l.told.failures[i], n))
+		}
+	}
+	var latencies cluster.Latencies
+	for i := range latencies {
+		latencies[i] = l.latencies[i].Load()
+	}
+	switch {
+	case l.told.durations:
+		addDurations(r, &latencies)
+	case latencies != cluster.Latencies{}:
+		l.told.durations = true
+		addDurations(r, &cluster.Latencies{})
+	}
+}
+
+// addDurations adds a histogram in the form of Prometheus: each bucket holds those before it.
+// Every other bound is enough for people.
+func addDurations(r *cluster.Reading, l *cluster.Latencies) {
+	count, sum, lower := uint64(0), 0.0, 0.0
+	for i, n := range l {
+		upper := cluster.LatencyBound(i).Seconds()
+		count, sum, lower = count+n, sum+float64(n)*(lower+upper)/2, upper
+		if i%2 == 0 {
+			r.Add(cluster.MetricRouterDurations+`_bucket{le="`+strconv.FormatFloat(upper, 'g', 6, 64)+`"}`, float64(count))
+		}
+	}
+	r.Add(cluster.MetricRouterDurations+`_bucket{le="+Inf"}`, float64(count))
+	r.Add(cluster.MetricRouterDurations+"_sum", sum)
+	r.Add(cluster.MetricRouterDurations+"_count", float64(count))
 }
