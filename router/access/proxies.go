@@ -65,6 +65,7 @@ func publishedRanges() (ranges map[string]Proxies, names []string) {
 	return ranges, names
 }
 
+// Trusts reports whether a is the address of a trusted proxy.
 func (p Proxies) Trusts(a netip.Addr) bool {
 	return slices.ContainsFunc(p, func(known netip.Prefix) bool { return known.Contains(a) })
 }
