@@ -8,10 +8,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"net/http"
 	"os"
-	"path/filepath"
-	goruntime "runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -38,6 +35,10 @@ type Agent struct {
 	log          *slog.Logger
 	docker       *engine.Docker // nil without Apps and Builds
 	claim        *Claim         // nil without Apps and Builds
+	runtime      engine.Runtime // zero without Apps
+	pins         *pins
+	archive      *archive
+	logs         *outputs // nil without Apps and a router
 	memory       *memory
 	board        *board
 	origins      *origins // nil without Apps
@@ -55,6 +56,7 @@ type Agent struct {
 	hosts        *hosts
 	caller       *caller // nil without CallAddress
 	dialer       *mesh.Dialer
+	tunnelDialer reach
 	tunnels      *tunnels
 	gateway      *gateway.Gateway          // nil without Apps
 	carrier      *carrier.Client           // nil without Apps
@@ -96,7 +98,7 @@ func New(c Config) (*Agent, error) {
 
 // open takes what New promises. What it leaves after an error is the claim.
 func (a *Agent) open() (err error) {
-	c, rt := a.config, engine.Runtime{}
+	c := a.config
 	if c.Apps || c.Builds {
 		if a.claim, err = NewClaim(c.Cluster, c.Data); err != nil {
 			return err
@@ -106,37 +108,37 @@ func (a *Agent) open() (err error) {
 		}
 	}
 	if c.Apps {
-		rt, a.gateway = a.docker.Runtime(), a.newGateway()
-		rt.Containers = a.gateway.Watch(rt.Containers)
+		a.runtime, a.gateway = a.docker.Runtime(), a.newGateway()
+		a.runtime.Containers = a.gateway.Watch(a.runtime.Containers)
 	}
-	if err := a.remember(rt); err != nil {
+	if err := a.remember(); err != nil {
 		return err
 	}
 	a.space = &spaceWatch{dir: c.Dir, root: a.engineRoot, filled: make(chan struct{}, 1), told: c.Measured}
-	a.meter.spaces = a.space.last
-	if a.gateway != nil {
-		a.meter.links = a.gateway.Readings
-	}
 	if a.mirror != nil {
-		a.retain(rt)
+		a.retain()
 	}
 	a.listenForCalls()
-	if c.Router == nil {
-		return nil
+	if c.Router != nil {
+		if a.router, err = router.New(a.routerConfig()); err != nil {
+			return errors.Join(err, a.closeMirror(), a.memory.close())
+		}
 	}
-	a.router, err = router.New(router.Config{HTTP: c.Router.HTTP, HTTPS: c.Router.HTTPS, HTTPSPort: c.Router.HTTPSPort, HTTP3: c.Router.HTTP3, Trusted: c.Router.Trusted, PlainLoopback: c.Router.PlainLoopback,
-		Listen: c.Router.Listen, Node: c.Node().ID, Zone: c.Zone, Dir: filepath.Join(c.Dir, "router"), Certificates: a.certificates,
-		Dial: a.dialUpstream, Probe: reach{a.dialer.Dial}.probe, Logger: c.Logger, Limits: router.Limits{InFlight: router.InFlightFor(hostMemory())},
-		CacheBytes: router.CacheFor(hostMemory()), CacheDiskBytes: router.CacheDiskFor(c.Dir)})
-	if err != nil {
-		return errors.Join(err, a.closeMirror(), a.memory.close())
-	}
-	a.meter.traffic, a.meter.routed, a.calls.router = a.router.Traffic, a.router.Readings, a.router
-	a.meter.canaries = a.router.Canaries
-	if out := a.reconciler.shared.outputs; out != nil {
-		out.requests = a.router.Requests
-	}
+	a.meter, a.calls = a.newMeter(), a.newCalls()
 	return nil
+}
+
+// newCalls returns the handler of the server's requests.
+func (a *Agent) newCalls() *calls {
+	c := CallsConfig{
+		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
+		Assignment: a.reconciler.assignment, Observed: a.board.get, VolumesChanged: a.inventory.Refresh,
+		Pins: a.pins, Archive: a.archive, Logs: a.logs,
+	}
+	if a.router != nil {
+		c.Router = a.router
+	}
+	return newCalls(c)
 }
 
 // listenForCalls opens the port for calls. Without it the node is only not found by
@@ -161,7 +163,7 @@ func (a *Agent) listenForCalls() {
 }
 
 // remember opens the agent's memory and makes what works from it.
-func (a *Agent) remember(rt engine.Runtime) error {
+func (a *Agent) remember() error {
 	var err error
 	if a.memory, err = openMemory(a.config.Dir); err != nil {
 		return err
@@ -187,30 +189,17 @@ func (a *Agent) remember(rt engine.Runtime) error {
 		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
 	a.board = newBoard(seen, a.keep, a.drop)
-	confirm := func(context.Context, cluster.Upstream) error { return errNoApps }
-	if a.config.Apps {
-		a.origins = newOrigins(a.board, rt.Containers.Inspect)
-		confirm = a.origins.confirmFor
+	a.openTunnels()
+	if err := a.openLogs(); err != nil {
+		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
-	a.tunnels = newTunnels(a.hosts.member, confirm, tunnelsFor(hostMemory()), a.log)
-	a.tunnels.gateway = a.gateway
-	a.meter, a.inventory = newMeter(), newInventory()
-	archive, life := newArchive(), randomName()
-	var out *outputs
-	if a.config.Apps || a.config.Router != nil {
-		client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNPeer, serverDialTime)}
-		if out, err = newOutputs(a.config.Dir, rt.Logs, a.sendOutput(client), a.log); err != nil {
-			return errors.Join(err, a.closeMirror(), a.memory.close())
-		}
-	}
-	a.reconciler = newReconciler(&shared{cluster: a.config.Cluster, life: life, runtime: rt, probe: checkReplica, board: a.board, archive: archive,
-		registry: a.endpoint, listening: listeningPorts, starts: make(chan struct{}, startLimit(goruntime.NumCPU())), users: newUsers(), pins: newPins(),
-		volumesChanged: a.inventory.dirty, meter: a.meter, outputs: out, log: a.log}, set)
-	a.life, a.meter.assignment = life, a.reconciler.assignment
+	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), newInventory(), newPins(), newArchive()
+	a.reconciler = NewReconciler(ReplicaConfig{
+		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
+		Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
+		TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.follow(id, pid) },
+	}, set)
 	a.disks = a.reconciler.newDiskCheck()
-	a.meter.volumes = a.disks.Readings
-	a.calls = &calls{cluster: a.config.Cluster, life: life, runtime: rt, board: a.board, archive: archive, volumesChanged: a.inventory.dirty,
-		assignment: a.reconciler.assignment, registry: a.endpoint, pins: a.reconciler.shared.pins, outputs: out}
 	return nil
 }
 
@@ -268,9 +257,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	}
 	g.Go(func() error { return a.space.run(ctx) })
 	g.Go(func() error { return a.meter.run(ctx) })
-	g.Go(func() error { return newScraper(a.offersMetrics, a.meter.tookMetrics).run(ctx) })
-	if out := a.reconciler.shared.outputs; out != nil {
-		g.Go(func() error { return out.run(ctx) })
+	if a.logs != nil {
+		g.Go(func() error { return a.logs.run(ctx) })
 	}
 	g.Go(func() error { return a.announce(ctx) })
 	err := g.Wait()
@@ -289,7 +277,7 @@ func (a *Agent) runApps(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return a.reconciler.watch(ctx) })
 	g.Go(func() error { return a.disks.Run(ctx) })
-	g.Go(func() error { return a.inventory.run(ctx, a.reconciler.shared.runtime.Volumes, a.log) })
+	g.Go(func() error { return a.inventory.run(ctx, a.runtime.Volumes, a.log) })
 	g.Go(func() error {
 		return a.reconciler.run(ctx, func() { a.once.Do(func() { close(a.settled) }) })
 	})

@@ -16,6 +16,7 @@ import (
 	"paas/agent/engine"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 // TestDockerAgentServesWithoutServers is the whole node: a server assigns two
@@ -62,7 +63,7 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 	stop() // the agent restarts, and no server is there
 	before := h.inspect(containers["a-1"])
 	a, stop = runAgent(t, config)
-	soon(t, "answer after the restart", func() bool { got := get(t, a); return got == "one" || got == "two" })
+	await.True(t, "answer after the restart", func() bool { got := get(t, a); return got == "one" || got == "two" })
 	if now := h.inspect(containers["a-1"]); now.State.StartedAt != before.State.StartedAt {
 		t.Error("the restart of the agent restarted a replica")
 	}
@@ -73,7 +74,7 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 	if err := h.client.ContainerKill(t.Context(), containers["a-1"], "KILL"); err != nil {
 		t.Fatal(err)
 	}
-	soon(t, "started again", func() bool {
+	await.True(t, "started again", func() bool {
 		o, _ := a.board.get("a-1")
 		return o.Observation.State == cluster.AllocationHealthy && o.Observation.ContainerID != containers["a-1"]
 	})

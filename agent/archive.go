@@ -26,6 +26,7 @@ type archive struct {
 	last  map[cluster.AllocationID]string // container added last: once is enough
 }
 
+// newArchive returns an empty Archive.
 func newArchive() *archive {
 	return &archive{lines: map[cluster.AllocationID][]engine.LogEntry{}, last: map[cluster.AllocationID]string{}}
 }
@@ -82,4 +83,9 @@ func readTail(ctx context.Context, logs engine.LogSource, id string, n int) []en
 		return nil
 	})
 	return out
+}
+
+// Save archives the last lines of a container that is about to be removed.
+func (a *archive) Save(ctx context.Context, source engine.LogSource, id cluster.AllocationID, container string) {
+	a.add(id, container, readTail(ctx, source, container, archiveLines))
 }

@@ -8,6 +8,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // evidenceSent bounds the last words at the beginning of a session, in bytes: without
@@ -30,6 +31,7 @@ type board struct {
 	fetching map[cluster.AllocationID]bool
 }
 
+// newBoard returns a Board with the known observations. keep and drop persist its changes.
 func newBoard(known []mesh.Observed, keep func(mesh.Observed), drop func(cluster.AllocationID)) *board {
 	b := &board{keep: keep, drop: drop, changed: make(chan struct{}, 1), newest: map[cluster.AllocationID]mesh.Observed{}, fetching: map[cluster.AllocationID]bool{}}
 	for _, o := range known {
@@ -37,6 +39,12 @@ func newBoard(known []mesh.Observed, keep func(mesh.Observed), drop func(cluster
 	}
 	return b
 }
+
+// Changed receives a signal when there is something to take. It has capacity 1 and one reader.
+func (b *board) Changed() <-chan struct{} { return b.changed }
+
+// Notify signals Changed.
+func (b *board) Notify() { wait.Notify(b.changed) }
 
 // put records news. What changes nothing is not news.
 func (b *board) put(o mesh.Observed) {
@@ -52,7 +60,7 @@ func (b *board) put(o mesh.Observed) {
 	}
 	b.newest[o.ID] = o
 	b.mu.Unlock()
-	wake(b.changed)
+	wait.Notify(b.changed)
 	b.keep(o) // last and unlocked: a slow disk delays no news, and an allocation has one writer
 }
 
@@ -79,7 +87,7 @@ func (b *board) lose(id cluster.VolumeID) {
 	b.mu.Lock()
 	b.gone = append(b.gone, id)
 	b.mu.Unlock()
-	wake(b.changed)
+	wait.Notify(b.changed)
 }
 
 // takeGone is what was lost since the last time.
@@ -144,12 +152,4 @@ func (b *board) take() []mesh.Observed {
 	out := b.unsent
 	b.unsent = nil
 	return out
-}
-
-// wake says "look again" on a channel of capacity 1.
-func wake(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }

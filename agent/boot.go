@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // What a replica that boots is waited for.
@@ -44,7 +45,7 @@ func (r *replica) tellBoot(ctx context.Context, last error) {
 		if port := r.exposed(ctx, listening); port != 0 {
 			r.log.Info("replica listens on another port, which its image exposes", "port", port)
 			r.elsewhere = port
-			wake(r.poke) // for its address
+			wait.Notify(r.poke) // for its address
 			return
 		}
 		reason = cluster.NotListeningYet(r.port(), listening)

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/google/nftables"
+
+	"paas/scripts/await"
 )
 
 // TestDockerFirewallHoldsForBuildsWhereNoAppsRun: a server without apps builds images all
@@ -20,7 +22,7 @@ func TestDockerFirewallHoldsForBuildsWhereNoAppsRun(t *testing.T) {
 	_, me := identities(t)
 	_, stop := runAgent(t, Config{Dir: t.TempDir(), Node: always(me), Cluster: h.cluster, Builds: true, Servers: []string{"127.0.0.1:1"}})
 	defer stop()
-	soon(t, "a wall around build steps", func() bool {
+	await.True(t, "a wall around build steps", func() bool {
 		c, err := nftables.New()
 		if err != nil {
 			return false

@@ -53,7 +53,7 @@ func (a *Agent) engineInfo(ctx context.Context) engine.Info {
 	// would be down, with everything on it placed elsewhere.
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	if info, err := a.reconciler.shared.runtime.Engine.Info(ctx); err == nil {
+	if info, err := a.runtime.Engine.Info(ctx); err == nil {
 		return info
 	}
 	here.CPUs, here.MemoryBytes = goruntime.NumCPU(), hostMemory()

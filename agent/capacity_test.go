@@ -22,7 +22,7 @@ func (hungEngine) Info(ctx context.Context) (engine.Info, error) {
 // inside its lease: else everything on it would be placed elsewhere.
 func TestAHungEngineDoesNotKeepTheNodeFromItsServers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := &Agent{config: Config{Apps: true}, reconciler: newReconciler(&shared{runtime: engine.Runtime{Engine: hungEngine{}}}, nil)}
+		a := &Agent{config: Config{Apps: true}, runtime: engine.Runtime{Engine: hungEngine{}}}
 		begun := time.Now()
 		got := make(chan engine.Info, 1)
 		go func() { got <- a.engineInfo(t.Context()) }()

@@ -6,28 +6,33 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"time"
 
+	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
 )
 
+// dialTime bounds the connection to a container on this host.
+const dialTime = time.Second
+
 // Connect opens a connection to a port of a replica's container, and carries it over t.
 func (c *calls) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
-	if c.runtime.Containers == nil {
-		return 0, errNoApps
+	if c.config.Runtime.Containers == nil {
+		return 0, engine.ErrNoApps
 	}
-	o, ok := c.board.get(in.Allocation)
+	o, ok := c.config.Observed(in.Allocation)
 	if !ok || !shouldRun(o.Observation.State) {
 		return 0, notRunning(in.App, in.Instance)
 	}
-	container, err := c.runtime.Containers.Inspect(ctx, o.Observation.ContainerID)
+	container, err := c.config.Runtime.Containers.Inspect(ctx, o.Observation.ContainerID)
 	if err != nil {
 		return 0, terminalError("connect to "+in.Instance, err)
 	}
 	if container.IP == "" {
 		return 0, notRunning(in.App, in.Instance)
 	}
-	dialing, cancel := context.WithTimeout(ctx, containerTime)
+	dialing, cancel := context.WithTimeout(ctx, dialTime)
 	defer cancel()
 	var d net.Dialer
 	conn, err := d.DialContext(dialing, "tcp", net.JoinHostPort(container.IP, strconv.Itoa(in.Port)))

@@ -11,6 +11,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // contract is what the agent relies on. The fake keeps it as a real engine does.
@@ -24,20 +25,6 @@ type contract struct {
 
 // patience is how long a real engine may take for what it does at once when idle.
 const patience = 30 * time.Second
-
-// soon awaits a condition, in a bubble of fake time as well.
-func soon(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline, tick := time.After(patience), time.NewTicker(10*time.Millisecond)
-	defer tick.Stop()
-	for !ok() {
-		select {
-		case <-deadline:
-			t.Fatalf("not within %s: %s", patience, what)
-		case <-tick.C:
-		}
-	}
-}
 
 // check proves the whole contract.
 func (c contract) check() {
@@ -139,7 +126,7 @@ func (c contract) checkLife() {
 
 func (c contract) checkCrash(news func() []string) {
 	id := c.start(c.spec("a-2", crashes...))
-	soon(c.T, "news of the crash", func() bool { return slices.Contains(news(), "a-2") && !c.inspect(id).Running })
+	await.True(c.T, "news of the crash", func() bool { return slices.Contains(news(), "a-2") && !c.inspect(id).Running })
 	if x := c.inspect(id); x.ExitCode != 3 || x.OOM {
 		c.Errorf("crashed: %+v", x)
 	}
@@ -150,7 +137,7 @@ func (c contract) checkCrash(news func() []string) {
 
 func (c contract) checkKill() {
 	id := c.start(c.spec("a-3", stubborn...))
-	soon(c.T, "the trap is set", func() bool { return len(readTail(c.ctx, c.rt.Logs, id, 1)) > 0 })
+	await.True(c.T, "the trap is set", func() bool { return len(readTail(c.ctx, c.rt.Logs, id, 1)) > 0 })
 	begun := time.Now()
 	if err := c.rt.Containers.Stop(c.ctx, id, 2*time.Second); err != nil {
 		c.Fatal(err)

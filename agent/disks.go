@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"paas/agent/diskcheck"
+	"paas/agent/engine"
 	"paas/cluster"
 )
 
@@ -11,7 +12,7 @@ import (
 func (m *reconciler) newDiskCheck() *diskcheck.Checker {
 	dir := func(ctx context.Context, ref cluster.VolumeRef) (string, error) {
 		if m.shared.runtime.VolumeData == nil {
-			return "", errNoApps
+			return "", engine.ErrNoApps
 		}
 		ref.Fresh = false // a test must not create the volume
 		return m.shared.runtime.VolumeData.VolumeDir(ctx, ref.App, ref.Mount)

@@ -21,19 +21,24 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // host is a node on the real engine with a cluster of its own, purged at the end.
 type host struct {
-	t       *testing.T
-	d       *engine.Docker
-	client  *client.Client // to look behind d's back
-	cluster cluster.ClusterID
-	image   cluster.Image
-	calls   *calls
-	m       *reconciler
-	disk    map[cluster.AllocationID]mesh.Observed
-	stop    func()
+	t        *testing.T
+	d        *engine.Docker
+	client   *client.Client // to look behind d's back
+	cluster  cluster.ClusterID
+	image    cluster.Image
+	registry cluster.RegistryEndpoint
+	board    *board
+	pins     *pins
+	archive  *archive
+	calls    *calls
+	m        *reconciler
+	disk     map[cluster.AllocationID]mesh.Observed
+	stop     func()
 
 	mu   sync.Mutex
 	news []mesh.Observed // guarded by mu
@@ -78,12 +83,18 @@ func (h *host) begin(set *mesh.AssignmentSet) {
 	for _, o := range h.disk {
 		known = append(known, o)
 	}
-	b := newBoard(known, h.keep, func(cluster.AllocationID) {})
-	s := &shared{meter: newMeter(), cluster: h.cluster, life: randomName(), runtime: h.d.Runtime(), probe: checkReplica, board: b, archive: newArchive(),
-		registry: func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{} }, listening: listeningPorts,
-		starts: make(chan struct{}, 2), users: newUsers(), pins: newPins(), log: slog.New(slog.DiscardHandler)}
-	h.m = newReconciler(s, set)
-	h.calls = &calls{cluster: s.cluster, life: s.life, runtime: s.runtime, board: b, archive: s.archive, assignment: h.m.assignment, registry: s.registry, pins: s.pins}
+	h.board, h.pins = newBoard(known, h.keep, func(cluster.AllocationID) {}), newPins()
+	h.archive = newArchive()
+	life := engine.RandomName()
+	registry := func() cluster.RegistryEndpoint { return h.registry }
+	h.m = NewReconciler(ReplicaConfig{
+		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Board: h.board, Pins: h.pins, Archive: h.archive,
+		TrackProcess: func(cluster.AllocationID, int) {}, Logger: slog.New(slog.DiscardHandler),
+	}, set)
+	h.calls = newCalls(CallsConfig{
+		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Pins: h.pins, Archive: h.archive,
+		Assignment: h.m.assignment, Observed: h.board.get, VolumesChanged: func() {},
+	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = h.m.watch(ctx) })
@@ -117,7 +128,7 @@ func (h *host) await(id cluster.AllocationID, s cluster.AllocationState) mesh.Ob
 func (h *host) awaitWhere(id cluster.AllocationID, what string, ok func(cluster.Observation) bool) mesh.Observed {
 	h.t.Helper()
 	var found mesh.Observed
-	soon(h.t, string(id)+" "+what, func() bool {
+	await.True(h.t, string(id)+" "+what, func() bool {
 		h.mu.Lock()
 		defer h.mu.Unlock()
 		i := slices.IndexFunc(h.news, func(o mesh.Observed) bool { return o.ID == id && ok(o.Observation) })
@@ -254,7 +265,7 @@ func TestDockerSIGTERMReachesTheApp(t *testing.T) {
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the app's own 5", o.Observation.ExitCode)
 	}
-	if lines := h.calls.archive.get("a-1"); len(lines) != 1 || lines[0].Text != "bye" {
+	if lines := h.archive.get("a-1"); len(lines) != 1 || lines[0].Text != "bye" {
 		t.Errorf("last words: %v", lines)
 	}
 }
@@ -273,7 +284,7 @@ func TestDockerSIGTERMReachesTheProgramsOfALine(t *testing.T) {
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the program's own 5", o.Observation.ExitCode)
 	}
-	if lines := h.calls.archive.get("a-1"); len(lines) == 0 || lines[len(lines)-1].Text != "bye" {
+	if lines := h.archive.get("a-1"); len(lines) == 0 || lines[len(lines)-1].Text != "bye" {
 		t.Errorf("last words: %v", lines)
 	}
 }
@@ -299,7 +310,7 @@ func TestDockerReadoptsWithoutRestart(t *testing.T) {
 	h.news = nil
 	h.mu.Unlock()
 	h.begin(set)
-	soon(t, "adopted", func() bool {
+	await.True(t, "adopted", func() bool {
 		h.m.mu.Lock()
 		defer h.m.mu.Unlock()
 		return len(h.m.replicas) == 1
@@ -340,7 +351,7 @@ func TestDockerStraysAndStrangers(t *testing.T) {
 	stranger := start(other.d, theirs)
 	byHand := h.startByHand()
 	h.begin(setOf())
-	soon(t, "strays gone", func() bool { all, err := h.d.List(t.Context()); return err == nil && len(all) == 0 })
+	await.True(t, "strays gone", func() bool { all, err := h.d.List(t.Context()); return err == nil && len(all) == 0 })
 	for what, err := range map[string]error{
 		"stop":    h.d.Stop(t.Context(), stranger, 0),
 		"start":   h.d.Start(t.Context(), stranger),

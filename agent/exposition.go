@@ -32,6 +32,11 @@ type exposition struct {
 	log     *slog.Logger
 }
 
+// NewEndpoint returns the Endpoint of the node self. servers lists the servers, nearest first, and client reaches them.
+func NewEndpoint(self cluster.NodeID, servers func() []cluster.Member, client *http.Client, log *slog.Logger) *exposition {
+	return &exposition{self: self, servers: servers, client: client, log: log}
+}
+
 // serve answers on web until ctx ends.
 func (e *exposition) serve(ctx context.Context, web *mesh.Handover) error {
 	srv := &http.Server{Handler: e, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,

@@ -62,6 +62,7 @@ func TestAgentsAnswerPrometheus(t *testing.T) {
 			return []mesh.Protocol{{ALPN: []string{mesh.ALPNWeb}, Roles: []identity.Role{identity.RoleAgent}, Serve: func(conn *tls.Conn, _ mesh.Peer) { web.Give(struct{ net.Conn }{conn}) }}}
 		}
 	}
+	const agentID = cluster.NodeID("2222222222222222")
 	const leaderless, leading = cluster.NodeID("1111111111111111"), cluster.NodeID("3333333333333333")
 	addresses := map[cluster.NodeID]string{
 		leaderless: listenAsHost(t, issue(leaderless, identity.RoleServer), serving(func(w http.ResponseWriter, _ *http.Request) {
@@ -76,10 +77,11 @@ func TestAgentsAnswerPrometheus(t *testing.T) {
 			fmt.Fprint(w, r.Host, " ", r.URL, " from ", r.Header.Get("X-Real-Ip"))
 		})),
 	}
-	self := issue(farNode, identity.RoleAgent)
+	self := issue(agentID, identity.RoleAgent)
 	servers := []cluster.Member{{ID: leaderless}, {ID: leading}}
 	d := &mesh.Dialer{Node: func() *identity.Node { return self }, Addresses: func(id cluster.NodeID) []string { return []string{addresses[id]} }}
-	e := &exposition{self: farNode, servers: func() []cluster.Member { return servers }, client: &http.Client{Transport: d.Transport(mesh.ALPNWeb, patience)}, log: slog.New(slog.DiscardHandler)}
+	toServers := &http.Client{Transport: d.Transport(mesh.ALPNWeb, patience)}
+	e := NewEndpoint(agentID, func() []cluster.Member { return servers }, toServers, slog.New(slog.DiscardHandler))
 	a := &Agent{}
 	at := listenAsHost(t, self, func(ctx context.Context, at net.Addr) []mesh.Protocol {
 		web := mesh.NewHandover(at)
@@ -113,8 +115,8 @@ func TestAgentsAnswerPrometheus(t *testing.T) {
 			t.Errorf("%s %s with %q: WWW-Authenticate is %q", method, path, token, res.Header.Get("WWW-Authenticate"))
 		}
 	}
-	check("GET", "/metrics", "good", 200, at+" /metrics?node="+string(farNode)+" from 127.0.0.1")
-	check("GET", "/metrics?node=other", "good", 200, "/metrics?node="+string(farNode))
+	check("GET", "/metrics", "good", 200, at+" /metrics?node="+string(agentID)+" from 127.0.0.1")
+	check("GET", "/metrics?node=other", "good", 200, "/metrics?node="+string(agentID))
 	check("GET", "/metrics", "guess", 401, "a token is needed")
 	check("POST", "/metrics", "good", 404, "GET /metrics alone")
 	check("GET", "/v1/apps", "good", 404, "GET /metrics alone")

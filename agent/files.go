@@ -13,30 +13,26 @@ import (
 // Copy copies files into a replica's container, or out of it, as tar. The image needs no
 // program for that.
 func (c *calls) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
-	if c.runtime.Files == nil {
-		return 0, errNoApps
+	if c.config.Runtime.Files == nil {
+		return 0, engine.ErrNoApps
 	}
-	o, ok := c.board.get(in.Allocation)
+	o, ok := c.config.Observed(in.Allocation)
 	if !ok || !shouldRun(o.Observation.State) {
 		return 0, notRunning(in.App, in.Instance)
 	}
 	var err error
 	if in.In {
-		err = c.runtime.Files.CopyIn(ctx, o.Observation.ContainerID, in.Path, mesh.Input(ctx, t))
+		err = c.config.Runtime.Files.CopyIn(ctx, o.Observation.ContainerID, in.Path, mesh.Input(ctx, t))
 	} else {
-		err = c.runtime.Files.CopyOut(ctx, o.Observation.ContainerID, in.Path, &frameWriter{ctx, t, mesh.FrameStdout})
+		err = c.config.Runtime.Files.CopyOut(ctx, o.Observation.ContainerID, in.Path, &frameWriter{ctx, t, mesh.FrameStdout})
 	}
 	switch {
 	case err == nil:
 		return 0, nil
 	case errors.Is(err, engine.ErrNoPath):
-		return 0, cluster.NotFound("path", "nothing was copied").Because("%s has %s", in.Instance, oneLine(err.Error()))
+		return 0, cluster.NotFound("path", "nothing was copied").Because("%s has %s", in.Instance, oneLine2(err.Error()))
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		return 0, errCallerGone
 	}
 	return 0, terminalError("copy", err)
-}
-
-func notRunning(app cluster.AppName, instance string) error {
-	return cluster.Conflict("instance", "%s does not run now", instance).WithHint("see what runs with: paas ps -a " + string(app))
 }

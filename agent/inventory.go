@@ -9,6 +9,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/api/mesh"
+	"paas/wait"
 )
 
 // inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.
@@ -21,7 +22,15 @@ type inventory struct {
 	sent   bool               // the current session has newest; guarded by mu
 }
 
+// newInventory returns an empty Inventory.
 func newInventory() *inventory { return &inventory{dirty: make(chan struct{}, 1)} }
+
+// Refresh makes Run list the volumes again. It does nothing if v is nil.
+func (v *inventory) Refresh() {
+	if v != nil {
+		wait.Notify(v.dirty)
+	}
+}
 
 // run lists the volumes regularly and when asked to, until ctx ends.
 func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.Logger) error {
@@ -29,10 +38,10 @@ func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.L
 		limited, cancel := context.WithTimeout(ctx, pollInterval)
 		held, err := volumes.ListVolumes(limited)
 		cancel()
-		wait := pollInterval
+		delay := pollInterval
 		switch {
 		case held == nil: // the engine's watcher logs that it is down
-			wait = time.Second
+			delay = time.Second
 		case err != nil && !warned:
 			log.Warn("a volume's mark was not saved, so its loss may go unnoticed", "err", err)
 		}
@@ -42,7 +51,7 @@ func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.L
 		case <-ctx.Done():
 			return nil
 		case <-v.dirty:
-		case <-time.After(wait):
+		case <-time.After(delay):
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/api"
+	"paas/wait"
 )
 
 // The steps of a replica that make and end its container.
@@ -157,7 +158,7 @@ func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 		return r.refused(c, err), nil
 	}
 	r.see(c)
-	wake(r.poke) // it may have ended already
+	wait.Notify(r.poke) // it may have ended already
 	return containerStarted, nil
 }
 
@@ -195,7 +196,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 // see takes from c what is reported of a running container.
 func (r *replica) see(c engine.Container) {
 	r.obs.ContainerID, r.obs.StartedAt, r.pid = c.ID, c.StartedAt.UTC(), c.PID
-	r.meter.follow(r.assignment().ID, r.pid)
+	r.trackProcess(r.assignment().ID, r.pid)
 	r.outputs.follow(r.assignment(), c.ID)
 	r.obs.Address = ""
 	if port := r.port(); port != 0 && c.IP != "" {
@@ -270,7 +271,7 @@ func (r *replica) discard(ctx context.Context, id string, grace time.Duration) e
 func (r *replica) preserve(ctx context.Context, id string) {
 	if id != "" {
 		r.outputs.finish(ctx, r.assignment(), id)
-		r.archive.add(r.assignment().ID, id, readTail(ctx, r.runtime.Logs, id, archiveLines))
+		r.archive.Save(ctx, r.runtime.Logs, r.assignment().ID, id)
 	}
 }
 

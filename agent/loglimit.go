@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -75,6 +76,15 @@ type passage struct {
 	left int // 0: a line
 }
 
+// Gap returns the notice about dropped lines that p stands for, or "" if p is a line.
+func (p passage) Gap() string {
+	if p.left == 0 {
+		return ""
+	}
+	return fmt.Sprintf("… %s lines left out: more than can be read, or than %s lines or %d MiB in a second",
+		thousands(p.left), thousands(followLines), followBytes>>20)
+}
+
 // logLimiter takes a replica's lines as fast as they are printed, and hands on to
 // one follower what the quota and the follower's own speed allow. What it leaves
 // out it says, a second later at the latest or, to a follower that does not keep
@@ -87,9 +97,13 @@ type logLimiter struct {
 	timer *time.Timer // runs while something is left out that nobody was told of
 }
 
+// newLogLimiter returns a Limiter with a full quota.
 func newLogLimiter() *logLimiter {
 	return &logLimiter{queue: make(chan passage, followBurstLines+2), quota: logQuota{most: followRate()}}
 }
+
+// Items delivers the lines and gaps for the follower, until Close.
+func (l *logLimiter) Items() <-chan passage { return l.queue }
 
 // line takes what was printed. It does not wait for the follower.
 func (l *logLimiter) line(e engine.LogEntry) {
@@ -147,4 +161,13 @@ func (l *logLimiter) close() {
 	}
 	l.tell()
 	close(l.queue)
+}
+
+// thousands is n with commas: "12,345".
+func thousands(n int) string {
+	s := fmt.Sprint(n)
+	for i := len(s) - 3; i > 0; i -= 3 {
+		s = s[:i] + "," + s[i:]
+	}
+	return s
 }

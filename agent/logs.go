@@ -3,7 +3,6 @@ package agent
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -27,8 +26,8 @@ const (
 // what they print until ctx ends. A replica that restarts is followed into its
 // next container; one that is gone for good is followed no more.
 func (c *calls) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.LogLine) error) error {
-	if c.runtime.Logs == nil {
-		return errNoApps
+	if c.config.Runtime.Logs == nil {
+		return engine.ErrNoApps
 	}
 	l := &logReader{calls: c, lines: in.Lines, send: send, last: map[cluster.AllocationID]time.Time{}}
 	if l.lines == 0 {
@@ -63,7 +62,7 @@ func (l *logReader) backlog(ctx context.Context, ids []cluster.AllocationID) err
 		l.last[id] = begun
 		entries, err := l.recent(ctx, id)
 		if err != nil {
-			all = append(all, notice(l.instance(id), begun, "the log of this replica cannot be read: "+oneLine(err.Error())))
+			all = append(all, notice(l.instance(id), begun, "the log of this replica cannot be read: "+oneLine2(err.Error())))
 		}
 		for _, e := range entries {
 			all = append(all, l.line(id, e))
@@ -85,10 +84,10 @@ func (l *logReader) recent(ctx context.Context, id cluster.AllocationID) ([]engi
 	if l.lines < 0 {
 		return nil, nil
 	}
-	out := l.calls.archive.get(id)
+	out := l.calls.config.Archive.get(id)
 	var err error
-	if c := l.container(id); c != "" && !l.calls.archive.holds(id, c) {
-		err = l.calls.runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: l.lines}, func(e engine.LogEntry) error {
+	if c := l.container(id); c != "" && !l.calls.config.Archive.holds(id, c) {
+		err = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: l.lines}, func(e engine.LogEntry) error {
 			out = append(out, e)
 			return nil
 		})
@@ -105,7 +104,7 @@ func (l *logReader) follow(ctx context.Context, id cluster.AllocationID) error {
 	g, ctx := errgroup.WithContext(ctx)
 	limit := newLogLimiter()
 	g.Go(func() error {
-		for p := range limit.queue {
+		for p := range limit.Items() {
 			if err := l.one(l.passage(id, p)); err != nil {
 				return err
 			}
@@ -124,13 +123,13 @@ func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *
 	last := l.last[id]
 	for {
 		if c := l.container(id); c != "" {
-			_ = l.calls.runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: -1, Since: last, Follow: true}, func(e engine.LogEntry) error {
+			_ = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: -1, Since: last, Follow: true}, func(e engine.LogEntry) error {
 				last = e.At
 				limit.line(e)
 				return ctx.Err()
 			}) // an end is an end, whatever its reason: the loop looks for the next container
 		}
-		o, ok := l.calls.board.get(id)
+		o, ok := l.calls.config.Observed(id)
 		if !ok || o.Observation.State.Terminal() || !engine.Pause(ctx, nextContainer) {
 			return ctx.Err()
 		}
@@ -138,11 +137,10 @@ func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *
 }
 
 func (l *logReader) passage(id cluster.AllocationID, p passage) mesh.LogLine {
-	if p.left == 0 {
-		return l.line(id, p.LogEntry)
+	if gap := p.Gap(); gap != "" {
+		return notice(l.instance(id), p.At, gap)
 	}
-	return notice(l.instance(id), p.At, fmt.Sprintf("… %s lines left out: more than can be read, or than %s lines or %d MiB in a second",
-		thousands(p.left), thousands(followLines), followBytes>>20))
+	return l.line(id, p.LogEntry)
 }
 
 func (l *logReader) one(line mesh.LogLine) error {
@@ -153,13 +151,13 @@ func (l *logReader) one(line mesh.LogLine) error {
 
 // container is the one that an allocation has now, "" if none.
 func (l *logReader) container(id cluster.AllocationID) string {
-	o, _ := l.calls.board.get(id)
+	o, _ := l.calls.config.Observed(id)
 	return o.Observation.ContainerID
 }
 
 // instance is an allocation's name for people.
 func (l *logReader) instance(id cluster.AllocationID) string {
-	if a, ok := l.calls.assignment(id); ok {
+	if a, ok := l.calls.config.Assignment(id); ok {
 		return a.Instance()
 	}
 	return string(id)
@@ -172,13 +170,4 @@ func (l *logReader) line(id cluster.AllocationID, e engine.LogEntry) mesh.LogLin
 // notice is a line of the platform's own.
 func notice(instance string, at time.Time, text string) mesh.LogLine {
 	return mesh.LogLine{At: at, Instance: instance, Source: "paas", Text: text}
-}
-
-// thousands is n with commas: "12,345".
-func thousands(n int) string {
-	s := fmt.Sprint(n)
-	for i := len(s) - 3; i > 0; i -= 3 {
-		s = s[:i] + "," + s[i:]
-	}
-	return s
 }

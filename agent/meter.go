@@ -17,17 +17,22 @@ import (
 // some 50 µs of processor time.
 const meterEvery = time.Second
 
-// meter measures what the host, its replicas and its router did since the last time.
+// MeterConfig names the sources of a Meter. Each may be nil, but Canaries is required with Traffic, and Assignment with
+// Observed.
+type MeterConfig struct {
+	Traffic    func() []cluster.Traffic    // the router's counters since it started
+	Canaries   func() []cluster.Comparison // the counters of each canary since it started
+	Sources    []func() []cluster.Reading  // further metrics, such as the router's
+	Spaces     func() []cluster.Space      // the file systems that the node depends on
+	Assignment func(cluster.AllocationID) (mesh.Assignment, bool)
+	// Observed returns the latest observation of each allocation, to find the replicas to scrape.
+	Observed func() map[cluster.AllocationID]cluster.Observation
+}
+
+// meter measures the resource usage of the host and its replicas, and the traffic of its router.
 type meter struct {
-	traffic  func() []cluster.Traffic // since the router began; nil without one
-	gauge    func(pid int) (gauge, error)
-	canaries func() []cluster.Comparison // since each began; nil with traffic
-	// What readings say more of; nil: nothing.
-	routed     func() []cluster.Reading // apps that the router serves
-	links      func() []cluster.Reading // outages of links
-	volumes    func() []cluster.Reading // test writes
-	spaces     func() []cluster.Space
-	assignment func(cluster.AllocationID) (mesh.Assignment, bool)
+	config MeterConfig
+	gauge  func(pid int) (gauge, error)
 
 	mu      sync.Mutex
 	running map[cluster.AllocationID]int // its first process
@@ -59,9 +64,12 @@ type measured struct {
 // hostTimes hold the times that the kernel counted for all processors since the host began.
 type hostTimes struct{ busy, all uint64 }
 
-func newMeter() *meter {
-	return &meter{gauge: func(pid int) (gauge, error) { return engine.NewGauge(pid) }, running: map[cluster.AllocationID]int{},
-		gauges: map[cluster.AllocationID]*measured{}, requests: map[cluster.AppName]cluster.Traffic{}}
+// newMeter returns a Meter. It starts nothing.
+func newMeter(c MeterConfig) *meter {
+	return &meter{
+		config: c, gauge: func(pid int) (gauge, error) { return engine.NewGauge(pid) }, running: map[cluster.AllocationID]int{},
+		gauges: map[cluster.AllocationID]*measured{}, requests: map[cluster.AppName]cluster.Traffic{},
+	}
 }
 
 // follow measures the replica whose first process is pid from now on; 0 ends that.
@@ -121,8 +129,13 @@ func (m *meter) tookMetrics(all []cluster.Reading) {
 	m.own = all
 }
 
-// run measures until ctx ends.
+// run measures the host and scrapes the metrics of apps until ctx ends.
 func (m *meter) run(ctx context.Context) error {
+	if m.config.Observed != nil {
+		var scraping sync.WaitGroup
+		defer scraping.Wait()
+		scraping.Go(func() { newScraper(m.scrapeTargets, m.tookMetrics).run(ctx) })
+	}
 	tick := time.NewTicker(meterEvery)
 	defer tick.Stop()
 	for {
@@ -142,8 +155,8 @@ func (m *meter) measure(now time.Time) *cluster.Usage {
 	u := &cluster.Usage{For: passed}
 	u.CPUPercent, u.MemoryPercent = m.machine()
 	u.Replicas = m.replicas(passed)
-	if m.traffic != nil {
-		u.Traffic, u.Canaries = m.sent(m.traffic()), m.canaries()
+	if m.config.Traffic != nil {
+		u.Traffic, u.Canaries = m.sent(m.config.Traffic()), m.config.Canaries()
 	}
 	if first {
 		return nil

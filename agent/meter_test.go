@@ -28,7 +28,7 @@ func (g *busyGauge) Read() (engine.Counters, error) {
 func (g *busyGauge) Details() engine.Details { return engine.Details{OOMKills: 1} }
 
 func TestMeterMeasuresReplicas(t *testing.T) {
-	m, gauges := newMeter(), map[int]*busyGauge{}
+	m, gauges := newMeter(MeterConfig{}), map[int]*busyGauge{}
 	m.gauge = func(pid int) (gauge, error) {
 		if pid == 99 {
 			return nil, errors.New("ended before it was looked at")
@@ -75,7 +75,7 @@ func TestMeterMeasuresReplicas(t *testing.T) {
 }
 
 func TestMeterMeasuresTraffic(t *testing.T) {
-	m := newMeter()
+	m := newMeter(MeterConfig{})
 	slow := cluster.Latencies{20: 3}
 	steps := []struct {
 		counts []cluster.Traffic
@@ -99,9 +99,9 @@ func TestMeterMeasuresTraffic(t *testing.T) {
 
 // TestMeterLosesNothing: heartbeats do not keep the meter's time.
 func TestMeterLosesNothing(t *testing.T) {
-	m, requests, at := newMeter(), uint64(0), time.Unix(1000, 0)
-	m.canaries = func() []cluster.Comparison { return nil }
-	m.traffic = func() []cluster.Traffic { return []cluster.Traffic{{App: "a", Requests: requests}} }
+	m, requests, at := newMeter(MeterConfig{}), uint64(0), time.Unix(1000, 0)
+	m.config.Canaries = func() []cluster.Comparison { return nil }
+	m.config.Traffic = func() []cluster.Traffic { return []cluster.Traffic{{App: "a", Requests: requests}} }
 	second := func() {
 		m.measureNews(at)
 		at, requests = at.Add(time.Second), requests+10

@@ -22,7 +22,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 	inBubble(t, func(n *node) {
 		var sent []cluster.OutputStream
 		reachable := make(chan struct{})
-		out, err := newOutputs(n.t.TempDir(), n.fake, func(ctx context.Context, lines []byte) error {
+		out, err := newOutputs(LogsConfig{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler), Send: func(ctx context.Context, lines []byte) error {
 			select {
 			case <-reachable:
 			case <-ctx.Done():
@@ -32,7 +32,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 			err := cbor.Unmarshal(lines, &streams)
 			sent = append(sent, streams...)
 			return err
-		}, slog.New(slog.DiscardHandler))
+		}})
 		if err != nil {
 			n.t.Fatal(err)
 		}
@@ -41,8 +41,9 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		renamed.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
 		n.begin(nil)
 		synctest.Wait()
-		meter, disks := n.m.shared.meter, n.m.newDiskCheck()
-		n.m.shared.outputs, meter.assignment, meter.volumes = out, n.m.assignment, disks.Readings
+		disks := n.m.newDiskCheck()
+		meter := newMeter(MeterConfig{Assignment: n.m.assignment, Sources: []func() []cluster.Reading{disks.Readings}})
+		n.m.shared.outputs, n.m.shared.trackProcess = out, meter.follow
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup
 		for _, run := range []func(context.Context) error{out.run, meter.run, disks.Run} {
@@ -59,7 +60,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		step(renamed)
 		synctest.Wait()
 
-		roots, engine := []any{n.m, disks}, reflect.TypeFor[fakeRuntime]() // Docker's labels cannot change
+		roots, engine := []any{n.m, meter, disks}, reflect.TypeFor[fakeRuntime]() // Docker's labels cannot change
 		if fields := namesearch.InMemory(roots, "gazette", engine); !slices.Contains(fields, "outputReader.labels") {
 			n.t.Errorf("the search finds the current name only in %v", fields)
 		}
@@ -74,7 +75,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		// The spool is append-only, so it keeps old names. The server goes by Born.
 		born := map[string]int64{}
 		for _, s := range sent {
-			born[labelOf(s.Labels, "app")] = s.Born
+			born[s.Labels[slices.Index(s.Labels, "app")+1]] = s.Born
 		}
 		if born["journal"] != 1 || born["bakery"] != 2 {
 			n.t.Errorf("spooled lines identify their apps as %v", born)

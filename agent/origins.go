@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"paas/agent/engine"
+	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -15,8 +16,8 @@ import (
 // its address can be another app's, or lead out of the host, and a request with
 // its cookies must not go there. It is safe for concurrent use.
 type origins struct {
-	inspect func(ctx context.Context, id string) (engine.Container, error)
-	board   *board
+	inspect  func(ctx context.Context, id string) (engine.Container, error)
+	observed func(cluster.AllocationID) (mesh.Observed, bool)
 
 	mu   sync.Mutex
 	seen map[cluster.AllocationID]place // where a replica was found by this process
@@ -25,8 +26,12 @@ type origins struct {
 // place is a container at an address.
 type place struct{ container, address string }
 
-func newOrigins(b *board, inspect func(ctx context.Context, id string) (engine.Container, error)) *origins {
-	return &origins{inspect: inspect, board: b, seen: map[cluster.AllocationID]place{}}
+// newOrigins returns a Verifier. observed returns the node's latest observation of an allocation.
+func newOrigins(
+	observed func(cluster.AllocationID) (mesh.Observed, bool),
+	inspect func(ctx context.Context, id string) (engine.Container, error),
+) *origins {
+	return &origins{inspect: inspect, observed: observed, seen: map[cluster.AllocationID]place{}}
 }
 
 // confirm refuses, with KindUnavailable, an upstream that is not where its route
@@ -38,7 +43,7 @@ func (o *origins) confirm(ctx context.Context, u cluster.Upstream) error {
 	o.mu.Lock()
 	known := o.seen[u.Allocation]
 	o.mu.Unlock()
-	last, ok := o.board.get(u.Allocation)
+	last, ok := o.observed(u.Allocation)
 	if !ok || last.Observation.ContainerID == "" {
 		return notThere(u)
 	}
@@ -66,7 +71,7 @@ func (o *origins) confirm(ctx context.Context, u cluster.Upstream) error {
 // confirmFor is confirm for another host, whose word for the address counts for
 // nothing: it has to be the one that this node itself found, engine or no engine.
 func (o *origins) confirmFor(ctx context.Context, u cluster.Upstream) error {
-	if last, ok := o.board.get(u.Allocation); !ok || last.Observation.Address != u.Address {
+	if last, ok := o.observed(u.Allocation); !ok || last.Observation.Address != u.Address {
 		return notThere(u)
 	}
 	return o.confirm(ctx, u)

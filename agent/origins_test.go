@@ -29,8 +29,8 @@ func TestOnlyWhatIsThereIsDialed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := 0
-			b := newBoard([]mesh.Observed{{ID: "a-1", Observation: cluster.Observation{ContainerID: c.board, Address: up.Address}}}, func(mesh.Observed) {}, func(cluster.AllocationID) {})
-			o := newOrigins(b, func(context.Context, string) (engine.Container, error) { asked++; return c.engine, c.err })
+			b := observations{"a-1": {ID: "a-1", Observation: cluster.Observation{ContainerID: c.board, Address: up.Address}}}
+			o := newOrigins(b.get, func(context.Context, string) (engine.Container, error) { asked++; return c.engine, c.err })
 			for range 3 {
 				if err := o.confirm(t.Context(), up); (err != nil) != c.refused || err != nil && cluster.KindOf(err) != cluster.KindUnavailable {
 					t.Errorf("got %v", err)
@@ -52,12 +52,12 @@ func TestOnlyWhatIsThereIsDialed(t *testing.T) {
 // app's as well, while the route still names it.
 func TestAnEndedReplicasAddressIsNotDialed(t *testing.T) {
 	up := cluster.Upstream{Allocation: "a-1", Instance: "web.1", Address: "172.18.0.2:8080"}
-	b := newBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
+	b := observations{}
 	see := func(id, address string) {
-		b.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{ContainerID: id, Address: address}})
+		b["a-1"] = mesh.Observed{ID: "a-1", Observation: cluster.Observation{ContainerID: id, Address: address}}
 	}
 	known := map[string]engine.Container{"c1": {ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.2"}}
-	o := newOrigins(b, func(_ context.Context, id string) (engine.Container, error) { return known[id], nil })
+	o := newOrigins(b.get, func(_ context.Context, id string) (engine.Container, error) { return known[id], nil })
 	see("c1", up.Address)
 	if err := o.confirm(t.Context(), up); err != nil {
 		t.Fatal(err)
@@ -77,4 +77,11 @@ func TestAnEndedReplicasAddressIsNotDialed(t *testing.T) {
 	if err := o.confirm(t.Context(), up); err != nil {
 		t.Errorf("back at its old address: %v", err)
 	}
+}
+
+type observations map[cluster.AllocationID]mesh.Observed
+
+func (all observations) get(id cluster.AllocationID) (mesh.Observed, bool) {
+	o, ok := all[id]
+	return o, ok
 }

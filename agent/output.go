@@ -17,6 +17,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -84,11 +85,27 @@ const (
 	recordLines = 'l'
 )
 
-func newOutputs(dir string, logs engine.LogSource, send func(context.Context, []byte) error, log *slog.Logger) (*outputs, error) {
-	o := &outputs{logs: logs, send: send, log: log, readers: map[string]*outputReader{}, read: map[string]int64{},
-		gathered: map[string]*cluster.OutputStream{}, full: make(chan struct{}, 1), begin: make(chan struct{}, 1), taken: make(chan struct{}), since: time.Now()}
+// LogsConfig configures a Collector.
+type LogsConfig struct {
+	Dir    string // the spool is its subdirectory "output"
+	Source engine.LogSource
+	// Send delivers the CBOR encoding of []cluster.OutputStream to a server. After an error of KindInvalid the batch is
+	// dropped; after any other it is sent again.
+	Send func(ctx context.Context, lines []byte) error
+	// Requests returns the router's request logs since the previous call. It is nil without a router.
+	Requests func() []cluster.OutputStream
+	Logger   *slog.Logger
+}
+
+// newOutputs opens the spool and returns a Collector. Run must follow, and closes the spool.
+func newOutputs(c LogsConfig) (*outputs, error) {
+	o := &outputs{
+		logs: c.Source, send: c.Send, requests: c.Requests, log: c.Logger, since: time.Now(),
+		readers: map[string]*outputReader{}, read: map[string]int64{}, gathered: map[string]*cluster.OutputStream{},
+		full: make(chan struct{}, 1), begin: make(chan struct{}, 1), taken: make(chan struct{}),
+	}
 	var err error
-	o.spool, err = openSpool(filepath.Join(dir, "output"), spoolBytes, o.mark, o.remember)
+	o.spool, err = openSpool(filepath.Join(c.Dir, "output"), spoolBytes, o.mark, o.remember)
 	return o, err
 }
 
@@ -193,7 +210,7 @@ func (o *outputs) relabel(a mesh.Assignment, container string) {
 // start has run read on. The caller holds mu.
 func (o *outputs) start(r *outputReader) {
 	o.begun = append(o.begun, r)
-	wake(o.begin)
+	wait.Notify(o.begin)
 }
 
 // finish waits until everything is read that an ended container printed: it is about to be
@@ -314,7 +331,7 @@ func (o *outputs) line(r *outputReader, e engine.LogEntry) {
 	}
 	s.Lines = append(s.Lines, l)
 	if o.size += len(e.Text) + 64; o.size > gatherBytes {
-		wake(o.full)
+		wait.Notify(o.full)
 	}
 }
 

@@ -17,6 +17,8 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
+	"paas/wait"
 )
 
 // printer is an engine's log of one container.
@@ -100,7 +102,7 @@ func (k *keeper) take(_ context.Context, lines []byte) error {
 			k.texts = append(k.texts, labelOf(append(slices.Clone(s.Labels), l.Fields...), "instance")+" "+l.Text)
 		}
 	}
-	wake(k.news)
+	wait.Notify(k.news)
 	return nil
 }
 
@@ -125,7 +127,7 @@ func (k *keeper) await(t *testing.T, n int) []string {
 
 func startOutputs(t *testing.T, dir string, p *printer, k *keeper) (*outputs, func()) {
 	t.Helper()
-	o, err := newOutputs(dir, p, k.take, slog.New(slog.DiscardHandler))
+	o, err := newOutputs(LogsConfig{Dir: dir, Source: p, Send: k.take, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -193,13 +195,11 @@ func TestUnreadableOutputHoldsUpNoOther(t *testing.T) {
 		defer stop()
 		p.print(1)
 		o.follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
-		await := time.NewTicker(5 * time.Millisecond)
-		defer await.Stop()
-		for left := 1; left > 0; <-await.C { // the test's own deadline ends it
+		await.True(t, "the batch to be refused", func() bool {
 			k.mu.Lock()
-			left = k.bad
-			k.mu.Unlock()
-		}
+			defer k.mu.Unlock()
+			return k.bad == 0
+		})
 		p.print(1)
 		if texts := k.await(t, 1); fmt.Sprint(texts) != "[web.1 line 1]" {
 			t.Errorf("kept %q", texts)
@@ -230,7 +230,7 @@ func TestOutputOfARestartedContainerIsRead(t *testing.T) {
 func TestReadersWaitForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPrinter()
-		o, err := newOutputs(t.TempDir(), p, nil, slog.New(slog.DiscardHandler))
+		o, err := newOutputs(LogsConfig{Dir: t.TempDir(), Source: p, Send: nil, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,12 +1,8 @@
 package agent
 
 import (
-	"bytes"
 	"context"
 	"errors"
-	"fmt"
-	"io"
-	"net/http"
 	"time"
 
 	"paas/agent/engine"
@@ -14,8 +10,6 @@ import (
 )
 
 const (
-	// sendTime bounds one try to send lines.
-	sendTime = 10 * time.Second
 	// sendAgain is the pause after a try that failed, and readAgain that after the host refused
 	// to open a file.
 	sendAgain, readAgain = time.Second, 10 * time.Second
@@ -65,43 +59,4 @@ func (o *outputs) sends(ctx context.Context) error {
 		o.spool.done(number)
 	}
 	return nil
-}
-
-// sendOutput gives lines to the server of this host, or else to the nearest that takes them.
-func (a *Agent) sendOutput(client *http.Client) func(context.Context, []byte) error {
-	if a.config.Output != nil {
-		return a.config.Output
-	}
-	return func(ctx context.Context, lines []byte) error {
-		err := errors.New("no server is known")
-		for _, m := range a.hosts.nearest(a.config.Zone) {
-			if err = postOutput(ctx, client, m.ID, lines); err == nil || ctx.Err() != nil {
-				return err
-			}
-		}
-		return err
-	}
-}
-
-func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID, lines []byte) error {
-	ctx, cancel := context.WithTimeout(ctx, sendTime)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+string(server)+"/output", bytes.NewReader(lines))
-	if err != nil {
-		return err
-	}
-	resp, err := client.Do(req)
-	if err != nil {
-		return fmt.Errorf("send output to server %s: %w", server, err)
-	}
-	defer resp.Body.Close()
-	if resp.StatusCode/100 == 2 {
-		return nil
-	}
-	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // what there is of it helps
-	err = fmt.Errorf("send output to server %s: %s: %s", server, resp.Status, said)
-	if resp.StatusCode == http.StatusBadRequest {
-		return cluster.Invalid("output", "the output cannot be kept").Wrap(err)
-	}
-	return err
 }

@@ -94,43 +94,6 @@ func TestBrokenMemoryIsPutAside(t *testing.T) {
 	}
 }
 
-func TestBoard(t *testing.T) {
-	b := newBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
-	put := func(id cluster.AllocationID, s cluster.AllocationState) {
-		b.put(mesh.Observed{ID: id, Observation: cluster.Observation{State: s}})
-	}
-	put("a-2", cluster.AllocationStarting)
-	put("a-1", cluster.AllocationStarting)
-	put("a-2", cluster.AllocationHealthy)
-	put("a-2", cluster.AllocationHealthy) // no news
-	var got []string
-	for _, o := range b.take() {
-		got = append(got, string(o.ID)+" "+o.Observation.State.String())
-	}
-	if d := cmp.Diff([]string{"a-2 starting", "a-1 starting", "a-2 healthy"}, got); d != "" {
-		t.Error(d)
-	}
-	put("a-1", cluster.AllocationHealthy)
-	if all := b.takeAll(); len(all) != 2 || all[0].ID != "a-1" || len(b.take()) != 0 {
-		t.Errorf("all: %v; what it held is sent again", all)
-	}
-	b.forget("a-1")
-	if _, ok := b.get("a-1"); ok {
-		t.Error("not forgotten")
-	}
-	for i := range 100 {
-		b.put(mesh.Observed{ID: cluster.AllocationID(fmt.Sprintf("b-%d", i)), Observation: cluster.Observation{State: cluster.AllocationBackoff},
-			Log: []string{strings.Repeat("x", evidenceSent/10)}})
-	}
-	with := 0
-	for _, o := range b.takeAll() {
-		with += len(o.Log)
-	}
-	if with < 9 || with > 10 || len(b.takeAll()) != 101 {
-		t.Errorf("%d of %d come with their last words: a session may be too big to begin", with, len(b.takeAll()))
-	}
-}
-
 // TestDamagedMemoryIsPutAside damages one page after the other: bbolt panics at some.
 func TestDamagedMemoryIsPutAside(t *testing.T) {
 	dir := t.TempDir()
@@ -176,5 +139,24 @@ func TestDamagedMemoryIsPutAside(t *testing.T) {
 	}
 	if aside < 5 {
 		t.Errorf("%d damaged files were put aside", aside)
+	}
+}
+
+func TestUnusedImagesAreRemembered(t *testing.T) {
+	since := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
+	want := spares{Mirrors: []string{"127.0.0.1:1"}, Since: map[string]time.Time{"127.0.0.1:1/apps/a@sha256:1": since}}
+	m, err := openMemory(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer func() { _ = m.close() }()
+	if s, err := m.spared(); err != nil || len(s.Since) != 0 {
+		t.Errorf("nothing yet: %+v, %v", s, err)
+	}
+	if err := m.saveSpares(want); err != nil {
+		t.Fatal(err)
+	}
+	if s, err := m.spared(); err != nil || !cmp.Equal(s, want) {
+		t.Errorf("remembered %+v, %v", s, err)
 	}
 }

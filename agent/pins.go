@@ -16,6 +16,7 @@ type pins struct {
 	going map[string]chan struct{} // names being removed, closed when that is over; guarded by mu
 }
 
+// newPins returns an empty set of pins.
 func newPins() *pins {
 	return &pins{held: map[string]int{}, taken: map[string]bool{}, going: map[string]chan struct{}{}}
 }

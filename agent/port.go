@@ -20,8 +20,8 @@ func (a *Agent) servePort(ctx context.Context) error {
 	port := mesh.NewPort(mesh.PortConfig{Listener: a.config.Listener, Node: a.config.Node, Refused: a.hosts.refuses,
 		Protocols: a.protocols(serving, web), Logger: a.log})
 	a.port.Store(port)
-	e := &exposition{self: a.config.Node().ID, servers: func() []cluster.Member { return a.hosts.nearest(a.config.Zone) },
-		client: &http.Client{Transport: a.dialer.Transport(mesh.ALPNWeb, serverDialTime)}, log: a.log}
+	client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNWeb, serverDialTime)}
+	e := NewEndpoint(a.config.Node().ID, func() []cluster.Member { return a.hosts.nearest(a.config.Zone) }, client, a.log)
 	answered := make(chan error, 1)
 	go func() { answered <- e.serve(serving, web) }()
 	err := port.Accept(ctx)

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"paas/agent/engine"
 	"paas/cluster"
@@ -78,9 +76,4 @@ func mirrorsOf(dir string) ([]string, error) {
 	}
 	s, err := m.spared()
 	return append(s.Mirrors, e.Address), err
-}
-
-// givenBy reports whether one of the mirrors gave an image its name.
-func givenBy(mirrors []string, name string) bool {
-	return slices.ContainsFunc(mirrors, func(m string) bool { return strings.HasPrefix(name, m+"/") })
 }

@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"paas/agent/gateway"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/router/upstream"
@@ -16,6 +17,11 @@ import (
 // reach is the near end of tunnels: how this node's router gets to other hosts.
 type reach struct {
 	dial func(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error)
+}
+
+// NewDialer returns a Dialer that reaches other nodes with dial.
+func NewDialer(dial func(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error)) reach {
+	return reach{dial}
 }
 
 // upstream connects to a replica on another host. An error that says nothing of the
@@ -75,4 +81,17 @@ func (r reach) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Con
 		return nil, 0, &upstream.HostError{Err: fmt.Errorf("open tunnel to node %s: %w", id, err)}
 	}
 	return conn, tunnelStatus(status[0]), nil
+}
+
+// Link opens a tunnel for a link.
+func (r reach) Link(ctx context.Context, id cluster.NodeID, call gateway.Call) (*tls.Conn, error) {
+	conn, status, err := r.open(ctx, id, preface{Version: linkVersion, Link: &call})
+	if err != nil {
+		return nil, err
+	}
+	if status != tunnelOpen {
+		_ = conn.Close() // it was answered
+		return nil, fmt.Errorf("reach %s on node %s: %s", call.To, id, status)
+	}
+	return conn, nil
 }

@@ -29,14 +29,8 @@ func (m *meter) read() []cluster.Reading {
 			all = append(all, r)
 		}
 	}
-	if m.links != nil {
-		all = append(all, m.links()...)
-	}
-	if m.volumes != nil {
-		all = append(all, m.volumes()...)
-	}
-	if m.routed != nil {
-		all = append(all, m.routed()...)
+	for _, source := range m.config.Sources {
+		all = append(all, source()...)
 	}
 	return all
 }
@@ -81,11 +75,11 @@ func leadsOut(name string) bool {
 
 // diskReadings are the file systems that the node depends on.
 func (m *meter) diskReadings() []cluster.Reading {
-	if m.spaces == nil {
+	if m.config.Spaces == nil {
 		return nil
 	}
 	var all []cluster.Reading
-	for _, s := range m.spaces() {
+	for _, s := range m.config.Spaces() {
 		r := cluster.Reading{Labels: []string{"path", s.Path}}
 		r.Add(cluster.MetricNodeDiskFree, float64(s.FreeBytes))
 		r.Add(cluster.MetricNodeDiskSize, float64(s.TotalBytes))
@@ -96,10 +90,10 @@ func (m *meter) diskReadings() []cluster.Reading {
 
 // replicaReading is false for a replica that this node has no task for any more.
 func (m *meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Reading, bool) {
-	if m.assignment == nil {
+	if m.config.Assignment == nil {
 		return cluster.Reading{}, false
 	}
-	a, ok := m.assignment(id)
+	a, ok := m.config.Assignment(id)
 	if !ok {
 		return cluster.Reading{}, false
 	}
@@ -119,6 +113,7 @@ func (m *meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Re
 	return r, true
 }
 
+// replicaLabels returns the label pairs that identify a replica in metrics and logs.
 func replicaLabels(a *mesh.Assignment) []string {
 	return []string{"app", string(a.App), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}
 }

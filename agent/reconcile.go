@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime"
 	"slices"
 	"sync"
 	"time"
@@ -12,6 +13,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -39,6 +41,32 @@ type reconciler struct {
 	work     sync.WaitGroup // replicas, sweeps and ends of volumes
 }
 
+// ReplicaConfig configures a Reconciler.
+type ReplicaConfig struct {
+	Cluster   cluster.ClusterID
+	Life      string // identifies this run of the agent
+	Runtime   engine.Runtime
+	Registry  func() cluster.RegistryEndpoint // where the engine pulls images
+	Board     *board                          // receives the observations
+	Inventory *inventory                      // is refreshed when volumes may have changed; may be nil
+	Pins      *pins
+	Archive   *archive
+	Logs      *outputs // nil collects no logs
+	// TrackProcess receives the main process of a replica when it starts, and 0 when it ends.
+	TrackProcess func(id cluster.AllocationID, pid int)
+	Logger       *slog.Logger
+}
+
+// NewReconciler returns a Reconciler for the assignments that were saved last; set is nil if there are none.
+func NewReconciler(c ReplicaConfig, set *mesh.AssignmentSet) *reconciler {
+	return newReconciler(&shared{
+		cluster: c.Cluster, life: c.Life, runtime: c.Runtime, registry: c.Registry, board: c.Board, inventory: c.Inventory,
+		pins: c.Pins, archive: c.Archive, outputs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
+		probe: checkReplica, listening: listeningPorts, users: newUsers(),
+		starts: make(chan struct{}, startLimit(runtime.NumCPU())),
+	}, set)
+}
+
 func newReconciler(s *shared, set *mesh.AssignmentSet) *reconciler {
 	return &reconciler{shared: s, log: s.log, dirty: make(chan struct{}, 1), set: set,
 		replicas: map[cluster.AllocationID]*replica{}, sweeping: map[string]chan struct{}{}, removals: newRemovals()}
@@ -49,7 +77,7 @@ func (m *reconciler) assign(set *mesh.AssignmentSet) {
 	m.mu.Lock()
 	m.set, m.fresh = set, true
 	m.mu.Unlock()
-	wake(m.dirty)
+	wait.Notify(m.dirty)
 }
 
 // assignment is what is assigned under id.
@@ -94,7 +122,7 @@ func (m *reconciler) run(ctx context.Context, settled func()) error {
 	defer m.work.Wait()
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
-	wait := reconcileRetry
+	delay := reconcileRetry
 	retry := time.NewTimer(0) // the first pass
 	defer retry.Stop()
 	for {
@@ -109,11 +137,11 @@ func (m *reconciler) run(ctx context.Context, settled func()) error {
 		switch {
 		case err != nil && ctx.Err() == nil:
 			m.log.Debug("reconcile pass not done", "err", err) // the engine's watcher says once that it is gone
-			retry.Reset(wait)
-			wait = min(2*wait, pollInterval)
+			retry.Reset(delay)
+			delay = min(2*delay, pollInterval)
 		case err == nil:
 			retry.Stop()
-			wait = reconcileRetry
+			delay = reconcileRetry
 			if fresh {
 				settled()
 			}
@@ -204,7 +232,7 @@ func (r *replica) act(a action) {
 		want.Desired = cluster.DesiredStop
 		r.update(want)
 	case actionLook:
-		wake(r.poke)
+		wait.Notify(r.poke)
 	}
 }
 
@@ -219,7 +247,7 @@ func (m *reconciler) start(ctx context.Context, a action) {
 		m.mu.Lock()
 		delete(m.replicas, a.ID)
 		m.mu.Unlock()
-		wake(m.dirty)
+		wait.Notify(m.dirty)
 	})
 }
 
@@ -255,15 +283,25 @@ func (m *reconciler) look(e engine.Event) {
 	if e.Killed {
 		r.killed.Store(true)
 	}
-	wake(r.poke)
+	wait.Notify(r.poke)
 }
 
 // lookAll makes everybody look, after a time in which news may have been missed.
 func (m *reconciler) lookAll() {
 	m.mu.Lock()
 	for _, r := range m.replicas {
-		wake(r.poke)
+		wait.Notify(r.poke)
 	}
 	m.mu.Unlock()
-	wake(m.dirty)
+	wait.Notify(m.dirty)
+}
+
+// assignments returns what the node is to run. Callers must not change it.
+func (m *reconciler) assignments() []mesh.Assignment {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.set == nil {
+		return nil
+	}
+	return m.set.Assignments
 }

@@ -11,14 +11,30 @@ import (
 // quietReconciler has neither an engine nor assignments.
 func quietReconciler() *reconciler {
 	b := newBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
-	return newReconciler(&shared{meter: newMeter(), board: b, archive: newArchive(), log: slog.New(slog.DiscardHandler)}, nil)
+	return newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, board: b, archive: newArchive(), log: slog.New(slog.DiscardHandler)}, nil)
 }
 
-// A replica may end between the look at it and what is then done about it.
-func TestWhatIsForAReplicaThatHasEndedIsLeft(t *testing.T) {
-	m := quietReconciler()
+// A replica may end between the diff and the action that results from it.
+func TestActionForAnEndedReplicaHasNoEffect(t *testing.T) {
 	for _, kind := range []actionKind{actionTell, actionStop, actionLook} {
+		m := quietReconciler()
+		ended := cluster.Observation{State: cluster.AllocationFailed}
+		m.shared.board.put(mesh.Observed{ID: "a-1", Observation: ended})
+		m.shared.board.take()
+		other := newReplica(m.shared, assignment("a-2"), "")
+		m.replicas["a-2"] = other
+
 		m.act(t.Context(), action{Kind: kind, ID: "a-1", Assignment: assignment("a-1")})
+
+		if m.replicas["a-1"] != nil {
+			t.Errorf("action %v started the replica again", kind)
+		}
+		if o, _ := m.shared.board.get("a-1"); o.Observation != ended || len(m.shared.board.take()) > 0 {
+			t.Errorf("action %v changed the observation to %+v", kind, o.Observation)
+		}
+		if a := other.assignment(); a.ID != "a-2" || a.Desired != cluster.DesiredRun || len(other.poke) > 0 {
+			t.Errorf("action %v reached another replica: %+v", kind, a)
+		}
 	}
 }
 

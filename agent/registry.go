@@ -15,13 +15,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 )
-
-// serverDialTime bounds a connection to a server that may have an image.
-const serverDialTime = 2 * time.Second
 
 // imageSource is the one thing that a mirror needs of the cluster; *mesh.ImageSource has it.
 type imageSource interface {
@@ -59,6 +55,12 @@ func openMirror(kept *cluster.RegistryEndpoint, source imageSource, log *slog.Lo
 	m.endpoint.Address = m.listener.Addr().String()
 	return m, nil
 }
+
+// Endpoint returns the address and credentials of the mirror.
+func (m *mirror) Endpoint() cluster.RegistryEndpoint { return m.endpoint }
+
+// Close closes the listener of a mirror that never ran.
+func (m *mirror) Close() error { return m.listener.Close() }
 
 // run serves until ctx ends.
 func (m *mirror) run(ctx context.Context) error {
@@ -189,49 +191,4 @@ func begins(header string, size int64) int64 {
 		return 0
 	}
 	return at
-}
-
-// endpoint is where this host's engine gets images.
-func (a *Agent) endpoint() cluster.RegistryEndpoint {
-	switch {
-	case a.config.Registry != nil:
-		return a.config.Registry()
-	case a.mirror != nil:
-		return a.mirror.endpoint
-	}
-	return cluster.RegistryEndpoint{}
-}
-
-// openMirror opens the host's own way to images, where it was before.
-func (a *Agent) openMirror() error {
-	kept, err := a.memory.registry()
-	if err != nil {
-		a.log.Warn("port of the image mirror is lost, choosing another", "err", err)
-		kept = nil
-	}
-	source := mesh.NewImageSource(a.dialer.Transport(mesh.ALPNPeer, serverDialTime), func() []cluster.NodeID {
-		var all []cluster.NodeID
-		for _, m := range a.hosts.nearest(a.config.Zone) {
-			all = append(all, m.ID)
-		}
-		return all
-	})
-	if a.mirror, err = openMirror(kept, source, a.log); err != nil {
-		return err
-	}
-	if kept == nil || *kept != a.mirror.endpoint {
-		err = a.memory.saveRegistry(a.mirror.endpoint)
-	}
-	if err != nil {
-		return errors.Join(err, a.closeMirror())
-	}
-	return nil
-}
-
-// closeMirror is for an agent that never ran.
-func (a *Agent) closeMirror() error {
-	if a.mirror == nil {
-		return nil
-	}
-	return a.mirror.listener.Close()
 }

@@ -133,7 +133,7 @@ func TestDockerPullsThroughTheMirror(t *testing.T) {
 	})
 	t.Cleanup(func() { cancel(); running.Wait() })
 
-	ref := engine.ImageRef{Registry: m.endpoint, Image: cluster.Image{Repository: "apps/" + string(h.cluster), Digest: manifest}}
+	ref := engine.ImageRef{Registry: m.Endpoint(), Image: cluster.Image{Repository: "apps/" + string(h.cluster), Digest: manifest}}
 	t.Cleanup(func() {
 		_, _ = h.client.ImageRemove(context.Background(), ref.String(), image.RemoveOptions{}) // the test may not have pulled it
 	})

@@ -13,6 +13,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 // TestAnotherServerIsAskedInTime: also if the next one does not answer either, half a lease is left.
@@ -78,7 +79,6 @@ func employed(t *testing.T, c Config) (a *Agent, stop func(), wanted func() clus
 		t.Fatal(err)
 	}
 	a.reconciler.assign(&mesh.AssignmentSet{Assignments: []mesh.Assignment{{ID: "a-1", Desired: cluster.DesiredRun}}})
-	<-a.reconciler.dirty // nobody reconciles: the agent has no engine
 	return a, startAgent(t, a), func() cluster.DesiredState {
 		one, _ := a.reconciler.assignment("a-1")
 		return one.Desired
@@ -89,12 +89,9 @@ func employed(t *testing.T, c Config) (a *Agent, stop func(), wanted func() clus
 func TestARemovedNodeSaysWhatToDo(t *testing.T) {
 	at, me := farewell(t)
 	log := &said{}
-	a, stop, wanted := employed(t, Config{Dir: t.TempDir(), Data: "/srv/data", Node: always(me), Cluster: "c0ffee", Servers: []string{at},
+	_, stop, wanted := employed(t, Config{Dir: t.TempDir(), Data: "/srv/data", Node: always(me), Cluster: "c0ffee", Servers: []string{at},
 		Logger: slog.New(slog.NewTextHandler(log, nil))})
-	receive(t, "another set of assignments", a.reconciler.dirty)
-	if wanted() != cluster.DesiredStop {
-		t.Error("its replicas run on")
-	}
+	await.True(t, "its replica to be stopped", func() bool { return wanted() == cluster.DesiredStop })
 	stop()
 	if n := strings.Count(log.String(), idling); n != 1 || !strings.Contains(log.String(), "dir=/srv/data") || strings.Contains(log.String(), "no session") {
 		t.Errorf("it was said %d times:\n%s", n, log)

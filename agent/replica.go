@@ -46,15 +46,14 @@ type shared struct {
 	listening func(pid int) []string
 	// starts bounds how many containers start at once: starting is what saturates a
 	// host, and the session's heartbeats must get through.
-	starts chan struct{}
-	users  *users // of volumes
-	pins   *pins  // of images
-	// volumesChanged asks the inventory to look again; nil without one.
-	volumesChanged chan struct{}
-	watched        watchClock
-	meter          *meter
-	outputs        *outputs // nil: none is kept
-	log            *slog.Logger
+	starts       chan struct{}
+	users        *users     // of volumes
+	pins         *pins      // of images
+	inventory    *inventory // may be nil
+	watched      watchClock
+	trackProcess func(id cluster.AllocationID, pid int)
+	outputs      *outputs // nil: none is kept
+	log          *slog.Logger
 }
 
 // replica owns one allocation on this node: one goroutine, one phase. Others
@@ -228,7 +227,7 @@ func (r *replica) account(h happening, to phase) {
 	}
 	if !running(to) {
 		r.obs.Address, r.obs.Ailing, r.pid = "", false, 0
-		r.meter.follow(r.assignment().ID, 0)
+		r.trackProcess(r.assignment().ID, 0)
 	}
 }
 
@@ -256,7 +255,7 @@ func (r *replica) publish(log []string) {
 	r.obs.State = r.phase.state()
 	r.board.put(mesh.Observed{ID: r.assignment().ID, Observation: r.obs, Log: log})
 	if len(r.assignment().Mounts) > 0 {
-		wake(r.volumesChanged)
+		r.inventory.Refresh()
 	}
 }
 

@@ -49,7 +49,7 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 		known = append(known, o)
 	}
 	b := newBoard(known, n.keep, n.drop)
-	n.m = newReconciler(&shared{meter: newMeter(), cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.runtime(), probe: n.probe, board: b, archive: newArchive(),
+	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.runtime(), probe: n.probe, board: b, archive: newArchive(),
 		registry:  func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{Address: "reg"} },
 		listening: func(int) []string { return []string{"3000"} }, starts: make(chan struct{}, 2), users: newUsers(), pins: newPins(), log: slog.New(slog.DiscardHandler)}, set)
 	ctx, cancel := context.WithCancel(n.t.Context())

@@ -29,7 +29,7 @@ type retention struct {
 	// space measures where the engine keeps images; false when that cannot be looked at.
 	space func() (cluster.Space, bool)
 	// filled has capacity 1: a file system's level changed. Sent by the spaceWatch.
-	filled chan struct{}
+	filled <-chan struct{}
 	save   func(spares) error
 	log    *slog.Logger
 
@@ -39,15 +39,28 @@ type retention struct {
 	level  cluster.SpaceLevel
 }
 
-// retain makes what removes old images, which servers do for their own hosts.
-func (a *Agent) retain(rt engine.Runtime) {
-	known, err := a.memory.spared()
-	if err != nil {
-		a.log.Warn("the age of unused images is lost, it counts from now", "err", err)
-		known = spares{}
+// RetentionConfig configures a Retention.
+type RetentionConfig struct {
+	Images     engine.Images
+	Containers engine.Containers
+	Mirror     string // address of the host's mirror
+	// Assigned returns the images of everything that runs or should run on this host.
+	Assigned func() []engine.ImageRef
+	Pins     *pins
+	// Space measures the file system that holds the images, and returns false if it cannot.
+	Space        func() (cluster.Space, bool)
+	SpaceChanged <-chan struct{} // signals that the level of a file system has changed
+	Known        spares          // the value that was last passed to Save
+	Save         func(spares) error
+	Logger       *slog.Logger
+}
+
+// NewRetention returns a Retention. It starts nothing.
+func NewRetention(c RetentionConfig) *retention {
+	return &retention{
+		images: c.Images, containers: c.Containers, mirror: c.Mirror, assigned: c.Assigned, pins: c.Pins,
+		space: c.Space, filled: c.SpaceChanged, save: c.Save, log: c.Logger, spares: c.Known, saved: c.Known,
 	}
-	a.retention = &retention{images: rt.Images, containers: rt.Containers, mirror: a.mirror.endpoint.Address, assigned: a.reconciler.images,
-		pins: a.reconciler.shared.pins, space: a.space.engineSpace, filled: a.space.filled, save: a.memory.saveSpares, log: a.log, spares: known, saved: known}
 }
 
 // begin is run once a server's set was reconciled: what was assigned before this life
@@ -99,7 +112,7 @@ func (r *retention) pass(ctx context.Context) (again time.Duration, err error) {
 	if err != nil {
 		return sparesLook(r.level), err
 	}
-	r.spares = r.spares.after(r.mirror, names, used, now())
+	r.spares = r.spares.after(r.mirror, names, used, time.Now().UTC().Round(0))
 	err = errors.Join(r.remove(ctx), r.keep())
 	return r.next(), err
 }

@@ -21,6 +21,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // publish puts an image with a shell and the label of a cluster into a registry, in
@@ -69,11 +70,12 @@ func (h *host) forget(name string) {
 
 // retention is the host's, on a full disk.
 func (h *host) retention(e cluster.RegistryEndpoint, p *pins) *retention {
-	return &retention{images: h.d, containers: h.d, mirror: e.Address, assigned: func() []engine.ImageRef { return nil }, pins: p,
-		space: func() (cluster.Space, bool) {
-			return cluster.Space{TotalBytes: 100, FreeBytes: 1}, true
-		},
-		save: func(spares) error { return nil }, log: slog.New(slog.DiscardHandler)}
+	return NewRetention(RetentionConfig{
+		Images: h.d, Containers: h.d, Mirror: e.Address, Pins: p, Logger: slog.New(slog.DiscardHandler),
+		Assigned: func() []engine.ImageRef { return nil },
+		Space:    func() (cluster.Space, bool) { return cluster.Space{TotalBytes: 100, FreeBytes: 1}, true },
+		Save:     func(spares) error { return nil },
+	})
 }
 
 // TestDockerUnusedImagesAreRemoved: what a container has, what others named, and what
@@ -171,9 +173,9 @@ func TestDockerPurgeTakesTheMirrorsImages(t *testing.T) {
 func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 	h, e := newHost(t), newRegistry(t)
 	ref := h.publish(e, h.cluster, 1)
+	h.registry = e
 	h.begin(nil)
-	h.m.shared.registry = func() cluster.RegistryEndpoint { return e }
-	r := h.retention(e, h.m.shared.pins)
+	r := h.retention(e, h.pins)
 	ctx, cancel := context.WithCancel(t.Context())
 	var looks sync.WaitGroup
 	looks.Go(func() {
@@ -198,7 +200,7 @@ func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 		a.Desired = cluster.DesiredStop
 		h.m.assign(setOf(a))
 		h.await(a.ID, cluster.AllocationStopped)
-		soon(t, "the image goes", func() bool {
+		await.True(t, "the image goes", func() bool {
 			has, err := h.d.Has(t.Context(), ref)
 			return err == nil && !has
 		})

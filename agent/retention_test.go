@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -17,8 +18,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/agent/engine"
-	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // release is the image of a release of the app "blog", as the engine names it.
@@ -26,15 +27,8 @@ func release(n int) engine.ImageRef {
 	return engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"}, Image: cluster.Image{Repository: "apps/blog", Digest: fmt.Sprint("sha256:", n)}}
 }
 
-// assigned is an assignment of that release.
-func assigned(id cluster.AllocationID, n int) mesh.Assignment {
-	a := assignment(id, sleeps...)
-	a.Image = release(n).Image
-	return a
-}
-
 // have gives the engine images by name.
-func (n *node) have(names ...string) {
+func (n *imageHost) have(names ...string) {
 	n.fake.mu.Lock()
 	defer n.fake.mu.Unlock()
 	for _, name := range names {
@@ -43,7 +37,7 @@ func (n *node) have(names ...string) {
 }
 
 // left are the images that the engine has, but for the one that all tests have.
-func (n *node) left() string {
+func (n *imageHost) left() string {
 	n.t.Helper()
 	synctest.Wait()
 	names, err := n.fake.Names(n.t.Context())
@@ -55,9 +49,9 @@ func (n *node) left() string {
 }
 
 // retain is a retention of the node, with a disk that has so much of 100 free.
-func (n *node) retain(known spares, free func() int64) (r *retention, saved *[]spares) {
+func (n *imageHost) retain(known spares, free func() int64) (r *retention, saved *[]spares) {
 	saved = &[]spares{}
-	return &retention{images: n.fake, containers: n.fake, mirror: "reg", assigned: n.m.images, pins: n.m.shared.pins, filled: make(chan struct{}, 1),
+	return &retention{images: n.fake, containers: n.fake, mirror: "reg", assigned: n.assignedImages, pins: newPins(), filled: n.filled,
 		space: func() (cluster.Space, bool) {
 			return cluster.Space{Path: "/", TotalBytes: 100, FreeBytes: free()}, true
 		},
@@ -67,7 +61,7 @@ func (n *node) retain(known spares, free func() int64) (r *retention, saved *[]s
 func always90() int64 { return 90 }
 
 // background runs r until the test ends.
-func (n *node) background(r *retention) (end func()) {
+func (n *imageHost) background(r *retention) (end func()) {
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = r.run(ctx) })
@@ -75,11 +69,10 @@ func (n *node) background(r *retention) (end func()) {
 }
 
 func TestImagesThatNothingUsesGoAfterADay(t *testing.T) {
-	inBubble(t, func(n *node) {
+	onImageHost(t, func(n *imageHost) {
 		others := "127.0.0.1:5000/apps/blog@sha256:1"
 		n.have("reg/apps/blog@sha256:1", "reg/apps/blog@sha256:2", "reg/apps/blog@sha256:3", others, "registry/x@sha256:1")
-		n.begin(setOf(assigned("a-2", 2)))
-		defer func() { n.stop() }()
+		n.assign(2)
 		r, saved := n.retain(spares{}, always90)
 		defer n.background(r)()
 		all := others + " reg/apps/blog@sha256:1 reg/apps/blog@sha256:2 reg/apps/blog@sha256:3 registry/x@sha256:1"
@@ -87,16 +80,12 @@ func TestImagesThatNothingUsesGoAfterADay(t *testing.T) {
 		if got := n.left(); got != all {
 			t.Errorf("after half a day: %s", got)
 		}
-		three := assigned("a-3", 3)
-		n.m.assign(setOf(assigned("a-2", 2), three))
-		time.Sleep(11 * time.Hour)
-		three.Desired = cluster.DesiredStop
-		n.m.assign(setOf(assigned("a-2", 2), three))
-		time.Sleep(3 * time.Hour)
+		n.assign(2, 3)
+		time.Sleep(14 * time.Hour)
 		if got := n.left(); got != strings.Replace(all, "reg/apps/blog@sha256:1 ", "", 1) {
 			t.Errorf("after a day: %s", got)
 		}
-		n.m.assign(setOf(assigned("a-2", 2)))
+		n.assign(2)
 		time.Sleep(25 * time.Hour)
 		if got := n.left(); got != others+" reg/apps/blog@sha256:2 registry/x@sha256:1" {
 			t.Errorf("a day after its last use: %s", got)
@@ -112,12 +101,11 @@ func TestImagesThatNothingUsesGoAfterADay(t *testing.T) {
 // What is known of images is written down as soon as that is possible, and a disk that
 // takes nothing is told of once, also when the engine was away before.
 func TestAgesThatWereNotSavedAreSavedLater(t *testing.T) {
-	inBubble(t, func(n *node) {
+	onImageHost(t, func(n *imageHost) {
 		n.have("reg/apps/blog@sha256:1")
-		n.begin(setOf(assigned("a-2", 2)))
-		defer func() { n.stop() }()
+		n.assign(2)
 		r, saved := n.retain(spares{}, always90)
-		log, save := &said{}, r.save
+		log, save := &bytes.Buffer{}, r.save
 		var full atomic.Bool
 		full.Store(true)
 		r.log = slog.New(slog.NewTextHandler(log, nil))
@@ -132,6 +120,7 @@ func TestAgesThatWereNotSavedAreSavedLater(t *testing.T) {
 		time.Sleep(90 * time.Minute)
 		n.fake.setUp()
 		time.Sleep(3 * time.Hour)
+		synctest.Wait()
 		if got := strings.Count(log.String(), "no space left on device"); got != 1 {
 			t.Errorf("it was said %d times:\n%s", got, log)
 		}
@@ -145,9 +134,8 @@ func TestAgesThatWereNotSavedAreSavedLater(t *testing.T) {
 
 // A disk that fills is freed at once, and no more is removed than that takes.
 func TestFullDiskTakesTheLongestUnusedImagesFirst(t *testing.T) {
-	inBubble(t, func(n *node) {
-		n.begin(setOf(assigned("a-9", 9)))
-		defer func() { n.stop() }()
+	onImageHost(t, func(n *imageHost) {
+		n.assign(9)
 		n.have(release(9).String())
 		var other int64
 		r, _ := n.retain(spares{}, func() int64 { // each image takes 10 of the disk
@@ -164,7 +152,7 @@ func TestFullDiskTakesTheLongestUnusedImagesFirst(t *testing.T) {
 			n.fake.mu.Lock()
 			other += by
 			n.fake.mu.Unlock()
-			wake(r.filled)
+			wait.Notify(n.filled)
 			time.Sleep(2 * sparesPause)
 		}
 		if got := n.left(); got != "reg/apps/blog@sha256:1 reg/apps/blog@sha256:2 reg/apps/blog@sha256:3 reg/apps/blog@sha256:9" {
@@ -190,16 +178,15 @@ func TestFullDiskTakesTheLongestUnusedImagesFirst(t *testing.T) {
 // A command runs for days and nothing else needs its image: that is a use, too. What is
 // assigned is one although it has no container now.
 func TestContainersAndAssignmentsAreUses(t *testing.T) {
-	inBubble(t, func(n *node) {
+	onImageHost(t, func(n *imageHost) {
 		n.have(release(1).String(), release(2).String())
-		n.begin(setOf(assigned("a-2", 2)))
-		defer func() { n.stop() }()
-		id, err := n.fake.Create(t.Context(), engine.Spec{Cluster: "c0ffee", Assignment: assigned("a-1", 1), Image: release(1), OneOff: &engine.OneOff{Name: "x", Life: n.m.shared.life}})
+		n.assign(2)
+		id, err := n.fake.Create(t.Context(), engine.Spec{Cluster: "c0ffee", Assignment: assignment("a-1"), Image: release(1), OneOff: &engine.OneOff{Name: "x", Life: "life"}})
 		if err != nil {
 			t.Fatal(err)
 		}
 		r, _ := n.retain(spares{}, always90)
-		end := n.background(r)
+		defer n.background(r)()
 		time.Sleep(48 * time.Hour)
 		if err := n.fake.Remove(t.Context(), id); err != nil {
 			t.Fatal(err)
@@ -208,39 +195,10 @@ func TestContainersAndAssignmentsAreUses(t *testing.T) {
 		if got := n.left(); got != release(1).String()+" "+release(2).String() {
 			t.Errorf("after its last use: %s", got)
 		}
-		end()
-		without := newFake()
-		without.images = n.fake.images
-		r.images, r.containers = without, without
-		defer n.background(r)()
 		time.Sleep(48 * time.Hour)
 		if got := n.left(); got != release(2).String() {
 			t.Errorf("in the end: %s", got)
 		}
-	})
-}
-
-// What is about to be started is not removed, even if nobody knows of it yet.
-func TestImageOfAReplicaThatStartsStays(t *testing.T) {
-	inBubble(t, func(n *node) {
-		n.have(release(1).String())
-		n.begin(setOf())
-		defer func() { n.stop() }()
-		r, _ := n.retain(spares{}, func() int64 { return 1 })
-		r.assigned = func() []engine.ImageRef { return nil }
-		for range cap(n.m.shared.starts) { // it has found its image, and waits for its turn
-			n.m.shared.starts <- struct{}{}
-		}
-		n.m.assign(setOf(assigned("a-1", 1)))
-		synctest.Wait()
-		for range 2 {
-			if _, err := r.pass(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-		}
-		<-n.m.shared.starts
-		time.Sleep(10 * time.Second)
-		n.saw("0s starting c1", "0s healthy c1")
 	})
 }
 
@@ -297,18 +255,30 @@ func TestSparesAreOfThisHostsMirrorsOnly(t *testing.T) {
 	if back := got.after("127.0.0.1:2", names, nil, old); !back.Since[names[2]].Equal(old) { // the clock was set back
 		t.Errorf("an age from the future: %+v", back)
 	}
-	m, err := openMemory(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
+}
+
+// imageHost is a host with a fake engine, in fake time.
+type imageHost struct {
+	t        *testing.T
+	fake     *fakeRuntime
+	filled   chan struct{}
+	assigned atomic.Pointer[[]int] // releases
+}
+
+func onImageHost(t *testing.T, f func(n *imageHost)) {
+	t.Helper()
+	synctest.Test(t, func(t *testing.T) {
+		n := &imageHost{t: t, fake: newFake(), filled: make(chan struct{}, 1)}
+		n.have("sha256:present")
+		f(n)
+	})
+}
+
+func (n *imageHost) assign(releases ...int) { n.assigned.Store(&releases) }
+
+func (n *imageHost) assignedImages() (refs []engine.ImageRef) {
+	for _, r := range *n.assigned.Load() {
+		refs = append(refs, release(r))
 	}
-	defer func() { _ = m.close() }()
-	if s, err := m.spared(); err != nil || len(s.Since) != 0 {
-		t.Errorf("nothing yet: %+v, %v", s, err)
-	}
-	if err := m.saveSpares(got); err != nil {
-		t.Fatal(err)
-	}
-	if s, err := m.spared(); err != nil || !s.equal(got) {
-		t.Errorf("remembered %+v, %v", s, err)
-	}
+	return refs
 }

@@ -4,11 +4,14 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"path/filepath"
 	"sync/atomic"
 	"time"
 
+	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/router"
 )
 
 // newestSession is the replicated certificate storage as the router sees it:
@@ -86,10 +89,10 @@ func (n *newestSession) SignEdge(ctx context.Context, csr []byte) ([]byte, error
 // container has an address outside its host.
 func (a *Agent) dialUpstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 	if u.Server {
-		return reach{a.dialer.Dial}.server(ctx, u.Node)
+		return a.tunnelDialer.server(ctx, u.Node)
 	}
 	if u.Node != a.config.Node().ID {
-		return reach{a.dialer.Dial}.upstream(ctx, u)
+		return a.tunnelDialer.upstream(ctx, u)
 	}
 	if a.origins != nil {
 		if err := a.origins.confirm(ctx, u); err != nil {
@@ -105,4 +108,30 @@ func (a *Agent) dialUpstream(ctx context.Context, u cluster.Upstream) (net.Conn,
 // the two ends it or ctx ends.
 func (a *Agent) ServeTunnel(ctx context.Context, conn *tls.Conn, from mesh.Peer) {
 	a.tunnels.serve(ctx, conn, from)
+}
+
+// routerConfig returns the configuration of the node's router. Config.Router must be set.
+func (a *Agent) routerConfig() router.Config {
+	c, r, memory := a.config, a.config.Router, hostMemory()
+	return router.Config{
+		HTTP: r.HTTP, HTTPS: r.HTTPS, HTTPSPort: r.HTTPSPort, HTTP3: r.HTTP3, Listen: r.Listen,
+		Trusted: r.Trusted, PlainLoopback: r.PlainLoopback,
+		Node: c.Node().ID, Zone: c.Zone, Dir: filepath.Join(c.Dir, "router"), Certificates: a.certificates,
+		Dial: a.dialUpstream, Probe: a.tunnelDialer.probe, Logger: c.Logger,
+		Limits:     router.Limits{InFlight: router.InFlightFor(memory)},
+		CacheBytes: router.CacheFor(memory), CacheDiskBytes: router.CacheDiskFor(c.Dir),
+	}
+}
+
+// openTunnels creates both ends of the tunnels between hosts.
+func (a *Agent) openTunnels() {
+	confirm := func(context.Context, cluster.Upstream) error { return engine.ErrNoApps }
+	if a.config.Apps {
+		a.origins = newOrigins(a.board.get, a.runtime.Containers.Inspect)
+		confirm = a.origins.confirmFor
+	}
+	a.tunnelDialer = NewDialer(a.dialer.Dial)
+	a.tunnels = newTunnels(TunnelConfig{
+		Member: a.hosts.member, Confirm: confirm, Gateway: a.gateway, MaxOpen: tunnelsFor(hostMemory()), Logger: a.log,
+	})
 }

@@ -2,8 +2,6 @@ package agent
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,14 +15,14 @@ import (
 // Run runs a command in a container of its own, which is removed when the
 // command ends or the caller goes. The command dies with its caller.
 func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
-	if c.runtime.Terminals == nil {
-		return 0, errNoApps
+	if c.config.Runtime.Terminals == nil {
+		return 0, engine.ErrNoApps
 	}
 	s, err := c.oneOff(in)
 	if err != nil {
 		return 0, err
 	}
-	release, err := c.pins.hold(ctx, s.Image)
+	release, err := c.config.Pins.hold(ctx, s.Image)
 	if err != nil {
 		return 0, terminalError("run the command", err)
 	}
@@ -33,28 +31,28 @@ func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (i
 		return 0, terminalError("run the command", err)
 	}
 	if len(in.Command) > 0 {
-		image, err := c.runtime.Images.Config(ctx, s.Image)
+		image, err := c.config.Runtime.Images.Config(ctx, s.Image)
 		if err != nil {
 			return 0, terminalError("run the command", err)
 		}
 		s.Assignment.Process.KeepEntrypoint = setsUp(in.Assignment.Process, image, in.Command)
 	}
-	id, err := c.runtime.Containers.Create(ctx, s)
+	id, err := c.config.Runtime.Containers.Create(ctx, s)
 	if err != nil {
 		return 0, terminalError("run the command", err)
 	}
 	defer func() {
 		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = c.runtime.Containers.Remove(late, id) // if it stays, the agent's next start removes it
+		_ = c.config.Runtime.Containers.Remove(late, id) // if it stays, the agent's next start removes it
 	}()
 	attached, hangup := context.WithCancel(ctx)
 	defer hangup()
-	st, err := c.runtime.Terminals.Attach(attached, id, s) // before the start: nothing printed is lost
+	st, err := c.config.Runtime.Terminals.Attach(attached, id, s) // before the start: nothing printed is lost
 	if err != nil {
 		return 0, terminalError("run the command", err)
 	}
-	if err := c.runtime.Containers.Start(ctx, id); err != nil {
+	if err := c.config.Runtime.Containers.Start(ctx, id); err != nil {
 		if exit, why := refusedCommand(err.Error()); exit != 0 && len(in.Command) > 0 {
 			return tellRefused(ctx, t, in.Command, exit, why)
 		}
@@ -64,7 +62,7 @@ func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (i
 		_ = st.Resize(ctx, in.Rows, in.Cols) // a wrong size is no reason to refuse
 	}
 	if !in.TTY && in.Assignment.Type != cluster.ProcessRelease { // the server keeps a release command's output
-		kept := c.outputs.ofRun(t, in.Assignment, in.Command)
+		kept := c.config.Logs.ofRun(t, in.Assignment, in.Command)
 		defer kept.flush()
 		t = kept
 	}
@@ -91,8 +89,8 @@ func (c *calls) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	if len(in.Command) > 0 {
 		a.Process.Command = in.Command
 	}
-	return engine.Spec{Cluster: c.cluster, Assignment: a, Image: engine.ImageRef{Registry: c.registry(), Image: a.Image},
-		OneOff: &engine.OneOff{Name: randomName(), Life: c.life, TTY: in.TTY}}, nil
+	return engine.Spec{Cluster: c.config.Cluster, Assignment: a, Image: engine.ImageRef{Registry: c.config.Registry(), Image: a.Image},
+		OneOff: &engine.OneOff{Name: engine.RandomName(), Life: c.config.Life, TTY: in.TTY}}, nil
 }
 
 // setsUp reports whether a one-off command goes through the image's ENTRYPOINT, as the
@@ -107,19 +105,12 @@ func setsUp(p cluster.Process, image engine.ImageConfig, command []string) bool 
 	return p.KeepEntrypoint || image.Entrypoint[0] == cluster.Launcher || len(p.Command) == 0 && len(image.Command) > 0
 }
 
-// randomName is 8 hex digits.
-func randomName() string {
-	b := make([]byte, 4)
-	_, _ = rand.Read(b) // never fails: crypto/rand aborts the process instead
-	return hex.EncodeToString(b)
-}
-
 // ensureImage fetches an image that the engine lacks.
 func (c *calls) ensureImage(ctx context.Context, ref engine.ImageRef) error {
-	if has, err := c.runtime.Images.Has(ctx, ref); has || err != nil {
+	if has, err := c.config.Runtime.Images.Has(ctx, ref); has || err != nil {
 		return err
 	}
-	if err := c.runtime.Images.Fetch(ctx, ref, func() {}); err != nil {
+	if err := c.config.Runtime.Images.Fetch(ctx, ref, func() {}); err != nil {
 		return fmt.Errorf("fetch image: %w", err)
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // runOutput keeps what a one-off command prints on its way to the caller.
@@ -67,6 +68,6 @@ func (o *outputs) note(labels []string, born int64, l cluster.OutputLine) {
 	}
 	s.Lines = append(s.Lines, l)
 	if o.size += len(l.Text) + 64; o.size > gatherBytes {
-		wake(o.full)
+		wait.Notify(o.full)
 	}
 }

@@ -56,14 +56,14 @@ func newScraper(running func() []scrapeTarget, took func([]cluster.Reading)) *sc
 }
 
 // run reads until ctx ends.
-func (s *scraper) run(ctx context.Context) error {
+func (s *scraper) run(ctx context.Context) {
 	tick := time.NewTicker(scrapeEvery)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
-			return nil
+			return
 		}
 		targets := s.running()
 		all := make([]cluster.Reading, len(targets))
@@ -236,12 +236,12 @@ func isMetricName(s string) bool {
 	return s != ""
 }
 
-// offersMetrics are the replicas here that have metrics of their own.
-func (a *Agent) offersMetrics() []scrapeTarget {
+// scrapeTargets are the replicas here that have metrics of their own.
+func (m *meter) scrapeTargets() []scrapeTarget {
 	var all []scrapeTarget
-	seen := a.board.snapshot()
+	seen := m.config.Observed()
 	for _, id := range slices.Sorted(maps.Keys(seen)) {
-		w, ok := a.reconciler.assignment(id)
+		w, ok := m.config.Assignment(id)
 		if ok && w.Process.Metrics != "" && seen[id].Address != "" {
 			all = append(all, scrapeTarget{labels: replicaLabels(&w), born: w.Born, address: seen[id].Address, metrics: w.Process.Metrics})
 		}

@@ -54,17 +54,18 @@ broken{queue="mail 1
 	}
 }
 
-// TestScrapingTakesNoNews: what a replica became is still to be told to the server.
-func TestScrapingTakesNoNews(t *testing.T) {
-	m := quietReconciler()
-	m.set = &mesh.AssignmentSet{Assignments: []mesh.Assignment{{ID: "a-1", App: "blog", Type: "web", Process: cluster.Process{Metrics: "/metrics"}}}}
-	a := &Agent{board: m.shared.board, reconciler: m}
-	a.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationHealthy, Address: "172.18.0.2:80"}})
-	if all := a.offersMetrics(); len(all) != 1 || all[0].address != "172.18.0.2:80" {
+func TestOnlyRunningReplicasWithMetricsAreScraped(t *testing.T) {
+	paths := map[cluster.AllocationID]string{"a-1": "/metrics", "a-2": "", "a-3": "/metrics"}
+	m := newMeter(MeterConfig{
+		Assignment: func(id cluster.AllocationID) (mesh.Assignment, bool) {
+			return mesh.Assignment{ID: id, App: "blog", Type: "web", Process: cluster.Process{Metrics: paths[id]}}, true
+		},
+		Observed: func() map[cluster.AllocationID]cluster.Observation {
+			return map[cluster.AllocationID]cluster.Observation{"a-1": {Address: "172.18.0.2:80"}, "a-2": {Address: "172.18.0.3:80"}, "a-3": {}}
+		},
+	})
+	if all := m.scrapeTargets(); len(all) != 1 || all[0].address != "172.18.0.2:80" {
 		t.Errorf("targets %+v", all)
-	}
-	if news := a.board.take(); len(news) != 1 {
-		t.Errorf("the server is told %+v", news)
 	}
 }
 

@@ -244,13 +244,13 @@ func (a *Agent) report(ctx context.Context, s *mesh.AgentSession) error {
 			return err
 		}
 	}
-	wake(a.board.changed) // news that came between Hello and now
+	a.board.Notify() // news that came between Hello and now
 	for {
 		var err error
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-a.board.changed:
+		case <-a.board.Changed():
 			if news := a.board.take(); len(news) > 0 {
 				err = s.Report(news)
 			}

@@ -17,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 // control is a server as agents see one: the real session over real TLS.
@@ -258,7 +259,7 @@ func TestSessionAndFailover(t *testing.T) {
 		t.Errorf("the next server hears the last words of a replica that restarted, too: %q", log)
 	}
 	second.stop()
-	soon(t, "no session", func() bool {
+	await.True(t, "no session", func() bool {
 		_, _, err := a.certificates.LoadFile(t.Context(), "k")
 		return cluster.KindOf(err) == cluster.KindUnavailable
 	})
@@ -293,7 +294,7 @@ func TestSessionWithARenewedCertificate(t *testing.T) {
 	c := newControl(t, issue("00000000000000aa", identity.RoleServer, now), "c0ffee")
 	_, stop := runAgent(t, Config{Dir: t.TempDir(), Node: newest.Load, Cluster: "c0ffee", Servers: []string{c.listener.Addr().String()},
 		Logger: slog.New(slog.NewTextHandler(log, nil))})
-	soon(t, "the old certificate is refused", func() bool { return strings.Contains(log.String(), "no session with a server") })
+	await.True(t, "the old certificate is refused", func() bool { return strings.Contains(log.String(), "no session with a server") })
 	newest.Store(issue(id, identity.RoleAgent, now))
 	if h := receive(t, "hello", c.hellos); h.Node.ID != id {
 		t.Errorf("hello: %+v", h.Node)

@@ -8,6 +8,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // spaceEvery is how often file systems are measured: that costs microseconds,
@@ -51,7 +52,7 @@ func (w *spaceWatch) judge(all []cluster.Space) {
 		w.told(all)
 	}
 	if changed {
-		wake(w.filled)
+		wait.Notify(w.filled)
 	}
 }
 

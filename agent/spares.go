@@ -75,3 +75,8 @@ func sparedFor(l cluster.SpaceLevel) time.Duration {
 func sparesLook(l cluster.SpaceLevel) time.Duration {
 	return [...]time.Duration{cluster.SpaceAmple: time.Hour, cluster.SpaceTight: 10 * time.Minute, cluster.SpaceFull: time.Minute}[l]
 }
+
+// givenBy reports whether one of the mirrors gave an image its name.
+func givenBy(mirrors []string, name string) bool {
+	return slices.ContainsFunc(mirrors, func(m string) bool { return strings.HasPrefix(name, m+"/") })
+}

@@ -13,6 +13,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"paas/wait"
 )
 
 const (
@@ -163,7 +165,7 @@ func (s *spool) add(record []byte) error {
 		return fmt.Errorf("write spool: %w", err)
 	}
 	s.trim()
-	wake(s.more)
+	wait.Notify(s.more)
 	return nil
 }
 

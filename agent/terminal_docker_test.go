@@ -16,6 +16,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // screen is the caller's end of a terminal.
@@ -80,7 +81,7 @@ func (h *host) runRequest(command ...string) mesh.RunRequest {
 
 func (h *host) none(what string) {
 	h.t.Helper()
-	soon(h.t, what, func() bool { all, err := h.d.List(h.t.Context()); return err == nil && len(all) == 0 })
+	await.True(h.t, what, func() bool { all, err := h.d.List(h.t.Context()); return err == nil && len(all) == 0 })
 }
 
 func TestDockerRun(t *testing.T) {
@@ -114,9 +115,9 @@ func TestDockerRunTTY(t *testing.T) {
 		}
 		done <- code
 	}()
-	soon(t, "prompt", s.sees("# "))
+	await.True(t, "prompt", s.sees("# "))
 	s.input <- mesh.Frame{Kind: mesh.FrameStdin, Data: []byte("until stty size | grep -q 33; do sleep 0.1; done; stty size; echo $TERM\n")} // the engine sets it after the start
-	soon(t, "size and TERM", func() bool { return s.sees("33 99")() && s.sees("xterm-256color")() })
+	await.True(t, "size and TERM", func() bool { return s.sees("33 99")() && s.sees("xterm-256color")() })
 	s.input <- mesh.Frame{Kind: mesh.FrameResize, Rows: 44, Cols: 111}
 	s.input <- mesh.Frame{Kind: mesh.FrameStdin, Data: []byte("stty size; exit 9\n")}
 	if code := <-done; code != 9 || !s.sees("44 111")() {
@@ -137,7 +138,7 @@ func TestDockerRunSignals(t *testing.T) {
 				code, _ := h.calls.Run(t.Context(), h.runRequest("sh", "-c", "echo up; exec sleep 3600"), s)
 				done <- code
 			}()
-			soon(t, "started", s.sees("up"))
+			await.True(t, "started", s.sees("up"))
 			s.input <- mesh.Frame{Kind: mesh.FrameSignal, Data: []byte("NONSENSE; rm")}
 			s.input <- mesh.Frame{Kind: mesh.FrameSignal, Data: []byte(signal)}
 			if code := <-done; code != want {
@@ -156,7 +157,7 @@ func TestDockerRunDiesWithItsCaller(t *testing.T) {
 		_, err := h.calls.Run(t.Context(), h.runRequest("sh", "-c", "echo up; sleep 3600"), s)
 		done <- err
 	}()
-	soon(t, "started", s.sees("up"))
+	await.True(t, "started", s.sees("up"))
 	close(s.input)
 	if err := <-done; !errors.Is(err, errCallerGone) {
 		t.Errorf("got %v", err)
@@ -188,12 +189,12 @@ func TestDockerExec(t *testing.T) {
 	s = newScreen()
 	done := make(chan error, 1)
 	go func() { _, err := h.calls.Exec(t.Context(), in, s); done <- err }()
-	soon(t, "terminal", func() bool { out, _ := s.text(); return out != "" })
+	await.True(t, "terminal", func() bool { out, _ := s.text(); return out != "" })
 	close(s.input)
 	if err := <-done; !errors.Is(err, errCallerGone) {
 		t.Errorf("got %v", err)
 	}
-	soon(t, "the command died with its caller", func() bool {
+	await.True(t, "the command died with its caller", func() bool {
 		out, _ := h.exec(o.Observation.ContainerID, "ps")
 		return !strings.Contains(out, "sleep 1234")
 	})
@@ -213,7 +214,7 @@ func TestDockerLogs(t *testing.T) {
 	second := h.awaitWhere("a-1", "restarted", func(o cluster.Observation) bool { return o.Restarts == 1 && o.State == cluster.AllocationHealthy })
 	in := mesh.LogsRequest{App: "blog", Lines: 5, Allocations: []cluster.AllocationID{"a-1", "a-2"}}
 	var lines []mesh.LogLine
-	soon(t, "both replicas have printed", func() bool {
+	await.True(t, "both replicas have printed", func() bool {
 		lines = nil
 		if err := h.calls.Logs(t.Context(), in, func(l mesh.LogLine) error { lines = append(lines, l); return nil }); err != nil {
 			t.Fatal(err)
@@ -260,7 +261,7 @@ func TestDockerLongLinesAreCut(t *testing.T) {
 	h.begin(setOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	var texts []string
-	soon(t, "the last line", func() bool {
+	await.True(t, "the last line", func() bool {
 		texts = nil
 		if err := h.calls.Logs(t.Context(), mesh.LogsRequest{Allocations: []cluster.AllocationID{"a-1"}}, func(l mesh.LogLine) error { texts = append(texts, l.Text); return nil }); err != nil {
 			t.Fatal(err)

@@ -54,10 +54,24 @@ type tunnels struct {
 	open map[cluster.NodeID]map[*tls.Conn]context.CancelFunc // guarded by mu
 }
 
-func newTunnels(member func(cluster.NodeID) (cluster.Member, bool), confirm func(context.Context, cluster.Upstream) error, most int, log *slog.Logger) *tunnels {
-	return &tunnels{member: member, confirm: confirm, slots: make(chan struct{}, most), log: log,
+// TunnelConfig configures a Server.
+type TunnelConfig struct {
+	// Member looks up a node. Only servers and routers may open tunnels to replicas.
+	Member func(cluster.NodeID) (cluster.Member, bool)
+	// Confirm returns an error unless the replica runs at the requested address.
+	Confirm func(context.Context, cluster.Upstream) error
+	Gateway *gateway.Gateway // serves links; nil on a node without apps
+	MaxOpen int              // limit on open tunnels to replicas
+	Logger  *slog.Logger
+}
+
+// newTunnels returns a Server.
+func newTunnels(c TunnelConfig) *tunnels {
+	return &tunnels{
+		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
 		buffers: sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
-		open:    map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{}}
+		open:    map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
+	}
 }
 
 // serve owns conn until one side ends it, or ctx does.
@@ -229,4 +243,26 @@ func reset(conn net.Conn) {
 		_ = tcp.SetLinger(0) // fails only on a closed one
 	}
 	_ = conn.Close() // nothing is wanted of it any more
+}
+
+// serveLink answers a tunnel that another host's gateway opened.
+func (t *tunnels) serveLink(ctx context.Context, conn *tls.Conn, call gateway.Call) {
+	if t.gateway == nil {
+		_ = answer(conn, tunnelNotThere) // the caller tries another host either way
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, containerTime)
+	defer cancel()
+	replica, err := t.gateway.Connect(ctx, call)
+	if err != nil {
+		_ = answer(conn, tunnelNotThere) // as above
+		return
+	}
+	defer replica.Close()
+	if answer(conn, tunnelOpen) != nil {
+		return
+	}
+	if err := t.gateway.Answer(conn, call, replica); err != nil {
+		t.log.Warn("connection of a link was lost", "app", string(call.To), "err", err)
+	}
 }

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // callee is a replica that speaks gRPC and nothing else.
@@ -118,7 +119,7 @@ func TestTunnelCarriesGRPC(t *testing.T) {
 	}
 	heard(ctx, t, replica.ended, "the end of a call that was given up")
 
-	soon(t, "nothing is in flight", func() bool { return r.Status().InFlight["a-1"] == 0 })
+	await.True(t, "nothing is in flight", func() bool { return r.Status().InFlight["a-1"] == 0 })
 	if m := r.Metrics(); m.Broken != 0 || m.Ejections != 0 {
 		t.Errorf("metrics = %+v, want no fault of the replica's", m)
 	}

@@ -19,6 +19,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/router"
+	"paas/scripts/await"
 )
 
 // edgeOnly signs certificates and stores none.
@@ -161,11 +162,11 @@ func TestTunnelCarriesWhatRoutersDo(t *testing.T) {
 			t.Fatal(line, err)
 		}
 		r.SetTable(&cluster.RouteTable{Index: 2, Routes: []cluster.Route{{Host: "a.localhost", App: "app", Internal: true}}})
-		soon(t, "only this request is in flight", func() bool { s := r.Status(); return s.Index == 2 && s.InFlight["a-1"] == 1 })
+		await.True(t, "only this request is in flight", func() bool { s := r.Status(); return s.Index == 2 && s.InFlight["a-1"] == 1 })
 		close(release)
 		if rest, err := io.ReadAll(br); !strings.Contains(string(rest), "two") || err != nil {
 			t.Errorf("%q %v", rest, err)
 		}
-		soon(t, "nothing is in flight", func() bool { return len(r.Status().InFlight) == 0 })
+		await.True(t, "nothing is in flight", func() bool { return len(r.Status().InFlight) == 0 })
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/router/upstream"
+	"paas/scripts/await"
 )
 
 const (
@@ -88,7 +89,7 @@ func newTwoEnds(t testing.TB, role identity.Role, most int) *twoEnds {
 	e := &twoEnds{address: l.Addr().String(), here: map[cluster.Upstream]bool{}, refused: map[cluster.NodeID]bool{},
 		members: map[cluster.NodeID]cluster.Member{nearNode: {ID: nearNode, Router: true}}}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
-	e.far = newTunnels(e.member, e.confirm, most, log)
+	e.far = newTunnels(TunnelConfig{Member: e.member, Confirm: e.confirm, MaxOpen: most, Logger: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	e.port = mesh.NewPort(mesh.PortConfig{Listener: l, Node: node(farNode, identity.RoleAgent), Logger: log,
 		Refused: func(id cluster.NodeID) bool { e.mu.Lock(); defer e.mu.Unlock(); return e.refused[id] },
@@ -285,7 +286,7 @@ func TestTunnelsAreBounded(t *testing.T) {
 		t.Fatal("a third one was opened")
 	}
 	_ = open[0].Close()
-	soon(t, "its slot is free", func() bool {
+	await.True(t, "its slot is free", func() bool {
 		c, err := e.upstream(t.Context(), up)
 		if err == nil {
 			_ = c.Close()

@@ -17,6 +17,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // keeper is a replica that counts its starts in its volume, and says how often.
@@ -30,7 +31,7 @@ func (h *host) keeper(id cluster.AllocationID, fresh string) mesh.Assignment {
 // said waits for a line of a replica's output.
 func (h *host) said(container, line string) {
 	h.t.Helper()
-	soon(h.t, container+" says "+line, func() bool {
+	await.True(h.t, container+" says "+line, func() bool {
 		return slices.ContainsFunc(readTail(h.t.Context(), h.d, container, 20), func(e engine.LogEntry) bool { return e.Text == line })
 	})
 }
@@ -96,8 +97,8 @@ func TestDockerDataOutlivesEverythingButItsDestruction(t *testing.T) {
 	gone := setOf()
 	gone.Destroyed = []cluster.VolumeID{"vol-1", "vol-77"}
 	h.m.assign(gone)
-	soon(t, "the volume is destroyed", func() bool { return len(h.volumes(t.Context())) == 0 })
-	soon(t, "both are told", func() bool { return len(h.m.shared.board.takeGone())+len(h.volumes(t.Context())) > 0 })
+	await.True(t, "the volume is destroyed", func() bool { return len(h.volumes(t.Context())) == 0 })
+	await.True(t, "both are told", func() bool { return len(h.board.takeGone())+len(h.volumes(t.Context())) > 0 })
 }
 
 // A stranger's volume of the name, or one of another cluster, is neither used nor
@@ -158,7 +159,7 @@ func TestDockerAVolumeWithARepeatedIDIsAnotherOne(t *testing.T) {
 	gone := setOf()
 	gone.Destroyed, gone.DestroyedRefs = []cluster.VolumeID{"vol-1"}, []cluster.VolumeRef{{App: "notes", Mount: notes.Mounts[0]}}
 	h.begin(gone)
-	soon(t, "the volume of notes is destroyed", func() bool { return len(h.m.shared.board.takeGone()) > 0 })
+	await.True(t, "the volume of notes is destroyed", func() bool { return len(h.board.takeGone()) > 0 })
 	if err := h.d.DestroyVolume(t.Context(), gone.DestroyedRefs[0]); err != nil { // a new leader asks again
 		t.Fatal(err)
 	}
@@ -181,7 +182,7 @@ func TestDockerAnEmptyVolumeIsUsedOnlyIfItsAppEmptiedIt(t *testing.T) {
 			return err
 		}
 		a.Mounts[0].Fresh, err = false, h.d.Start(ctx, id)
-		soon(t, "it ends", func() bool { return !h.inspect(id).State.Running })
+		await.True(t, "it ends", func() bool { return !h.inspect(id).State.Running })
 		return errors.Join(err, h.d.Remove(ctx, id))
 	}
 	if err := errors.Join(run("true"), run("touch /data/file"), run("rm /data/file"), run("true")); err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"paas/agent/engine"
 	"paas/agent/snapshot"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -17,11 +18,11 @@ const freezeTime = time.Minute
 
 // Volume reads or fills a volume.
 func (c *calls) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Terminal) (int, error) {
-	if c.runtime.VolumeData == nil {
-		return 0, errNoApps
+	if c.config.Runtime.VolumeData == nil {
+		return 0, engine.ErrNoApps
 	}
-	defer wake(c.volumesChanged)
-	dir, err := c.runtime.VolumeData.VolumeDir(ctx, in.App, in.Volume)
+	defer c.config.VolumesChanged()
+	dir, err := c.config.Runtime.VolumeData.VolumeDir(ctx, in.App, in.Volume)
 	switch {
 	case err != nil:
 	case in.Volume.Fresh:
@@ -33,7 +34,7 @@ func (c *calls) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Termin
 		}
 	}
 	if err != nil {
-		return 0, cluster.Conflict("data_backup", "volume %s was not copied", in.Volume.Name).Because("%s", oneLine(err.Error()))
+		return 0, cluster.Conflict("data_backup", "volume %s was not copied", in.Volume.Name).Because("%s", oneLine2(err.Error()))
 	}
 	return 0, nil
 }
@@ -48,10 +49,10 @@ func (c *calls) frozen(ctx context.Context, volume cluster.VolumeID, work func()
 	}
 	if user != "" {
 		lasting := context.WithoutCancel(ctx)
-		if err := c.runtime.VolumeData.Freeze(lasting, user); err != nil {
+		if err := c.config.Runtime.VolumeData.Freeze(lasting, user); err != nil {
 			return fmt.Errorf("freeze its replica: %w", err)
 		}
-		thaw := func() { _ = c.runtime.VolumeData.Thaw(lasting, user) } // it fails for a container that was thawed or stopped
+		thaw := func() { _ = c.config.Runtime.VolumeData.Thaw(lasting, user) } // it fails for a container that was thawed or stopped
 		defer thaw()
 		defer time.AfterFunc(freezeTime, thaw).Stop()
 	}
@@ -67,7 +68,7 @@ func (c *calls) frozen(ctx context.Context, volume cluster.VolumeID, work func()
 
 // userOf returns the container that runs with a volume and is not frozen; "" if there is none.
 func (c *calls) userOf(ctx context.Context, volume cluster.VolumeID) (string, error) {
-	all, err := c.runtime.Containers.List(ctx)
+	all, err := c.config.Runtime.Containers.List(ctx)
 	for _, container := range all {
 		if container.Running && slices.Contains(container.Volumes, volume) {
 			return container.ID, nil

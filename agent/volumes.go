@@ -9,6 +9,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // The agent's half of a volume's fence. The scheduler places no second replica
@@ -128,7 +129,7 @@ func (m *reconciler) fence() *mesh.AssignmentSet {
 		return nil
 	}
 	m.set = &left
-	wake(m.dirty)
+	wait.Notify(m.dirty)
 	return m.set
 }
 
@@ -190,7 +191,7 @@ func (m *reconciler) destroyVolume(ctx context.Context, set *mesh.AssignmentSet,
 		ref = set.DestroyedRefs[i]
 	}
 	err := m.shared.runtime.Volumes.DestroyVolume(ctx, ref)
-	wake(m.shared.volumesChanged)
+	m.shared.inventory.Refresh()
 	switch {
 	case err == nil:
 		m.log.Info("volume destroyed", "volume", id)

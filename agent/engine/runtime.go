@@ -326,3 +326,6 @@ func networkName(id cluster.ClusterID) string { return id.Network() }
 
 // bridgeName is that network's interface on the host, at most 15 bytes.
 func bridgeName(id cluster.ClusterID) string { return "p-" + short(id) }
+
+// ErrNoApps is the error of a request that needs a Runtime on a node that has none.
+var ErrNoApps = cluster.Errorf(cluster.KindUnavailable, "node", "this node runs no apps")

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -35,4 +36,11 @@ func (s Spec) Hash() string {
 	}
 	sum := sha256.Sum256(data)
 	return hex.EncodeToString(sum[:16])
+}
+
+// RandomName returns 8 random hex digits, for OneOff.Name and OneOff.Life.
+func RandomName() string {
+	b := make([]byte, 4)
+	_, _ = rand.Read(b) // never fails: crypto/rand aborts the process instead
+	return hex.EncodeToString(b)
 }

@@ -1,0 +1,79 @@
+package agent
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"paas/agent/engine"
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// CallsConfig configures a Handler.
+type CallsConfig struct {
+	Cluster        cluster.ClusterID
+	Life           string                          // identifies this run of the agent
+	Runtime        engine.Runtime                  // zero on a node without apps
+	Registry       func() cluster.RegistryEndpoint // where the engine pulls images
+	Assignment     func(cluster.AllocationID) (mesh.Assignment, bool)
+	Observed       func(cluster.AllocationID) (mesh.Observed, bool)
+	VolumesChanged func() // is called after a volume was read or filled
+	Pins           *pins
+	Archive        *archive
+	Logs           *outputs    // nil keeps no logs of one-off commands
+	Router         RouterCache // nil without a router
+}
+
+// RouterCache is the response cache of the node's router.
+type RouterCache interface {
+	Cache() []cluster.CacheUse
+	Purge(app cluster.AppName, paths []string) (responses, copies int)
+}
+
+// calls serves the requests that a server sends to this node. It is safe for concurrent use.
+type calls struct {
+	config   CallsConfig
+	freezing sync.Mutex // held by frozen
+}
+
+var _ mesh.NodeCalls = (*calls)(nil)
+
+// newCalls returns a Handler.
+func newCalls(c CallsConfig) *calls { return &calls{config: c} }
+
+// oneLine shortens an error of the engine for a message.
+func oneLine2(s string) string { return api.Excerpt(s, 300) }
+
+// errNoRouter answers calls for the router of a node that has none.
+var errNoRouter = cluster.Errorf(cluster.KindUnavailable, "node", "this node has no router")
+
+func (c *calls) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.CacheUse, error) {
+	r := c.config.Router
+	if r == nil {
+		return nil, errNoRouter
+	}
+	if in.Purge == "" {
+		return r.Cache(), nil
+	}
+	answers, copies := r.Purge(in.Purge, in.Paths)
+	return []cluster.CacheUse{{App: in.Purge, Forgot: answers, ForgotCopies: copies}}, nil
+}
+
+func notRunning(app cluster.AppName, instance string) error {
+	return cluster.Conflict("instance", "%s does not run now", instance).WithHint("see what runs with: paas ps -a " + string(app))
+}
+
+// terminalError says to people why a command could not be attached to.
+func terminalError(what string, err error) error {
+	switch {
+	case errors.Is(err, engine.ErrDown):
+		return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot %s", what).Because("the node's container engine is not running").Wrap(err)
+	case errors.Is(err, engine.ErrNoContainer):
+		return cluster.Errorf(cluster.KindConflict, "instance", "cannot %s", what).Because("its container is gone").Wrap(err)
+	case errors.Is(err, engine.ErrNoImage):
+		return cluster.Errorf(cluster.KindUnavailable, "image", "cannot %s", what).Because("its image is neither on the node nor in the registry").Wrap(err)
+	}
+	return cluster.Errorf(cluster.KindInvalid, "command", "cannot %s", what).Because("%s", oneLine2(err.Error())).Wrap(err)
+}

@@ -1,0 +1,67 @@
+package agent
+
+import (
+	"errors"
+
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// endpoint is where this host's engine gets images.
+func (a *Agent) endpoint() cluster.RegistryEndpoint {
+	switch {
+	case a.config.Registry != nil:
+		return a.config.Registry()
+	case a.mirror != nil:
+		return a.mirror.Endpoint()
+	}
+	return cluster.RegistryEndpoint{}
+}
+
+// openMirror opens the host's own way to images, where it was before.
+func (a *Agent) openMirror() error {
+	kept, err := a.memory.registry()
+	if err != nil {
+		a.log.Warn("port of the image mirror is lost, choosing another", "err", err)
+		kept = nil
+	}
+	source := mesh.NewImageSource(a.dialer.Transport(mesh.ALPNPeer, serverDialTime), func() []cluster.NodeID {
+		var all []cluster.NodeID
+		for _, m := range a.hosts.nearest(a.config.Zone) {
+			all = append(all, m.ID)
+		}
+		return all
+	})
+	if a.mirror, err = openMirror(kept, source, a.log); err != nil {
+		return err
+	}
+	if kept == nil || *kept != a.mirror.Endpoint() {
+		err = a.memory.saveRegistry(a.mirror.Endpoint())
+	}
+	if err != nil {
+		return errors.Join(err, a.closeMirror())
+	}
+	return nil
+}
+
+// closeMirror is for an agent that never ran.
+func (a *Agent) closeMirror() error {
+	if a.mirror == nil {
+		return nil
+	}
+	return a.mirror.Close()
+}
+
+// retain makes what removes old images, which servers do for their own hosts.
+func (a *Agent) retain() {
+	known, err := a.memory.spared()
+	if err != nil {
+		a.log.Warn("the age of unused images is lost, it counts from now", "err", err)
+		known = spares{}
+	}
+	a.retention = NewRetention(RetentionConfig{
+		Images: a.runtime.Images, Containers: a.runtime.Containers, Mirror: a.mirror.Endpoint().Address,
+		Assigned: a.reconciler.images, Pins: a.pins, Space: a.space.engineSpace, SpaceChanged: a.space.filled,
+		Known: known, Save: a.memory.saveSpares, Logger: a.log,
+	})
+}

@@ -1,0 +1,42 @@
+package agent
+
+import (
+	"log/slog"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/agent/engine"
+	"paas/cluster"
+)
+
+// What is about to be started is not removed, even if nobody knows of it yet.
+func TestImageOfAReplicaThatStartsStays(t *testing.T) {
+	inBubble(t, func(n *node) {
+		image := engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"}, Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:1"}}
+		n.fake.images[image.String()] = true
+		a := assignment("a-1", sleeps...)
+		a.Image = image.Image
+		n.begin(setOf())
+		defer func() { n.stop() }()
+		r := NewRetention(RetentionConfig{
+			Images: n.fake, Containers: n.fake, Mirror: "reg", Pins: n.m.shared.pins, Logger: slog.New(slog.DiscardHandler),
+			Assigned: func() []engine.ImageRef { return nil },
+			Space:    func() (cluster.Space, bool) { return cluster.Space{Path: "/", TotalBytes: 100, FreeBytes: 1}, true },
+			Save:     func(spares) error { return nil },
+		})
+		for range cap(n.m.shared.starts) { // it has found its image, and waits for its turn
+			n.m.shared.starts <- struct{}{}
+		}
+		n.m.assign(setOf(a))
+		synctest.Wait()
+		for range 2 {
+			if _, err := r.pass(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+		}
+		<-n.m.shared.starts
+		time.Sleep(10 * time.Second)
+		n.saw("0s starting c1", "0s healthy c1")
+	})
+}

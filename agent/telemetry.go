@@ -1,0 +1,87 @@
+package agent
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// serverDialTime bounds a connection to a server, for logs, metrics and images.
+const serverDialTime = 2 * time.Second
+
+// sendTime bounds one attempt to send logs.
+const sendTime = 10 * time.Second
+
+// openLogs opens the log collector, unless the node runs neither apps nor a router.
+func (a *Agent) openLogs() (err error) {
+	if !a.config.Apps && a.config.Router == nil {
+		return nil
+	}
+	client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNPeer, serverDialTime)}
+	c := LogsConfig{Dir: a.config.Dir, Source: a.runtime.Logs, Send: a.sendOutput(client), Logger: a.log}
+	if a.config.Router != nil {
+		c.Requests = func() []cluster.OutputStream { return a.router.Requests() }
+	}
+	a.logs, err = newOutputs(c)
+	return err
+}
+
+// sendOutput gives lines to the server of this host, or else to the nearest that takes them.
+func (a *Agent) sendOutput(client *http.Client) func(context.Context, []byte) error {
+	if a.config.Output != nil {
+		return a.config.Output
+	}
+	return func(ctx context.Context, lines []byte) error {
+		err := errors.New("no server is known")
+		for _, m := range a.hosts.nearest(a.config.Zone) {
+			if err = postOutput(ctx, client, m.ID, lines); err == nil || ctx.Err() != nil {
+				return err
+			}
+		}
+		return err
+	}
+}
+
+func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID, lines []byte) error {
+	ctx, cancel := context.WithTimeout(ctx, sendTime)
+	defer cancel()
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "https://"+string(server)+"/output", bytes.NewReader(lines))
+	if err != nil {
+		return err
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return fmt.Errorf("send output to server %s: %w", server, err)
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode/100 == 2 {
+		return nil
+	}
+	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // what there is of it helps
+	err = fmt.Errorf("send output to server %s: %s: %s", server, resp.Status, said)
+	if resp.StatusCode == http.StatusBadRequest {
+		return cluster.Invalid("output", "the output cannot be kept").Wrap(err)
+	}
+	return err
+}
+
+// newMeter returns the meter of the host, its replicas and its router.
+func (a *Agent) newMeter() *meter {
+	c := MeterConfig{Assignment: a.reconciler.assignment, Observed: a.board.snapshot, Spaces: a.space.last}
+	if a.gateway != nil {
+		c.Sources = append(c.Sources, a.gateway.Readings)
+	}
+	c.Sources = append(c.Sources, a.disks.Readings)
+	if a.router != nil {
+		c.Traffic, c.Canaries = a.router.Traffic, a.router.Canaries
+		c.Sources = append(c.Sources, a.router.Readings)
+	}
+	return newMeter(c)
+}
