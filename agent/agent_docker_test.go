@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/await"
@@ -41,7 +42,7 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 
 	one, two := h.assignment("a-1", server1("one")), h.assignment("a-2", server1("two"))
 	two.Slot = 2
-	control.want(setOf(one, two), nil)
+	control.want(enginetest.SetOf(one, two), nil)
 	route := cluster.Route{Host: "blog.localhost", App: "blog", Internal: true}
 	address := map[cluster.AllocationID]string{}
 	containers := map[cluster.AllocationID]string{}
@@ -116,7 +117,7 @@ func get(t *testing.T, a *Agent) string {
 
 func TestDockerPurge(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf(h.assignment("a-1", "sleep 3600")))
+	h.begin(enginetest.SetOf(h.assignment("a-1", "sleep 3600")))
 	h.await("a-1", cluster.AllocationStarting)
 	h.stop()
 	for range 2 {

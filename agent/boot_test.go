@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 )
 
@@ -23,14 +24,14 @@ func TestAnExposedPortThatIsListenedOnIsUsed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
-				n.fake.config.Ports = c.exposes
+				n.fake.ImageConfig.Ports = c.exposes
 				n.ask = func(_ context.Context, _ cluster.Process, address string) error {
 					if strings.HasSuffix(address, ":3000") {
 						return nil
 					}
 					return errors.New("port 8080 refuses connections")
 				}
-				set := setOf(assignment("a-1", sleeps...))
+				set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 				n.begin(set)
 				defer func() { n.stop() }()
 				time.Sleep(10 * time.Second)
@@ -57,7 +58,7 @@ func TestAnExposedPortThatIsListenedOnIsUsed(t *testing.T) {
 // for a reason of its own.
 func TestAnEndIsForLackOfMemoryOnlyIfThatEndedIt(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", "child-starves")))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", "child-starves")))
 		defer func() { n.stop() }()
 		time.Sleep(1500 * time.Millisecond)
 		n.saw("0s starting c1", "0s healthy c1", "1s backoff c1 exited with code 3 after 1.0s; a process of it had run out of memory (limit 64 MiB)")
@@ -69,11 +70,11 @@ func TestAnEndIsForLackOfMemoryOnlyIfThatEndedIt(t *testing.T) {
 
 func TestACrashIsToldForAnHour(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(assignment("a-1", sleeps...))
+		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 		n.begin(set)
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
-		n.fake.kill("c1", 1)
+		n.fake.Kill("c1", 1)
 		time.Sleep(30 * time.Minute)
 		const why = "exited with code 1 after 1m0s"
 		n.saw("0s starting c1", "0s healthy c1", "1m0s backoff c1 "+why, "1m1s starting c2 "+why, "1m1s healthy c2 crashed before: "+why)

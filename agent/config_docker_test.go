@@ -10,6 +10,7 @@ import (
 	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/api/types/image"
 
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 )
 
@@ -37,7 +38,7 @@ func (h *host) variant(lines ...string) cluster.Image {
 // command beside it.
 func TestDockerRunGoesThroughTheEntrypoint(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf())
+	h.begin(enginetest.SetOf())
 	in := h.runRequest("sh", "-c", `echo "url: $DATABASE_URL"`)
 	in.Assignment.Process.Command = nil // web runs what the image says
 	in.Assignment.Image = h.variant(`ENTRYPOINT ["sh","-c","export DATABASE_URL=postgres://shop; exec \"$@\"","entry"]`, `CMD ["httpd","-f"]`)
@@ -52,7 +53,7 @@ func TestDockerAnExposedPortIsUsed(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", server("3000"))
 	a.Image = h.variant("EXPOSE 3000", "EXPOSE 9229")
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	if o := h.await("a-1", cluster.AllocationHealthy).Observation; !strings.HasSuffix(o.Address, ":3000") {
 		t.Errorf("healthy, but %+v", o)
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -42,7 +43,7 @@ func (c contract) check() {
 }
 
 func (c contract) spec(alloc cluster.AllocationID, command ...string) engine.Spec {
-	a := assignment(alloc, command...)
+	a := enginetest.Assignment(alloc, command...)
 	a.Image = c.present
 	return engine.Spec{Cluster: c.cluster, Assignment: a, Image: engine.ImageRef{Image: c.present}}
 }
@@ -83,7 +84,7 @@ func (c contract) checkImages() {
 }
 
 func (c contract) checkLife() {
-	s := c.spec("a-1", sleeps...)
+	s := c.spec("a-1", enginetest.Sleep()...)
 	first, err := c.rt.Containers.Create(c.ctx, s)
 	if err != nil {
 		c.Fatal(err)
@@ -125,7 +126,7 @@ func (c contract) checkLife() {
 }
 
 func (c contract) checkCrash(news func() []string) {
-	id := c.start(c.spec("a-2", crashes...))
+	id := c.start(c.spec("a-2", enginetest.Crash()...))
 	await.True(c.T, "news of the crash", func() bool { return slices.Contains(news(), "a-2") && !c.inspect(id).Running })
 	if x := c.inspect(id); x.ExitCode != 3 || x.OOM {
 		c.Errorf("crashed: %+v", x)
@@ -136,7 +137,7 @@ func (c contract) checkCrash(news func() []string) {
 }
 
 func (c contract) checkKill() {
-	id := c.start(c.spec("a-3", stubborn...))
+	id := c.start(c.spec("a-3", enginetest.IgnoreTERM()...))
 	await.True(c.T, "the trap is set", func() bool { return len(readTail(c.ctx, c.rt.Logs, id, 1)) > 0 })
 	begun := time.Now()
 	if err := c.rt.Containers.Stop(c.ctx, id, 2*time.Second); err != nil {
@@ -150,7 +151,7 @@ func (c contract) checkKill() {
 // checkVolumes: data outlives its containers, is not begun again, and goes only when
 // nothing has it.
 func (c contract) checkVolumes() {
-	s := c.spec("a-4", sleeps...)
+	s := c.spec("a-4", enginetest.Sleep()...)
 	s.Assignment.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}, {Volume: "vol-2", Name: "more", Path: "/more", Fresh: true}}
 	id := c.start(s)
 	if x := c.inspect(id); !slices.Equal(x.Volumes, []cluster.VolumeID{"vol-1", "vol-2"}) {
@@ -213,8 +214,8 @@ func watchEngine(ctx context.Context, rt engine.Runtime) (seen func() []string, 
 
 func TestFakeKeepsTheRuntimeContract(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newFake()
-		f.images["sha256:present"] = true
-		contract{T: t, cluster: "c0ffee", rt: f.runtime(), present: cluster.Image{Digest: "sha256:present"}}.check()
+		f := enginetest.New()
+		f.Images["sha256:present"] = true
+		contract{T: t, cluster: "c0ffee", rt: f.Runtime(), present: cluster.Image{Digest: "sha256:present"}}.check()
 	})
 }

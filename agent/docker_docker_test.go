@@ -19,6 +19,7 @@ import (
 	"github.com/docker/docker/client"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -113,7 +114,7 @@ func (h *host) keep(o mesh.Observed) {
 
 // assignment is one that runs a shell script.
 func (h *host) assignment(id cluster.AllocationID, script string) mesh.Assignment {
-	a := assignment(id, "sh", "-c", script)
+	a := enginetest.Assignment(id, "sh", "-c", script)
 	a.Image = h.image
 	a.Process.StopGrace = 2 * time.Second
 	return a
@@ -169,13 +170,13 @@ func TestDockerLife(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", server("8080"))
 	a.Process.Check = cluster.Check{Kind: cluster.CheckHTTP, Path: "/index.html"}
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationHealthy)
 	if o.Observation.Address == "" || o.Observation.StartedAt.IsZero() {
 		t.Errorf("healthy, but %+v", o.Observation)
 	}
 	a.Desired = cluster.DesiredStop
-	h.m.assign(setOf(a))
+	h.m.assign(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationStopped)
 	if all, err := h.d.List(t.Context()); err != nil || len(all) != 0 {
 		t.Errorf("left: %v, %v", all, err)
@@ -185,7 +186,7 @@ func TestDockerLife(t *testing.T) {
 func TestDockerCrashIsReportedAtOnce(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "echo to stdout; echo to stderr >&2; exit 7")
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationBackoff)
 	c, err := h.d.Inspect(t.Context(), o.Observation.ContainerID)
 	if err != nil {
@@ -211,7 +212,7 @@ func TestDockerExitIsKnownAtOnce(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "sleep 3600")
 	a.Process.Port = 0
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationHealthy)
 	killed := time.Now()
 	if err := h.client.ContainerKill(t.Context(), o.Observation.ContainerID, "KILL"); err != nil {
@@ -229,7 +230,7 @@ func TestDockerOutOfMemory(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "tail /dev/zero")
 	a.Process.MemoryBytes = 16 << 20
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationBackoff).Observation
 	if !o.OOM || o.ExitCode != 137 || !strings.HasPrefix(o.Reason, "ran out of memory (limit 16 MiB)") {
 		t.Errorf("got %+v", o)
@@ -240,10 +241,10 @@ func TestDockerIgnoredSIGTERM(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "trap '' TERM; while :; do sleep 1; done")
 	a.Process.Port = 0
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	begun := time.Now()
-	h.m.assign(setOf())
+	h.m.assign(enginetest.SetOf())
 	o := h.await("a-1", cluster.AllocationStopped)
 	if took := time.Since(begun); took < 1900*time.Millisecond || took > patience/2 {
 		t.Errorf("stopped after %s, want the grace of 2s", took)
@@ -257,10 +258,10 @@ func TestDockerSIGTERMReachesTheApp(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "trap 'echo bye; exit 5' TERM; while :; do sleep 0.1; done")
 	a.Process.Port = 0
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	a.Desired = cluster.DesiredStop
-	h.m.assign(setOf(a))
+	h.m.assign(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationStopped)
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the app's own 5", o.Observation.ExitCode)
@@ -276,10 +277,10 @@ func TestDockerSIGTERMReachesTheProgramsOfALine(t *testing.T) {
 	a := h.assignment("a-1", "")
 	a.Process.Command = []string{"/bin/sh", "-c", `test -n "$PORT" && sh -c "trap 'sleep 1; echo bye; exit 5' TERM; while :; do sleep 0.1; done"; echo next`}
 	a.Process.Port, a.Process.StopGrace = 0, 20*time.Second
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	a.Desired = cluster.DesiredStop
-	h.m.assign(setOf(a))
+	h.m.assign(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationStopped)
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the program's own 5", o.Observation.ExitCode)
@@ -292,7 +293,7 @@ func TestDockerSIGTERMReachesTheProgramsOfALine(t *testing.T) {
 // A database on the host has the same name in every container.
 func TestDockerContainersKnowTheirHost(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf(h.assignment("a-1", server("8080"))))
+	h.begin(enginetest.SetOf(h.assignment("a-1", server("8080"))))
 	id := h.await("a-1", cluster.AllocationHealthy).Observation.ContainerID
 	if out, code := h.exec(id, "grep", "host.docker.internal", "/etc/hosts"); code != 0 || net.ParseIP(strings.Fields(out)[0]) == nil {
 		t.Errorf("code %d: %s", code, out)
@@ -301,7 +302,7 @@ func TestDockerContainersKnowTheirHost(t *testing.T) {
 
 func TestDockerReadoptsWithoutRestart(t *testing.T) {
 	h := newHost(t)
-	set := setOf(h.assignment("a-1", server("8080")))
+	set := enginetest.SetOf(h.assignment("a-1", server("8080")))
 	h.begin(set)
 	o := h.await("a-1", cluster.AllocationHealthy).Observation
 	before := h.inspect(o.ContainerID)
@@ -350,7 +351,7 @@ func TestDockerStraysAndStrangers(t *testing.T) {
 	start(h.d, left)
 	stranger := start(other.d, theirs)
 	byHand := h.startByHand()
-	h.begin(setOf())
+	h.begin(enginetest.SetOf())
 	await.True(t, "strays gone", func() bool { all, err := h.d.List(t.Context()); return err == nil && len(all) == 0 })
 	for what, err := range map[string]error{
 		"stop":    h.d.Stop(t.Context(), stranger, 0),
@@ -403,7 +404,7 @@ func (h *host) startByHand() string {
 // and of all when it stops itself, that it sends the signal.
 func TestDockerStoppedFromOutside(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf(h.assignment("a-1", server("8080"))))
+	h.begin(enginetest.SetOf(h.assignment("a-1", server("8080"))))
 	id := h.await("a-1", cluster.AllocationHealthy).Observation.ContainerID
 	grace := 0
 	if err := h.client.ContainerStop(t.Context(), id, dockercontainer.StopOptions{Timeout: &grace}); err != nil {
@@ -423,7 +424,7 @@ func TestDockerBootOnTheWrongPort(t *testing.T) {
 	for _, a := range []*mesh.Assignment{&wrong, &inside} {
 		a.Process.Check.Boot = 3 * time.Second
 	}
-	h.begin(setOf(wrong, inside))
+	h.begin(enginetest.SetOf(wrong, inside))
 	for id, want := range map[cluster.AllocationID]string{
 		"a-1": "did not listen on port 8080 within 3s (listening: 3000)",
 		"a-2": "did not listen on port 8080 within 3s (listening: localhost:8080)",
@@ -439,7 +440,7 @@ func TestDockerIsolation(t *testing.T) {
 	h := newHost(t)
 	b := h.assignment("a-2", server("8080"))
 	b.Slot = 2
-	h.begin(setOf(h.assignment("a-1", server("8080")), b))
+	h.begin(enginetest.SetOf(h.assignment("a-1", server("8080")), b))
 	one, two := h.await("a-1", cluster.AllocationHealthy).Observation, h.await("a-2", cluster.AllocationHealthy).Observation
 	in := h.inspect(one.ContainerID)
 	hc := in.HostConfig

@@ -12,6 +12,7 @@ import (
 
 	"github.com/fxamacker/cbor/v2"
 
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/namesearch"
@@ -36,7 +37,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		if err != nil {
 			n.t.Fatal(err)
 		}
-		renamed, destroyed := assignment("a-1", stubborn...), assignment("a-2", stubborn...)
+		renamed, destroyed := enginetest.Assignment("a-1", enginetest.IgnoreTERM()...), enginetest.Assignment("a-2", enginetest.IgnoreTERM()...)
 		renamed.App, renamed.Born, destroyed.App, destroyed.Born = "journal", 1, "bakery", 2
 		renamed.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
 		n.begin(nil)
@@ -50,7 +51,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 			loops.Go(func() { _ = run(ctx) })
 		}
 		step := func(all ...mesh.Assignment) {
-			n.m.assign(setOf(all...))
+			n.m.assign(enginetest.SetOf(all...))
 			time.Sleep(time.Minute)
 		}
 		step(renamed, destroyed)
@@ -60,7 +61,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		step(renamed)
 		synctest.Wait()
 
-		roots, engine := []any{n.m, meter, disks}, reflect.TypeFor[fakeRuntime]() // Docker's labels cannot change
+		roots, engine := []any{n.m, meter, disks}, reflect.TypeFor[enginetest.Fake]() // Docker's labels cannot change
 		if fields := namesearch.InMemory(roots, "gazette", engine); !slices.Contains(fields, "outputReader.labels") {
 			n.t.Errorf("the search finds the current name only in %v", fields)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -29,9 +30,9 @@ func TestMemory(t *testing.T) {
 	if set, err := m.assignments(); set != nil || err != nil {
 		t.Fatalf("a new memory: %v, %v", set, err)
 	}
-	a := assignment("a-1", "true")
+	a := enginetest.Assignment("a-1", "true")
 	a.Env["PASSWORD"] = "correct-horse-battery-staple"
-	want := setOf(a)
+	want := enginetest.SetOf(a)
 	seen := mesh.Observed{ID: "a-1", Log: []string{"the-secret-log-line"}, Observation: cluster.Observation{State: cluster.AllocationHealthy,
 		ContainerID: "c1", StartedAt: time.Date(2026, 1, 2, 3, 4, 5, 678901234, time.UTC), Restarts: 2}}
 	for _, err := range []error{m.saveAssignments(want), m.saveObserved(seen), m.saveObserved(mesh.Observed{ID: "a-2"}), m.saveRegistry(cluster.RegistryEndpoint{Address: "127.0.0.1:5000", Password: "pull-password"}), m.forget("a-2"), m.close()} {

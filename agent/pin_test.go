@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 )
 
@@ -14,10 +15,10 @@ import (
 func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 	inBubble(t, func(n *node) {
 		image := engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"}, Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:1"}}
-		n.fake.images[image.String()] = true
-		a := assignment("a-1", sleeps...)
+		n.fake.Images[image.String()] = true
+		a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 		a.Image = image.Image
-		n.begin(setOf())
+		n.begin(enginetest.SetOf())
 		defer func() { n.stop() }()
 		r := NewRetention(RetentionConfig{
 			Images: n.fake, Containers: n.fake, Mirror: "reg", Pins: n.m.shared.pins, Logger: slog.New(slog.DiscardHandler),
@@ -28,7 +29,7 @@ func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 		for range cap(n.m.shared.starts) { // it has found its image, and waits for its turn
 			n.m.shared.starts <- struct{}{}
 		}
-		n.m.assign(setOf(a))
+		n.m.assign(enginetest.SetOf(a))
 		synctest.Wait()
 		for range 2 {
 			if _, err := r.pass(t.Context()); err != nil {

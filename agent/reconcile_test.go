@@ -4,6 +4,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -21,10 +22,10 @@ func TestActionForAnEndedReplicaHasNoEffect(t *testing.T) {
 		ended := cluster.Observation{State: cluster.AllocationFailed}
 		m.shared.board.put(mesh.Observed{ID: "a-1", Observation: ended})
 		m.shared.board.take()
-		other := newReplica(m.shared, assignment("a-2"), "")
+		other := newReplica(m.shared, enginetest.Assignment("a-2"), "")
 		m.replicas["a-2"] = other
 
-		m.act(t.Context(), action{Kind: kind, ID: "a-1", Assignment: assignment("a-1")})
+		m.act(t.Context(), action{Kind: kind, ID: "a-1", Assignment: enginetest.Assignment("a-1")})
 
 		if m.replicas["a-1"] != nil {
 			t.Errorf("action %v started the replica again", kind)
@@ -42,7 +43,7 @@ func TestAReplicaThatEndsIsNeverSeenAsOneToStart(t *testing.T) {
 	m := quietReconciler()
 	for range 2000 {
 		m.shared.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationPulling}})
-		m.replicas["a-1"] = newReplica(m.shared, assignment("a-1"), "")
+		m.replicas["a-1"] = newReplica(m.shared, enginetest.Assignment("a-1"), "")
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)

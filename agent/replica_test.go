@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -22,7 +23,7 @@ import (
 // node is an agent's inside on a fake engine, in a bubble of fake time.
 type node struct {
 	t    *testing.T
-	fake *fakeRuntime
+	fake *enginetest.Fake
 	m    *reconciler
 	disk map[cluster.AllocationID]mesh.Observed // what board keeps
 	stop func()
@@ -36,8 +37,8 @@ type node struct {
 }
 
 func newNode(t *testing.T) *node {
-	n := &node{t: t, fake: newFake(), disk: map[cluster.AllocationID]mesh.Observed{}, begun: time.Now()}
-	n.fake.images["sha256:present"] = true
+	n := &node{t: t, fake: enginetest.New(), disk: map[cluster.AllocationID]mesh.Observed{}, begun: time.Now()}
+	n.fake.Images["sha256:present"] = true
 	return n
 }
 
@@ -49,7 +50,7 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 		known = append(known, o)
 	}
 	b := newBoard(known, n.keep, n.drop)
-	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.runtime(), probe: n.probe, board: b, archive: newArchive(),
+	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.Runtime(), probe: n.probe, board: b, archive: newArchive(),
 		registry:  func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{Address: "reg"} },
 		listening: func(int) []string { return []string{"3000"} }, starts: make(chan struct{}, 2), users: newUsers(), pins: newPins(), log: slog.New(slog.DiscardHandler)}, set)
 	ctx, cancel := context.WithCancel(n.t.Context())
@@ -104,10 +105,6 @@ func (n *node) last() mesh.Observed {
 	return n.news[len(n.news)-1]
 }
 
-func setOf(a ...mesh.Assignment) *mesh.AssignmentSet {
-	return &mesh.AssignmentSet{Index: 1, Assignments: a}
-}
-
 func inBubble(t *testing.T, f func(n *node)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) { f(newNode(t)) })
@@ -115,8 +112,8 @@ func inBubble(t *testing.T, f func(n *node)) {
 
 func TestReplicaLivesAndStops(t *testing.T) {
 	inBubble(t, func(n *node) {
-		a := assignment("a-1", sleeps...)
-		n.begin(setOf(a))
+		a := enginetest.Assignment("a-1", enginetest.Sleep()...)
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw("0s starting c1", "0s healthy c1")
@@ -124,32 +121,32 @@ func TestReplicaLivesAndStops(t *testing.T) {
 			t.Errorf("healthy, but %+v", o)
 		}
 		a.Desired = cluster.DesiredDrain
-		n.m.assign(setOf(a))
+		n.m.assign(enginetest.SetOf(a))
 		time.Sleep(time.Minute)
 		n.saw()
 		a.Desired = cluster.DesiredStop
-		n.m.assign(setOf(a))
+		n.m.assign(enginetest.SetOf(a))
 		n.saw("2m0s stopping c1", "2m0s stopped c1")
-		n.m.assign(setOf())
+		n.m.assign(enginetest.SetOf())
 		synctest.Wait()
-		if len(n.fake.all()) != 0 || len(n.disk) != 0 {
-			t.Errorf("left: containers %v, memory %v", n.fake.all(), n.disk)
+		if len(n.fake.All()) != 0 || len(n.disk) != 0 {
+			t.Errorf("left: containers %v, memory %v", n.fake.All(), n.disk)
 		}
 	})
 }
 
 func TestSlowStopIsKilledAfterGrace(t *testing.T) {
 	inBubble(t, func(n *node) {
-		a := assignment("a-1", stubborn...)
+		a := enginetest.Assignment("a-1", enginetest.IgnoreTERM()...)
 		a.Process.StopGrace = 7 * time.Second
-		n.begin(setOf(a))
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		n.saw("0s starting c1", "0s healthy c1")
-		n.m.assign(setOf()) // not even named any more
+		n.m.assign(enginetest.SetOf()) // not even named any more
 		time.Sleep(10 * time.Second)
 		n.saw("0s stopping c1", "7s stopped c1")
-		if len(n.fake.all()) != 0 {
-			t.Errorf("left: %v", n.fake.all())
+		if len(n.fake.All()) != 0 {
+			t.Errorf("left: %v", n.fake.All())
 		}
 	})
 }
@@ -157,7 +154,7 @@ func TestSlowStopIsKilledAfterGrace(t *testing.T) {
 func TestCrashBacksOffDoubling(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.setCheck(errors.New("refused"))
-		n.begin(setOf(assignment("a-1", crashes...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Crash()...)))
 		defer func() { n.stop() }()
 		time.Sleep(10 * time.Second)
 		const why = "exited with code 3 after 0.0s"
@@ -174,15 +171,15 @@ func TestCrashBacksOffDoubling(t *testing.T) {
 		if got := n.last().Observation.Restarts; got < 13 || got > 16 {
 			t.Errorf("%d restarts in ten minutes: the wait does not stay at its limit", got)
 		}
-		if len(n.fake.all()) != 1 {
-			t.Errorf("containers pile up: %v", n.fake.all())
+		if len(n.fake.All()) != 1 {
+			t.Errorf("containers pile up: %v", n.fake.All())
 		}
 	})
 }
 
 func TestBackoffResetsAfterAHealthyMinute(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", "crash-later")))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", "crash-later")))
 		defer func() { n.stop() }()
 		time.Sleep(10 * time.Minute)
 		synctest.Wait()
@@ -199,7 +196,7 @@ func TestBackoffResetsAfterAHealthyMinute(t *testing.T) {
 
 func TestOutOfMemoryIsNamed(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", "oom")))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", "oom")))
 		defer func() { n.stop() }()
 		time.Sleep(1500 * time.Millisecond)
 		n.saw("0s starting c1", "0s healthy c1", "1s backoff c1 ran out of memory (limit 64 MiB) after 1.0s")
@@ -225,18 +222,18 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
 				n.setCheck(c.err)
-				a := assignment("a-1", sleeps...)
+				a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 				if c.port != 0 {
 					a.Process.Port = c.port
 				}
-				n.begin(setOf(a))
+				n.begin(enginetest.SetOf(a))
 				defer func() { n.stop() }()
 				time.Sleep(2 * time.Minute)
 				n.saw("0s starting c1", n.at(3*time.Second, 10*time.Second, "starting c1 "+c.meanwhile), "1m0s unhealthy c1 "+c.want, "1m0s failed c1 "+c.want)
-				if len(n.fake.all()) != 0 {
-					t.Errorf("left: %v", n.fake.all())
+				if len(n.fake.All()) != 0 {
+					t.Errorf("left: %v", n.fake.All())
 				}
-				n.m.assign(setOf(assignment("a-1", sleeps...))) // told again: a failed allocation is not tried again
+				n.m.assign(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))) // told again: a failed allocation is not tried again
 				time.Sleep(time.Minute)
 				n.saw()
 			})
@@ -248,11 +245,11 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 // is back, what was assigned meanwhile starts at once.
 func TestAnEngineThatIsBackIsUsedAtOnce(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.fake.setDown()
-		n.begin(setOf(assignment("a-1", sleeps...)))
+		n.fake.SetDown()
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(62 * time.Second)
-		n.fake.setUp()
+		n.fake.SetUp()
 		time.Sleep(20 * time.Second)
 		n.saw(n.at(62*time.Second, 63*time.Second, "starting c1"), n.at(62*time.Second, 63*time.Second, "healthy c1"))
 	})
@@ -261,7 +258,7 @@ func TestAnEngineThatIsBackIsUsedAtOnce(t *testing.T) {
 func TestSlowBootIsHealthyAtOnceWhenItListens(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.setCheck(&answerError{"/up", 503})
-		n.begin(setOf(assignment("a-1", sleeps...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(10 * time.Second)
 		n.setCheck(nil)
@@ -288,7 +285,7 @@ func (n *node) at(from, to time.Duration, what string) string {
 // Whether a replica may be ended is for the scheduler to say, who sees the others.
 func TestFailingChecksAskForAReplacement(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", sleeps...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
 		n.setCheck(errors.New("port 8080 did not answer in time"))
@@ -309,7 +306,7 @@ func TestFailingChecksAskForAReplacement(t *testing.T) {
 
 func TestUnhealthyRecovers(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", sleeps...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
 		n.setCheck(errors.New("slow"))
@@ -323,9 +320,9 @@ func TestUnhealthyRecovers(t *testing.T) {
 func TestWithoutAPortRunningIsHealthy(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.setCheck(errors.New("must not be asked"))
-		a := assignment("a-1", sleeps...)
+		a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 		a.Type, a.Process.Port, a.Process.Check = "worker", 0, cluster.Check{}
-		n.begin(setOf(a))
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		time.Sleep(time.Hour)
 		n.saw("0s starting c1", "1s healthy c1")
@@ -333,7 +330,7 @@ func TestWithoutAPortRunningIsHealthy(t *testing.T) {
 }
 
 func TestImages(t *testing.T) {
-	a := assignment("a-1", sleeps...)
+	a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 	a.Image = cluster.Image{Repository: "apps/blog", Digest: "sha256:x"}
 	for name, c := range map[string]struct {
 		answer error
@@ -347,9 +344,9 @@ func TestImages(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
 				if c.known {
-					n.fake.registry["reg/apps/blog@sha256:x"] = c.answer
+					n.fake.Registry["reg/apps/blog@sha256:x"] = c.answer
 				}
-				n.begin(setOf(a))
+				n.begin(enginetest.SetOf(a))
 				defer func() { n.stop() }()
 				time.Sleep(time.Minute)
 				n.saw(c.want...)
@@ -363,7 +360,7 @@ func TestImages(t *testing.T) {
 
 func TestCannotStartIsACrash(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", "no-such-program")))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", "no-such-program")))
 		defer func() { n.stop() }()
 		time.Sleep(500 * time.Millisecond)
 		n.saw("0s backoff c1 cannot start: executable file not found")
@@ -372,18 +369,18 @@ func TestCannotStartIsACrash(t *testing.T) {
 
 func TestAgentRestartAdopts(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(assignment("a-1", sleeps...))
+		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 		n.begin(set)
 		time.Sleep(time.Second)
 		n.saw("0s starting c1", "0s healthy c1")
-		before := n.fake.all()
+		before := n.fake.All()
 		n.stop()
 		time.Sleep(time.Minute)
 		n.begin(set)
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw() // nothing changed, so nothing is said: routers keep the replica
-		if d := cmp.Diff(before, n.fake.all()); d != "" {
+		if d := cmp.Diff(before, n.fake.All()); d != "" {
 			t.Errorf("container changed:\n%s", d)
 		}
 	})
@@ -391,7 +388,7 @@ func TestAgentRestartAdopts(t *testing.T) {
 
 func TestAgentRestartWithoutMemoryAdopts(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(assignment("a-1", sleeps...))
+		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 		n.begin(set)
 		time.Sleep(time.Second)
 		n.saw("0s starting c1", "0s healthy c1")
@@ -409,12 +406,12 @@ func TestAgentRestartWithoutMemoryAdopts(t *testing.T) {
 
 func TestExitWhileTheAgentWasAway(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(assignment("a-1", sleeps...))
+		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 		n.begin(set)
 		time.Sleep(time.Second)
 		n.saw("0s starting c1", "0s healthy c1")
 		n.stop()
-		n.fake.kill("c1", 9)
+		n.fake.Kill("c1", 9)
 		time.Sleep(time.Second)
 		n.begin(set)
 		defer func() { n.stop() }()
@@ -428,7 +425,7 @@ func TestExitWhileTheAgentWasAway(t *testing.T) {
 // start is not the app's doing: it is not counted, nor is what was before it.
 func TestEndsOfThePlatformAreNotCounted(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(assignment("a-1", sleeps...))
+		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 		n.begin(set)
 		defer func() { n.stop() }()
 		restarts := func(when string, want int) {
@@ -439,18 +436,18 @@ func TestEndsOfThePlatformAreNotCounted(t *testing.T) {
 				t.Errorf("%s: %v, %d restarts, want %d", when, o.State, o.Restarts, want)
 			}
 		}
-		crash := func(code int) { n.fake.kill(n.last().Observation.ContainerID, code) }
+		crash := func(code int) { n.fake.Kill(n.last().Observation.ContainerID, code) }
 		restarts("at first", 0)
 		crash(137)
 		restarts("after an end of its own", 1)
-		n.fake.signal(n.last().Observation.ContainerID, 137)
+		n.fake.Signal(n.last().Observation.ContainerID, 137)
 		restarts("after it was stopped from outside", 0)
 		crash(1)
 		restarts("after the next of its own", 1)
-		n.fake.setDown()
+		n.fake.SetDown()
 		crash(137)
 		time.Sleep(time.Second)
-		n.fake.setUp()
+		n.fake.SetUp()
 		restarts("after the engine was away", 0)
 		crash(1)
 		restarts("after another of its own", 1)
@@ -468,11 +465,11 @@ func TestEndsOfThePlatformAreNotCounted(t *testing.T) {
 func TestReplicasReturnAtOnceAfterARestart(t *testing.T) {
 	for name, end := range map[string]func(n *node){
 		"paas down": func(n *node) { _ = n.fake.Remove(t.Context(), "c1") },
-		"reboot":    func(n *node) { n.fake.kill("c1", 137) },
+		"reboot":    func(n *node) { n.fake.Kill("c1", 137) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
-				set := setOf(assignment("a-1", sleeps...))
+				set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 				n.begin(set)
 				time.Sleep(time.Second)
 				n.stop()
@@ -500,14 +497,14 @@ func TestReplicasReturnAtOnceAfterARestart(t *testing.T) {
 // leads to a start at once.
 func TestRepeatedEndsFromOutsideWait(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", sleeps...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
-		n.fake.signal("c1", 137)
+		n.fake.Signal("c1", 137)
 		time.Sleep(time.Second)
-		n.fake.signal("c2", 137)
+		n.fake.Signal("c2", 137)
 		time.Sleep(2 * time.Minute)
-		n.fake.signal("c3", 137)
+		n.fake.Signal("c3", 137)
 		time.Sleep(time.Second)
 		first, then := "exited with code 137 after 1.0s, stopped from outside", "exited with code 137 after 1m59s, stopped from outside"
 		n.saw("0s starting c1", "0s healthy c1", "1s starting c1 "+first, "1s starting c2 "+first, "1s healthy c2",
@@ -517,16 +514,16 @@ func TestRepeatedEndsFromOutsideWait(t *testing.T) {
 
 func TestAnotherSpecIsReplaced(t *testing.T) {
 	inBubble(t, func(n *node) {
-		a := assignment("a-1", sleeps...)
-		n.begin(setOf(a))
+		a := enginetest.Assignment("a-1", enginetest.Sleep()...)
+		n.begin(enginetest.SetOf(a))
 		time.Sleep(time.Second)
 		n.stop()
 		a.Env = map[string]cluster.Redacted{"PORT": "9999"}
-		n.begin(setOf(a))
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
 		n.saw("0s starting c1", "0s healthy c1", "1s starting c2", "1s healthy c2")
-		if all := n.fake.all(); len(all) != 1 || all[0].ID != "c2" {
+		if all := n.fake.All(); len(all) != 1 || all[0].ID != "c2" {
 			t.Errorf("containers: %v", all)
 		}
 	})
@@ -534,37 +531,37 @@ func TestAnotherSpecIsReplaced(t *testing.T) {
 
 func TestEngineGoneKeepsLastState(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", sleeps...), assignmentAt("a-2", 2, sleeps...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...), assignmentAt("a-2", 2, enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
 		synctest.Wait()
 		n.mu.Lock()
 		n.seen = nil
 		n.mu.Unlock()
-		n.fake.setDown()
-		n.fake.kill("c1", 255)
+		n.fake.SetDown()
+		n.fake.Kill("c1", 255)
 		time.Sleep(10*time.Minute + 100*time.Millisecond) // between two tries
 		n.saw()
-		n.fake.setUp()
+		n.fake.SetUp()
 		time.Sleep(3 * time.Second)
 		id := n.last().ID
 		why := "exited with code 255 after 1.0s, while paas or the engine was away"
 		n.saw("10m1.5s starting c1 "+why, "10m1.5s starting c3 "+why, "10m1.5s healthy c3")
-		if len(n.fake.all()) != 2 {
-			t.Errorf("containers: %v, last news of %s", n.fake.all(), id)
+		if len(n.fake.All()) != 2 {
+			t.Errorf("containers: %v, last news of %s", n.fake.All(), id)
 		}
 	})
 }
 
 func assignmentAt(id cluster.AllocationID, slot int, command ...string) mesh.Assignment {
-	a := assignment(id, command...)
+	a := enginetest.Assignment(id, command...)
 	a.Slot = slot
 	return a
 }
 
 func TestRemovedBehindOurBackComesBack(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(assignment("a-1", sleeps...)))
+		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Second)
 		if err := n.fake.Remove(t.Context(), "c1"); err != nil {
@@ -579,8 +576,8 @@ func TestRemovedBehindOurBackComesBack(t *testing.T) {
 func TestStraysAreSwept(t *testing.T) {
 	inBubble(t, func(n *node) {
 		for _, s := range []engine.Spec{
-			{Cluster: "c0ffee", Assignment: assignment("a-9", sleeps...)},
-			{Cluster: "c0ffee", Assignment: assignment("", sleeps...), OneOff: &engine.OneOff{Name: "x", Life: "before"}},
+			{Cluster: "c0ffee", Assignment: enginetest.Assignment("a-9", enginetest.Sleep()...)},
+			{Cluster: "c0ffee", Assignment: enginetest.Assignment("", enginetest.Sleep()...), OneOff: &engine.OneOff{Name: "x", Life: "before"}},
 		} {
 			id, err := n.fake.Create(t.Context(), s)
 			if err != nil {
@@ -593,20 +590,20 @@ func TestStraysAreSwept(t *testing.T) {
 		n.begin(nil)
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
-		if len(n.fake.all()) != 2 {
+		if len(n.fake.All()) != 2 {
 			t.Fatal("an agent that was told nothing removed something")
 		}
-		n.m.assign(setOf())
+		n.m.assign(enginetest.SetOf())
 		synctest.Wait()
-		if len(n.fake.all()) != 0 {
-			t.Errorf("left: %v", n.fake.all())
+		if len(n.fake.All()) != 0 {
+			t.Errorf("left: %v", n.fake.All())
 		}
 	})
 }
 
 func TestSecondPassDoesNothing(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(assignment("a-1", sleeps...), assignmentAt("a-2", 2, crashes...), assignmentAt("a-3", 3, "crash-later"))
+		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...), assignmentAt("a-2", 2, enginetest.Crash()...), assignmentAt("a-3", 3, "crash-later"))
 		n.begin(set)
 		defer func() { n.stop() }()
 		for range 20 {
@@ -625,17 +622,17 @@ func TestSecondPassDoesNothing(t *testing.T) {
 
 func TestStopInEveryPhaseLeavesNothing(t *testing.T) {
 	for _, after := range []time.Duration{0, 50 * time.Millisecond, 500 * time.Millisecond, 1500 * time.Millisecond, 20 * time.Second, 65 * time.Second} {
-		for _, command := range [][]string{sleeps, crashes, stubborn, {"oom"}, {"no-such-program"}} {
+		for _, command := range [][]string{enginetest.Sleep(), enginetest.Crash(), enginetest.IgnoreTERM(), {"oom"}, {"no-such-program"}} {
 			for _, check := range []error{nil, fs.ErrInvalid} {
 				inBubble(t, func(n *node) {
 					n.setCheck(check)
-					n.begin(setOf(assignment("a-1", command...)))
+					n.begin(enginetest.SetOf(enginetest.Assignment("a-1", command...)))
 					time.Sleep(after)
-					n.m.assign(setOf())
+					n.m.assign(enginetest.SetOf())
 					time.Sleep(2 * time.Minute)
 					synctest.Wait()
-					if len(n.fake.all()) != 0 || len(n.disk) != 0 {
-						t.Errorf("%v stopped after %s: left %v, %v", command, after, n.fake.all(), n.disk)
+					if len(n.fake.All()) != 0 || len(n.disk) != 0 {
+						t.Errorf("%v stopped after %s: left %v, %v", command, after, n.fake.All(), n.disk)
 					}
 					n.stop()
 				})

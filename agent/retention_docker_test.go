@@ -20,6 +20,7 @@ import (
 	"github.com/docker/docker/api/types/registry"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -190,7 +191,7 @@ func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 	for i := range 12 {
 		a := h.assignment(cluster.AllocationID(fmt.Sprint("a-", i)), "sleep 3600")
 		a.Image, a.Process.StopGrace = ref.Image, time.Millisecond
-		h.m.assign(setOf(a))
+		h.m.assign(enginetest.SetOf(a))
 		o := h.awaitWhere(a.ID, "started", func(o cluster.Observation) bool {
 			return o.State == cluster.AllocationStarting || strings.HasPrefix(o.Reason, "cannot")
 		})
@@ -198,7 +199,7 @@ func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 			t.Errorf("start %d: %+v", i, o.Observation)
 		}
 		a.Desired = cluster.DesiredStop
-		h.m.assign(setOf(a))
+		h.m.assign(enginetest.SetOf(a))
 		h.await(a.ID, cluster.AllocationStopped)
 		await.True(t, "the image goes", func() bool {
 			has, err := h.d.Has(t.Context(), ref)

@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/cluster"
 	"paas/wait"
 )
@@ -29,10 +30,10 @@ func release(n int) engine.ImageRef {
 
 // have gives the engine images by name.
 func (n *imageHost) have(names ...string) {
-	n.fake.mu.Lock()
-	defer n.fake.mu.Unlock()
+	n.fake.Mu.Lock()
+	defer n.fake.Mu.Unlock()
 	for _, name := range names {
-		n.fake.images[name] = true
+		n.fake.Images[name] = true
 	}
 }
 
@@ -115,10 +116,10 @@ func TestAgesThatWereNotSavedAreSavedLater(t *testing.T) {
 			}
 			return save(s)
 		}
-		n.fake.setDown()
+		n.fake.SetDown()
 		defer n.background(r)()
 		time.Sleep(90 * time.Minute)
-		n.fake.setUp()
+		n.fake.SetUp()
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
 		if got := strings.Count(log.String(), "no space left on device"); got != 1 {
@@ -139,9 +140,9 @@ func TestFullDiskTakesTheLongestUnusedImagesFirst(t *testing.T) {
 		n.have(release(9).String())
 		var other int64
 		r, _ := n.retain(spares{}, func() int64 { // each image takes 10 of the disk
-			n.fake.mu.Lock()
-			defer n.fake.mu.Unlock()
-			return 100 - 10*int64(len(n.fake.images)) - other
+			n.fake.Mu.Lock()
+			defer n.fake.Mu.Unlock()
+			return 100 - 10*int64(len(n.fake.Images)) - other
 		})
 		defer n.background(r)()
 		for _, name := range []string{"3", "1", "2"} {
@@ -149,9 +150,9 @@ func TestFullDiskTakesTheLongestUnusedImagesFirst(t *testing.T) {
 			time.Sleep(2 * time.Hour)
 		}
 		fill := func(by int64) {
-			n.fake.mu.Lock()
+			n.fake.Mu.Lock()
 			other += by
-			n.fake.mu.Unlock()
+			n.fake.Mu.Unlock()
 			wait.Notify(n.filled)
 			time.Sleep(2 * sparesPause)
 		}
@@ -181,7 +182,7 @@ func TestContainersAndAssignmentsAreUses(t *testing.T) {
 	onImageHost(t, func(n *imageHost) {
 		n.have(release(1).String(), release(2).String())
 		n.assign(2)
-		id, err := n.fake.Create(t.Context(), engine.Spec{Cluster: "c0ffee", Assignment: assignment("a-1"), Image: release(1), OneOff: &engine.OneOff{Name: "x", Life: "life"}})
+		id, err := n.fake.Create(t.Context(), engine.Spec{Cluster: "c0ffee", Assignment: enginetest.Assignment("a-1"), Image: release(1), OneOff: &engine.OneOff{Name: "x", Life: "life"}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -260,7 +261,7 @@ func TestSparesAreOfThisHostsMirrorsOnly(t *testing.T) {
 // imageHost is a host with a fake engine, in fake time.
 type imageHost struct {
 	t        *testing.T
-	fake     *fakeRuntime
+	fake     *enginetest.Fake
 	filled   chan struct{}
 	assigned atomic.Pointer[[]int] // releases
 }
@@ -268,7 +269,7 @@ type imageHost struct {
 func onImageHost(t *testing.T, f func(n *imageHost)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		n := &imageHost{t: t, fake: newFake(), filled: make(chan struct{}, 1)}
+		n := &imageHost{t: t, fake: enginetest.New(), filled: make(chan struct{}, 1)}
 		n.have("sha256:present")
 		f(n)
 	})

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -86,7 +87,7 @@ func (h *host) none(what string) {
 
 func TestDockerRun(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf())
+	h.begin(enginetest.SetOf())
 	in := h.runRequest("sh", "-c", "cat; echo err >&2; echo $FROM_CONFIG $EXTRA; env | wc -l; exit 42")
 	in.Env = map[string]cluster.Redacted{"EXTRA": "too"}
 	s := newScreen(mesh.Frame{Kind: mesh.FrameStdin, Data: []byte("typed\n")}, mesh.Frame{Kind: mesh.FrameEOF})
@@ -103,7 +104,7 @@ func TestDockerRun(t *testing.T) {
 
 func TestDockerRunTTY(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf())
+	h.begin(enginetest.SetOf())
 	in := h.runRequest("sh")
 	in.TTY, in.Rows, in.Cols = true, 33, 99
 	s := newScreen()
@@ -131,7 +132,7 @@ func TestDockerRunSignals(t *testing.T) {
 	for signal, want := range map[string]int{"TERM": 143, "INT": 130, "KILL": 137} {
 		t.Run(signal, func(t *testing.T) {
 			h := newHost(t)
-			h.begin(setOf())
+			h.begin(enginetest.SetOf())
 			s := newScreen()
 			done := make(chan int, 1)
 			go func() {
@@ -150,7 +151,7 @@ func TestDockerRunSignals(t *testing.T) {
 
 func TestDockerRunDiesWithItsCaller(t *testing.T) {
 	h := newHost(t)
-	h.begin(setOf())
+	h.begin(enginetest.SetOf())
 	s := newScreen()
 	done := make(chan error, 1)
 	go func() {
@@ -169,7 +170,7 @@ func TestDockerExec(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "sleep 3600")
 	a.Process.Port = 0
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationHealthy)
 	in := mesh.ExecRequest{App: "blog", Instance: "web.1", Allocation: "a-1", Command: []string{"sh", "-c", "echo $PORT; cat; exit 6"}}
 	s := newScreen(mesh.Frame{Kind: mesh.FrameStdin, Data: []byte("in")}, mesh.Frame{Kind: mesh.FrameEOF})
@@ -206,7 +207,7 @@ func TestDockerLogs(t *testing.T) {
 	two := h.assignment("a-2", "i=0; while :; do i=$((i+1)); echo two $i >&2; sleep 0.1; done")
 	two.Slot = 2
 	one.Process.Port, two.Process.Port = 0, 0
-	h.begin(setOf(one, two))
+	h.begin(enginetest.SetOf(one, two))
 	crash := func(o mesh.Observed) {
 		_ = exec.Command("docker", "exec", o.Observation.ContainerID, "touch", "/tmp/crash").Run() // it may end with its container
 	}
@@ -258,7 +259,7 @@ func TestDockerLongLinesAreCut(t *testing.T) {
 	h := newHost(t)
 	a := h.assignment("a-1", "head -c 40000 /dev/zero | tr '\\0' x; echo; printf 'a\\377b\\r\\n'; sleep 3600")
 	a.Process.Port = 0
-	h.begin(setOf(a))
+	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	var texts []string
 	await.True(t, "the last line", func() bool {

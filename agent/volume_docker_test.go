@@ -15,6 +15,7 @@ import (
 	"github.com/docker/docker/api/types/volume"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -54,12 +55,12 @@ func (h *host) volumes(ctx context.Context) []string {
 func TestDockerDataOutlivesEverythingButItsDestruction(t *testing.T) {
 	h := newHost(t)
 	first := h.keeper("a-1", "fresh")
-	h.begin(setOf(first))
+	h.begin(enginetest.SetOf(first))
 	one := h.await("a-1", cluster.AllocationHealthy).Observation.ContainerID
 	h.said(one, "started 1 times")
 
 	h.stop() // the agent
-	h.begin(setOf(first))
+	h.begin(enginetest.SetOf(first))
 	if err := h.client.ContainerKill(t.Context(), one, "KILL"); err != nil {
 		t.Fatal(err)
 	}
@@ -69,15 +70,15 @@ func TestDockerDataOutlivesEverythingButItsDestruction(t *testing.T) {
 	h.said(two, "started 2 times")
 
 	first.Desired = cluster.DesiredStop
-	h.m.assign(setOf(first))
+	h.m.assign(enginetest.SetOf(first))
 	h.await("a-1", cluster.AllocationStopped)
 	next := h.keeper("a-2", "")
 	next.Release, next.Env = 2, map[string]cluster.Redacted{"LEVEL": "debug"}
-	h.m.assign(setOf(next))
+	h.m.assign(enginetest.SetOf(next))
 	h.said(h.await("a-2", cluster.AllocationHealthy).Observation.ContainerID, "started 3 times")
 	back := h.keeper("a-3", "")
 	back.Release, back.App = 3, "renamed"
-	h.m.assign(setOf(back)) // a-2 ends first: its volume is a-3's
+	h.m.assign(enginetest.SetOf(back)) // a-2 ends first: its volume is a-3's
 	h.said(h.await("a-3", cluster.AllocationHealthy).Observation.ContainerID, "started 4 times")
 	in := h.inspect(h.await("a-3", cluster.AllocationHealthy).Observation.ContainerID)
 	if len(in.Mounts) != 1 || in.Mounts[0].Name != "paas-"+string(h.cluster[:8])+"-blog-data-vol-1" || in.Mounts[0].Destination != "/data" || !in.Mounts[0].RW {
@@ -91,10 +92,10 @@ func TestDockerDataOutlivesEverythingButItsDestruction(t *testing.T) {
 	if got := h.volumes(t.Context()); !slices.Equal(got, []string{"vol-1"}) {
 		t.Fatalf("a purge leaves the volumes %v", got)
 	}
-	h.begin(setOf(h.keeper("a-4", "")))
+	h.begin(enginetest.SetOf(h.keeper("a-4", "")))
 	h.said(h.await("a-4", cluster.AllocationHealthy).Observation.ContainerID, "started 5 times")
 
-	gone := setOf()
+	gone := enginetest.SetOf()
 	gone.Destroyed = []cluster.VolumeID{"vol-1", "vol-77"}
 	h.m.assign(gone)
 	await.True(t, "the volume is destroyed", func() bool { return len(h.volumes(t.Context())) == 0 })
@@ -138,7 +139,7 @@ func TestDockerAContainerWithTheVolumeEndsFirst(t *testing.T) {
 	}
 	h.said(id, "started 1 times")
 	begun := time.Now()
-	h.begin(setOf(h.keeper("a-2", "")))
+	h.begin(enginetest.SetOf(h.keeper("a-2", "")))
 	o := h.await("a-2", cluster.AllocationHealthy).Observation
 	h.said(o.ContainerID, "started 2 times")
 	if c, err := h.d.Inspect(t.Context(), id); err == nil && c.FinishedAt.After(o.StartedAt) {
@@ -152,11 +153,11 @@ func TestDockerAVolumeWithARepeatedIDIsAnotherOne(t *testing.T) {
 	payroll, notes := h.keeper("a-1", "fresh"), h.keeper("a-2", "fresh")
 	notes.App, notes.Mounts[0].Born = "notes", 7
 	for _, a := range []mesh.Assignment{payroll, notes} {
-		h.begin(setOf(a))
+		h.begin(enginetest.SetOf(a))
 		h.said(h.await(a.ID, cluster.AllocationHealthy).Observation.ContainerID, "started 1 times")
 		h.stop()
 	}
-	gone := setOf()
+	gone := enginetest.SetOf()
 	gone.Destroyed, gone.DestroyedRefs = []cluster.VolumeID{"vol-1"}, []cluster.VolumeRef{{App: "notes", Mount: notes.Mounts[0]}}
 	h.begin(gone)
 	await.True(t, "the volume of notes is destroyed", func() bool { return len(h.board.takeGone()) > 0 })

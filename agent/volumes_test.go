@@ -12,13 +12,14 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"paas/agent/engine"
+	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
 	"paas/cluster"
 )
 
 // keeping is an assignment with a volume.
 func keeping(id cluster.AllocationID, command ...string) mesh.Assignment {
-	a := assignment(id, command...)
+	a := enginetest.Assignment(id, command...)
 	a.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
 	return a
 }
@@ -31,28 +32,28 @@ func byID(id cluster.VolumeID) cluster.VolumeRef {
 // alone fails if two containers ever ran with one volume.
 func (n *node) alone() {
 	n.t.Helper()
-	n.fake.mu.Lock()
-	defer n.fake.mu.Unlock()
-	if len(n.fake.shared) > 0 {
-		n.t.Errorf("one volume at a time had %v", n.fake.shared)
+	n.fake.Mu.Lock()
+	defer n.fake.Mu.Unlock()
+	if len(n.fake.Shared) > 0 {
+		n.t.Errorf("one volume at a time had %v", n.fake.Shared)
 	}
 }
 
 func (n *node) has(v cluster.VolumeID) bool {
-	n.fake.mu.Lock()
-	defer n.fake.mu.Unlock()
-	return n.fake.volumes[v]
+	n.fake.Mu.Lock()
+	defer n.fake.Mu.Unlock()
+	return n.fake.Volumes[v]
 }
 
 // An app that was destroyed and made anew while its node was away has no allocation
 // for what still runs here.
 func TestNobodyStartsWithAVolumeThatSomebodyElseHas(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.begin(setOf(keeping("a-1", stubborn...)))
+		n.begin(enginetest.SetOf(keeping("a-1", enginetest.IgnoreTERM()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw("0s starting c1", "0s healthy c1")
-		n.m.assign(setOf(keeping("a-2", sleeps...)))
+		n.m.assign(enginetest.SetOf(keeping("a-2", enginetest.Sleep()...)))
 		time.Sleep(time.Minute)
 		n.saw("1m0s stopping c1", "1m30s stopped c1", "1m30s starting c2", "1m30s healthy c2")
 		n.alone()
@@ -62,7 +63,7 @@ func TestNobodyStartsWithAVolumeThatSomebodyElseHas(t *testing.T) {
 // Neither does one whose agent died with the memory of what it had started.
 func TestAContainerThatNobodyKnowsIsEndedBeforeItsVolumeIsUsed(t *testing.T) {
 	inBubble(t, func(n *node) {
-		old := engine.Spec{Cluster: "c0ffee", Assignment: keeping("a-1", stubborn...)}
+		old := engine.Spec{Cluster: "c0ffee", Assignment: keeping("a-1", enginetest.IgnoreTERM()...)}
 		id, err := n.fake.Create(t.Context(), old)
 		if err == nil {
 			err = n.fake.Start(t.Context(), id)
@@ -70,7 +71,7 @@ func TestAContainerThatNobodyKnowsIsEndedBeforeItsVolumeIsUsed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		n.begin(setOf(keeping("a-2", sleeps...)))
+		n.begin(enginetest.SetOf(keeping("a-2", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw("30s starting c2", "30s healthy c2")
@@ -81,7 +82,7 @@ func TestAContainerThatNobodyKnowsIsEndedBeforeItsVolumeIsUsed(t *testing.T) {
 // A restart of the agent adopts a replica with a volume like any other.
 func TestARestartOfTheAgentLeavesVolumesWhereTheyAre(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(keeping("a-1", sleeps...))
+		set := enginetest.SetOf(keeping("a-1", enginetest.Sleep()...))
 		n.begin(set)
 		synctest.Wait()
 		n.stop()
@@ -89,7 +90,7 @@ func TestARestartOfTheAgentLeavesVolumesWhereTheyAre(t *testing.T) {
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw("0s starting c1", "0s healthy c1")
-		n.fake.kill("c1", 1)
+		n.fake.Kill("c1", 1)
 		time.Sleep(10 * time.Second)
 		n.saw("1m0s backoff c1 exited with code 1 after 1m0s", "1m1s starting c2 exited with code 1 after 1m0s", "1m1s healthy c2 crashed before: exited with code 1 after 1m0s")
 		n.alone()
@@ -98,22 +99,22 @@ func TestARestartOfTheAgentLeavesVolumesWhereTheyAre(t *testing.T) {
 
 func TestOnlyVolumesThatAreNamedAreDestroyedAndAfterTheirLastUser(t *testing.T) {
 	inBubble(t, func(n *node) {
-		a := keeping("a-1", stubborn...)
-		n.begin(setOf(a))
+		a := keeping("a-1", enginetest.IgnoreTERM()...)
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		synctest.Wait()
-		n.fake.mu.Lock()
-		n.fake.volumes["vol-7"] = true
-		n.fake.mu.Unlock()
-		n.m.assign(setOf())
+		n.fake.Mu.Lock()
+		n.fake.Volumes["vol-7"] = true
+		n.fake.Mu.Unlock()
+		n.m.assign(enginetest.SetOf())
 		time.Sleep(time.Minute)
 		if !n.has("vol-1") || !n.has("vol-7") {
 			t.Fatal("a volume that nobody destroyed is gone")
 		}
-		n.m.assign(setOf(a))
+		n.m.assign(enginetest.SetOf(a))
 		time.Sleep(time.Second)
 		a.Desired = cluster.DesiredStop
-		set := setOf(a)
+		set := enginetest.SetOf(a)
 		set.Destroyed = []cluster.VolumeID{"vol-1"}
 		n.m.assign(set)
 		time.Sleep(29 * time.Second)
@@ -140,8 +141,8 @@ func TestAVolumeThatIsWantedIsNotDestroyed(t *testing.T) {
 	inBubble(t, func(n *node) {
 		n.begin(nil)
 		defer func() { n.stop() }()
-		n.fake.volumes["vol-1"] = true
-		set := setOf(keeping("a-1", "no such program"))
+		n.fake.Volumes["vol-1"] = true
+		set := enginetest.SetOf(keeping("a-1", "no such program"))
 		set.Destroyed = []cluster.VolumeID{"vol-1"}
 		n.m.assign(set)
 		time.Sleep(time.Minute)
@@ -153,7 +154,7 @@ func TestAVolumeThatIsWantedIsNotDestroyed(t *testing.T) {
 
 func TestANodeThatWasRemovedEndsWhatItRuns(t *testing.T) {
 	inBubble(t, func(n *node) {
-		set := setOf(keeping("a-1", sleeps...), assignment("a-2", sleeps...))
+		set := enginetest.SetOf(keeping("a-1", enginetest.Sleep()...), enginetest.Assignment("a-2", enginetest.Sleep()...))
 		set.Assignments[1].Slot = 2
 		n.begin(set)
 		defer func() { n.stop() }()
@@ -161,7 +162,7 @@ func TestANodeThatWasRemovedEndsWhatItRuns(t *testing.T) {
 		left := n.m.fence()
 		time.Sleep(time.Minute)
 		var running []cluster.AllocationID
-		for _, c := range n.fake.all() {
+		for _, c := range n.fake.All() {
 			if c.Running {
 				running = append(running, c.Allocation)
 			}
@@ -177,21 +178,21 @@ func TestANodeThatWasRemovedEndsWhatItRuns(t *testing.T) {
 
 func TestAReplicaNeverBeginsAnewWhatWasThere(t *testing.T) {
 	inBubble(t, func(n *node) {
-		a := keeping("a-1", sleeps...)
-		n.begin(setOf(a))
+		a := keeping("a-1", enginetest.Sleep()...)
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
-		n.fake.mu.Lock()
-		n.fake.volumes["vol-1"] = false // its disk is not mounted
-		n.fake.mu.Unlock()
-		n.fake.kill("c1", 1)
+		n.fake.Mu.Lock()
+		n.fake.Volumes["vol-1"] = false // its disk is not mounted
+		n.fake.Mu.Unlock()
+		n.fake.Kill("c1", 1)
 		time.Sleep(20 * time.Second)
 		if o := n.last().Observation; o.State != cluster.AllocationBackoff || !strings.Contains(o.Reason, "not on this host") {
 			t.Errorf("it is %s: %s", o.State, o.Reason)
 		}
-		n.fake.mu.Lock()
-		n.fake.volumes["vol-1"] = true
-		n.fake.mu.Unlock()
+		n.fake.Mu.Lock()
+		n.fake.Volumes["vol-1"] = true
+		n.fake.Mu.Unlock()
 		time.Sleep(2 * time.Minute)
 		if o := n.last().Observation; o.State != cluster.AllocationHealthy {
 			t.Errorf("it is %s: %s", o.State, o.Reason)
@@ -202,15 +203,15 @@ func TestAReplicaNeverBeginsAnewWhatWasThere(t *testing.T) {
 // Waiting for a disk is no crash loop: it is reported once, and ends soon after the disk is back.
 func TestAReplicaWaitsQuietlyForItsVolume(t *testing.T) {
 	inBubble(t, func(n *node) {
-		a := keeping("a-1", sleeps...)
+		a := keeping("a-1", enginetest.Sleep()...)
 		a.Mounts[0].Fresh = false
-		n.begin(setOf(a))
+		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		time.Sleep(time.Hour)
 		n.saw("0s backoff  cannot start: " + engine.ErrNoVolume.Error())
-		n.fake.mu.Lock()
-		n.fake.volumes["vol-1"] = true
-		n.fake.mu.Unlock()
+		n.fake.Mu.Lock()
+		n.fake.Volumes["vol-1"] = true
+		n.fake.Mu.Unlock()
 		time.Sleep(volumeRetry + time.Second)
 		if o := n.last().Observation; o.State != cluster.AllocationHealthy {
 			t.Errorf("it is %s: %s", o.State, o.Reason)
@@ -231,14 +232,14 @@ func TestVolumesAreReportedOncePerSessionAndChange(t *testing.T) {
 		}
 		reports("at first", &mesh.VolumeReport{})
 		reports("unchanged", nil)
-		n.fake.mu.Lock()
-		n.fake.volumes["vol-1"] = true
-		n.fake.mu.Unlock()
+		n.fake.Mu.Lock()
+		n.fake.Volumes["vol-1"] = true
+		n.fake.Mu.Unlock()
 		one := &mesh.VolumeReport{Held: []cluster.HeldVolume{{ID: "vol-1"}}}
 		reports("a new volume", one)
 		v.resend()
 		reports("a new session", one)
-		n.fake.setDown()
+		n.fake.SetDown()
 		reports("without the engine", &mesh.VolumeReport{Unknown: true})
 	})
 }
