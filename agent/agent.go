@@ -19,6 +19,7 @@ import (
 	"paas/agent/diskcheck"
 	"paas/agent/engine"
 	"paas/agent/gateway"
+	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
@@ -46,7 +47,7 @@ type Agent struct {
 	inventory    *inventory
 	calls        *calls
 	space        *spaceWatch
-	meter        *meter
+	meter        *metrics.Meter
 	disks        *diskcheck.Checker
 	retention    *retention     // nil without a mirror
 	router       *router.Router // nil without one
@@ -197,7 +198,7 @@ func (a *Agent) remember() error {
 	a.reconciler = NewReconciler(ReplicaConfig{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
 		Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
-		TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.follow(id, pid) },
+		TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.Track(id, pid) },
 	}, set)
 	a.disks = a.reconciler.newDiskCheck()
 	return nil
@@ -256,7 +257,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		g.Go(func() error { return a.servePort(ctx) })
 	}
 	g.Go(func() error { return a.space.run(ctx) })
-	g.Go(func() error { return a.meter.run(ctx) })
+	g.Go(func() error { return a.meter.Run(ctx) })
 	if a.logs != nil {
 		g.Go(func() error { return a.logs.run(ctx) })
 	}

@@ -160,13 +160,13 @@ func (c contract) checkVolumes() {
 	if all, err := c.rt.Containers.List(c.ctx); err != nil || !slices.ContainsFunc(all, func(x engine.Container) bool { return x.ID == id && len(x.Volumes) == 2 }) {
 		c.Errorf("list: %+v, %v", all, err)
 	}
-	if err := c.rt.Volumes.DestroyVolume(c.ctx, byID("vol-1")); err == nil {
+	if err := c.rt.Volumes.DestroyVolume(c.ctx, volumeRef("vol-1")); err == nil {
 		c.Error("a volume was destroyed under a running container")
 	}
 	if err := c.rt.Containers.Stop(c.ctx, id, time.Second); err != nil {
 		c.Fatal(err)
 	}
-	if err := c.rt.Volumes.DestroyVolume(c.ctx, byID("vol-1")); err == nil {
+	if err := c.rt.Volumes.DestroyVolume(c.ctx, volumeRef("vol-1")); err == nil {
 		c.Error("a volume was destroyed under a container that may start again")
 	}
 	if err := c.rt.Containers.Remove(c.ctx, id); err != nil {
@@ -178,14 +178,14 @@ func (c contract) checkVolumes() {
 		c.Fatal(err)
 	}
 	for range 2 { // the second time it is gone already
-		if err := c.rt.Volumes.DestroyVolume(c.ctx, byID("vol-1")); err != nil {
+		if err := c.rt.Volumes.DestroyVolume(c.ctx, volumeRef("vol-1")); err != nil {
 			c.Errorf("destroy: %v", err)
 		}
 	}
 	if _, err := c.rt.Containers.Create(c.ctx, s); !errors.Is(err, engine.ErrNoVolume) {
 		c.Errorf("a volume that is lost: %v", err)
 	}
-	if err := c.rt.Volumes.DestroyVolume(c.ctx, byID("vol-2")); err != nil {
+	if err := c.rt.Volumes.DestroyVolume(c.ctx, volumeRef("vol-2")); err != nil {
 		c.Errorf("destroy: %v", err)
 	}
 }
@@ -218,4 +218,9 @@ func TestFakeKeepsTheRuntimeContract(t *testing.T) {
 		f.Images["sha256:present"] = true
 		contract{T: t, cluster: "c0ffee", rt: f.Runtime(), present: cluster.Image{Digest: "sha256:present"}}.check()
 	})
+}
+
+// volumeRef identifies a volume as an older server does.
+func volumeRef(id cluster.VolumeID) cluster.VolumeRef {
+	return cluster.VolumeRef{Mount: cluster.Mount{Volume: id}}
 }

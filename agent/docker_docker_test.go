@@ -70,7 +70,7 @@ func newHost(t *testing.T) *host {
 			t.Errorf("purge: %v", err)
 		}
 		for _, v := range h.volumes(ctx) { // a purge leaves them
-			_ = d.DestroyVolume(ctx, byID(cluster.VolumeID(v)))
+			_ = d.DestroyVolume(ctx, volumeRef(cluster.VolumeID(v)))
 		}
 		_, _ = d.Close(), c.Close()
 	})

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
@@ -81,12 +82,12 @@ func TestAgentsAnswerPrometheus(t *testing.T) {
 	servers := []cluster.Member{{ID: leaderless}, {ID: leading}}
 	d := &mesh.Dialer{Node: func() *identity.Node { return self }, Addresses: func(id cluster.NodeID) []string { return []string{addresses[id]} }}
 	toServers := &http.Client{Transport: d.Transport(mesh.ALPNWeb, patience)}
-	e := NewEndpoint(agentID, func() []cluster.Member { return servers }, toServers, slog.New(slog.DiscardHandler))
+	e := metrics.NewEndpoint(agentID, func() []cluster.Member { return servers }, toServers, slog.New(slog.DiscardHandler))
 	a := &Agent{}
 	at := listenAsHost(t, self, func(ctx context.Context, at net.Addr) []mesh.Protocol {
 		web := mesh.NewHandover(at)
 		ended := make(chan error, 1)
-		go func() { ended <- e.serve(ctx, web) }()
+		go func() { ended <- e.Serve(ctx, web) }()
 		t.Cleanup(func() {
 			if err := <-ended; err != nil {
 				t.Error(err)

@@ -2,6 +2,8 @@ package agent
 
 import (
 	"context"
+	"fmt"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -11,6 +13,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestCheckReplica(t *testing.T) {
@@ -33,7 +36,7 @@ func TestCheckReplica(t *testing.T) {
 	modern.Config.Protocols.SetUnencryptedHTTP2(true)
 	modern.Start()
 	defer modern.Close()
-	dead := ownAddress()
+	dead := freeAddress()
 	_, deadPort, _ := net.SplitHostPort(dead)
 	address := app.Listener.Addr().String()
 	_, port, _ := net.SplitHostPort(address)
@@ -60,7 +63,7 @@ func TestCheckReplica(t *testing.T) {
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/down"}, h2c, "GET /down answered 503", cluster.ProtocolH2C},
 		{cluster.Check{Kind: cluster.CheckHTTP, Path: "/ok"}, address, "port " + port + ` does not speak HTTP/2 without TLS: serve h2c there, or remove protocol = "h2c" from paas.toml`, cluster.ProtocolH2C},
 	} {
-		limit := patience
+		limit := await.Timeout
 		if c.check.Path == "/slow" {
 			limit = 200 * time.Millisecond
 		}
@@ -110,4 +113,10 @@ func TestSpan(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", d, got, want)
 		}
 	}
+}
+
+// freeAddress returns a loopback address that stays free while the test does not listen on it:
+// its host is one of millions, and its port is below those that the kernel hands out.
+func freeAddress() string {
+	return fmt.Sprintf("127.%d.%d.%d:19444", 1+rand.N(254), rand.N(256), rand.N(256))
 }

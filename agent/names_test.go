@@ -13,6 +13,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/agent/engine/enginetest"
+	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/namesearch"
@@ -43,11 +44,11 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		n.begin(nil)
 		synctest.Wait()
 		disks := n.m.newDiskCheck()
-		meter := newMeter(MeterConfig{Assignment: n.m.assignment, Sources: []func() []cluster.Reading{disks.Readings}})
-		n.m.shared.outputs, n.m.shared.trackProcess = out, meter.follow
+		meter := metrics.New(metrics.Config{Assignment: n.m.assignment, Sources: []func() []cluster.Reading{disks.Readings}})
+		n.m.shared.outputs, n.m.shared.trackProcess = out, meter.Track
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup
-		for _, run := range []func(context.Context) error{out.run, meter.run, disks.Run} {
+		for _, run := range []func(context.Context) error{out.run, meter.Run, disks.Run} {
 			loops.Go(func() { _ = run(ctx) })
 		}
 		step := func(all ...mesh.Assignment) {

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent/engine"
+	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/wait"
@@ -187,7 +188,7 @@ func (o *outputs) open(a mesh.Assignment, container string) *outputReader {
 }
 
 func outputLabels(a *mesh.Assignment, container string) []string {
-	return append(replicaLabels(a), "source", string(cluster.OutputApp), "container", container)
+	return append(metrics.ReplicaLabels(a), "source", string(cluster.OutputApp), "container", container)
 }
 
 // relabel is for a container whose app was renamed.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/http"
 
+	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
@@ -21,9 +22,9 @@ func (a *Agent) servePort(ctx context.Context) error {
 		Protocols: a.protocols(serving, web), Logger: a.log})
 	a.port.Store(port)
 	client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNWeb, serverDialTime)}
-	e := NewEndpoint(a.config.Node().ID, func() []cluster.Member { return a.hosts.nearest(a.config.Zone) }, client, a.log)
+	e := metrics.NewEndpoint(a.config.Node().ID, func() []cluster.Member { return a.hosts.nearest(a.config.Zone) }, client, a.log)
 	answered := make(chan error, 1)
-	go func() { answered <- e.serve(serving, web) }()
+	go func() { answered <- e.Serve(serving, web) }()
 	err := port.Accept(ctx)
 	end()
 	port.Close()

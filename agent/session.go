@@ -160,7 +160,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 
 // heartbeat is what this node says of itself every second.
 func (a *Agent) heartbeat() mesh.Heartbeat {
-	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.takeFetching(), Usage: a.meter.take(), Readings: a.meter.takeReadings(),
+	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.takeFetching(), Usage: a.meter.TakeUsage(), Readings: a.meter.TakeReadings(),
 		Volumes: a.inventory.take()}
 }
 

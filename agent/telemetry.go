@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -73,8 +74,8 @@ func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID,
 }
 
 // newMeter returns the meter of the host, its replicas and its router.
-func (a *Agent) newMeter() *meter {
-	c := MeterConfig{Assignment: a.reconciler.assignment, Observed: a.board.snapshot, Spaces: a.space.last}
+func (a *Agent) newMeter() *metrics.Meter {
+	c := metrics.Config{Assignment: a.reconciler.assignment, Observed: a.board.snapshot, Spaces: a.space.last}
 	if a.gateway != nil {
 		c.Sources = append(c.Sources, a.gateway.Readings)
 	}
@@ -83,5 +84,5 @@ func (a *Agent) newMeter() *meter {
 		c.Traffic, c.Canaries = a.router.Traffic, a.router.Canaries
 		c.Sources = append(c.Sources, a.router.Readings)
 	}
-	return newMeter(c)
+	return metrics.New(c)
 }

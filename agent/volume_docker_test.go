@@ -115,13 +115,13 @@ func TestDockerVolumesOfOthersAreLetBe(t *testing.T) {
 	if _, err := h.d.Create(t.Context(), s); err == nil || !strings.Contains(err.Error(), "somebody else's") {
 		t.Errorf("create: %v", err)
 	}
-	if err := h.d.DestroyVolume(t.Context(), byID("vol-1")); err != nil {
+	if err := h.d.DestroyVolume(t.Context(), volumeRef("vol-1")); err != nil {
 		t.Errorf("destroy: %v", err)
 	}
 	if _, err := h.client.VolumeInspect(t.Context(), name); err != nil {
 		t.Errorf("the other's volume: %v", err)
 	}
-	if err := h.d.DestroyVolume(t.Context(), byID("")); err == nil {
+	if err := h.d.DestroyVolume(t.Context(), volumeRef("")); err == nil {
 		t.Error("every volume was destroyed")
 	}
 }

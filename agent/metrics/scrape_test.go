@@ -1,4 +1,4 @@
-package agent
+package metrics
 
 import (
 	"fmt"
@@ -56,7 +56,7 @@ broken{queue="mail 1
 
 func TestOnlyRunningReplicasWithMetricsAreScraped(t *testing.T) {
 	paths := map[cluster.AllocationID]string{"a-1": "/metrics", "a-2": "", "a-3": "/metrics"}
-	m := newMeter(MeterConfig{
+	m := New(Config{
 		Assignment: func(id cluster.AllocationID) (mesh.Assignment, bool) {
 			return mesh.Assignment{ID: id, App: "blog", Type: "web", Process: cluster.Process{Metrics: paths[id]}}, true
 		},

@@ -1,4 +1,4 @@
-package agent
+package metrics
 
 import (
 	"bufio"
@@ -237,13 +237,13 @@ func isMetricName(s string) bool {
 }
 
 // scrapeTargets are the replicas here that have metrics of their own.
-func (m *meter) scrapeTargets() []scrapeTarget {
+func (m *Meter) scrapeTargets() []scrapeTarget {
 	var all []scrapeTarget
 	seen := m.config.Observed()
 	for _, id := range slices.Sorted(maps.Keys(seen)) {
 		w, ok := m.config.Assignment(id)
 		if ok && w.Process.Metrics != "" && seen[id].Address != "" {
-			all = append(all, scrapeTarget{labels: replicaLabels(&w), born: w.Born, address: seen[id].Address, metrics: w.Process.Metrics})
+			all = append(all, scrapeTarget{labels: ReplicaLabels(&w), born: w.Born, address: seen[id].Address, metrics: w.Process.Metrics})
 		}
 	}
 	return all

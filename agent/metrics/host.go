@@ -1,4 +1,4 @@
-package agent
+package metrics
 
 import (
 	"bytes"
@@ -21,7 +21,7 @@ const (
 
 // read measures everything that is kept for people: the host, its replicas, and what its
 // router sent to apps. The server adds which node that was.
-func (m *meter) read() []cluster.Reading {
+func (m *Meter) read() []cluster.Reading {
 	all := []cluster.Reading{m.hostReading("/proc")}
 	all = append(all, m.diskReadings()...)
 	for id, g := range m.gauges {
@@ -36,7 +36,7 @@ func (m *meter) read() []cluster.Reading {
 }
 
 // hostReading reads the kernel's counters of the whole machine.
-func (m *meter) hostReading(proc string) cluster.Reading {
+func (m *Meter) hostReading(proc string) cluster.Reading {
 	var r cluster.Reading
 	r.Add(cluster.MetricNodeCPU, float64(m.host.busy)/userHz)
 	r.Add(cluster.MetricNodeCPUs, float64(goruntime.NumCPU()))
@@ -74,7 +74,7 @@ func leadsOut(name string) bool {
 }
 
 // diskReadings are the file systems that the node depends on.
-func (m *meter) diskReadings() []cluster.Reading {
+func (m *Meter) diskReadings() []cluster.Reading {
 	if m.config.Spaces == nil {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (m *meter) diskReadings() []cluster.Reading {
 }
 
 // replicaReading is false for a replica that this node has no task for any more.
-func (m *meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Reading, bool) {
+func (m *Meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Reading, bool) {
 	if m.config.Assignment == nil {
 		return cluster.Reading{}, false
 	}
@@ -97,7 +97,7 @@ func (m *meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Re
 	if !ok {
 		return cluster.Reading{}, false
 	}
-	r := cluster.Reading{Labels: replicaLabels(&a), Born: a.Born}
+	r := cluster.Reading{Labels: ReplicaLabels(&a), Born: a.Born}
 	r.Add(cluster.MetricInstanceCPU, g.last.CPU.Seconds())
 	r.Add(cluster.MetricInstanceMemory, float64(g.last.MemoryBytes))
 	d := g.Details()
@@ -113,8 +113,8 @@ func (m *meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Re
 	return r, true
 }
 
-// replicaLabels returns the label pairs that identify a replica in metrics and logs.
-func replicaLabels(a *mesh.Assignment) []string {
+// ReplicaLabels returns the label pairs that identify a replica in metrics and logs.
+func ReplicaLabels(a *mesh.Assignment) []string {
 	return []string{"app", string(a.App), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}
 }
 

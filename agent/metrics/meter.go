@@ -1,4 +1,4 @@
-package agent
+package metrics
 
 import (
 	"context"
@@ -17,9 +17,9 @@ import (
 // some 50 µs of processor time.
 const meterEvery = time.Second
 
-// MeterConfig names the sources of a Meter. Each may be nil, but Canaries is required with Traffic, and Assignment with
+// Config names the sources of a Meter. Each may be nil, but Canaries is required with Traffic, and Assignment with
 // Observed.
-type MeterConfig struct {
+type Config struct {
 	Traffic    func() []cluster.Traffic    // the router's counters since it started
 	Canaries   func() []cluster.Comparison // the counters of each canary since it started
 	Sources    []func() []cluster.Reading  // further metrics, such as the router's
@@ -29,9 +29,9 @@ type MeterConfig struct {
 	Observed func() map[cluster.AllocationID]cluster.Observation
 }
 
-// meter measures the resource usage of the host and its replicas, and the traffic of its router.
-type meter struct {
-	config MeterConfig
+// Meter measures the resource usage of the host and its replicas, and the traffic of its router.
+type Meter struct {
+	config Config
 	gauge  func(pid int) (gauge, error)
 
 	mu      sync.Mutex
@@ -64,16 +64,16 @@ type measured struct {
 // hostTimes hold the times that the kernel counted for all processors since the host began.
 type hostTimes struct{ busy, all uint64 }
 
-// newMeter returns a Meter. It starts nothing.
-func newMeter(c MeterConfig) *meter {
-	return &meter{
+// New returns a Meter. It starts nothing.
+func New(c Config) *Meter {
+	return &Meter{
 		config: c, gauge: func(pid int) (gauge, error) { return engine.NewGauge(pid) }, running: map[cluster.AllocationID]int{},
 		gauges: map[cluster.AllocationID]*measured{}, requests: map[cluster.AppName]cluster.Traffic{},
 	}
 }
 
-// follow measures the replica whose first process is pid from now on; 0 ends that.
-func (m *meter) follow(id cluster.AllocationID, pid int) {
+// Track measures the replica whose first process is pid from now on; 0 ends that.
+func (m *Meter) Track(id cluster.AllocationID, pid int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if pid == 0 {
@@ -83,8 +83,8 @@ func (m *meter) follow(id cluster.AllocationID, pid int) {
 	m.running[id] = pid
 }
 
-// take returns the newest measurement once, then nil until there is another.
-func (m *meter) take() *cluster.Usage {
+// TakeUsage returns the newest measurement once, then nil until there is another.
+func (m *Meter) TakeUsage() *cluster.Usage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	u := m.newest
@@ -92,8 +92,8 @@ func (m *meter) take() *cluster.Usage {
 	return u
 }
 
-// takeReadings returns the newest readings once, then nil until there are others.
-func (m *meter) takeReadings() []cluster.Reading {
+// TakeReadings returns the newest readings once, then nil until there are others.
+func (m *Meter) TakeReadings() []cluster.Reading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	news := m.news
@@ -103,7 +103,7 @@ func (m *meter) takeReadings() []cluster.Reading {
 
 // measureNews measures unless the last measurement waits to be taken: the kernel and the
 // router count on, so the next one holds what happened since.
-func (m *meter) measureNews(now time.Time) {
+func (m *Meter) measureNews(now time.Time) {
 	m.mu.Lock()
 	waits := m.newest != nil
 	m.mu.Unlock()
@@ -123,14 +123,14 @@ func (m *meter) measureNews(now time.Time) {
 }
 
 // tookMetrics takes what replicas say of themselves.
-func (m *meter) tookMetrics(all []cluster.Reading) {
+func (m *Meter) tookMetrics(all []cluster.Reading) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.own = all
 }
 
-// run measures the host and scrapes the metrics of apps until ctx ends.
-func (m *meter) run(ctx context.Context) error {
+// Run measures the host and scrapes the metrics of apps until ctx ends.
+func (m *Meter) Run(ctx context.Context) error {
 	if m.config.Observed != nil {
 		var scraping sync.WaitGroup
 		defer scraping.Wait()
@@ -149,7 +149,7 @@ func (m *meter) run(ctx context.Context) error {
 }
 
 // measure returns what happened since it was called last; nil at the first time.
-func (m *meter) measure(now time.Time) *cluster.Usage {
+func (m *Meter) measure(now time.Time) *cluster.Usage {
 	first, passed := m.at.IsZero(), now.Sub(m.at)
 	m.at = now
 	u := &cluster.Usage{For: passed}
@@ -165,7 +165,7 @@ func (m *meter) measure(now time.Time) *cluster.Usage {
 }
 
 // machine returns how busy the whole host is.
-func (m *meter) machine() (cpu, memory float64) {
+func (m *Meter) machine() (cpu, memory float64) {
 	if now, ok := readHostTimes("/proc/stat"); ok {
 		if all := now.all - m.host.all; all > 0 {
 			cpu = 100 * float64(now.busy-m.host.busy) / float64(all)
@@ -176,7 +176,7 @@ func (m *meter) machine() (cpu, memory float64) {
 }
 
 // replicas reads every gauge. A replica that has just come is in the next measurement.
-func (m *meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
+func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 	m.mu.Lock()
 	running := make(map[cluster.AllocationID]int, len(m.running))
 	for id, pid := range m.running {
@@ -212,7 +212,7 @@ func (m *meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 }
 
 // sent returns what is new in the router's counts, without apps that had no requests.
-func (m *meter) sent(counts []cluster.Traffic) (all []cluster.Traffic) {
+func (m *Meter) sent(counts []cluster.Traffic) (all []cluster.Traffic) {
 	now := make(map[cluster.AppName]cluster.Traffic, len(counts))
 	for _, c := range counts {
 		now[c.App] = c

@@ -1,4 +1,4 @@
-package agent
+package metrics
 
 import (
 	"errors"
@@ -28,7 +28,7 @@ func (g *busyGauge) Read() (engine.Counters, error) {
 func (g *busyGauge) Details() engine.Details { return engine.Details{OOMKills: 1} }
 
 func TestMeterMeasuresReplicas(t *testing.T) {
-	m, gauges := newMeter(MeterConfig{}), map[int]*busyGauge{}
+	m, gauges := New(Config{}), map[int]*busyGauge{}
 	m.gauge = func(pid int) (gauge, error) {
 		if pid == 99 {
 			return nil, errors.New("ended before it was looked at")
@@ -49,15 +49,15 @@ func TestMeterMeasuresReplicas(t *testing.T) {
 	if m.measure(at) != nil {
 		t.Error("the first measurement has nothing to compare with")
 	}
-	m.follow("a-1", 17)
-	m.follow("a-9", 99)
+	m.Track("a-1", 17)
+	m.Track("a-9", 99)
 	if got := next(); len(got) != 0 {
 		t.Errorf("after one reading: %+v", got)
 	}
 	if got := next(); len(got) != 1 || got[0] != (cluster.ReplicaUsage{ID: "a-1", CPUMilli: 500, MemoryBytes: 7 << 20}) {
 		t.Errorf("half a second of a second: %+v", got)
 	}
-	m.follow("a-1", 18) // it was started anew: its counters begin at zero
+	m.Track("a-1", 18) // it was started anew: its counters begin at zero
 	if got := next(); len(got) != 0 {
 		t.Errorf("after a restart: %+v", got)
 	}
@@ -68,14 +68,14 @@ func TestMeterMeasuresReplicas(t *testing.T) {
 	if got := next(); len(got) != 0 {
 		t.Errorf("after its end: %+v", got)
 	}
-	m.follow("a-1", 0)
+	m.Track("a-1", 0)
 	if next(); len(m.gauges) != 0 {
 		t.Errorf("gauges of ended replicas are kept: %v", m.gauges)
 	}
 }
 
 func TestMeterMeasuresTraffic(t *testing.T) {
-	m := newMeter(MeterConfig{})
+	m := New(Config{})
 	slow := cluster.Latencies{20: 3}
 	steps := []struct {
 		counts []cluster.Traffic
@@ -99,7 +99,7 @@ func TestMeterMeasuresTraffic(t *testing.T) {
 
 // TestMeterLosesNothing: heartbeats do not keep the meter's time.
 func TestMeterLosesNothing(t *testing.T) {
-	m, requests, at := newMeter(MeterConfig{}), uint64(0), time.Unix(1000, 0)
+	m, requests, at := New(Config{}), uint64(0), time.Unix(1000, 0)
 	m.config.Canaries = func() []cluster.Comparison { return nil }
 	m.config.Traffic = func() []cluster.Traffic { return []cluster.Traffic{{App: "a", Requests: requests}} }
 	second := func() {
@@ -114,7 +114,7 @@ func TestMeterLosesNothing(t *testing.T) {
 		if i%3 == 0 {
 			continue // a heartbeat is late
 		}
-		if u := m.take(); u != nil {
+		if u := m.TakeUsage(); u != nil {
 			seen, passed = seen+u.Traffic[0].Requests, passed+u.For
 		}
 	}

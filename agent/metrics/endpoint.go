@@ -1,4 +1,4 @@
-package agent
+package metrics
 
 import (
 	"context"
@@ -23,9 +23,9 @@ const (
 	expositionPatience = "3s"
 )
 
-// exposition answers Prometheus on a host without a server. It keeps no measurements and knows no
+// Endpoint answers Prometheus on a host without a server. It keeps no measurements and knows no
 // tokens: a server judges the caller, and says what this host measured.
-type exposition struct {
+type Endpoint struct {
 	self    cluster.NodeID
 	servers func() []cluster.Member // the nearest first
 	client  *http.Client
@@ -33,12 +33,12 @@ type exposition struct {
 }
 
 // NewEndpoint returns the Endpoint of the node self. servers lists the servers, nearest first, and client reaches them.
-func NewEndpoint(self cluster.NodeID, servers func() []cluster.Member, client *http.Client, log *slog.Logger) *exposition {
-	return &exposition{self: self, servers: servers, client: client, log: log}
+func NewEndpoint(self cluster.NodeID, servers func() []cluster.Member, client *http.Client, log *slog.Logger) *Endpoint {
+	return &Endpoint{self: self, servers: servers, client: client, log: log}
 }
 
-// serve answers on web until ctx ends.
-func (e *exposition) serve(ctx context.Context, web *mesh.Handover) error {
+// Serve answers on web until ctx ends.
+func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
 	srv := &http.Server{Handler: e, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(e.log.Handler(), slog.LevelDebug)}
 	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // Prometheus asks again
@@ -50,7 +50,7 @@ func (e *exposition) serve(ctx context.Context, web *mesh.Handover) error {
 }
 
 // ServeHTTP implements http.Handler.
-func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != "/metrics" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 		api.WriteProblem(w, cluster.NotFound("route", "this host answers GET /metrics alone").
 			Because("no server runs here").WithHint("ask a server: paas nodes lists them"), "")
@@ -79,7 +79,7 @@ func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // ask passes the caller's question on to the first server that can answer it. The caller closes the
 // body.
-func (e *exposition) ask(ctx context.Context, r *http.Request) (*http.Response, error) {
+func (e *Endpoint) ask(ctx context.Context, r *http.Request) (*http.Response, error) {
 	err := errors.New("no server is known")
 	for _, m := range e.servers() {
 		var resp *http.Response
@@ -100,7 +100,7 @@ func (e *exposition) ask(ctx context.Context, r *http.Request) (*http.Response, 
 
 // question is r for a server, limited to this host. Who asked, by which name and from where, counts
 // there as if they had asked the server itself.
-func (e *exposition) question(ctx context.Context, r *http.Request, server cluster.NodeID) *http.Request {
+func (e *Endpoint) question(ctx context.Context, r *http.Request, server cluster.NodeID) *http.Request {
 	from, _, _ := net.SplitHostPort(r.RemoteAddr) // of net/http, which writes it so
 	q := (&http.Request{Method: r.Method, Host: r.Host, URL: &url.URL{Scheme: "https", Host: string(server), Path: "/metrics",
 		RawQuery: url.Values{"node": {string(e.self)}}.Encode()},
