@@ -19,6 +19,7 @@ import (
 	"paas/agent/diskcheck"
 	"paas/agent/engine"
 	"paas/agent/gateway"
+	"paas/agent/logs"
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -38,8 +39,8 @@ type Agent struct {
 	claim        *Claim         // nil without Apps and Builds
 	runtime      engine.Runtime // zero without Apps
 	pins         *pins
-	archive      *archive
-	logs         *outputs // nil without Apps and a router
+	archive      *logs.Archive
+	logs         *logs.Collector // nil without Apps and a router
 	memory       *memory
 	board        *board
 	origins      *origins // nil without Apps
@@ -194,7 +195,7 @@ func (a *Agent) remember() error {
 	if err := a.openLogs(); err != nil {
 		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
-	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), newInventory(), newPins(), newArchive()
+	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), newInventory(), newPins(), logs.NewArchive()
 	a.reconciler = NewReconciler(ReplicaConfig{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
 		Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
@@ -259,7 +260,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	g.Go(func() error { return a.space.run(ctx) })
 	g.Go(func() error { return a.meter.Run(ctx) })
 	if a.logs != nil {
-		g.Go(func() error { return a.logs.run(ctx) })
+		g.Go(func() error { return a.logs.Run(ctx) })
 	}
 	g.Go(func() error { return a.announce(ctx) })
 	err := g.Wait()

@@ -11,6 +11,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
+	"paas/agent/logs"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -131,14 +132,14 @@ func (c contract) checkCrash(news func() []string) {
 	if x := c.inspect(id); x.ExitCode != 3 || x.OOM {
 		c.Errorf("crashed: %+v", x)
 	}
-	if lines := readTail(c.ctx, c.rt.Logs, id, 20); len(lines) != 1 || lines[0].Text != "boom" || lines[0].At.IsZero() {
+	if lines := logs.ReadTail(c.ctx, c.rt.Logs, id, 20); len(lines) != 1 || lines[0].Text != "boom" || lines[0].At.IsZero() {
 		c.Errorf("log: %+v", lines)
 	}
 }
 
 func (c contract) checkKill() {
 	id := c.start(c.spec("a-3", enginetest.IgnoreTERM()...))
-	await.True(c.T, "the trap is set", func() bool { return len(readTail(c.ctx, c.rt.Logs, id, 1)) > 0 })
+	await.True(c.T, "the trap is set", func() bool { return len(logs.ReadTail(c.ctx, c.rt.Logs, id, 1)) > 0 })
 	begun := time.Now()
 	if err := c.rt.Containers.Stop(c.ctx, id, 2*time.Second); err != nil {
 		c.Fatal(err)

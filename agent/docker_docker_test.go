@@ -20,6 +20,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
+	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -35,7 +36,7 @@ type host struct {
 	registry cluster.RegistryEndpoint
 	board    *board
 	pins     *pins
-	archive  *archive
+	archive  *logs.Archive
 	calls    *calls
 	m        *reconciler
 	disk     map[cluster.AllocationID]mesh.Observed
@@ -85,7 +86,7 @@ func (h *host) begin(set *mesh.AssignmentSet) {
 		known = append(known, o)
 	}
 	h.board, h.pins = newBoard(known, h.keep, func(cluster.AllocationID) {}), newPins()
-	h.archive = newArchive()
+	h.archive = logs.NewArchive()
 	life := engine.RandomName()
 	registry := func() cluster.RegistryEndpoint { return h.registry }
 	h.m = NewReconciler(ReplicaConfig{
@@ -266,7 +267,7 @@ func TestDockerSIGTERMReachesTheApp(t *testing.T) {
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the app's own 5", o.Observation.ExitCode)
 	}
-	if lines := h.archive.get("a-1"); len(lines) != 1 || lines[0].Text != "bye" {
+	if lines := h.archive.Get("a-1"); len(lines) != 1 || lines[0].Text != "bye" {
 		t.Errorf("last words: %v", lines)
 	}
 }
@@ -285,7 +286,7 @@ func TestDockerSIGTERMReachesTheProgramsOfALine(t *testing.T) {
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the program's own 5", o.Observation.ExitCode)
 	}
-	if lines := h.archive.get("a-1"); len(lines) == 0 || lines[len(lines)-1].Text != "bye" {
+	if lines := h.archive.Get("a-1"); len(lines) == 0 || lines[len(lines)-1].Text != "bye" {
 		t.Errorf("last words: %v", lines)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"paas/agent/engine"
+	"paas/agent/logs"
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -21,9 +22,9 @@ type CallsConfig struct {
 	Observed       func(cluster.AllocationID) (mesh.Observed, bool)
 	VolumesChanged func() // is called after a volume was read or filled
 	Pins           *pins
-	Archive        *archive
-	Logs           *outputs    // nil keeps no logs of one-off commands
-	Router         RouterCache // nil without a router
+	Archive        *logs.Archive
+	Logs           *logs.Collector // nil keeps no logs of one-off commands
+	Router         RouterCache     // nil without a router
 }
 
 // RouterCache is the response cache of the node's router.

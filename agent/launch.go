@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/logs"
 	"paas/api"
 	"paas/wait"
 )
@@ -182,7 +183,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 	if err != nil {
 		return engine.Container{}, err
 	}
-	r.outputs.forget(r.obs.ContainerID) // the new one took its place
+	r.outputs.Forget(r.obs.ContainerID) // the new one took its place
 	r.obs.ContainerID, r.elsewhere = id, 0
 	r.oom.Store(false)
 	r.killed.Store(false)
@@ -197,7 +198,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 func (r *replica) see(c engine.Container) {
 	r.obs.ContainerID, r.obs.StartedAt, r.pid = c.ID, c.StartedAt.UTC(), c.PID
 	r.trackProcess(r.assignment().ID, r.pid)
-	r.outputs.follow(r.assignment(), c.ID)
+	r.outputs.Follow(r.assignment(), c.ID)
 	r.obs.Address = ""
 	if port := r.port(); port != 0 && c.IP != "" {
 		r.obs.Address = net.JoinHostPort(c.IP, strconv.Itoa(port))
@@ -250,7 +251,7 @@ func (r *replica) vanish(ctx context.Context) (happening, []string) {
 func (r *replica) discard(ctx context.Context, id string, grace time.Duration) error {
 	err := patiently(ctx, func() error { return r.runtime.Containers.Stop(ctx, id, grace) })
 	if errors.Is(err, engine.ErrNoContainer) {
-		r.outputs.forget(id)
+		r.outputs.Forget(id)
 		return nil
 	}
 	if err != nil {
@@ -262,7 +263,7 @@ func (r *replica) discard(ctx context.Context, id string, grace time.Duration) e
 	r.preserve(ctx, id)
 	err = patiently(ctx, func() error { return r.runtime.Containers.Remove(ctx, id) })
 	if err == nil {
-		r.outputs.forget(id)
+		r.outputs.Forget(id)
 	}
 	return err
 }
@@ -270,7 +271,7 @@ func (r *replica) discard(ctx context.Context, id string, grace time.Duration) e
 // preserve keeps the last lines of a container that is about to go.
 func (r *replica) preserve(ctx context.Context, id string) {
 	if id != "" {
-		r.outputs.finish(ctx, r.assignment(), id)
+		r.outputs.Finish(ctx, r.assignment(), id)
 		r.archive.Save(ctx, r.runtime.Logs, r.assignment().ID, id)
 	}
 }
@@ -278,7 +279,7 @@ func (r *replica) preserve(ctx context.Context, id string) {
 // tail is the evidence: the last lines that a container printed.
 func (r *replica) tail(ctx context.Context, id string) []string {
 	var out []string
-	for _, e := range readTail(ctx, r.runtime.Logs, id, evidenceLines) {
+	for _, e := range logs.ReadTail(ctx, r.runtime.Logs, id, evidenceLines) {
 		out = append(out, e.Text)
 	}
 	return out

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent/engine"
+	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -84,9 +85,9 @@ func (l *logReader) recent(ctx context.Context, id cluster.AllocationID) ([]engi
 	if l.lines < 0 {
 		return nil, nil
 	}
-	out := l.calls.config.Archive.get(id)
+	out := l.calls.config.Archive.Get(id)
 	var err error
-	if c := l.container(id); c != "" && !l.calls.config.Archive.holds(id, c) {
+	if c := l.container(id); c != "" && !l.calls.config.Archive.Holds(id, c) {
 		err = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: l.lines}, func(e engine.LogEntry) error {
 			out = append(out, e)
 			return nil
@@ -102,7 +103,7 @@ func (l *logReader) recent(ctx context.Context, id cluster.AllocationID) ([]engi
 // out because it is more than the follower can take.
 func (l *logReader) follow(ctx context.Context, id cluster.AllocationID) error {
 	g, ctx := errgroup.WithContext(ctx)
-	limit := newLogLimiter()
+	limit := logs.NewLimiter()
 	g.Go(func() error {
 		for p := range limit.Items() {
 			if err := l.one(l.passage(id, p)); err != nil {
@@ -112,20 +113,20 @@ func (l *logReader) follow(ctx context.Context, id cluster.AllocationID) error {
 		return nil
 	})
 	g.Go(func() error {
-		defer limit.close()
+		defer limit.Close()
 		return l.listen(ctx, id, limit)
 	})
 	return g.Wait()
 }
 
 // listen reads what an allocation prints from now on, until it is gone or ctx ends.
-func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *logLimiter) error {
+func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *logs.Limiter) error {
 	last := l.last[id]
 	for {
 		if c := l.container(id); c != "" {
 			_ = l.calls.config.Runtime.Logs.Logs(ctx, c, engine.LogQuery{Tail: -1, Since: last, Follow: true}, func(e engine.LogEntry) error {
 				last = e.At
-				limit.line(e)
+				limit.Add(e)
 				return ctx.Err()
 			}) // an end is an end, whatever its reason: the loop looks for the next container
 		}
@@ -136,7 +137,7 @@ func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *
 	}
 }
 
-func (l *logReader) passage(id cluster.AllocationID, p passage) mesh.LogLine {
+func (l *logReader) passage(id cluster.AllocationID, p logs.Item) mesh.LogLine {
 	if gap := p.Gap(); gap != "" {
 		return notice(l.instance(id), p.At, gap)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/agent/engine/enginetest"
+	"paas/agent/logs"
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -24,7 +25,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 	inBubble(t, func(n *node) {
 		var sent []cluster.OutputStream
 		reachable := make(chan struct{})
-		out, err := newOutputs(LogsConfig{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler), Send: func(ctx context.Context, lines []byte) error {
+		out, err := logs.New(logs.Config{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler), Send: func(ctx context.Context, lines []byte) error {
 			select {
 			case <-reachable:
 			case <-ctx.Done():
@@ -48,7 +49,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		n.m.shared.outputs, n.m.shared.trackProcess = out, meter.Track
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup
-		for _, run := range []func(context.Context) error{out.run, meter.Run, disks.Run} {
+		for _, run := range []func(context.Context) error{out.Run, meter.Run, disks.Run} {
 			loops.Go(func() { _ = run(ctx) })
 		}
 		step := func(all ...mesh.Assignment) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/wait"
@@ -50,8 +51,8 @@ type ReplicaConfig struct {
 	Board     *board                          // receives the observations
 	Inventory *inventory                      // is refreshed when volumes may have changed; may be nil
 	Pins      *pins
-	Archive   *archive
-	Logs      *outputs // nil collects no logs
+	Archive   *logs.Archive
+	Logs      *logs.Collector // nil collects no logs
 	// TrackProcess receives the main process of a replica when it starts, and 0 when it ends.
 	TrackProcess func(id cluster.AllocationID, pid int)
 	Logger       *slog.Logger
@@ -206,7 +207,7 @@ func (m *reconciler) act(ctx context.Context, a action) {
 		m.start(ctx, a)
 	case actionForget:
 		m.shared.board.forget(a.ID)
-		m.shared.archive.forget(a.ID)
+		m.shared.archive.Forget(a.ID)
 	case actionRemove:
 		m.sweep(ctx, a.Container)
 	case actionTell, actionStop, actionLook:
@@ -225,7 +226,7 @@ func (r *replica) act(a action) {
 	case actionTell:
 		r.update(a.Assignment)
 		if o, ok := r.board.get(a.ID); ok {
-			r.outputs.relabel(a.Assignment, o.Observation.ContainerID)
+			r.outputs.Relabel(a.Assignment, o.Observation.ContainerID)
 		}
 	case actionStop:
 		want := r.assignment()

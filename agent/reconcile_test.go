@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/agent/engine/enginetest"
+	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -12,7 +13,7 @@ import (
 // quietReconciler has neither an engine nor assignments.
 func quietReconciler() *reconciler {
 	b := newBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
-	return newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, board: b, archive: newArchive(), log: slog.New(slog.DiscardHandler)}, nil)
+	return newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, board: b, archive: logs.NewArchive(), log: slog.New(slog.DiscardHandler)}, nil)
 }
 
 // A replica may end between the diff and the action that results from it.

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -41,7 +42,7 @@ type shared struct {
 	runtime   engine.Runtime
 	probe     prober
 	board     *board
-	archive   *archive
+	archive   *logs.Archive
 	registry  func() cluster.RegistryEndpoint
 	listening func(pid int) []string
 	// starts bounds how many containers start at once: starting is what saturates a
@@ -52,7 +53,7 @@ type shared struct {
 	inventory    *inventory // may be nil
 	watched      watchClock
 	trackProcess func(id cluster.AllocationID, pid int)
-	outputs      *outputs // nil: none is kept
+	outputs      *logs.Collector // nil: none is kept
 	log          *slog.Logger
 }
 

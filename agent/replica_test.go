@@ -16,6 +16,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
+	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -50,7 +51,7 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 		known = append(known, o)
 	}
 	b := newBoard(known, n.keep, n.drop)
-	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.Runtime(), probe: n.probe, board: b, archive: newArchive(),
+	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.Runtime(), probe: n.probe, board: b, archive: logs.NewArchive(),
 		registry:  func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{Address: "reg"} },
 		listening: func(int) []string { return []string{"3000"} }, starts: make(chan struct{}, 2), users: newUsers(), pins: newPins(), log: slog.New(slog.DiscardHandler)}, set)
 	ctx, cancel := context.WithCancel(n.t.Context())

@@ -62,8 +62,8 @@ func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (i
 		_ = st.Resize(ctx, in.Rows, in.Cols) // a wrong size is no reason to refuse
 	}
 	if !in.TTY && in.Assignment.Type != cluster.ProcessRelease { // the server keeps a release command's output
-		kept := c.config.Logs.ofRun(t, in.Assignment, in.Command)
-		defer kept.flush()
+		kept := c.config.Logs.Capture(t, in.Assignment, in.Command)
+		defer kept.Flush()
 		t = kept
 	}
 	if err := connect(ctx, t, st, hangup); err != nil {

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"time"
 
+	"paas/agent/logs"
 	"paas/agent/metrics"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -26,11 +27,11 @@ func (a *Agent) openLogs() (err error) {
 		return nil
 	}
 	client := &http.Client{Transport: a.dialer.Transport(mesh.ALPNPeer, serverDialTime)}
-	c := LogsConfig{Dir: a.config.Dir, Source: a.runtime.Logs, Send: a.sendOutput(client), Logger: a.log}
+	c := logs.Config{Dir: a.config.Dir, Source: a.runtime.Logs, Send: a.sendOutput(client), Logger: a.log}
 	if a.config.Router != nil {
 		c.Requests = func() []cluster.OutputStream { return a.router.Requests() }
 	}
-	a.logs, err = newOutputs(c)
+	a.logs, err = logs.New(c)
 	return err
 }
 

@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"context"
@@ -12,8 +12,8 @@ import (
 	"paas/wait"
 )
 
-// runOutput keeps what a one-off command prints on its way to the caller.
-type runOutput struct {
+// Capture keeps what a one-off command prints on its way to the caller.
+type Capture struct {
 	mesh.Terminal
 
 	mu     sync.Mutex
@@ -21,8 +21,8 @@ type runOutput struct {
 	stderr mesh.Lines // likewise
 }
 
-// ofRun wraps the terminal of a command's caller.
-func (o *outputs) ofRun(t mesh.Terminal, a *mesh.Assignment, command []string) *runOutput {
+// Capture wraps the terminal of a command's caller.
+func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []string) *Capture {
 	labels := []string{"app", string(a.App), "process", "run", "release", a.Release.String(), "source", string(cluster.OutputApp)}
 	take := func(more ...string) func(string) {
 		return func(text string) {
@@ -32,11 +32,11 @@ func (o *outputs) ofRun(t mesh.Terminal, a *mesh.Assignment, command []string) *
 			}
 		}
 	}
-	return &runOutput{Terminal: t, stdout: mesh.Lines{Take: take()}, stderr: mesh.Lines{Take: take("stream", "stderr")}}
+	return &Capture{Terminal: t, stdout: mesh.Lines{Take: take()}, stderr: mesh.Lines{Take: take("stream", "stderr")}}
 }
 
 // Send implements mesh.Terminal.
-func (r *runOutput) Send(ctx context.Context, f mesh.Frame) error {
+func (r *Capture) Send(ctx context.Context, f mesh.Frame) error {
 	r.mu.Lock()
 	switch f.Kind {
 	case mesh.FrameStdout:
@@ -48,8 +48,8 @@ func (r *runOutput) Send(ctx context.Context, f mesh.Frame) error {
 	return r.Terminal.Send(ctx, f)
 }
 
-// flush keeps the last lines if they do not end.
-func (r *runOutput) flush() {
+// Flush keeps the last lines if they do not end.
+func (r *Capture) Flush() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.stdout.Flush()
@@ -57,7 +57,7 @@ func (r *runOutput) flush() {
 }
 
 // note keeps a line that no container's log has.
-func (o *outputs) note(labels []string, born int64, l cluster.OutputLine) {
+func (o *Collector) note(labels []string, born int64, l cluster.OutputLine) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	key := fmt.Sprint(labels, born)

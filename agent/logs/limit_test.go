@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"testing"
@@ -49,7 +49,7 @@ func TestLogQuota(t *testing.T) {
 
 func TestFollowersAreToldWhatIsLeftOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLogLimiter()
+		l := NewLimiter()
 		read := func() (lines, left int, upTo time.Time) {
 			for {
 				select {
@@ -65,7 +65,7 @@ func TestFollowersAreToldWhatIsLeftOut(t *testing.T) {
 			}
 		}
 		for range 3 * followBurstLines { // nobody reads
-			l.line(engine.LogEntry{At: time.Now(), Text: "x"})
+			l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
 		}
 		printed := time.Now()
 		lines, left, _ := read()
@@ -77,14 +77,14 @@ func TestFollowersAreToldWhatIsLeftOut(t *testing.T) {
 		if n, left, upTo := read(); n != 0 || left != 3*followBurstLines-lines || !upTo.Equal(printed) {
 			t.Errorf("told of %d lines up to %v, want %d up to %v", left, upTo, 3*followBurstLines-lines, printed)
 		}
-		l.line(engine.LogEntry{At: time.Now(), Text: "x"})
+		l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
 		if n, left, _ := read(); n != 1 || left != 0 {
 			t.Errorf("%d passed, %d left out after a second's rest", n, left)
 		}
 		for range followBurstLines {
-			l.line(engine.LogEntry{At: time.Now(), Text: "x"})
+			l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
 		}
-		l.close() // tells at once
+		l.Close() // tells at once
 		if n, left, _ := func() (lines, left int, _ time.Time) {
 			for p := range l.queue {
 				if left += p.left; p.left == 0 {
@@ -101,11 +101,11 @@ func TestFollowersAreToldWhatIsLeftOut(t *testing.T) {
 // A follower that reads nothing for seconds is told when it reads on.
 func TestFollowersThatHangAreToldLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l := newLogLimiter()
+		l := NewLimiter()
 		printed := 0
 		for range 3 { // the first second's notice takes the last room for one
 			for range 2 * followBurstLines {
-				l.line(engine.LogEntry{At: time.Now(), Text: "x"})
+				l.Add(engine.LogEntry{At: time.Now(), Text: "x"})
 				printed++
 			}
 			time.Sleep(1500 * time.Millisecond)
@@ -122,7 +122,7 @@ func TestFollowersThatHangAreToldLater(t *testing.T) {
 		if read(); heard != printed {
 			t.Errorf("%d lines passed or were told to be left out, of %d", heard, printed)
 		}
-		l.close()
+		l.Close()
 	})
 }
 

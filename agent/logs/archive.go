@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"context"
@@ -17,22 +17,22 @@ const (
 	archiveBytes = 64 << 10
 )
 
-// archive remembers the last lines of containers that are gone, so that a crash
+// Archive remembers the last lines of containers that are gone, so that a crash
 // can still be read when the replica runs again in a fresh container. It is
 // memory only, and safe for concurrent use.
-type archive struct {
+type Archive struct {
 	mu    sync.Mutex
 	lines map[cluster.AllocationID][]engine.LogEntry
 	last  map[cluster.AllocationID]string // container added last: once is enough
 }
 
-// newArchive returns an empty Archive.
-func newArchive() *archive {
-	return &archive{lines: map[cluster.AllocationID][]engine.LogEntry{}, last: map[cluster.AllocationID]string{}}
+// NewArchive returns an empty Archive.
+func NewArchive() *Archive {
+	return &Archive{lines: map[cluster.AllocationID][]engine.LogEntry{}, last: map[cluster.AllocationID]string{}}
 }
 
 // add keeps what a container printed.
-func (a *archive) add(id cluster.AllocationID, container string, lines []engine.LogEntry) {
+func (a *Archive) add(id cluster.AllocationID, container string, lines []engine.LogEntry) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.last[id] == container {
@@ -47,22 +47,22 @@ func (a *archive) add(id cluster.AllocationID, container string, lines []engine.
 	a.lines[id], a.last[id] = slices.Clone(all[from:]), container
 }
 
-// get is what is kept of an allocation, oldest first.
-func (a *archive) get(id cluster.AllocationID) []engine.LogEntry {
+// Get is what is kept of an allocation, oldest first.
+func (a *Archive) Get(id cluster.AllocationID) []engine.LogEntry {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.lines[id])
 }
 
-// holds reports whether a container's lines are kept already.
-func (a *archive) holds(id cluster.AllocationID, container string) bool {
+// Holds reports whether a container's lines are kept already.
+func (a *Archive) Holds(id cluster.AllocationID, container string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.last[id] == container
 }
 
-// forget drops what is kept of an allocation.
-func (a *archive) forget(id cluster.AllocationID) {
+// Forget drops what is kept of an allocation.
+func (a *Archive) Forget(id cluster.AllocationID) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	delete(a.lines, id)
@@ -72,9 +72,9 @@ func (a *archive) forget(id cluster.AllocationID) {
 // tailTimeout bounds reading the end of a log: evidence must not delay the news.
 const tailTimeout = 2 * time.Second
 
-// readTail is the last n lines that a container printed; none when the engine
+// ReadTail is the last n lines that a container printed; none when the engine
 // cannot say.
-func readTail(ctx context.Context, logs engine.LogSource, id string, n int) []engine.LogEntry {
+func ReadTail(ctx context.Context, logs engine.LogSource, id string, n int) []engine.LogEntry {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), tailTimeout)
 	defer cancel()
 	var out []engine.LogEntry
@@ -86,6 +86,6 @@ func readTail(ctx context.Context, logs engine.LogSource, id string, n int) []en
 }
 
 // Save archives the last lines of a container that is about to be removed.
-func (a *archive) Save(ctx context.Context, source engine.LogSource, id cluster.AllocationID, container string) {
-	a.add(id, container, readTail(ctx, source, container, archiveLines))
+func (a *Archive) Save(ctx context.Context, source engine.LogSource, id cluster.AllocationID, container string) {
+	a.add(id, container, ReadTail(ctx, source, container, archiveLines))
 }

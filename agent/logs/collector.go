@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"context"
@@ -41,9 +41,9 @@ const (
 // keptRate limits the output that is kept of one replica, so that a flood does not delay others.
 func keptRate() lineRate { return lineRate{lines: 10_000, bytes: 4 << 20} }
 
-// outputs reads what replicas print and sends it to the servers, which keep it. What no
+// Collector reads what replicas print and sends it to the servers, which keep it. What no
 // server takes waits in the spool, and what was not read yet in the engine's own logs.
-type outputs struct {
+type Collector struct {
 	logs  engine.LogSource
 	send  func(ctx context.Context, lines []byte) error
 	spool *spool
@@ -86,8 +86,8 @@ const (
 	recordLines = 'l'
 )
 
-// LogsConfig configures a Collector.
-type LogsConfig struct {
+// Config configures a Collector.
+type Config struct {
 	Dir    string // the spool is its subdirectory "output"
 	Source engine.LogSource
 	// Send delivers the CBOR encoding of []cluster.OutputStream to a server. After an error of KindInvalid the batch is
@@ -98,9 +98,9 @@ type LogsConfig struct {
 	Logger   *slog.Logger
 }
 
-// newOutputs opens the spool and returns a Collector. Run must follow, and closes the spool.
-func newOutputs(c LogsConfig) (*outputs, error) {
-	o := &outputs{
+// New opens the spool and returns a Collector. Run must follow, and closes the spool.
+func New(c Config) (*Collector, error) {
+	o := &Collector{
 		logs: c.Source, send: c.Send, requests: c.Requests, log: c.Logger, since: time.Now(),
 		readers: map[string]*outputReader{}, read: map[string]int64{}, gathered: map[string]*cluster.OutputStream{},
 		full: make(chan struct{}, 1), begin: make(chan struct{}, 1), taken: make(chan struct{}),
@@ -111,7 +111,7 @@ func newOutputs(c LogsConfig) (*outputs, error) {
 }
 
 // mark encodes the time up to which each container's log was read.
-func (o *outputs) mark() []byte {
+func (o *Collector) mark() []byte {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if time.Since(o.since) > strayTime {
@@ -125,7 +125,7 @@ func (o *outputs) mark() []byte {
 }
 
 // remember takes a record of an earlier life.
-func (o *outputs) remember(record []byte) {
+func (o *Collector) remember(record []byte) {
 	if len(record) == 0 {
 		return
 	}
@@ -157,9 +157,9 @@ func labelOf(labels []string, name string) string {
 	return ""
 }
 
-// follow reads the output of a container that runs from now on, from where it was read before. It
+// Follow reads the output of a container that runs from now on, from where it was read before. It
 // may be called again for the same container.
-func (o *outputs) follow(a mesh.Assignment, container string) {
+func (o *Collector) Follow(a mesh.Assignment, container string) {
 	if o == nil || container == "" {
 		return
 	}
@@ -179,7 +179,7 @@ func (o *outputs) follow(a mesh.Assignment, container string) {
 }
 
 // open makes the reader of a container. The caller holds mu.
-func (o *outputs) open(a mesh.Assignment, container string) *outputReader {
+func (o *Collector) open(a mesh.Assignment, container string) *outputReader {
 	r := &outputReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}), last: timeOf(o.read[container]),
 		labels: outputLabels(&a, container), born: a.Born}
 	o.readers[container] = r
@@ -191,8 +191,8 @@ func outputLabels(a *mesh.Assignment, container string) []string {
 	return append(metrics.ReplicaLabels(a), "source", string(cluster.OutputApp), "container", container)
 }
 
-// relabel is for a container whose app was renamed.
-func (o *outputs) relabel(a mesh.Assignment, container string) {
+// Relabel is for a container whose app was renamed.
+func (o *Collector) Relabel(a mesh.Assignment, container string) {
 	if o == nil {
 		return
 	}
@@ -209,15 +209,15 @@ func (o *outputs) relabel(a mesh.Assignment, container string) {
 }
 
 // start has run read on. The caller holds mu.
-func (o *outputs) start(r *outputReader) {
+func (o *Collector) start(r *outputReader) {
 	o.begun = append(o.begun, r)
 	wait.Notify(o.begin)
 }
 
-// finish waits until everything is read that an ended container printed: it is about to be
+// Finish waits until everything is read that an ended container printed: it is about to be
 // removed. If the agent was not running when it ended, its log is read now. It may be called
 // again until the container is gone and forget is called.
-func (o *outputs) finish(ctx context.Context, a mesh.Assignment, container string) {
+func (o *Collector) Finish(ctx context.Context, a mesh.Assignment, container string) {
 	if o == nil || container == "" {
 		return
 	}
@@ -237,8 +237,8 @@ func (o *outputs) finish(ctx context.Context, a mesh.Assignment, container strin
 	o.gather(true)
 }
 
-// forget drops what is remembered of a container that was removed.
-func (o *outputs) forget(container string) {
+// Forget drops what is remembered of a container that was removed.
+func (o *Collector) Forget(container string) {
 	if o == nil {
 		return
 	}
@@ -248,8 +248,8 @@ func (o *outputs) forget(container string) {
 	delete(o.read, container)
 }
 
-// run reads and sends until ctx ends.
-func (o *outputs) run(ctx context.Context) error {
+// Run reads and sends until ctx ends.
+func (o *Collector) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error {
 		for {
@@ -290,7 +290,7 @@ func (o *outputs) run(ctx context.Context) error {
 }
 
 // listen reads a container's output until it ended, or ctx does.
-func (o *outputs) listen(ctx context.Context, r *outputReader) {
+func (o *Collector) listen(ctx context.Context, r *outputReader) {
 	for calm := false; ctx.Err() == nil; {
 		any := false
 		err := o.logs.Logs(ctx, r.container, engine.LogQuery{Tail: -1, Since: r.last, Follow: true}, func(e engine.LogEntry) error {
@@ -312,7 +312,7 @@ func (o *outputs) listen(ctx context.Context, r *outputReader) {
 }
 
 // line takes one line.
-func (o *outputs) line(r *outputReader, e engine.LogEntry) {
+func (o *Collector) line(r *outputReader, e engine.LogEntry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s := o.gathered[r.container]
@@ -337,7 +337,7 @@ func (o *outputs) line(r *outputReader, e engine.LogEntry) {
 }
 
 // room waits while too much is gathered. It returns an error when ctx ends.
-func (o *outputs) room(ctx context.Context) error {
+func (o *Collector) room(ctx context.Context) error {
 	o.mu.Lock()
 	full, taken := o.size > gatherLimit, o.taken
 	o.mu.Unlock()
@@ -366,7 +366,7 @@ func leftOut(n int, at time.Time, most lineRate) cluster.OutputLine {
 
 // gather puts what was read into the spool. It also says what was left out, of a replica
 // that is silent since or that ended.
-func (o *outputs) gather(all bool) {
+func (o *Collector) gather(all bool) {
 	o.mu.Lock()
 	var streams []cluster.OutputStream
 	for container, s := range o.gathered {

@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"context"
@@ -16,7 +16,7 @@ const (
 )
 
 // sends gives the servers what the spool has, in its order.
-func (o *outputs) sends(ctx context.Context) error {
+func (o *Collector) sends(ctx context.Context) error {
 	in := &spoolReader{spool: o.spool}
 	defer in.close()
 	for told := false; ctx.Err() == nil; {

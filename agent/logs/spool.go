@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"encoding/binary"

@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"fmt"
@@ -70,14 +70,14 @@ func (q *logQuota) told() (left int, upTo time.Time) {
 	return left, q.leftLast
 }
 
-// passage is a line for a follower, or what was left out before the next one.
-type passage struct {
+// Item is a line for a follower, or what was left out before the next one.
+type Item struct {
 	engine.LogEntry
 	left int // 0: a line
 }
 
 // Gap returns the notice about dropped lines that p stands for, or "" if p is a line.
-func (p passage) Gap() string {
+func (p Item) Gap() string {
 	if p.left == 0 {
 		return ""
 	}
@@ -85,28 +85,28 @@ func (p passage) Gap() string {
 		thousands(p.left), thousands(followLines), followBytes>>20)
 }
 
-// logLimiter takes a replica's lines as fast as they are printed, and hands on to
+// Limiter takes a replica's lines as fast as they are printed, and hands on to
 // one follower what the quota and the follower's own speed allow. What it leaves
 // out it says, a second later at the latest or, to a follower that does not keep
 // up, a second after that has read on. It is safe for concurrent use.
-type logLimiter struct {
-	queue chan passage // as much as may pass at once
+type Limiter struct {
+	queue chan Item // as much as may pass at once
 
 	mu    sync.Mutex
 	quota logQuota    // guarded by mu, as is timer
 	timer *time.Timer // runs while something is left out that nobody was told of
 }
 
-// newLogLimiter returns a Limiter with a full quota.
-func newLogLimiter() *logLimiter {
-	return &logLimiter{queue: make(chan passage, followBurstLines+2), quota: logQuota{most: followRate()}}
+// NewLimiter returns a Limiter with a full quota.
+func NewLimiter() *Limiter {
+	return &Limiter{queue: make(chan Item, followBurstLines+2), quota: logQuota{most: followRate()}}
 }
 
 // Items delivers the lines and gaps for the follower, until Close.
-func (l *logLimiter) Items() <-chan passage { return l.queue }
+func (l *Limiter) Items() <-chan Item { return l.queue }
 
-// line takes what was printed. It does not wait for the follower.
-func (l *logLimiter) line(e engine.LogEntry) {
+// Add takes what was printed. It does not wait for the follower.
+func (l *Limiter) Add(e engine.LogEntry) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if !l.quota.take(time.Now(), e.At, len(e.Text)) {
@@ -120,17 +120,17 @@ func (l *logLimiter) line(e engine.LogEntry) {
 		return
 	}
 	l.tell()
-	l.queue <- passage{LogEntry: e} // there is room: only this type's methods send
+	l.queue <- Item{LogEntry: e} // there is room: only this type's methods send
 }
 
 // later lets late tell of what no line comes after. The caller holds mu.
-func (l *logLimiter) later() {
+func (l *Limiter) later() {
 	if l.timer == nil {
 		l.timer = time.AfterFunc(time.Second, l.late)
 	}
 }
 
-func (l *logLimiter) late() {
+func (l *Limiter) late() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.timer == nil {
@@ -143,16 +143,16 @@ func (l *logLimiter) late() {
 }
 
 // tell says what was left out, if there is room to say it. The caller holds mu.
-func (l *logLimiter) tell() {
+func (l *Limiter) tell() {
 	if l.quota.left == 0 || len(l.queue) > followBurstLines-1 {
 		return
 	}
 	left, upTo := l.quota.told()
-	l.queue <- passage{LogEntry: engine.LogEntry{At: upTo}, left: left}
+	l.queue <- Item{LogEntry: engine.LogEntry{At: upTo}, left: left}
 }
 
-// close ends the queue after what is still to be told. No line comes after it.
-func (l *logLimiter) close() {
+// Close ends the queue after what is still to be told. No line comes after it.
+func (l *Limiter) Close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.timer != nil {

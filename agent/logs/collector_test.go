@@ -1,4 +1,4 @@
-package agent
+package logs
 
 import (
 	"context"
@@ -125,15 +125,15 @@ func (k *keeper) await(t *testing.T, n int) []string {
 	}
 }
 
-func startOutputs(t *testing.T, dir string, p *printer, k *keeper) (*outputs, func()) {
+func startOutputs(t *testing.T, dir string, p *printer, k *keeper) (*Collector, func()) {
 	t.Helper()
-	o, err := newOutputs(LogsConfig{Dir: dir, Source: p, Send: k.take, Logger: slog.New(slog.DiscardHandler)})
+	o, err := New(Config{Dir: dir, Source: p, Send: k.take, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- o.run(ctx) }()
+	go func() { done <- o.Run(ctx) }()
 	return o, func() {
 		cancel()
 		if err := <-done; err != nil {
@@ -149,8 +149,8 @@ func TestOutputArrivesOnce(t *testing.T) {
 		a := mesh.Assignment{App: "blog", Type: "web", Slot: 1, Release: 3}
 		o, stop := startOutputs(t, dir, p, k)
 		p.print(10)
-		o.follow(a, "c-1")
-		o.follow(a, "c-1")
+		o.Follow(a, "c-1")
+		o.Follow(a, "c-1")
 		k.await(t, 10)
 		k.mu.Lock()
 		k.down = true
@@ -163,13 +163,13 @@ func TestOutputArrivesOnce(t *testing.T) {
 		k.mu.Unlock()
 		o, stop = startOutputs(t, dir, p, k)
 		defer stop()
-		o.follow(a, "c-1")
+		o.Follow(a, "c-1")
 		k.await(t, 30)
 		p.print(10)
 		p.change(func() { p.ended = true })
-		o.finish(t.Context(), a, "c-1")
-		o.finish(t.Context(), a, "c-1") // it could not be removed at first
-		o.forget("c-1")
+		o.Finish(t.Context(), a, "c-1")
+		o.Finish(t.Context(), a, "c-1") // it could not be removed at first
+		o.Forget("c-1")
 		texts := k.await(t, 40)
 		for i, text := range texts {
 			if want := fmt.Sprint("web.1 line ", i); text != want {
@@ -194,7 +194,7 @@ func TestUnreadableOutputHoldsUpNoOther(t *testing.T) {
 		o, stop := startOutputs(t, t.TempDir(), p, k)
 		defer stop()
 		p.print(1)
-		o.follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
+		o.Follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
 		await.True(t, "the batch to be refused", func() bool {
 			k.mu.Lock()
 			defer k.mu.Unlock()
@@ -215,10 +215,10 @@ func TestOutputOfARestartedContainerIsRead(t *testing.T) {
 		defer stop()
 		p.print(3)
 		p.change(func() { p.ended = true })
-		o.finish(t.Context(), a, "c-1")
+		o.Finish(t.Context(), a, "c-1")
 		k.await(t, 3)
 		p.change(func() { p.ended = false })
-		o.follow(a, "c-1")
+		o.Follow(a, "c-1")
 		p.print(2)
 		if texts := k.await(t, 5); fmt.Sprint(texts) != "[web.1 line 0 web.1 line 1 web.1 line 2 web.1 line 3 web.1 line 4]" {
 			t.Errorf("kept %q", texts)
@@ -230,7 +230,7 @@ func TestOutputOfARestartedContainerIsRead(t *testing.T) {
 func TestReadersWaitForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newPrinter()
-		o, err := newOutputs(LogsConfig{Dir: t.TempDir(), Source: p, Send: nil, Logger: slog.New(slog.DiscardHandler)})
+		o, err := New(Config{Dir: t.TempDir(), Source: p, Send: nil, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -242,7 +242,7 @@ func TestReadersWaitForTheDisk(t *testing.T) {
 			}
 			p.ended = true
 		})
-		o.follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
+		o.Follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
 		r := o.begun[0]
 		go o.listen(t.Context(), r)
 		synctest.Wait()
@@ -272,7 +272,7 @@ func TestFloodsAreCut(t *testing.T) {
 		defer stop()
 		const all = 200_000
 		p.print(all)
-		o.follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
+		o.Follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
 		p.change(func() { p.ended = true })
 		texts := k.await(t, 50_000)
 		limit := time.After(20 * time.Second)
@@ -301,13 +301,13 @@ func TestRunOutputIsKept(t *testing.T) {
 		k := &keeper{news: make(chan struct{}, 1)}
 		o, stop := startOutputs(t, t.TempDir(), newPrinter(), k)
 		defer stop()
-		r := o.ofRun(silentTerminal{}, &mesh.Assignment{App: "blog", Type: "run", Slot: 4711, Release: 3}, []string{"bin/task", "now"})
+		r := o.Capture(silentTerminal{}, &mesh.Assignment{App: "blog", Type: "run", Slot: 4711, Release: 3}, []string{"bin/task", "now"})
 		for _, f := range []mesh.Frame{{Kind: mesh.FrameStdout, Data: []byte("one\ntw")}, {Kind: mesh.FrameStderr, Data: []byte("ERROR three\n")}, {Kind: mesh.FrameStdout, Data: []byte("o")}} {
 			if err := r.Send(t.Context(), f); err != nil {
 				t.Fatal(err)
 			}
 		}
-		r.flush()
+		r.Flush()
 		if got := fmt.Sprint(k.await(t, 3)); got != "[run.4711 one run.4711 ERROR three run.4711 two]" {
 			t.Errorf("kept %s", got)
 		}
