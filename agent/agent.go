@@ -19,6 +19,7 @@ import (
 	"paas/agent/diskcheck"
 	"paas/agent/engine"
 	"paas/agent/gateway"
+	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/agent/metrics"
 	"paas/api/mesh"
@@ -38,7 +39,7 @@ type Agent struct {
 	docker       *engine.Docker // nil without Apps and Builds
 	claim        *Claim         // nil without Apps and Builds
 	runtime      engine.Runtime // zero without Apps
-	pins         *pins
+	pins         *images.Pins
 	archive      *logs.Archive
 	logs         *logs.Collector // nil without Apps and a router
 	memory       *memory
@@ -50,8 +51,8 @@ type Agent struct {
 	space        *spaceWatch
 	meter        *metrics.Meter
 	disks        *diskcheck.Checker
-	retention    *retention     // nil without a mirror
-	router       *router.Router // nil without one
+	retention    *images.Retention // nil without a mirror
+	router       *router.Router    // nil without one
 	certificates *newestSession
 	life         string // of this process
 	fenced       atomic.Bool
@@ -63,7 +64,7 @@ type Agent struct {
 	gateway      *gateway.Gateway          // nil without Apps
 	carrier      *carrier.Client           // nil without Apps
 	wall         *engine.Firewall          // nil until Run, and without Apps and Builds
-	mirror       *mirror                   // nil without Apps, and where a server has a registry
+	mirror       *images.Mirror            // nil without Apps, and where a server has a registry
 	port         atomic.Pointer[mesh.Port] // nil until Run, and without Config.Listener
 
 	ready     chan struct{} // closed by Run, see Ready
@@ -195,7 +196,7 @@ func (a *Agent) remember() error {
 	if err := a.openLogs(); err != nil {
 		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
-	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), newInventory(), newPins(), logs.NewArchive()
+	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), newInventory(), images.NewPins(), logs.NewArchive()
 	a.reconciler = NewReconciler(ReplicaConfig{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
 		Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
@@ -242,7 +243,7 @@ func (a *Agent) Run(ctx context.Context) error {
 		a.once.Do(func() { close(a.settled) })
 	}
 	if a.mirror != nil {
-		g.Go(func() error { return a.mirror.run(ctx) })
+		g.Go(func() error { return a.mirror.Run(ctx) })
 	}
 	if a.router != nil {
 		g.Go(func() error { return a.router.Run(ctx) })
@@ -284,7 +285,7 @@ func (a *Agent) runApps(ctx context.Context) error {
 		return a.reconciler.run(ctx, func() { a.once.Do(func() { close(a.settled) }) })
 	})
 	if a.retention != nil {
-		g.Go(func() error { return a.retention.begin(ctx, a.settled) })
+		g.Go(func() error { return a.retention.RunAfter(ctx, a.settled) })
 	}
 	return g.Wait()
 }

@@ -20,6 +20,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
+	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -35,7 +36,7 @@ type host struct {
 	image    cluster.Image
 	registry cluster.RegistryEndpoint
 	board    *board
-	pins     *pins
+	pins     *images.Pins
 	archive  *logs.Archive
 	calls    *calls
 	m        *reconciler
@@ -85,7 +86,7 @@ func (h *host) begin(set *mesh.AssignmentSet) {
 	for _, o := range h.disk {
 		known = append(known, o)
 	}
-	h.board, h.pins = newBoard(known, h.keep, func(cluster.AllocationID) {}), newPins()
+	h.board, h.pins = newBoard(known, h.keep, func(cluster.AllocationID) {}), images.NewPins()
 	h.archive = logs.NewArchive()
 	life := engine.RandomName()
 	registry := func() cluster.RegistryEndpoint { return h.registry }

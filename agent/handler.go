@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"paas/agent/engine"
+	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/api"
 	"paas/api/mesh"
@@ -21,7 +22,7 @@ type CallsConfig struct {
 	Assignment     func(cluster.AllocationID) (mesh.Assignment, bool)
 	Observed       func(cluster.AllocationID) (mesh.Observed, bool)
 	VolumesChanged func() // is called after a volume was read or filled
-	Pins           *pins
+	Pins           *images.Pins
 	Archive        *logs.Archive
 	Logs           *logs.Collector // nil keeps no logs of one-off commands
 	Router         RouterCache     // nil without a router

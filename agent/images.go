@@ -3,6 +3,7 @@ package agent
 import (
 	"errors"
 
+	"paas/agent/images"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -32,7 +33,7 @@ func (a *Agent) openMirror() error {
 		}
 		return all
 	})
-	if a.mirror, err = openMirror(kept, source, a.log); err != nil {
+	if a.mirror, err = images.OpenMirror(kept, source, a.log); err != nil {
 		return err
 	}
 	if kept == nil || *kept != a.mirror.Endpoint() {
@@ -57,9 +58,9 @@ func (a *Agent) retain() {
 	known, err := a.memory.spared()
 	if err != nil {
 		a.log.Warn("the age of unused images is lost, it counts from now", "err", err)
-		known = spares{}
+		known = images.Unused{}
 	}
-	a.retention = NewRetention(RetentionConfig{
+	a.retention = images.NewRetention(images.RetentionConfig{
 		Images: a.runtime.Images, Containers: a.runtime.Containers, Mirror: a.mirror.Endpoint().Address,
 		Assigned: a.reconciler.images, Pins: a.pins, Space: a.space.engineSpace, SpaceChanged: a.space.filled,
 		Known: known, Save: a.memory.saveSpares, Logger: a.log,

@@ -83,7 +83,7 @@ func (r *replica) adopt(ctx, live context.Context, c engine.Container) (happenin
 // else is tried again a few times, for a registry may be starting too.
 func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 	ref := r.spec().Image
-	release, err := r.pins.hold(live, ref)
+	release, err := r.pins.Hold(live, ref)
 	if err != nil {
 		return nothing, nil
 	}
@@ -119,7 +119,7 @@ func (r *replica) rest(ctx, live context.Context) (happening, []string) {
 // interrupted by a stop: half a start is harder to clean up than a whole one.
 func (r *replica) launch(ctx, live context.Context) (happening, []string) {
 	s := r.spec()
-	release, err := r.pins.hold(live, s.Image)
+	release, err := r.pins.Hold(live, s.Image)
 	if err != nil {
 		return nothing, nil
 	}

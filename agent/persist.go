@@ -14,6 +14,7 @@ import (
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
+	"paas/agent/images"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
@@ -153,12 +154,12 @@ func (m *memory) roster() (*cluster.Roster, error) {
 func (m *memory) saveRoster(r *cluster.Roster) error { return m.put(bucketTold, keyRoster, r) }
 
 // spared is what was known of images that nothing uses; nothing if none ever was.
-func (m *memory) spared() (s spares, err error) {
+func (m *memory) spared() (s images.Unused, err error) {
 	_, err = m.told(keySpares, &s)
 	return s, err
 }
 
-func (m *memory) saveSpares(s spares) error { return m.put(bucketTold, keySpares, s) }
+func (m *memory) saveSpares(s images.Unused) error { return m.put(bucketTold, keySpares, s) }
 
 // told reads back what a server said; false if it never did, or with an error.
 func (m *memory) told(key []byte, v any) (ok bool, err error) {

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/agent/engine/enginetest"
+	"paas/agent/images"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -145,7 +146,7 @@ func TestDamagedMemoryIsPutAside(t *testing.T) {
 
 func TestUnusedImagesAreRemembered(t *testing.T) {
 	since := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
-	want := spares{Mirrors: []string{"127.0.0.1:1"}, Since: map[string]time.Time{"127.0.0.1:1/apps/a@sha256:1": since}}
+	want := images.Unused{Mirrors: []string{"127.0.0.1:1"}, Since: map[string]time.Time{"127.0.0.1:1/apps/a@sha256:1": since}}
 	m, err := openMemory(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

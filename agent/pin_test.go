@@ -8,6 +8,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
+	"paas/agent/images"
 	"paas/cluster"
 )
 
@@ -20,11 +21,11 @@ func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 		a.Image = image.Image
 		n.begin(enginetest.SetOf())
 		defer func() { n.stop() }()
-		r := NewRetention(RetentionConfig{
+		r := images.NewRetention(images.RetentionConfig{
 			Images: n.fake, Containers: n.fake, Mirror: "reg", Pins: n.m.shared.pins, Logger: slog.New(slog.DiscardHandler),
 			Assigned: func() []engine.ImageRef { return nil },
 			Space:    func() (cluster.Space, bool) { return cluster.Space{Path: "/", TotalBytes: 100, FreeBytes: 1}, true },
-			Save:     func(spares) error { return nil },
+			Save:     func(images.Unused) error { return nil },
 		})
 		for range cap(n.m.shared.starts) { // it has found its image, and waits for its turn
 			n.m.shared.starts <- struct{}{}
@@ -32,7 +33,7 @@ func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 		n.m.assign(enginetest.SetOf(a))
 		synctest.Wait()
 		for range 2 {
-			if _, err := r.pass(t.Context()); err != nil {
+			if _, err := r.Pass(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"paas/agent/engine"
+	"paas/agent/images"
 	"paas/cluster"
 )
 
@@ -42,7 +43,7 @@ func (c *Claim) PurgeImages(ctx context.Context, dir string) error {
 	}
 	left := 0
 	for _, name := range names {
-		if !givenBy(mirrors, name) {
+		if !images.FromMirror(mirrors, name) {
 			continue
 		}
 		gone, err := d.Drop(ctx, name)

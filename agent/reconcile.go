@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -50,7 +51,7 @@ type ReplicaConfig struct {
 	Registry  func() cluster.RegistryEndpoint // where the engine pulls images
 	Board     *board                          // receives the observations
 	Inventory *inventory                      // is refreshed when volumes may have changed; may be nil
-	Pins      *pins
+	Pins      *images.Pins
 	Archive   *logs.Archive
 	Logs      *logs.Collector // nil collects no logs
 	// TrackProcess receives the main process of a replica when it starts, and 0 when it ends.

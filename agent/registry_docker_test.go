@@ -24,6 +24,7 @@ import (
 	"github.com/docker/docker/api/types/image"
 
 	"paas/agent/engine"
+	"paas/agent/images"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -120,14 +121,14 @@ func TestDockerPullsThroughTheMirror(t *testing.T) {
 		honest(w, r, b)
 	})
 	servers.add(t, "c", contents, honest)
-	m, err := openMirror(nil, mesh.NewImageSource(servers, func() []cluster.NodeID { return []cluster.NodeID{"a", "b", "c"} }), slog.New(slog.DiscardHandler))
+	m, err := images.OpenMirror(nil, mesh.NewImageSource(servers, func() []cluster.NodeID { return []cluster.NodeID{"a", "b", "c"} }), slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := m.run(ctx); err != nil {
+		if err := m.Run(ctx); err != nil {
 			t.Error(err)
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -48,9 +49,9 @@ type shared struct {
 	// starts bounds how many containers start at once: starting is what saturates a
 	// host, and the session's heartbeats must get through.
 	starts       chan struct{}
-	users        *users     // of volumes
-	pins         *pins      // of images
-	inventory    *inventory // may be nil
+	users        *users       // of volumes
+	pins         *images.Pins // of images
+	inventory    *inventory   // may be nil
 	watched      watchClock
 	trackProcess func(id cluster.AllocationID, pid int)
 	outputs      *logs.Collector // nil: none is kept

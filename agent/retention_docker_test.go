@@ -21,6 +21,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
+	"paas/agent/images"
 	"paas/cluster"
 	"paas/scripts/await"
 )
@@ -70,12 +71,12 @@ func (h *host) forget(name string) {
 }
 
 // retention is the host's, on a full disk.
-func (h *host) retention(e cluster.RegistryEndpoint, p *pins) *retention {
-	return NewRetention(RetentionConfig{
+func (h *host) retention(e cluster.RegistryEndpoint, p *images.Pins) *images.Retention {
+	return images.NewRetention(images.RetentionConfig{
 		Images: h.d, Containers: h.d, Mirror: e.Address, Pins: p, Logger: slog.New(slog.DiscardHandler),
 		Assigned: func() []engine.ImageRef { return nil },
 		Space:    func() (cluster.Space, bool) { return cluster.Space{TotalBytes: 100, FreeBytes: 1}, true },
-		Save:     func(spares) error { return nil },
+		Save:     func(images.Unused) error { return nil },
 	})
 }
 
@@ -98,10 +99,10 @@ func TestDockerUnusedImagesAreRemoved(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := h.retention(e, newPins())
+	r := h.retention(e, images.NewPins())
 	look := func(want ...engine.ImageRef) {
 		t.Helper()
-		if _, err := r.pass(t.Context()); err != nil {
+		if _, err := r.Pass(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		for i, ref := range []engine.ImageRef{used, named, old, foreign} {
@@ -154,7 +155,7 @@ func TestDockerPurgeTakesTheMirrorsImages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(m.saveRegistry(now), m.saveSpares(spares{Mirrors: []string{former.Address}}), m.close()); err != nil {
+	if err := errors.Join(m.saveRegistry(now), m.saveSpares(images.Unused{Mirrors: []string{former.Address}}), m.close()); err != nil {
 		t.Fatal(err)
 	}
 	for range 2 {
@@ -181,7 +182,7 @@ func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 	var looks sync.WaitGroup
 	looks.Go(func() {
 		for ctx.Err() == nil {
-			if _, err := r.pass(ctx); err != nil && ctx.Err() == nil {
+			if _, err := r.Pass(ctx); err != nil && ctx.Err() == nil {
 				t.Error(err)
 			}
 		}

@@ -22,7 +22,7 @@ func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (i
 	if err != nil {
 		return 0, err
 	}
-	release, err := c.config.Pins.hold(ctx, s.Image)
+	release, err := c.config.Pins.Hold(ctx, s.Image)
 	if err != nil {
 		return 0, terminalError("run the command", err)
 	}

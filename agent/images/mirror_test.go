@@ -1,4 +1,4 @@
-package agent
+package images
 
 import (
 	"bytes"
@@ -36,7 +36,7 @@ func (s serversHave) Fetch(_ context.Context, c cluster.Content, take func(io.Re
 
 func newMirror(t *testing.T, source imageSource) *httptest.Server {
 	t.Helper()
-	m, err := openMirror(nil, source, slog.New(slog.DiscardHandler))
+	m, err := OpenMirror(nil, source, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -149,16 +149,16 @@ func ownAddress() string {
 // TestMirrorKeepsItsPort opens it again, and once when somebody has taken the port.
 func TestMirrorKeepsItsPort(t *testing.T) {
 	log := slog.New(slog.DiscardHandler)
-	first, err := openMirror(&cluster.RegistryEndpoint{Address: ownAddress(), Username: "paas", Password: "secret"}, serversHave{}, log)
+	first, err := OpenMirror(&cluster.RegistryEndpoint{Address: ownAddress(), Username: "paas", Password: "secret"}, serversHave{}, log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	other, err := openMirror(&first.endpoint, serversHave{}, log)
+	other, err := OpenMirror(&first.endpoint, serversHave{}, log)
 	if err != nil || other.endpoint.Address == first.endpoint.Address || other.endpoint.Password != first.endpoint.Password {
 		t.Errorf("with the port taken: %+v %v", other, err)
 	}
 	_ = errors.Join(first.listener.Close(), other.listener.Close())
-	again, err := openMirror(&first.endpoint, serversHave{}, log)
+	again, err := OpenMirror(&first.endpoint, serversHave{}, log)
 	if err != nil || again.endpoint != first.endpoint {
 		t.Errorf("again: %+v %v", again, err)
 	}

@@ -1,4 +1,4 @@
-package agent
+package images
 
 import (
 	"context"
@@ -7,23 +7,23 @@ import (
 	"paas/agent/engine"
 )
 
-// pins keep an image in the engine from the look for it until a container has it,
+// Pins keep an image in the engine from the look for it until a container has it,
 // which keeps it from then on. It is safe for concurrent use.
-type pins struct {
+type Pins struct {
 	mu    sync.Mutex
 	held  map[string]int           // how many hold a name; guarded by mu
 	taken map[string]bool          // held since the last call of news; guarded by mu
 	going map[string]chan struct{} // names being removed, closed when that is over; guarded by mu
 }
 
-// newPins returns an empty set of pins.
-func newPins() *pins {
-	return &pins{held: map[string]int{}, taken: map[string]bool{}, going: map[string]chan struct{}{}}
+// NewPins returns an empty set of pins.
+func NewPins() *Pins {
+	return &Pins{held: map[string]int{}, taken: map[string]bool{}, going: map[string]chan struct{}{}}
 }
 
-// hold keeps an image until release is called. It waits for the end of a removal under
+// Hold keeps an image until release is called. It waits for the end of a removal under
 // way: whoever holds it looks for the image anew. An error means that ctx ended first.
-func (p *pins) hold(ctx context.Context, ref engine.ImageRef) (release func(), err error) {
+func (p *Pins) Hold(ctx context.Context, ref engine.ImageRef) (release func(), err error) {
 	name := ref.String()
 	for {
 		p.mu.Lock()
@@ -44,7 +44,7 @@ func (p *pins) hold(ctx context.Context, ref engine.ImageRef) (release func(), e
 	}
 }
 
-func (p *pins) release(name string) {
+func (p *Pins) release(name string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.held[name]--; p.held[name] == 0 {
@@ -53,7 +53,7 @@ func (p *pins) release(name string) {
 }
 
 // remove calls drop unless somebody holds the name, and says whether it is gone.
-func (p *pins) remove(name string, drop func() (bool, error)) (bool, error) {
+func (p *Pins) remove(name string, drop func() (bool, error)) (bool, error) {
 	over := make(chan struct{})
 	p.mu.Lock()
 	if p.held[name] > 0 {
@@ -72,7 +72,7 @@ func (p *pins) remove(name string, drop func() (bool, error)) (bool, error) {
 }
 
 // news are the names that are held, or were since the last call.
-func (p *pins) news() map[string]bool {
+func (p *Pins) news() map[string]bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	out := p.taken

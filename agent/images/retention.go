@@ -1,4 +1,4 @@
-package agent
+package images
 
 import (
 	"context"
@@ -14,28 +14,28 @@ import (
 // sparesPause is the least time between two looks at the engine.
 const sparesPause = 10 * time.Second
 
-// retention removes images that nothing on this host uses any more: those unused for a
+// Retention removes images that nothing on this host uses any more: those unused for a
 // day and, on a disk that fills, the longest unused first until it is no longer so.
 // What a release names can be pulled again, for servers have it. It works on hosts
 // without a server only; elsewhere the builder looks after the engine's images. Only
 // names that this host's mirror gave to the cluster's images are ever removed.
-type retention struct {
+type Retention struct {
 	images     engine.Images
 	containers engine.Containers
 	mirror     string // where the host's mirror listens
 	// assigned are the images of everything that is or shall be here.
 	assigned func() []engine.ImageRef
-	pins     *pins
+	pins     *Pins
 	// space measures where the engine keeps images; false when that cannot be looked at.
 	space func() (cluster.Space, bool)
 	// filled has capacity 1: a file system's level changed. Sent by the spaceWatch.
 	filled <-chan struct{}
-	save   func(spares) error
+	save   func(Unused) error
 	log    *slog.Logger
 
 	// For run's goroutine only.
-	spares spares
-	saved  spares // what is on the disk of it
+	spares Unused
+	saved  Unused // what is on the disk of it
 	level  cluster.SpaceLevel
 }
 
@@ -46,26 +46,26 @@ type RetentionConfig struct {
 	Mirror     string // address of the host's mirror
 	// Assigned returns the images of everything that runs or should run on this host.
 	Assigned func() []engine.ImageRef
-	Pins     *pins
+	Pins     *Pins
 	// Space measures the file system that holds the images, and returns false if it cannot.
 	Space        func() (cluster.Space, bool)
 	SpaceChanged <-chan struct{} // signals that the level of a file system has changed
-	Known        spares          // the value that was last passed to Save
-	Save         func(spares) error
+	Known        Unused          // the value that was last passed to Save
+	Save         func(Unused) error
 	Logger       *slog.Logger
 }
 
 // NewRetention returns a Retention. It starts nothing.
-func NewRetention(c RetentionConfig) *retention {
-	return &retention{
+func NewRetention(c RetentionConfig) *Retention {
+	return &Retention{
 		images: c.Images, containers: c.Containers, mirror: c.Mirror, assigned: c.Assigned, pins: c.Pins,
 		space: c.Space, filled: c.SpaceChanged, save: c.Save, log: c.Logger, spares: c.Known, saved: c.Known,
 	}
 }
 
-// begin is run once a server's set was reconciled: what was assigned before this life
+// RunAfter is run once a server's set was reconciled: what was assigned before this life
 // says little of what is needed.
-func (r *retention) begin(ctx context.Context, settled <-chan struct{}) error {
+func (r *Retention) RunAfter(ctx context.Context, settled <-chan struct{}) error {
 	select {
 	case <-settled:
 		return r.run(ctx)
@@ -75,9 +75,9 @@ func (r *retention) begin(ctx context.Context, settled <-chan struct{}) error {
 }
 
 // run looks until ctx ends.
-func (r *retention) run(ctx context.Context) error {
+func (r *Retention) run(ctx context.Context) error {
 	for told := false; ; {
-		again, err := r.pass(ctx)
+		again, err := r.Pass(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -101,8 +101,8 @@ func (r *retention) run(ctx context.Context) error {
 	}
 }
 
-// pass looks at the engine once and removes what is due. It says when to look again.
-func (r *retention) pass(ctx context.Context) (again time.Duration, err error) {
+// Pass looks at the engine once and removes what is due. It says when to look again.
+func (r *Retention) Pass(ctx context.Context) (again time.Duration, err error) {
 	r.judge()
 	names, err := r.images.Names(ctx)
 	if err != nil {
@@ -118,7 +118,7 @@ func (r *retention) pass(ctx context.Context) (again time.Duration, err error) {
 }
 
 // keep writes down what is known, if that is news to the disk.
-func (r *retention) keep() error {
+func (r *Retention) keep() error {
 	if r.spares.equal(r.saved) {
 		return nil
 	}
@@ -130,7 +130,7 @@ func (r *retention) keep() error {
 }
 
 // judge measures how full the disk is now.
-func (r *retention) judge() {
+func (r *Retention) judge() {
 	if s, ok := r.space(); ok {
 		r.level = s.Judge(r.level)
 	} else {
@@ -139,7 +139,7 @@ func (r *retention) judge() {
 }
 
 // used are the names of images that are needed now, or were since the last look.
-func (r *retention) used(ctx context.Context) (map[string]bool, error) {
+func (r *Retention) used(ctx context.Context) (map[string]bool, error) {
 	all, err := r.containers.List(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("list containers: %w", err)
@@ -156,7 +156,7 @@ func (r *retention) used(ctx context.Context) (map[string]bool, error) {
 
 // remove removes what is due, the longest unused first. What came into use meanwhile
 // is pinned, or a container has it.
-func (r *retention) remove(ctx context.Context) error {
+func (r *Retention) remove(ctx context.Context) error {
 	removed := 0
 	defer func() {
 		if removed > 0 {
@@ -181,7 +181,7 @@ func (r *retention) remove(ctx context.Context) error {
 }
 
 // next is when something is due, if that is before the next look.
-func (r *retention) next() time.Duration {
+func (r *Retention) next() time.Duration {
 	look := sparesLook(r.level)
 	for _, s := range r.spares.oldest() {
 		if left := sparedFor(r.level) - time.Since(s.since); left > 0 {

@@ -1,4 +1,4 @@
-package agent
+package images
 
 import (
 	"bytes"
@@ -24,21 +24,21 @@ type imageSource interface {
 	Fetch(ctx context.Context, c cluster.Content, take func(body io.Reader, size int64) error) error
 }
 
-// mirror is the registry of a host without a server: this host's engine reads from it
+// Mirror is the registry of a host without a server: this host's engine reads from it
 // what any server has. It keeps nothing, takes no writes, and has never sent all of
 // content that is false.
-type mirror struct {
+type Mirror struct {
 	listener net.Listener
 	endpoint cluster.RegistryEndpoint
 	source   imageSource
 	log      *slog.Logger
 }
 
-// openMirror listens where the mirror listened before, which is what images in the
+// OpenMirror listens where the mirror listened before, which is what images in the
 // engine are named after; kept is nil the first time. The listener is the mirror's: run
 // closes it.
-func openMirror(kept *cluster.RegistryEndpoint, source imageSource, log *slog.Logger) (*mirror, error) {
-	m := &mirror{source: source, log: log}
+func OpenMirror(kept *cluster.RegistryEndpoint, source imageSource, log *slog.Logger) (*Mirror, error) {
+	m := &Mirror{source: source, log: log}
 	if kept != nil {
 		m.endpoint = *kept
 	} else {
@@ -57,13 +57,13 @@ func openMirror(kept *cluster.RegistryEndpoint, source imageSource, log *slog.Lo
 }
 
 // Endpoint returns the address and credentials of the mirror.
-func (m *mirror) Endpoint() cluster.RegistryEndpoint { return m.endpoint }
+func (m *Mirror) Endpoint() cluster.RegistryEndpoint { return m.endpoint }
 
 // Close closes the listener of a mirror that never ran.
-func (m *mirror) Close() error { return m.listener.Close() }
+func (m *Mirror) Close() error { return m.listener.Close() }
 
-// run serves until ctx ends.
-func (m *mirror) run(ctx context.Context) error {
+// Run serves until ctx ends.
+func (m *Mirror) Run(ctx context.Context) error {
 	srv := &http.Server{Handler: m, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 5 * time.Minute,
 		BaseContext: func(net.Listener) context.Context { return ctx }, ErrorLog: slog.NewLogLogger(m.log.Handler(), slog.LevelDebug)}
 	g, ctx := errgroup.WithContext(ctx)
@@ -81,7 +81,7 @@ func (m *mirror) run(ctx context.Context) error {
 }
 
 // ServeHTTP is what of the registry's protocol a pull by digest needs.
-func (m *mirror) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (m *Mirror) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Docker-Distribution-API-Version", "registry/2.0")
 	user, password, _ := r.BasicAuth()
 	c, ok := cluster.ParseContent(r.URL.Path)
@@ -111,7 +111,7 @@ func deny(w http.ResponseWriter, status int, code, message string) {
 }
 
 // fail answers for content that could not be had.
-func (m *mirror) fail(w http.ResponseWriter, c cluster.Content, err error) {
+func (m *Mirror) fail(w http.ResponseWriter, c cluster.Content, err error) {
 	switch {
 	case cluster.KindOf(err) != cluster.KindNotFound:
 		deny(w, http.StatusServiceUnavailable, "UNAVAILABLE", err.Error())
@@ -123,7 +123,7 @@ func (m *mirror) fail(w http.ResponseWriter, c cluster.Content, err error) {
 }
 
 // manifest serves one, whole.
-func (m *mirror) manifest(w http.ResponseWriter, r *http.Request, c cluster.Content) {
+func (m *Mirror) manifest(w http.ResponseWriter, r *http.Request, c cluster.Content) {
 	var data []byte
 	err := m.source.Fetch(r.Context(), c, func(body io.Reader, size int64) (err error) {
 		if size > cluster.MaxManifestBytes {
@@ -146,7 +146,7 @@ var errBegun = errors.New("the answer has begun")
 
 // blob passes one on as it comes. Whoever asks for its end only, after a broken pull,
 // gets that; all of it is read and checked even so.
-func (m *mirror) blob(w http.ResponseWriter, r *http.Request, c cluster.Content) {
+func (m *Mirror) blob(w http.ResponseWriter, r *http.Request, c cluster.Content) {
 	begun := false
 	err := m.source.Fetch(r.Context(), c, func(body io.Reader, size int64) error {
 		if begun {

@@ -1,4 +1,4 @@
-package agent
+package images
 
 import (
 	"bytes"
@@ -50,19 +50,19 @@ func (n *imageHost) left() string {
 }
 
 // retain is a retention of the node, with a disk that has so much of 100 free.
-func (n *imageHost) retain(known spares, free func() int64) (r *retention, saved *[]spares) {
-	saved = &[]spares{}
-	return &retention{images: n.fake, containers: n.fake, mirror: "reg", assigned: n.assignedImages, pins: newPins(), filled: n.filled,
+func (n *imageHost) retain(known Unused, free func() int64) (r *Retention, saved *[]Unused) {
+	saved = &[]Unused{}
+	return &Retention{images: n.fake, containers: n.fake, mirror: "reg", assigned: n.assignedImages, pins: NewPins(), filled: n.filled,
 		space: func() (cluster.Space, bool) {
 			return cluster.Space{Path: "/", TotalBytes: 100, FreeBytes: free()}, true
 		},
-		save: func(s spares) error { *saved = append(*saved, s); return nil }, log: slog.New(slog.DiscardHandler), spares: known, saved: known}, saved
+		save: func(s Unused) error { *saved = append(*saved, s); return nil }, log: slog.New(slog.DiscardHandler), spares: known, saved: known}, saved
 }
 
 func always90() int64 { return 90 }
 
 // background runs r until the test ends.
-func (n *imageHost) background(r *retention) (end func()) {
+func (n *imageHost) background(r *Retention) (end func()) {
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var wg sync.WaitGroup
 	wg.Go(func() { _ = r.run(ctx) })
@@ -74,7 +74,7 @@ func TestImagesThatNothingUsesGoAfterADay(t *testing.T) {
 		others := "127.0.0.1:5000/apps/blog@sha256:1"
 		n.have("reg/apps/blog@sha256:1", "reg/apps/blog@sha256:2", "reg/apps/blog@sha256:3", others, "registry/x@sha256:1")
 		n.assign(2)
-		r, saved := n.retain(spares{}, always90)
+		r, saved := n.retain(Unused{}, always90)
 		defer n.background(r)()
 		all := others + " reg/apps/blog@sha256:1 reg/apps/blog@sha256:2 reg/apps/blog@sha256:3 registry/x@sha256:1"
 		time.Sleep(12 * time.Hour)
@@ -105,12 +105,12 @@ func TestAgesThatWereNotSavedAreSavedLater(t *testing.T) {
 	onImageHost(t, func(n *imageHost) {
 		n.have("reg/apps/blog@sha256:1")
 		n.assign(2)
-		r, saved := n.retain(spares{}, always90)
+		r, saved := n.retain(Unused{}, always90)
 		log, save := &bytes.Buffer{}, r.save
 		var full atomic.Bool
 		full.Store(true)
 		r.log = slog.New(slog.NewTextHandler(log, nil))
-		r.save = func(s spares) error {
+		r.save = func(s Unused) error {
 			if full.Load() {
 				return errors.New("no space left on device")
 			}
@@ -139,7 +139,7 @@ func TestFullDiskTakesTheLongestUnusedImagesFirst(t *testing.T) {
 		n.assign(9)
 		n.have(release(9).String())
 		var other int64
-		r, _ := n.retain(spares{}, func() int64 { // each image takes 10 of the disk
+		r, _ := n.retain(Unused{}, func() int64 { // each image takes 10 of the disk
 			n.fake.Mu.Lock()
 			defer n.fake.Mu.Unlock()
 			return 100 - 10*int64(len(n.fake.Images)) - other
@@ -186,7 +186,7 @@ func TestContainersAndAssignmentsAreUses(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, _ := n.retain(spares{}, always90)
+		r, _ := n.retain(Unused{}, always90)
 		defer n.background(r)()
 		time.Sleep(48 * time.Hour)
 		if err := n.fake.Remove(t.Context(), id); err != nil {
@@ -206,7 +206,7 @@ func TestContainersAndAssignmentsAreUses(t *testing.T) {
 // Who wants an image that is being removed gets it anew.
 func TestHoldWaitsForARemoval(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPins()
+		p := NewPins()
 		begun, end := make(chan struct{}), make(chan struct{})
 		go func() {
 			_, _ = p.remove("reg/apps/blog@sha256:1", func() (bool, error) { close(begun); <-end; return true, nil })
@@ -214,11 +214,11 @@ func TestHoldWaitsForARemoval(t *testing.T) {
 		<-begun
 		brief, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		if _, err := p.hold(brief, release(1)); err == nil {
+		if _, err := p.Hold(brief, release(1)); err == nil {
 			t.Error("an image was held that is being removed")
 		}
 		close(end)
-		free, err := p.hold(t.Context(), release(1))
+		free, err := p.Hold(t.Context(), release(1))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -244,9 +244,9 @@ func TestSparesAreOfThisHostsMirrorsOnly(t *testing.T) {
 	now := time.Date(2026, 3, 1, 3, 0, 0, 0, time.UTC)
 	old := now.Add(-time.Hour)
 	names := []string{"127.0.0.1:1/apps/a@sha256:1", "127.0.0.1:1/apps/b@sha256:1", "127.0.0.1:2/apps/a@sha256:1", "127.0.0.1:22/apps/a@sha256:1", "example.com/apps/a@sha256:1"}
-	s := spares{Mirrors: []string{"127.0.0.1:1", "127.0.0.1:3"}, Since: map[string]time.Time{names[0]: old, "127.0.0.1:1/apps/gone@sha256:1": old}}
+	s := Unused{Mirrors: []string{"127.0.0.1:1", "127.0.0.1:3"}, Since: map[string]time.Time{names[0]: old, "127.0.0.1:1/apps/gone@sha256:1": old}}
 	got := s.after("127.0.0.1:2", names, map[string]bool{names[1]: true}, now)
-	want := spares{Mirrors: []string{"127.0.0.1:1", "127.0.0.1:2"}, Since: map[string]time.Time{names[0]: old, names[2]: now}}
+	want := Unused{Mirrors: []string{"127.0.0.1:1", "127.0.0.1:2"}, Since: map[string]time.Time{names[0]: old, names[2]: now}}
 	if d := cmp.Diff(want, got); d != "" {
 		t.Errorf("-want +got:\n%s", d)
 	}

@@ -1,4 +1,4 @@
-package agent
+package images
 
 import (
 	"cmp"
@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 )
 
-// spares is what the host remembers of images that nothing uses.
-type spares struct {
+// Unused is what the host remembers of images that nothing uses.
+type Unused struct {
 	// Mirrors are the addresses that the mirror named images after: its own, and those
 	// of earlier times under which the engine still has some.
 	Mirrors []string
@@ -27,10 +27,10 @@ type spare struct {
 
 // after is s after a look at the engine: mirror is where the mirror listens, names are
 // all that the cluster's images have, used those of them that are needed.
-func (s spares) after(mirror string, names []string, used map[string]bool, now time.Time) spares {
-	out := spares{Mirrors: []string{mirror}, Since: map[string]time.Time{}}
+func (s Unused) after(mirror string, names []string, used map[string]bool, now time.Time) Unused {
+	out := Unused{Mirrors: []string{mirror}, Since: map[string]time.Time{}}
 	for _, name := range names {
-		if !givenBy(out.Mirrors, name) && !givenBy(s.Mirrors, name) {
+		if !FromMirror(out.Mirrors, name) && !FromMirror(s.Mirrors, name) {
 			continue // somebody else's
 		}
 		if address, _, _ := strings.Cut(name, "/"); !slices.Contains(out.Mirrors, address) {
@@ -50,12 +50,12 @@ func (s spares) after(mirror string, names []string, used map[string]bool, now t
 }
 
 // equal reports whether both remember the same.
-func (s spares) equal(o spares) bool {
+func (s Unused) equal(o Unused) bool {
 	return slices.Equal(s.Mirrors, o.Mirrors) && maps.EqualFunc(s.Since, o.Since, time.Time.Equal)
 }
 
 // oldest are the spares, the longest unused first.
-func (s spares) oldest() []spare {
+func (s Unused) oldest() []spare {
 	var out []spare
 	for name, since := range s.Since {
 		out = append(out, spare{name, since})
@@ -76,7 +76,7 @@ func sparesLook(l cluster.SpaceLevel) time.Duration {
 	return [...]time.Duration{cluster.SpaceAmple: time.Hour, cluster.SpaceTight: 10 * time.Minute, cluster.SpaceFull: time.Minute}[l]
 }
 
-// givenBy reports whether one of the mirrors gave an image its name.
-func givenBy(mirrors []string, name string) bool {
+// FromMirror reports whether one of the mirrors gave an image its name.
+func FromMirror(mirrors []string, name string) bool {
 	return slices.ContainsFunc(mirrors, func(m string) bool { return strings.HasPrefix(name, m+"/") })
 }
