@@ -22,6 +22,7 @@ import (
 	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/agent/metrics"
+	"paas/agent/tunnel"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
@@ -44,7 +45,7 @@ type Agent struct {
 	logs         *logs.Collector // nil without Apps and a router
 	memory       *memory
 	board        *board
-	origins      *origins // nil without Apps
+	origins      *tunnel.Verifier // nil without Apps
 	reconciler   *reconciler
 	inventory    *inventory
 	calls        *calls
@@ -59,8 +60,8 @@ type Agent struct {
 	hosts        *hosts
 	caller       *caller // nil without CallAddress
 	dialer       *mesh.Dialer
-	tunnelDialer reach
-	tunnels      *tunnels
+	tunnelDialer tunnel.Dialer
+	tunnels      *tunnel.Server
 	gateway      *gateway.Gateway          // nil without Apps
 	carrier      *carrier.Client           // nil without Apps
 	wall         *engine.Firewall          // nil until Run, and without Apps and Builds
@@ -216,7 +217,7 @@ func (a *Agent) keep(o mesh.Observed) {
 
 func (a *Agent) drop(id cluster.AllocationID) {
 	if a.origins != nil {
-		a.origins.forget(id)
+		a.origins.Forget(id)
 	}
 	if err := a.memory.forget(id); err != nil {
 		a.log.Warn("observation not dropped", "alloc", id, "err", err)

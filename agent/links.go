@@ -8,6 +8,7 @@ import (
 	"paas/agent/carrier"
 	"paas/agent/engine"
 	"paas/agent/gateway"
+	"paas/agent/tunnel"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -24,7 +25,7 @@ func (a *Agent) newGateway() *gateway.Gateway {
 		Shortcut:    func(all []engine.Shortcut) error { return a.wall.SetShortcuts(all) },
 		Container:   func(id cluster.AllocationID) string { seen, _ := a.board.get(id); return seen.Observation.ContainerID },
 		Assignments: func() []mesh.Assignment { return a.reconciler.assignments() },
-		Resolvers:   gateway.HostResolvers, Carry: a.carrier.Carry, Cut: a.carrier.Cut, Most: tunnelsFor(hostMemory()), Logger: a.log,
+		Resolvers:   gateway.HostResolvers, Carry: a.carrier.Carry, Cut: a.carrier.Cut, Most: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
 	})
 }
 
@@ -35,5 +36,5 @@ func (a *Agent) healthy(ctx context.Context, id cluster.AllocationID) (netip.Add
 	if err != nil || seen.Observation.State != cluster.AllocationHealthy {
 		return address, false
 	}
-	return address, a.origins.confirm(ctx, cluster.Upstream{Allocation: id, Address: seen.Observation.Address}) == nil
+	return address, a.origins.Confirm(ctx, cluster.Upstream{Allocation: id, Address: seen.Observation.Address}) == nil
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/tunnel"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/router"
@@ -89,13 +90,13 @@ func (n *newestSession) SignEdge(ctx context.Context, csr []byte) ([]byte, error
 // container has an address outside its host.
 func (a *Agent) dialUpstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 	if u.Server {
-		return a.tunnelDialer.server(ctx, u.Node)
+		return a.tunnelDialer.Server(ctx, u.Node)
 	}
 	if u.Node != a.config.Node().ID {
-		return a.tunnelDialer.upstream(ctx, u)
+		return a.tunnelDialer.Upstream(ctx, u)
 	}
 	if a.origins != nil {
-		if err := a.origins.confirm(ctx, u); err != nil {
+		if err := a.origins.Confirm(ctx, u); err != nil {
 			return nil, err
 		}
 	}
@@ -107,7 +108,7 @@ func (a *Agent) dialUpstream(ctx context.Context, u cluster.Upstream) (net.Conn,
 // mesh.ALPNTunnel, to a container of this node. It owns conn, and returns when one of
 // the two ends it or ctx ends.
 func (a *Agent) ServeTunnel(ctx context.Context, conn *tls.Conn, from mesh.Peer) {
-	a.tunnels.serve(ctx, conn, from)
+	a.tunnels.Serve(ctx, conn, from)
 }
 
 // routerConfig returns the configuration of the node's router. Config.Router must be set.
@@ -117,7 +118,7 @@ func (a *Agent) routerConfig() router.Config {
 		HTTP: r.HTTP, HTTPS: r.HTTPS, HTTPSPort: r.HTTPSPort, HTTP3: r.HTTP3, Listen: r.Listen,
 		Trusted: r.Trusted, PlainLoopback: r.PlainLoopback,
 		Node: c.Node().ID, Zone: c.Zone, Dir: filepath.Join(c.Dir, "router"), Certificates: a.certificates,
-		Dial: a.dialUpstream, Probe: a.tunnelDialer.probe, Logger: c.Logger,
+		Dial: a.dialUpstream, Probe: a.tunnelDialer.Probe, Logger: c.Logger,
 		Limits:     router.Limits{InFlight: router.InFlightFor(memory)},
 		CacheBytes: router.CacheFor(memory), CacheDiskBytes: router.CacheDiskFor(c.Dir),
 	}
@@ -127,11 +128,11 @@ func (a *Agent) routerConfig() router.Config {
 func (a *Agent) openTunnels() {
 	confirm := func(context.Context, cluster.Upstream) error { return engine.ErrNoApps }
 	if a.config.Apps {
-		a.origins = newOrigins(a.board.get, a.runtime.Containers.Inspect)
-		confirm = a.origins.confirmFor
+		a.origins = tunnel.NewVerifier(a.board.get, a.runtime.Containers.Inspect)
+		confirm = a.origins.ConfirmRemote
 	}
-	a.tunnelDialer = NewDialer(a.dialer.Dial)
-	a.tunnels = newTunnels(TunnelConfig{
-		Member: a.hosts.member, Confirm: confirm, Gateway: a.gateway, MaxOpen: tunnelsFor(hostMemory()), Logger: a.log,
+	a.tunnelDialer = tunnel.NewDialer(a.dialer.Dial)
+	a.tunnels = tunnel.NewServer(tunnel.Config{
+		Member: a.hosts.member, Confirm: confirm, Gateway: a.gateway, MaxOpen: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
 	})
 }

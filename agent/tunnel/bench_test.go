@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"context"
@@ -36,9 +36,11 @@ func BenchmarkTunnel(b *testing.B) {
 			var d net.Dialer
 			return d.DialContext(ctx, "tcp", address)
 		}
-		tunnel := func(ctx context.Context, _, _ string) (net.Conn, error) { return e.upstream(ctx, up) }
+		tunnel := func(ctx context.Context, _, _ string) (net.Conn, error) { return e.Upstream(ctx, up) }
 		resumed := &mesh.Dialer{Node: e.dialer.Node, Addresses: e.dialer.Addresses, Sessions: tls.NewLRUClientSessionCache(8)}
-		again := func(ctx context.Context, _, _ string) (net.Conn, error) { return reach{resumed.Dial}.upstream(ctx, up) }
+		again := func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return Dialer{resumed.Dial}.Upstream(ctx, up)
+		}
 		b.Run(size.name+"/direct", func(b *testing.B) { requests(b, direct, false) })
 		b.Run(size.name+"/tunnel", func(b *testing.B) { requests(b, tunnel, false) })
 		if size.bytes == 1<<10 {

@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"bufio"
@@ -54,7 +54,7 @@ func routerToAddress(t *testing.T, address string) (*twoEnds, *tls.Config, strin
 		t.Fatal(err)
 	}
 	r, err := router.New(router.Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: nearNode, Zone: "a", Dir: t.TempDir(), Certificates: edgeOnly{ca},
-		Dial: e.upstream, Probe: e.probe, Limits: router.Limits{Reach: await.Timeout, Silence: await.Timeout, UpstreamIdle: await.Timeout}})
+		Dial: e.Upstream, Probe: e.Probe, Limits: router.Limits{Reach: await.Timeout, Silence: await.Timeout, UpstreamIdle: await.Timeout}})
 	if err != nil {
 		t.Fatal(err)
 	}

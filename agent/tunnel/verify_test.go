@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"context"
@@ -30,9 +30,9 @@ func TestOnlyWhatIsThereIsDialed(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			asked := 0
 			b := observations{"a-1": {ID: "a-1", Observation: cluster.Observation{ContainerID: c.board, Address: up.Address}}}
-			o := newOrigins(b.get, func(context.Context, string) (engine.Container, error) { asked++; return c.engine, c.err })
+			o := NewVerifier(b.get, func(context.Context, string) (engine.Container, error) { asked++; return c.engine, c.err })
 			for range 3 {
-				if err := o.confirm(t.Context(), up); (err != nil) != c.refused || err != nil && cluster.KindOf(err) != cluster.KindUnavailable {
+				if err := o.Confirm(t.Context(), up); (err != nil) != c.refused || err != nil && cluster.KindOf(err) != cluster.KindUnavailable {
 					t.Errorf("got %v", err)
 				}
 			}
@@ -41,7 +41,7 @@ func TestOnlyWhatIsThereIsDialed(t *testing.T) {
 			}
 			moved := up
 			moved.Address = "172.18.0.9:8080"
-			if err := o.confirm(t.Context(), moved); name == "there" && err == nil {
+			if err := o.Confirm(t.Context(), moved); name == "there" && err == nil {
 				t.Error("confirmed at an address where it is not")
 			}
 		})
@@ -57,24 +57,24 @@ func TestAnEndedReplicasAddressIsNotDialed(t *testing.T) {
 		b["a-1"] = mesh.Observed{ID: "a-1", Observation: cluster.Observation{ContainerID: id, Address: address}}
 	}
 	known := map[string]engine.Container{"c1": {ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.2"}}
-	o := newOrigins(b.get, func(_ context.Context, id string) (engine.Container, error) { return known[id], nil })
+	o := NewVerifier(b.get, func(_ context.Context, id string) (engine.Container, error) { return known[id], nil })
 	see("c1", up.Address)
-	if err := o.confirm(t.Context(), up); err != nil {
+	if err := o.Confirm(t.Context(), up); err != nil {
 		t.Fatal(err)
 	}
 	known["c1"] = engine.Container{ID: "c1", Allocation: "a-1"}
 	see("c1", "")
-	if o.confirm(t.Context(), up) == nil {
+	if o.Confirm(t.Context(), up) == nil {
 		t.Error("dialed after its container had ended")
 	}
 	known["c2"] = engine.Container{ID: "c2", Allocation: "a-1", Running: true, IP: "172.18.0.9"}
 	see("c2", "172.18.0.9:8080")
-	if o.confirm(t.Context(), up) == nil {
+	if o.Confirm(t.Context(), up) == nil {
 		t.Error("dialed where its last container was")
 	}
 	known["c3"] = engine.Container{ID: "c3", Allocation: "a-1", Running: true, IP: "172.18.0.2"}
 	see("c3", up.Address)
-	if err := o.confirm(t.Context(), up); err != nil {
+	if err := o.Confirm(t.Context(), up); err != nil {
 		t.Errorf("back at its old address: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"context"
@@ -14,19 +14,19 @@ import (
 	"paas/router/upstream"
 )
 
-// reach is the near end of tunnels: how this node's router gets to other hosts.
-type reach struct {
+// Dialer is the near end of tunnels: how this node's router gets to other hosts.
+type Dialer struct {
 	dial func(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error)
 }
 
 // NewDialer returns a Dialer that reaches other nodes with dial.
-func NewDialer(dial func(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error)) reach {
-	return reach{dial}
+func NewDialer(dial func(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error)) Dialer {
+	return Dialer{dial}
 }
 
-// upstream connects to a replica on another host. An error that says nothing of the
+// Upstream connects to a replica on another host. An error that says nothing of the
 // replica but of its host is a *router.HostError.
-func (r reach) upstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
+func (r Dialer) Upstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 	conn, status, err := r.open(ctx, u.Node, preface{Version: tunnelVersion, Allocation: u.Allocation, Instance: u.Instance, Address: u.Address})
 	if err != nil {
 		return nil, err
@@ -39,8 +39,8 @@ func (r reach) upstream(ctx context.Context, u cluster.Upstream) (net.Conn, erro
 	return conn, nil
 }
 
-// server connects to the API and the dashboard of a server, which may be this host.
-func (r reach) server(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
+// Server connects to the API and the dashboard of a server, which may be this host.
+func (r Dialer) Server(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
 	conn, err := r.dial(ctx, id, mesh.ALPNWeb)
 	if err != nil {
 		return nil, &upstream.HostError{Err: err}
@@ -48,8 +48,8 @@ func (r reach) server(ctx context.Context, id cluster.NodeID) (net.Conn, error) 
 	return conn, nil
 }
 
-// probe connects to the echo of another host's far end.
-func (r reach) probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
+// Probe connects to the echo of another host's far end.
+func (r Dialer) Probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
 	conn, status, err := r.open(ctx, id, preface{Version: tunnelVersion})
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (r reach) probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
 }
 
 // open sends a preface and returns the answer.
-func (r reach) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Conn, tunnelStatus, error) {
+func (r Dialer) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Conn, tunnelStatus, error) {
 	conn, err := r.dial(ctx, id, mesh.ALPNTunnel)
 	if err != nil {
 		return nil, 0, &upstream.HostError{Err: err}
@@ -84,7 +84,7 @@ func (r reach) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Con
 }
 
 // Link opens a tunnel for a link.
-func (r reach) Link(ctx context.Context, id cluster.NodeID, call gateway.Call) (*tls.Conn, error) {
+func (r Dialer) Link(ctx context.Context, id cluster.NodeID, call gateway.Call) (*tls.Conn, error) {
 	conn, status, err := r.open(ctx, id, preface{Version: linkVersion, Link: &call})
 	if err != nil {
 		return nil, err

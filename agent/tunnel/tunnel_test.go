@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"bytes"
@@ -28,9 +28,9 @@ const (
 // twoEnds are two hosts of one cluster: the near end's dials, and the far end with its
 // port.
 type twoEnds struct {
-	reach
+	Dialer
 	dialer  *mesh.Dialer
-	far     *tunnels
+	far     *Server
 	port    *mesh.Port
 	address string
 
@@ -89,12 +89,12 @@ func newTwoEnds(t testing.TB, role identity.Role, most int) *twoEnds {
 	e := &twoEnds{address: l.Addr().String(), here: map[cluster.Upstream]bool{}, refused: map[cluster.NodeID]bool{},
 		members: map[cluster.NodeID]cluster.Member{nearNode: {ID: nearNode, Router: true}}}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
-	e.far = newTunnels(TunnelConfig{Member: e.member, Confirm: e.confirm, MaxOpen: most, Logger: log})
+	e.far = NewServer(Config{Member: e.member, Confirm: e.confirm, MaxOpen: most, Logger: log})
 	ctx, cancel := context.WithCancel(context.Background())
 	e.port = mesh.NewPort(mesh.PortConfig{Listener: l, Node: node(farNode, identity.RoleAgent), Logger: log,
 		Refused: func(id cluster.NodeID) bool { e.mu.Lock(); defer e.mu.Unlock(); return e.refused[id] },
 		Protocols: []mesh.Protocol{{ALPN: []string{mesh.ALPNTunnel}, Roles: []identity.Role{identity.RoleServer, identity.RoleAgent},
-			Serve: func(conn *tls.Conn, peer mesh.Peer) { e.far.serve(ctx, conn, peer) }}}})
+			Serve: func(conn *tls.Conn, peer mesh.Peer) { e.far.Serve(ctx, conn, peer) }}}})
 	done := make(chan error, 1)
 	go func() { done <- e.port.Accept(ctx) }()
 	t.Cleanup(func() {
@@ -108,7 +108,7 @@ func newTwoEnds(t testing.TB, role identity.Role, most int) *twoEnds {
 		}
 	})
 	d := &mesh.Dialer{Node: node(nearNode, role), Addresses: func(cluster.NodeID) []string { return []string{e.address} }}
-	e.dialer, e.reach = d, reach{d.Dial}
+	e.dialer, e.Dialer = d, Dialer{d.Dial}
 	return e
 }
 
@@ -150,7 +150,7 @@ func TestTunnelCarriesBothWaysAndHalfClose(t *testing.T) {
 	}))
 	want := make([]byte, 3<<20)
 	_, _ = rand.Read(want)
-	conn, err := e.upstream(t.Context(), up)
+	conn, err := e.Upstream(t.Context(), up)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -173,7 +173,7 @@ func TestTunnelEndsAsTheAppDoes(t *testing.T) {
 			_, _ = c.Read(make([]byte, 1))
 			_ = c.SetLinger(0)
 		}))
-		conn, err := e.upstream(t.Context(), up)
+		conn, err := e.Upstream(t.Context(), up)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -198,7 +198,7 @@ func TestTunnelEndsAsTheAppDoes(t *testing.T) {
 				}
 			}
 		}))
-		conn, err := e.upstream(t.Context(), up)
+		conn, err := e.Upstream(t.Context(), up)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -256,7 +256,7 @@ func TestTunnelRefusals(t *testing.T) {
 			if tt.prepare != nil {
 				tt.prepare(e)
 			}
-			conn, err := e.upstream(t.Context(), up)
+			conn, err := e.Upstream(t.Context(), up)
 			if err == nil {
 				_ = conn.Close()
 				t.Fatal("connected")
@@ -275,19 +275,19 @@ func TestTunnelsAreBounded(t *testing.T) {
 	up := e.replica("a-1", listenAs(t, echoAll))
 	var open []net.Conn
 	for range 2 {
-		c, err := e.upstream(t.Context(), up)
+		c, err := e.Upstream(t.Context(), up)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
 		open = append(open, c)
 	}
-	if _, err := e.upstream(t.Context(), up); err == nil {
+	if _, err := e.Upstream(t.Context(), up); err == nil {
 		t.Fatal("a third one was opened")
 	}
 	_ = open[0].Close()
 	await.True(t, "its slot is free", func() bool {
-		c, err := e.upstream(t.Context(), up)
+		c, err := e.Upstream(t.Context(), up)
 		if err == nil {
 			_ = c.Close()
 		}
@@ -297,7 +297,7 @@ func TestTunnelsAreBounded(t *testing.T) {
 
 func TestEchoAnswersAndItsSilenceEndsTunnels(t *testing.T) {
 	e := newTwoEnds(t, identity.RoleServer, 10)
-	c, err := e.probe(t.Context(), farNode)
+	c, err := e.Probe(t.Context(), farNode)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -311,7 +311,7 @@ func TestEchoAnswersAndItsSilenceEndsTunnels(t *testing.T) {
 			t.Fatal(b, err)
 		}
 	}
-	conn, err := e.upstream(t.Context(), e.replica("a-1", listenAs(t, echoAll)))
+	conn, err := e.Upstream(t.Context(), e.replica("a-1", listenAs(t, echoAll)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -336,7 +336,7 @@ func TestTunnelWaitsForSlowReaders(t *testing.T) {
 		n, _ := io.Copy(io.Discard, c)
 		_, _ = c.Write([]byte{byte(n >> 20)})
 	}))
-	conn, err := e.upstream(t.Context(), up)
+	conn, err := e.Upstream(t.Context(), up)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"context"
@@ -11,11 +11,11 @@ import (
 	"paas/cluster"
 )
 
-// origins knows which replicas of this node are at the address that a route names.
+// Verifier knows which replicas of this node are at the address that a route names.
 // A route may be older than this process, or than the host's last boot: by then
 // its address can be another app's, or lead out of the host, and a request with
 // its cookies must not go there. It is safe for concurrent use.
-type origins struct {
+type Verifier struct {
 	inspect  func(ctx context.Context, id string) (engine.Container, error)
 	observed func(cluster.AllocationID) (mesh.Observed, bool)
 
@@ -26,20 +26,20 @@ type origins struct {
 // place is a container at an address.
 type place struct{ container, address string }
 
-// newOrigins returns a Verifier. observed returns the node's latest observation of an allocation.
-func newOrigins(
+// NewVerifier returns a Verifier. observed returns the node's latest observation of an allocation.
+func NewVerifier(
 	observed func(cluster.AllocationID) (mesh.Observed, bool),
 	inspect func(ctx context.Context, id string) (engine.Container, error),
-) *origins {
-	return &origins{inspect: inspect, observed: observed, seen: map[cluster.AllocationID]place{}}
+) *Verifier {
+	return &Verifier{inspect: inspect, observed: observed, seen: map[cluster.AllocationID]place{}}
 }
 
-// confirm refuses, with KindUnavailable, an upstream that is not where its route
+// Confirm refuses, with KindUnavailable, an upstream that is not where its route
 // says. It asks the engine once per replica and address, and again when the
 // replica has ended since: the engine gives the address away at once, and the next
 // table may be seconds off on a slow disk. An engine that does not answer refuses
 // nothing: its containers may well serve without it.
-func (o *origins) confirm(ctx context.Context, u cluster.Upstream) error {
+func (o *Verifier) Confirm(ctx context.Context, u cluster.Upstream) error {
 	o.mu.Lock()
 	known := o.seen[u.Allocation]
 	o.mu.Unlock()
@@ -68,17 +68,17 @@ func (o *origins) confirm(ctx context.Context, u cluster.Upstream) error {
 	return nil
 }
 
-// confirmFor is confirm for another host, whose word for the address counts for
+// ConfirmRemote is confirm for another host, whose word for the address counts for
 // nothing: it has to be the one that this node itself found, engine or no engine.
-func (o *origins) confirmFor(ctx context.Context, u cluster.Upstream) error {
+func (o *Verifier) ConfirmRemote(ctx context.Context, u cluster.Upstream) error {
 	if last, ok := o.observed(u.Allocation); !ok || last.Observation.Address != u.Address {
 		return notThere(u)
 	}
-	return o.confirm(ctx, u)
+	return o.Confirm(ctx, u)
 }
 
-// forget drops what is known of an allocation that is gone.
-func (o *origins) forget(id cluster.AllocationID) {
+// Forget drops what is known of an allocation that is gone.
+func (o *Verifier) Forget(id cluster.AllocationID) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	delete(o.seen, id)

@@ -1,4 +1,4 @@
-package agent
+package tunnel
 
 import (
 	"context"
@@ -32,15 +32,15 @@ const (
 	perTunnel = 100 << 10
 )
 
-// tunnelsFor is how many tunnels may be open at once, so that they stay within an
+// MaxOpenFor is how many tunnels may be open at once, so that they stay within an
 // eighth of the machine's memory: 655 on 512 MB, at most 16,384.
-func tunnelsFor(memoryBytes int64) int {
+func MaxOpenFor(memoryBytes int64) int {
 	return int(min(16384, max(256, memoryBytes/8/perTunnel)))
 }
 
-// tunnels is the far end: it connects routers of other hosts to containers of this
+// Server is the far end: it connects routers of other hosts to containers of this
 // one. It is safe for concurrent use.
-type tunnels struct {
+type Server struct {
 	// member returns what is known of a node: only routers are let in.
 	member func(cluster.NodeID) (cluster.Member, bool)
 	// confirm refuses replicas that are not where the near end believes.
@@ -54,8 +54,8 @@ type tunnels struct {
 	open map[cluster.NodeID]map[*tls.Conn]context.CancelFunc // guarded by mu
 }
 
-// TunnelConfig configures a Server.
-type TunnelConfig struct {
+// Config configures a Server.
+type Config struct {
 	// Member looks up a node. Only servers and routers may open tunnels to replicas.
 	Member func(cluster.NodeID) (cluster.Member, bool)
 	// Confirm returns an error unless the replica runs at the requested address.
@@ -65,17 +65,17 @@ type TunnelConfig struct {
 	Logger  *slog.Logger
 }
 
-// newTunnels returns a Server.
-func newTunnels(c TunnelConfig) *tunnels {
-	return &tunnels{
+// NewServer returns a Server.
+func NewServer(c Config) *Server {
+	return &Server{
 		member: c.Member, confirm: c.Confirm, gateway: c.Gateway, slots: make(chan struct{}, c.MaxOpen), log: c.Logger,
 		buffers: sync.Pool{New: func() any { b := make([]byte, tunnelBuffer); return &b }},
 		open:    map[cluster.NodeID]map[*tls.Conn]context.CancelFunc{},
 	}
 }
 
-// serve owns conn until one side ends it, or ctx does.
-func (t *tunnels) serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
+// Serve owns conn until one side ends it, or ctx does.
+func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 	defer func() { _ = conn.NetConn().Close() }() // good-byes were said where they mean something
 	ctx, cancel := t.enter(ctx, conn, peer.ID)
 	defer cancel()
@@ -114,7 +114,7 @@ func (t *tunnels) serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 
 // enter notes a connection of peer's until the returned function is called. The
 // context ends with the tunnel.
-func (t *tunnels) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID) (context.Context, func()) {
+func (t *Server) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { _ = conn.NetConn().Close() }) // whoever waits for it wakes up
 	t.mu.Lock()
@@ -137,7 +137,7 @@ func (t *tunnels) enter(ctx context.Context, conn *tls.Conn, peer cluster.NodeID
 
 // connect does what a preface asks for. Without a container the status says why, or
 // that none was asked for; with one a slot is taken.
-func (t *tunnels) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, *net.TCPConn) {
+func (t *Server) connect(ctx context.Context, p preface, peer mesh.Peer) (tunnelStatus, *net.TCPConn) {
 	if m, ok := t.member(peer.ID); peer.Role != identity.RoleServer && !(ok && m.Router) {
 		t.log.Warn("tunnel was refused: the node runs no router", "node", string(peer.ID))
 		return tunnelForbidden, nil
@@ -173,7 +173,7 @@ func answer(conn *tls.Conn, s tunnelStatus) error {
 // echo sends back what the near end sends, byte for byte: so it learns within a
 // moment that this host is gone. When the near end falls silent instead of leaving,
 // it is gone itself, and with it all its tunnels.
-func (t *tunnels) echo(conn *tls.Conn, peer cluster.NodeID) {
+func (t *Server) echo(conn *tls.Conn, peer cluster.NodeID) {
 	var one [1]byte
 	for {
 		_ = conn.SetDeadline(time.Now().Add(echoSilence)) // a dead connection fails at once
@@ -193,7 +193,7 @@ func (t *tunnels) echo(conn *tls.Conn, peer cluster.NodeID) {
 }
 
 // end ends all connections of peer.
-func (t *tunnels) end(peer cluster.NodeID) {
+func (t *Server) end(peer cluster.NodeID) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, cancel := range t.open[peer] {
@@ -203,7 +203,7 @@ func (t *tunnels) end(peer cluster.NodeID) {
 
 // splice copies both ways until both sides have ended, or one broke. A side that
 // says that it will send no more is still sent to.
-func (t *tunnels) splice(ctx context.Context, near *tls.Conn, container *net.TCPConn) {
+func (t *Server) splice(ctx context.Context, near *tls.Conn, container *net.TCPConn) {
 	raw := near.NetConn()
 	broken := func() { // both see a reset, as they would without the tunnel
 		reset(raw)
@@ -229,7 +229,7 @@ func (t *tunnels) splice(ctx context.Context, near *tls.Conn, container *net.TCP
 }
 
 // copy is io.Copy through a buffer that is lent.
-func (t *tunnels) copy(to io.Writer, from io.Reader) error {
+func (t *Server) copy(to io.Writer, from io.Reader) error {
 	buf := t.buffers.Get().(*[]byte)
 	defer t.buffers.Put(buf)
 	// Hidden, for TCPConn's own ways to copy know nothing of our buffers.
@@ -246,7 +246,7 @@ func reset(conn net.Conn) {
 }
 
 // serveLink answers a tunnel that another host's gateway opened.
-func (t *tunnels) serveLink(ctx context.Context, conn *tls.Conn, call gateway.Call) {
+func (t *Server) serveLink(ctx context.Context, conn *tls.Conn, call gateway.Call) {
 	if t.gateway == nil {
 		_ = answer(conn, tunnelNotThere) // the caller tries another host either way
 		return
