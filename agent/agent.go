@@ -22,6 +22,7 @@ import (
 	"paas/agent/images"
 	"paas/agent/logs"
 	"paas/agent/metrics"
+	"paas/agent/replica"
 	"paas/agent/tunnel"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -44,10 +45,10 @@ type Agent struct {
 	archive      *logs.Archive
 	logs         *logs.Collector // nil without Apps and a router
 	memory       *memory
-	board        *board
+	board        *replica.Board
 	origins      *tunnel.Verifier // nil without Apps
-	reconciler   *reconciler
-	inventory    *inventory
+	reconciler   *replica.Reconciler
+	inventory    *replica.Inventory
 	calls        *calls
 	space        *spaceWatch
 	meter        *metrics.Meter
@@ -136,7 +137,7 @@ func (a *Agent) open() (err error) {
 func (a *Agent) newCalls() *calls {
 	c := CallsConfig{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
-		Assignment: a.reconciler.assignment, Observed: a.board.get, VolumesChanged: a.inventory.Refresh,
+		Assignment: a.reconciler.Assignment, Observed: a.board.Get, VolumesChanged: a.inventory.Refresh,
 		Pins: a.pins, Archive: a.archive, Logs: a.logs,
 	}
 	if a.router != nil {
@@ -192,18 +193,18 @@ func (a *Agent) remember() error {
 	if err != nil {
 		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
-	a.board = newBoard(seen, a.keep, a.drop)
+	a.board = replica.NewBoard(seen, a.keep, a.drop)
 	a.openTunnels()
 	if err := a.openLogs(); err != nil {
 		return errors.Join(err, a.closeMirror(), a.memory.close())
 	}
-	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), newInventory(), images.NewPins(), logs.NewArchive()
-	a.reconciler = NewReconciler(ReplicaConfig{
+	a.life, a.inventory, a.pins, a.archive = engine.RandomName(), replica.NewInventory(), images.NewPins(), logs.NewArchive()
+	a.reconciler = replica.New(replica.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint, Board: a.board,
 		Inventory: a.inventory, Pins: a.pins, Archive: a.archive, Logs: a.logs, Logger: a.log,
 		TrackProcess: func(id cluster.AllocationID, pid int) { a.meter.Track(id, pid) },
 	}, set)
-	a.disks = a.reconciler.newDiskCheck()
+	a.disks = a.reconciler.NewDiskCheck()
 	return nil
 }
 
@@ -279,11 +280,11 @@ func (a *Agent) Run(ctx context.Context) error {
 // runApps keeps the replicas.
 func (a *Agent) runApps(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return a.reconciler.watch(ctx) })
+	g.Go(func() error { return a.reconciler.Watch(ctx) })
 	g.Go(func() error { return a.disks.Run(ctx) })
-	g.Go(func() error { return a.inventory.run(ctx, a.runtime.Volumes, a.log) })
+	g.Go(func() error { return a.inventory.Run(ctx, a.runtime.Volumes, a.log) })
 	g.Go(func() error {
-		return a.reconciler.run(ctx, func() { a.once.Do(func() { close(a.settled) }) })
+		return a.reconciler.Run(ctx, func() { a.once.Do(func() { close(a.settled) }) })
 	})
 	if a.retention != nil {
 		g.Go(func() error { return a.retention.RunAfter(ctx, a.settled) })

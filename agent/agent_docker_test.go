@@ -68,7 +68,7 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 	if now := h.inspect(containers["a-1"]); now.State.StartedAt != before.State.StartedAt {
 		t.Error("the restart of the agent restarted a replica")
 	}
-	if o, ok := a.board.get("a-1"); !ok || o.Observation.State != cluster.AllocationHealthy {
+	if o, ok := a.board.Get("a-1"); !ok || o.Observation.State != cluster.AllocationHealthy {
 		t.Errorf("a-1 is %+v", o)
 	}
 	// What dies without any server is started again from memory, environment included.
@@ -76,10 +76,10 @@ func TestDockerAgentServesWithoutServers(t *testing.T) {
 		t.Fatal(err)
 	}
 	await.True(t, "started again", func() bool {
-		o, _ := a.board.get("a-1")
+		o, _ := a.board.Get("a-1")
 		return o.Observation.State == cluster.AllocationHealthy && o.Observation.ContainerID != containers["a-1"]
 	})
-	o, _ := a.board.get("a-1")
+	o, _ := a.board.Get("a-1")
 	if env := strings.Join(h.inspect(o.Observation.ContainerID).Config.Env, " "); !strings.Contains(env, "PORT=8080") {
 		t.Errorf("environment after the restart: %s", env)
 	}

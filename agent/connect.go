@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/agent/replica"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -22,7 +23,7 @@ func (c *calls) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Term
 		return 0, engine.ErrNoApps
 	}
 	o, ok := c.config.Observed(in.Allocation)
-	if !ok || !shouldRun(o.Observation.State) {
+	if !ok || !replica.ShouldRun(o.Observation.State) {
 		return 0, notRunning(in.App, in.Instance)
 	}
 	container, err := c.config.Runtime.Containers.Inspect(ctx, o.Observation.ContainerID)

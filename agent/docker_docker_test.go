@@ -22,6 +22,7 @@ import (
 	"paas/agent/engine/enginetest"
 	"paas/agent/images"
 	"paas/agent/logs"
+	"paas/agent/replica"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -35,11 +36,11 @@ type host struct {
 	cluster  cluster.ClusterID
 	image    cluster.Image
 	registry cluster.RegistryEndpoint
-	board    *board
+	board    *replica.Board
 	pins     *images.Pins
 	archive  *logs.Archive
 	calls    *calls
-	m        *reconciler
+	m        *replica.Reconciler
 	disk     map[cluster.AllocationID]mesh.Observed
 	stop     func()
 
@@ -86,22 +87,22 @@ func (h *host) begin(set *mesh.AssignmentSet) {
 	for _, o := range h.disk {
 		known = append(known, o)
 	}
-	h.board, h.pins = newBoard(known, h.keep, func(cluster.AllocationID) {}), images.NewPins()
+	h.board, h.pins = replica.NewBoard(known, h.keep, func(cluster.AllocationID) {}), images.NewPins()
 	h.archive = logs.NewArchive()
 	life := engine.RandomName()
 	registry := func() cluster.RegistryEndpoint { return h.registry }
-	h.m = NewReconciler(ReplicaConfig{
+	h.m = replica.New(replica.Config{
 		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Board: h.board, Pins: h.pins, Archive: h.archive,
 		TrackProcess: func(cluster.AllocationID, int) {}, Logger: slog.New(slog.DiscardHandler),
 	}, set)
 	h.calls = newCalls(CallsConfig{
 		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Pins: h.pins, Archive: h.archive,
-		Assignment: h.m.assignment, Observed: h.board.get, VolumesChanged: func() {},
+		Assignment: h.m.Assignment, Observed: h.board.Get, VolumesChanged: func() {},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	var wg sync.WaitGroup
-	wg.Go(func() { _ = h.m.watch(ctx) })
-	wg.Go(func() { _ = h.m.run(ctx, func() {}) })
+	wg.Go(func() { _ = h.m.Watch(ctx) })
+	wg.Go(func() { _ = h.m.Run(ctx, func() {}) })
 	var once sync.Once
 	h.stop = func() { once.Do(func() { cancel(); wg.Wait() }) }
 	h.t.Cleanup(h.stop)
@@ -178,7 +179,7 @@ func TestDockerLife(t *testing.T) {
 		t.Errorf("healthy, but %+v", o.Observation)
 	}
 	a.Desired = cluster.DesiredStop
-	h.m.assign(enginetest.SetOf(a))
+	h.m.Assign(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationStopped)
 	if all, err := h.d.List(t.Context()); err != nil || len(all) != 0 {
 		t.Errorf("left: %v, %v", all, err)
@@ -246,7 +247,7 @@ func TestDockerIgnoredSIGTERM(t *testing.T) {
 	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	begun := time.Now()
-	h.m.assign(enginetest.SetOf())
+	h.m.Assign(enginetest.SetOf())
 	o := h.await("a-1", cluster.AllocationStopped)
 	if took := time.Since(begun); took < 1900*time.Millisecond || took > patience/2 {
 		t.Errorf("stopped after %s, want the grace of 2s", took)
@@ -263,7 +264,7 @@ func TestDockerSIGTERMReachesTheApp(t *testing.T) {
 	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	a.Desired = cluster.DesiredStop
-	h.m.assign(enginetest.SetOf(a))
+	h.m.Assign(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationStopped)
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the app's own 5", o.Observation.ExitCode)
@@ -282,7 +283,7 @@ func TestDockerSIGTERMReachesTheProgramsOfALine(t *testing.T) {
 	h.begin(enginetest.SetOf(a))
 	h.await("a-1", cluster.AllocationHealthy)
 	a.Desired = cluster.DesiredStop
-	h.m.assign(enginetest.SetOf(a))
+	h.m.Assign(enginetest.SetOf(a))
 	o := h.await("a-1", cluster.AllocationStopped)
 	if o.Observation.ExitCode != 5 {
 		t.Errorf("exit code %d, want the program's own 5", o.Observation.ExitCode)
@@ -314,9 +315,9 @@ func TestDockerReadoptsWithoutRestart(t *testing.T) {
 	h.mu.Unlock()
 	h.begin(set)
 	await.True(t, "adopted", func() bool {
-		h.m.mu.Lock()
-		defer h.m.mu.Unlock()
-		return len(h.m.replicas) == 1
+		h.m.Mu.Lock()
+		defer h.m.Mu.Unlock()
+		return len(h.m.Replicas) == 1
 	})
 	after := h.inspect(o.ContainerID)
 	if !after.State.Running || after.State.StartedAt != before.State.StartedAt || after.RestartCount != 0 {

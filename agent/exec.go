@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"paas/agent/engine"
+	"paas/agent/replica"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -20,7 +21,7 @@ func (c *calls) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) 
 		return 0, cluster.Invalid("command", "no command was given")
 	}
 	o, ok := c.config.Observed(in.Allocation)
-	if !ok || !shouldRun(o.Observation.State) {
+	if !ok || !replica.ShouldRun(o.Observation.State) {
 		return 0, notRunning(in.App, in.Instance)
 	}
 	attached, hangup := context.WithCancel(ctx)

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"paas/agent/engine"
+	"paas/agent/replica"
 	"paas/api/mesh"
 	"paas/cluster"
 )
@@ -17,7 +18,7 @@ func (c *calls) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) 
 		return 0, engine.ErrNoApps
 	}
 	o, ok := c.config.Observed(in.Allocation)
-	if !ok || !shouldRun(o.Observation.State) {
+	if !ok || !replica.ShouldRun(o.Observation.State) {
 		return 0, notRunning(in.App, in.Instance)
 	}
 	var err error

@@ -62,7 +62,7 @@ func (a *Agent) retain() {
 	}
 	a.retention = images.NewRetention(images.RetentionConfig{
 		Images: a.runtime.Images, Containers: a.runtime.Containers, Mirror: a.mirror.Endpoint().Address,
-		Assigned: a.reconciler.images, Pins: a.pins, Space: a.space.engineSpace, SpaceChanged: a.space.filled,
+		Assigned: a.reconciler.Images, Pins: a.pins, Space: a.space.engineSpace, SpaceChanged: a.space.filled,
 		Known: known, Save: a.memory.saveSpares, Logger: a.log,
 	})
 }

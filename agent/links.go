@@ -23,15 +23,15 @@ func (a *Agent) newGateway() *gateway.Gateway {
 		},
 		Redirect:    func(tcp, udp uint16) error { return a.wall.RedirectLinks(tcp, udp) },
 		Shortcut:    func(all []engine.Shortcut) error { return a.wall.SetShortcuts(all) },
-		Container:   func(id cluster.AllocationID) string { seen, _ := a.board.get(id); return seen.Observation.ContainerID },
-		Assignments: func() []mesh.Assignment { return a.reconciler.assignments() },
+		Container:   func(id cluster.AllocationID) string { seen, _ := a.board.Get(id); return seen.Observation.ContainerID },
+		Assignments: func() []mesh.Assignment { return a.reconciler.Assignments() },
 		Resolvers:   gateway.HostResolvers, Carry: a.carrier.Carry, Cut: a.carrier.Cut, Most: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
 	})
 }
 
 // healthy returns where a healthy replica of this node answers.
 func (a *Agent) healthy(ctx context.Context, id cluster.AllocationID) (netip.AddrPort, bool) {
-	seen, _ := a.board.get(id)
+	seen, _ := a.board.Get(id)
 	address, err := netip.ParseAddrPort(seen.Observation.Address)
 	if err != nil || seen.Observation.State != cluster.AllocationHealthy {
 		return address, false

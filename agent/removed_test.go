@@ -78,9 +78,9 @@ func employed(t *testing.T, c Config) (a *Agent, stop func(), wanted func() clus
 	if err != nil {
 		t.Fatal(err)
 	}
-	a.reconciler.assign(&mesh.AssignmentSet{Assignments: []mesh.Assignment{{ID: "a-1", Desired: cluster.DesiredRun}}})
+	a.reconciler.Assign(&mesh.AssignmentSet{Assignments: []mesh.Assignment{{ID: "a-1", Desired: cluster.DesiredRun}}})
 	return a, startAgent(t, a), func() cluster.DesiredState {
-		one, _ := a.reconciler.assignment("a-1")
+		one, _ := a.reconciler.Assignment("a-1")
 		return one.Desired
 	}
 }

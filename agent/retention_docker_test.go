@@ -192,7 +192,7 @@ func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 	for i := range 12 {
 		a := h.assignment(cluster.AllocationID(fmt.Sprint("a-", i)), "sleep 3600")
 		a.Image, a.Process.StopGrace = ref.Image, time.Millisecond
-		h.m.assign(enginetest.SetOf(a))
+		h.m.Assign(enginetest.SetOf(a))
 		o := h.awaitWhere(a.ID, "started", func(o cluster.Observation) bool {
 			return o.State == cluster.AllocationStarting || strings.HasPrefix(o.Reason, "cannot")
 		})
@@ -200,7 +200,7 @@ func TestDockerReplicasStartWhileImagesGo(t *testing.T) {
 			t.Errorf("start %d: %+v", i, o.Observation)
 		}
 		a.Desired = cluster.DesiredStop
-		h.m.assign(enginetest.SetOf(a))
+		h.m.Assign(enginetest.SetOf(a))
 		h.await(a.ID, cluster.AllocationStopped)
 		await.True(t, "the image goes", func() bool {
 			has, err := h.d.Has(t.Context(), ref)

@@ -128,7 +128,7 @@ func (a *Agent) routerConfig() router.Config {
 func (a *Agent) openTunnels() {
 	confirm := func(context.Context, cluster.Upstream) error { return engine.ErrNoApps }
 	if a.config.Apps {
-		a.origins = tunnel.NewVerifier(a.board.get, a.runtime.Containers.Inspect)
+		a.origins = tunnel.NewVerifier(a.board.Get, a.runtime.Containers.Inspect)
 		confirm = a.origins.ConfirmRemote
 	}
 	a.tunnelDialer = tunnel.NewDialer(a.dialer.Dial)

@@ -121,7 +121,7 @@ func (a *Agent) idles(attrs ...any) {
 
 // fence ends what runs: an agent that starts again does not begin it anew.
 func (a *Agent) fence() {
-	set := a.reconciler.fence()
+	set := a.reconciler.Fence()
 	if set == nil {
 		return
 	}
@@ -147,7 +147,7 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 		return welcomed, fmt.Errorf("server %s belongs to cluster %q", server, got)
 	}
 	a.welcome(s.Welcome())
-	a.inventory.resend()
+	a.inventory.Resend()
 	a.certificates.session.Store(s)
 	defer a.certificates.session.CompareAndSwap(s, nil)
 	a.log.Info("session begun", "server", server)
@@ -160,8 +160,8 @@ func (a *Agent) session(ctx context.Context, server string) (welcomed time.Time,
 
 // heartbeat is what this node says of itself every second.
 func (a *Agent) heartbeat() mesh.Heartbeat {
-	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.takeFetching(), Usage: a.meter.TakeUsage(), Readings: a.meter.TakeReadings(),
-		Volumes: a.inventory.take()}
+	return mesh.Heartbeat{Space: a.space.last(), Fetching: a.board.TakeFetching(), Usage: a.meter.TakeUsage(), Readings: a.meter.TakeReadings(),
+		Volumes: a.inventory.Take()}
 }
 
 // dial connects to a server and proves who both are.
@@ -198,7 +198,7 @@ func (a *Agent) hello(ctx context.Context) mesh.Hello {
 	info := a.engineInfo(ctx)
 	n.DockerVersion, n.Arch = info.Version, info.Arch
 	n.MemoryBytes, n.CPUMilli = c.Share.capacity(info.MemoryBytes, info.CPUs)
-	return mesh.Hello{Node: n, Observed: a.board.takeAll(), Space: a.space.last(), Process: a.life}
+	return mesh.Hello{Node: n, Observed: a.board.TakeAll(), Space: a.space.last(), Process: a.life}
 }
 
 // welcome takes what the server said of the cluster.
@@ -232,7 +232,7 @@ func (a *Agent) desired(d mesh.Desired) {
 	if err := a.memory.saveAssignments(d.Assignments); err != nil {
 		a.log.Error("assignments not saved; without a server a restart would begin from older ones", "err", err)
 	}
-	a.reconciler.assign(d.Assignments)
+	a.reconciler.Assign(d.Assignments)
 }
 
 // report sends news as they come. Hello carried what was known before.
@@ -251,10 +251,10 @@ func (a *Agent) report(ctx context.Context, s *mesh.AgentSession) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-a.board.Changed():
-			if news := a.board.take(); len(news) > 0 {
+			if news := a.board.Take(); len(news) > 0 {
 				err = s.Report(news)
 			}
-			if gone := a.board.takeGone(); len(gone) > 0 && err == nil {
+			if gone := a.board.TakeGone(); len(gone) > 0 && err == nil {
 				err = s.ReportGone(gone)
 			}
 		case <-routed:

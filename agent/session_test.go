@@ -233,13 +233,13 @@ func TestSessionAndFailover(t *testing.T) {
 	if data, _, err := a.certificates.LoadFile(t.Context(), "k"); err != nil || string(data) != "file k" {
 		t.Errorf("certificate storage: %q, %v", data, err)
 	}
-	a.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationHealthy}})
+	a.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationHealthy}})
 	if o := receive(t, "report", first.observed); o.ID != "a-1" {
 		t.Errorf("report: %+v", o)
 	}
-	a.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationBackoff}, Log: []string{"boom"}})
+	a.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationBackoff}, Log: []string{"boom"}})
 	crashed := receive(t, "crash", first.observed) // newer news would replace it on its way
-	a.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationStarting}})
+	a.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationStarting}})
 	if again := receive(t, "restart", first.observed); len(crashed.Log) != 1 || len(again.Log) != 0 {
 		t.Errorf("last words are told once: %q, %q", crashed.Log, again.Log)
 	}

@@ -76,7 +76,7 @@ func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID,
 
 // newMeter returns the meter of the host, its replicas and its router.
 func (a *Agent) newMeter() *metrics.Meter {
-	c := metrics.Config{Assignment: a.reconciler.assignment, Observed: a.board.snapshot, Spaces: a.space.last}
+	c := metrics.Config{Assignment: a.reconciler.Assignment, Observed: a.board.Snapshot, Spaces: a.space.last}
 	if a.gateway != nil {
 		c.Sources = append(c.Sources, a.gateway.Readings)
 	}

@@ -71,15 +71,15 @@ func TestDockerDataOutlivesEverythingButItsDestruction(t *testing.T) {
 	h.said(two, "started 2 times")
 
 	first.Desired = cluster.DesiredStop
-	h.m.assign(enginetest.SetOf(first))
+	h.m.Assign(enginetest.SetOf(first))
 	h.await("a-1", cluster.AllocationStopped)
 	next := h.keeper("a-2", "")
 	next.Release, next.Env = 2, map[string]cluster.Redacted{"LEVEL": "debug"}
-	h.m.assign(enginetest.SetOf(next))
+	h.m.Assign(enginetest.SetOf(next))
 	h.said(h.await("a-2", cluster.AllocationHealthy).Observation.ContainerID, "started 3 times")
 	back := h.keeper("a-3", "")
 	back.Release, back.App = 3, "renamed"
-	h.m.assign(enginetest.SetOf(back)) // a-2 ends first: its volume is a-3's
+	h.m.Assign(enginetest.SetOf(back)) // a-2 ends first: its volume is a-3's
 	h.said(h.await("a-3", cluster.AllocationHealthy).Observation.ContainerID, "started 4 times")
 	in := h.inspect(h.await("a-3", cluster.AllocationHealthy).Observation.ContainerID)
 	if len(in.Mounts) != 1 || in.Mounts[0].Name != "paas-"+string(h.cluster[:8])+"-blog-data-vol-1" || in.Mounts[0].Destination != "/data" || !in.Mounts[0].RW {
@@ -98,9 +98,9 @@ func TestDockerDataOutlivesEverythingButItsDestruction(t *testing.T) {
 
 	gone := enginetest.SetOf()
 	gone.Destroyed = []cluster.VolumeID{"vol-1", "vol-77"}
-	h.m.assign(gone)
+	h.m.Assign(gone)
 	await.True(t, "the volume is destroyed", func() bool { return len(h.volumes(t.Context())) == 0 })
-	await.True(t, "both are told", func() bool { return len(h.board.takeGone())+len(h.volumes(t.Context())) > 0 })
+	await.True(t, "both are told", func() bool { return len(h.board.TakeGone())+len(h.volumes(t.Context())) > 0 })
 }
 
 // A stranger's volume of the name, or one of another cluster, is neither used nor
@@ -161,7 +161,7 @@ func TestDockerAVolumeWithARepeatedIDIsAnotherOne(t *testing.T) {
 	gone := enginetest.SetOf()
 	gone.Destroyed, gone.DestroyedRefs = []cluster.VolumeID{"vol-1"}, []cluster.VolumeRef{{App: "notes", Mount: notes.Mounts[0]}}
 	h.begin(gone)
-	await.True(t, "the volume of notes is destroyed", func() bool { return len(h.board.takeGone()) > 0 })
+	await.True(t, "the volume of notes is destroyed", func() bool { return len(h.board.TakeGone()) > 0 })
 	if err := h.d.DestroyVolume(t.Context(), gone.DestroyedRefs[0]); err != nil { // a new leader asks again
 		t.Fatal(err)
 	}

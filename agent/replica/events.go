@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -21,9 +21,9 @@ func (w *watchClock) saw(at time.Time) bool {
 	return since != nil && !at.Before(*since)
 }
 
-// watch follows the engine's events, so that an exit is known at once. Losing
+// Watch follows the engine's events, so that an exit is known at once. Losing
 // one is harmless: whenever the stream begins, everybody looks again.
-func (m *reconciler) watch(ctx context.Context) error {
+func (m *Reconciler) Watch(ctx context.Context) error {
 	lost := false
 	connected := func() {
 		if lost {

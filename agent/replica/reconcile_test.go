@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"log/slog"
@@ -11,8 +11,8 @@ import (
 )
 
 // quietReconciler has neither an engine nor assignments.
-func quietReconciler() *reconciler {
-	b := newBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
+func quietReconciler() *Reconciler {
+	b := NewBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
 	return newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, board: b, archive: logs.NewArchive(), log: slog.New(slog.DiscardHandler)}, nil)
 }
 
@@ -21,17 +21,17 @@ func TestActionForAnEndedReplicaHasNoEffect(t *testing.T) {
 	for _, kind := range []actionKind{actionTell, actionStop, actionLook} {
 		m := quietReconciler()
 		ended := cluster.Observation{State: cluster.AllocationFailed}
-		m.shared.board.put(mesh.Observed{ID: "a-1", Observation: ended})
-		m.shared.board.take()
+		m.shared.board.Put(mesh.Observed{ID: "a-1", Observation: ended})
+		m.shared.board.Take()
 		other := newReplica(m.shared, enginetest.Assignment("a-2"), "")
-		m.replicas["a-2"] = other
+		m.Replicas["a-2"] = other
 
 		m.act(t.Context(), action{Kind: kind, ID: "a-1", Assignment: enginetest.Assignment("a-1")})
 
-		if m.replicas["a-1"] != nil {
+		if m.Replicas["a-1"] != nil {
 			t.Errorf("action %v started the replica again", kind)
 		}
-		if o, _ := m.shared.board.get("a-1"); o.Observation != ended || len(m.shared.board.take()) > 0 {
+		if o, _ := m.shared.board.Get("a-1"); o.Observation != ended || len(m.shared.board.Take()) > 0 {
 			t.Errorf("action %v changed the observation to %+v", kind, o.Observation)
 		}
 		if a := other.assignment(); a.ID != "a-2" || a.Desired != cluster.DesiredRun || len(other.poke) > 0 {
@@ -43,15 +43,15 @@ func TestActionForAnEndedReplicaHasNoEffect(t *testing.T) {
 func TestAReplicaThatEndsIsNeverSeenAsOneToStart(t *testing.T) {
 	m := quietReconciler()
 	for range 2000 {
-		m.shared.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationPulling}})
-		m.replicas["a-1"] = newReplica(m.shared, enginetest.Assignment("a-1"), "")
+		m.shared.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationPulling}})
+		m.Replicas["a-1"] = newReplica(m.shared, enginetest.Assignment("a-1"), "")
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			m.shared.board.put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationFailed}})
-			m.mu.Lock()
-			defer m.mu.Unlock()
-			delete(m.replicas, "a-1")
+			m.shared.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationFailed}})
+			m.Mu.Lock()
+			defer m.Mu.Unlock()
+			delete(m.Replicas, "a-1")
 		}()
 		k := m.known()["a-1"]
 		<-ended

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -8,8 +8,8 @@ import (
 	"paas/cluster"
 )
 
-// newDiskCheck returns the checker of the disks under this node's plain volumes.
-func (m *reconciler) newDiskCheck() *diskcheck.Checker {
+// NewDiskCheck returns the checker of the disks under this node's plain volumes.
+func (m *Reconciler) NewDiskCheck() *diskcheck.Checker {
 	dir := func(ctx context.Context, ref cluster.VolumeRef) (string, error) {
 		if m.shared.runtime.VolumeData == nil {
 			return "", engine.ErrNoApps
@@ -22,9 +22,9 @@ func (m *reconciler) newDiskCheck() *diskcheck.Checker {
 
 // plainVolumes returns the volumes of the replicas that should run, including those that crash. It leaves out
 // databases, which the leader tests with a commit.
-func (m *reconciler) plainVolumes() (all []cluster.VolumeRef) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (m *Reconciler) plainVolumes() (all []cluster.VolumeRef) {
+	m.Mu.Lock()
+	defer m.Mu.Unlock()
 	if m.set == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"log/slog"
@@ -53,7 +53,7 @@ func TestNobodyStartsWithAVolumeThatSomebodyElseHas(t *testing.T) {
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw("0s starting c1", "0s healthy c1")
-		n.m.assign(enginetest.SetOf(keeping("a-2", enginetest.Sleep()...)))
+		n.m.Assign(enginetest.SetOf(keeping("a-2", enginetest.Sleep()...)))
 		time.Sleep(time.Minute)
 		n.saw("1m0s stopping c1", "1m30s stopped c1", "1m30s starting c2", "1m30s healthy c2")
 		n.alone()
@@ -106,17 +106,17 @@ func TestOnlyVolumesThatAreNamedAreDestroyedAndAfterTheirLastUser(t *testing.T) 
 		n.fake.Mu.Lock()
 		n.fake.Volumes["vol-7"] = true
 		n.fake.Mu.Unlock()
-		n.m.assign(enginetest.SetOf())
+		n.m.Assign(enginetest.SetOf())
 		time.Sleep(time.Minute)
 		if !n.has("vol-1") || !n.has("vol-7") {
 			t.Fatal("a volume that nobody destroyed is gone")
 		}
-		n.m.assign(enginetest.SetOf(a))
+		n.m.Assign(enginetest.SetOf(a))
 		time.Sleep(time.Second)
 		a.Desired = cluster.DesiredStop
 		set := enginetest.SetOf(a)
 		set.Destroyed = []cluster.VolumeID{"vol-1"}
-		n.m.assign(set)
+		n.m.Assign(set)
 		time.Sleep(29 * time.Second)
 		if !n.has("vol-1") {
 			t.Error("it is gone before its last user")
@@ -125,13 +125,13 @@ func TestOnlyVolumesThatAreNamedAreDestroyedAndAfterTheirLastUser(t *testing.T) 
 		if n.has("vol-1") || !n.has("vol-7") {
 			t.Error("not exactly the volume that was named is gone")
 		}
-		if got := n.m.shared.board.takeGone(); !slices.Equal(got, []cluster.VolumeID{"vol-1"}) {
+		if got := n.m.shared.board.TakeGone(); !slices.Equal(got, []cluster.VolumeID{"vol-1"}) {
 			t.Errorf("told %v once", got)
 		}
 		again := *set
-		n.m.assign(&again) // whoever asks again has not heard it
+		n.m.Assign(&again) // whoever asks again has not heard it
 		synctest.Wait()
-		if got := n.m.shared.board.takeGone(); !slices.Equal(got, []cluster.VolumeID{"vol-1"}) {
+		if got := n.m.shared.board.TakeGone(); !slices.Equal(got, []cluster.VolumeID{"vol-1"}) {
 			t.Errorf("told %v again", got)
 		}
 	})
@@ -144,7 +144,7 @@ func TestAVolumeThatIsWantedIsNotDestroyed(t *testing.T) {
 		n.fake.Volumes["vol-1"] = true
 		set := enginetest.SetOf(keeping("a-1", "no such program"))
 		set.Destroyed = []cluster.VolumeID{"vol-1"}
-		n.m.assign(set)
+		n.m.Assign(set)
 		time.Sleep(time.Minute)
 		if !n.has("vol-1") {
 			t.Error("it is gone")
@@ -159,7 +159,7 @@ func TestANodeThatWasRemovedEndsWhatItRuns(t *testing.T) {
 		n.begin(set)
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
-		left := n.m.fence()
+		left := n.m.Fence()
 		time.Sleep(time.Minute)
 		var running []cluster.AllocationID
 		for _, c := range n.fake.All() {
@@ -221,12 +221,12 @@ func TestAReplicaWaitsQuietlyForItsVolume(t *testing.T) {
 
 func TestVolumesAreReportedOncePerSessionAndChange(t *testing.T) {
 	inBubble(t, func(n *node) {
-		v := newInventory()
-		go func() { _ = v.run(n.t.Context(), n.fake, slog.New(slog.DiscardHandler)) }()
+		v := NewInventory()
+		go func() { _ = v.Run(n.t.Context(), n.fake, slog.New(slog.DiscardHandler)) }()
 		reports := func(what string, want *mesh.VolumeReport) {
 			t.Helper()
 			time.Sleep(pollInterval + time.Second)
-			if d := cmp.Diff(want, v.take(), cmpopts.EquateEmpty()); d != "" {
+			if d := cmp.Diff(want, v.Take(), cmpopts.EquateEmpty()); d != "" {
 				t.Errorf("%s (-want +got):\n%s", what, d)
 			}
 		}
@@ -237,7 +237,7 @@ func TestVolumesAreReportedOncePerSessionAndChange(t *testing.T) {
 		n.fake.Mu.Unlock()
 		one := &mesh.VolumeReport{Held: []cluster.HeldVolume{{ID: "vol-1"}}}
 		reports("a new volume", one)
-		v.resend()
+		v.Resend()
 		reports("a new session", one)
 		n.fake.SetDown()
 		reports("without the engine", &mesh.VolumeReport{Unknown: true})

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -26,7 +26,7 @@ import (
 type node struct {
 	t    *testing.T
 	fake *enginetest.Fake
-	m    *reconciler
+	m    *Reconciler
 	disk map[cluster.AllocationID]mesh.Observed // what board keeps
 	stop func()
 
@@ -51,14 +51,14 @@ func (n *node) begin(set *mesh.AssignmentSet) {
 	for _, o := range n.disk {
 		known = append(known, o)
 	}
-	b := newBoard(known, n.keep, n.drop)
+	b := NewBoard(known, n.keep, n.drop)
 	n.m = newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, cluster: "c0ffee", life: fmt.Sprint(time.Now().UnixNano()), runtime: n.fake.Runtime(), probe: n.probe, board: b, archive: logs.NewArchive(),
 		registry:  func() cluster.RegistryEndpoint { return cluster.RegistryEndpoint{Address: "reg"} },
 		listening: func(int) []string { return []string{"3000"} }, starts: make(chan struct{}, 2), users: newUsers(), pins: images.NewPins(), log: slog.New(slog.DiscardHandler)}, set)
 	ctx, cancel := context.WithCancel(n.t.Context())
 	var wg sync.WaitGroup
-	wg.Go(func() { _ = n.m.watch(ctx) })
-	wg.Go(func() { _ = n.m.run(ctx, func() {}) })
+	wg.Go(func() { _ = n.m.Watch(ctx) })
+	wg.Go(func() { _ = n.m.Run(ctx, func() {}) })
 	n.stop = func() { cancel(); wg.Wait() }
 }
 
@@ -123,13 +123,13 @@ func TestReplicaLivesAndStops(t *testing.T) {
 			t.Errorf("healthy, but %+v", o)
 		}
 		a.Desired = cluster.DesiredDrain
-		n.m.assign(enginetest.SetOf(a))
+		n.m.Assign(enginetest.SetOf(a))
 		time.Sleep(time.Minute)
 		n.saw()
 		a.Desired = cluster.DesiredStop
-		n.m.assign(enginetest.SetOf(a))
+		n.m.Assign(enginetest.SetOf(a))
 		n.saw("2m0s stopping c1", "2m0s stopped c1")
-		n.m.assign(enginetest.SetOf())
+		n.m.Assign(enginetest.SetOf())
 		synctest.Wait()
 		if len(n.fake.All()) != 0 || len(n.disk) != 0 {
 			t.Errorf("left: containers %v, memory %v", n.fake.All(), n.disk)
@@ -144,7 +144,7 @@ func TestSlowStopIsKilledAfterGrace(t *testing.T) {
 		n.begin(enginetest.SetOf(a))
 		defer func() { n.stop() }()
 		n.saw("0s starting c1", "0s healthy c1")
-		n.m.assign(enginetest.SetOf()) // not even named any more
+		n.m.Assign(enginetest.SetOf()) // not even named any more
 		time.Sleep(10 * time.Second)
 		n.saw("0s stopping c1", "7s stopped c1")
 		if len(n.fake.All()) != 0 {
@@ -235,7 +235,7 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 				if len(n.fake.All()) != 0 {
 					t.Errorf("left: %v", n.fake.All())
 				}
-				n.m.assign(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))) // told again: a failed allocation is not tried again
+				n.m.Assign(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))) // told again: a failed allocation is not tried again
 				time.Sleep(time.Minute)
 				n.saw()
 			})
@@ -401,7 +401,7 @@ func TestAgentRestartWithoutMemoryAdopts(t *testing.T) {
 		defer func() { n.stop() }()
 		time.Sleep(time.Minute)
 		n.saw() // nothing was told: nothing is touched
-		n.m.assign(set)
+		n.m.Assign(set)
 		n.saw("3m1s starting c1", "3m1s healthy c1")
 	})
 }
@@ -595,7 +595,7 @@ func TestStraysAreSwept(t *testing.T) {
 		if len(n.fake.All()) != 2 {
 			t.Fatal("an agent that was told nothing removed something")
 		}
-		n.m.assign(enginetest.SetOf())
+		n.m.Assign(enginetest.SetOf())
 		synctest.Wait()
 		if len(n.fake.All()) != 0 {
 			t.Errorf("left: %v", n.fake.All())
@@ -630,7 +630,7 @@ func TestStopInEveryPhaseLeavesNothing(t *testing.T) {
 					n.setCheck(check)
 					n.begin(enginetest.SetOf(enginetest.Assignment("a-1", command...)))
 					time.Sleep(after)
-					n.m.assign(enginetest.SetOf())
+					n.m.Assign(enginetest.SetOf())
 					time.Sleep(2 * time.Minute)
 					synctest.Wait()
 					if len(n.fake.All()) != 0 || len(n.disk) != 0 {

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"slices"
@@ -20,8 +20,8 @@ type known struct {
 // live reports whether a replica of k's works on it.
 func (k known) live() bool { return k.Desired != cluster.DesiredUnknown && !k.State.Terminal() }
 
-// shouldRun reports whether an allocation in s is expected to have a running container.
-func shouldRun(s cluster.AllocationState) bool {
+// ShouldRun reports whether an allocation in s is expected to have a running container.
+func ShouldRun(s cluster.AllocationState) bool {
 	return s == cluster.AllocationStarting || s == cluster.AllocationHealthy || s == cluster.AllocationUnhealthy
 }
 
@@ -69,7 +69,7 @@ func diff(life string, assigned []mesh.Assignment, have map[cluster.AllocationID
 			out = append(out, action{Kind: actionStart, ID: a.ID, Assignment: a, Container: c.ID})
 		case a.Desired > k.Desired || a.Desired == k.Desired && a.App != k.App:
 			out = append(out, action{Kind: actionTell, ID: a.ID, Assignment: a})
-		case shouldRun(k.State) && !c.Running:
+		case ShouldRun(k.State) && !c.Running:
 			out = append(out, action{Kind: actionLook, ID: a.ID})
 		}
 	}

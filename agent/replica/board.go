@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"maps"
@@ -15,9 +15,9 @@ import (
 // them the session is worth more than none.
 const evidenceSent = 4 << 20
 
-// board holds the newest observation of every allocation, and which of them the
+// Board holds the newest observation of every allocation, and which of them the
 // server has not been sent. It is safe for concurrent use.
-type board struct {
+type Board struct {
 	keep func(mesh.Observed) // makes it durable
 	drop func(cluster.AllocationID)
 
@@ -31,9 +31,9 @@ type board struct {
 	fetching map[cluster.AllocationID]bool
 }
 
-// newBoard returns a Board with the known observations. keep and drop persist its changes.
-func newBoard(known []mesh.Observed, keep func(mesh.Observed), drop func(cluster.AllocationID)) *board {
-	b := &board{keep: keep, drop: drop, changed: make(chan struct{}, 1), newest: map[cluster.AllocationID]mesh.Observed{}, fetching: map[cluster.AllocationID]bool{}}
+// NewBoard returns a Board with the known observations. keep and drop persist its changes.
+func NewBoard(known []mesh.Observed, keep func(mesh.Observed), drop func(cluster.AllocationID)) *Board {
+	b := &Board{keep: keep, drop: drop, changed: make(chan struct{}, 1), newest: map[cluster.AllocationID]mesh.Observed{}, fetching: map[cluster.AllocationID]bool{}}
 	for _, o := range known {
 		b.newest[o.ID] = o
 	}
@@ -41,13 +41,13 @@ func newBoard(known []mesh.Observed, keep func(mesh.Observed), drop func(cluster
 }
 
 // Changed receives a signal when there is something to take. It has capacity 1 and one reader.
-func (b *board) Changed() <-chan struct{} { return b.changed }
+func (b *Board) Changed() <-chan struct{} { return b.changed }
 
 // Notify signals Changed.
-func (b *board) Notify() { wait.Notify(b.changed) }
+func (b *Board) Notify() { wait.Notify(b.changed) }
 
-// put records news. What changes nothing is not news.
-func (b *board) put(o mesh.Observed) {
+// Put records news. What changes nothing is not news.
+func (b *Board) Put(o mesh.Observed) {
 	b.mu.Lock()
 	old, ok := b.newest[o.ID]
 	if ok && old.Observation == o.Observation {
@@ -65,14 +65,14 @@ func (b *board) put(o mesh.Observed) {
 }
 
 // fetches notes that more of an allocation's image arrived: the next heartbeat says so.
-func (b *board) fetches(id cluster.AllocationID) {
+func (b *Board) fetches(id cluster.AllocationID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.fetching[id] = true
 }
 
-// takeFetching returns those that were noted since it was called last.
-func (b *board) takeFetching() []cluster.AllocationID {
+// TakeFetching returns those that were noted since it was called last.
+func (b *Board) TakeFetching() []cluster.AllocationID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(b.fetching) == 0 {
@@ -83,15 +83,15 @@ func (b *board) takeFetching() []cluster.AllocationID {
 }
 
 // lose records that nothing is left of a destroyed volume.
-func (b *board) lose(id cluster.VolumeID) {
+func (b *Board) lose(id cluster.VolumeID) {
 	b.mu.Lock()
 	b.gone = append(b.gone, id)
 	b.mu.Unlock()
 	wait.Notify(b.changed)
 }
 
-// takeGone is what was lost since the last time.
-func (b *board) takeGone() []cluster.VolumeID {
+// TakeGone is what was lost since the last time.
+func (b *Board) TakeGone() []cluster.VolumeID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := b.gone
@@ -99,8 +99,8 @@ func (b *board) takeGone() []cluster.VolumeID {
 	return out
 }
 
-// get is the newest observation of id.
-func (b *board) get(id cluster.AllocationID) (mesh.Observed, bool) {
+// Get is the newest observation of id.
+func (b *Board) Get(id cluster.AllocationID) (mesh.Observed, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	o, ok := b.newest[id]
@@ -108,16 +108,16 @@ func (b *board) get(id cluster.AllocationID) (mesh.Observed, bool) {
 }
 
 // forget drops what is known of id.
-func (b *board) forget(id cluster.AllocationID) {
+func (b *Board) forget(id cluster.AllocationID) {
 	b.mu.Lock()
 	delete(b.newest, id)
 	b.mu.Unlock()
 	b.drop(id)
 }
 
-// takeAll returns everything, for the beginning of a session, and counts it as sent. The last
+// TakeAll returns everything, for the beginning of a session, and counts it as sent. The last
 // words of what ended are in it: servers keep them in memory only.
-func (b *board) takeAll() []mesh.Observed {
+func (b *Board) TakeAll() []mesh.Observed {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.unsent = nil
@@ -134,8 +134,8 @@ func (b *board) takeAll() []mesh.Observed {
 	return all
 }
 
-// snapshot is the newest observation of every allocation.
-func (b *board) snapshot() map[cluster.AllocationID]cluster.Observation {
+// Snapshot is the newest observation of every allocation.
+func (b *Board) Snapshot() map[cluster.AllocationID]cluster.Observation {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := make(map[cluster.AllocationID]cluster.Observation, len(b.newest))
@@ -145,8 +145,8 @@ func (b *board) snapshot() map[cluster.AllocationID]cluster.Observation {
 	return out
 }
 
-// take returns what changed since the last take or takeAll, in order.
-func (b *board) take() []mesh.Observed {
+// Take returns what changed since the last take or takeAll, in order.
+func (b *Board) Take() []mesh.Observed {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	out := b.unsent

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -44,8 +44,8 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		renamed.Mounts = []cluster.Mount{{Volume: "vol-1", Name: "data", Path: "/data", Fresh: true}}
 		n.begin(nil)
 		synctest.Wait()
-		disks := n.m.newDiskCheck()
-		meter := metrics.New(metrics.Config{Assignment: n.m.assignment, Sources: []func() []cluster.Reading{disks.Readings}})
+		disks := n.m.NewDiskCheck()
+		meter := metrics.New(metrics.Config{Assignment: n.m.Assignment, Sources: []func() []cluster.Reading{disks.Readings}})
 		n.m.shared.outputs, n.m.shared.trackProcess = out, meter.Track
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup
@@ -53,7 +53,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 			loops.Go(func() { _ = run(ctx) })
 		}
 		step := func(all ...mesh.Assignment) {
-			n.m.assign(enginetest.SetOf(all...))
+			n.m.Assign(enginetest.SetOf(all...))
 			time.Sleep(time.Minute)
 		}
 		step(renamed, destroyed)

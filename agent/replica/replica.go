@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"cmp"
@@ -42,7 +42,7 @@ type shared struct {
 	life      string // names this life of the agent
 	runtime   engine.Runtime
 	probe     prober
-	board     *board
+	board     *Board
 	archive   *logs.Archive
 	registry  func() cluster.RegistryEndpoint
 	listening func(pid int) []string
@@ -51,7 +51,7 @@ type shared struct {
 	starts       chan struct{}
 	users        *users       // of volumes
 	pins         *images.Pins // of images
-	inventory    *inventory   // may be nil
+	inventory    *Inventory   // may be nil
 	watched      watchClock
 	trackProcess func(id cluster.AllocationID, pid int)
 	outputs      *logs.Collector // nil: none is kept
@@ -100,7 +100,7 @@ func newReplica(s *shared, want mesh.Assignment, found string) *replica {
 		stop:    make(chan struct{}),
 		backoff: backoffFirst,
 	}
-	if last, ok := s.board.get(want.ID); ok {
+	if last, ok := s.board.Get(want.ID); ok {
 		r.obs = last.Observation
 		r.crash = noted(r.obs.Reason, r.obs.StartedAt)
 	}
@@ -255,7 +255,7 @@ func running(p phase) bool {
 // publish reports the observation as it is now.
 func (r *replica) publish(log []string) {
 	r.obs.State = r.phase.state()
-	r.board.put(mesh.Observed{ID: r.assignment().ID, Observation: r.obs, Log: log})
+	r.board.Put(mesh.Observed{ID: r.assignment().ID, Observation: r.obs, Log: log})
 	if len(r.assignment().Mounts) > 0 {
 		r.inventory.Refresh()
 	}

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -12,9 +12,9 @@ import (
 	"paas/wait"
 )
 
-// inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.
+// Inventory keeps the list of this node's volumes for the leader. Listing them also updates their marks.
 // It is safe for concurrent use.
-type inventory struct {
+type Inventory struct {
 	dirty chan struct{} // capacity 1: list them again
 
 	mu     sync.Mutex
@@ -22,18 +22,18 @@ type inventory struct {
 	sent   bool               // the current session has newest; guarded by mu
 }
 
-// newInventory returns an empty Inventory.
-func newInventory() *inventory { return &inventory{dirty: make(chan struct{}, 1)} }
+// NewInventory returns an empty Inventory.
+func NewInventory() *Inventory { return &Inventory{dirty: make(chan struct{}, 1)} }
 
 // Refresh makes Run list the volumes again. It does nothing if v is nil.
-func (v *inventory) Refresh() {
+func (v *Inventory) Refresh() {
 	if v != nil {
 		wait.Notify(v.dirty)
 	}
 }
 
-// run lists the volumes regularly and when asked to, until ctx ends.
-func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.Logger) error {
+// Run lists the volumes regularly and when asked to, until ctx ends.
+func (v *Inventory) Run(ctx context.Context, volumes engine.Volumes, log *slog.Logger) error {
 	for warned := false; ; {
 		limited, cancel := context.WithTimeout(ctx, pollInterval)
 		held, err := volumes.ListVolumes(limited)
@@ -56,7 +56,7 @@ func (v *inventory) run(ctx context.Context, volumes engine.Volumes, log *slog.L
 	}
 }
 
-func (v *inventory) put(r *mesh.VolumeReport) {
+func (v *Inventory) put(r *mesh.VolumeReport) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.newest == nil || v.newest.Unknown != r.Unknown || !slices.Equal(v.newest.Held, r.Held) {
@@ -64,8 +64,8 @@ func (v *inventory) put(r *mesh.VolumeReport) {
 	}
 }
 
-// take returns the list if the session does not have it yet, or nil.
-func (v *inventory) take() *mesh.VolumeReport {
+// Take returns the list if the session does not have it yet, or nil.
+func (v *Inventory) Take() *mesh.VolumeReport {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.sent {
@@ -75,8 +75,8 @@ func (v *inventory) take() *mesh.VolumeReport {
 	return v.newest
 }
 
-// resend makes take return the list again, for a new session.
-func (v *inventory) resend() {
+// Resend makes take return the list again, for a new session.
+func (v *Inventory) Resend() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.sent = false

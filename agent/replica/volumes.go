@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -106,12 +106,12 @@ func (r *replica) evict(ctx context.Context, a mesh.Assignment) error {
 	return nil
 }
 
-// fence ends everything, for this node is no member of the cluster any more. Volumes
+// Fence ends everything, for this node is no member of the cluster any more. Volumes
 // keep their data. The set that is left is what the agent has from now on; nil if
 // nothing has to end.
-func (m *reconciler) fence() *mesh.AssignmentSet {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (m *Reconciler) Fence() *mesh.AssignmentSet {
+	m.Mu.Lock()
+	defer m.Mu.Unlock()
 	if m.set == nil {
 		return nil
 	}
@@ -173,7 +173,7 @@ func (e *removals) end(set *mesh.AssignmentSet, id cluster.VolumeID, err error) 
 
 // destroyVolumes removes the data of exactly the volumes that the set names, unless
 // something here has them still: then a later pass does.
-func (m *reconciler) destroyVolumes(ctx context.Context, set *mesh.AssignmentSet, all []engine.Container) {
+func (m *Reconciler) destroyVolumes(ctx context.Context, set *mesh.AssignmentSet, all []engine.Container) {
 	for _, id := range set.Destroyed {
 		wanted := slices.ContainsFunc(set.Assignments, func(a mesh.Assignment) bool {
 			return a.Desired != cluster.DesiredStop && slices.ContainsFunc(a.Mounts, func(x cluster.Mount) bool { return x.Volume == id })
@@ -185,7 +185,7 @@ func (m *reconciler) destroyVolumes(ctx context.Context, set *mesh.AssignmentSet
 	}
 }
 
-func (m *reconciler) destroyVolume(ctx context.Context, set *mesh.AssignmentSet, id cluster.VolumeID) {
+func (m *Reconciler) destroyVolume(ctx context.Context, set *mesh.AssignmentSet, id cluster.VolumeID) {
 	ref := cluster.VolumeRef{Mount: cluster.Mount{Volume: id}} // an older server sends only the ID
 	if i := slices.IndexFunc(set.DestroyedRefs, func(r cluster.VolumeRef) bool { return r.Volume == id }); i >= 0 {
 		ref = set.DestroyedRefs[i]

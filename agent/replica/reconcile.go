@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"context"
@@ -25,17 +25,17 @@ const (
 	reconcileRetry = 500 * time.Millisecond
 )
 
-// reconciler makes the node have what is assigned to it. It is level-triggered:
+// Reconciler makes the node have what is assigned to it. It is level-triggered:
 // every pass reads the newest assignments and what the engine has.
-type reconciler struct {
+type Reconciler struct {
 	shared *shared
 	log    *slog.Logger
 	dirty  chan struct{} // capacity 1: look again; never closed
 
-	mu       sync.Mutex // guards what follows
+	Mu       sync.Mutex // guards what follows
 	set      *mesh.AssignmentSet
 	fresh    bool // set came from a server, not from disk
-	replicas map[cluster.AllocationID]*replica
+	Replicas map[cluster.AllocationID]*replica
 
 	// For run's goroutine only.
 	sweeping map[string]chan struct{} // containers being removed, closed when done
@@ -43,14 +43,14 @@ type reconciler struct {
 	work     sync.WaitGroup // replicas, sweeps and ends of volumes
 }
 
-// ReplicaConfig configures a Reconciler.
-type ReplicaConfig struct {
+// Config configures a Reconciler.
+type Config struct {
 	Cluster   cluster.ClusterID
 	Life      string // identifies this run of the agent
 	Runtime   engine.Runtime
 	Registry  func() cluster.RegistryEndpoint // where the engine pulls images
-	Board     *board                          // receives the observations
-	Inventory *inventory                      // is refreshed when volumes may have changed; may be nil
+	Board     *Board                          // receives the observations
+	Inventory *Inventory                      // is refreshed when volumes may have changed; may be nil
 	Pins      *images.Pins
 	Archive   *logs.Archive
 	Logs      *logs.Collector // nil collects no logs
@@ -59,8 +59,8 @@ type ReplicaConfig struct {
 	Logger       *slog.Logger
 }
 
-// NewReconciler returns a Reconciler for the assignments that were saved last; set is nil if there are none.
-func NewReconciler(c ReplicaConfig, set *mesh.AssignmentSet) *reconciler {
+// New returns a Reconciler for the assignments that were saved last; set is nil if there are none.
+func New(c Config, set *mesh.AssignmentSet) *Reconciler {
 	return newReconciler(&shared{
 		cluster: c.Cluster, life: c.Life, runtime: c.Runtime, registry: c.Registry, board: c.Board, inventory: c.Inventory,
 		pins: c.Pins, archive: c.Archive, outputs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
@@ -69,23 +69,23 @@ func NewReconciler(c ReplicaConfig, set *mesh.AssignmentSet) *reconciler {
 	}, set)
 }
 
-func newReconciler(s *shared, set *mesh.AssignmentSet) *reconciler {
-	return &reconciler{shared: s, log: s.log, dirty: make(chan struct{}, 1), set: set,
-		replicas: map[cluster.AllocationID]*replica{}, sweeping: map[string]chan struct{}{}, removals: newRemovals()}
+func newReconciler(s *shared, set *mesh.AssignmentSet) *Reconciler {
+	return &Reconciler{shared: s, log: s.log, dirty: make(chan struct{}, 1), set: set,
+		Replicas: map[cluster.AllocationID]*replica{}, sweeping: map[string]chan struct{}{}, removals: newRemovals()}
 }
 
-// assign replaces what the node should have.
-func (m *reconciler) assign(set *mesh.AssignmentSet) {
-	m.mu.Lock()
+// Assign replaces what the node should have.
+func (m *Reconciler) Assign(set *mesh.AssignmentSet) {
+	m.Mu.Lock()
 	m.set, m.fresh = set, true
-	m.mu.Unlock()
+	m.Mu.Unlock()
 	wait.Notify(m.dirty)
 }
 
-// assignment is what is assigned under id.
-func (m *reconciler) assignment(id cluster.AllocationID) (mesh.Assignment, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+// Assignment is what is assigned under id.
+func (m *Reconciler) Assignment(id cluster.AllocationID) (mesh.Assignment, bool) {
+	m.Mu.Lock()
+	defer m.Mu.Unlock()
 	if m.set != nil {
 		for _, a := range m.set.Assignments {
 			if a.ID == id {
@@ -93,16 +93,16 @@ func (m *reconciler) assignment(id cluster.AllocationID) (mesh.Assignment, bool)
 			}
 		}
 	}
-	if r, ok := m.replicas[id]; ok {
+	if r, ok := m.Replicas[id]; ok {
 		return r.assignment(), true
 	}
 	return mesh.Assignment{}, false
 }
 
-// images are those of everything that is assigned or still has a replica.
-func (m *reconciler) images() []engine.ImageRef {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+// Images are those of everything that is assigned or still has a replica.
+func (m *Reconciler) Images() []engine.ImageRef {
+	m.Mu.Lock()
+	defer m.Mu.Unlock()
 	var out []engine.ImageRef
 	add := func(a mesh.Assignment) {
 		out = append(out, engine.ImageRef{Registry: m.shared.registry(), Image: a.Image})
@@ -112,15 +112,15 @@ func (m *reconciler) images() []engine.ImageRef {
 			add(a)
 		}
 	}
-	for _, r := range m.replicas {
+	for _, r := range m.Replicas {
 		add(r.assignment())
 	}
 	return out
 }
 
-// run reconciles until ctx ends, then waits for the replicas. settled is called
+// Run reconciles until ctx ends, then waits for the replicas. settled is called
 // after each good pass over a server's set.
-func (m *reconciler) run(ctx context.Context, settled func()) error {
+func (m *Reconciler) Run(ctx context.Context, settled func()) error {
 	defer m.work.Wait()
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
@@ -152,10 +152,10 @@ func (m *reconciler) run(ctx context.Context, settled func()) error {
 }
 
 // pass compares and acts once. It reports whether it worked on a server's set.
-func (m *reconciler) pass(ctx context.Context) (fresh bool, err error) {
-	m.mu.Lock()
+func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
+	m.Mu.Lock()
 	set, fresh := m.set, m.fresh
-	m.mu.Unlock()
+	m.Mu.Unlock()
 	if set == nil {
 		return false, nil // never told anything: nothing here is known to be unwanted
 	}
@@ -174,15 +174,15 @@ func (m *reconciler) pass(ctx context.Context) (fresh bool, err error) {
 // known is what diff must know of the allocations here. Replicas are looked at
 // before the board: one that ends has put its end there before it is gone, and
 // would otherwise be seen as neither, and be started again.
-func (m *reconciler) known() map[cluster.AllocationID]known {
+func (m *Reconciler) known() map[cluster.AllocationID]known {
 	out := map[cluster.AllocationID]known{}
-	m.mu.Lock()
-	for id, r := range m.replicas {
+	m.Mu.Lock()
+	for id, r := range m.Replicas {
 		a := r.assignment()
 		out[id] = known{Desired: a.Desired, App: a.App}
 	}
-	m.mu.Unlock()
-	for id, o := range m.shared.board.snapshot() {
+	m.Mu.Unlock()
+	for id, o := range m.shared.board.Snapshot() {
 		k := out[id]
 		k.State, k.Container = o.State, o.ContainerID
 		out[id] = k
@@ -191,7 +191,7 @@ func (m *reconciler) known() map[cluster.AllocationID]known {
 }
 
 // unswept is all without the containers that are being removed already.
-func (m *reconciler) unswept(all []engine.Container) []engine.Container {
+func (m *Reconciler) unswept(all []engine.Container) []engine.Container {
 	for id, done := range m.sweeping {
 		select {
 		case <-done: // if it did not go, it is tried again
@@ -202,7 +202,7 @@ func (m *reconciler) unswept(all []engine.Container) []engine.Container {
 	return slices.DeleteFunc(all, func(c engine.Container) bool { return m.sweeping[c.ID] != nil })
 }
 
-func (m *reconciler) act(ctx context.Context, a action) {
+func (m *Reconciler) act(ctx context.Context, a action) {
 	switch a.Kind {
 	case actionStart:
 		m.start(ctx, a)
@@ -212,9 +212,9 @@ func (m *reconciler) act(ctx context.Context, a action) {
 	case actionRemove:
 		m.sweep(ctx, a.Container)
 	case actionTell, actionStop, actionLook:
-		m.mu.Lock()
-		r := m.replicas[a.ID]
-		m.mu.Unlock()
+		m.Mu.Lock()
+		r := m.Replicas[a.ID]
+		m.Mu.Unlock()
 		if r != nil { // else it has ended since diff saw it, which makes another pass
 			r.act(a)
 		}
@@ -226,7 +226,7 @@ func (r *replica) act(a action) {
 	switch a.Kind {
 	case actionTell:
 		r.update(a.Assignment)
-		if o, ok := r.board.get(a.ID); ok {
+		if o, ok := r.board.Get(a.ID); ok {
 			r.outputs.Relabel(a.Assignment, o.Observation.ContainerID)
 		}
 	case actionStop:
@@ -239,22 +239,22 @@ func (r *replica) act(a action) {
 }
 
 // start gives an allocation its replica.
-func (m *reconciler) start(ctx context.Context, a action) {
+func (m *Reconciler) start(ctx context.Context, a action) {
 	r := newReplica(m.shared, a.Assignment, a.Container)
-	m.mu.Lock()
-	m.replicas[a.ID] = r
-	m.mu.Unlock()
+	m.Mu.Lock()
+	m.Replicas[a.ID] = r
+	m.Mu.Unlock()
 	m.work.Go(func() {
 		r.run(ctx)
-		m.mu.Lock()
-		delete(m.replicas, a.ID)
-		m.mu.Unlock()
+		m.Mu.Lock()
+		delete(m.Replicas, a.ID)
+		m.Mu.Unlock()
 		wait.Notify(m.dirty)
 	})
 }
 
 // sweep removes a container that belongs to nobody, as gently as a replica's.
-func (m *reconciler) sweep(ctx context.Context, id string) {
+func (m *Reconciler) sweep(ctx context.Context, id string) {
 	m.log.Info("removing a container that nobody wants", "container", id)
 	done := make(chan struct{})
 	m.sweeping[id] = done
@@ -272,10 +272,10 @@ func (m *reconciler) sweep(ctx context.Context, id string) {
 }
 
 // look makes the replica of an allocation look at its container.
-func (m *reconciler) look(e engine.Event) {
-	m.mu.Lock()
-	r := m.replicas[e.Allocation]
-	m.mu.Unlock()
+func (m *Reconciler) look(e engine.Event) {
+	m.Mu.Lock()
+	r := m.Replicas[e.Allocation]
+	m.Mu.Unlock()
 	if r == nil {
 		return
 	}
@@ -289,19 +289,19 @@ func (m *reconciler) look(e engine.Event) {
 }
 
 // lookAll makes everybody look, after a time in which news may have been missed.
-func (m *reconciler) lookAll() {
-	m.mu.Lock()
-	for _, r := range m.replicas {
+func (m *Reconciler) lookAll() {
+	m.Mu.Lock()
+	for _, r := range m.Replicas {
 		wait.Notify(r.poke)
 	}
-	m.mu.Unlock()
+	m.Mu.Unlock()
 	wait.Notify(m.dirty)
 }
 
-// assignments returns what the node is to run. Callers must not change it.
-func (m *reconciler) assignments() []mesh.Assignment {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+// Assignments returns what the node is to run. Callers must not change it.
+func (m *Reconciler) Assignments() []mesh.Assignment {
+	m.Mu.Lock()
+	defer m.Mu.Unlock()
 	if m.set == nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package agent
+package replica
 
 import (
 	"log/slog"
@@ -30,7 +30,7 @@ func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 		for range cap(n.m.shared.starts) { // it has found its image, and waits for its turn
 			n.m.shared.starts <- struct{}{}
 		}
-		n.m.assign(enginetest.SetOf(a))
+		n.m.Assign(enginetest.SetOf(a))
 		synctest.Wait()
 		for range 2 {
 			if _, err := r.Pass(t.Context()); err != nil {
