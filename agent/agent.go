@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"paas/agent/calls"
 	"paas/agent/carrier"
 	"paas/agent/diskcheck"
 	"paas/agent/engine"
@@ -49,7 +50,7 @@ type Agent struct {
 	origins      *tunnel.Verifier // nil without Apps
 	reconciler   *replica.Reconciler
 	inventory    *replica.Inventory
-	calls        *calls
+	calls        *calls.Handler
 	space        *spaceWatch
 	meter        *metrics.Meter
 	disks        *diskcheck.Checker
@@ -134,8 +135,8 @@ func (a *Agent) open() (err error) {
 }
 
 // newCalls returns the handler of the server's requests.
-func (a *Agent) newCalls() *calls {
-	c := CallsConfig{
+func (a *Agent) newCalls() *calls.Handler {
+	c := calls.Config{
 		Cluster: a.config.Cluster, Life: a.life, Runtime: a.runtime, Registry: a.endpoint,
 		Assignment: a.reconciler.Assignment, Observed: a.board.Get, VolumesChanged: a.inventory.Refresh,
 		Pins: a.pins, Archive: a.archive, Logs: a.logs,
@@ -143,7 +144,7 @@ func (a *Agent) newCalls() *calls {
 	if a.router != nil {
 		c.Router = a.router
 	}
-	return newCalls(c)
+	return calls.New(c)
 }
 
 // listenForCalls opens the port for calls. Without it the node is only not found by

@@ -18,6 +18,7 @@ import (
 	dockercontainer "github.com/docker/docker/api/types/container"
 	"github.com/docker/docker/client"
 
+	"paas/agent/calls"
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
 	"paas/agent/images"
@@ -39,7 +40,7 @@ type host struct {
 	board    *replica.Board
 	pins     *images.Pins
 	archive  *logs.Archive
-	calls    *calls
+	calls    *calls.Handler
 	m        *replica.Reconciler
 	disk     map[cluster.AllocationID]mesh.Observed
 	stop     func()
@@ -95,7 +96,7 @@ func (h *host) begin(set *mesh.AssignmentSet) {
 		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Board: h.board, Pins: h.pins, Archive: h.archive,
 		TrackProcess: func(cluster.AllocationID, int) {}, Logger: slog.New(slog.DiscardHandler),
 	}, set)
-	h.calls = newCalls(CallsConfig{
+	h.calls = calls.New(calls.Config{
 		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Pins: h.pins, Archive: h.archive,
 		Assignment: h.m.Assignment, Observed: h.board.Get, VolumesChanged: func() {},
 	})

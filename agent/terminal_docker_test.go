@@ -13,6 +13,7 @@ import (
 	"sync"
 	"testing"
 
+	"paas/agent/calls"
 	"paas/agent/engine"
 	"paas/agent/engine/enginetest"
 	"paas/api/mesh"
@@ -160,7 +161,7 @@ func TestDockerRunDiesWithItsCaller(t *testing.T) {
 	}()
 	await.True(t, "started", s.sees("up"))
 	close(s.input)
-	if err := <-done; !errors.Is(err, errCallerGone) {
+	if err := <-done; !errors.Is(err, calls.ErrCallerGone) {
 		t.Errorf("got %v", err)
 	}
 	h.none("one-off is removed")
@@ -192,7 +193,7 @@ func TestDockerExec(t *testing.T) {
 	go func() { _, err := h.calls.Exec(t.Context(), in, s); done <- err }()
 	await.True(t, "terminal", func() bool { out, _ := s.text(); return out != "" })
 	close(s.input)
-	if err := <-done; !errors.Is(err, errCallerGone) {
+	if err := <-done; !errors.Is(err, calls.ErrCallerGone) {
 		t.Errorf("got %v", err)
 	}
 	await.True(t, "the command died with its caller", func() bool {

@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// CallsConfig configures a Handler.
-type CallsConfig struct {
+// Config configures a Handler.
+type Config struct {
 	Cluster        cluster.ClusterID
 	Life           string                          // identifies this run of the agent
 	Runtime        engine.Runtime                  // zero on a node without apps
@@ -34,24 +34,24 @@ type RouterCache interface {
 	Purge(app cluster.AppName, paths []string) (responses, copies int)
 }
 
-// calls serves the requests that a server sends to this node. It is safe for concurrent use.
-type calls struct {
-	config   CallsConfig
+// Handler serves the requests that a server sends to this node. It is safe for concurrent use.
+type Handler struct {
+	config   Config
 	freezing sync.Mutex // held by frozen
 }
 
-var _ mesh.NodeCalls = (*calls)(nil)
+var _ mesh.NodeCalls = (*Handler)(nil)
 
-// newCalls returns a Handler.
-func newCalls(c CallsConfig) *calls { return &calls{config: c} }
+// New returns a Handler.
+func New(c Config) *Handler { return &Handler{config: c} }
 
 // oneLine shortens an error of the engine for a message.
-func oneLine2(s string) string { return api.Excerpt(s, 300) }
+func oneLine(s string) string { return api.Excerpt(s, 300) }
 
 // errNoRouter answers calls for the router of a node that has none.
 var errNoRouter = cluster.Errorf(cluster.KindUnavailable, "node", "this node has no router")
 
-func (c *calls) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.CacheUse, error) {
+func (c *Handler) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.CacheUse, error) {
 	r := c.config.Router
 	if r == nil {
 		return nil, errNoRouter
@@ -77,5 +77,5 @@ func terminalError(what string, err error) error {
 	case errors.Is(err, engine.ErrNoImage):
 		return cluster.Errorf(cluster.KindUnavailable, "image", "cannot %s", what).Because("its image is neither on the node nor in the registry").Wrap(err)
 	}
-	return cluster.Errorf(cluster.KindInvalid, "command", "cannot %s", what).Because("%s", oneLine2(err.Error())).Wrap(err)
+	return cluster.Errorf(cluster.KindInvalid, "command", "cannot %s", what).Because("%s", oneLine(err.Error())).Wrap(err)
 }

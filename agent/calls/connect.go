@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -18,7 +18,7 @@ import (
 const dialTime = time.Second
 
 // Connect opens a connection to a port of a replica's container, and carries it over t.
-func (c *calls) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
+func (c *Handler) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Containers == nil {
 		return 0, engine.ErrNoApps
 	}
@@ -62,7 +62,7 @@ func carry(ctx context.Context, t mesh.Terminal, conn *net.TCPConn) error {
 	})
 	_, err := io.Copy(&frameWriter{ctx, t, mesh.FrameStdout}, conn)
 	if ctx.Err() != nil {
-		return errCallerGone
+		return ErrCallerGone
 	}
 	return err
 }

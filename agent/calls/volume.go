@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"bufio"
@@ -17,7 +17,7 @@ import (
 const freezeTime = time.Minute
 
 // Volume reads or fills a volume.
-func (c *calls) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Terminal) (int, error) {
+func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.VolumeData == nil {
 		return 0, engine.ErrNoApps
 	}
@@ -34,13 +34,13 @@ func (c *calls) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Termin
 		}
 	}
 	if err != nil {
-		return 0, cluster.Conflict("data_backup", "volume %s was not copied", in.Volume.Name).Because("%s", oneLine2(err.Error()))
+		return 0, cluster.Conflict("data_backup", "volume %s was not copied", in.Volume.Name).Because("%s", oneLine(err.Error()))
 	}
 	return 0, nil
 }
 
 // frozen calls work while the container that has a volume stands still. It fails if the volume may have changed meanwhile.
-func (c *calls) frozen(ctx context.Context, volume cluster.VolumeID, work func() error) error {
+func (c *Handler) frozen(ctx context.Context, volume cluster.VolumeID, work func() error) error {
 	c.freezing.Lock() // or one copy would thaw the container of another
 	defer c.freezing.Unlock()
 	user, err := c.userOf(ctx, volume)
@@ -67,7 +67,7 @@ func (c *calls) frozen(ctx context.Context, volume cluster.VolumeID, work func()
 }
 
 // userOf returns the container that runs with a volume and is not frozen; "" if there is none.
-func (c *calls) userOf(ctx context.Context, volume cluster.VolumeID) (string, error) {
+func (c *Handler) userOf(ctx context.Context, volume cluster.VolumeID) (string, error) {
 	all, err := c.config.Runtime.Containers.List(ctx)
 	for _, container := range all {
 		if container.Running && slices.Contains(container.Volumes, volume) {

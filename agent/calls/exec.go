@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 // is killed as well as possible: Docker has no call for that, so it takes an
 // agent that runs as root on the engine's own host, and what the command itself
 // started may survive it until the replica ends.
-func (c *calls) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
+func (c *Handler) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Terminals == nil {
 		return 0, engine.ErrNoApps
 	}

@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -26,7 +26,7 @@ const (
 // Logs sends the asked allocations' last lines in time order, then, with Follow,
 // what they print until ctx ends. A replica that restarts is followed into its
 // next container; one that is gone for good is followed no more.
-func (c *calls) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.LogLine) error) error {
+func (c *Handler) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.LogLine) error) error {
 	if c.config.Runtime.Logs == nil {
 		return engine.ErrNoApps
 	}
@@ -46,7 +46,7 @@ func (c *calls) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.Lo
 
 // logReader is one Logs call.
 type logReader struct {
-	calls *calls
+	calls *Handler
 	lines int
 
 	mu   sync.Mutex // guards send: one line at a time
@@ -63,7 +63,7 @@ func (l *logReader) backlog(ctx context.Context, ids []cluster.AllocationID) err
 		l.last[id] = begun
 		entries, err := l.recent(ctx, id)
 		if err != nil {
-			all = append(all, notice(l.instance(id), begun, "the log of this replica cannot be read: "+oneLine2(err.Error())))
+			all = append(all, notice(l.instance(id), begun, "the log of this replica cannot be read: "+oneLine(err.Error())))
 		}
 		for _, e := range entries {
 			all = append(all, l.line(id, e))

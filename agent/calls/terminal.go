@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -17,8 +17,8 @@ const maxFrame = 32 << 10
 // cleanupTimeout bounds what is done after a caller has gone.
 const cleanupTimeout = 15 * time.Second
 
-// errCallerGone: the other side of a terminal went away.
-var errCallerGone = errors.New("caller is gone")
+// ErrCallerGone: the other side of a terminal went away.
+var ErrCallerGone = errors.New("caller is gone")
 
 // connect joins a terminal with a command until the command's output ends (nil)
 // or the caller goes (errCallerGone). hangup closes the stream.
@@ -30,7 +30,7 @@ func connect(ctx context.Context, t mesh.Terminal, s engine.Stream, hangup func(
 	defer cancel(nil)
 	both.Go(func() {
 		if err := feed(ctx, t, s); err != nil {
-			cancel(errCallerGone)
+			cancel(ErrCallerGone)
 		}
 	})
 	ended := make(chan error, 1)

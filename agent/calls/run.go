@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 
 // Run runs a command in a container of its own, which is removed when the
 // command ends or the caller goes. The command dies with its caller.
-func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
+func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Terminals == nil {
 		return 0, engine.ErrNoApps
 	}
@@ -73,7 +73,7 @@ func (c *calls) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (i
 }
 
 // oneOff is what the command's container is made from.
-func (c *calls) oneOff(in mesh.RunRequest) (engine.Spec, error) {
+func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	if in.Assignment == nil {
 		return engine.Spec{}, errors.New("run: the request names no assignment")
 	}
@@ -106,7 +106,7 @@ func setsUp(p cluster.Process, image engine.ImageConfig, command []string) bool 
 }
 
 // ensureImage fetches an image that the engine lacks.
-func (c *calls) ensureImage(ctx context.Context, ref engine.ImageRef) error {
+func (c *Handler) ensureImage(ctx context.Context, ref engine.ImageRef) error {
 	if has, err := c.config.Runtime.Images.Has(ctx, ref); has || err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -37,7 +37,7 @@ func refusedCommand(said string) (exit int, why string) {
 
 // tellRefused tells a caller why the command did not start, as a shell would.
 func tellRefused(ctx context.Context, t mesh.Terminal, command []string, exit int, why string) (int, error) {
-	text := fmt.Sprintf("paas: %s: command %s\r\n", oneLine2(command[0]), why)
+	text := fmt.Sprintf("paas: %s: command %s\r\n", oneLine(command[0]), why)
 	return exit, t.Send(ctx, mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(text)})
 }
 

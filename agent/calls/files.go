@@ -1,4 +1,4 @@
-package agent
+package calls
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 
 // Copy copies files into a replica's container, or out of it, as tar. The image needs no
 // program for that.
-func (c *calls) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
+func (c *Handler) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Files == nil {
 		return 0, engine.ErrNoApps
 	}
@@ -31,9 +31,9 @@ func (c *calls) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) 
 	case err == nil:
 		return 0, nil
 	case errors.Is(err, engine.ErrNoPath):
-		return 0, cluster.NotFound("path", "nothing was copied").Because("%s has %s", in.Instance, oneLine2(err.Error()))
+		return 0, cluster.NotFound("path", "nothing was copied").Because("%s has %s", in.Instance, oneLine(err.Error()))
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return 0, errCallerGone
+		return 0, ErrCallerGone
 	}
 	return 0, terminalError("copy", err)
 }
