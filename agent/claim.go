@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"paas/agent/engine"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // ClaimedError says that another process works for the cluster on this host.
@@ -94,7 +94,7 @@ func (c *Claim) answer(ctx context.Context) error {
 			}
 			return nil
 		case err != nil: // out of file descriptors, most likely: the claim holds without an answer
-			engine.Pause(ctx, claimWait)
+			_ = wait.Sleep(ctx, claimWait)
 			continue
 		}
 		_ = conn.SetDeadline(time.Now().Add(claimWait))

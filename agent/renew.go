@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
-	"paas/agent/engine"
 	"paas/identity"
+	"paas/wait"
 )
 
 // renewCheck is how often the clock is compared with the certificate's: timers stand
@@ -21,7 +21,7 @@ const renewTime = 30 * time.Second
 // says once that it does not get one: ten days are left then.
 func (a *Agent) keepCertificate(ctx context.Context) error {
 	warned := false
-	for engine.Pause(ctx, renewCheck) {
+	for wait.Sleep(ctx, renewCheck) == nil {
 		n := a.config.Node()
 		if time.Now().Before(n.RenewAt()) {
 			continue

@@ -12,11 +12,11 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 	"paas/router/certs"
+	"paas/wait"
 )
 
 const (
@@ -77,8 +77,8 @@ func (a *Agent) keepSession(ctx context.Context) error {
 			a.log.Warn("no session with a server; replicas run on", "server", server, "err", err)
 			warned = true
 		}
-		wait := tries.next(err, len(servers))
-		engine.Pause(ctx, wait/2+rand.N(wait/2))
+		delay := tries.next(err, len(servers))
+		_ = wait.Sleep(ctx, delay/2+rand.N(delay/2))
 	}
 	return nil
 }

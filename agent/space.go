@@ -6,7 +6,6 @@ import (
 	"syscall"
 	"time"
 
-	"paas/agent/engine"
 	"paas/cluster"
 	"paas/wait"
 )
@@ -39,7 +38,7 @@ func (w *spaceWatch) run(ctx context.Context) error {
 				continue
 			}
 		}
-		engine.Pause(ctx, spaceEvery)
+		_ = wait.Sleep(ctx, spaceEvery)
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -131,7 +132,7 @@ func (l *logReader) listen(ctx context.Context, id cluster.AllocationID, limit *
 			}) // an end is an end, whatever its reason: the loop looks for the next container
 		}
 		o, ok := l.calls.config.Observed(id)
-		if !ok || o.Observation.State.Terminal() || !engine.Pause(ctx, nextContainer) {
+		if !ok || o.Observation.State.Terminal() || wait.Sleep(ctx, nextContainer) != nil {
 			return ctx.Err()
 		}
 	}

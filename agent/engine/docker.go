@@ -21,6 +21,7 @@ import (
 
 	"paas/cluster"
 	"paas/docker"
+	"paas/wait"
 )
 
 // Docker is the runtime on a Docker Engine. Only docker*.go knows its client.
@@ -256,7 +257,7 @@ func (d *Docker) Remove(ctx context.Context, id string) error {
 		if _, gone := d.inspect(ctx, id); errors.Is(gone, ErrNoContainer) {
 			return nil
 		}
-		if !Pause(ctx, 50*time.Millisecond) {
+		if wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return d.engineError(err)
 		}
 	}
@@ -310,18 +311,6 @@ func initIn(v dockertypes.Version) bool {
 		}
 	}
 	return false
-}
-
-// Pause waits for d; false if ctx ended before.
-func Pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // WatchRetry is how often an engine that is gone is tried.

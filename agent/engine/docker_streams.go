@@ -16,6 +16,7 @@ import (
 	"github.com/docker/docker/pkg/stdcopy"
 
 	"paas/api/mesh"
+	"paas/wait"
 )
 
 // DefaultTerm describes a terminal whose kind the caller does not name.
@@ -127,7 +128,7 @@ func (d *Docker) execExit(ctx context.Context, exec string) (int, error) {
 		if !e.Running {
 			return e.ExitCode, nil
 		}
-		if !Pause(ctx, 10*time.Millisecond) {
+		if wait.Sleep(ctx, 10*time.Millisecond) != nil {
 			return 0, fmt.Errorf("wait for command: %w", ctx.Err())
 		}
 	}

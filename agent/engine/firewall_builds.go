@@ -10,6 +10,8 @@ import (
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
+
+	"paas/wait"
 )
 
 // Build steps of BuildKit have no network but the engine's own bridge, where
@@ -30,7 +32,7 @@ func (f *Firewall) follow(ctx context.Context) {
 		// starts a container makes it, too, and says why it cannot.
 		_ = f.engine.ensureNetwork(ctx)
 		_ = f.engine.WatchBridge(ctx, f.look) // the reconciler says that the engine is gone
-		Pause(ctx, WatchRetry)
+		_ = wait.Sleep(ctx, WatchRetry)
 	}
 }
 

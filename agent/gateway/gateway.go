@@ -16,6 +16,7 @@ import (
 	"paas/agent/engine"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Config makes a Gateway.
@@ -177,7 +178,7 @@ func (g *Gateway) accept(ctx context.Context, p ports, work *sync.WaitGroup) {
 			return
 		}
 		if err != nil { // out of file descriptors, most likely
-			engine.Pause(ctx, retryTime)
+			_ = wait.Sleep(ctx, retryTime)
 			continue
 		}
 		from := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()

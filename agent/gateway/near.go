@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/agent/carrier"
-	"paas/agent/engine"
 	"paas/api/mesh"
+	"paas/wait"
 )
 
 const (
@@ -50,7 +50,7 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 				return nil
 			}
 		}
-		if engine.Pause(ctx, roundPause); ctx.Err() != nil {
+		if _ = wait.Sleep(ctx, roundPause); ctx.Err() != nil {
 			g.outages.failed(linkKey{call.From, call.To}, time.Now())
 			return last
 		}

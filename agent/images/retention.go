@@ -9,6 +9,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // sparesPause is the least time between two looks at the engine.
@@ -88,7 +89,7 @@ func (r *Retention) run(ctx context.Context) error {
 			told = true
 			r.log.Warn("old images are not looked after, the next look tries again", "err", err)
 		}
-		if !engine.Pause(ctx, sparesPause) {
+		if wait.Sleep(ctx, sparesPause) != nil {
 			return nil
 		}
 		t := time.NewTimer(again)

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"paas/agent/engine"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -30,7 +30,7 @@ func (o *Collector) sends(ctx context.Context) error {
 			continue
 		case err != nil:
 			o.log.Warn("the output that waits cannot be read now", "err", err)
-			engine.Pause(ctx, readAgain)
+			_ = wait.Sleep(ctx, readAgain)
 			continue
 		case record == nil:
 			select {
@@ -51,7 +51,7 @@ func (o *Collector) sends(ctx context.Context) error {
 				o.log.Warn("no server takes output of replicas; it waits on the disk", "err", err)
 				told = true
 			}
-			engine.Pause(ctx, sendAgain)
+			_ = wait.Sleep(ctx, sendAgain)
 			continue
 		default:
 			told = false

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/agent/engine"
+	"paas/wait"
 )
 
 // watchClock knows since when the engine's events are followed without a gap. The
@@ -43,7 +44,7 @@ func (m *Reconciler) Watch(ctx context.Context) error {
 			m.log.Warn("container engine is gone; replicas keep their last state until it is back", "err", err)
 		}
 		lost = true
-		if !engine.Pause(ctx, engine.WatchRetry) {
+		if wait.Sleep(ctx, engine.WatchRetry) != nil {
 			return nil
 		}
 	}

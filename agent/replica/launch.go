@@ -102,13 +102,13 @@ func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 		return imageImpossible, nil
 	}
 	r.log.Warn("image not fetched", "try", r.tries, "err", err)
-	engine.Pause(live, time.Duration(r.tries)*time.Second)
+	_ = wait.Sleep(live, time.Duration(r.tries)*time.Second)
 	return nothing, nil
 }
 
 // rest waits before the next start, longer each time.
 func (r *replica) rest(ctx, live context.Context) (happening, []string) {
-	if !engine.Pause(live, r.backoff) {
+	if wait.Sleep(live, r.backoff) != nil {
 		return nothing, nil
 	}
 	r.backoff = min(2*r.backoff, backoffLimit)
@@ -320,7 +320,7 @@ const exitKilled = 137
 func (r *replica) retry(live context.Context, what string, err error) (happening, []string) {
 	if live.Err() == nil {
 		r.log.Warn("replica step not done", "step", what, "phase", r.phase, "err", err)
-		engine.Pause(live, time.Second)
+		_ = wait.Sleep(live, time.Second)
 	}
 	return nothing, nil
 }

@@ -15,6 +15,7 @@ import (
 	"paas/agent/logs"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Time limits of replicas.
@@ -269,7 +270,7 @@ func patiently(ctx context.Context, f func() error) error {
 		if !errors.Is(err, engine.ErrDown) {
 			return err
 		}
-		if !engine.Pause(ctx, engineRetry) {
+		if wait.Sleep(ctx, engineRetry) != nil {
 			return ctx.Err()
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func entryOf(t testing.TB, body string, fields ...string) *Entry {
@@ -108,17 +109,6 @@ func startDisk(t *testing.T, dir string, limit int64, serves func(Scope) bool) (
 	return d, stop
 }
 
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	tick := time.NewTicker(time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(10 * time.Second); !cond(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited too long: %s", what)
-		}
-	}
-}
-
 // TestDiskServesNothingDamaged: every changed byte and every cut is noticed, and the file goes.
 func TestDiskServesNothingDamaged(t *testing.T) {
 	dir, scope, key := t.TempDir(), Scope{"a", 1, Shared}, "https://a/"
@@ -126,7 +116,7 @@ func TestDiskServesNothingDamaged(t *testing.T) {
 	path := filepath.Join(dir, shelfName(scope), fileName(key, ""))
 	rapid.Check(t, func(rt *rapid.T) {
 		d.save(scope, key, entryOf(t, "the whole body", "ETag: \"x\""))
-		await(t, "the file", func() bool { return d.Files() == 1 })
+		await.True(t, "the file", func() bool { return d.Files() == 1 })
 		if e := d.read(scope, []byte(key), request()); e == nil || string(e.Body) != "the whole body" || string(e.tag) != `"x"` || e.Fresh != time.Hour {
 			rt.Fatalf("the file is not whole: %+v", e)
 		}
@@ -146,7 +136,7 @@ func TestDiskServesNothingDamaged(t *testing.T) {
 		if e := d.read(scope, []byte(key), request()); e != nil {
 			rt.Fatalf("a damaged file is served: %q", e.Body)
 		}
-		await(t, "the file to go", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
+		await.True(t, "the file to go", func() bool { _, err := os.Stat(path); return os.IsNotExist(err) })
 	})
 }
 
@@ -156,7 +146,7 @@ func TestDiskDropsEntriesOfEarlierRules(t *testing.T) {
 		t.Fatal(err)
 	}
 	d, _ := startDisk(t, filepath.Dir(old), 1<<20, func(Scope) bool { return true })
-	await(t, "the directory to go", func() bool { _, err := os.Stat(old); return os.IsNotExist(err) })
+	await.True(t, "the directory to go", func() bool { _, err := os.Stat(old); return os.IsNotExist(err) })
 	if d.Files() != 0 {
 		t.Errorf("it has %d files", d.Files())
 	}
@@ -168,7 +158,7 @@ func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 	for i := range 100 {
 		d.save(Scope{"a", int64(1 + i%2), Shared}, fmt.Sprint("https://a/", i), entryOf(t, string(make([]byte, 5000))))
 	}
-	await(t, "all to be written", func() bool { d.mu.Lock(); defer d.mu.Unlock(); return len(d.waiting) == 0 && d.used > 80<<10 })
+	await.True(t, "all to be written", func() bool { d.mu.Lock(); defer d.mu.Unlock(); return len(d.waiting) == 0 && d.used > 80<<10 })
 	if n := d.Files(); n > 20 || n < 10 {
 		t.Errorf("%d files of 5 kB, the limit is 100 kB", n)
 	}
@@ -177,12 +167,12 @@ func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 		t.Fatal(err)
 	}
 	next, _ := startDisk(t, dir, 100<<10, func(s Scope) bool { return s.Edition == 2 })
-	await(t, "what does not serve to go", func() bool { all, _ := os.ReadDir(dir); return len(all) == 1 })
+	await.True(t, "what does not serve to go", func() bool { all, _ := os.ReadDir(dir); return len(all) == 1 })
 	if next.Files() == 0 {
 		t.Error("the files of the release that serves are gone")
 	}
 	next.purge("a")
-	await(t, "all to go", func() bool { all, _ := os.ReadDir(dir); return len(all) == 0 })
+	await.True(t, "all to go", func() bool { all, _ := os.ReadDir(dir); return len(all) == 0 })
 }
 
 // TestPurgeReachesWhatIsBeingRead: an answer that comes from the disk while it is purged does not stay in memory.
@@ -191,7 +181,7 @@ func TestPurgeReachesWhatIsBeingRead(t *testing.T) {
 	s, scope, key := NewStore(1<<20, d), Scope{"a", 1, Shared}, "https://a/"
 	for round := range 100 {
 		d.save(scope, key, entryOf(t, string(make([]byte, 50000))))
-		await(t, "the file", func() bool { return d.Files() == 1 })
+		await.True(t, "the file", func() bool { return d.Files() == 1 })
 		read := make(chan struct{})
 		go func() { s.Find(scope, []byte(key), request()); close(read) }()
 		if round%2 == 0 {
@@ -210,7 +200,7 @@ func TestOlderAnswersStayAway(t *testing.T) {
 	d, _ := startDisk(t, t.TempDir(), 1<<20, func(Scope) bool { return true })
 	s, scope, key := NewStore(1<<20, d), Scope{"a", 1, Shared}, "https://a/"
 	s.Put(scope, key, entryOf(t, "old"))
-	await(t, "the file", func() bool { return d.Files() == 1 })
+	await.True(t, "the file", func() bool { return d.Files() == 1 })
 	brief := entryOf(t, "new")
 	brief.Fresh = time.Second
 	s.Put(scope, key, brief)

@@ -12,6 +12,7 @@ import (
 
 	"paas/agent/engine"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Fake is an engine in memory. It keeps time like everybody in a bubble.
@@ -34,10 +35,12 @@ type fakeContainer struct {
 	logs []engine.LogEntry
 }
 
+// New returns a running engine without images, containers or volumes.
 func New() *Fake {
 	return &Fake{Images: map[string]bool{}, Registry: map[string]error{}, containers: map[string]*fakeContainer{}, Volumes: map[cluster.VolumeID]bool{}}
 }
 
+// Runtime returns f as an engine.Runtime, without terminals, files and volume data.
 func (f *Fake) Runtime() engine.Runtime {
 	return engine.Runtime{Images: f, Containers: f, Volumes: f, Engine: f, Logs: f}
 }
@@ -52,6 +55,7 @@ func (f *Fake) lock() error {
 	return nil
 }
 
+// SetDown ends all event streams and makes calls fail with engine.ErrDown.
 func (f *Fake) SetDown() {
 	f.Mu.Lock()
 	f.down = true
@@ -62,6 +66,7 @@ func (f *Fake) SetDown() {
 	f.Mu.Unlock()
 }
 
+// SetUp undoes SetDown.
 func (f *Fake) SetUp() { f.Mu.Lock(); f.down = false; f.Mu.Unlock() }
 
 func (f *Fake) Has(_ context.Context, ref engine.ImageRef) (bool, error) {
@@ -233,7 +238,7 @@ func (f *Fake) Stop(ctx context.Context, id string, grace time.Duration) error {
 	code := 143
 	if programs()[strings.Join(c.spec.Assignment.Process.Command, " ")].ignoresTERM {
 		f.Mu.Unlock()
-		if !engine.Pause(ctx, grace) {
+		if wait.Sleep(ctx, grace) != nil {
 			return ctx.Err()
 		}
 		f.Mu.Lock()
@@ -355,6 +360,7 @@ func (f *Fake) Signal(id string, code int) {
 	f.finish(c, code)
 }
 
+// All returns every container, even while the engine is down.
 func (f *Fake) All() []engine.Container {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
