@@ -16,19 +16,19 @@ type added struct {
 }
 
 func addAccess(ctx context.Context, in *invocation) error {
-	role, err := in.role()
+	role, err := roleFlag(in)
 	if err != nil {
 		return err
 	}
 	name := cluster.UserName(in.arg(0))
 	a, err := in.client.SetAccess(ctx, in.app, name, api.SetAccess{Role: role})
 	if cluster.KindOf(err) == cluster.KindNotFound && asError(err).Code == "user" && name.Validate() == nil {
-		a, err = in.createWithAccess(ctx, name, role, err)
+		a, err = createWithAccess(ctx, in, name, role, err)
 	}
 	if err != nil {
 		return err
 	}
-	line, link, err := in.loginLine(ctx, name)
+	line, link, err := loginLine(ctx, in, name)
 	if err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func addAccess(ctx context.Context, in *invocation) error {
 
 // createWithAccess makes a person who has a role in the app alone. unknown is why the role
 // could not be given before. A name that is almost another person's is not taken for a new one.
-func (in *invocation) createWithAccess(ctx context.Context, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
+func createWithAccess(ctx context.Context, in *invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
 	if near := asError(unknown); near.Reason != "" {
 		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.app))
 	}
@@ -67,7 +67,7 @@ func (in *invocation) createWithAccess(ctx context.Context, name cluster.UserNam
 
 // loginLine is the command with which a person logs in. Those who have a login need no
 // token, and only an owner of the cluster can make one; link is nil then.
-func (in *invocation) loginLine(ctx context.Context, name cluster.UserName) (line string, link *api.LoginLink, err error) {
+func loginLine(ctx context.Context, in *invocation, name cluster.UserName) (line string, link *api.LoginLink, err error) {
 	people, err := in.client.Users(ctx)
 	known, invited := false, false
 	if i := slices.IndexFunc(people, func(u api.UserInfo) bool { return u.Name == name }); i >= 0 {

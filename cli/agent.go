@@ -59,18 +59,18 @@ type agentSettings struct {
 }
 
 func runAgent(ctx context.Context, in *invocation) error {
-	logger, err := in.logger()
+	logger, err := newLogger(in)
 	if err != nil {
 		return err
 	}
-	s, err := in.agentSettings()
+	s, err := readAgentSettings(in)
 	if err != nil {
 		return err
 	}
-	if err := in.engineFor(ctx, s.dir); err != nil {
+	if err := engineFor(ctx, in, s.dir); err != nil {
 		return err
 	}
-	if _, err := in.checkedShare(ctx); err != nil {
+	if _, err := checkedShare(ctx, in); err != nil {
 		return err
 	}
 	goFirst()
@@ -79,11 +79,11 @@ func runAgent(ctx context.Context, in *invocation) error {
 		return err
 	}
 	defer lock.release()
-	m, err := in.joinAgent(ctx, s)
+	m, err := joinAgent(ctx, in, s)
 	if err != nil {
 		return err
 	}
-	a, err := s.newAgent(m, logger)
+	a, err := s.newAgent(m, in.version, logger)
 	if err != nil {
 		return err
 	}
@@ -107,20 +107,20 @@ func runReady(ctx context.Context, a *agent.Agent, ready func() error) error {
 	return g.Wait()
 }
 
-// agentSettings reads the flags.
-func (in *invocation) agentSettings() (agentSettings, error) {
+// readAgentSettings reads the flags.
+func readAgentSettings(in *invocation) (agentSettings, error) {
 	s := agentSettings{zone: in.String("zone"), name: in.String("name")}
 	var err error
-	if s.dir, err = in.agentDir(); err != nil {
+	if s.dir, err = agentDataDir(in); err != nil {
 		return s, err
 	}
-	if s.offered, err = in.offers(); err != nil {
+	if s.offered, err = offeredPorts(in); err != nil {
 		return s, err
 	}
-	if s.share, err = in.share(); err != nil {
+	if s.share, err = hostShare(in); err != nil {
 		return s, err
 	}
-	if s.join, err = in.joinString(); err != nil {
+	if s.join, err = joinString(in); err != nil {
 		return s, err
 	}
 	if s.labels, err = hostLabels(in.StringSlice("label")); err != nil {
@@ -144,13 +144,13 @@ func (in *invocation) agentSettings() (agentSettings, error) {
 	if err := cluster.ValidateLine("node name", s.name); err != nil {
 		return s, err
 	}
-	return s, in.agentPorts(&s)
+	return s, agentPorts(in, &s)
 }
 
 // agentPorts reads where the agent listens, and sees whether it can.
-func (in *invocation) agentPorts(s *agentSettings) error {
+func agentPorts(in *invocation, s *agentSettings) error {
 	s.listen = everywhere(in.String("listen"))
-	trusted, err := in.trusted()
+	trusted, err := trustedProxies(in)
 	if err != nil {
 		return err
 	}
@@ -175,16 +175,16 @@ func (in *invocation) agentPorts(s *agentSettings) error {
 		}
 	}
 	if s.router != nil {
-		s.router.HTTP3, err = in.http3(s.router.HTTPS)
+		s.router.HTTP3, err = useHTTP3(in, s.router.HTTPS)
 	}
 	return err
 }
 
-func (in *invocation) agentDir() (string, error) {
+func agentDataDir(in *invocation) (string, error) {
 	if in.String("data") == "" {
 		return "", cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas agent --data /var/lib/paas")
 	}
-	if err := validPath("data", in.String("data")); err != nil {
+	if err := validatePath("data", in.String("data")); err != nil {
 		return "", err
 	}
 	return filepath.Abs(in.String("data"))
@@ -218,8 +218,8 @@ func hostLabels(words []string) (map[string]string, error) {
 
 // joinAgent is the host's place in its cluster: what it joins now, if --join says so,
 // or what it joined before.
-func (in *invocation) joinAgent(ctx context.Context, s agentSettings) (*agent.Membership, error) {
-	joins, err := in.joins(s.join, s.dir, identity.RoleAgent)
+func joinAgent(ctx context.Context, in *invocation, s agentSettings) (*agent.Membership, error) {
+	joins, err := needsJoin(in, s.join, s.dir, identity.RoleAgent)
 	if err != nil {
 		return nil, err
 	}
@@ -231,13 +231,13 @@ func (in *invocation) joinAgent(ctx context.Context, s agentSettings) (*agent.Me
 		if err := checkJoin(s.join, address.Addr()); err != nil {
 			return nil, err
 		}
-		in.warnElsewhere(address.Addr())
+		warnElsewhere(in, address.Addr())
 		in.out.notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
 		r, err := agent.Join(ctx, s.dir, *s.join, api.JoinRequest{Name: s.name, Zone: s.zone, Labels: s.labels, Address: address.String(), Router: s.router != nil, Apps: true})
 		if err != nil {
 			return nil, err
 		}
-		if err := in.warnNamesake(r, s.dir); err != nil {
+		if err := warnNamesake(in, r, s.dir); err != nil {
 			return nil, err
 		}
 	}
@@ -294,21 +294,21 @@ func (s agentSettings) callAddress() string {
 
 // newAgent opens the agent of a host that is in a cluster, and records it for "down"
 // and "doctor".
-func (s agentSettings) newAgent(m *agent.Membership, logger *slog.Logger) (*agent.Agent, error) {
+func (s agentSettings) newAgent(m *agent.Membership, version string, logger *slog.Logger) (*agent.Agent, error) {
 	address, err := s.address(m.Servers)
 	if err != nil {
 		return nil, err
 	}
 	listener, err := net.Listen("tcp", s.listen)
 	if err != nil {
-		return nil, errors.Join(free("listen", s.listen), err)
+		return nil, errors.Join(checkFree("listen", s.listen), err)
 	}
 	a, err := agent.New(agent.Config{Carrier: carrierCommand(), Dir: agentDir(s.dir), Data: s.dir, Node: m.Node, Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
 		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener, Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share, Logger: logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())
 	}
-	r := &upRecord{Cluster: m.Cluster, Version: version, Listen: listener.Addr().String(), Data: s.dir, PID: os.Getpid(), Began: beginOf(os.Getpid())}
+	r := &upRecord{Cluster: m.Cluster, Version: version, Listen: listener.Addr().String(), Data: s.dir, PID: os.Getpid(), Began: processStart(os.Getpid())}
 	if s.router != nil {
 		r.HTTP, r.HTTPS = s.router.HTTP, s.router.HTTPS
 	}

@@ -74,7 +74,7 @@ func addTarget(ctx context.Context, in *invocation) error {
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
 	}
 	var err error
-	if body.Password, err = in.password(); err != nil {
+	if body.Password, err = targetPassword(in); err != nil {
 		return err
 	}
 	t, err := in.client.SetAlertTarget(ctx, cluster.TargetName(in.arg(0)), body)
@@ -95,8 +95,8 @@ func addTarget(ctx context.Context, in *invocation) error {
 	})
 }
 
-// password reads that of a mail server; "" without --password-file.
-func (in *invocation) password() (cluster.Redacted, error) {
+// targetPassword reads that of a mail server; "" without --password-file.
+func targetPassword(in *invocation) (cluster.Redacted, error) {
 	name := in.String("password-file")
 	if name == "" {
 		return "", nil

@@ -119,7 +119,7 @@ func addAlert(ctx context.Context, in *invocation) error {
 		if err != nil {
 			return err
 		}
-		return in.print(found, func(o *output) { o.found(found) })
+		return in.print(found, func(o *output) { printAlertMatches(o, found) })
 	}
 	r, err := in.client.SetAlertRule(ctx, name, rule)
 	if err != nil {
@@ -128,13 +128,13 @@ func addAlert(ctx context.Context, in *invocation) error {
 	return in.print(r, func(o *output) {
 		o.done("%s fires when this has an answer: %s", r.Name, oneLine(r.Query))
 		if found != nil { // else the server is older than the question
-			o.warnUnmeasured(found.Unmeasured)
+			warnUnmeasured(o, found.Unmeasured)
 		}
 	})
 }
 
-// found lists what a rule would find now.
-func (o *output) found(c *api.AlertCheck) {
+// printAlertMatches lists what a rule would find now.
+func printAlertMatches(o *output, c *api.AlertCheck) {
 	switch {
 	case c.Problem != "":
 		o.warnf("what the rule would find is not known: %s", oneLine(c.Problem))
@@ -150,11 +150,11 @@ func (o *output) found(c *api.AlertCheck) {
 			o.notef("and %d more\n", more)
 		}
 	}
-	o.warnUnmeasured(c.Unmeasured)
+	warnUnmeasured(o, c.Unmeasured)
 }
 
 // warnUnmeasured names metrics that have no data yet: they may come, or be misspelt.
-func (o *output) warnUnmeasured(all []cluster.UnknownMetric) {
+func warnUnmeasured(o *output, all []cluster.UnknownMetric) {
 	for _, m := range all {
 		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", oneLine(m.Name))
 		if len(m.Near) > 0 {

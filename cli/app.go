@@ -237,3 +237,19 @@ func sanitised(name string) cluster.AppName {
 	out := b.String()
 	return cluster.AppName(strings.Trim(out[:min(len(out), 40)], "-"))
 }
+
+// chooseApp is for commands that take the app as an argument, too.
+func (in *invocation) chooseApp(ctx context.Context) error {
+	name := in.arg(0)
+	if name == "" {
+		return in.findApp(ctx)
+	}
+	if flag := in.String("app"); flag != "" && flag != name {
+		return cluster.Invalid("app", "two apps are named: %s and %s", name, flag).WithHint("name one of them")
+	}
+	if in.String("remote") != "" {
+		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name, oneLine(in.String("remote"))).WithHint("name one of them")
+	}
+	in.app, in.source = cluster.AppName(name), "argument"
+	return in.app.Validate()
+}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 )
 
@@ -16,31 +16,13 @@ import (
 func inferIn(t *testing.T, dir string, flags []string, env map[string]string) (inferred, error) {
 	t.Helper()
 	t.Chdir(dir)
-	p := &program{root: verbs(), env: func(k string) string { return env[k] }, out: newOutput(io.Discard, io.Discard, func(string) string { return "" })}
-	in, err := p.ps(flags)
+	p := &program{root: testVerbs(), env: func(k string) string { return env[k] }, out: newOutput(io.Discard, io.Discard, func(string) string { return "" })}
+	in, err := psInvocation(p, flags)
 	if err != nil {
 		t.Fatal(err)
 	}
 	in.target = &target{name: "dev", server: "https://127.0.0.1:7443"}
 	return in.inferApp(context.Background())
-}
-
-// ps is an invocation of "ps" with flags.
-func (p *program) ps(flags []string) (*invocation, error) {
-	a, err := arrange(p.root, append([]string{"ps"}, flags...))
-	if err != nil {
-		return nil, err
-	}
-	return p.at(a)
-}
-
-func run(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", args, err, out)
-	}
 }
 
 func TestAppIsFoundInOrder(t *testing.T) {
@@ -50,10 +32,10 @@ func TestAppIsFoundInOrder(t *testing.T) {
 	if err := os.MkdirAll(sub, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	run(t, repo, "git", "init", "-q")
-	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/from-remote.git")
-	run(t, repo, "git", "remote", "add", "origin", "git@github.com:x/y.git")
-	run(t, repo, "git", "remote", "add", "staging", "https://192.0.2.1:7443/git/elsewhere.git")
+	clitest.Run(t, repo, "git", "init", "-q")
+	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/from-remote.git")
+	clitest.Run(t, repo, "git", "remote", "add", "origin", "git@github.com:x/y.git")
+	clitest.Run(t, repo, "git", "remote", "add", "staging", "https://192.0.2.1:7443/git/elsewhere.git")
 	none := map[string]string{}
 	steps := []struct {
 		name   string
@@ -64,8 +46,8 @@ func TestAppIsFoundInOrder(t *testing.T) {
 		source string
 	}{
 		{name: "git remote", env: none, want: "from-remote", source: `git remote "paas"`},
-		{name: "paas.toml of the root", do: func() { writeFile(t, repo, "paas.toml", "app = \"from-toml\"\n") }, env: none, want: "from-toml", source: "paas.toml"},
-		{name: "paas.toml nearer by without a name", do: func() { writeFile(t, sub, "paas.toml", "") }, env: none, want: "from-toml", source: "paas.toml"},
+		{name: "paas.toml of the root", do: func() { clitest.WriteFile(t, repo, "paas.toml", "app = \"from-toml\"\n") }, env: none, want: "from-toml", source: "paas.toml"},
+		{name: "paas.toml nearer by without a name", do: func() { clitest.WriteFile(t, sub, "paas.toml", "") }, env: none, want: "from-toml", source: "paas.toml"},
 		{name: "PAAS_APP", env: map[string]string{"PAAS_APP": "from-env"}, want: "from-env", source: "PAAS_APP"},
 		{name: "--remote", flags: []string{"-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"}, want: "from-remote", source: `git remote "paas"`},
 		{name: "--app", flags: []string{"-a", "from-flag", "-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"}, want: "from-flag", source: "--app"},
@@ -85,13 +67,13 @@ func TestAppIsFoundInOrder(t *testing.T) {
 
 func TestTwoAppsAreNamedBoth(t *testing.T) {
 	repo := t.TempDir()
-	run(t, repo, "git", "init", "-q")
-	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/blog.git")
-	run(t, repo, "git", "remote", "add", "copy", "https://127.0.0.1:7443/git/blog.git")
+	clitest.Run(t, repo, "git", "init", "-q")
+	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/blog.git")
+	clitest.Run(t, repo, "git", "remote", "add", "copy", "https://127.0.0.1:7443/git/blog.git")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.app != "blog" {
 		t.Fatalf("two remotes of one app: %+v, %v", got, err)
 	}
-	run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
+	clitest.Run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
 	_, err := inferIn(t, repo, nil, nil)
 	if exitCode(err) != exitUsage || !strings.Contains(asError(err).Hint, "-a blog\n") || !strings.Contains(asError(err).Hint, "-a blog-staging") {
 		t.Fatalf("got %v (%s)", err, asError(err).Hint)
@@ -100,11 +82,11 @@ func TestTwoAppsAreNamedBoth(t *testing.T) {
 
 func TestAppInferenceErrors(t *testing.T) {
 	repo := t.TempDir()
-	run(t, repo, "git", "init", "-q")
+	clitest.Run(t, repo, "git", "init", "-q")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.app != "" {
 		t.Fatalf("nothing to find: %+v, %v", got, err)
 	}
-	run(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
+	clitest.Run(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
 	if _, err := inferIn(t, repo, []string{"-r", "nosuch"}, nil); exitCode(err) != exitNotFound {
 		t.Fatalf("unknown remote: %v", err)
 	}
@@ -112,11 +94,11 @@ func TestAppInferenceErrors(t *testing.T) {
 		t.Fatalf("foreign remote: %v", err)
 	}
 	// What only a build needs does not stop other commands.
-	writeFile(t, repo, "paas.toml", "app = \"blog\"\n[buid]\nx = 1\n")
+	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\"\n[buid]\nx = 1\n")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.app != "blog" {
 		t.Fatalf("paas.toml that does not build: %+v, %v", got, err)
 	}
-	writeFile(t, repo, "paas.toml", "app = \"blog\n")
+	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
 	if _, err := inferIn(t, repo, nil, nil); exitCode(err) != exitUsage || !strings.Contains(asError(err).Message, "paas.toml") {
 		t.Fatalf("broken paas.toml: %v", err)
 	}
@@ -126,16 +108,9 @@ func TestAppInferenceErrors(t *testing.T) {
 	if err := os.Mkdir(inner, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, outside, "paas.toml", "app = \"above\"\n")
+	clitest.WriteFile(t, outside, "paas.toml", "app = \"above\"\n")
 	if got, err := inferIn(t, inner, nil, nil); err != nil || got.app != "" {
 		t.Fatalf("outside a repository: %+v, %v", got, err)
-	}
-}
-
-func writeFile(t *testing.T, dir, name, text string) {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
 	}
 }
 
@@ -143,7 +118,7 @@ func writeFile(t *testing.T, dir, name, text string) {
 func TestManifestIsFoundAsTheBuilderFindsIt(t *testing.T) {
 	for _, name := range []string{"PAAS.toml", "Paas.TOML", "paas.toml.txt"} {
 		dir := t.TempDir()
-		writeFile(t, dir, name, "app = \"blog\"\n")
+		clitest.WriteFile(t, dir, name, "app = \"blog\"\n")
 		if got, err := inferIn(t, dir, nil, nil); err != nil || got.app != "blog" {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
@@ -155,14 +130,36 @@ func TestManifestIsFoundAsTheBuilderFindsIt(t *testing.T) {
 func TestABrokenManifestStopsNobodyWhomARemoteLeads(t *testing.T) {
 	repo := t.TempDir()
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
-	run(t, repo, "git", "init", "-q", "--template=")
-	writeFile(t, repo, "paas.toml", "app = \"blog\n")
+	clitest.Run(t, repo, "git", "init", "-q", "--template=")
+	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
 	_, err := inferIn(t, repo, nil, nil)
 	if e := asError(err); e.Message != "the app's name was not read from paas.toml" || !strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
 		t.Fatalf("without a remote: %+v", e)
 	}
-	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
+	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.app != "shop" {
 		t.Fatalf("with one: %+v, %v", got, err)
+	}
+}
+
+func TestSanitised(t *testing.T) {
+	for in, want := range map[string]cluster.AppName{"blog": "blog", "My Blog_2": "my-blog-2", "42-things": "things", "---": "", "ünï": "n",
+		strings.Repeat("x", 60): cluster.AppName(strings.Repeat("x", 40)), "a--b.": "a-b"} {
+		if got := sanitised(in); got != want {
+			t.Errorf("%q became %q, want %q", in, got, want)
+		}
+	}
+}
+
+func TestRemoteApp(t *testing.T) {
+	const server = "https://127.0.0.1:7443"
+	for at, want := range map[string]cluster.AppName{
+		"https://127.0.0.1:7443/git/blog.git": "blog", "https://127.0.0.1:7443/git/blog.git/": "blog", "https://u:p@127.0.0.1:7443/git/blog.git": "blog",
+		"https://127.0.0.1:7444/git/blog.git": "", "http://127.0.0.1:7443/git/blog.git": "", "https://127.0.0.1:7443/blog.git": "",
+		"https://127.0.0.1:7443/git/Blog.git": "", "https://127.0.0.1:7443/git/a/b.git": "", "git@github.com:x/y.git": "", "": "", "https://127.0.0.1:7443/git/blog": "",
+	} {
+		if got := remoteApp(at, server); got != want {
+			t.Errorf("%q is %q, want %q", at, got, want)
+		}
 	}
 }

@@ -22,7 +22,7 @@ func (v *verb) takesApp() bool {
 
 // readApp takes an argument as the app where it can be nothing else: the only one of a command
 // that takes none, and the first of one too many for a command that only looks.
-func readApp(a arranged) arranged {
+func readApp(a parsedLine) parsedLine {
 	most := a.verb.takes.max
 	if a.verb.numberFirst && len(a.args) == most {
 		most--
@@ -42,13 +42,13 @@ func readApp(a arranged) arranged {
 }
 
 // names reports whether the line has the flag called name.
-func (a arranged) names(name string) bool {
+func (a parsedLine) names(name string) bool {
 	return slices.ContainsFunc(a.flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") })
 }
 
 // onlyApp makes one --app of several: a list for commands that take one. All others are refused
 // two apps, since either could be meant.
-func onlyApp(a arranged) (arranged, error) {
+func onlyApp(a parsedLine) (parsedLine, error) {
 	if !a.verb.takesApp() {
 		return a, nil
 	}
@@ -122,12 +122,12 @@ func (in *invocation) shiftApp(ctx context.Context) bool {
 // was taken as an app that there is not.
 func (in *invocation) hintApp(ctx context.Context, err error) error {
 	var e *cluster.Error
-	var told *coded // whose exit code has to stay
+	var told *codedError // whose exit code has to stay
 	if errors.As(err, &told) || !errors.As(err, &e) || e.Kind != cluster.KindInvalid && e.Kind != cluster.KindNotFound {
 		return err
 	}
 	if e.Code == "app" && in.line.appArg != "" && len(in.verb.verbs) > 0 {
-		return asError(in.notACommand(arranged{verb: in.verb, stray: in.line.appArg})).Because("no app has that name, either")
+		return asError(in.notACommand(parsedLine{verb: in.verb, stray: in.line.appArg})).Because("no app has that name, either")
 	}
 	if in.verb.needs < needsApp || in.source == "--app" || strings.Contains(e.Hint, "-a ") {
 		return err

@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -76,7 +74,7 @@ func listApps(ctx context.Context, in *invocation) error {
 		}
 		var rows [][]string
 		for _, a := range apps {
-			rows = append(rows, []string{string(a.Name), o.state(appState(&a)), release(a.Current), fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
+			rows = append(rows, []string{string(a.Name), o.state(appState(&a)), versionText(a.Current), fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
 		}
 		o.table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
 	})
@@ -111,29 +109,6 @@ func appState(a *api.AppInfo) (glyph, string) {
 	return warn, "degraded"
 }
 
-func release(v cluster.ReleaseVersion) string {
-	if v == 0 {
-		return "-"
-	}
-	return v.String()
-}
-
-// chooseApp is for commands that take the app as an argument, too.
-func (in *invocation) chooseApp(ctx context.Context) error {
-	name := in.arg(0)
-	if name == "" {
-		return in.findApp(ctx)
-	}
-	if flag := in.String("app"); flag != "" && flag != name {
-		return cluster.Invalid("app", "two apps are named: %s and %s", name, flag).WithHint("name one of them")
-	}
-	if in.String("remote") != "" {
-		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name, oneLine(in.String("remote"))).WithHint("name one of them")
-	}
-	in.app, in.source = cluster.AppName(name), "argument"
-	return in.app.Validate()
-}
-
 func showApp(ctx context.Context, in *invocation) error {
 	if err := in.chooseApp(ctx); err != nil {
 		return err
@@ -144,8 +119,8 @@ func showApp(ctx context.Context, in *invocation) error {
 	}
 	return in.print(a, func(o *output) {
 		g, word := appState(a)
-		fields := [][2]string{{"App", string(a.Name)}, {"State", o.state(g, word)}, {"URL", a.URL}, {"Git", in.gitURL(a.GitURL)},
-			{"Domains", joined(a.Domains)}, {"Release", release(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
+		fields := [][2]string{{"App", string(a.Name)}, {"State", o.state(g, word)}, {"URL", a.URL}, {"Git", gitURL(in, a.GitURL)},
+			{"Domains", join(a.Domains)}, {"Release", versionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
 			{"Deploys", deployBranch(a.DeployBranch)}, {"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{"Folder", a.Folder})
@@ -161,36 +136,17 @@ func deployBranch(branch string) string {
 	return "pushes to " + branch
 }
 
-func joined[T ~string](items []T) string {
-	var out []string
-	for _, i := range items {
-		out = append(out, string(i))
-	}
-	return strings.Join(out, ", ")
-}
-
-// fields prints what is known of one thing, name by name.
-func (o *output) fields(pairs [][2]string) {
-	for _, p := range pairs {
-		if !o.outTTY {
-			o.printf("%s\t%s\n", p[0], p[1])
-			continue
-		}
-		o.printf("%s %s\n", o.outStyle.dim(fmt.Sprintf("%-10s", p[0])), o.outStyle.tint(p[1]))
-	}
-}
-
 func createApp(ctx context.Context, in *invocation) error {
 	dir, err := os.Getwd()
 	if err != nil {
 		return fmt.Errorf("find the current folder: %w", err)
 	}
 	root := repositoryRoot(dir)
-	remote, err := in.remoteName()
+	remote, err := remoteName(in)
 	if err != nil {
 		return err
 	}
-	name, err := in.newName(dir, root)
+	name, err := newName(in, dir, root)
 	if err != nil {
 		return err
 	}
@@ -210,7 +166,7 @@ func createApp(ctx context.Context, in *invocation) error {
 		in.out.done("App %s created  %s", app.Name, app.URL)
 	}
 	if root != "" && !in.Bool("no-remote") {
-		if err := in.link(ctx, root, remote, app); err != nil {
+		if err := linkRemote(ctx, in, root, remote, app); err != nil {
 			return err
 		}
 	} else if !in.out.json {
@@ -232,37 +188,6 @@ func withLink(err error, name cluster.AppName, root string) error {
 		return err
 	}
 	return e.WithHint("if it is yours, connect this folder to it: paas git remote -a " + string(name) + "\nelse choose another name: paas apps create NAME")
-}
-
-// newName is the argument, --app, paas.toml's name or the folder's: that of the
-// work tree, or the current one outside of git. The server makes one up for a folder
-// whose name no app can have.
-func (in *invocation) newName(dir, root string) (cluster.AppName, error) {
-	given, flag := in.arg(0), in.String("app")
-	switch {
-	case given != "" && flag != "" && given != flag:
-		return "", cluster.Invalid("app", "two names are given: %s and %s", given, flag).WithHint("give one of them")
-	case given != "":
-		return cluster.AppName(given), cluster.AppName(given).Validate()
-	case flag != "":
-		return cluster.AppName(flag), cluster.AppName(flag).Validate()
-	}
-	if name, _, err := appOfManifest(dir); err != nil || name != "" {
-		return name, err
-	}
-	name := sanitised(folderName(dir, root))
-	if name.Validate() != nil {
-		return "", nil
-	}
-	return name, nil
-}
-
-// folderName is that of the work tree, or of dir outside of git.
-func folderName(dir, root string) string {
-	if root == "" {
-		root = dir
-	}
-	return filepath.Base(root)
 }
 
 // whyNot says why the app does not get the folder's name.
@@ -326,7 +251,7 @@ func destroyApp(ctx context.Context, in *invocation) error {
 	if err := in.confirmName(ctx, string(in.app), warning); err != nil {
 		return err
 	}
-	kept := in.adviceOnKeptData(ctx, app)
+	kept := adviceOnKeptData(ctx, in, app)
 	in.out.notef("Destroying %s …\n", in.app)
 	if err := in.client.DestroyApp(ctx, in.app, in.app); err != nil {
 		if isDone(ctx, err) {
@@ -334,7 +259,7 @@ func destroyApp(ctx context.Context, in *invocation) error {
 		}
 		return err
 	}
-	removed := in.unlink(ctx, app)
+	removed := unlinkRemote(ctx, in, app)
 	return in.print(struct {
 		App       cluster.AppName `json:"app"`
 		Destroyed bool            `json:"destroyed"`

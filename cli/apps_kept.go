@@ -12,7 +12,7 @@ import (
 
 // adviceOnKeptData returns the lines that say how to recover or delete the data that destroying app keeps. It is
 // called before the destroy, which ends the caller's role in the app.
-func (in *invocation) adviceOnKeptData(ctx context.Context, app *api.AppInfo) (lines []string) {
+func adviceOnKeptData(ctx context.Context, in *invocation, app *api.AppInfo) (lines []string) {
 	volumes, err := in.client.Volumes(ctx, app.Name)
 	if err != nil {
 		return []string{"Its volumes and backups stay, if it had any. List them with: paas volumes -a " + string(app.Name)}

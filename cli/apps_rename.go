@@ -2,18 +2,16 @@ package cli
 
 import (
 	"context"
-	"net/url"
+	"maps"
 	"os"
-	"path"
 	"slices"
-	"strings"
 
 	"paas/api"
 	"paas/cluster"
 )
 
 func appsRenameVerb() *verb {
-	return &verb{name: "rename", aliases: []string{"mv"}, summary: "give an app another name", args: "[OLD] NEW", takes: arity{1, 2},
+	return &verb{name: "rename", aliases: []string{"mv"}, summary: "give an app another name", args: "[OLD] NEW", takes: arity{min: 1, max: 2},
 		needs: needsServer, flags: appFlags(), run: renameApp,
 		about: "Releases, config, domains, volumes, git history and access stay with the app, and its replicas run on.\n" +
 			"It answers at its new host name, and no more at the old one, which is free for another app. PAAS_APP has\n" +
@@ -41,8 +39,8 @@ func renameApp(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	app.GitURL = in.gitURL(app.GitURL)
-	led := in.leadRemotes(ctx, old, app)
+	app.GitURL = gitURL(in, app.GitURL)
+	led := leadRemotes(ctx, in, old, app)
 	return in.print(app, func(o *output) {
 		o.done("App %s is called %s now  %s", in.app, app.Name, app.URL)
 		if app.Service != nil {
@@ -62,7 +60,7 @@ func renameApp(ctx context.Context, in *invocation) error {
 }
 
 // leadRemotes has those remotes of the work tree here lead to app that led to it under its old name.
-func (in *invocation) leadRemotes(ctx context.Context, old, app *api.AppInfo) (led []string) {
+func leadRemotes(ctx context.Context, in *invocation, old, app *api.AppInfo) (led []string) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil // nothing is linked where there is nothing
@@ -72,8 +70,8 @@ func (in *invocation) leadRemotes(ctx context.Context, old, app *api.AppInfo) (l
 		return nil
 	}
 	remotes := gitRemotes(ctx, root)
-	for _, name := range sortedKeys(remotes) {
-		if at := remotes[name]; at != in.gitURL(old.GitURL) && in.target.remoteApp(at) != old.Name {
+	for _, name := range slices.Sorted(maps.Keys(remotes)) {
+		if at := remotes[name]; at != gitURL(in, old.GitURL) && in.target.remoteApp(at) != old.Name {
 			continue
 		}
 		if err := setRemote(ctx, root, name, app.GitURL); err != nil {
@@ -84,19 +82,4 @@ func (in *invocation) leadRemotes(ctx context.Context, old, app *api.AppInfo) (l
 		led = append(led, name)
 	}
 	return led
-}
-
-// presentURL returns a remote's URL with the app's present name, if it has one that the app had before.
-func presentURL(remote string, app *api.AppInfo) string {
-	u, err := url.Parse(remote)
-	if err != nil {
-		return remote
-	}
-	front, file := path.Split(u.Path)
-	name, ok := strings.CutSuffix(file, ".git")
-	if !ok || !strings.HasSuffix(front, "/git/") || !slices.Contains(app.FormerNames, cluster.AppName(name)) {
-		return remote
-	}
-	u.Path = front + string(app.Name) + ".git"
-	return u.String()
 }

@@ -50,7 +50,7 @@ func showAutoscale(ctx context.Context, in *invocation) error {
 	}
 	return in.print(list, func(o *output) {
 		if len(list) == 0 {
-			o.noAutoscale(in.app)
+			printNoAutoscale(o, in.app)
 			return
 		}
 		var rows [][]string
@@ -61,7 +61,7 @@ func showAutoscale(ctx context.Context, in *invocation) error {
 	})
 }
 
-func (o *output) noAutoscale(app cluster.AppName) {
+func printNoAutoscale(o *output, app cluster.AppName) {
 	o.printf("Nothing of %s is scaled by its load.\n", app)
 	o.notef("begin with: paas autoscale set web --cpu %d\n", cluster.DefaultCPUPercent)
 }
@@ -78,7 +78,7 @@ func explainAutoscale(ctx context.Context, in *invocation) error {
 	}
 	return in.print(list, func(o *output) {
 		if len(list) == 0 {
-			o.noAutoscale(in.app)
+			printNoAutoscale(o, in.app)
 		}
 		for _, a := range list {
 			o.printf("%s has %d of %d to %d replicas: %s\n", a.Type, a.Replicas, a.At(time.Now()).Min, a.Max, oneLine(a.Why))
@@ -167,5 +167,5 @@ func autoscaleHistory(ctx context.Context, in *invocation) error {
 		return err
 	}
 	all = slices.DeleteFunc(all, func(e cluster.Event) bool { return !strings.HasPrefix(e.Action, "autoscale.") })
-	return in.print(all, func(o *output) { o.events(all) })
+	return in.print(all, func(o *output) { printEvents(o, all) })
 }

@@ -49,19 +49,19 @@ func createBackup(ctx context.Context, in *invocation) error {
 	if name == "-" && in.out.outTTY {
 		return cluster.Invalid("file", "a backup is not written to a terminal").WithHint("name a file: paas backup create FILE")
 	}
-	pass, err := in.passphrase()
+	pass, err := backupPassphrase(in)
 	if err != nil {
 		return err
 	}
 	ask := api.MakeBackup{Passphrase: pass, Images: in.Bool("with-images")}
 	if name == "-" {
-		v, _, err := in.makeBackup(ctx, in.out.out, ask)
+		v, _, err := makeBackup(ctx, in, in.out.out, ask)
 		if err == nil {
-			in.tellLacks(v, ask)
+			printNotInBackup(in, v, ask)
 		}
 		return err
 	}
-	v, size, err := in.saveBackup(ctx, name, ask)
+	v, size, err := saveBackup(ctx, in, name, ask)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func createBackup(ctx context.Context, in *invocation) error {
 	}); err != nil {
 		return err
 	}
-	in.tellLacks(v, ask)
+	printNotInBackup(in, v, ask)
 	return nil
 }
 
@@ -91,8 +91,8 @@ func withImages(v *server.Verified) string {
 	return text + strconv.Itoa(v.Repositories) + " git repositories"
 }
 
-// tellLacks lists what has to be brought by other ways after a restore.
-func (in *invocation) tellLacks(v *server.Verified, ask api.MakeBackup) {
+// printNotInBackup lists what has to be brought by other ways after a restore.
+func printNotInBackup(in *invocation, v *server.Verified, ask api.MakeBackup) {
 	o := in.out
 	switch {
 	case !ask.Images:
@@ -103,12 +103,12 @@ func (in *invocation) tellLacks(v *server.Verified, ask api.MakeBackup) {
 		o.notef("  Not in it: data of volumes, metrics, logs\n")
 	}
 	if len(v.Services) > 0 {
-		o.warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME", joined(v.Services))
+		o.warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME", join(v.Services))
 	}
 	if len(v.NeedPush) == 0 {
 		return
 	}
-	o.notef("  After a restore these apps need a push before they serve: %s\n", joined(v.NeedPush))
+	o.notef("  After a restore these apps need a push before they serve: %s\n", join(v.NeedPush))
 	if !ask.Images {
 		o.notef("  A backup from which they serve at once:\n")
 		o.next("paas backup create --with-images")
@@ -119,14 +119,14 @@ func verifyBackup(ctx context.Context, in *invocation) error {
 	if isBucket(in.arg(0)) {
 		return verifyBucket(ctx, in)
 	}
-	if err := in.noBucketFlags("leave it out for a file"); err != nil {
+	if err := noBucketFlags(in, "leave it out for a file"); err != nil {
 		return err
 	}
-	pass, err := in.passphrase()
+	pass, err := backupPassphrase(in)
 	if err != nil {
 		return err
 	}
-	r, err := input(in.arg(0), in.stdin)
+	r, err := openInput(in.arg(0), in.stdin)
 	if err != nil {
 		return err
 	}
@@ -154,19 +154,19 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 		return fmt.Errorf("find %s: %w", dir, err)
 	}
 	if isBucket(in.arg(0)) {
-		if err = in.restoreBucket(ctx, dir, in.arg(0)); err == nil && !in.out.json {
-			in.out.startRestored(dir)
+		if err = restoreBucket(ctx, in, dir, in.arg(0)); err == nil && !in.out.json {
+			printRestoredHint(in.out, dir)
 		}
 		return err
 	}
-	if err := in.noBucketFlags("leave it out for a file"); err != nil {
+	if err := noBucketFlags(in, "leave it out for a file"); err != nil {
 		return err
 	}
-	pass, err := in.passphrase()
+	pass, err := backupPassphrase(in)
 	if err != nil {
 		return err
 	}
-	r, err := input(in.arg(0), in.stdin)
+	r, err := openInput(in.arg(0), in.stdin)
 	if err != nil {
 		return err
 	}
@@ -181,31 +181,31 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 		NeedPush []cluster.AppName `json:"need_push,omitempty"`
 	}{dir, v.Images, v.NeedPush}, func(o *output) {
 		o.done("%s holds the restored state%s", dir, withImages(v))
-		o.startRestored(dir)
+		printRestoredHint(o, dir)
 		if len(v.NeedPush) > 0 {
-			o.notef("The backup holds no images of %s: until its next push each of them says that its image cannot be fetched.\n", joined(v.NeedPush))
+			o.notef("The backup holds no images of %s: until its next push each of them says that its image cannot be fetched.\n", join(v.NeedPush))
 			o.notef("Push each one again: git push paas main, or paas deploy -a APP\n")
 		}
 		o.notef("It holds no data of volumes: what the hosts have of it is used again.\n")
 	})
 }
 
-func (o *output) startRestored(dir string) {
+func printRestoredHint(o *output, dir string) {
 	o.next("paas server --data "+shellWord(dir), "or on loopback, for yourself: paas up --detach --data "+shellWord(dir))
 	o.notef("The server prints a login for its address when it starts.\n")
 }
 
-// passphrase comes from a file, the environment or the terminal, never from an
+// backupPassphrase comes from a file, the environment or the terminal, never from an
 // argument: those are seen by everybody on the host.
-func (in *invocation) passphrase() (cluster.Redacted, error) {
-	pass, err := in.readPassphrase()
+func backupPassphrase(in *invocation) (cluster.Redacted, error) {
+	pass, err := readPassphrase(in)
 	if err != nil {
 		return "", err
 	}
 	return pass, checkText("passphrase", pass)
 }
 
-func (in *invocation) readPassphrase() (cluster.Redacted, error) {
+func readPassphrase(in *invocation) (cluster.Redacted, error) {
 	switch file := in.String("passphrase-file"); {
 	case file != "":
 		return in.secretIn(file)

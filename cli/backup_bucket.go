@@ -19,16 +19,6 @@ func passphraseFlag() cli.Flag {
 	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
 }
 
-// bucketFlags give access to a bucket.
-func bucketFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
-		&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
-		&cli.StringFlag{Name: "region", Usage: "the bucket's `REGION`, if the storage does not tell it"},
-		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the CA that signed the storage's certificate"},
-	}
-}
-
 // sourceFlags select a backup in a bucket.
 func sourceFlags() []cli.Flag {
 	return append(bucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
@@ -45,7 +35,7 @@ func isBucket(source string) bool {
 }
 
 // noBucketFlags refuses the flags that only a bucket takes.
-func (in *invocation) noBucketFlags(hint string) error {
+func noBucketFlags(in *invocation, hint string) error {
 	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
 		if in.IsSet(name) {
 			return cluster.Invalid("bucket", "--%s needs the URL of a bucket", name).WithHint(hint)
@@ -54,28 +44,8 @@ func (in *invocation) noBucketFlags(hint string) error {
 	return nil
 }
 
-// bucketAt reads bucketFlags.
-func (in *invocation) bucketAt(url string) (*cluster.Bucket, cluster.Redacted, error) {
-	bucket := &cluster.Bucket{URL: url, KeyID: in.String("key-id"), Region: in.String("region")}
-	if name := in.String("ca"); name != "" {
-		pem, err := os.ReadFile(name)
-		if err != nil {
-			return nil, "", cluster.Invalid("ca", "%s cannot be read", oneLine(name)).Because("%v", innermost(err)).WithHint("name a PEM file")
-		}
-		bucket.CA = string(pem)
-	}
-	if _, _, _, err := bucket.Parts(); err != nil {
-		return nil, "", err
-	}
-	if secret := in.env("PAAS_BUCKET_SECRET"); secret != "" && !in.IsSet("secret") {
-		return bucket, cluster.Redacted(secret), nil
-	}
-	secret, err := in.secretFlag()
-	return bucket, secret, err
-}
-
 // bucketSource reads restoreFlags, as far as the verb has them.
-func (in *invocation) bucketSource(url string) (from server.BucketSource, err error) {
+func bucketSource(in *invocation, url string) (from server.BucketSource, err error) {
 	from.Backup = in.String("backup")
 	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
 		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").WithHint("write it like this: --wait-for-hosts 10m")
@@ -83,12 +53,12 @@ func (in *invocation) bucketSource(url string) (from server.BucketSource, err er
 	if from.Bucket, from.Secret, err = in.bucketAt(url); err != nil {
 		return from, err
 	}
-	from.Passphrase, err = in.passphrase()
+	from.Passphrase, err = backupPassphrase(in)
 	return from, err
 }
 
 func listBucket(ctx context.Context, in *invocation) error {
-	from, err := in.bucketSource(in.arg(0))
+	from, err := bucketSource(in, in.arg(0))
 	if err != nil {
 		return err
 	}
@@ -106,7 +76,7 @@ func listBucket(ctx context.Context, in *invocation) error {
 }
 
 func verifyBucket(ctx context.Context, in *invocation) error {
-	from, err := in.bucketSource(in.arg(0))
+	from, err := bucketSource(in, in.arg(0))
 	if err != nil {
 		return err
 	}
@@ -116,12 +86,12 @@ func verifyBucket(ctx context.Context, in *invocation) error {
 	}
 	return in.print(b, func(o *output) {
 		o.done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, counted(b.Apps, "app"), withImages(b.Verified))
-		o.bucketContents(b)
+		printBucketContents(o, b)
 	})
 }
 
-// bucketContents lists the volumes of a backup, and the apps that it cannot bring back.
-func (o *output) bucketContents(b *server.BucketBackup) {
+// printBucketContents lists the volumes of a backup, and the apps that it cannot bring back.
+func printBucketContents(o *output, b *server.BucketBackup) {
 	for _, v := range b.Volumes {
 		if v.Until.IsZero() {
 			o.warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
@@ -130,13 +100,13 @@ func (o *output) bucketContents(b *server.BucketBackup) {
 		}
 	}
 	if len(b.NeedPush) > 0 {
-		o.warnf("the backup has no images of %s; deploy each one again: git push paas main", joined(b.NeedPush))
+		o.warnf("the backup has no images of %s; deploy each one again: git push paas main", join(b.NeedPush))
 	}
 }
 
 // restoreBucket fills dir from the bucket at url.
-func (in *invocation) restoreBucket(ctx context.Context, dir, url string) error {
-	from, err := in.bucketSource(url)
+func restoreBucket(ctx context.Context, in *invocation, dir, url string) error {
+	from, err := bucketSource(in, url)
 	if err != nil {
 		return err
 	}
@@ -153,7 +123,7 @@ func (in *invocation) restoreBucket(ctx context.Context, dir, url string) error 
 		*server.BucketBackup
 	}{dir, b}, func(o *output) {
 		o.done("%s holds backup %s, %s%s", dir, b.Backup.ID, counted(b.Apps, "app"), withImages(b.Verified))
-		o.bucketContents(b)
+		printBucketContents(o, b)
 		if len(b.Volumes) > 0 {
 			o.notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)
 			o.notef("Follow that with: paas events --all\n")
@@ -165,13 +135,13 @@ func (in *invocation) restoreBucket(ctx context.Context, dir, url string) error 
 const restoredMark = "restored-from"
 
 // checkRestore refuses restore flags of a server that cannot work, before anything starts.
-func (in *invocation) checkRestore(join *identity.JoinString) error {
+func checkRestore(in *invocation, join *identity.JoinString) error {
 	url := in.String("restore")
 	switch {
 	case url == "" && in.IsSet("passphrase-file"):
 		return cluster.Invalid("bucket", "--passphrase-file needs the URL of a bucket").WithHint("add: --restore URL")
 	case url == "":
-		return in.noBucketFlags("add: --restore URL")
+		return noBucketFlags(in, "add: --restore URL")
 	case join != nil:
 		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").WithHint("leave out --restore or --join")
 	}
@@ -180,12 +150,12 @@ func (in *invocation) checkRestore(join *identity.JoinString) error {
 }
 
 // restoreAndLock locks a server's data directory. A restore comes first, because it needs the directory empty.
-func (in *invocation) restoreAndLock(ctx context.Context, dir string) (*dataLock, error) {
+func restoreAndLock(ctx context.Context, in *invocation, dir string) (*dataLock, error) {
 	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
 	if url := in.String("restore"); url != "" && string(was) == url {
 		in.out.notef("%s was restored already; --restore is no longer needed.\n", dir)
 	} else if url != "" {
-		if err := in.restoreBucket(ctx, dir, url); err != nil {
+		if err := restoreBucket(ctx, in, dir, url); err != nil {
 			return nil, err
 		}
 	}

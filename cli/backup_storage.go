@@ -18,7 +18,7 @@ func backupStorageVerb() *verb {
 				about: "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
 				flags: bucketFlags(), examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
 			{name: "remove", aliases: []string{"rm"}, summary: "stop copying; the bucket keeps what it has", needs: needsServer, changes: true,
-				run: func(ctx context.Context, in *invocation) error { return in.useStorage(ctx, api.BackupStorage{}) }, examples: []string{"paas backup storage remove"}},
+				run: func(ctx context.Context, in *invocation) error { return useStorage(ctx, in, api.BackupStorage{}) }, examples: []string{"paas backup storage remove"}},
 			{name: "key", summary: "print the passphrase that opens these backups without the cluster", needs: needsServer, run: showBackupKey, examples: []string{"paas backup storage key"}},
 		}}
 }
@@ -54,10 +54,10 @@ func setBackupStorage(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.useStorage(ctx, api.BackupStorage{Bucket: bucket, Secret: secret})
+	return useStorage(ctx, in, api.BackupStorage{Bucket: bucket, Secret: secret})
 }
 
-func (in *invocation) useStorage(ctx context.Context, storage api.BackupStorage) error {
+func useStorage(ctx context.Context, in *invocation, storage api.BackupStorage) error {
 	in.header()
 	if err := in.client.SetBackupStorage(ctx, storage); err != nil {
 		return err

@@ -9,9 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -79,33 +78,11 @@ func TestABackupIsWholeOrNotThere(t *testing.T) {
 	}
 }
 
-// A large backup says how far it is; a small one says nothing.
-func TestAGrowingBackupSaysItsSize(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var said []string
-		g := &growth{every: time.Second, say: func(text string) { said = append(said, text) }}
-		for range 5 {
-			_, _ = g.Write(make([]byte, 1<<20))
-			time.Sleep(600 * time.Millisecond)
-		}
-		g.end()
-		if want := []string{"3.0 MiB so far", "5.0 MiB so far", ""}; !slices.Equal(said, want) {
-			t.Errorf("it said %q, want %q", said, want)
-		}
-		said = nil
-		small := &growth{every: time.Second, say: g.say}
-		_, _ = small.Write(make([]byte, 1<<20))
-		if small.end(); said != nil {
-			t.Errorf("a small one said %q", said)
-		}
-	})
-}
-
 // A passphrase crosses the API as JSON, which has no place for other bytes: the
 // backup would be sealed with one that nobody knows.
 func TestPassphrasesAreText(t *testing.T) {
 	dir := t.TempDir()
-	writeFile(t, dir, "pass", "caf\xe9 and more\n")
+	clitest.WriteFile(t, dir, "pass", "caf\xe9 and more\n")
 	b := &bench{t: t, root: verbs(), env: map[string]string{"HOME": dir}}
 	if code, said := b.run([]string{"backup", "restore", "file", "--data=" + dir + "/new", "--passphrase-file=" + filepath.Join(dir, "pass")}); code != exitUsage {
 		t.Errorf("exit %d: %s", code, said)

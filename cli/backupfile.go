@@ -19,7 +19,7 @@ import (
 
 // saveBackup writes a backup to a file that is complete or absent: it has another name until
 // all of it was read back and found good.
-func (in *invocation) saveBackup(ctx context.Context, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
+func saveBackup(ctx context.Context, in *invocation, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
 	taken := cluster.Conflict("file", "%s is there already", name).WithHint("choose another name: paas backup create FILE")
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, taken
@@ -29,7 +29,7 @@ func (in *invocation) saveBackup(ctx context.Context, name string, ask api.MakeB
 		return nil, 0, cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
 	}
 	defer os.Remove(f.Name()) // what a name was given to has two until here
-	v, size, err := in.makeBackup(ctx, f, ask)
+	v, size, err := makeBackup(ctx, in, f, ask)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return nil, 0, err
 	}
@@ -47,7 +47,7 @@ func (in *invocation) saveBackup(ctx context.Context, name string, ask api.MakeB
 }
 
 // makeBackup writes a backup to w, reads it as it passes, and returns what it holds and how long it is.
-func (in *invocation) makeBackup(ctx context.Context, w io.Writer, ask api.MakeBackup) (*server.Verified, int64, error) {
+func makeBackup(ctx context.Context, in *invocation, w io.Writer, ask api.MakeBackup) (*server.Verified, int64, error) {
 	type verdict struct {
 		*server.Verified
 		err error
@@ -59,7 +59,7 @@ func (in *invocation) makeBackup(ctx context.Context, w io.Writer, ask api.MakeB
 		_, _ = io.Copy(io.Discard, read) // or the rest would wait for a reader
 		judged <- verdict{v, err}
 	}()
-	size := &growth{every: time.Second, say: in.out.sayGrowth}
+	size := &growth{every: time.Second, say: func(text string) { printBackupSize(in.out, text) }}
 	if !in.out.errTTY {
 		size.every = 10 * time.Second // each text is a line there
 	}
@@ -104,8 +104,8 @@ func (g *growth) end() {
 	}
 }
 
-// sayGrowth replaces the line that it wrote before on a terminal. Elsewhere each text has its line.
-func (o *output) sayGrowth(text string) {
+// printBackupSize replaces the line that it wrote before on a terminal. Elsewhere each text has its line.
+func printBackupSize(o *output, text string) {
 	switch {
 	case o.errTTY:
 		o.notef("\r\x1b[K%s", text)

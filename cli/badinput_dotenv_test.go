@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 	"paas/cluster/dotenv"
 )
@@ -36,7 +37,7 @@ func TestBadInputOfEveryDotenvField(t *testing.T) {
 	if parsed := reflect.TypeOf(dotenv.Parse).Out(0); parsed != reflect.TypeFor[map[string]string]() {
 		t.Fatalf("a .env file has new fields, %v: add them here", parsed)
 	}
-	for _, key := range slices.Concat(hostile, []string{"PORT", "PAAS_APP", "export", "export X", "A\tB", "a.b", "a-b", "1A", "=", "'A'", `"A"`}) {
+	for _, key := range slices.Concat(clitest.BadInputs(), []string{"PORT", "PAAS_APP", "export", "export X", "A\tB", "a.b", "a-b", "1A", "=", "'A'", `"A"`}) {
 		set, err := readDotenvText(key + "=hunter2\n")
 		trimmed := strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(key, "\ufeff"), "export "))
 		switch {
@@ -51,7 +52,7 @@ func TestBadInputOfEveryDotenvField(t *testing.T) {
 		}
 	}
 	sent := 0
-	for _, value := range slices.Concat(hostile, []string{"caf\u00e9", "b\u00e9b\u00e9", "$HOME", "${X:-$(id)}", "a\\nb", "\\", "A=B", "#", strings.Repeat("a", 300_000)}) {
+	for _, value := range slices.Concat(clitest.BadInputs(), []string{"caf\u00e9", "b\u00e9b\u00e9", "$HOME", "${X:-$(id)}", "a\\nb", "\\", "A=B", "#", strings.Repeat("a", 300_000)}) {
 		for name, form := range dotenvForms {
 			text, can := form(value)
 			if !can {

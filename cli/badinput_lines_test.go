@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 )
 
@@ -64,15 +65,7 @@ var goodLines = map[string][]string{
 	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"}, "drains remove": {"logs"},
 }
 
-// hostile are texts that no field means well with, unless it is free text.
-var hostile = []string{
-	"; rm -rf /", "$(id)", "`id`", "| cat", "a && b", "a b", "a\nb", `'"<>&`, "%s%n", "*", "{{7*7}}",
-	"-x", "--upload-pack=touch /tmp/x", "--", "-", "ext::sh -c id",
-	"..", ".", "../../etc/passwd", "a/../b", "/etc/passwd/x", "%2e%2e", `..\..`, "blog/", "blog.git",
-	"a\x00b", "\x00", "\x1b[31m", "\x7f", "bl\u043eg", "\uff42log", "blog\u202egolb", "blog\u200b", "\ufeffblog", "\U0001f4a9",
-	strings.Repeat("a", 10_000), strings.Repeat("../", 3_400), "", " ", "bad\xff\xfe", "\xed\xa0\x80",
-	"-1", "99999999999999999999", "1e309", "NaN", "0x10", "1.5", "null", "true", "[]",
-}
+var hostile = clitest.BadInputs()
 
 // few are one of each kind.
 var few = []string{"$(id)", "--upload-pack=x", "../..", "a\x00b", "bl\u043eg\u202e", strings.Repeat("a", 10_000), "bad\xff\xfe", "-1"}
@@ -178,8 +171,8 @@ var grammars = map[string]func(string) error{
 	"deploy --canary":           func(v string) error { _, err := cluster.ParsePercent(v); return err },
 	"deploy argument 0":         isFolder,
 	"login argument 0":          func(v string) error { _, err := serverURL(v); return err },
-	"login --name":              validContext,
-	"context add argument 0":    validContext,
+	"login --name":              validateContextName,
+	"context add argument 0":    validateContextName,
 	"context add --server":      func(v string) error { _, err := serverURL(v); return err },
 	"up --domain":               isHost,
 	"server --domain":           isHost,
@@ -217,7 +210,7 @@ func isShare(v string) error {
 }
 
 func isHost(v string) error {
-	h, err := hostOf(v)
+	h, err := parseHost(v)
 	if err != nil {
 		return err
 	}

@@ -19,6 +19,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/clitest"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -56,7 +57,7 @@ func newBench(t *testing.T) *bench {
 		t.Fatal(err)
 	}
 	at := &target{name: "test", server: "https://" + s.Addr().String(), token: cluster.Redacted(token), ca: s.CAPEM()}
-	if err := (settings{b.env["PAAS_HOME"]}).put(at, makeCurrent); err != nil {
+	if err := (settings{dir: b.env["PAAS_HOME"]}).put(at, makeCurrent); err != nil {
 		t.Fatal(err)
 	}
 	if b.client, err = api.NewClient(api.ClientConfig{URL: at.server, Token: at.token, TLS: identity.PinnedConfig(at.ca), Version: "test"}); err != nil {
@@ -67,8 +68,8 @@ func newBench(t *testing.T) *bench {
 		t.Fatal(err)
 	}
 	t.Chdir(tree)
-	run(t, tree, "git", "init", "-q", "--template=")
-	writeFile(t, tree, ".env", "LEVEL=info\n")
+	clitest.Run(t, tree, "git", "init", "-q", "--template=")
+	clitest.WriteFile(t, tree, ".env", "LEVEL=info\n")
 	for _, line := range []string{"apps create blog", "apps create shop --no-remote", "config set SECRET=hunter2", "domains add shop.example.com",
 		"volumes create data", "volumes attach data /data", "volumes create spare"} {
 		if code, out := b.run(strings.Fields(line)); code != 0 {

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -118,7 +119,7 @@ func (b *board) finished(how glyph) []string {
 	if b.step == "" {
 		return nil
 	}
-	took := short(time.Since(b.since))
+	took := shortDuration(time.Since(b.since))
 	return []string{"  " + b.style.mark(how) + " " + b.step + "  " + b.style.dim(took)}
 }
 
@@ -149,7 +150,7 @@ func (b *board) block(height int) []string {
 	if text == "" {
 		text = "Working"
 	}
-	lines := []string{"  " + b.style.cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " + b.style.dim(short(time.Since(b.since).Truncate(100*time.Millisecond)))}
+	lines := []string{"  " + b.style.cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " + b.style.dim(shortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
 	for _, l := range b.tail {
 		lines = append(lines, b.style.dim("      "+l))
 	}
@@ -196,9 +197,9 @@ func (b *board) zones(shown []api.InstanceNews) []string {
 		counts[n.Zone][n.Release.String()+" "+word]++
 	}
 	var lines []string
-	for _, zone := range sortedKeys(counts) {
+	for _, zone := range slices.Sorted(maps.Keys(counts)) {
 		var parts []string
-		for _, state := range sortedKeys(counts[zone]) {
+		for _, state := range slices.Sorted(maps.Keys(counts[zone])) {
 			parts = append(parts, fmt.Sprintf("%d %s", counts[zone][state], state))
 		}
 		lines = append(lines, fmt.Sprintf("      zone %-10s %s", oneLine(zone), strings.Join(parts, " · ")))
@@ -208,9 +209,6 @@ func (b *board) zones(shown []api.InstanceNews) []string {
 
 // newsState is a replica's state in one word.
 func newsState(n api.InstanceNews) (glyph, string) { return replicaState(n.Desired, n.State) }
-
-// oneLine is text that an app or a server made up, on one line.
-func oneLine(s string) string { return api.OneLine(s) }
 
 // cut shortens a painted line to width columns; escape sequences take none.
 func cut(line string, width int) string {

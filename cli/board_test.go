@@ -70,8 +70,8 @@ func TestBoardPaintsInPlace(t *testing.T) {
 		}
 		time.Sleep(2 * time.Second)
 		step("Rolling out v1 → v2")
-		b.show(news("web.1", 2, cluster.AllocationStarting, ""))
-		b.show(news("web.2", 2, cluster.AllocationUnhealthy, "GET /healthz answered 503\nevil line"))
+		b.show(instanceProgress("web.1", 2, cluster.AllocationStarting, ""))
+		b.show(instanceProgress("web.2", 2, cluster.AllocationUnhealthy, "GET /healthz answered 503\nevil line"))
 		time.Sleep(250 * time.Millisecond)
 		b.mu.Lock()
 		shown := out.String()
@@ -81,7 +81,7 @@ func TestBoardPaintsInPlace(t *testing.T) {
 		if diff := cmp.Diff(want, screen(t, stillSpinner.Replace(shown))); diff != "" {
 			t.Error(diff)
 		}
-		b.show(news("web.1", 2, cluster.AllocationHealthy, ""))
+		b.show(instanceProgress("web.1", 2, cluster.AllocationHealthy, ""))
 		b.close(good)
 		if diff := cmp.Diff([]string{"  ✓ Building  2s", "  ✓ Rolling out v1 → v2  250ms", ""}, screen(t, out.String())); diff != "" {
 			t.Error(diff)
@@ -111,7 +111,7 @@ func TestBoardFitsTheScreen(t *testing.T) {
 		b := plainBoard(&out, 40, 10)
 		b.show(api.Progress{Kind: api.ProgressStep, Text: strings.Repeat("long ", 40)})
 		for i := range 40 {
-			n := news(fmt.Sprintf("web.%d", i), 2, cluster.AllocationHealthy, "")
+			n := instanceProgress(fmt.Sprintf("web.%d", i), 2, cluster.AllocationHealthy, "")
 			n.Instance.Zone = string(rune('a' + i%2))
 			b.show(n)
 			b.show(api.Progress{Kind: api.ProgressLine, Text: "output"})
@@ -185,12 +185,12 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var out, errs bytes.Buffer
 				none := func(string) string { return "" }
-				p := &program{root: verbs(), env: none, out: newOutput(&out, &errs, none)}
+				p := &program{root: testVerbs(), env: none, out: newOutput(&out, &errs, none)}
 				a, err := arrange(p.root, append([]string{"restart", "--progress=plain"}, c.flags...))
 				if err != nil {
 					t.Fatal(err)
 				}
-				in, err := p.at(a)
+				in, err := p.invocationOf(a)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -199,7 +199,7 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 				if c.stop > 0 {
 					time.AfterFunc(c.stop, cancel)
 				}
-				err = in.follow(ctx, func() leaving { return leaving{"deployment d-1 goes on", "watch it"} }, c.work)
+				err = in.follow(ctx, func() detachNotice { return detachNotice{message: "deployment d-1 goes on", hint: "watch it"} }, c.work)
 				p.out.show(err)
 				if exitCode(err) != c.code || !strings.Contains(errs.String(), c.text) {
 					t.Errorf("exit %d, said:\n%s", exitCode(err), errs.String())
@@ -225,4 +225,9 @@ func TestCutCountsNoEscapes(t *testing.T) {
 	if got := cut("short", 80); got != "short" {
 		t.Errorf("got %q", got)
 	}
+}
+
+func instanceProgress(name string, v cluster.ReleaseVersion, s cluster.AllocationState, reason string) api.Progress {
+	return api.Progress{At: time.Now(), Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: name, Node: "node-1", Zone: "a", Release: v, State: s,
+		Desired: cluster.DesiredRun, Reason: reason}}
 }

@@ -61,7 +61,7 @@ func explainBuild(ctx context.Context, in *invocation) error {
 	if e.dockerfile == "" {
 		return cluster.Conflict("dockerfile", "no Dockerfile was written").Because("%s", e.notes[0])
 	}
-	return in.saveDockerfile(filepath.Join(dir, filepath.FromSlash(e.folder), "Dockerfile"), e.dockerfile)
+	return saveDockerfile(in, filepath.Join(dir, filepath.FromSlash(e.folder), "Dockerfile"), e.dockerfile)
 }
 
 // copySource copies what a deploy of dir would send: what is ignored decides nothing.
@@ -125,7 +125,7 @@ func explain(tree fs.FS) (*explanation, error) {
 }
 
 // saveDockerfile writes a new file and replaces none.
-func (in *invocation) saveDockerfile(path, text string) error {
+func saveDockerfile(in *invocation, path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return cluster.Conflict("dockerfile", "%s was not written", path).Because("there is one already")

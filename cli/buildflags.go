@@ -29,8 +29,8 @@ const (
 )
 
 // buildLimits reads what buildFlags say about one build.
-func (in *invocation) buildLimits() (builder.Limits, error) {
-	s, err := in.share()
+func buildLimits(in *invocation) (builder.Limits, error) {
+	s, err := hostShare(in)
 	if err != nil {
 		return builder.Limits{}, err
 	}
@@ -49,8 +49,8 @@ func (in *invocation) buildLimits() (builder.Limits, error) {
 	return l, nil
 }
 
-// offers reads --offer.
-func (in *invocation) offers() ([]uint16, error) {
+// offeredPorts reads --offer.
+func offeredPorts(in *invocation) ([]uint16, error) {
 	text := in.String("offer")
 	if text == "" {
 		return nil, nil

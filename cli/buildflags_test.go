@@ -49,7 +49,7 @@ func TestBuildLimitsAreReadAndBounded(t *testing.T) {
 		{[]string{"--build-time=-1m"}, builder.Limits{}, "build-time"},
 		{[]string{"--build-time=24h1ns"}, builder.Limits{}, "build-time"},
 	} {
-		got, err := withBuildFlags(t, c.args...).buildLimits()
+		got, err := buildLimits(withBuildFlags(t, c.args...))
 		refused(t, c.args, err, c.code)
 		if err == nil && got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.args, got, c.want)
@@ -74,7 +74,7 @@ func TestOfferedPortsAreReadAndBounded(t *testing.T) {
 		{"http", nil, "offer"},
 		{"\x1b[31m22", nil, "offer"},
 	} {
-		got, err := withBuildFlags(t, "--offer="+c.text).offers()
+		got, err := offeredPorts(withBuildFlags(t, "--offer="+c.text))
 		refused(t, []string{c.text}, err, c.code)
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%q: got %v, want %v", c.text, got, c.want)

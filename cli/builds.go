@@ -37,7 +37,7 @@ func listBuilds(ctx context.Context, in *invocation) error {
 			if b.Failure != "" {
 				note = b.Failure
 			}
-			rows = append(rows, []string{string(b.ID), o.state(buildState(b.State)), b.Method, shortHash(b.Commit), short(took), ago(b.CreatedAt), oneLine(note), baseText(b.Bases)})
+			rows = append(rows, []string{string(b.ID), o.state(buildState(b.State)), b.Method, shortHash(b.Commit), shortDuration(took), ago(b.CreatedAt), oneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
 			o.notef("No builds yet.\n")
@@ -83,8 +83,8 @@ func shortHash(commit string) string {
 	return commit[:min(7, len(commit))]
 }
 
-// build is the argument, or the app's newest build.
-func (in *invocation) build(ctx context.Context) (cluster.BuildID, error) {
+// buildArgument is the argument, or the app's newest build.
+func buildArgument(ctx context.Context, in *invocation) (cluster.BuildID, error) {
 	if id := in.arg(0); id != "" {
 		return cluster.BuildID(id), nil
 	}
@@ -99,19 +99,19 @@ func (in *invocation) build(ctx context.Context) (cluster.BuildID, error) {
 }
 
 func buildLog(ctx context.Context, in *invocation) error {
-	id, err := in.build(ctx)
+	id, err := buildArgument(ctx, in)
 	if err != nil {
 		return err
 	}
 	err = in.client.BuildLog(ctx, in.app, id, in.out.out)
 	if ctx.Err() != nil && isDone(ctx, err) {
-		return status(exitInterrupted)
+		return exitStatus(exitInterrupted)
 	}
 	return err
 }
 
 func cancelBuild(ctx context.Context, in *invocation) error {
-	id, err := in.build(ctx)
+	id, err := buildArgument(ctx, in)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func listCaches(ctx context.Context, in *invocation) error {
 		} else {
 			o.table([]string{"APP", "ANSWERS", "SIZE", "HITS", "FROM REPLICAS", "HIT RATE"}, cacheRows(report.Apps))
 		}
-		o.silentRouters(report.Silent, "is not counted")
+		warnSilentRouters(o, report.Silent, "is not counted")
 	})
 }
 
@@ -60,8 +60,8 @@ func cacheRows(all []cluster.CacheUse) (rows [][]string) {
 	return rows
 }
 
-// silentRouters warns of nodes whose router did not answer.
-func (o *output) silentRouters(names []string, what string) {
+// warnSilentRouters warns of nodes whose router did not answer.
+func warnSilentRouters(o *output, names []string, what string) {
 	if len(names) > 0 {
 		o.warnf("the router of %s did not answer: what it keeps %s", strings.Join(names, ", "), what)
 	}

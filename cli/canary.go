@@ -9,14 +9,14 @@ import (
 
 // tellCanary says that the app's deployment is a canary, what follows, and how to end it either
 // way. It reports whether it is one.
-func (in *invocation) tellCanary(app *api.AppInfo) bool {
+func tellCanary(in *invocation, app *api.AppInfo) bool {
 	c, x := app.Canary, app.Deployment
 	if c == nil || x == nil || c.Release != x.Release {
 		return false
 	}
 	then := fmt.Sprintf("%s serves", app.Current)
 	if !c.Since.IsZero() {
-		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well", short(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
+		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well", shortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
 	}
 	in.out.warnf("%s, %s", c, then)
 	in.out.next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments promote "+string(x.ID)+" -a "+string(app.Name),

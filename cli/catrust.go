@@ -3,10 +3,13 @@ package cli
 import (
 	"bytes"
 	"crypto/sha1"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/asn1"
 	"encoding/binary"
+	"encoding/hex"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -48,7 +51,7 @@ func (s settings) dropOthers(name, keep string) error {
 	files, err := os.ReadDir(s.caDir(name))
 	for _, f := range files {
 		if err == nil && f.Name() != keep {
-			err = remove(filepath.Join(s.caDir(name), f.Name()))
+			err = removeFile(filepath.Join(s.caDir(name), f.Name()))
 		}
 	}
 	if err != nil {
@@ -75,7 +78,7 @@ func (s settings) dropAuthority(name string) error {
 	if err := os.RemoveAll(s.caDir(name)); err != nil {
 		return fmt.Errorf("forget the authority: %w", err)
 	}
-	return remove(s.caFile(name))
+	return removeFile(s.caFile(name))
 }
 
 // subjectHash is OpenSSL's X509_NAME_hash: the first four bytes of the SHA-1 of
@@ -125,4 +128,14 @@ func canonicalName(der []byte) ([]byte, error) {
 		return nil, err
 	}
 	return asn1.Marshal(asn1.RawValue{Class: asn1.ClassUniversal, Tag: asn1.TagSet, IsCompound: true, Bytes: inner})
+}
+
+// fingerprintOf is "sha256:" and the hash of the certificate, as login takes it.
+func fingerprintOf(certificate string) (string, error) {
+	block, _ := pem.Decode([]byte(certificate))
+	if block == nil {
+		return "", errors.New("the authority's certificate is no PEM")
+	}
+	sum := sha256.Sum256(block.Bytes)
+	return "sha256:" + hex.EncodeToString(sum[:]), nil
 }

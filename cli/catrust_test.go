@@ -17,7 +17,7 @@ import (
 // and somebody may read it then: without an authority the server would be a
 // stranger.
 func TestAuthorityIsThereWhileItIsWritten(t *testing.T) {
-	s := settings{t.TempDir()}
+	s := settings{dir: t.TempDir()}
 	var pems, paths []string
 	for _, name := range []string{"one", "two"} {
 		a, err := identity.NewAuthority(name, time.Now())

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"context"
-	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -12,15 +10,12 @@ import (
 	"paas/cluster"
 )
 
-// maxCertificateFile is far more than a chain with its key has.
-const maxCertificateFile = 256 << 10
-
 func certsVerb() *verb {
 	return &verb{name: "certs", group: groupOperate, summary: "certificates that you bring yourself",
 		examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
 		verbs: []*verb{
 			{name: "list", aliases: []string{"ls"}, summary: "list uploaded certificates, and when they expire", needs: needsServer, examples: []string{"paas certs list"}, run: listCerts},
-			{name: "add", summary: "serve a certificate for the hosts that it covers", args: "CERT [KEY [CHAIN]]", takes: arity{1, 3}, needs: needsServer, run: addCert,
+			{name: "add", summary: "serve a certificate for the hosts that it covers", args: "CERT [KEY [CHAIN]]", takes: arity{min: 1, max: 3}, needs: needsServer, run: addCert,
 				about:    "PEM files: the certificate, its key and its chain, in any order; one file may hold them all. It takes the\nplace of an older one for the same names, and of public ones (ACME) for all hosts that it covers.",
 				examples: []string{"paas certs add fullchain.pem key.pem", "paas certs add cert.pem key.pem chain.pem"}},
 			{name: "remove", aliases: []string{"rm"}, summary: "serve a certificate no more", args: "ID", takes: one, needs: needsServer, run: removeCert,
@@ -76,7 +71,7 @@ func addCert(ctx context.Context, in *invocation) error {
 		if err != nil {
 			return err
 		}
-		*into = cluster.Redacted(textOf(text))
+		*into = cluster.Redacted(decodeText(text))
 	}
 	c, err := in.client.AddCertificate(ctx, body)
 	if err != nil {
@@ -106,23 +101,6 @@ func ownBeside(old, added cluster.Certificate) string {
 		}
 	}
 	return strings.Join(hosts, " ")
-}
-
-func readCertificateFile(name string) ([]byte, error) {
-	bad := cluster.Invalid("certificate_file", "%s cannot be read", oneLine(name))
-	f, err := os.Open(name)
-	if err != nil {
-		return nil, bad.Because("%v", innermost(err))
-	}
-	defer func() { _ = f.Close() }()
-	text, err := io.ReadAll(io.LimitReader(f, maxCertificateFile+1))
-	if err != nil {
-		return nil, bad.Because("%v", innermost(err))
-	}
-	if len(text) > maxCertificateFile {
-		return nil, bad.Because("it is larger than any certificate")
-	}
-	return text, nil
 }
 
 func removeCert(ctx context.Context, in *invocation) error {

@@ -43,11 +43,11 @@ func showDNSAccount(ctx context.Context, in *invocation) error {
 			o.next("paas certs dns set cloudflare")
 			return
 		}
-		o.dnsAccount(a)
+		printDNSAccount(o, a)
 	})
 }
 
-func (o *output) dnsAccount(a *api.DNSAccountInfo) {
+func printDNSAccount(o *output, a *api.DNSAccountInfo) {
 	state := "is being ordered"
 	if a.Certificate != "" {
 		state = string(a.Certificate) + ", good until " + day(a.Expires)

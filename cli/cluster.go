@@ -44,7 +44,7 @@ func clusterStatus(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if in.old != nil {
-		in.askEach(ctx, st.Members)
+		askEach(ctx, in, st.Members)
 	}
 	return in.print(st, func(o *output) {
 		voters, up := 0, 0
@@ -64,7 +64,7 @@ func clusterStatus(ctx context.Context, in *invocation) error {
 }
 
 // askEach replaces what is known of servers that nobody leads by whether they answer.
-func (in *invocation) askEach(ctx context.Context, members []api.ServerStatus) {
+func askEach(ctx context.Context, in *invocation, members []api.ServerStatus) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	var work sync.WaitGroup
@@ -128,7 +128,7 @@ func recoverCluster(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
-	if !isData(dir) {
+	if !isDataDir(dir) {
 		return cluster.NotFound("data", "%s holds no server", oneLine(dir)).WithHint("name the data directory of one that is left: --data DIR")
 	}
 	lock, err := lockData(dir)

@@ -5,11 +5,14 @@ import (
 	"go/parser"
 	"go/token"
 	"io/fs"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
+
+	"paas/cluster"
 )
 
 // codeArgument is which argument of these functions is the code of an error.
@@ -107,16 +110,16 @@ func TestEveryCodeHasHelp(t *testing.T) {
 		}
 		known[c] = true
 	}
-	for _, code := range sortedKeys(found) {
+	for _, code := range slices.Sorted(maps.Keys(found)) {
 		for word := range strings.FieldsSeq(code) {
 			if !known[word] {
 				t.Errorf("%s: the code %q has no help: add it to an entry of cli/codes_*.go, with its cause and the way out", found[code], word)
 			}
 		}
 	}
-	for _, k := range kindCodes {
-		if codePage(strconv.Itoa(k.code)) == "" {
-			t.Errorf("exit code %d has no help", k.code)
+	for k := cluster.Kind(0); !strings.HasPrefix(k.String(), "unknown("); k++ {
+		if code := exitCode(cluster.Errorf(k, "x", "x")); codePage(strconv.Itoa(code)) == "" {
+			t.Errorf("exit code %d has no help", code)
 		}
 	}
 }

@@ -35,7 +35,7 @@ var numbered = map[string]struct{ first, command string }{
 }
 
 // otherCommand is the command of ours that a line of another tool's means, "" if none is known.
-func (p *program) otherCommand(a arranged) string {
+func (p *program) otherCommand(a parsedLine) string {
 	if a.verb != p.root {
 		row := numbered[a.verb.path()]
 		if number, ok := strings.CutPrefix(a.stray, row.first); ok && row.first != "" && number != "" && strings.Trim(number, "0123456789") == "" {
@@ -58,7 +58,7 @@ func (p *program) otherCommand(a arranged) string {
 }
 
 // next is the word behind the one that is no command, "" if there is none.
-func (a arranged) next() string {
+func (a parsedLine) next() string {
 	if len(a.args) < 2 {
 		return ""
 	}

@@ -3,7 +3,8 @@ package cli
 import (
 	"cmp"
 	"context"
-	"flag"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -51,14 +52,14 @@ func completionVerb() *verb {
 func completeVerb() *verb {
 	return &verb{name: "__complete", hidden: true, summary: "words that may come next", args: "-- WORD...", takes: zeroOrMore, belongs: afterNone,
 		run: func(ctx context.Context, in *invocation) error {
-			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.tabTime, completionTime))
+			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.completionTimeout, completionTime))
 			defer cancel()
 			words := in.args
 			if len(words) == 0 {
 				words = []string{""}
 			}
 			last := words[len(words)-1]
-			for _, w := range in.candidates(ctx, words[:len(words)-1]) {
+			for _, w := range candidates(ctx, in, words[:len(words)-1]) {
 				if isFlag(w) && last == "" {
 					continue // flags are many; who wants one begins it
 				}
@@ -74,7 +75,7 @@ func completeVerb() *verb {
 const completionTime = 300 * time.Millisecond
 
 // candidates are the words that may follow words. Failures offer nothing.
-func (in *invocation) candidates(ctx context.Context, words []string) []string {
+func candidates(ctx context.Context, in *invocation, words []string) []string {
 	a, err := arrange(in.root, words)
 	if err != nil { // most likely a flag that waits for its value
 		last := words[len(words)-1]
@@ -83,11 +84,11 @@ func (in *invocation) candidates(ctx context.Context, words []string) []string {
 			return nil
 		}
 		if f := flagTable(before.verb.allFlags())[strings.TrimLeft(last, "-")]; f != nil && takesValue(f) {
-			other, err := in.at(before)
+			other, err := in.invocationOf(before)
 			if err != nil {
 				return nil
 			}
-			return other.named(ctx, f.Names()[0])
+			return namesOfKind(ctx, other, f.Names()[0])
 		}
 		return nil
 	}
@@ -103,8 +104,8 @@ func (in *invocation) candidates(ctx context.Context, words []string) []string {
 		}
 	}
 	if kind := positional[a.verb.path()]; kind != "" {
-		if other, err := in.at(a); err == nil {
-			out = append(out, other.named(ctx, kind)...)
+		if other, err := in.invocationOf(a); err == nil {
+			out = append(out, namesOfKind(ctx, other, kind)...)
 		}
 	}
 	return out
@@ -120,27 +121,13 @@ var positional = map[string]string{
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }
 
-// at is an invocation of another line, as far as it is typed.
-func (p *program) at(a arranged) (*invocation, error) {
-	set := flag.NewFlagSet("paas", flag.ContinueOnError)
-	for _, f := range a.verb.allFlags() {
-		if err := f.Apply(set); err != nil {
-			return nil, err
-		}
-	}
-	if err := set.Parse(a.flags); err != nil {
-		return nil, err
-	}
-	return &invocation{program: p, Context: cli.NewContext(&cli.App{}, set, nil), verb: a.verb, line: a, args: a.args}, nil
-}
-
-// named lists the names of one kind.
-func (in *invocation) named(ctx context.Context, kind string) []string {
+// namesOfKind lists the names of one kind.
+func namesOfKind(ctx context.Context, in *invocation, kind string) []string {
 	switch kind {
 	case "shell":
-		return sortedKeys(shells)
+		return slices.Sorted(maps.Keys(shells))
 	case "command":
-		out := sortedKeys(topics)
+		out := slices.Sorted(maps.Keys(topics))
 		for _, v := range in.root.verbs {
 			if !v.hidden {
 				out = append(out, v.name)
@@ -160,7 +147,7 @@ func (in *invocation) named(ctx context.Context, kind string) []string {
 	if in.target, err = in.findTarget(); err != nil {
 		return nil
 	}
-	if in.client, err = in.target.client(); err != nil {
+	if in.client, err = in.target.client(in.version); err != nil {
 		return nil
 	}
 	if kind == "app" {
@@ -177,23 +164,11 @@ func (in *invocation) named(ctx context.Context, kind string) []string {
 	if in.findApp(ctx) != nil {
 		return nil
 	}
-	return in.namedInApp(ctx, kind)
+	return namesInApp(ctx, in, kind)
 }
 
-func (in *invocation) contextNames() []string {
-	files, err := home(in.env)
-	if err != nil {
-		return nil
-	}
-	f, err := files.contexts()
-	if err != nil {
-		return nil
-	}
-	return sortedKeys(f.Context)
-}
-
-// namedInApp lists names that belong to the app; an error is an empty list.
-func (in *invocation) namedInApp(ctx context.Context, kind string) (out []string) {
+// namesInApp lists names that belong to the app; an error is an empty list.
+func namesInApp(ctx context.Context, in *invocation, kind string) (out []string) {
 	switch kind {
 	case "key":
 		if list, err := in.client.Config(ctx, in.app); err == nil {
@@ -232,17 +207,17 @@ func (in *invocation) namedInApp(ctx context.Context, kind string) (out []string
 			out = append(out, r.Instance)
 		}
 	case "file":
-		for _, name := range in.processNames(ctx, "instance") {
+		for _, name := range processNames(ctx, in, "instance") {
 			out = append(out, name+":/")
 		}
 		return out
 	case "process", "scale", "instance":
-		return in.processNames(ctx, kind)
+		return processNames(ctx, in, kind)
 	}
 	return out
 }
 
-func (in *invocation) processNames(ctx context.Context, kind string) (out []string) {
+func processNames(ctx context.Context, in *invocation, kind string) (out []string) {
 	list, err := in.client.Processes(ctx, in.app)
 	if err != nil {
 		return nil
@@ -253,7 +228,7 @@ func (in *invocation) processNames(ctx context.Context, kind string) (out []stri
 		}
 		return out
 	}
-	for _, t := range sortedKeys(list.Formation) {
+	for _, t := range slices.Sorted(maps.Keys(list.Formation)) {
 		word := string(t)
 		if kind == "scale" {
 			word += "="

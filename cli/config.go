@@ -52,7 +52,7 @@ func listConfig(ctx context.Context, in *invocation) error {
 		}
 		var rows [][]string
 		for _, k := range list.Keys {
-			rows = append(rows, []string{k.Key, cluster.Redacted("").String(), release(k.Since)})
+			rows = append(rows, []string{k.Key, cluster.Redacted("").String(), versionText(k.Since)})
 		}
 		o.table([]string{"KEY", "VALUE", "SINCE"}, rows)
 		if o.outTTY {
@@ -115,21 +115,21 @@ func setConfig(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.changeConfig(ctx, api.ChangeConfig{Set: set})
+	return changeConfig(ctx, in, api.ChangeConfig{Set: set})
 }
 
 func unsetConfig(ctx context.Context, in *invocation) error {
-	return in.changeConfig(ctx, api.ChangeConfig{Unset: in.args})
+	return changeConfig(ctx, in, api.ChangeConfig{Unset: in.args})
 }
 
-func (in *invocation) changeConfig(ctx context.Context, change api.ChangeConfig) error {
+func changeConfig(ctx context.Context, in *invocation, change api.ChangeConfig) error {
 	res, err := in.inTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
 		return in.client.ChangeConfig(ctx, in.app, change)
 	})
 	if err != nil {
 		return err
 	}
-	doing, done, keys := "Setting", "set", strings.Join(sortedKeys(change.Set), ", ")
+	doing, done, keys := "Setting", "set", strings.Join(slices.Sorted(maps.Keys(change.Set)), ", ")
 	if len(change.Unset) > 0 {
 		doing, done, keys = "Unsetting", "unset", strings.Join(change.Unset, ", ")
 	}
@@ -138,11 +138,11 @@ func (in *invocation) changeConfig(ctx context.Context, change api.ChangeConfig)
 		in.out.done("%s: %s; nothing has to be restarted", done, keys)
 		return nil
 	}
-	in.out.notef("%s %s and restarting %s … %s\n", doing, keys, in.app, release(res.Release))
+	in.out.notef("%s %s and restarting %s … %s\n", doing, keys, in.app, versionText(res.Release))
 	if err := in.finish(ctx, res); err != nil {
 		return err
 	}
-	for _, key := range append(sortedKeys(change.Set), change.Unset...) {
+	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
 		if builder.Public(key) {
 			in.out.notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.app)
 			break
@@ -172,13 +172,13 @@ func importConfig(ctx context.Context, in *invocation) error {
 		in.out.warnf("%s is left out: the platform sets it", key)
 	}
 	if in.Bool("diff") {
-		return in.diffConfig(ctx, set)
+		return diffConfig(ctx, in, set)
 	}
 	if len(set) == 0 {
 		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.arg(0)).WithHint("put lines of the form KEY=VALUE into it")
 	}
 	in.header()
-	return in.changeConfig(ctx, api.ChangeConfig{Set: set})
+	return changeConfig(ctx, in, api.ChangeConfig{Set: set})
 }
 
 // configChange is one line of a diff. Values are never part of it.
@@ -189,7 +189,7 @@ type configChange struct {
 
 // diffConfig compares a file with what is set. It has to read the values, which
 // the events show; they stay in memory.
-func (in *invocation) diffConfig(ctx context.Context, set map[string]cluster.Redacted) error {
+func diffConfig(ctx context.Context, in *invocation, set map[string]cluster.Redacted) error {
 	list, err := in.client.Config(ctx, in.app)
 	if err != nil {
 		return err
@@ -221,7 +221,7 @@ func (in *invocation) diffConfig(ctx context.Context, set map[string]cluster.Red
 	}
 	changes := slices.ContainsFunc(diff, func(c configChange) bool { return c.Change == "added" || c.Change == "changed" })
 	if changes && in.Bool("exit-code") {
-		return status(exitChanges)
+		return exitStatus(exitChanges)
 	}
 	return nil
 }

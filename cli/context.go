@@ -3,7 +3,9 @@ package cli
 import (
 	"context"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -39,7 +41,7 @@ type contextLine struct {
 }
 
 func listContexts(_ context.Context, in *invocation) error {
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}
@@ -48,7 +50,7 @@ func listContexts(_ context.Context, in *invocation) error {
 		return err
 	}
 	lines := []contextLine{}
-	for _, name := range sortedKeys(f.Context) {
+	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		lines = append(lines, contextLine{name, name == f.Current, f.Context[name]})
 	}
 	return in.print(lines, func(o *output) {
@@ -70,7 +72,7 @@ func listContexts(_ context.Context, in *invocation) error {
 }
 
 func useContext(_ context.Context, in *invocation) error {
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}
@@ -89,7 +91,7 @@ func useContext(_ context.Context, in *invocation) error {
 }
 
 func addContext(_ context.Context, in *invocation) error {
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}
@@ -107,7 +109,7 @@ func addContext(_ context.Context, in *invocation) error {
 		}
 		t.ca = string(pem)
 	}
-	if _, err := t.client(); err != nil {
+	if _, err := t.client(in.version); err != nil {
 		return err
 	}
 	use := keepCurrent
@@ -145,7 +147,7 @@ func readToken(text string, stdin io.Reader) (cluster.Redacted, error) {
 }
 
 func removeContext(_ context.Context, in *invocation) error {
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}

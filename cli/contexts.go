@@ -83,26 +83,26 @@ func (t *target) label() string {
 	return t.name
 }
 
-// home is PAAS_HOME, or its default.
-func home(env func(string) string) (settings, error) {
+// openSettings is PAAS_HOME, or its default.
+func openSettings(env func(string) string) (settings, error) {
 	if dir := env("PAAS_HOME"); dir != "" {
 		abs, err := filepath.Abs(dir)
-		return settings{abs}, err
+		return settings{dir: abs}, err
 	}
 	if dir := env("XDG_CONFIG_HOME"); filepath.IsAbs(dir) {
-		return settings{filepath.Join(dir, "paas")}, nil
+		return settings{dir: filepath.Join(dir, "paas")}, nil
 	}
 	dir := env("HOME")
 	if dir == "" {
 		return settings{}, cluster.Invalid("home", "there is no place for contexts and credentials").
 			Because("neither PAAS_HOME nor HOME is set").WithHint("set one: export PAAS_HOME=DIR")
 	}
-	return settings{filepath.Join(dir, ".config", "paas")}, nil
+	return settings{dir: filepath.Join(dir, ".config", "paas")}, nil
 }
 
 var contextNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-func validContext(name string) error {
+func validateContextName(name string) error {
 	if !contextNameRE().MatchString(name) {
 		return cluster.Invalid("context", "context name %q is not valid", name).
 			Because("a name is 1 to 63 letters, digits, '.', '_' and '-', and starts with a letter or digit")
@@ -143,7 +143,7 @@ func (s settings) lookup(name string) (*target, error) {
 		name = f.Current
 	}
 	if name == "" && len(f.Context) > 0 {
-		return nil, noneChosen(sortedKeys(f.Context))
+		return nil, noneChosen(slices.Sorted(maps.Keys(f.Context)))
 	}
 	if name == "" {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "context", "no cluster is chosen").
@@ -194,7 +194,7 @@ func (t *target) pin(file string) error {
 // put writes a context with its token and authority; with use it becomes the
 // current one.
 func (s settings) put(t *target, use choice) error {
-	if err := validContext(t.name); err != nil {
+	if err := validateContextName(t.name); err != nil {
 		return err
 	}
 	return s.change(func(f *contextFile, c *credentialFile) error {
@@ -282,10 +282,44 @@ func replaceFile(path string, data []byte, mode fs.FileMode) error {
 	return nil
 }
 
-// remove deletes a file if it is there.
-func remove(path string) error {
+// removeFile deletes a file if it is there.
+func removeFile(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil
+}
+
+// fallback is the current context after the one before is gone: the only one that
+// is left, or the only one whose cluster runs on this host. Else it is left to the
+// person: the next command must not go to a cluster by chance.
+func fallback(f *contextFile) string {
+	if len(f.Context) == 1 {
+		return slices.Collect(maps.Keys(f.Context))[0]
+	}
+	running := ""
+	for name, c := range f.Context {
+		if c.Data == "" {
+			continue
+		}
+		if r, err := readRecord(c.Data); err == nil && r.alive() {
+			if running != "" {
+				return ""
+			}
+			running = name
+		}
+	}
+	return running
+}
+
+func (in *invocation) contextNames() []string {
+	files, err := openSettings(in.env)
+	if err != nil {
+		return nil
+	}
+	f, err := files.contexts()
+	if err != nil {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(f.Context))
 }

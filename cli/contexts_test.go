@@ -9,12 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 	"paas/identity"
 )
 
 func TestContextFiles(t *testing.T) {
-	files := settings{filepath.Join(t.TempDir(), "new", "home")}
+	files := settings{dir: filepath.Join(t.TempDir(), "new", "home")}
 	if _, err := files.lookup(""); exitCode(err) != exitLogin {
 		t.Fatalf("without any context: %v", err)
 	}
@@ -57,7 +58,7 @@ func TestContextFiles(t *testing.T) {
 }
 
 func TestContextsKeepEveryConcurrentWrite(t *testing.T) {
-	files := settings{t.TempDir()}
+	files := settings{dir: t.TempDir()}
 	var wg sync.WaitGroup
 	for i := range 20 {
 		wg.Go(func() {
@@ -107,15 +108,15 @@ func TestSubjectHashIsOpenSSLs(t *testing.T) {
 
 func TestPinComesFromTheContextOrTheEnvironment(t *testing.T) {
 	dir := t.TempDir()
-	writeFile(t, dir, "ca.pem", "another PEM")
-	files := settings{filepath.Join(dir, "home")}
+	clitest.WriteFile(t, dir, "ca.pem", "another PEM")
+	files := settings{dir: filepath.Join(dir, "home")}
 	if err := files.put(&target{name: "dev", server: "https://h:1", token: "a", ca: "dev PEM"}, makeCurrent); err != nil {
 		t.Fatal(err)
 	}
 	env := map[string]string{"PAAS_HOME": files.dir}
 	find := func(flags ...string) (*target, error) {
-		p := &program{root: verbs(), env: func(k string) string { return env[k] }}
-		in, err := p.ps(flags)
+		p := &program{root: testVerbs(), env: func(k string) string { return env[k] }}
+		in, err := psInvocation(p, flags)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 func copyVerb() *verb {
-	return &verb{name: "cp", group: groupChange, summary: "copy files to a running replica, or from it", args: "SOURCE TARGET", takes: arity{2, 2}, needs: needsApp, run: runCopy,
+	return &verb{name: "cp", group: groupChange, summary: "copy files to a running replica, or from it", args: "SOURCE TARGET", takes: arity{min: 2, max: 2}, needs: needsApp, run: runCopy,
 		about: "One of the two is a replica's: web.1:/path. Folders are copied whole. A copy goes into TARGET if\n" +
 			"that is a folder, else it gets that name. The image needs no tar. What is copied to a replica is gone\n" +
 			"with it, unless it lies in a volume, and other replicas do not have it.",
@@ -60,9 +60,9 @@ func runCopy(ctx context.Context, in *invocation) error {
 	}
 	var done copied
 	if to.instance != "" {
-		done, err = in.copyIn(ctx, from.path, to)
+		done, err = copyIn(ctx, in, from.path, to)
 	} else {
-		done, err = in.copyOut(ctx, from, to.path)
+		done, err = copyOut(ctx, in, from, to.path)
 	}
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ type copied struct {
 }
 
 // copyIn sends a file or folder to a replica while it is read.
-func (in *invocation) copyIn(ctx context.Context, source string, to place) (copied, error) {
+func copyIn(ctx context.Context, in *invocation, source string, to place) (copied, error) {
 	if _, err := os.Stat(source); err != nil {
 		return copied{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", oneLine(source), innermost(err))
 	}
@@ -100,7 +100,7 @@ func (in *invocation) copyIn(ctx context.Context, source string, to place) (copi
 }
 
 // copyOut writes what a replica sends. The target's folder has to be there.
-func (in *invocation) copyOut(ctx context.Context, from place, target string) (copied, error) {
+func copyOut(ctx context.Context, in *invocation, from place, target string) (copied, error) {
 	if info, err := os.Stat(target); err == nil && info.IsDir() {
 		target = filepath.Join(target, path.Base(path.Clean(from.path)))
 	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(target))); err != nil || strings.HasSuffix(target, "/") {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 )
 
@@ -30,8 +31,8 @@ func TestCopiesArriveAsTheyWere(t *testing.T) {
 	if err := os.MkdirAll(filepath.Join(source, "css"), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, source, "index.html", "<h1>Hello</h1>")
-	writeFile(t, source, "css/a.css", "a {}")
+	clitest.WriteFile(t, source, "index.html", "<h1>Hello</h1>")
+	clitest.WriteFile(t, source, "css/a.css", "a {}")
 	if err := os.Symlink("css/a.css", filepath.Join(source, "link")); err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ const (
 
 // tellCrashing names what does not stay up, and the way out. A release that dies
 // after its deploy has ended is noticed by nobody else.
-func (in *invocation) tellCrashing(ctx context.Context, list *api.ProcessList) {
+func tellCrashing(ctx context.Context, in *invocation, list *api.ProcessList) {
 	found := crashing(list, time.Now())
 	if len(found) == 0 {
 		return
@@ -29,7 +29,7 @@ func (in *invocation) tellCrashing(ctx context.Context, list *api.ProcessList) {
 		in.out.warnf("%s", f)
 	}
 	way := []string{fmt.Sprintf("paas logs -a %s", list.App)}
-	if _, err := in.rollbackTarget(ctx, 0); err == nil {
+	if _, err := rollbackTarget(ctx, in, 0); err == nil {
 		way = append(way, fmt.Sprintf("paas rollback -a %s", list.App))
 	}
 	in.out.next(way...)

@@ -48,26 +48,3 @@ func TestTheLastEndIsToldForAnHour(t *testing.T) {
 		t.Errorf("one that never ended: %q", got)
 	}
 }
-
-func TestDoctorTellsOfCrashes(t *testing.T) {
-	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	for _, c := range []struct {
-		name, state, text string
-		o                 cluster.Observation
-	}{
-		{"well", "", "", cluster.Observation{State: cluster.AllocationHealthy, StartedAt: now.Add(-time.Hour)}},
-		{"ended once", "warning", "blog: web.1 exited with code 3, started again 12m ago",
-			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3, StartedAt: now.Add(-12 * time.Minute)}},
-		{"in a loop", "broken", "blog: web.1 does not stay up: it has ended 4 times, the last time with exit code 3",
-			cluster.Observation{State: cluster.AllocationBackoff, Restarts: 4, ExitCode: 3, StartedAt: now.Add(-time.Minute)}},
-	} {
-		list := &api.ProcessList{App: "blog", Allocations: []api.AllocationInfo{{Instance: "web.1", Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: c.o}}}}
-		var want []finding
-		if c.state != "" {
-			want = []finding{{Check: "replicas", State: c.state, Text: c.text, Do: "see what it printed: paas logs -a blog"}}
-		}
-		if d := cmp.Diff(want, judgeReplicas(list, now)); d != "" {
-			t.Errorf("%s (-want +got):\n%s", c.name, d)
-		}
-	}
-}

@@ -98,9 +98,9 @@ func (d *rollout) run(ctx context.Context, report func(api.Progress), send func(
 	return err
 }
 
-func (d *rollout) leave() leaving {
+func (d *rollout) leave() detachNotice {
 	if d.begun == nil {
-		return leaving{"the deploy was cancelled before anything was rolled out", "deploy again: paas " + d.verb.path() + " -a " + string(d.app)}
+		return detachNotice{message: "the deploy was cancelled before anything was rolled out", hint: "deploy again: paas " + d.verb.path() + " -a " + string(d.app)}
 	}
 	return d.leaveDeployment(d.begun)
 }

@@ -38,7 +38,7 @@ func listDeployments(ctx context.Context, in *invocation) error {
 			if d.Failure != nil {
 				why = oneLine(d.Failure.Message)
 			}
-			rows = append(rows, []string{string(d.ID), o.state(deploymentState(d.State)), release(d.From), release(d.Release), short(took), ago(d.CreatedAt), why})
+			rows = append(rows, []string{string(d.ID), o.state(deploymentState(d.State)), versionText(d.From), versionText(d.Release), shortDuration(took), ago(d.CreatedAt), why})
 		}
 		if len(rows) == 0 {
 			o.notef("No deployments yet.\n")
@@ -60,8 +60,8 @@ func deploymentState(s cluster.DeploymentState) (glyph, string) {
 	return busy, s.String()
 }
 
-// deployment is the argument, or the app's newest deployment.
-func (in *invocation) deployment(ctx context.Context) (*cluster.Deployment, error) {
+// deploymentArgument is the argument, or the app's newest deployment.
+func deploymentArgument(ctx context.Context, in *invocation) (*cluster.Deployment, error) {
 	list, err := in.client.Deployments(ctx, in.app)
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (in *invocation) deployment(ctx context.Context) (*cluster.Deployment, erro
 }
 
 func watchDeployment(ctx context.Context, in *invocation) error {
-	d, err := in.deployment(ctx)
+	d, err := deploymentArgument(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func watchDeployment(ctx context.Context, in *invocation) error {
 }
 
 func cancelDeployment(ctx context.Context, in *invocation) error {
-	d, err := in.deployment(ctx)
+	d, err := deploymentArgument(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -103,12 +103,12 @@ func cancelDeployment(ctx context.Context, in *invocation) error {
 		return err
 	}
 	return in.print(d, func(o *output) {
-		o.done("deployment %s is cancelled: everything goes back to %s", d.ID, release(d.From))
+		o.done("deployment %s is cancelled: everything goes back to %s", d.ID, versionText(d.From))
 	})
 }
 
 func promoteDeployment(ctx context.Context, in *invocation) error {
-	d, err := in.deployment(ctx)
+	d, err := deploymentArgument(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -116,7 +116,7 @@ func promoteDeployment(ctx context.Context, in *invocation) error {
 		return err
 	}
 	return in.print(d, func(o *output) {
-		o.done("%s is promoted: it replaces %s", d.Release, release(d.From))
+		o.done("%s is promoted: it replaces %s", d.Release, versionText(d.From))
 		o.next("paas deployments watch " + string(d.ID) + " -a " + string(in.app))
 	})
 }

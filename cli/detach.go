@@ -29,9 +29,9 @@ const (
 
 // upDetached starts this program again in the background and waits until it is
 // ready. One that runs already is fine.
-func (in *invocation) upDetached(ctx context.Context, dir string) error {
+func upDetached(ctx context.Context, in *invocation, dir string) error {
 	if r, err := readRecord(dir); err == nil && r.alive() {
-		return in.alreadyUp(ctx, dir, r)
+		return alreadyUp(ctx, in, dir, r)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).WithHint("choose another one: --data DIR")
@@ -51,7 +51,7 @@ func (in *invocation) upDetached(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command(exe, in.backgroundArgs(dir)...)
+	cmd := exec.Command(exe, backgroundArgs(in, dir)...)
 	cmd.Args[0] = "paas" // as people know it in their process lists
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C and the end of the session are not its business
@@ -68,7 +68,7 @@ func (in *invocation) upDetached(ctx context.Context, dir string) error {
 	}
 	switch {
 	case news.Ready != nil:
-		in.upScreen(news.Ready, "paas down"+dataFlag(in, dir))
+		upScreen(in, news.Ready, "paas down"+dataFlag(in, dir))
 		return cmd.Process.Release()
 	case news.Error != nil:
 		e := &cluster.Error{Code: news.Error.Code, Message: news.Error.Message, Reason: news.Error.Reason, Hint: news.Error.Hint}
@@ -80,16 +80,8 @@ func (in *invocation) upDetached(ctx context.Context, dir string) error {
 	return cluster.Errorf(cluster.KindInternal, "up", "the background process ended before it was ready").WithHint("see: " + logFile)
 }
 
-// dataFlag returns the flag that names dir to other commands; "" for the usual one.
-func dataFlag(in *invocation, dir string) string {
-	if usual, err := in.usualData(); err == nil && usual == dir {
-		return ""
-	}
-	return " --data " + shellWord(dir)
-}
-
 // backgroundArgs are this invocation's flags of up, less those for us alone.
-func (in *invocation) backgroundArgs(dir string) []string {
+func backgroundArgs(in *invocation, dir string) []string {
 	args := []string{"up", "--data=" + dir, fmt.Sprintf("--ready-fd=%d", readyFD)}
 	for _, f := range upVerb().flags {
 		name := f.Names()[0]
@@ -198,7 +190,7 @@ func tellParent(fd int, r *upRecord, err error) {
 }
 
 // alreadyUp waits until the process that runs is ready, and shows it.
-func (in *invocation) alreadyUp(ctx context.Context, dir string, r *upRecord) error {
+func alreadyUp(ctx context.Context, in *invocation, dir string, r *upRecord) error {
 	if in.Bool("fresh") {
 		return cluster.Conflict("running", "%s is in use", dir).Because("process %d runs there", r.PID).
 			WithHint("stop it first: paas down --data " + shellWord(dir))
@@ -219,19 +211,19 @@ func (in *invocation) alreadyUp(ctx context.Context, dir string, r *upRecord) er
 	if !r.Ready {
 		return cluster.Errorf(cluster.KindUnavailable, "up", "the process that ran in %s has ended", dir).WithHint("try again: paas up --detach --data " + shellWord(dir))
 	}
-	if err := in.renewContext(ctx, dir, r); err != nil {
+	if err := renewContext(ctx, in, dir, r); err != nil {
 		return err
 	}
 	in.out.notef("paas runs already (process %d).\n", r.PID)
 	running := commandLine(r.PID)
-	if left := newFlags(in.backgroundArgs(dir), running); len(left) > 0 {
+	if left := newFlags(backgroundArgs(in, dir), running); len(left) > 0 {
 		in.out.notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n", strings.Join(left, " "), dataFlag(in, dir))
 	}
 	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
 		in.out.notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
-			r.Version, version, dataFlag(in, dir), again(dataFlag(in, dir), running))
+			r.Version, in.version, dataFlag(in, dir), again(dataFlag(in, dir), running))
 	}
-	in.upScreen(r, "paas down"+dataFlag(in, dir))
+	upScreen(in, r, "paas down"+dataFlag(in, dir))
 	return nil
 }
 

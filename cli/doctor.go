@@ -13,7 +13,6 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/cluster"
-	gitserver "paas/server/git"
 )
 
 func doctorVerb() *verb {
@@ -24,33 +23,8 @@ func doctorVerb() *verb {
 		examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
 }
 
-// finding is one line of the doctor's.
-type finding struct {
-	Check string `json:"check"`
-	State string `json:"state"` // "ok", "warning", "broken"
-	Text  string `json:"text"`
-	Do    string `json:"do,omitempty"`
-}
-
-func fine(check, format string, args ...any) finding {
-	return finding{Check: check, State: "ok", Text: fmt.Sprintf(format, args...)}
-}
-
-func warning(check, do, format string, args ...any) finding {
-	return finding{Check: check, State: "warning", Text: fmt.Sprintf(format, args...), Do: do}
-}
-
-func broken(check string, err error) finding {
-	e := asError(err)
-	text := e.Message
-	if e.Reason != "" {
-		text += ": " + e.Reason
-	}
-	return finding{Check: check, State: "broken", Text: text, Do: e.Hint}
-}
-
 func doctor(ctx context.Context, in *invocation) error {
-	all, err := in.examine(ctx)
+	all, err := examine(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -74,14 +48,14 @@ func doctor(ctx context.Context, in *invocation) error {
 		}
 	})
 	if err == nil && failures > 0 {
-		return status(exitFailed)
+		return exitStatus(exitFailed)
 	}
 	return err
 }
 
 // examine looks at this host first, then at the cluster that is chosen.
-func (in *invocation) examine(ctx context.Context) ([]finding, error) {
-	dir, err := in.stateDir()
+func examine(ctx context.Context, in *invocation) ([]finding, error) {
+	dir, err := stateDir(in)
 	if err != nil {
 		return nil, err
 	}
@@ -97,13 +71,13 @@ func (in *invocation) examine(ctx context.Context) ([]finding, error) {
 	all = append(all, judgeKernel(readKernel("/"))...)
 	clock := readClock("/", time.Now())
 	certs := readNodeCertificate(dir)
-	t, f := in.checkContext()
+	t, f := checkContext(in)
 	all = append(all, f)
 	reached := false
 	if t != nil {
 		all = append(all, in.checkGitTrust(t))
 		var found []finding
-		found, reached = in.checkServer(ctx, t, &clock, &certs)
+		found, reached = checkServer(ctx, in, t, &clock, &certs)
 		all = append(all, found...)
 	}
 	if !reached {
@@ -116,14 +90,14 @@ func (in *invocation) examine(ctx context.Context) ([]finding, error) {
 
 // stateDir is --data, or that of the context's cluster if it is of this host, or the
 // default one; or an operator's, if that alone holds a state.
-func (in *invocation) stateDir() (string, error) {
+func stateDir(in *invocation) (string, error) {
 	if !in.IsSet("data") {
-		if t, err := in.findTarget(); err == nil && t.data != "" && isData(t.data) {
+		if t, err := in.findTarget(); err == nil && t.data != "" && isDataDir(t.data) {
 			return t.data, nil
 		}
 	}
 	dir, err := in.dataDir()
-	if err == nil && !in.IsSet("data") && !isData(dir) && isData(serverDir) {
+	if err == nil && !in.IsSet("data") && !isDataDir(dir) && isDataDir(serverDir) {
 		return serverDir, nil
 	}
 	return dir, err
@@ -151,22 +125,14 @@ func checkBuildLimits(ctx context.Context) finding {
 }
 
 func checkGit(ctx context.Context) finding {
-	v, err := gitserver.Check(ctx)
+	v, err := gitVersion(ctx)
 	if err != nil {
 		return broken("git", err)
 	}
 	return fine("git", "git %s", v)
 }
 
-// warnGit says at the start of a server that it cannot take pushes. All else works.
-func (in *invocation) warnGit(ctx context.Context) {
-	if _, err := gitserver.Check(ctx); err != nil {
-		e := asError(err)
-		in.out.warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
-	}
-}
-
-func (in *invocation) checkContext() (*target, finding) {
+func checkContext(in *invocation) (*target, finding) {
 	t, err := in.findTarget()
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return nil, warning("context", asError(err).Hint, "no cluster is chosen yet")
@@ -179,8 +145,8 @@ func (in *invocation) checkContext() (*target, finding) {
 
 // checkServer asks the chosen server who it is, and whether an app of it answers.
 // What it shows of its clock and of certificates is left to the judges of those.
-func (in *invocation) checkServer(ctx context.Context, t *target, clock *clockFacts, certs *[]certFacts) (out []finding, reached bool) {
-	c, err := t.client()
+func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFacts, certs *[]certFacts) (out []finding, reached bool) {
+	c, err := t.client(in.version)
 	if err != nil {
 		return []finding{broken("server", err)}, false
 	}
@@ -193,9 +159,9 @@ func (in *invocation) checkServer(ctx context.Context, t *target, clock *clockFa
 	if err != nil {
 		return []finding{broken("server", in.explain(t, err))}, false
 	}
-	out = []finding{fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version, short(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
-	if s.Version != version {
-		out = append(out, warning("version", "install the same version on both", "this tool is %s, the server is %s", version, s.Version))
+	out = []finding{fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version, shortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
+	if s.Version != in.version {
+		out = append(out, warning("version", "install the same version on both", "this tool is %s, the server is %s", in.version, s.Version))
 	}
 	if s.NodesUp < s.Nodes {
 		out = append(out, warning("nodes", "see which: paas nodes", "%s %s down", counted(s.Nodes-s.NodesUp, "node"), isAre(s.Nodes-s.NodesUp)))
@@ -215,7 +181,7 @@ func (in *invocation) checkServer(ctx context.Context, t *target, clock *clockFa
 		}
 	}
 	hosts, found := checkDomains(ctx, c, s, t.server)
-	out = append(out, in.checkApps(ctx, t, c, s)...)
+	out = append(out, checkApps(ctx, in, t, c, s)...)
 	out = append(out, found...)
 	*certs = append(*certs, probeHosts(ctx, hosts, s.HTTPSPort)...)
 	if s.Domain == "localhost" {

@@ -12,7 +12,7 @@ import (
 
 // checkApps looks at the app that is meant here, as other commands find it. Without one, the first app
 // that should answer shows whether requests come through.
-func (in *invocation) checkApps(ctx context.Context, t *target, c *api.Client, s *api.ClusterStatus) []finding {
+func checkApps(ctx context.Context, in *invocation, t *target, c *api.Client, s *api.ClusterStatus) []finding {
 	apps, err := c.Apps(ctx)
 	if err != nil {
 		return []finding{broken("apps", err)}

@@ -77,7 +77,7 @@ func judgeClock(f clockFacts) finding {
 		if apart < 0 {
 			where = "behind"
 		}
-		return warning("clock", do+"\nif the clock is right: sudo hwclock --systohc", "nothing keeps the clock right, and it is %s %s the hardware's", short(apart.Abs()), where)
+		return warning("clock", do+"\nif the clock is right: sudo hwclock --systohc", "nothing keeps the clock right, and it is %s %s the hardware's", shortDuration(apart.Abs()), where)
 	}
 	return warning("clock", do, "nothing keeps the clock right (no NTP); it says %s", f.Now.UTC().Format(time.RFC3339))
 }
@@ -90,8 +90,8 @@ func wholeZone(apart time.Duration) bool {
 
 func skewed(by time.Duration, how, do string) finding {
 	if by < badSkew {
-		return warning("clock", do, "this clock is %s %s", short(by), how)
+		return warning("clock", do, "this clock is %s %s", shortDuration(by), how)
 	}
-	return broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s", short(by), how).
-		Because("%s", fmt.Sprintf("certificates and tokens bear %s", short(badSkew))).WithHint(do))
+	return broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s", shortDuration(by), how).
+		Because("%s", fmt.Sprintf("certificates and tokens bear %s", shortDuration(badSkew))).WithHint(do))
 }

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -10,7 +9,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"io"
-	"io/fs"
 	"log"
 	"math/big"
 	"net"
@@ -20,10 +18,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 )
 
@@ -33,90 +31,6 @@ func expect(t *testing.T, name string, got finding, state, says, do string) {
 	t.Helper()
 	if got.State != state || !strings.Contains(got.Text, says) || !strings.Contains(got.Do, do) || (state != "ok") != (got.Do != "") {
 		t.Errorf("%s: got %+v, want %s, %q, %q", name, got, state, says, do)
-	}
-}
-
-func TestDoctorTellsWhatIsWrongWithDocker(t *testing.T) {
-	good := engineFacts{Socket: "/var/run/docker.sock", Version: "24.0.1", API: "1.43", LeastAPI: "1.12"}
-	for name, c := range map[string]struct {
-		change    func(*engineFacts)
-		says, why string
-		do        string
-	}{
-		"missing": {func(f *engineFacts) { f.Dial = fs.ErrNotExist }, "is not installed", "no dockerd", "apt-get install docker.io"},
-		"stopped": {func(f *engineFacts) { f.Dial, f.Installed = fs.ErrNotExist, true }, "does not run", "/var/run/docker.sock", "systemctl start docker"},
-		"crashed": {func(f *engineFacts) { f.Dial = syscall.ECONNREFUSED }, "does not run", "refused", "journalctl -u docker"},
-		"hung":    {func(f *engineFacts) { f.Ask = context.DeadlineExceeded }, "does not answer", "deadline", "systemctl restart docker"},
-		"permission": {func(f *engineFacts) { f.Dial = fs.ErrPermission }, "may not use Docker Engine", "permission denied on /var/run/docker.sock",
-			"usermod -aG docker $USER"},
-		"joined":   {func(f *engineFacts) { f.Dial, f.Joined = fs.ErrPermission, true }, "may not use Docker Engine yet", "after this session began", "newgrp docker"},
-		"old":      {func(f *engineFacts) { f.Version, f.API = "18.09.1", "1.39" }, "18.09.1 is too old", "its API is 1.39; 1.40 is needed", "install a newer one"},
-		"new":      {func(f *engineFacts) { f.Version, f.LeastAPI = "99.0.0", "1.99" }, "99.0.0 is too new", "begins with 1.99", "newer paas"},
-		"rootless": {func(f *engineFacts) { f.Rootless = true }, "is rootless", "does not reach", "docker context use default"},
-		"another":  {func(f *engineFacts) { f.Host, f.Dial = "unix:///x.sock", fs.ErrNotExist }, "No", "", "DOCKER_HOST is unix:///x.sock"},
-		"context": {func(f *engineFacts) { f.Host, f.Context, f.Dial = "unix:///x.sock", "mine", fs.ErrNotExist }, "No", "",
-			"the docker context mine leads to unix:///x.sock"},
-	} {
-		f := good
-		c.change(&f)
-		err := judgeEngine(f)
-		if err == nil {
-			t.Errorf("%s: nothing is wrong", name)
-			continue
-		}
-		e := asError(err)
-		if !strings.Contains(strings.ToUpper(e.Message), strings.ToUpper(c.says)) || !strings.Contains(e.Reason, c.why) || !strings.Contains(e.Hint, c.do) {
-			t.Errorf("%s: got %q, %q, %q", name, e.Message, e.Reason, e.Hint)
-		}
-	}
-	if err := judgeEngine(good); err != nil {
-		t.Error(err)
-	}
-	if err := judgeEngine(engineFacts{Version: "dev", API: "", LeastAPI: ""}); err != nil {
-		t.Errorf("an engine that does not say its API: %v", err)
-	}
-}
-
-// TestDoctorAsksTheEngineItself: the facts come from a socket and HTTP, here of
-// engines that are older than any.
-func TestDoctorAsksTheEngineItself(t *testing.T) {
-	at := filepath.Join(t.TempDir(), "d.sock")
-	l, err := net.Listen("unix", at)
-	if err != nil {
-		t.Fatal(err)
-	}
-	srv := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Api-Version", "1.30")
-		_, _ = io.WriteString(w, `{"Version":"17.06.0","ApiVersion":"1.30","MinAPIVersion":"1.12"}`)
-	}))
-	_ = srv.Listener.Close() // ours instead
-	srv.Listener = l
-	srv.Start()
-	defer srv.Close()
-	t.Setenv("DOCKER_HOST", "unix://"+at)
-	if version, err := checkEngine(t.Context()); version != "17.06.0" || err == nil || !strings.Contains(err.Error(), "too old") {
-		t.Errorf("got %q, %v", version, err)
-	}
-	f := askEngine(t.Context())
-	if f.Socket != at || f.Dial != nil || f.Ask != nil || f.API != "1.30" || f.LeastAPI != "1.12" {
-		t.Errorf("got %+v", f)
-	}
-}
-
-// What a rootless engine says of itself is in its /info alone.
-func TestARootlessEngineIsRefused(t *testing.T) {
-	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Api-Version", "1.47")
-		if strings.HasSuffix(r.URL.Path, "/info") {
-			_, _ = io.WriteString(w, `{"SecurityOptions":["name=seccomp,profile=builtin","name=rootless","name=cgroupns"]}`)
-			return
-		}
-		_, _ = io.WriteString(w, `{"Version":"27.5.1","ApiVersion":"1.47","MinAPIVersion":"1.24"}`)
-	}))
-	defer srv.Close()
-	t.Setenv("DOCKER_HOST", "tcp://"+srv.Listener.Addr().String())
-	if _, err := checkEngine(t.Context()); err == nil || !strings.Contains(err.Error(), "rootless") {
-		t.Errorf("got %v", err)
 	}
 }
 
@@ -139,11 +53,11 @@ func TestDoctorKnowsHowMuchMemoryIsLittle(t *testing.T) {
 	if f := readMemory(root); f.Err == nil {
 		t.Errorf("nothing to read: %+v", f)
 	}
-	put(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\n")
+	clitest.WriteFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\n")
 	if f := readMemory(root); f.Err == nil {
 		t.Errorf("an old kernel: %+v", f)
 	}
-	put(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\nMemAvailable:    1024 kB\n")
+	clitest.WriteFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\nMemAvailable:    1024 kB\n")
 	if f := readMemory(root); f != (memoryFacts{AvailableBytes: 1 << 20, TotalBytes: 2 << 20}) {
 		t.Errorf("got %+v", f)
 	}
@@ -202,7 +116,7 @@ func TestDoctorFindsAClockThatIsWrongEitherWay(t *testing.T) {
 		expect(t, name, judgeClock(c.f), c.state, c.says, c.do)
 	}
 	root := t.TempDir()
-	put(t, root, "sys/class/rtc/rtc0/since_epoch", "1772366400\n")
+	clitest.WriteFile(t, root, "sys/class/rtc/rtc0/since_epoch", "1772366400\n")
 	if f := readClock(root, now); !f.Hardware.Equal(now) || !f.Now.Equal(now) {
 		t.Errorf("got %+v", f)
 	}
@@ -293,11 +207,11 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	}
 	end := time.Now().Add(time.Hour).Truncate(time.Second).UTC()
 	c := selfSigned(t, end.Add(-2*time.Hour), end)
-	put(t, dir, "node/node.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})))
+	clitest.WriteFile(t, dir, "node/node.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})))
 	if got := readNodeCertificate(dir); len(got) != 1 || !got[0].NotAfter.Equal(end) || got[0].Do != renewsNode {
 		t.Errorf("got %+v", got)
 	}
-	put(t, dir, "node/node.pem", "zeros")
+	clitest.WriteFile(t, dir, "node/node.pem", "zeros")
 	got := readNodeCertificate(dir)
 	if len(got) != 1 {
 		t.Fatalf("got %+v", got)
@@ -326,7 +240,7 @@ func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect(t, "up's", checkPorts(dir)[0], "warning", r.HTTP+" is in use by ", "paas up --http ADDRESS")
-	r.PID, r.Began = os.Getpid(), beginOf(os.Getpid())
+	r.PID, r.Began = os.Getpid(), processStart(os.Getpid())
 	if err := r.write(dir); err != nil {
 		t.Fatal(err)
 	}

@@ -1,66 +1,14 @@
 package cli
 
 import (
-	"bufio"
 	"cmp"
 	"errors"
-	"fmt"
-	"io"
 	"net"
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
 )
-
-// portOwner names the process that listens on a port, as far as it may be known:
-// "nginx (pid 812)", or "".
-func portOwner(root string, port int) string {
-	inodes := map[string]bool{}
-	for _, table := range []string{"proc/net/tcp", "proc/net/tcp6"} {
-		f, err := os.Open(filepath.Join(root, table))
-		if err != nil {
-			continue
-		}
-		listeners(f, port, inodes)
-		_ = f.Close()
-	}
-	fds, err := filepath.Glob(filepath.Join(root, "proc/[0-9]*/fd/*"))
-	if err != nil || len(inodes) == 0 {
-		return ""
-	}
-	for _, fd := range fds {
-		to, err := os.Readlink(fd)
-		inode, ok := strings.CutPrefix(to, "socket:[")
-		if err != nil || !ok || !inodes[strings.TrimSuffix(inode, "]")] {
-			continue
-		}
-		dir := filepath.Dir(filepath.Dir(fd))
-		name, err := os.ReadFile(filepath.Join(dir, "comm"))
-		if err != nil {
-			continue
-		}
-		return fmt.Sprintf("%s (pid %s)", oneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
-	}
-	return ""
-}
-
-// listeners collects the inodes of the sockets that listen on port, from a table
-// of proc_net_tcp(5): state 0A is LISTEN.
-func listeners(table io.Reader, port int, inodes map[string]bool) {
-	lines := bufio.NewScanner(table)
-	for lines.Scan() {
-		part := strings.Fields(lines.Text())
-		if len(part) < 10 || part[3] != "0A" {
-			continue
-		}
-		_, hex, _ := strings.Cut(part[1], ":")
-		if n, err := strconv.ParseUint(hex, 16, 16); err == nil && int(n) == port {
-			inodes[part[9]] = true
-		}
-	}
-}
 
 // portFacts is a port that is taken.
 type portFacts struct {
@@ -85,7 +33,7 @@ func checkPorts(dir string) []finding {
 		addr := cmp.Or(p[1], p[2])
 		_, port, _ := net.SplitHostPort(addr)
 		n, _ := strconv.Atoi(port) // 0 is nobody's
-		if err := free(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
+		if err := checkFree(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
 			out = append(out, judgePort(portFacts{p[0], addr, portOwner("/", n), r.Context == ""}))
 		} else if err != nil && !errors.Is(err, os.ErrPermission) { // who may not listen there need not be who will
 			out = append(out, broken("ports", err))

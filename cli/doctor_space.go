@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -19,34 +18,6 @@ const (
 	lowDisk   = 2 << 30
 	badDisk   = 256 << 20
 )
-
-// memoryFacts is what the kernel says of memory.
-type memoryFacts struct {
-	AvailableBytes int64 // can be had without swapping
-	TotalBytes     int64
-	Err            error // why that is not known
-}
-
-// readMemory reads proc/meminfo below root, which is "/" but for tests.
-func readMemory(root string) memoryFacts {
-	data, err := os.ReadFile(filepath.Join(root, "proc/meminfo"))
-	if err != nil {
-		return memoryFacts{Err: err}
-	}
-	f, seen := memoryFacts{}, 0
-	for line := range strings.SplitSeq(string(data), "\n") {
-		for name, to := range map[string]*int64{"MemAvailable": &f.AvailableBytes, "MemTotal": &f.TotalBytes} {
-			var kib int64
-			if _, err := fmt.Sscanf(line, name+": %d kB", &kib); err == nil {
-				*to, seen = kib<<10, seen+1
-			}
-		}
-	}
-	if seen < 2 {
-		f.Err = fmt.Errorf("%s does not say it", "/proc/meminfo")
-	}
-	return f
-}
 
 func judgeMemory(f memoryFacts) finding {
 	const do = "stop something, or scale apps down: paas scale\nwhat takes it: ps aux --sort -rss"

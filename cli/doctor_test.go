@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"io"
 	"net"
 	"net/netip"
 	"os"
@@ -9,6 +10,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"paas/api"
+	"paas/cli/clitest"
+	"paas/cluster"
 )
 
 func TestDoctorNamesWhatTheKernelLacks(t *testing.T) {
@@ -33,38 +41,27 @@ func TestDoctorNamesWhatTheKernelLacks(t *testing.T) {
 	if got := readKernel(root); got != (kernelFacts{}) {
 		t.Errorf("an empty root has %+v", got)
 	}
-	put(t, root, "proc/filesystems", "nodev\tsysfs\nnodev\toverlay\n")
-	put(t, root, "proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\nmemory\t0\t70\t1\npids\t0\t70\t1\n")
-	put(t, root, "proc/sys/kernel/seccomp/actions_avail", "kill_process allow\n")
-	put(t, root, "proc/sys/kernel/osrelease", "6.1.0\n")
-	put(t, root, "lib/modules/6.1.0/modules.dep", "kernel/net/netfilter/nf_tables.ko.xz: x\nkernel/net/bridge/br_netfilter.ko: x\n")
+	clitest.WriteFile(t, root, "proc/filesystems", "nodev\tsysfs\nnodev\toverlay\n")
+	clitest.WriteFile(t, root, "proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\nmemory\t0\t70\t1\npids\t0\t70\t1\n")
+	clitest.WriteFile(t, root, "proc/sys/kernel/seccomp/actions_avail", "kill_process allow\n")
+	clitest.WriteFile(t, root, "proc/sys/kernel/osrelease", "6.1.0\n")
+	clitest.WriteFile(t, root, "lib/modules/6.1.0/modules.dep", "kernel/net/netfilter/nf_tables.ko.xz: x\nkernel/net/bridge/br_netfilter.ko: x\n")
 	if got := readKernel(root); got != all {
 		t.Errorf("got %+v", got)
 	}
 	builtIn := t.TempDir()
-	put(t, builtIn, "proc/kallsyms", "ffffffff81242638 t nft_obj_init.cold\nffffffff8124266c t nf_tables_newtable\n")
+	clitest.WriteFile(t, builtIn, "proc/kallsyms", "ffffffff81242638 t nft_obj_init.cold\nffffffff8124266c t nf_tables_newtable\n")
 	if got := readKernel(builtIn); got != (kernelFacts{Nftables: true}) {
 		t.Errorf("a kernel without modules has %+v", got)
 	}
 }
 
-func put(t *testing.T, root, name, text string) {
-	t.Helper()
-	path := filepath.Join(root, name)
-	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
 func TestDoctorNamesWhoHasAPort(t *testing.T) {
 	root := t.TempDir()
-	put(t, root, "proc/net/tcp", "  sl  local_address rem_address   st\n"+
+	clitest.WriteFile(t, root, "proc/net/tcp", "  sl  local_address rem_address   st\n"+
 		"   0: 0100007F:1F90 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 4711 1 x\n"+
 		"   1: 0100007F:20FB 0100007F:1F90 01 00000000:00000000 00:00000000 00000000     0        0 4712 1 x\n")
-	put(t, root, "proc/812/comm", "nginx\n")
+	clitest.WriteFile(t, root, "proc/812/comm", "nginx\n")
 	if err := os.Mkdir(filepath.Join(root, "proc/812/fd"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -131,6 +128,66 @@ func TestDoctorNamesTheAddressThatBelongsIntoDNS(t *testing.T) {
 	} {
 		if got := entriesOf(list(c.routers), list(c.reached)); !slices.Equal(got, list(c.want)) {
 			t.Errorf("routers %q, reached at %q: %v, want %q", c.routers, c.reached, got, c.want)
+		}
+	}
+}
+
+func TestDoctorUsesTheDataDirectoryOfTheContext(t *testing.T) {
+	top := t.TempDir()
+	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"), "PAAS_CONTEXT": ""} {
+		t.Setenv(k, v)
+	}
+	files, clone := settings{dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
+	if err := files.put(&target{name: "dev", server: "https://127.0.0.1:1", data: clone}, makeCurrent); err != nil {
+		t.Fatal(err)
+	}
+	p := &program{root: (&verb{verbs: []*verb{doctorVerb()}}).adopt(), env: os.Getenv, out: newOutput(io.Discard, io.Discard, os.Getenv)}
+	a, err := arrange(p.root, []string{"doctor"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	in, err := p.invocationOf(a)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if dir, err := stateDir(in); err != nil || dir != clone {
+		t.Errorf("the doctor looks at %s, %v", dir, err)
+	}
+}
+
+func TestLowDisksAreShown(t *testing.T) {
+	gb := int64(1 << 30)
+	full := cluster.Space{Path: "/var/lib/docker", TotalBytes: 100 * gb, FreeBytes: 5 * gb, Level: cluster.SpaceFull}
+	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: full}); f.State != "broken" ||
+		!strings.Contains(f.Text, "node one at /var/lib/docker is 95% full (5.0 of 100.0 GB free)") || !strings.Contains(f.Do, "docker builder prune") {
+		t.Errorf("full: got %+v", f)
+	}
+	tight := full
+	tight.FreeBytes, tight.Level = 15*gb, cluster.SpaceTight
+	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: tight}); f.State != "warning" || !strings.Contains(f.Text, "85% full") {
+		t.Errorf("tight: got %+v", f)
+	}
+}
+
+func TestDoctorTellsOfCrashes(t *testing.T) {
+	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	for _, c := range []struct {
+		name, state, text string
+		o                 cluster.Observation
+	}{
+		{"well", "", "", cluster.Observation{State: cluster.AllocationHealthy, StartedAt: now.Add(-time.Hour)}},
+		{"ended once", "warning", "blog: web.1 exited with code 3, started again 12m ago",
+			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3, StartedAt: now.Add(-12 * time.Minute)}},
+		{"in a loop", "broken", "blog: web.1 does not stay up: it has ended 4 times, the last time with exit code 3",
+			cluster.Observation{State: cluster.AllocationBackoff, Restarts: 4, ExitCode: 3, StartedAt: now.Add(-time.Minute)}},
+	} {
+		list := &api.ProcessList{App: "blog", Allocations: []api.AllocationInfo{{Instance: "web.1", Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: c.o}}}}
+		var want []finding
+		if c.state != "" {
+			want = []finding{{Check: "replicas", State: c.state, Text: c.text, Do: "see what it printed: paas logs -a blog"}}
+		}
+		if d := cmp.Diff(want, judgeReplicas(list, now)); d != "" {
+			t.Errorf("%s (-want +got):\n%s", c.name, d)
 		}
 	}
 }

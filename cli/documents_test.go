@@ -130,3 +130,26 @@ func TestClusterTopicsHaveTheNumbers(t *testing.T) {
 		}
 	}
 }
+
+// Each command on the page is one that this program or git has.
+func TestTheSamplesPageNamesCommandsThatExist(t *testing.T) {
+	page, err := os.ReadFile("apps/sample/index.html")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b, named := &bench{t: t, root: verbs(), env: map[string]string{"HOME": t.TempDir()}}, 0
+	for line := range strings.Lines(string(page)) {
+		_, command, ok := strings.Cut(line, "<pre>paas ")
+		if !ok {
+			continue
+		}
+		named++
+		command, _, _ = strings.Cut(command, "<")
+		if code, said := b.run(append(strings.Fields(command), "--help")); code != 0 {
+			t.Errorf("paas %s: exit %d: %s", command, code, said)
+		}
+	}
+	if named != 4 {
+		t.Errorf("the page names %d commands, want scale, rollback, logs and open", named)
+	}
+}

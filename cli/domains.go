@@ -115,11 +115,11 @@ func nextTry(at, now time.Time) string {
 }
 
 func addDomain(ctx context.Context, in *invocation) error {
-	host, err := hostOf(in.arg(0))
+	host, err := parseHost(in.arg(0))
 	if err != nil {
 		return err
 	}
-	redirect, err := in.redirect()
+	redirect, err := redirectTarget(in)
 	if err != nil {
 		return err
 	}
@@ -185,7 +185,7 @@ func acmeNote(d *api.DomainInfo) string {
 }
 
 func removeDomain(ctx context.Context, in *invocation) error {
-	host, err := hostOf(in.arg(0))
+	host, err := parseHost(in.arg(0))
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ const maxDotenvBytes = 4 << 20
 
 // readDotenv reads a .env file; left are the keys in it that the platform sets itself.
 func readDotenv(name string, stdin io.Reader) (set map[string]cluster.Redacted, left []string, err error) {
-	r, err := input(name, stdin)
+	r, err := openInput(name, stdin)
 	if err != nil {
 		return nil, nil, err
 	}

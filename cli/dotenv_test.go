@@ -1,11 +1,15 @@
 package cli
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"paas/cluster"
+	"paas/cluster/dotenv"
 )
 
 // utf16le writes text as PowerShell 5 does, without a mark. It takes Latin letters only.
@@ -83,7 +87,72 @@ func TestSecretsOfOneLineInEveryForm(t *testing.T) {
 			t.Errorf("%s, as a value: %q, %v", form, got["A"].Reveal(), err)
 		}
 	}
-	if got := textOf([]byte("\x30\x82\x01\x00")); got != "\x30\x82\x01\x00" {
+	if got := decodeText([]byte("\x30\x82\x01\x00")); got != "\x30\x82\x01\x00" {
 		t.Errorf("a binary certificate became %q", got)
+	}
+}
+
+func TestParseDotenv(t *testing.T) {
+	const file = "\ufeff# comment\r\n\nA=1\nexport B = two \nC='single $x \\n # kept' # comment\nD=\"a\\nb \\\"q\\\" \\$x\"\n" +
+		"E=\nF=url://host/#frag\nG=word # comment\nH=\"over\ntwo lines\"\nexport=x\nA=last\nI=#only\nJ=a=b\n"
+	got, _, err := dotenv.Parse(file)
+	want := map[string]string{"A": "last", "B": "two", "C": `single $x \n # kept`, "D": "a\nb \"q\" $x", "E": "", "F": "url://host/#frag",
+		"G": "word", "H": "over\ntwo lines", "export": "x", "I": "", "J": "a=b"}
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Fatalf("%v\n%s", err, diff)
+	}
+}
+
+func TestDotenvErrorsNameTheLineAndNoSecret(t *testing.T) {
+	for _, c := range []struct {
+		text, line string
+	}{
+		{"A=1\nsecret-without-equals\n", "line 2"}, {"A=\"secret\nnever closed", "line 1"}, {"\n\nA='secret' tail\n", "line 3"},
+		{"A=\"x\ny\" secret", "line 2"}, {"secret key=1", "line 1"}, {"=secret", "line 1"},
+	} {
+		_, _, err := dotenv.Parse(c.text)
+		if err == nil || !strings.Contains(err.Error(), c.line) || strings.Contains(err.Error(), "secret") || exitCode(err) != exitUsage {
+			t.Errorf("%q: %v", c.text, err)
+		}
+	}
+}
+
+func FuzzParseDotenv(f *testing.F) {
+	for _, seed := range []string{"A=1", "export A='x'\n", "A=\"\\n\"", "#", "A=\"", "A='\n'\nB=2"} {
+		f.Add(seed)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		set, _, err := dotenv.Parse(text)
+		if err != nil {
+			return
+		}
+		var b strings.Builder
+		for _, key := range slices.Sorted(maps.Keys(set)) {
+			if cluster.ValidateConfigKey(key) != nil {
+				t.Fatalf("key %q", key)
+			}
+			b.WriteString(key + "=\"" + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(set[key]) + "\"\n")
+		}
+		again, _, err := dotenv.Parse(b.String())
+		// Line ends are the file's, not the value's.
+		for k, v := range set {
+			set[k] = strings.ReplaceAll(v, "\r\n", "\n")
+		}
+		if diff := cmp.Diff(set, again); err != nil || diff != "" {
+			t.Fatalf("written and read again: %v\n%s", err, diff)
+		}
+	})
+}
+
+func TestParseAssignments(t *testing.T) {
+	got, err := parseAssignments([]string{"A=1=2", "B=-", "C="}, strings.NewReader("from stdin\n"))
+	want := map[string]cluster.Redacted{"A": "1=2", "B": "from stdin", "C": ""}
+	if diff := cmp.Diff(want, got); err != nil || diff != "" {
+		t.Fatalf("%v\n%s", err, diff)
+	}
+	for _, bad := range [][]string{{"A"}, {"1A=x"}, {"PORT=1"}, {"A=1", "A=2"}, {"A=-", "B=-"}, {"A=x\x00y"}} {
+		if _, err := parseAssignments(bad, strings.NewReader("")); exitCode(err) != exitUsage {
+			t.Errorf("%q: %v", bad, err)
+		}
 	}
 }

@@ -36,25 +36,25 @@ func down(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if in.Bool("purge") {
-		return in.purge(ctx, dir, r)
+		return purgeHost(ctx, in, dir, r)
 	}
 	if r == nil {
 		in.out.notef("Nothing runs in %s.\n", dir)
-		in.tellRunning()
+		tellRunning(in)
 		return nil
 	}
 	ran, running := r.alive(), []string(nil)
 	if ran {
 		running = commandLine(r.PID)
 	}
-	if err := in.stop(ctx, dir, r); err != nil {
+	if err := stopHost(ctx, in, dir, r); err != nil {
 		return err
 	}
 	if ran {
 		in.out.done("stopped; the state stays in %s", tilde(dir, in.env("HOME")))
 	} else {
 		in.out.notef("Nothing runs in %s; its state stays.\n", tilde(dir, in.env("HOME")))
-		in.tellRunning()
+		tellRunning(in)
 	}
 	if r.Context != "" {
 		in.out.next(again(dataFlag(in, dir), running))
@@ -62,8 +62,8 @@ func down(ctx context.Context, in *invocation) error {
 	return nil
 }
 
-// stop ends the process that runs in dir, and its containers.
-func (in *invocation) stop(ctx context.Context, dir string, r *upRecord) error {
+// stopHost ends the process that runs in dir, and its containers.
+func stopHost(ctx context.Context, in *invocation, dir string, r *upRecord) error {
 	if r.alive() {
 		in.out.notef("Stopping process %d …\n", r.PID)
 		if err := syscall.Kill(r.PID, syscall.SIGTERM); err != nil {
@@ -87,23 +87,23 @@ func (in *invocation) stop(ctx context.Context, dir string, r *upRecord) error {
 	if r.Cluster == "" {
 		return nil // it never came so far as to make something
 	}
-	return in.stopContainers(dir, r)
+	return stopContainers(in, dir, r)
 }
 
-// purge removes everything that "up" made, and nothing else.
-func (in *invocation) purge(ctx context.Context, dir string, r *upRecord) error {
+// purgeHost removes everything that "up" made, and nothing else.
+func purgeHost(ctx context.Context, in *invocation, dir string, r *upRecord) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 		in.out.notef("There is nothing in %s.\n", dir)
 		return nil
 	}
-	if !isData(dir) {
+	if !isDataDir(dir) {
 		return cluster.Invalid("data", "%s was not made by paas", dir).Because("it holds no state").WithHint("name the right one: --data DIR")
 	}
 	if err := in.confirm(ctx, "Remove all apps and state in "+dir+" for good?"); err != nil {
 		return err
 	}
 	if r != nil {
-		if err := in.stop(ctx, dir, r); err != nil {
+		if err := stopHost(ctx, in, dir, r); err != nil {
 			return err
 		}
 	}
@@ -112,7 +112,7 @@ func (in *invocation) purge(ctx context.Context, dir string, r *upRecord) error 
 		return err
 	}
 	defer lock.release()
-	if err := in.wipe(ctx, dir, removeDir); err != nil {
+	if err := wipeData(ctx, in, dir, removeDir); err != nil {
 		return err
 	}
 	gone, current, err := dropContext(in.env, dir)
@@ -134,15 +134,15 @@ const (
 	removeDir
 )
 
-// wipe removes containers, network and images of the state in dir, then the
+// wipeData removes containers, network and images of the state in dir, then the
 // state. What another process on this host serves stays. The caller holds the lock.
-func (in *invocation) wipe(ctx context.Context, dir string, then ending) error {
+func wipeData(ctx context.Context, in *invocation, dir string, then ending) error {
 	r, err := readRecord(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err == nil && r.Cluster != "" {
-		if err := in.wipeEngine(ctx, dir, r.Cluster); err != nil {
+		if err := wipeEngine(ctx, in, dir, r.Cluster); err != nil {
 			return err
 		}
 	}
@@ -157,7 +157,7 @@ func (in *invocation) wipe(ctx context.Context, dir string, then ending) error {
 	if then == keepDir {
 		return nil
 	}
-	if err := remove(filepath.Join(dir, "lock")); err != nil {
+	if err := removeFile(filepath.Join(dir, "lock")); err != nil {
 		return err
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, syscall.ENOTEMPTY) {
@@ -167,8 +167,8 @@ func (in *invocation) wipe(ctx context.Context, dir string, then ending) error {
 }
 
 // wipeEngine removes what the state in dir made on the engine.
-func (in *invocation) wipeEngine(ctx context.Context, dir string, id cluster.ClusterID) error {
-	claim, err := in.claim(dir, id)
+func wipeEngine(ctx context.Context, in *invocation, dir string, id cluster.ClusterID) error {
+	claim, err := engineClaim(in, dir, id)
 	if claim == nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (in *invocation) wipeEngine(ctx context.Context, dir string, id cluster.Clu
 	if err := claim.Purge(ctx); err != nil {
 		return err
 	}
-	in.tellKept(ctx, claim)
+	tellKept(ctx, in, claim)
 	if err := claim.PurgeImages(ctx, agentDir(dir)); err != nil {
 		return err
 	}
@@ -184,7 +184,7 @@ func (in *invocation) wipeEngine(ctx context.Context, dir string, id cluster.Clu
 }
 
 // tellKept names the volumes that stay when everything else goes.
-func (in *invocation) tellKept(ctx context.Context, claim *agent.Claim) {
+func tellKept(ctx context.Context, in *invocation, claim *agent.Claim) {
 	kept, err := claim.Kept(ctx)
 	if err != nil {
 		in.out.warnf("volumes stay; which ones, the engine did not say: %v", err)
@@ -195,10 +195,10 @@ func (in *invocation) tellKept(ctx context.Context, claim *agent.Claim) {
 	}
 }
 
-// claim takes the sole right to what a cluster has on the engine. It is nil when
+// engineClaim takes the sole right to what a cluster has on the engine. It is nil when
 // another process has it: the state in dir is a copy, or was copied, and what runs
 // belongs to that process.
-func (in *invocation) claim(dir string, id cluster.ClusterID) (*agent.Claim, error) {
+func engineClaim(in *invocation, dir string, id cluster.ClusterID) (*agent.Claim, error) {
 	claim, err := agent.NewClaim(id, dir)
 	var other *agent.ClaimedError
 	if errors.As(err, &other) {

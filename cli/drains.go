@@ -47,7 +47,7 @@ func listDrains(ctx context.Context, in *invocation) error {
 		var rows [][]string
 		for _, d := range list {
 			rows = append(rows, []string{string(d.Name), linesOf(&d.Drain), d.Address, strconv.FormatUint(d.Sent, 10), strconv.FormatUint(d.Waiting, 10),
-				strconv.FormatUint(d.Lost, 10), o.drainError(&d)})
+				strconv.FormatUint(d.Lost, 10), drainError(o, &d)})
 		}
 		o.table([]string{"NAME", "LINES OF", "TARGET", "SENT", "WAITING", "LOST", "LAST ERROR"}, rows)
 	})
@@ -60,12 +60,12 @@ func linesOf(d *cluster.Drain) string {
 		of = string(d.App)
 	}
 	if len(d.Sources) > 0 {
-		of += " (" + joined(d.Sources) + ")"
+		of += " (" + join(d.Sources) + ")"
 	}
 	return of
 }
 
-func (o *output) drainError(d *api.DrainInfo) string {
+func drainError(o *output, d *api.DrainInfo) string {
 	switch {
 	case d.Error == "":
 		return "none"
@@ -76,7 +76,7 @@ func (o *output) drainError(d *api.DrainInfo) string {
 }
 
 func addDrain(ctx context.Context, in *invocation) error {
-	body, err := in.newDrain()
+	body, err := newDrain(in)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func addDrain(ctx context.Context, in *invocation) error {
 }
 
 // newDrain returns the drain that the flags describe. It checks the drain before anything is sent.
-func (in *invocation) newDrain() (*api.AddDrain, error) {
+func newDrain(in *invocation) (*api.AddDrain, error) {
 	if in.Bool("all") && in.IsSet("app") {
 		return nil, cluster.Invalid("all", "no drain is made").Because("--all and --app exclude each other").WithHint("give one of them")
 	}
@@ -120,7 +120,7 @@ func (in *invocation) newDrain() (*api.AddDrain, error) {
 		return nil, err
 	}
 	target := cluster.DrainTarget{URL: in.arg(0), Headers: map[string]string{}}
-	headers, err := values(in, "header", func(text string) (h [2]string, err error) {
+	headers, err := flagValues(in, "header", func(text string) (h [2]string, err error) {
 		h[0], h[1], err = cluster.ParseHeader(text)
 		return h, err
 	})

@@ -181,7 +181,7 @@ func minorOf(api string) int {
 
 // engineFor is checkEngine for a server. Where paas ran before, replicas may run
 // that are served without an engine, as long as that is not there.
-func (in *invocation) engineFor(ctx context.Context, dir string) error {
+func engineFor(ctx context.Context, in *invocation, dir string) error {
 	_, err := checkEngine(ctx)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		if _, none := readRecord(dir); none == nil {

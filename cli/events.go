@@ -35,31 +35,31 @@ func events(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if !in.Bool("follow") {
-		return in.print(list, func(o *output) { o.events(list) })
+		return in.print(list, func(o *output) { printEvents(o, list) })
 	}
 	since := uint64(0)
 	for _, e := range list {
 		since = max(since, e.Index)
-		if err := in.printEvent(e); err != nil {
+		if err := printEvent(in, e); err != nil {
 			return err
 		}
 	}
-	err = in.client.FollowEvents(ctx, in.app, since, in.printEvent)
+	err = in.client.FollowEvents(ctx, in.app, since, func(e cluster.Event) error { return printEvent(in, e) })
 	if ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled)) {
-		return status(exitInterrupted)
+		return exitStatus(exitInterrupted)
 	}
 	return err
 }
 
-func (in *invocation) printEvent(e cluster.Event) error {
+func printEvent(in *invocation, e cluster.Event) error {
 	if in.out.json {
 		return in.out.line(e)
 	}
-	in.out.events([]cluster.Event{e})
+	printEvents(in.out, []cluster.Event{e})
 	return nil
 }
 
-func (o *output) events(list []cluster.Event) {
+func printEvents(o *output, list []cluster.Event) {
 	for _, e := range list {
 		at := e.At.UTC().Format(time.RFC3339)
 		if !o.outTTY {

@@ -45,38 +45,38 @@ var kindCodes = [...]struct {
 	{cluster.KindRolloutFailed, exitRollout},
 }
 
-// status ends the program with a code and without a word: what there was to say
+// exitStatus ends the program with a code and without a word: what there was to say
 // has been said, or it is another command's own code.
-type status int
+type exitStatus int
 
-func (s status) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
+func (s exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// coded is an error with an exit code that its kind does not tell.
-type coded struct {
+// codedError is an error with an exit code that its kind does not tell.
+type codedError struct {
 	err  *cluster.Error
 	code int
 }
 
-func (c *coded) Error() string { return c.err.Error() }
+func (c *codedError) Error() string { return c.err.Error() }
 
 // Unwrap makes the cluster.Error visible to errors.As.
-func (c *coded) Unwrap() error { return c.err }
+func (c *codedError) Unwrap() error { return c.err }
 
-// withLog carries the last output of what failed, as evidence.
-type withLog struct {
+// logError carries the last output of what failed, as evidence.
+type logError struct {
 	err error
 	log []string
 }
 
-func (w *withLog) Error() string { return w.err.Error() }
+func (w *logError) Error() string { return w.err.Error() }
 
 // Unwrap makes the error visible to errors.As.
-func (w *withLog) Unwrap() error { return w.err }
+func (w *logError) Unwrap() error { return w.err }
 
 // exitCode is what the program's caller learns of err.
 func exitCode(err error) int {
-	var s status
-	var c *coded
+	var s exitStatus
+	var c *codedError
 	var e *cluster.Error
 	switch {
 	case err == nil:
@@ -99,19 +99,19 @@ func exitCode(err error) int {
 
 // interrupted is Ctrl-C: what goes on without us, and how to see it again.
 func interrupted(message, hint string) error {
-	return &coded{cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint), exitInterrupted}
+	return &codedError{err: cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint), code: exitInterrupted}
 }
 
 // timedOut is --timeout: what goes on without us, and how to see it again.
 func timedOut(after time.Duration, message, hint string) error {
-	return &coded{cluster.Errorf(cluster.KindUnavailable, "timeout", "%s", message).
-		Because("the wait of %s is over", after).WithHint(hint), exitTimeout}
+	return &codedError{err: cluster.Errorf(cluster.KindUnavailable, "timeout", "%s", message).
+		Because("the wait of %s is over", after).WithHint(hint), code: exitTimeout}
 }
 
 // show prints err in three parts, what, why, what to do, on stderr; with --json
 // the problem object on stdout as well.
 func (o *output) show(err error) {
-	var s status
+	var s exitStatus
 	if err == nil || errors.As(err, &s) {
 		return
 	}
@@ -126,7 +126,7 @@ func (o *output) show(err error) {
 	if e.Reason != "" {
 		b.WriteString("  Why     " + strings.ReplaceAll(plainText(e.Reason), "\n", indent) + "\n")
 	}
-	var w *withLog
+	var w *logError
 	if errors.As(err, &w) && len(w.log) > 0 {
 		for _, line := range w.log {
 			b.WriteString("            " + st.dim(plainText(line)) + "\n")

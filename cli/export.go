@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 )
 
@@ -19,7 +21,7 @@ func exportConfig(ctx context.Context, in *invocation) error {
 		return nil
 	}
 	var b strings.Builder
-	for _, key := range sortedKeys(values) {
+	for _, key := range slices.Sorted(maps.Keys(values)) {
 		b.WriteString("export " + key + "=" + exported(values[key]) + "\n")
 		if strings.Contains(values[key], "\r\n") {
 			in.out.warnf("%s has Windows line ends, which paas config import reads as plain ones; --json keeps them", key)

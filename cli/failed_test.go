@@ -25,7 +25,7 @@ func TestStatusSaysWhyTheNewestReleaseDoesNotServe(t *testing.T) {
 	} {
 		var said bytes.Buffer
 		in := &invocation{program: &program{out: &output{out: &said, err: &said}}}
-		in.tellFailed(&c.app)
+		tellFailed(in, &c.app)
 		for _, want := range c.want {
 			if !strings.Contains(said.String(), want) {
 				t.Errorf("%s: %q is missing in %q", name, want, said.String())

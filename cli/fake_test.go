@@ -140,7 +140,7 @@ func (f *fake) Apps(context.Context) ([]api.AppInfo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []api.AppInfo
-	for _, name := range sortedKeys(f.apps) {
+	for _, name := range slices.Sorted(maps.Keys(f.apps)) {
 		out = append(out, *f.apps[name])
 	}
 	return out, nil
@@ -232,7 +232,7 @@ func (f *fake) Config(_ context.Context, app cluster.AppName) (*api.ConfigList, 
 		return nil, cluster.NotFound("app", "no app %q", app)
 	}
 	l := &api.ConfigList{App: app, Keys: []api.ConfigKey{}}
-	for _, k := range sortedKeys(f.config) {
+	for _, k := range slices.Sorted(maps.Keys(f.config)) {
 		l.Keys = append(l.Keys, api.ConfigKey{Key: k, Since: 2})
 	}
 	return l, nil
@@ -759,4 +759,24 @@ func (f *fake) RemoveDrain(_ context.Context, name cluster.DrainName) error {
 		return cluster.NotFound("drain", "no drain %s", name).WithHint("list them with: paas drains")
 	}
 	return nil
+}
+
+// queue lets a change wait for a deployment that goes on until somebody saw it, or
+// for ever.
+func (f *fake) queue(ctx context.Context, until string) error {
+	f.mu.Lock()
+	blog := *f.apps["blog"]
+	blog.Deployment = &cluster.Deployment{ID: "d-8", App: "blog", Release: 3, State: cluster.DeploymentRolling}
+	f.apps["blog"] = &blog
+	asked := make(chan struct{})
+	if f.asked = nil; until != "ever" {
+		f.asked = asked
+	}
+	f.mu.Unlock()
+	select {
+	case <-asked:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
 }

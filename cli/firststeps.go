@@ -15,7 +15,7 @@ import (
 
 // firstSteps says how to deploy something now, in commands that work where this
 // one was typed.
-func (in *invocation) firstSteps(r *upRecord) {
+func firstSteps(in *invocation, r *upRecord) {
 	exe, err := os.Executable()
 	if err != nil {
 		return
@@ -25,7 +25,7 @@ func (in *invocation) firstSteps(r *upRecord) {
 	if setup != "" {
 		in.out.notef("    %s\n", setup)
 	}
-	name := freeSample(in.appNames(r), func(name string) bool {
+	name := freeSample(appNames(in, r), func(name string) bool {
 		_, err := os.Lstat(name)
 		return !errors.Is(err, fs.ErrNotExist)
 	})
@@ -65,10 +65,10 @@ func freeSample(apps map[cluster.AppName]bool, there func(string) bool) string {
 
 // dashboardLink is an address that opens the dashboard of the cluster that runs, logged in;
 // "" if it does not make one at once.
-func (in *invocation) dashboardLink(r *upRecord) string {
+func dashboardLink(in *invocation, r *upRecord) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
-	client := in.clientOf(r)
+	client := clientOf(in, r)
 	if client == nil {
 		return ""
 	}
@@ -80,8 +80,8 @@ func (in *invocation) dashboardLink(r *upRecord) string {
 }
 
 // clientOf asks the cluster that runs, by the context that up made; nil without one.
-func (in *invocation) clientOf(r *upRecord) *api.Client {
-	files, err := home(in.env)
+func clientOf(in *invocation, r *upRecord) *api.Client {
+	files, err := openSettings(in.env)
 	if err != nil {
 		return nil
 	}
@@ -89,7 +89,7 @@ func (in *invocation) clientOf(r *upRecord) *api.Client {
 	if err != nil {
 		return nil
 	}
-	client, err := t.client()
+	client, err := t.client(in.version)
 	if err != nil {
 		return nil
 	}
@@ -97,9 +97,9 @@ func (in *invocation) clientOf(r *upRecord) *api.Client {
 }
 
 // appNames are the apps of the cluster that runs; none if it does not say at once.
-func (in *invocation) appNames(r *upRecord) map[cluster.AppName]bool {
+func appNames(in *invocation, r *upRecord) map[cluster.AppName]bool {
 	names := map[cluster.AppName]bool{}
-	client := in.clientOf(r)
+	client := clientOf(in, r)
 	if client == nil {
 		return names
 	}

@@ -3,11 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
-	"io"
-	"os"
 	"time"
-
-	"golang.org/x/term"
 
 	"paas/api"
 	"paas/cluster"
@@ -22,15 +18,15 @@ type renderer interface {
 	close(glyph)
 }
 
-// leaving says what goes on when nobody waits for it any more.
-type leaving struct {
+// detachNotice says what goes on when nobody waits for it any more.
+type detachNotice struct {
 	message string // "deployment d-91 continues"
 	hint    string // how to see it again
 }
 
 // follow runs work and shows its news until it ends, Ctrl-C detaches from it, or
 // --timeout is over. work gets a context that ends with the wait.
-func (in *invocation) follow(ctx context.Context, leave func() leaving, work func(context.Context, func(api.Progress)) error) error {
+func (in *invocation) follow(ctx context.Context, leave func() detachNotice, work func(context.Context, func(api.Progress)) error) error {
 	r := in.renderer()
 	timeout := in.Duration("timeout")
 	waiting, cancel := ctx, context.CancelFunc(func() {})
@@ -56,7 +52,7 @@ func (in *invocation) follow(ctx context.Context, leave func() leaving, work fun
 		l := leave()
 		return timedOut(timeout, l.message, l.hint)
 	case len(log) > 0:
-		return &withLog{err, log}
+		return &logError{err: err, log: log}
 	}
 	return err
 }
@@ -146,29 +142,17 @@ func (p plainNews) show(n api.Progress) {
 
 func (p plainNews) close(glyph) { p.Close() }
 
-// terminalSize asks for the size each time: windows change.
-func terminalSize(w io.Writer) func() (width, height int) {
-	return func() (int, int) {
-		if f, ok := w.(*os.File); ok {
-			if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 && height > 0 {
-				return width, height
-			}
-		}
-		return 80, 24
-	}
-}
-
 // watch follows a deployment to its end and says how it went.
 func (in *invocation) watch(ctx context.Context, res *api.DeployResult) error {
-	return in.follow(ctx, func() leaving { return in.leaveDeployment(res) }, func(ctx context.Context, report func(api.Progress)) error {
+	return in.follow(ctx, func() detachNotice { return in.leaveDeployment(res) }, func(ctx context.Context, report func(api.Progress)) error {
 		return in.client.WatchDeployment(ctx, in.app, res.Deployment, report)
 	})
 }
 
 // leaveDeployment is how a deployment is left that goes its way without us.
-func (in *invocation) leaveDeployment(res *api.DeployResult) leaving {
-	return leaving{"deployment " + string(res.Deployment) + " of " + string(in.app) + " goes on",
-		"watch it: paas deployments watch " + string(res.Deployment) + " -a " + string(in.app) +
+func (in *invocation) leaveDeployment(res *api.DeployResult) detachNotice {
+	return detachNotice{message: "deployment " + string(res.Deployment) + " of " + string(in.app) + " goes on",
+		hint: "watch it: paas deployments watch " + string(res.Deployment) + " -a " + string(in.app) +
 			"\nend it: paas deployments cancel " + string(res.Deployment) + " -a " + string(in.app)}
 }
 
@@ -197,22 +181,9 @@ func (in *invocation) report(res *api.DeployResult, took time.Duration) error {
 		in.out.done("%s is on its way (deployment %s)", res.Release, res.Deployment)
 		in.out.next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.app))
 	default:
-		in.out.done("%s is live  %s  %s", res.Release, res.URL, in.out.outStyle.dim(short(took)))
+		in.out.done("%s is live  %s  %s", res.Release, res.URL, in.out.outStyle.dim(shortDuration(took)))
 	}
 	return nil
-}
-
-// short shows a duration as precisely as people care.
-func short(d time.Duration) string {
-	switch {
-	case d < 10*time.Millisecond:
-		return d.Round(time.Millisecond).String()
-	case d < time.Second:
-		return d.Round(10 * time.Millisecond).String()
-	case d < time.Minute:
-		return d.Round(100 * time.Millisecond).String()
-	}
-	return d.Round(time.Second).String()
 }
 
 // errWaited ends a wait that has seen enough.

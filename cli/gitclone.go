@@ -15,7 +15,7 @@ import (
 )
 
 func gitCloneVerb() *verb {
-	return &verb{name: "clone", summary: "get an app's repository, connected for git push", args: "APP [DIR]", takes: arity{0, 2}, needs: needsServer,
+	return &verb{name: "clone", summary: "get an app's repository, connected for git push", args: "APP [DIR]", takes: arity{min: 0, max: 2}, needs: needsServer,
 		about: "DIR is a new or an empty folder; the app's name if it is not given. git knows the server's\ncertificate and your login there, as after paas git remote.",
 		flags: []cli.Flag{&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app; then the argument is DIR"},
 			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},
@@ -23,11 +23,11 @@ func gitCloneVerb() *verb {
 }
 
 func gitClone(ctx context.Context, in *invocation) error {
-	remote, err := in.remoteName()
+	remote, err := remoteName(in)
 	if err != nil {
 		return err
 	}
-	name, dir, err := in.cloneOf()
+	name, dir, err := cloneOf(in)
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func gitClone(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	branch, err := in.clone(ctx, dir, remote, app)
+	branch, err := cloneRepository(ctx, in, dir, remote, app)
 	if err != nil {
 		return errors.Join(err, emptied(dir, made))
 	}
@@ -56,7 +56,7 @@ func gitClone(ctx context.Context, in *invocation) error {
 }
 
 // cloneOf reads which app's repository belongs where.
-func (in *invocation) cloneOf() (app cluster.AppName, dir string, err error) {
+func cloneOf(in *invocation) (app cluster.AppName, dir string, err error) {
 	words := in.args
 	if in.IsSet("app") {
 		words = append([]string{in.String("app")}, words...)
@@ -84,14 +84,14 @@ type cloned struct {
 	Branch string          `json:"branch"` // "" if the repository is empty
 }
 
-// clone makes a work tree in dir, which is empty, and returns its branch. The work tree is
+// cloneRepository makes a work tree in dir, which is empty, and returns its branch. The work tree is
 // connected before anything is fetched: a plain git clone knows neither the server's
 // authority nor the login.
-func (in *invocation) clone(ctx context.Context, dir, remote string, app *api.AppInfo) (string, error) {
+func cloneRepository(ctx context.Context, in *invocation, dir, remote string, app *api.AppInfo) (string, error) {
 	if _, err := git(ctx, dir, "init", "--quiet"); err != nil {
 		return "", err
 	}
-	if _, err := in.connectGit(ctx, dir, remote, in.gitURL(app.GitURL)); err != nil {
+	if _, err := connectGit(ctx, in, dir, remote, gitURL(in, app.GitURL)); err != nil {
 		return "", err
 	}
 	if said, err := gitShown(ctx, in.out, dir, "fetch", remote); err != nil {

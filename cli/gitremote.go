@@ -3,8 +3,13 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
+	"net/url"
 	"os"
+	"path"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -27,7 +32,7 @@ func gitVerb() *verb {
 var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
 // remoteName is --remote, checked before anything is made.
-func (in *invocation) remoteName() (string, error) {
+func remoteName(in *invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
 		return "", cluster.Invalid("remote", "remote name %q is not valid", oneLine(name)).
@@ -37,7 +42,7 @@ func (in *invocation) remoteName() (string, error) {
 }
 
 func gitRemote(ctx context.Context, in *invocation) error {
-	remote, err := in.remoteName()
+	remote, err := remoteName(in)
 	if err != nil {
 		return err
 	}
@@ -49,7 +54,7 @@ func gitRemote(ctx context.Context, in *invocation) error {
 	if root == "" {
 		return cluster.Invalid("git", "this folder is in no git work tree").WithHint("make it one: git init")
 	}
-	name, err := in.newName(dir, root)
+	name, err := newName(in, dir, root)
 	if err != nil {
 		return err
 	}
@@ -57,7 +62,7 @@ func gitRemote(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if err := in.link(ctx, root, remote, app); err != nil {
+	if err := linkRemote(ctx, in, root, remote, app); err != nil {
 		return err
 	}
 	if in.out.json {
@@ -66,15 +71,15 @@ func gitRemote(ctx context.Context, in *invocation) error {
 	return nil
 }
 
-// link connects the work tree at root to app and says what to do next.
-func (in *invocation) link(ctx context.Context, root, remote string, app *api.AppInfo) error {
-	app.GitURL = in.gitURL(app.GitURL)
-	if at := gitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !in.otherCluster(at) {
+// linkRemote connects the work tree at root to app and says what to do next.
+func linkRemote(ctx context.Context, in *invocation, root, remote string, app *api.AppInfo) error {
+	app.GitURL = gitURL(in, app.GitURL)
+	if at := gitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
 		if err := setRemote(ctx, root, remote, presentURL(at, app)); err != nil {
 			return err
 		}
 	}
-	other, err := in.connectGit(ctx, root, remote, app.GitURL)
+	other, err := connectGit(ctx, in, root, remote, app.GitURL)
 	if err != nil {
 		return err
 	}
@@ -102,9 +107,9 @@ func (in *invocation) link(ctx context.Context, root, remote string, app *api.Ap
 	return nil
 }
 
-// unlink removes the remotes of the work tree here that lead to app, which is gone,
+// unlinkRemote removes the remotes of the work tree here that lead to app, which is gone,
 // and to nothing else.
-func (in *invocation) unlink(ctx context.Context, app *api.AppInfo) (removed []string) {
+func unlinkRemote(ctx context.Context, in *invocation, app *api.AppInfo) (removed []string) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil // nothing is linked where there is nothing
@@ -113,10 +118,10 @@ func (in *invocation) unlink(ctx context.Context, app *api.AppInfo) (removed []s
 	if root == "" {
 		return nil
 	}
-	app.GitURL = in.gitURL(app.GitURL)
+	app.GitURL = gitURL(in, app.GitURL)
 	elsewhere := func(at string) bool { return at != app.GitURL && in.target.remoteApp(at) != app.Name }
 	remotes := ownRemotes(ctx, root)
-	for _, name := range sortedKeys(remotes) {
+	for _, name := range slices.Sorted(maps.Keys(remotes)) {
 		if slices.ContainsFunc(remotes[name], elsewhere) {
 			continue
 		}
@@ -141,4 +146,50 @@ func currentBranch(ctx context.Context, root string) string {
 		return branch
 	}
 	return branch + ":main"
+}
+
+// newName is the argument, --app, paas.toml's name or the folder's: that of the
+// work tree, or the current one outside of git. The server makes one up for a folder
+// whose name no app can have.
+func newName(in *invocation, dir, root string) (cluster.AppName, error) {
+	given, flag := in.arg(0), in.String("app")
+	switch {
+	case given != "" && flag != "" && given != flag:
+		return "", cluster.Invalid("app", "two names are given: %s and %s", given, flag).WithHint("give one of them")
+	case given != "":
+		return cluster.AppName(given), cluster.AppName(given).Validate()
+	case flag != "":
+		return cluster.AppName(flag), cluster.AppName(flag).Validate()
+	}
+	if name, _, err := appOfManifest(dir); err != nil || name != "" {
+		return name, err
+	}
+	name := sanitised(folderName(dir, root))
+	if name.Validate() != nil {
+		return "", nil
+	}
+	return name, nil
+}
+
+// presentURL returns a remote's URL with the app's present name, if it has one that the app had before.
+func presentURL(remote string, app *api.AppInfo) string {
+	u, err := url.Parse(remote)
+	if err != nil {
+		return remote
+	}
+	front, file := path.Split(u.Path)
+	name, ok := strings.CutSuffix(file, ".git")
+	if !ok || !strings.HasSuffix(front, "/git/") || !slices.Contains(app.FormerNames, cluster.AppName(name)) {
+		return remote
+	}
+	u.Path = front + string(app.Name) + ".git"
+	return u.String()
+}
+
+// folderName is that of the work tree, or of dir outside of git.
+func folderName(dir, root string) string {
+	if root == "" {
+		root = dir
+	}
+	return filepath.Base(root)
 }

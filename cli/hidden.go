@@ -18,7 +18,7 @@ func gitHookVerb() *verb {
 	return &verb{name: "git-hook", hidden: true, summary: "hook of the server's repositories", args: "NAME", takes: oneOrMore,
 		run: func(_ context.Context, in *invocation) error {
 			if code := server.GitHook(in.args, in.stdin, in.out.out); code != 0 {
-				return status(code)
+				return exitStatus(code)
 			}
 			return nil
 		}}

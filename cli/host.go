@@ -18,6 +18,7 @@ import (
 	"paas/agent"
 	"paas/cluster"
 	"paas/server"
+	gitserver "paas/server/git"
 )
 
 // host is one machine's server and agent in one process: what "up" and "server"
@@ -97,8 +98,8 @@ const (
 	withoutApps
 )
 
-// placing reads --no-apps.
-func (in *invocation) placing() placing {
+// readPlacing reads --no-apps.
+func readPlacing(in *invocation) placing {
 	if in.Bool("no-apps") {
 		return withoutApps
 	}
@@ -159,9 +160,9 @@ func logFlags(level string) []cli.Flag {
 	}
 }
 
-// logger writes to stderr.
-func (in *invocation) logger() (*slog.Logger, error) {
-	level, err := in.logLevel()
+// newLogger writes to stderr.
+func newLogger(in *invocation) (*slog.Logger, error) {
+	level, err := logLevel(in)
 	if err != nil {
 		return nil, err
 	}
@@ -174,7 +175,7 @@ func (in *invocation) logger() (*slog.Logger, error) {
 	return slog.New(h), nil
 }
 
-func (in *invocation) logLevel() (level slog.Level, err error) {
+func logLevel(in *invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
 		return 0, cluster.Invalid("log-level", "--log-level %s is not known", oneLine(in.String("log-level"))).WithHint("use: debug, info, warn or error")
 	}
@@ -197,3 +198,14 @@ func executable() (string, error) {
 	}
 	return filepath.EvalSymlinks(exe)
 }
+
+// warnGit says at the start of a server that it cannot take pushes. All else works.
+func warnGit(ctx context.Context, in *invocation) {
+	if _, err := gitVersion(ctx); err != nil {
+		e := asError(err)
+		in.out.warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
+	}
+}
+
+// gitVersion returns the version of this host's git, or an error if a server cannot use it.
+func gitVersion(ctx context.Context) (string, error) { return gitserver.Check(ctx) }

@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"flag"
 	"io"
+	"log"
+	"log/slog"
 	"net"
 	"os"
 	"os/exec"
@@ -16,70 +19,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/clitest"
+	"paas/cluster"
 	"paas/scripts/heldport"
 )
-
-func TestOneProcessPerDataDirectory(t *testing.T) {
-	dir := filepath.Join(t.TempDir(), "data")
-	first, err := lockData(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	me := &upRecord{PID: os.Getpid(), Began: beginOf(os.Getpid())}
-	if err := me.write(dir); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := lockData(dir); exitCode(err) != exitConflict || !strings.Contains(asError(err).Hint, "paas down --data "+dir) {
-		t.Fatalf("second process: %v", err)
-	}
-	first.release()
-	again, err := lockData(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	again.release()
-}
-
-func TestARecordKnowsItsProcess(t *testing.T) {
-	me := &upRecord{PID: os.Getpid(), Began: beginOf(os.Getpid())}
-	if !me.alive() {
-		t.Error("this process does not know itself")
-	}
-	if (&upRecord{PID: os.Getpid(), Began: "another time"}).alive() {
-		t.Error("a process with the same number counts as the same one")
-	}
-	cmd := exec.Command("true")
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	child := &upRecord{PID: cmd.Process.Pid, Began: beginOf(cmd.Process.Pid)}
-	if err := cmd.Wait(); err != nil {
-		t.Fatal(err)
-	}
-	if child.alive() || (&upRecord{}).alive() {
-		t.Error("a process that ended lives")
-	}
-}
-
-// A copied data directory holds the original's record: its process is not the
-// copy's to stop, nor its context the copy's to drop.
-func TestACopyIsNotTheOriginalsProcess(t *testing.T) {
-	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
-	me := &upRecord{PID: os.Getpid(), Began: beginOf(os.Getpid()), Data: dir, Context: devContext, Cluster: "feedfeedfeedfeed"}
-	if err := errors.Join(me.write(dir), os.Symlink(dir, link)); err != nil {
-		t.Fatal(err)
-	}
-	if r, err := readRecord(link); err != nil || !r.alive() {
-		t.Errorf("by another name of the same directory: %+v, %v", r, err)
-	}
-	other := t.TempDir()
-	if err := me.write(other); err != nil {
-		t.Fatal(err)
-	}
-	if r, err := readRecord(other); err != nil || r.alive() || r.Context != "" || r.Cluster != me.Cluster {
-		t.Errorf("in a copy: %+v, %v", r, err)
-	}
-}
 
 // A host that ends hours after it was ready must not tell its parent again: the
 // number of that descriptor is by then a database's or a connection's.
@@ -142,7 +85,7 @@ func TestABackgroundHostGetsEveryFlag(t *testing.T) {
 	if err := set.Set("trust-proxy", "10.0.0.0/8"); err != nil { // a second time
 		t.Fatal(err)
 	}
-	args := in.backgroundArgs("/data")
+	args := backgroundArgs(in, "/data")
 	if i := slices.Index(args, "--trust-proxy=10.0.0.0/8"); i < 0 {
 		t.Errorf("the second --trust-proxy is not in %q", args)
 	} else {
@@ -175,14 +118,14 @@ func TestLeavingAHostThatStopsIsNoFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	r := &upRecord{PID: sleeper.Process.Pid, Began: beginOf(sleeper.Process.Pid)}
+	r := &upRecord{PID: sleeper.Process.Pid, Began: processStart(sleeper.Process.Pid)}
 	if err := r.write(dir); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	in := &invocation{program: &program{out: newOutput(io.Discard, io.Discard, os.Getenv)}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("down", flag.ContinueOnError), nil)}
-	for what, err := range map[string]error{"stopping": in.stop(ctx, dir, r), "starting": in.alreadyUp(ctx, dir, r)} {
+	for what, err := range map[string]error{"stopping": stopHost(ctx, in, dir, r), "starting": alreadyUp(ctx, in, dir, r)} {
 		if exitCode(err) != exitInterrupted || !strings.Contains(asError(err).Message, "goes on "+what) {
 			t.Errorf("%s: exit %d, %v", what, exitCode(err), err)
 		}
@@ -192,37 +135,22 @@ func TestLeavingAHostThatStopsIsNoFailure(t *testing.T) {
 func TestWipeRemovesOnlyWhatIsOurs(t *testing.T) {
 	dir := t.TempDir()
 	for _, name := range []string{"thesis.txt", "cluster.cbor", "up.log", "lock"} {
-		writeFile(t, dir, name, "x")
+		clitest.WriteFile(t, dir, name, "x")
 	}
 	for _, name := range []string{"git/blog.git", "photos", "raft"} {
 		if err := os.MkdirAll(filepath.Join(dir, name), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := (&invocation{}).wipe(t.Context(), dir, removeDir); err != nil {
+	if err := wipeData(t.Context(), (&invocation{}), dir, removeDir); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != 2 || entries[0].Name() != "photos" || entries[1].Name() != "thesis.txt" {
 		t.Fatalf("left: %v, %v", entries, err)
 	}
-	if isData(dir) {
+	if isDataDir(dir) {
 		t.Error("what is left counts as ours")
-	}
-}
-
-func TestPurgeRefusesForeignDirectories(t *testing.T) {
-	t.Setenv("PAAS_HOME", t.TempDir())
-	dir := t.TempDir()
-	writeFile(t, dir, "thesis.txt", "x")
-	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != exitUsage || !strings.Contains(errs, "was not made by paas") {
-		t.Fatalf("exit %d\n%s", code, errs)
-	}
-	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", filepath.Join(dir, "nosuch")); code != 0 {
-		t.Fatalf("nothing there: exit %d\n%s", code, errs)
-	}
-	if _, errs, code := paasIn(t, "down", "--data", filepath.Join(dir, "nosuch")); code != 0 || !strings.Contains(errs, "Nothing runs") {
-		t.Fatalf("down where nothing runs: exit %d\n%s", code, errs)
 	}
 }
 
@@ -256,35 +184,6 @@ func TestPorts(t *testing.T) {
 	}
 }
 
-func TestEngineErrorsSayWhatToDo(t *testing.T) {
-	dir := t.TempDir()
-	stopped := filepath.Join(dir, "stopped.sock")
-	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: stopped, Net: "unix"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	l.SetUnlinkOnClose(false)
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	for host, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "apt-get install docker.io", "unix://" + stopped: "systemctl start docker"} {
-		t.Setenv("DOCKER_HOST", host)
-		if _, err := checkEngine(t.Context()); err == nil || !strings.Contains(asError(err).Hint, want) {
-			t.Errorf("%s: %v (%s)", host, err, asError(err).Hint)
-		}
-	}
-	t.Setenv("PAAS_HOME", t.TempDir())
-	if out, errs, code := paasIn(t, "up", "--data", filepath.Join(dir, "data")); code != exitFailed || !strings.Contains(errs, "Do ") {
-		t.Errorf("up without an engine: exit %d\n%s%s", code, out, errs)
-	}
-	for host, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens", "unix://" + stopped: "✗ Docker Engine"} {
-		t.Setenv("DOCKER_HOST", host)
-		if out, _, code := paasIn(t, "doctor"); code != exitFailed || !strings.Contains(out, want) {
-			t.Errorf("doctor without an engine: exit %d, want %q\n%s", code, want, out)
-		}
-	}
-}
-
 func TestNotifySpeaksToSystemd(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "notify")
 	l, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: name, Net: "unixgram"})
@@ -305,21 +204,38 @@ func TestNotifySpeaksToSystemd(t *testing.T) {
 	}
 }
 
-func TestServerRefusesWhatItCannotDo(t *testing.T) {
-	for _, c := range []struct {
-		args []string
-		want string
-	}{
-		{[]string{"server"}, "The data directory is missing"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "nowhere"}, "listen \"nowhere\" is not an address"},
-		{[]string{"server", "--data", t.TempDir(), "--log-level", "loud"}, "--log-level loud is not known"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-ca", "/nosuch"}, "/nosuch cannot be read"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-eab-key", "c2VjcmV0"}, "the flag takes a file"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-eab-kid", "kid-1"}, "give both"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-resolver", "dns.example.com"}, "no address of a DNS server"},
-	} {
-		if _, errs, code := paasIn(t, c.args...); code != exitUsage || !strings.Contains(errs, c.want) {
-			t.Errorf("%v: exit %d\n%s", c.args, code, errs)
+func TestDiskUsedShowsTheFullestDisk(t *testing.T) {
+	gb := int64(1 << 30)
+	ample := cluster.Space{Path: "/data", TotalBytes: 100 * gb, FreeBytes: 60 * gb}
+	full := cluster.Space{Path: "/var/lib/docker", TotalBytes: 100 * gb, FreeBytes: 5 * gb, Level: cluster.SpaceFull}
+	o := &output{}
+	for want, all := range map[string][]cluster.Space{"-": nil, "40%": {ample}, "95%": {ample, full}} {
+		if got := diskUsed(o, all); !strings.HasSuffix(got, want) {
+			t.Errorf("%+v: got %q, want %q", all, got, want)
+		}
+	}
+}
+
+func TestLabelsAreReadFromWords(t *testing.T) {
+	set, unset, err := parseLabels([]string{"disk=ssd", "rack-", "a-b=c-d"})
+	if err != nil || set["disk"] != "ssd" || set["a-b"] != "c-d" || len(unset) != 1 || unset[0] != "rack" {
+		t.Errorf("got %v, %v, %v", set, unset, err)
+	}
+	for _, bad := range []string{"disk", "=x", "disk=", "-", "zone=b", "zone-", "Disk=x", "--force", "disk=ssd=x", ""} {
+		if set, unset, err := parseLabels([]string{bad}); cluster.KindOf(err) != cluster.KindInvalid {
+			t.Errorf("%q: got %v, %v, %v, want it refused", bad, set, unset, err)
+		}
+	}
+}
+
+func TestGlobalLogIsDebug(t *testing.T) {
+	t.Cleanup(func() { log.SetOutput(os.Stderr); log.SetFlags(log.LstdFlags) })
+	for level, want := range map[slog.Level]bool{slog.LevelDebug: true, slog.LevelInfo: false} {
+		var out bytes.Buffer
+		adoptGlobalLog(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: level}))
+		log.Print("Unsolicited response")
+		if got := strings.Contains(out.String(), "level=DEBUG msg=\"Unsolicited response\""); got != want {
+			t.Errorf("at %s: %q", level, out.String())
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"paas/cluster"
 )
 
-// hostOf reads a host name as people have it at hand: copied from a browser, with capital letters, or
+// parseHost reads a host name as people have it at hand: copied from a browser, with capital letters, or
 // with letters that DNS has only in their encoded form ("müller.example").
 // "" stays "": the flag was not given.
-func hostOf(text string) (cluster.Hostname, error) {
+func parseHost(text string) (cluster.Hostname, error) {
 	name := strings.TrimSpace(text)
 	if strings.Contains(name, "/") {
 		if !strings.Contains(name, "://") {

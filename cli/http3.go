@@ -16,8 +16,8 @@ func http3Flag() cli.Flag {
 	return &cli.BoolFlag{Name: "http3", Usage: "answer over HTTP/3, too, on the UDP port with the number of --https: firewalls have to let it through", EnvVars: []string{"PAAS_HTTP3"}}
 }
 
-// http3 reads --http3 for a router whose HTTPS is at addr, and sees whether it can have the UDP port.
-func (in *invocation) http3(addr string) (bool, error) {
+// useHTTP3 reads --http3 for a router whose HTTPS is at addr, and sees whether it can have the UDP port.
+func useHTTP3(in *invocation, addr string) (bool, error) {
 	if !in.Bool("http3") {
 		return false, nil
 	}

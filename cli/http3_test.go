@@ -22,7 +22,7 @@ func TestHTTP3NeedsAFreeUDPPort(t *testing.T) {
 		set := flag.NewFlagSet("up", flag.ContinueOnError)
 		set.Bool("http3", asked, "")
 		in := &invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
-		on, err := in.http3(addr)
+		on, err := useHTTP3(in, addr)
 		if on || (err != nil) != asked {
 			t.Errorf("asked %t: %t, %v", asked, on, err)
 		}
@@ -35,7 +35,7 @@ func TestHTTP3NeedsAFreeUDPPort(t *testing.T) {
 	}
 	set := flag.NewFlagSet("up", flag.ContinueOnError)
 	set.Bool("http3", true, "")
-	if on, err := (&invocation{Context: cli.NewContext(&cli.App{}, set, nil)}).http3(addr); !on || err != nil {
+	if on, err := useHTTP3((&invocation{Context: cli.NewContext(&cli.App{}, set, nil)}), addr); !on || err != nil {
 		t.Errorf("a free port: %t, %v", on, err)
 	}
 }

@@ -3,15 +3,17 @@ package cli
 import (
 	"io"
 	"os"
+	"strconv"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"paas/builder/plain"
 	"paas/cluster"
 )
 
-// input opens a file that a person named; "-" is stdin. The caller closes it.
-func input(name string, stdin io.Reader) (io.ReadCloser, error) {
+// openInput opens a file that a person named; "-" is stdin. The caller closes it.
+func openInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	if name == "-" {
 		return io.NopCloser(stdin), nil
 	}
@@ -22,9 +24,9 @@ func input(name string, stdin io.Reader) (io.ReadCloser, error) {
 	return f, nil
 }
 
-// textOf is the text of a file in whichever form it was saved. What is certainly none of
+// decodeText is the text of a file in whichever form it was saved. What is certainly none of
 // them stays as it is, for a judge that knows what it needs.
-func textOf(data []byte) string {
+func decodeText(data []byte) string {
 	if text, err := plain.Text(data); err == nil {
 		return text
 	}
@@ -34,7 +36,7 @@ func textOf(data []byte) string {
 // secretIn reads the secret in the first line of an input, byte by byte: older backups were
 // sealed with what their file holds, a carriage return included.
 func (in *invocation) secretIn(name string) (cluster.Redacted, error) {
-	r, err := input(name, in.stdin)
+	r, err := openInput(name, in.stdin)
 	if err != nil {
 		return "", err
 	}
@@ -47,7 +49,7 @@ func (in *invocation) secretIn(name string) (cluster.Redacted, error) {
 // passwordIn reads a password that others know, too, from the first line of an input: the
 // form in which the file was saved is no part of it.
 func (in *invocation) passwordIn(name string) (cluster.Redacted, error) {
-	r, err := input(name, in.stdin)
+	r, err := openInput(name, in.stdin)
 	if err != nil {
 		return "", err
 	}
@@ -58,7 +60,7 @@ func (in *invocation) passwordIn(name string) (cluster.Redacted, error) {
 // firstLine is the text of the first line, without its end.
 func firstLine(r io.Reader) (cluster.Redacted, error) {
 	data, err := readSecret(r)
-	line, _, _ := strings.Cut(textOf(data), "\n")
+	line, _, _ := strings.Cut(decodeText(data), "\n")
 	return cluster.Redacted(line), err
 }
 
@@ -77,4 +79,42 @@ func checkText(what string, secret cluster.Redacted) error {
 		return nil
 	}
 	return cluster.Invalid(what, "the %s is not text", what).Because("it holds bytes that are not UTF-8")
+}
+
+// maxCertificateFile is far more than a chain with its key has.
+const maxCertificateFile = 256 << 10
+
+func readCertificateFile(name string) ([]byte, error) {
+	bad := cluster.Invalid("certificate_file", "%s cannot be read", oneLine(name))
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, bad.Because("%v", innermost(err))
+	}
+	defer func() { _ = f.Close() }()
+	text, err := io.ReadAll(io.LimitReader(f, maxCertificateFile+1))
+	if err != nil {
+		return nil, bad.Because("%v", innermost(err))
+	}
+	if len(text) > maxCertificateFile {
+		return nil, bad.Because("it is larger than any certificate")
+	}
+	return text, nil
+}
+
+// parseDays reads a duration that may be in days, which are what people count
+// such times in: "90d", "36h", "1d12h".
+func parseDays(s string) (time.Duration, error) {
+	days, rest, found := strings.Cut(s, "d")
+	if !found {
+		days, rest = "0", s
+	}
+	n, err := strconv.ParseUint(days, 10, 16)
+	var d time.Duration
+	if err == nil && rest != "" {
+		d, err = time.ParseDuration(rest)
+	}
+	if err != nil || d < 0 || n == 0 && d == 0 {
+		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", oneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
+	}
+	return time.Duration(n)*24*time.Hour + d, nil
 }

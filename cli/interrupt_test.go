@@ -198,7 +198,7 @@ func TestCtrlCBeforeTheCommandBeganEndsTheWait(t *testing.T) {
 	master, slave := openPTY(t)
 	cmd := startOn(t, slave, url, "run", "-a", "blog", "sh")
 	await()
-	if _, err := master.Write([]byte{keyCtrlC}); err != nil {
+	if _, err := master.Write([]byte("\x03")); err != nil {
 		t.Fatal(err)
 	}
 	go func() { // somebody has to read what it says

@@ -3,7 +3,9 @@ package cli
 import (
 	"context"
 	"errors"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -19,7 +21,7 @@ type invocation struct {
 	*program
 	*cli.Context
 	verb *verb
-	line arranged // as it was typed
+	line parsedLine // as it was typed
 	args []string
 
 	target *target     // set when the verb needs a server
@@ -50,7 +52,7 @@ func (in *invocation) prepare(ctx context.Context) error {
 	if !in.verb.changes && !in.out.json { // scripts and changes go by what is so
 		in.target.lastKnown = func(why error) { in.old = why }
 	}
-	if in.client, err = in.target.client(); err != nil {
+	if in.client, err = in.target.client(in.version); err != nil {
 		return err
 	}
 	if in.verb.needs < needsApp {
@@ -92,7 +94,7 @@ func (in *invocation) findTarget() (*target, error) {
 		if name == "" {
 			name = in.env("PAAS_CONTEXT")
 		}
-		files, err := home(in.env)
+		files, err := openSettings(in.env)
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +116,7 @@ func (in *invocation) findTarget() (*target, error) {
 }
 
 // client connects to t, trusting only its own authority if it has one.
-func (t *target) client() (*api.Client, error) {
+func (t *target) client(version string) (*api.Client, error) {
 	if t.ca == "" {
 		return api.NewClient(api.ClientConfig{URL: t.server, LastKnown: t.lastKnown, Token: t.token, Version: version})
 	}
@@ -172,7 +174,7 @@ func (in *invocation) loginHint(t *target) string {
 
 // otherContexts lists the contexts beside name, "" if there are none.
 func (in *invocation) otherContexts(name string) string {
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return ""
 	}
@@ -181,7 +183,7 @@ func (in *invocation) otherContexts(name string) string {
 		return ""
 	}
 	delete(f.Context, name)
-	return strings.Join(sortedKeys(f.Context), ", ")
+	return strings.Join(slices.Sorted(maps.Keys(f.Context)), ", ")
 }
 
 // print shows what a command found: the API's object with --json, else as show

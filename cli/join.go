@@ -112,7 +112,7 @@ func joinFlag() cli.Flag {
 }
 
 // joinString is --join; nil without it.
-func (in *invocation) joinString() (*identity.JoinString, error) {
+func joinString(in *invocation) (*identity.JoinString, error) {
 	if in.String("join") == "" {
 		return nil, nil
 	}
@@ -123,10 +123,10 @@ func (in *invocation) joinString() (*identity.JoinString, error) {
 	return &j, nil
 }
 
-// joins reports whether the host with the data directory dir has to join with j. One
+// needsJoin reports whether the host with the data directory dir has to join with j. One
 // that is in the cluster already stays who it is, so that a unit file may keep the
 // flag; one that is in another is left as it is, with an error.
-func (in *invocation) joins(j *identity.JoinString, dir string, role identity.Role) (bool, error) {
+func needsJoin(in *invocation, j *identity.JoinString, dir string, role identity.Role) (bool, error) {
 	if j == nil {
 		return false, nil
 	}
@@ -191,7 +191,7 @@ func checkJoin(j *identity.JoinString, ip netip.Addr) error {
 
 // warnElsewhere warns of an address that no interface of this host has: a gateway may
 // lead it here, and nobody can see that from here.
-func (in *invocation) warnElsewhere(ip netip.Addr) {
+func warnElsewhere(in *invocation, ip netip.Addr) {
 	own, err := net.InterfaceAddrs()
 	if err != nil || ipAmong(own, ip) {
 		return
@@ -201,7 +201,7 @@ func (in *invocation) warnElsewhere(ip netip.Addr) {
 
 // warnNamesake warns of another host in r that has the name of this one, which has just
 // joined: a command that names one of them is refused.
-func (in *invocation) warnNamesake(r *cluster.Roster, dir string) error {
+func warnNamesake(in *invocation, r *cluster.Roster, dir string) error {
 	n, err := loadNode(dir)
 	if err != nil {
 		return err

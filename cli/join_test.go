@@ -4,8 +4,6 @@ import (
 	"encoding/json"
 	"io"
 	"net"
-	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -13,27 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"paas/cli/clitest"
 	"paas/cluster"
 	"paas/identity"
-	"paas/scripts/heldport"
 	"paas/server"
 )
-
-// aJoinString is one of the authority's, that leads nowhere.
-func aJoinString(t *testing.T, a *identity.Authority) *identity.JoinString {
-	t.Helper()
-	id, secret, _ := identity.NewJoinSecret()
-	return &identity.JoinString{Addresses: []string{"192.0.2.1:7443"}, Fingerprint: a.Fingerprint(), ID: id, Secret: secret}
-}
-
-func anAuthority(t *testing.T) *identity.Authority {
-	t.Helper()
-	a, err := identity.NewAuthority("paas cluster test", time.Now())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return a
-}
 
 // servesHere is somebody who works for a's cluster on this host, with the state in the
 // directory that is returned.
@@ -67,24 +49,24 @@ func servesHere(t *testing.T, a *identity.Authority) (dir string, me *identity.N
 
 // TestNoStringIsUsedUpOnAHostOfTheCluster: a second process for it could not run.
 func TestNoStringIsUsedUpOnAHostOfTheCluster(t *testing.T) {
-	ours := anAuthority(t)
+	ours := clitest.Authority(t)
 	public := netip.MustParseAddr("192.0.2.20")
-	if err := checkJoin(aJoinString(t, ours), public); err != nil {
+	if err := checkJoin(clitest.JoinString(ours), public); err != nil {
 		t.Fatalf("a new host: %v", err)
 	}
 	dir, me := servesHere(t, ours)
-	err := checkJoin(aJoinString(t, ours), public)
+	err := checkJoin(clitest.JoinString(ours), public)
 	if exitCode(err) != exitConflict || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(asError(err).Hint, "it is still good") {
 		t.Errorf("a host that is in it: %v", err)
 	}
-	if err := checkJoin(aJoinString(t, anAuthority(t)), public); err != nil {
+	if err := checkJoin(clitest.JoinString(clitest.Authority(t)), public); err != nil {
 		t.Errorf("another cluster: %v", err)
 	}
 }
 
 // TestNamesakeIsWarnedOf on the host that joined, and of its own name alone.
 func TestNamesakeIsWarnedOf(t *testing.T) {
-	dir, me := servesHere(t, anAuthority(t))
+	dir, me := servesHere(t, clitest.Authority(t))
 	for name, warns := range map[string]bool{"h1": true, "h2": false} {
 		r := &cluster.Roster{Members: []cluster.Member{{ID: "0000000000000000", Name: name}, {ID: me.ID, Name: "h1"}}}
 		if me.ID < r.Members[0].ID {
@@ -92,7 +74,7 @@ func TestNamesakeIsWarnedOf(t *testing.T) {
 		}
 		var said strings.Builder
 		in := &invocation{program: &program{out: &output{out: io.Discard, err: &said}}}
-		if err := in.warnNamesake(r, dir); err != nil || strings.Contains(said.String(), "is named h1, too") != warns {
+		if err := warnNamesake(in, r, dir); err != nil || strings.Contains(said.String(), "is named h1, too") != warns {
 			t.Errorf("beside %s: %v, %q", name, err, said.String())
 		}
 	}
@@ -101,11 +83,11 @@ func TestNamesakeIsWarnedOf(t *testing.T) {
 // TestAHostThatIsInNeedsNoString, and is told what to do if it was removed: the string is
 // not looked at.
 func TestAHostThatIsInNeedsNoString(t *testing.T) {
-	ours := anAuthority(t)
+	ours := clitest.Authority(t)
 	dir, _ := servesHere(t, ours)
 	var said strings.Builder
 	in := &invocation{program: &program{out: &output{out: io.Discard, err: &said}}}
-	if joins, err := in.joins(aJoinString(t, ours), dir, identity.RoleAgent); joins || err != nil {
+	if joins, err := needsJoin(in, clitest.JoinString(ours), dir, identity.RoleAgent); joins || err != nil {
 		t.Fatalf("joins %t, %v", joins, err)
 	}
 	if got := said.String(); !strings.Contains(got, "not needed any more") || !strings.Contains(got, "If it was removed") || !strings.Contains(got, dir) {
@@ -113,60 +95,11 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 	}
 }
 
-// TestWhatNobodyReachesIsNotAdvertised, before a string is used up.
-func TestWhatNobodyReachesIsNotAdvertised(t *testing.T) {
-	j := aJoinString(t, anAuthority(t))
-	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0"}
-	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
-		for _, role := range []string{"server", "agent"} {
-			_, errs, code := paasIn(t, append([]string{role, "--data", t.TempDir(), "--advertise", ip, "--join", j.Reveal()}, ports...)...)
-			if code != exitUsage || !strings.Contains(errs, "ther hosts cannot reach this one at ") || !strings.Contains(errs, "--advertise 192.0.2.20") {
-				t.Errorf("%s --join --advertise %s: exit %d\n%s", role, ip, code, errs)
-			}
-		}
-		if err := checkJoin(j, netip.MustParseAddr(ip)); exitCode(err) != exitUsage {
-			t.Errorf("%s, wherever it is from: %v", ip, err)
-		}
-		if err := checkAdvertised(ip, nil); (err == nil) != netip.MustParseAddr(ip).Unmap().IsLoopback() {
-			t.Errorf("a server that is the only one, at %s: %v", ip, err)
-		}
-	}
-	for _, ip := range []string{"192.0.2.20", "10.0.0.1", "2001:db8::1", "fd00::1"} {
-		if err := checkJoin(j, netip.MustParseAddr(ip)); err != nil {
-			t.Errorf("%s: %v", ip, err)
-		}
-	}
-}
-
-// TestAddressOfNoInterfaceIsWarnedOf, and not refused: gateways translate.
-func TestAddressOfNoInterfaceIsWarnedOf(t *testing.T) {
-	own := []net.Addr{&net.IPNet{IP: net.ParseIP("10.77.0.2"), Mask: net.CIDRMask(24, 32)}, &net.IPNet{IP: net.ParseIP("fd00::2"), Mask: net.CIDRMask(64, 128)}}
-	for ip, want := range map[string]bool{"10.77.0.2": true, "::ffff:10.77.0.2": true, "fd00::2": true, "10.77.0.9": false, "fd00::9": false} {
-		if got := ipAmong(own, netip.MustParseAddr(ip)); got != want {
-			t.Errorf("%s is this host's: %t", ip, got)
-		}
-	}
-	// Nobody is at the string's address: the join fails, after the warning.
-	j := aJoinString(t, anAuthority(t))
-	j.Addresses = []string{heldport.Address(t)}
-	engine := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Api-Version", "1.47")
-		_, _ = io.WriteString(w, `{"Version":"27.5.1","ApiVersion":"1.47","MinAPIVersion":"1.24"}`)
-	}))
-	defer engine.Close()
-	t.Setenv("DOCKER_HOST", "tcp://"+engine.Listener.Addr().String())
-	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--registry", "127.0.0.1:0"}
-	_, errs, code := paasIn(t, append([]string{"server", "--data", t.TempDir(), "--no-apps", "--advertise", "192.0.2.20", "--join", j.Reveal()}, ports...)...)
-	if code == exitOK || !strings.Contains(errs, "192.0.2.20 is the address of no network interface of this host") {
-		t.Errorf("exit %d\n%s", code, errs)
-	}
-}
-
 // TestAServerOnLoopbackIsAlone: nobody else can join it. One that has others does not
 // go there.
 func TestAServerOnLoopbackIsAlone(t *testing.T) {
 	single, several := t.TempDir(), t.TempDir()
-	me, err := anAuthority(t).NewNode("0123456789abcdef", identity.RoleServer, nil, time.Now())
+	me, err := clitest.Authority(t).NewNode("0123456789abcdef", identity.RoleServer, nil, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -204,6 +137,32 @@ func TestAServerOnLoopbackIsAlone(t *testing.T) {
 		got, err := alone(server.Config{Dir: c.dir, Listen: c.listen, Advertise: c.advertise})
 		if err != nil && exitCode(err) != c.code || err == nil && (c.code != exitOK || got != c.alone) {
 			t.Errorf("%+v: alone %t, %v", c, got, err)
+		}
+	}
+}
+
+func TestCheckJoinRefusesUnreachableAddresses(t *testing.T) {
+	j := clitest.JoinString(clitest.Authority(t))
+	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
+		if err := checkJoin(j, netip.MustParseAddr(ip)); exitCode(err) != exitUsage {
+			t.Errorf("%s, wherever it is from: %v", ip, err)
+		}
+		if err := checkAdvertised(ip, nil); (err == nil) != netip.MustParseAddr(ip).Unmap().IsLoopback() {
+			t.Errorf("a server that is the only one, at %s: %v", ip, err)
+		}
+	}
+	for _, ip := range []string{"192.0.2.20", "10.0.0.1", "2001:db8::1", "fd00::1"} {
+		if err := checkJoin(j, netip.MustParseAddr(ip)); err != nil {
+			t.Errorf("%s: %v", ip, err)
+		}
+	}
+}
+
+func TestIPAmongInterfaceAddresses(t *testing.T) {
+	own := []net.Addr{&net.IPNet{IP: net.ParseIP("10.77.0.2"), Mask: net.CIDRMask(24, 32)}, &net.IPNet{IP: net.ParseIP("fd00::2"), Mask: net.CIDRMask(64, 128)}}
+	for ip, want := range map[string]bool{"10.77.0.2": true, "::ffff:10.77.0.2": true, "fd00::2": true, "10.77.0.9": false, "fd00::9": false} {
+		if got := ipAmong(own, netip.MustParseAddr(ip)); got != want {
+			t.Errorf("%s is this host's: %t", ip, got)
 		}
 	}
 }

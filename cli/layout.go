@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"io"
+	"os"
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"golang.org/x/term"
 
 	"paas/cluster"
 )
@@ -210,4 +214,16 @@ func fitCell(cell string, width int) []string {
 		words = append(words, word)
 	}
 	return wrapWords("", words, 0, width)
+}
+
+// terminalSize asks for the size each time: windows change.
+func terminalSize(w io.Writer) func() (width, height int) {
+	return func() (int, int) {
+		if f, ok := w.(*os.File); ok {
+			if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 && height > 0 {
+				return width, height
+			}
+		}
+		return 80, 24
+	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 func linkVerb() *verb {
-	return &verb{name: "link", group: groupChange, summary: "let an app connect to a service or to another app", args: "[APP] OTHER", takes: arity{1, 2}, needs: needsServer, changes: true, run: linkApp,
+	return &verb{name: "link", group: groupChange, summary: "let an app connect to a service or to another app", args: "[APP] OTHER", takes: arity{min: 1, max: 2}, needs: needsServer, changes: true, run: linkApp,
 		about: "APP's containers reach OTHER at OTHER.internal, and get its URL in a config variable: DATABASE_URL\n" +
 			"or REDIS_URL for a service, OTHER_URL for an app. That is a release like any other. OTHER cannot\n" +
 			"connect to APP, and apps without a link reach neither.",
@@ -21,7 +21,7 @@ func linkVerb() *verb {
 }
 
 func unlinkVerb() *verb {
-	return &verb{name: "unlink", group: groupChange, summary: "take a link and its config variable away", args: "[APP] OTHER", takes: arity{1, 2}, needs: needsServer, changes: true, run: unlinkApp,
+	return &verb{name: "unlink", group: groupChange, summary: "take a link and its config variable away", args: "[APP] OTHER", takes: arity{min: 1, max: 2}, needs: needsServer, changes: true, run: unlinkApp,
 		about: "The app is released without the variable first; if that fails, the link stays. With --now or --detach\n" +
 			"new connections are refused within a moment. Open ones last until their containers end.",
 		flags: waitFlags(append(appFlags(), &cli.BoolFlag{Name: "now", Usage: "do not wait until the app runs without the variable"})...), examples: []string{"paas unlink blog db"}}
@@ -32,7 +32,7 @@ func linksVerb() *verb {
 }
 
 // linkEnds chooses the app, and returns the other end of its link.
-func (in *invocation) linkEnds(ctx context.Context) (cluster.AppName, error) {
+func linkEnds(ctx context.Context, in *invocation) (cluster.AppName, error) {
 	other, choose := cluster.AppName(in.args[len(in.args)-1]), in.findApp
 	if len(in.args) == 2 {
 		choose = in.chooseApp
@@ -53,7 +53,7 @@ func linkApp(ctx context.Context, in *invocation) error {
 			return err
 		}
 	}
-	to, err := in.linkEnds(ctx)
+	to, err := linkEnds(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -68,16 +68,16 @@ func linkApp(ctx context.Context, in *invocation) error {
 		return err
 	}
 	link, _ := app.LinkTo(to)
-	return in.finishLink(ctx, res, string(in.app)+" reaches "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
+	return finishLink(ctx, in, res, string(in.app)+" reaches "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
 }
 
 func unlinkApp(ctx context.Context, in *invocation) error {
-	to, err := in.linkEnds(ctx)
+	to, err := linkEnds(ctx, in)
 	if err != nil {
 		return err
 	}
 	if !in.Bool("now") && !in.Bool("detach") {
-		if err := in.releaseWithout(ctx, to); err != nil {
+		if err := releaseWithout(ctx, in, to); err != nil {
 			return err
 		}
 	}
@@ -85,11 +85,11 @@ func unlinkApp(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.finishLink(ctx, res, string(in.app)+" is not linked to "+string(to)+" any more")
+	return finishLink(ctx, in, res, string(in.app)+" is not linked to "+string(to)+" any more")
 }
 
 // releaseWithout replaces the replicas that have a link's variable, so that the link's end fails no request.
-func (in *invocation) releaseWithout(ctx context.Context, to cluster.AppName) error {
+func releaseWithout(ctx context.Context, in *invocation, to cluster.AppName) error {
 	app, err := in.client.App(ctx, in.app)
 	if err != nil {
 		return err
@@ -111,7 +111,7 @@ func (in *invocation) releaseWithout(ctx context.Context, to cluster.AppName) er
 }
 
 // finishLink says what became of the link, and follows its release if there is one.
-func (in *invocation) finishLink(ctx context.Context, res *api.DeployResult, text string) error {
+func finishLink(ctx context.Context, in *invocation, res *api.DeployResult, text string) error {
 	if !in.out.json && !in.jsonStream() {
 		if in.out.done("%s", text); res.Deployment == "" {
 			return nil

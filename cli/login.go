@@ -8,7 +8,6 @@ import (
 	"crypto/x509"
 	"encoding/hex"
 	"encoding/pem"
-	"errors"
 	"net"
 	"net/url"
 	"os"
@@ -40,7 +39,7 @@ func login(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}
@@ -48,7 +47,7 @@ func login(ctx context.Context, in *invocation) error {
 	if t.name == "" {
 		t.name = strings.ReplaceAll(at.Hostname(), ":", "-")
 	}
-	if err := validContext(t.name); err != nil {
+	if err := validateContextName(t.name); err != nil {
 		return err
 	}
 	if in.String("token") != "" || in.Bool("no-input") {
@@ -59,15 +58,15 @@ func login(ctx context.Context, in *invocation) error {
 	if _, err := parseFingerprint(in.String("ca-fingerprint")); err != nil {
 		return err
 	}
-	if t.ca, err = in.authority(ctx, at); err != nil {
+	if t.ca, err = loginAuthority(ctx, in, at); err != nil {
 		return err
 	}
 	if t.token == "" {
-		if t.token, err = in.askInBrowser(ctx, t); err != nil {
+		if t.token, err = askInBrowser(ctx, in, t); err != nil {
 			return err
 		}
 	}
-	who, err := t.exchange(ctx, tokenName(in.env))
+	who, err := exchangeToken(ctx, t, tokenName(in.env), in.version)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return asError(err).WithHint("the server's first token works once; ask an admin for another: paas token create")
 	}
@@ -98,15 +97,15 @@ func serverURL(arg string) (*url.URL, error) {
 	return &url.URL{Scheme: u.Scheme, Host: u.Host}, nil
 }
 
-// authority is the certificate that the server must be signed by: a file's, or
+// loginAuthority is the certificate that the server must be signed by: a file's, or
 // the one in the server's chain that has the fingerprint.
-func (in *invocation) authority(ctx context.Context, at *url.URL) (string, error) {
+func loginAuthority(ctx context.Context, in *invocation, at *url.URL) (string, error) {
 	if file := in.String("ca"); file != "" {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			return "", cluster.Invalid("ca", "%s cannot be read", file).Because("%v", err)
 		}
-		return textOf(data), signedBy(ctx, at, file, []byte(textOf(data)))
+		return decodeText(data), signedBy(ctx, at, file, []byte(decodeText(data)))
 	}
 	if at.Scheme == "http" {
 		return "", nil // loopback only: the client sees to it
@@ -120,7 +119,7 @@ func (in *invocation) authority(ctx context.Context, at *url.URL) (string, error
 		return "", err
 	}
 	if want == "" {
-		return "", in.refuseUnknown(at, chain)
+		return "", refuseUnknown(in, at, chain)
 	}
 	for _, c := range chain {
 		if sum := sha256.Sum256(c.Raw); hex.EncodeToString(sum[:]) == want {
@@ -165,7 +164,7 @@ func parseFingerprint(text string) (string, error) {
 
 // refuseUnknown is for servers without a fingerprint: those that the system's
 // roots vouch for are fine.
-func (in *invocation) refuseUnknown(at *url.URL, chain []*x509.Certificate) error {
+func refuseUnknown(in *invocation, at *url.URL, chain []*x509.Certificate) error {
 	pool := x509.NewCertPool()
 	for _, c := range chain[1:] {
 		pool.AddCert(c)
@@ -199,20 +198,9 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 	return chain, nil
 }
 
-// innermost is the cause without the layers of verbs and addresses around it.
-func innermost(err error) error {
-	for {
-		inner := errors.Unwrap(err)
-		if inner == nil {
-			return err
-		}
-		err = inner
-	}
-}
-
-// exchange makes a one-time token a lasting one; a lasting one stays as it is.
-func (t *target) exchange(ctx context.Context, name string) (*api.Actor, error) {
-	client, err := t.client()
+// exchangeToken makes a one-time token a lasting one; a lasting one stays as it is.
+func exchangeToken(ctx context.Context, t *target, name, version string) (*api.Actor, error) {
+	client, err := t.client(version)
 	if err != nil {
 		return nil, err
 	}

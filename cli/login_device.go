@@ -14,8 +14,8 @@ const devicePoll = time.Second
 
 // askInBrowser logs t in with the help of a browser: it shows an address, and waits until a
 // person who is logged in there agrees.
-func (in *invocation) askInBrowser(ctx context.Context, t *target) (cluster.Redacted, error) {
-	client, err := t.client()
+func askInBrowser(ctx context.Context, in *invocation, t *target) (cluster.Redacted, error) {
+	client, err := t.client(in.version)
 	if err != nil {
 		return "", err
 	}

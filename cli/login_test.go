@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/cli/clitest"
 	"paas/identity"
 )
 
@@ -85,7 +86,7 @@ func TestPinRefusesAnotherServer(t *testing.T) {
 	t.Setenv("PAAS_SERVER", second)
 	t.Setenv("PAAS_TOKEN", fakeToken)
 	dir := t.TempDir()
-	writeFile(t, dir, "ca.pem", authority.CertificatePEM())
+	clitest.WriteFile(t, dir, "ca.pem", authority.CertificatePEM())
 	t.Setenv("PAAS_CA_FILE", dir+"/ca.pem")
 	if _, errs, code := paasIn(t, "apps"); code != exitFailed || !strings.Contains(errs, "not the one that you logged in to") {
 		t.Fatalf("another cluster's server: %d\n%s", code, errs)

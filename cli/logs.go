@@ -36,8 +36,8 @@ func logs(ctx context.Context, in *invocation) error {
 	if in.Int("lines") == 0 && !in.Bool("follow") {
 		return cluster.Invalid("lines", "--lines 0 shows nothing").WithHint("for what comes from now on add -f: paas logs -f -n 0")
 	}
-	in.preferType(ctx)
-	process, instance, err := in.whose()
+	preferType(ctx, in)
+	process, instance, err := logSubject(in)
 	if err != nil {
 		return err
 	}
@@ -53,28 +53,28 @@ func logs(ctx context.Context, in *invocation) error {
 		if len(in.others) > 0 {
 			l.Instance = strings.TrimSuffix(string(l.App)+" "+l.Instance, " ")
 		}
-		return in.out.logLine(l)
+		return printLogLine(in.out, l)
 	}
-	if in.searched() || process == oneOffs || process == cluster.ProcessRelease { // these have no replicas to ask
-		q, err := in.search(process, instance)
+	if isSearch(in) || process == oneOffs || process == cluster.ProcessRelease { // these have no replicas to ask
+		q, err := runSearch(in, process, instance)
 		if err != nil {
 			return err
 		}
-		err = in.searchLogs(ctx, q, show)
+		err = searchLogs(ctx, in, q, show)
 		if err == nil && lines == 0 {
-			in.tellUnknownType(ctx, process, instance)
+			tellUnknownType(ctx, in, process, instance)
 		}
-		return in.endOfLogs(ctx, err, lines)
+		return endOfLogs(ctx, in, err, lines)
 	}
 	if len(in.others) > 0 {
-		return in.endOfLogs(ctx, in.liveLogs(ctx, process, instance, show), lines)
+		return endOfLogs(ctx, in, liveLogs(ctx, in, process, instance, show), lines)
 	}
 	req := mesh.LogsRequest{App: in.app, Type: process, Instance: instance, Lines: in.Int("lines"), Follow: in.Bool("follow")}
 	if req.Lines == 0 {
 		req.Lines = -1 // only what comes from now on
 	}
 	if req.Follow && !in.out.json {
-		in.noteSilence(ctx)
+		noteSilence(ctx, in)
 	}
 	err = in.client.Logs(ctx, req, show)
 	if err == nil && lines == 0 {
@@ -84,13 +84,13 @@ func logs(ctx context.Context, in *invocation) error {
 		}
 	}
 	if err == nil && lines == 0 {
-		in.tellUnknownType(ctx, process, instance)
+		tellUnknownType(ctx, in, process, instance)
 	}
-	return in.endOfLogs(ctx, err, lines)
+	return endOfLogs(ctx, in, err, lines)
 }
 
 // noteSilence says why a follower may see nothing for long.
-func (in *invocation) noteSilence(ctx context.Context) {
+func noteSilence(ctx context.Context, in *invocation) {
 	list, err := in.client.Processes(ctx, in.app)
 	if err == nil && len(list.Allocations) == 0 {
 		in.out.notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n", in.app, in.app)
@@ -98,18 +98,18 @@ func (in *invocation) noteSilence(ctx context.Context) {
 }
 
 // endOfLogs says why nothing more comes.
-func (in *invocation) endOfLogs(ctx context.Context, err error, lines int) error {
+func endOfLogs(ctx context.Context, in *invocation, err error, lines int) error {
 	if ctx.Err() != nil && isDone(ctx, err) {
 		who := string(in.app) + " runs"
 		if in.app == "" {
 			who = "the cluster runs"
 		} else if len(in.others) > 0 {
-			who = joined(append([]cluster.AppName{in.app}, in.others...)) + " run"
+			who = join(append([]cluster.AppName{in.app}, in.others...)) + " run"
 		}
 		in.out.notef("Not followed any more; %s on.\n", who)
-		return status(exitInterrupted)
+		return exitStatus(exitInterrupted)
 	}
-	if err == nil && lines == 0 && in.searched() {
+	if err == nil && lines == 0 && isSearch(in) {
 		in.out.notef("Nothing was found.\n")
 	} else if err == nil && lines == 0 {
 		in.out.notef("No output yet.\n")
@@ -117,8 +117,8 @@ func (in *invocation) endOfLogs(ctx context.Context, err error, lines int) error
 	return err
 }
 
-// whose output is meant: the argument's, which is a type or a replica, or the flags'.
-func (in *invocation) whose() (cluster.ProcessType, string, error) {
+// logSubject output is meant: the argument's, which is a type or a replica, or the flags'.
+func logSubject(in *invocation) (cluster.ProcessType, string, error) {
 	process, instance, arg := cluster.ProcessType(in.String("process")), in.String("instance"), in.arg(0)
 	if arg == "" {
 		return process, instance, nil
@@ -138,7 +138,7 @@ func (in *invocation) whose() (cluster.ProcessType, string, error) {
 }
 
 // preferType takes the argument as the app if the app of this folder has no such process type: "logs blog".
-func (in *invocation) preferType(ctx context.Context) {
+func preferType(ctx context.Context, in *invocation) {
 	t := cluster.ProcessType(in.arg(0))
 	if t == "" || in.source == "" || in.source == "--app" || t == oneOffs || t == cluster.ProcessRelease || t.Validate() != nil {
 		return
@@ -152,9 +152,9 @@ func (in *invocation) preferType(ctx context.Context) {
 	}
 }
 
-// logLine prints short local times for people, Heroku's form for programs. Only
+// printLogLine prints short local times for people, Heroku's form for programs. Only
 // on a terminal is an app's text cleaned: there it could do harm.
-func (o *output) logLine(l mesh.LogLine) error {
+func printLogLine(o *output, l mesh.LogLine) error {
 	if l.At.IsZero() { // a row that a query computed
 		var parts []string
 		for _, k := range slices.Sorted(maps.Keys(l.Fields)) {
@@ -172,7 +172,7 @@ func (o *output) logLine(l mesh.LogLine) error {
 		return err
 	}
 	s := o.outStyle
-	name := s.instance(cmp.Or(l.Instance, l.Source))
+	name := colorInstance(s, cmp.Or(l.Instance, l.Source))
 	if l.Source == "paas" {
 		name = s.dim("paas " + l.Instance)
 	}
@@ -180,8 +180,8 @@ func (o *output) logLine(l mesh.LogLine) error {
 	return err
 }
 
-// instance gives each replica a colour of its own.
-func (s style) instance(name string) string {
+// colorInstance gives each replica a colour of its own.
+func colorInstance(s style, name string) string {
 	sum := 0
 	for _, c := range []byte(name) {
 		sum += int(c)

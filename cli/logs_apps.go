@@ -11,7 +11,7 @@ import (
 
 // liveLogs shows what the replicas of several apps printed last, by time, then, with --follow, what
 // they print.
-func (in *invocation) liveLogs(ctx context.Context, process cluster.ProcessType, instance string, show func(mesh.LogLine) error) error {
+func liveLogs(ctx context.Context, in *invocation, process cluster.ProcessType, instance string, show func(mesh.LogLine) error) error {
 	q := cluster.OutputSearch{Apps: append([]cluster.AppName{in.app}, in.others...), Process: process, Instance: instance}
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	if n := in.Int("lines"); n > 0 {
@@ -40,5 +40,5 @@ func (in *invocation) liveLogs(ctx context.Context, process cluster.ProcessType,
 	if f.newest.IsZero() {
 		f.newest = time.Now()
 	}
-	return in.followReplicas(ctx, q, f)
+	return followReplicas(ctx, in, q, f)
 }

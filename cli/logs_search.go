@@ -42,13 +42,13 @@ func searchFlags() []cli.Flag {
 	}
 }
 
-// searched reports whether the line asks for what the servers keep.
-func (in *invocation) searched() bool {
+// isSearch reports whether the line asks for what the servers keep.
+func isSearch(in *invocation) bool {
 	return in.Bool("all") || slices.ContainsFunc(searchFlags(), func(f cli.Flag) bool { return in.IsSet(f.Names()[0]) })
 }
 
-// search turns the flags into a search.
-func (in *invocation) search(process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
+// runSearch turns the flags into a search.
+func runSearch(in *invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
 	q := cluster.OutputSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"), Query: in.String("query")}
 	if in.app != "" {
 		q.Apps = append([]cluster.AppName{in.app}, in.others...)
@@ -104,7 +104,7 @@ func moment(flag, text string, now time.Time) (time.Time, error) {
 
 // tellUnknownType says which process types the app has after a search for one that it does not
 // have. Nothing is wrong with that: an older release may have had it.
-func (in *invocation) tellUnknownType(ctx context.Context, process cluster.ProcessType, instance string) {
+func tellUnknownType(ctx context.Context, in *invocation, process cluster.ProcessType, instance string) {
 	if name, _, _ := strings.Cut(instance, "."); name != "" {
 		process = cluster.ProcessType(name)
 	}
@@ -152,7 +152,7 @@ func (f *follower) line(l mesh.LogLine) error {
 }
 
 // searchLogs shows what the servers keep, then, with --follow, what comes.
-func (in *invocation) searchLogs(ctx context.Context, q cluster.OutputSearch, show func(mesh.LogLine) error) error {
+func searchLogs(ctx context.Context, in *invocation, q cluster.OutputSearch, show func(mesh.LogLine) error) error {
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	follow := in.Bool("follow")
 	if !follow {
@@ -170,7 +170,7 @@ func (in *invocation) searchLogs(ctx context.Context, q cluster.OutputSearch, sh
 	q.Last, q.Until = 0, time.Time{}
 	replicas := len(q.Sources) == 0 || slices.Equal(q.Sources, []cluster.OutputSource{cluster.OutputApp})
 	if replicas && len(q.Apps) > 0 && q.Query == "" && q.Level == "" && q.Release == 0 {
-		return in.followReplicas(ctx, q, f)
+		return followReplicas(ctx, in, q, f)
 	}
 	for {
 		select {
@@ -190,7 +190,7 @@ func (in *invocation) searchLogs(ctx context.Context, q cluster.OutputSearch, sh
 }
 
 // followReplicas shows what the replicas of several apps print, as they print it.
-func (in *invocation) followReplicas(ctx context.Context, q cluster.OutputSearch, f *follower) error {
+func followReplicas(ctx context.Context, in *invocation, q cluster.OutputSearch, f *follower) error {
 	matches, err := regexp.Compile(q.Grep)
 	if err != nil {
 		return err

@@ -43,3 +43,13 @@ func TestAdviceForTheVolumeOfAService(t *testing.T) {
 		t.Errorf("the doctor found %+v", found)
 	}
 }
+
+func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "blog", Name: "data", Process: "web"}, NodeGone: true, Missing: true, Restoring: true}
+	if got := lostVolumes([]api.VolumeInfo{v}); got != nil {
+		t.Errorf("the advice is %q", got)
+	}
+	if found := judgeVolumes([]api.VolumeInfo{v}); len(found) != 1 || found[0].Do != "wait for that; to watch it: paas events -f -a blog" {
+		t.Errorf("the doctor found %+v", found)
+	}
+}

@@ -52,7 +52,7 @@ func maintained(m *cluster.Maintenance) string {
 }
 
 // tellMaintenance is for who looks at an app that no visitor reaches.
-func (in *invocation) tellMaintenance(list *api.ProcessList) {
+func tellMaintenance(in *invocation, list *api.ProcessList) {
 	if list.Maintenance != nil {
 		in.out.warnf("%s", maintained(list.Maintenance))
 		in.out.next("paas maintenance off -a " + string(list.App))
@@ -62,18 +62,18 @@ func (in *invocation) tellMaintenance(list *api.ProcessList) {
 func beginMaintenance(ctx context.Context, in *invocation) error {
 	change := api.SetMaintenance{On: true}
 	if in.IsSet("page") {
-		page, err := in.readPage(in.String("page"))
+		page, err := readPage(in, in.String("page"))
 		if err != nil {
 			return err
 		}
 		change.Page = page
 	}
-	return in.setMaintenance(ctx, change)
+	return setMaintenance(ctx, in, change)
 }
 
 // readPage reads an HTML file, or stdin for "-".
-func (in *invocation) readPage(name string) (string, error) {
-	r, err := input(name, in.stdin)
+func readPage(in *invocation, name string) (string, error) {
+	r, err := openInput(name, in.stdin)
 	if err != nil {
 		return "", err
 	}
@@ -86,10 +86,10 @@ func (in *invocation) readPage(name string) (string, error) {
 }
 
 func endMaintenance(ctx context.Context, in *invocation) error {
-	return in.setMaintenance(ctx, api.SetMaintenance{})
+	return setMaintenance(ctx, in, api.SetMaintenance{})
 }
 
-func (in *invocation) setMaintenance(ctx context.Context, change api.SetMaintenance) error {
+func setMaintenance(ctx context.Context, in *invocation, change api.SetMaintenance) error {
 	a, err := in.client.SetMaintenance(ctx, in.app, change)
 	if err != nil {
 		return err

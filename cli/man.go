@@ -2,8 +2,10 @@ package cli
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"paas/cluster"
@@ -11,7 +13,7 @@ import (
 
 // writeManual writes a page for each command that people see, and for each topic, as man reads
 // them. They are made from what the help is made from.
-func (in *invocation) writeManual(dir string) error {
+func writeManual(in *invocation, dir string) error {
 	pages := map[string]string{"paas.1": rootPage(in.root), "paas-codes.7": codesPage()}
 	addPages(pages, in.root)
 	for name, text := range topics {
@@ -21,7 +23,7 @@ func (in *invocation) writeManual(dir string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return cluster.Invalid("man", "no manual pages were written").Because("%v", innermost(err))
 	}
-	for _, name := range sortedKeys(pages) {
+	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(pages[name]), 0o644); err != nil {
 			return cluster.Invalid("man", "not all manual pages were written").Because("%v", innermost(err))
 		}
@@ -55,7 +57,7 @@ func rootPage(root *verb) string {
 		}
 	}
 	b.WriteString(".SH FILES\n.TP\n.I ~/.config/paas\ncontexts and credentials\n.SH SEE ALSO\n")
-	for i, name := range append(sortedKeys(topics), "codes") {
+	for i, name := range append(slices.Sorted(maps.Keys(topics)), "codes") {
 		if i > 0 {
 			b.WriteString(",\n")
 		}

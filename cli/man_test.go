@@ -10,7 +10,7 @@ import (
 func TestManualHasAPageForEachCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man")
 	p := &program{root: verbs(), out: newOutput(&strings.Builder{}, &strings.Builder{}, func(string) string { return "" })}
-	if err := (&invocation{program: p}).writeManual(dir); err != nil {
+	if err := writeManual((&invocation{program: p}), dir); err != nil {
 		t.Fatal(err)
 	}
 	var walk func(v *verb)

@@ -12,7 +12,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
-	"paas/builder/plain"
 	"paas/cluster"
 )
 
@@ -120,14 +119,14 @@ func metrics(ctx context.Context, in *invocation) error {
 		}
 	}
 	return in.print(all, func(o *output) {
-		if o.charts(all, at); len(all) == 0 && in.arg(0) != "" {
-			in.offerMetrics(ctx, at)
+		if printCharts(o, all, at); len(all) == 0 && in.arg(0) != "" {
+			offerMetrics(ctx, in, at)
 		}
 	})
 }
 
 // offerMetrics helps those whose query found nothing: with the app that it names, or with the names of what was measured.
-func (in *invocation) offerMetrics(ctx context.Context, at api.MetricsQuery) {
+func offerMetrics(ctx context.Context, in *invocation, at api.MetricsQuery) {
 	if name := cluster.AppName(in.arg(0)); name.Validate() == nil {
 		if _, err := in.client.App(ctx, name); err == nil {
 			in.out.next("paas metrics -a "+string(name), "paas metrics --all")
@@ -173,9 +172,9 @@ func (c chart) name(labels map[string]string) string {
 	return cmp.Or(strings.TrimSpace(labels["__name__"]+" "+strings.Join(parts, " ")), "value")
 }
 
-// charts prints one line for each series: a chart on a terminal, and its newest, lowest and
+// printCharts prints one line for each series: a chart on a terminal, and its newest, lowest and
 // highest value.
-func (o *output) charts(all []drawn, at api.MetricsQuery) {
+func printCharts(o *output, all []drawn, at api.MetricsQuery) {
 	var rows [][]string
 	head := []string{"METRIC", "NOW", "LOWEST", "HIGHEST"}
 	if o.outTTY {
@@ -235,5 +234,5 @@ func number(v float64) string {
 
 func percent(v float64) string        { return fmt.Sprintf("%.1f%%", v) }
 func processorsUsed(v float64) string { return processors(int64(math.Round(1000 * v))) }
-func bytesUsed(v float64) string      { return plain.Bytes(int64(v)) }
+
 func latencySeconds(v float64) string { return latency(time.Duration(v * float64(time.Second))) }

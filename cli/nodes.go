@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +20,7 @@ func nodesVerb() *verb {
 		verbs: []*verb{
 			{name: "list", aliases: []string{"ls"}, summary: "list the hosts", needs: needsServer, examples: []string{"paas nodes list"}, run: listNodes},
 			{name: "info", summary: "show a host and what is on it", args: "NODE", takes: one, needs: needsServer, examples: []string{"paas nodes info web-3"}, run: showNode},
-			{name: "label", summary: "set labels, or remove them: disk=ssd rack-", args: "NODE [KEY=VALUE | KEY-]...", takes: arity{2, -1}, needs: needsServer, changes: true, run: labelNode,
+			{name: "label", summary: "set labels, or remove them: disk=ssd rack-", args: "NODE [KEY=VALUE | KEY-]...", takes: arity{min: 2, max: -1}, needs: needsServer, changes: true, run: labelNode,
 				about:    "Constraints of process types ask for labels. What is set here goes before what the node's\nown agent reports.",
 				examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
 			{name: "cordon", summary: "let no new replica come; what is there stays", args: "NODE", takes: one, needs: needsServer, changes: true, run: cordonNode, examples: []string{"paas nodes cordon web-3"}},
@@ -137,7 +139,7 @@ func nodeFields(o *output, n *api.NodeDetail, now time.Time) [][2]string {
 		heard = age(now.Sub(n.LastHeard)) + " ago"
 	}
 	var labels []string
-	for _, k := range sortedKeys(n.AllLabels) {
+	for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
 		text := k + "=" + n.AllLabels[k]
 		if _, own := n.OperatorLabels[k]; !own {
 			text += " (its agent's)"
@@ -205,7 +207,7 @@ func labelNode(ctx context.Context, in *invocation) error {
 	}
 	return in.print(n, func(o *output) {
 		var all []string
-		for _, k := range sortedKeys(n.AllLabels) {
+		for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
 			all = append(all, k+"="+n.AllLabels[k])
 		}
 		if all == nil {
@@ -216,20 +218,20 @@ func labelNode(ctx context.Context, in *invocation) error {
 }
 
 func cordonNode(ctx context.Context, in *invocation) error {
-	return in.schedule(ctx, cluster.ScheduleCordoned, func(o *output, n *api.NodeDetail) {
+	return setNodeSchedule(ctx, in, cluster.ScheduleCordoned, func(o *output, n *api.NodeDetail) {
 		o.done("%s is cordoned  %s", n.Name, o.outStyle.dim("no new replica comes; its "+replicaCount(len(n.Replicas))+" stay"))
 		o.next("paas nodes uncordon " + n.Name)
 	})
 }
 
 func uncordonNode(ctx context.Context, in *invocation) error {
-	return in.schedule(ctx, cluster.ScheduleOpen, func(o *output, n *api.NodeDetail) { o.done("%s takes new replicas", n.Name) })
+	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *output, n *api.NodeDetail) { o.done("%s takes new replicas", n.Name) })
 }
 
 func replicaCount(n int) string { return counted(n, "replica") }
 
-// schedule changes what may run on a node and says what then is.
-func (in *invocation) schedule(ctx context.Context, s cluster.NodeSchedule, say func(*output, *api.NodeDetail)) error {
+// setNodeSchedule changes what may run on a node and says what then is.
+func setNodeSchedule(ctx context.Context, in *invocation, s cluster.NodeSchedule, say func(*output, *api.NodeDetail)) error {
 	n, err := in.client.UpdateNode(ctx, in.arg(0), api.UpdateNode{Schedule: s})
 	if err != nil {
 		return err

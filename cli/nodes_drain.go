@@ -12,7 +12,7 @@ import (
 
 func drainNode(ctx context.Context, in *invocation) error {
 	if !in.Bool("watch") {
-		return in.schedule(ctx, cluster.ScheduleDraining, func(o *output, n *api.NodeDetail) {
+		return setNodeSchedule(ctx, in, cluster.ScheduleDraining, func(o *output, n *api.NodeDetail) {
 			o.done("%s drains  %s", n.Name, o.outStyle.dim(replicaCount(len(n.Replicas))+" to move"))
 			o.next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
 		})
@@ -25,8 +25,8 @@ func drainNode(ctx context.Context, in *invocation) error {
 		return err
 	}
 	began := time.Now()
-	leave := func() leaving {
-		return leaving{"the drain of " + n.Name + " goes on", "see: paas nodes info " + n.Name + "; end it: paas nodes uncordon " + n.Name}
+	leave := func() detachNotice {
+		return detachNotice{message: "the drain of " + n.Name + " goes on", hint: "see: paas nodes info " + n.Name + "; end it: paas nodes uncordon " + n.Name}
 	}
 	if err := in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return in.client.WatchDrain(ctx, string(n.ID), report)
@@ -40,7 +40,7 @@ func drainNode(ctx context.Context, in *invocation) error {
 		return err
 	}
 	return in.print(n, func(o *output) {
-		o.done("%s is empty  %s", n.Name, o.outStyle.dim(short(time.Since(began))))
+		o.done("%s is empty  %s", n.Name, o.outStyle.dim(shortDuration(time.Since(began))))
 		o.next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
 	})
 }
@@ -57,7 +57,7 @@ func removeNode(ctx context.Context, in *invocation) error {
 	if err := in.confirm(ctx, question); err != nil {
 		return err
 	}
-	left, err := in.volumesOn(ctx, n.ID)
+	left, err := volumesOn(ctx, in, n.ID)
 	if err != nil {
 		return err
 	}
@@ -75,7 +75,7 @@ func removeNode(ctx context.Context, in *invocation) error {
 }
 
 // volumesOn lists the volumes that are bound to a node.
-func (in *invocation) volumesOn(ctx context.Context, node cluster.NodeID) ([]api.VolumeInfo, error) {
+func volumesOn(ctx context.Context, in *invocation, node cluster.NodeID) ([]api.VolumeInfo, error) {
 	all, err := in.client.Volumes(ctx, "")
 	return slices.DeleteFunc(all, func(v api.VolumeInfo) bool { return v.Node != node || !v.Written && !v.Attached() }), err
 }

@@ -27,7 +27,7 @@ func openPage(ctx context.Context, in *invocation) error {
 			return in.out.object(link)
 		}
 		in.out.printf("%s\n", link.URL)
-		return in.browse(ctx, link.URL)
+		return browse(ctx, in, link.URL)
 	}
 	if err := in.findApp(ctx); err != nil {
 		return err
@@ -46,11 +46,11 @@ func openPage(ctx context.Context, in *invocation) error {
 	if app.Current == 0 {
 		in.out.warnf("%s has no release yet: nothing answers there", in.app)
 	}
-	return in.browse(ctx, app.URL)
+	return browse(ctx, in, app.URL)
 }
 
 // browse opens an address in a browser if there is one and the output is a terminal.
-func (in *invocation) browse(ctx context.Context, address string) error {
+func browse(ctx context.Context, in *invocation, address string) error {
 	if in.Bool("print") || !in.out.outTTY || in.env("DISPLAY") == "" && in.env("WAYLAND_DISPLAY") == "" && in.env("BROWSER") == "" {
 		return nil
 	}

@@ -81,21 +81,6 @@ func (o *output) warnf(format string, args ...any) {
 	_, _ = fmt.Fprint(o.err, s.text(s.yellow("!")+" "+fmt.Sprintf(format, args...)+"\n"))
 }
 
-// counted is n of noun, whose plural has an s.
-func counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
-func isAre(n int) string {
-	if n == 1 {
-		return "is"
-	}
-	return "are"
-}
-
 // done says that something was changed; with --json it is silent, since the
 // object says it.
 func (o *output) done(format string, args ...any) {
@@ -227,3 +212,17 @@ func parseColor(when string) error {
 	}
 	return cluster.Invalid("color", "--color %s is not known", when).WithHint("use: auto, always or never")
 }
+
+// fields prints what is known of one thing, name by name.
+func (o *output) fields(pairs [][2]string) {
+	for _, p := range pairs {
+		if !o.outTTY {
+			o.printf("%s\t%s\n", p[0], p[1])
+			continue
+		}
+		o.printf("%s %s\n", o.outStyle.dim(fmt.Sprintf("%-10s", p[0])), o.outStyle.tint(p[1]))
+	}
+}
+
+// page prints a text for people.
+func (o *output) page(text string) { o.printf("%s", fitPage(text, o.columns())) }

@@ -1,10 +1,15 @@
 package cli
 
 import (
+	"bufio"
 	"errors"
+	"fmt"
+	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
@@ -33,10 +38,10 @@ func choosePort(c *cli.Context, flag, kept string) (addr string, moved bool, err
 		return "", false, err
 	}
 	if c.IsSet(flag) {
-		return addr, false, free(flag, addr)
+		return addr, false, checkFree(flag, addr)
 	}
-	if kept != "" && free(flag, kept) == nil {
-		return kept, kept != addr && errors.Is(free(flag, addr), syscall.EADDRINUSE), nil // what git remotes and bookmarks know already
+	if kept != "" && checkFree(flag, kept) == nil {
+		return kept, kept != addr && errors.Is(checkFree(flag, addr), syscall.EADDRINUSE), nil // what git remotes and bookmarks know already
 	}
 	host, first, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -48,15 +53,15 @@ func choosePort(c *cli.Context, flag, kept string) (addr string, moved bool, err
 	}
 	for n := range portTries {
 		next := net.JoinHostPort(host, strconv.Itoa(port+n))
-		if err = free(flag, next); err == nil {
+		if err = checkFree(flag, next); err == nil {
 			return next, n > 0, nil
 		}
 	}
 	return "", false, err
 }
 
-// free reports why addr cannot be listened on.
-func free(flag, addr string) error {
+// checkFree reports why addr cannot be listened on.
+func checkFree(flag, addr string) error {
 	l, err := net.Listen("tcp", addr)
 	if err == nil {
 		return l.Close()
@@ -69,4 +74,52 @@ func free(flag, addr string) error {
 		return e.Because("%s listens there", addressOwner(addr))
 	}
 	return e
+}
+
+// portOwner names the process that listens on a port, as far as it may be known:
+// "nginx (pid 812)", or "".
+func portOwner(root string, port int) string {
+	inodes := map[string]bool{}
+	for _, table := range []string{"proc/net/tcp", "proc/net/tcp6"} {
+		f, err := os.Open(filepath.Join(root, table))
+		if err != nil {
+			continue
+		}
+		listeners(f, port, inodes)
+		_ = f.Close()
+	}
+	fds, err := filepath.Glob(filepath.Join(root, "proc/[0-9]*/fd/*"))
+	if err != nil || len(inodes) == 0 {
+		return ""
+	}
+	for _, fd := range fds {
+		to, err := os.Readlink(fd)
+		inode, ok := strings.CutPrefix(to, "socket:[")
+		if err != nil || !ok || !inodes[strings.TrimSuffix(inode, "]")] {
+			continue
+		}
+		dir := filepath.Dir(filepath.Dir(fd))
+		name, err := os.ReadFile(filepath.Join(dir, "comm"))
+		if err != nil {
+			continue
+		}
+		return fmt.Sprintf("%s (pid %s)", oneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
+	}
+	return ""
+}
+
+// listeners collects the inodes of the sockets that listen on port, from a table
+// of proc_net_tcp(5): state 0A is LISTEN.
+func listeners(table io.Reader, port int, inodes map[string]bool) {
+	lines := bufio.NewScanner(table)
+	for lines.Scan() {
+		part := strings.Fields(lines.Text())
+		if len(part) < 10 || part[3] != "0A" {
+			continue
+		}
+		_, hex, _ := strings.Cut(part[1], ":")
+		if n, err := strconv.ParseUint(hex, 16, 16); err == nil && int(n) == port {
+			inodes[part[9]] = true
+		}
+	}
 }

@@ -44,7 +44,7 @@ func showProvider(ctx context.Context, in *invocation) error {
 	}
 	return in.print(p, func(o *output) {
 		if p.Issuer != "" {
-			o.provider(p)
+			printProvider(o, p)
 			return
 		}
 		o.notef("The cluster has no identity provider. Make a client for paas at one, and allow there\nthe redirect addresses that you use:\n")
@@ -55,8 +55,8 @@ func showProvider(ctx context.Context, in *invocation) error {
 	})
 }
 
-// provider shows p and what to enter there.
-func (o *output) provider(p *api.ProviderInfo) {
+// printProvider shows p and what to enter there.
+func printProvider(o *output, p *api.ProviderInfo) {
 	rows := [][]string{{"name", oneLine(p.Name)}, {"address", oneLine(p.Issuer)}, {"client ID", oneLine(p.ClientID)}}
 	for _, g := range p.Groups {
 		rows = append(rows, []string{"group " + oneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
@@ -96,7 +96,7 @@ func setProvider(ctx context.Context, in *invocation) error {
 		}
 	}
 	var err error
-	if body.Groups, err = values(in, "group", cluster.ParseGroupRole); err != nil {
+	if body.Groups, err = flagValues(in, "group", cluster.ParseGroupRole); err != nil {
 		return err
 	}
 	if file := in.String("ca"); file != "" {
@@ -106,7 +106,7 @@ func setProvider(ctx context.Context, in *invocation) error {
 		}
 		body.CA = string(text)
 	}
-	if body.ClientSecret, err = in.clientSecret(); err != nil {
+	if body.ClientSecret, err = clientSecret(in); err != nil {
 		return err
 	}
 	in.header()
@@ -116,12 +116,12 @@ func setProvider(ctx context.Context, in *invocation) error {
 	}
 	return in.print(p, func(o *output) {
 		o.done("people can sign in through %s; allow there the redirect addresses that they use", oneLine(p.Name))
-		o.provider(p)
+		printProvider(o, p)
 	})
 }
 
 // clientSecret reads the value of --client-secret; "" without it.
-func (in *invocation) clientSecret() (secret cluster.Redacted, err error) {
+func clientSecret(in *invocation) (secret cluster.Redacted, err error) {
 	switch text := in.String("client-secret"); {
 	case text != "-":
 		secret = cluster.Redacted(text)

@@ -15,7 +15,7 @@ import (
 )
 
 func proxyVerb() *verb {
-	return &verb{name: "proxy", group: groupLook, summary: "reach a port of a running replica from this machine", args: "PORT | LOCAL:REMOTE [INSTANCE]", takes: arity{1, 2}, needs: needsApp, numberFirst: true, run: proxy,
+	return &verb{name: "proxy", group: groupLook, summary: "reach a port of a running replica from this machine", args: "PORT | LOCAL:REMOTE [INSTANCE]", takes: arity{min: 1, max: 2}, needs: needsApp, numberFirst: true, run: proxy,
 		about: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +
 			"replica's port; nothing is opened to others. INSTANCE is web.1, or a process type for any of its\n" +
 			"replicas; web if it is not given. The program there has to listen on 0.0.0.0, not on 127.0.0.1.",
@@ -57,7 +57,7 @@ func proxy(ctx context.Context, in *invocation) error {
 			instance = string(app.Service.Process())
 		}
 	}
-	if err := in.hasReplica(ctx, instance); err != nil {
+	if err := hasReplica(ctx, in, instance); err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(local)))
@@ -75,11 +75,11 @@ func proxy(ctx context.Context, in *invocation) error {
 		in.out.done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.app)
 		in.out.notef("  Ctrl-C ends it.\n")
 	}
-	return in.forward(ctx, l, mesh.ConnectRequest{App: in.app, Instance: instance, Port: remote})
+	return forwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.app, Instance: instance, Port: remote})
 }
 
 // hasReplica refuses the name of what does not run, before a port is opened for it.
-func (in *invocation) hasReplica(ctx context.Context, name string) error {
+func hasReplica(ctx context.Context, in *invocation, name string) error {
 	list, err := in.client.Processes(ctx, in.app)
 	if err != nil {
 		return err
@@ -102,9 +102,9 @@ func (in *invocation) hasReplica(ctx context.Context, name string) error {
 	return e
 }
 
-// forward carries the connections that l takes until ctx ends, which is how it is meant to
+// forwardConnections carries the connections that l takes until ctx ends, which is how it is meant to
 // end.
-func (in *invocation) forward(ctx context.Context, l net.Listener, to mesh.ConnectRequest) error {
+func forwardConnections(ctx context.Context, in *invocation, l net.Listener, to mesh.ConnectRequest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() }) // wakes Accept
 	defer stop()

@@ -9,19 +9,6 @@ import (
 	"paas/api/mesh"
 )
 
-func TestParsePorts(t *testing.T) {
-	for text, want := range map[string][2]int{"5432": {5432, 5432}, "15432:5432": {15432, 5432}, "0:80": {0, 80}, "65535": {65535, 65535}} {
-		if local, remote, err := parsePorts(text); err != nil || local != want[0] || remote != want[1] {
-			t.Errorf("%s: %d %d %v", text, local, remote, err)
-		}
-	}
-	for _, text := range []string{"", "0", "80:0", ":80", "80:", "65536", "-1", "+80", "0x10", "http", "1:2:3", "1.5"} {
-		if _, _, err := parsePorts(text); err == nil {
-			t.Errorf("%q is taken for a port", text)
-		}
-	}
-}
-
 // The fake answers in capital letters.
 func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 	srv, err := newFake()
@@ -29,7 +16,7 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer srv.Close()
-	c, err := (&target{server: srv.URL, token: fakeToken}).client()
+	c, err := (&target{server: srv.URL, token: fakeToken}).client("dev")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +27,9 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 	in := &invocation{program: &program{out: newOutput(io.Discard, io.Discard, func(string) string { return "" })}, client: c, app: "blog"}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
-	go func() { done <- in.forward(ctx, l, mesh.ConnectRequest{App: "blog", Instance: "web", Port: 80}) }()
+	go func() {
+		done <- forwardConnections(ctx, in, l, mesh.ConnectRequest{App: "blog", Instance: "web", Port: 80})
+	}()
 	for range 2 {
 		conn, err := net.Dial("tcp", l.Addr().String())
 		if err != nil {

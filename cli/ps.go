@@ -32,8 +32,8 @@ func listProcesses(ctx context.Context, in *invocation) error {
 		return err
 	}
 	return in.print(list, func(o *output) {
-		in.tellMaintenance(list)
-		awaited := in.awaitedVolumes(ctx, list)
+		tellMaintenance(in, list)
+		awaited := awaitedVolumes(ctx, in, list)
 		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
 			o.notef("Nothing runs.\n")
 			tellOperations(o, awaited...)
@@ -44,13 +44,13 @@ func listProcesses(ctx context.Context, in *invocation) error {
 			return
 		}
 		if len(list.Allocations) == 0 && len(stopped(list)) > 0 {
-			in.tellStopped(list)
+			tellStopped(in, list)
 			return
 		}
 		if len(list.Allocations) == 0 {
 			o.notef("Nothing runs.\n")
 			if len(list.Unplaced) > 0 {
-				in.tellUnplaced(ctx, list)
+				tellUnplaced(ctx, in, list)
 				return
 			}
 			if list.Release == 0 {
@@ -65,12 +65,12 @@ func listProcesses(ctx context.Context, in *invocation) error {
 			o.notef("%s\n", o.errStyle.dim("  scale    "+formation(list)))
 		}
 		if !tellOperations(o, awaited...) {
-			in.tellStopped(list)
+			tellStopped(in, list)
 		}
-		in.tellAsleep(list)
-		in.tellUnplaced(ctx, list)
-		in.tellCrashing(ctx, list)
-		in.tellSilent(list)
+		tellAsleep(in, list)
+		tellUnplaced(ctx, in, list)
+		tellCrashing(ctx, in, list)
+		tellSilent(in, list)
 	})
 }
 
@@ -88,7 +88,7 @@ func mainType(list *api.ProcessList) cluster.ProcessType {
 
 const webSleeps = "web sleeps until the next request."
 
-func (in *invocation) tellAsleep(list *api.ProcessList) {
+func tellAsleep(in *invocation, list *api.ProcessList) {
 	if list.Processes[cluster.ProcessWeb].Asleep {
 		in.out.notef("%s\n", webSleeps)
 	}
@@ -133,50 +133,10 @@ func allocationState(a *api.AllocationInfo, now time.Time) (glyph, string) {
 	return bad, word + ", not answering for " + age(now.Sub(a.SilentSince))
 }
 
-// replicaState is a replica's state in one word.
-func replicaState(desired cluster.DesiredState, state cluster.AllocationState) (glyph, string) {
-	switch {
-	case desired == cluster.DesiredStop && !state.Terminal():
-		return busy, "stopping"
-	case state == cluster.AllocationHealthy && desired == cluster.DesiredDrain:
-		return busy, "draining"
-	case state == cluster.AllocationHealthy:
-		return good, state.String()
-	case state == cluster.AllocationUnhealthy, state == cluster.AllocationBackoff, state == cluster.AllocationFailed:
-		return bad, state.String()
-	case state == cluster.AllocationStopped:
-		return idle, state.String()
-	}
-	return busy, state.String()
-}
-
-// age is a duration in its largest unit, as people say it.
-func age(d time.Duration) string {
-	switch {
-	case d < 0:
-		return "0s"
-	case d < time.Minute:
-		return fmt.Sprintf("%ds", int(d.Seconds()))
-	case d < time.Hour:
-		return fmt.Sprintf("%dm", int(d.Minutes()))
-	case d < 48*time.Hour:
-		return fmt.Sprintf("%dh", int(d.Hours()))
-	}
-	return fmt.Sprintf("%dd", int(d.Hours()/24))
-}
-
-// ago is when something was, relative to now.
-func ago(t time.Time) string {
-	if t.IsZero() {
-		return "-"
-	}
-	return age(time.Since(t)) + " ago"
-}
-
 // formation is the quantities as "scale" takes them: "web=3 worker=1".
 func formation(list *api.ProcessList) string {
 	var parts []string
-	for _, t := range sortedKeys(list.Formation) {
+	for _, t := range slices.Sorted(maps.Keys(list.Formation)) {
 		parts = append(parts, fmt.Sprintf("%s=%d", t, list.Formation[t]))
 	}
 	return strings.Join(parts, " ")

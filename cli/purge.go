@@ -34,7 +34,7 @@ func purgeCache(ctx context.Context, in *invocation) error {
 			what += fmt.Sprintf(", and %d on disk", done.Copies)
 		}
 		o.done("%s forgot %s", counted(done.Routers, "router"), what)
-		o.silentRouters(done.Silent, "may be served again. Purge once more when it is back")
+		warnSilentRouters(o, done.Silent, "may be served again. Purge once more when it is back")
 		switch {
 		case quoted != "":
 			o.notef("  %s\n", quoteHint(quoted, in.app))

@@ -23,22 +23,22 @@ func rebuildVerb() *verb {
 
 func rebuild(ctx context.Context, in *invocation) error {
 	if in.Bool("all") {
-		return in.rebuildAll(ctx)
+		return rebuildAll(ctx, in)
 	}
 	began := time.Now()
-	res, err := in.rebuildApp(ctx, time.Time{})
+	res, err := rebuildApp(ctx, in, time.Time{})
 	if err != nil {
 		return err
 	}
 	if res != nil && res.Release == 0 && !in.out.json && !in.jsonStream() {
-		in.out.done("%s stays as it is: the new image holds the same  %s", in.app, in.out.outStyle.dim(short(time.Since(began))))
+		in.out.done("%s stays as it is: the new image holds the same  %s", in.app, in.out.outStyle.dim(shortDuration(time.Since(began))))
 		return nil
 	}
 	return in.report(res, time.Since(began))
 }
 
 // rebuildApp rebuilds the app on base images that were asked for since then.
-func (in *invocation) rebuildApp(ctx context.Context, since time.Time) (*api.DeployResult, error) {
+func rebuildApp(ctx context.Context, in *invocation, since time.Time) (*api.DeployResult, error) {
 	d := &rollout{invocation: in}
 	err := in.follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
@@ -57,7 +57,7 @@ type rebuilt struct {
 }
 
 // rebuildAll rebuilds every app that has a release.
-func (in *invocation) rebuildAll(ctx context.Context) error {
+func rebuildAll(ctx context.Context, in *invocation) error {
 	if in.IsSet("app") {
 		return cluster.Invalid("all", "nothing is rebuilt").Because("--all and --app exclude each other").WithHint("give one of them")
 	}
@@ -74,28 +74,28 @@ func (in *invocation) rebuildAll(ctx context.Context) error {
 		}
 		in.app = app.Name
 		in.out.notef("%s\n", in.out.errStyle.bold(string(app.Name)))
-		one, err := in.rebuildNext(ctx, began)
+		one, err := rebuildNext(ctx, in, began)
 		all = append(all, one)
 		if err != nil {
-			end = status(exitFailed)
+			end = exitStatus(exitFailed)
 		}
 		if ctx.Err() != nil {
-			end = status(exitInterrupted)
+			end = exitStatus(exitInterrupted)
 			break
 		}
 	}
 	if in.jsonStream() {
 		return end
 	}
-	if err := in.print(all, func(o *output) { o.rebuilt(all) }); err != nil {
+	if err := in.print(all, func(o *output) { printRebuilt(o, all) }); err != nil {
 		return err
 	}
 	return end
 }
 
 // rebuildNext rebuilds one of all apps. It shows the error, which it returns.
-func (in *invocation) rebuildNext(ctx context.Context, since time.Time) (rebuilt, error) {
-	res, err := in.rebuildApp(ctx, since)
+func rebuildNext(ctx context.Context, in *invocation, since time.Time) (rebuilt, error) {
+	res, err := rebuildApp(ctx, in, since)
 	one := rebuilt{App: in.app, State: "unchanged"}
 	switch {
 	case err != nil:
@@ -112,8 +112,8 @@ func (in *invocation) rebuildNext(ctx context.Context, since time.Time) (rebuilt
 	return one, err
 }
 
-// rebuilt shows what became of all apps.
-func (o *output) rebuilt(all []rebuilt) {
+// printRebuilt shows what became of all apps.
+func printRebuilt(o *output, all []rebuilt) {
 	if len(all) == 0 {
 		o.notef("No apps yet.\n")
 		return

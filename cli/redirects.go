@@ -13,12 +13,12 @@ func redirectFlag() []cli.Flag {
 	return []cli.Flag{&cli.StringFlag{Name: "redirect", Usage: "send visitors to that `HOST` of the app, with the same path and query (308)"}}
 }
 
-// redirect is the host that visitors are to be sent to; "" if the app itself is to answer.
-func (in *invocation) redirect() (cluster.Hostname, error) {
+// redirectTarget is the host that visitors are to be sent to; "" if the app itself is to answer.
+func redirectTarget(in *invocation) (cluster.Hostname, error) {
 	if in.String("redirect") == "" {
 		return "", nil
 	}
-	host, err := hostOf(in.String("redirect"))
+	host, err := parseHost(in.String("redirect"))
 	return cmp.Or(host, cluster.Hostname(in.String("redirect"))), err
 }
 

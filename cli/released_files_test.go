@@ -13,7 +13,7 @@ import (
 func TestReleasedContextsOpen(t *testing.T) { formats.Each(t, checkReleasedContextsOpen) }
 
 func checkReleasedContextsOpen(t *testing.T, _ int, dir string) {
-	target, err := settings{filepath.Join(dir, "home", ".config", "paas")}.lookup("")
+	target, err := settings{dir: filepath.Join(dir, "home", ".config", "paas")}.lookup("")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -25,7 +25,7 @@ func releaseOutput(ctx context.Context, in *invocation) error {
 	if strings.HasPrefix(in.arg(0), "b-") { // "releases:output BUILD" names a build in the scripts of older versions
 		return buildLog(ctx, in)
 	}
-	version, err := in.commandVersion(ctx)
+	version, err := commandVersion(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func releaseOutput(ctx context.Context, in *invocation) error {
 	}
 	err = in.client.ReleaseOutput(ctx, in.app, version, w)
 	if ctx.Err() != nil && isDone(ctx, err) {
-		return status(exitInterrupted)
+		return exitStatus(exitInterrupted)
 	}
 	if err == nil && w.n == 0 {
 		in.out.notef("The release command of %s printed nothing.\n", version)
@@ -46,7 +46,7 @@ func releaseOutput(ctx context.Context, in *invocation) error {
 }
 
 // commandVersion is the argument, or the newest release whose command was run.
-func (in *invocation) commandVersion(ctx context.Context) (cluster.ReleaseVersion, error) {
+func commandVersion(ctx context.Context, in *invocation) (cluster.ReleaseVersion, error) {
 	if s := in.arg(0); s != "" {
 		return cluster.ParseReleaseVersion(s)
 	}

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -65,7 +67,7 @@ func releaseState(r *cluster.Release, app *cluster.App) (glyph, string) {
 }
 
 func showRelease(ctx context.Context, in *invocation) error {
-	version, err := in.version(ctx)
+	version, err := releaseArgument(ctx, in)
 	if err != nil {
 		return err
 	}
@@ -76,12 +78,12 @@ func showRelease(ctx context.Context, in *invocation) error {
 	return in.print(r, func(o *output) {
 		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()}, {"What", oneLine(r.Description)},
 			{"By", r.CreatedBy}, {"When", r.CreatedAt.Local().Format(time.DateTime)}}
-		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)}, {"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", joined(sortedKeys(r.Config))}} {
+		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)}, {"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", join(slices.Sorted(maps.Keys(r.Config)))}} {
 			if p[1] != "" {
 				pairs = append(pairs, p)
 			}
 		}
-		for _, t := range sortedKeys(r.Processes) {
+		for _, t := range slices.Sorted(maps.Keys(r.Processes)) {
 			p := r.Processes[t]
 			text := fmt.Sprintf("%s  %s  %d MiB  %s", t, commandText(p.Command), p.MemoryBytes>>20, p.Check.Kind)
 			if p.Protocol != cluster.ProtocolHTTP1 {
@@ -93,8 +95,8 @@ func showRelease(ctx context.Context, in *invocation) error {
 	})
 }
 
-// version is the argument, or the current release.
-func (in *invocation) version(ctx context.Context) (cluster.ReleaseVersion, error) {
+// releaseArgument is the argument, or the current release.
+func releaseArgument(ctx context.Context, in *invocation) (cluster.ReleaseVersion, error) {
 	if s := in.arg(0); s != "" {
 		return cluster.ParseReleaseVersion(s)
 	}

@@ -9,9 +9,9 @@ import (
 	"paas/cluster"
 )
 
-// arranged is a command line in the one order that urfave/cli understands: the
+// parsedLine is a command line in the one order that urfave/cli understands: the
 // command, its flags, "--", its arguments.
-type arranged struct {
+type parsedLine struct {
 	verb *verb
 	path []string
 	// flags are "--name=value", each under its first name.
@@ -26,7 +26,7 @@ type arranged struct {
 }
 
 // line is what urfave/cli parses, without the program's name.
-func (a arranged) line() []string {
+func (a parsedLine) line() []string {
 	return slices.Concat(a.path, a.flags, []string{"--"}, a.args)
 }
 
@@ -34,9 +34,9 @@ func (a arranged) line() []string {
 // arguments. Flags may stand anywhere, also before the command; "--" ends them.
 // For commands that carry another program's command line, flags end where that
 // begins.
-func arrange(root *verb, words []string) (arranged, error) {
+func arrange(root *verb, words []string) (parsedLine, error) {
 	v, path, rest, stray := resolve(root, words)
-	a := arranged{verb: v, path: path, stray: stray}
+	a := parsedLine{verb: v, path: path, stray: stray}
 	table := flagTable(v.allFlags())
 	for len(rest) > 0 {
 		word := rest[0]

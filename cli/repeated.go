@@ -12,9 +12,9 @@ func (in *invocation) StringSlice(flag string) []string {
 	return all
 }
 
-// values reads those of a flag that may be repeated. Only where each part between commas is a
+// flagValues reads those of a flag that may be repeated. Only where each part between commas is a
 // value by itself do commas part them: "ops=viewer,devs=viewer" is two, "cn=ops,dc=example=viewer" one.
-func values[T any](in *invocation, flag string, read func(string) (T, error)) ([]T, error) {
+func flagValues[T any](in *invocation, flag string, read func(string) (T, error)) ([]T, error) {
 	var all []T
 	for _, text := range in.Context.StringSlice(flag) {
 		some, err := readAll(parts(text), read)

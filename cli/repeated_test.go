@@ -34,7 +34,7 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 		{[]string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}, []string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}},
 		{[]string{"Admins, Europe=owner"}, []string{"Admins, Europe=owner"}},
 	} {
-		groups, err := values(repeats(t, c.given...), "x", cluster.ParseGroupRole)
+		groups, err := flagValues(repeats(t, c.given...), "x", cluster.ParseGroupRole)
 		var got []string
 		for _, g := range groups {
 			got = append(got, g.String())
@@ -43,18 +43,10 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 			t.Errorf("%q: %q, %v", c.given, got, err)
 		}
 	}
-	if _, err := values(repeats(t, "a=viewer,b"), "x", cluster.ParseGroupRole); cluster.KindOf(err) != cluster.KindInvalid {
+	if _, err := flagValues(repeats(t, "a=viewer,b"), "x", cluster.ParseGroupRole); cluster.KindOf(err) != cluster.KindInvalid {
 		t.Errorf("a value that is none: %v", err)
 	}
 	if got := repeats(t, "a, b", "c").StringSlice("x"); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Errorf("%q", got)
-	}
-}
-
-// TestConfigValuesKeepTheirCommas is about paas run --env.
-func TestConfigValuesKeepTheirCommas(t *testing.T) {
-	got, err := values(repeats(t, "HOSTS=a,b", "A=1,B=2"), "x", parseEnv)
-	if err != nil || !slices.Equal(got, []assignment{{"HOSTS", "a,b"}, {"A", "1"}, {"B", "2"}}) {
-		t.Errorf("%+v, %v", got, err)
 	}
 }

@@ -14,7 +14,7 @@ func restartVerb() *verb {
 }
 
 func restart(ctx context.Context, in *invocation) error {
-	types, err := in.types()
+	types, err := processTypes(in)
 	if err != nil {
 		return err
 	}
@@ -26,7 +26,7 @@ func restart(ctx context.Context, in *invocation) error {
 		in.out.done("%s restarts", in.app)
 		return nil
 	}
-	if err := in.settle(ctx, types); err != nil {
+	if err := awaitSettled(ctx, in, types); err != nil {
 		return err
 	}
 	if in.jsonStream() {
@@ -39,6 +39,6 @@ func restart(ctx context.Context, in *invocation) error {
 		}
 		return in.out.object(list)
 	}
-	in.out.done("%s was restarted  %s", in.app, in.out.outStyle.dim(short(time.Since(began))))
+	in.out.done("%s was restarted  %s", in.app, in.out.outStyle.dim(shortDuration(time.Since(began))))
 	return nil
 }

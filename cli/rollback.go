@@ -26,13 +26,13 @@ func rollback(ctx context.Context, in *invocation) error {
 		}
 	}
 	if in.Bool("again") {
-		return in.tryAgain(ctx, to)
+		return tryAgain(ctx, in, to)
 	}
-	rel, err := in.rollbackTarget(ctx, to)
+	rel, err := rollbackTarget(ctx, in, to)
 	if err != nil {
 		return err
 	}
-	if err := in.showRollback(ctx, rel); err != nil {
+	if err := showRollback(ctx, in, rel); err != nil {
 		return err
 	}
 	if err := in.confirm(ctx, "Return "+string(in.app)+" to "+rel.Version.String()+"? Code and config go back; data is not touched."); err != nil {
@@ -54,7 +54,7 @@ func rollback(ctx context.Context, in *invocation) error {
 }
 
 // showRollback says which release the app returns to, and what that changes.
-func (in *invocation) showRollback(ctx context.Context, to *cluster.Release) error {
+func showRollback(ctx context.Context, in *invocation, to *cluster.Release) error {
 	app, err := in.client.App(ctx, in.app)
 	if err != nil {
 		return err
@@ -99,7 +99,7 @@ func rollbackLines(now, to *cluster.Release) []string {
 }
 
 // tryAgain starts a release that failed.
-func (in *invocation) tryAgain(ctx context.Context, version cluster.ReleaseVersion) error {
+func tryAgain(ctx context.Context, in *invocation, version cluster.ReleaseVersion) error {
 	if version == 0 {
 		return cluster.Invalid("version", "--again needs a release that failed").WithHint("list them: paas releases -a " + string(in.app))
 	}
@@ -115,7 +115,7 @@ func (in *invocation) tryAgain(ctx context.Context, version cluster.ReleaseVersi
 // rollbackTarget is the release that a rollback returns to: to, or without one
 // the newest before the current one that became healthy, which is the server's
 // rule as well.
-func (in *invocation) rollbackTarget(ctx context.Context, to cluster.ReleaseVersion) (*cluster.Release, error) {
+func rollbackTarget(ctx context.Context, in *invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
 	if to > 0 {
 		r, err := in.client.Release(ctx, in.app, to)
 		if err != nil {

@@ -28,7 +28,7 @@ func runVerb() *verb {
 
 func runCommand(ctx context.Context, in *invocation) error {
 	env := map[string]cluster.Redacted{}
-	given, err := values(in, "env", parseEnv)
+	given, err := flagValues(in, "env", parseEnv)
 	if err != nil {
 		return err
 	}
@@ -36,9 +36,9 @@ func runCommand(ctx context.Context, in *invocation) error {
 		env[a.key] = cluster.Redacted(a.value)
 	}
 	if in.Bool("detach") {
-		return in.startRun(ctx, env)
+		return startRun(ctx, in, env)
 	}
-	return in.attach(ctx, in.args, func(ctx context.Context, t *terminal) (int, error) {
+	return attachTerminal(ctx, in, in.args, func(ctx context.Context, t *terminal) (int, error) {
 		return in.client.Run(ctx, mesh.RunRequest{App: in.app, Command: in.args, TTY: t.tty, Rows: t.rows, Cols: t.cols, Env: env}, t)
 	})
 }
@@ -58,7 +58,7 @@ func parseEnv(text string) (assignment, error) {
 }
 
 func execVerb() *verb {
-	return &verb{name: "exec", group: groupChange, summary: "command inside a running replica", args: "INSTANCE [--] COMMAND [ARG]...", takes: arity{2, -1},
+	return &verb{name: "exec", group: groupChange, summary: "command inside a running replica", args: "INSTANCE [--] COMMAND [ARG]...", takes: arity{min: 2, max: -1},
 		needs: needsApp, belongs: afterFirst, ownSignals: true, changes: true, run: execCommand,
 		about: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
 			"Everything from COMMAND on is COMMAND's.",
@@ -67,17 +67,17 @@ func execVerb() *verb {
 }
 
 func execCommand(ctx context.Context, in *invocation) error {
-	instance, err := in.replica(ctx)
+	instance, err := chooseReplica(ctx, in)
 	if err != nil {
 		return err
 	}
-	return in.attach(ctx, in.args[1:], func(ctx context.Context, t *terminal) (int, error) {
+	return attachTerminal(ctx, in, in.args[1:], func(ctx context.Context, t *terminal) (int, error) {
 		return in.client.Exec(ctx, mesh.ExecRequest{App: in.app, Instance: instance, Command: in.args[1:], TTY: t.tty, Rows: t.rows, Cols: t.cols}, t)
 	})
 }
 
-// replica is the instance that the first argument names: a type's only one, too.
-func (in *invocation) replica(ctx context.Context) (string, error) {
+// chooseReplica is the instance that the first argument names: a type's only one, too.
+func chooseReplica(ctx context.Context, in *invocation) (string, error) {
 	name := in.arg(0)
 	if strings.Contains(name, ".") || cluster.ProcessType(name).Validate() != nil {
 		return name, nil // the server knows what it is
@@ -102,10 +102,10 @@ func (in *invocation) replica(ctx context.Context) (string, error) {
 		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.app) + " -- " + shellWord(in.args[1]))
 }
 
-// attach connects a remote command to this terminal or pipe; its exit code
+// attachTerminal connects a remote command to this terminal or pipe; its exit code
 // becomes ours.
-func (in *invocation) attach(ctx context.Context, command []string, run func(context.Context, *terminal) (int, error)) error {
-	if err := in.wordsAreText(); err != nil {
+func attachTerminal(ctx context.Context, in *invocation, command []string, run func(context.Context, *terminal) (int, error)) error {
+	if err := wordsAreText(in); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -117,23 +117,23 @@ func (in *invocation) attach(ctx context.Context, command []string, run func(con
 	code, err := run(ctx, t)
 	t.close()
 	if ctx.Err() != nil && isDone(ctx, err) {
-		return interrupted("interrupted before the command began", in.sameLine())
+		return interrupted("interrupted before the command began", sameLine(in))
 	}
 	if err != nil {
 		return err
 	}
 	if t.missing != "" {
-		return &coded{in.notStarted(command, t.missing), code}
+		return &codedError{err: notStarted(in, command, t.missing), code: code}
 	}
 	if code != 0 {
-		return status(code)
+		return exitStatus(code)
 	}
 	return nil
 }
 
 // notStarted explains a command that the image does not have. Small images have no shell either: one is
 // named only to those who typed what a shell has to read.
-func (in *invocation) notStarted(command []string, why string) *cluster.Error {
+func notStarted(in *invocation, command []string, why string) *cluster.Error {
 	e := cluster.Invalid("command", "%s was not run", oneLine(command[0])).Because("the app's image has no such program (%s)", why)
 	replica, line := "web.1", "paas "+in.verb.path()+" -a "+string(in.app)
 	if len(in.args) > len(command) {
@@ -148,7 +148,7 @@ func (in *invocation) notStarted(command []string, why string) *cluster.Error {
 }
 
 // sameLine is how to run the command once more.
-func (in *invocation) sameLine() string {
+func sameLine(in *invocation) string {
 	line := "try again: paas " + in.verb.path() + " -a " + string(in.app)
 	for _, word := range in.args {
 		line += " " + shellWord(word)

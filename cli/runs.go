@@ -20,8 +20,8 @@ func runsVerb() *verb {
 }
 
 // startRun starts a command that goes on without this program.
-func (in *invocation) startRun(ctx context.Context, env map[string]cluster.Redacted) error {
-	if err := in.wordsAreText(); err != nil {
+func startRun(ctx context.Context, in *invocation, env map[string]cluster.Redacted) error {
+	if err := wordsAreText(in); err != nil {
 		return err
 	}
 	run, err := in.client.StartRun(ctx, in.app, api.StartRun{Command: in.args, Env: env})
@@ -36,7 +36,7 @@ func (in *invocation) startRun(ctx context.Context, env map[string]cluster.Redac
 }
 
 // wordsAreText refuses a command that no program could be given.
-func (in *invocation) wordsAreText() error {
+func wordsAreText(in *invocation) error {
 	for i, word := range in.args {
 		if !utf8.ValidString(word) || strings.ContainsRune(word, 0) {
 			return cluster.Invalid("command", "word %d of the command is not text", i+1).Because("it holds a NUL byte, or bytes that are not UTF-8").

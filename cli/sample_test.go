@@ -2,7 +2,6 @@ package cli
 
 import (
 	"os/exec"
-	"strings"
 	"testing"
 )
 
@@ -21,28 +20,5 @@ func TestTheSampleTakesCommitsWithoutAnIdentity(t *testing.T) {
 	cmd.Dir = "hello"
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
-	}
-}
-
-// Each command on the page is one that this program or git has.
-func TestTheSamplesPageNamesCommandsThatExist(t *testing.T) {
-	page, err := sampleFiles.ReadFile("sample/index.html")
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, named := &bench{t: t, root: verbs(), env: map[string]string{"HOME": t.TempDir()}}, 0
-	for line := range strings.Lines(string(page)) {
-		_, command, ok := strings.Cut(line, "<pre>paas ")
-		if !ok {
-			continue
-		}
-		named++
-		command, _, _ = strings.Cut(command, "<")
-		if code, said := b.run(append(strings.Fields(command), "--help")); code != 0 {
-			t.Errorf("paas %s: exit %d: %s", command, code, said)
-		}
-	}
-	if named != 4 {
-		t.Errorf("the page names %d commands, want scale, rollback, logs and open", named)
 	}
 }

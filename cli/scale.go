@@ -1,10 +1,8 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -81,7 +79,7 @@ func scale(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if !in.Bool("detach") {
-		if err := in.settle(ctx, change.Types()); err != nil {
+		if err := awaitSettled(ctx, in, change.Types()); err != nil {
 			return err
 		}
 	}
@@ -100,19 +98,17 @@ func scale(ctx context.Context, in *invocation) error {
 				parts = append(parts, part)
 			}
 		}
-		o.done("%s  %s", strings.Join(parts, ", "), o.outStyle.dim(short(time.Since(began))))
-		in.tellStopped(list)
+		o.done("%s  %s", strings.Join(parts, ", "), o.outStyle.dim(shortDuration(time.Since(began))))
+		tellStopped(in, list)
 	})
 }
 
-// settle waits until what runs of the types is what is wanted; none means all.
-func (in *invocation) settle(ctx context.Context, types []cluster.ProcessType) error {
-	leave := func() leaving {
-		return leaving{"the change to " + string(in.app) + " goes on", "see: paas ps -a " + string(in.app)}
+// awaitSettled waits until what runs of the types is what is wanted; none means all.
+func awaitSettled(ctx context.Context, in *invocation, types []cluster.ProcessType) error {
+	leave := func() detachNotice {
+		return detachNotice{message: "the change to " + string(in.app) + " goes on", hint: "see: paas ps -a " + string(in.app)}
 	}
 	return in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return in.client.Settle(ctx, in.app, types, report)
 	})
 }
-
-func sortedKeys[K cmp.Ordered, V any](m map[K]V) []K { return slices.Sorted(maps.Keys(m)) }

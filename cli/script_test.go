@@ -12,7 +12,9 @@ import (
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){
 		// A busy machine does not answer a completion in the time that a person waits.
-		"paas": func() { os.Exit((&program{tabTime: time.Minute}).main(os.Args, os.Stdin, os.Stdout, os.Stderr)) },
+		"paas": func() {
+			os.Exit(runProgram(&program{completionTimeout: time.Minute}, os.Args, os.Stdin, os.Stdout, os.Stderr))
+		},
 	})
 }
 
@@ -29,7 +31,7 @@ func TestScripts(t *testing.T) {
 			}
 			e.Defer(srv.Close)
 			home := filepath.Join(e.WorkDir, "home")
-			files := settings{filepath.Join(home, "paas")}
+			files := settings{dir: filepath.Join(home, "paas")}
 			if err := files.put(&target{name: "test", server: srv.URL, token: fakeToken}, makeCurrent); err != nil {
 				return err
 			}

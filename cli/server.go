@@ -2,9 +2,6 @@ package cli
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"io/fs"
 	"log/slog"
@@ -64,56 +61,56 @@ func serverVerb() *verb {
 }
 
 func runServer(ctx context.Context, in *invocation) error {
-	logger, err := in.logger()
+	logger, err := newLogger(in)
 	if err != nil {
 		return err
 	}
-	cfg, router, err := in.serverConfig(logger)
+	cfg, router, err := serverConfig(in, logger)
 	if err != nil {
 		return err
 	}
-	offered, err := in.offers()
+	offered, err := offeredPorts(in)
 	if err != nil {
 		return err
 	}
-	join, err := in.joinString()
+	join, err := joinString(in)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), in.checkRestore(join)); err != nil {
+	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), checkRestore(in, join)); err != nil {
 		return err
 	}
-	if err := in.engineFor(ctx, cfg.Dir); err != nil {
+	if err := engineFor(ctx, in, cfg.Dir); err != nil {
 		return err // images are built here even without apps
 	}
-	share, err := in.checkedShare(ctx)
+	share, err := checkedShare(ctx, in)
 	if err != nil {
 		return err
 	}
-	in.warnGit(ctx)
+	warnGit(ctx, in)
 	goFirst()
-	lock, err := in.restoreAndLock(ctx, cfg.Dir)
+	lock, err := restoreAndLock(ctx, in, cfg.Dir)
 	if err != nil {
 		return err
 	}
 	defer lock.release()
-	if err := in.joinServer(ctx, cfg, join); err != nil {
+	if err := joinServer(ctx, in, cfg, join); err != nil {
 		return err
 	}
 	if cfg.Alone, err = alone(cfg); err != nil {
 		return err
 	}
-	h, err := newHost(cfg, router, in.placing(), offered, share)
+	h, err := newHost(cfg, router, readPlacing(in), offered, share)
 	if err != nil {
 		return err
 	}
-	r := &upRecord{Cluster: h.server.ClusterID(), Version: version, HTTP: router.HTTP, HTTPS: router.HTTPS, Listen: h.server.Addr().String(),
-		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: beginOf(os.Getpid())}
+	r := &upRecord{Cluster: h.server.ClusterID(), Version: in.version, HTTP: router.HTTP, HTTPS: router.HTTPS, Listen: h.server.Addr().String(),
+		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: processStart(os.Getpid())}
 	if err := r.write(cfg.Dir); err != nil { // so that "down --purge" knows what to remove
 		return errors.Join(err, h.server.Close())
 	}
 	err = h.run(ctx, func(ctx context.Context) error {
-		if err := in.welcome(ctx, h); err != nil {
+		if err := welcome(ctx, in, h); err != nil {
 			return err
 		}
 		return notify(in.env, "READY=1")
@@ -123,8 +120,8 @@ func runServer(ctx context.Context, in *invocation) error {
 }
 
 // joinServer lets this host into a cluster, if --join says so and it is in none.
-func (in *invocation) joinServer(ctx context.Context, cfg server.Config, j *identity.JoinString) error {
-	joins, err := in.joins(j, cfg.Dir, identity.RoleServer)
+func joinServer(ctx context.Context, in *invocation, cfg server.Config, j *identity.JoinString) error {
+	joins, err := needsJoin(in, j, cfg.Dir, identity.RoleServer)
 	if err != nil || !joins {
 		return err
 	}
@@ -136,17 +133,17 @@ func (in *invocation) joinServer(ctx context.Context, cfg server.Config, j *iden
 		return err
 	}
 	if cfg.RegistryAddr != "" {
-		if err := free("registry", cfg.RegistryAddr); err != nil {
+		if err := checkFree("registry", cfg.RegistryAddr); err != nil {
 			return err
 		}
 	}
-	in.warnElsewhere(ip)
+	warnElsewhere(in, ip)
 	in.out.notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
 	r, err := server.Join(ctx, cfg, *j)
 	if err != nil {
 		return err
 	}
-	return in.warnNamesake(r, cfg.Dir)
+	return warnNamesake(in, r, cfg.Dir)
 }
 
 // checkAdvertised refuses an --advertise that is good for nothing. A server that is the
@@ -185,12 +182,12 @@ func alone(cfg server.Config) (bool, error) {
 }
 
 // serverConfig turns flags into what server and router are made of.
-func (in *invocation) serverConfig(logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
+func serverConfig(in *invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
 	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
 	if in.String("data") == "" {
 		return fail(cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas server --data /var/lib/paas"))
 	}
-	if err := validPath("data", in.String("data")); err != nil {
+	if err := validatePath("data", in.String("data")); err != nil {
 		return fail(err)
 	}
 	dir, err := filepath.Abs(in.String("data"))
@@ -201,15 +198,15 @@ func (in *invocation) serverConfig(logger *slog.Logger) (server.Config, *agent.R
 	if err != nil {
 		return fail(err)
 	}
-	acme, err := in.acme()
+	acme, err := acmeSettings(in)
 	if err != nil {
 		return fail(err)
 	}
-	limits, err := in.buildLimits()
+	limits, err := buildLimits(in)
 	if err != nil {
 		return fail(err)
 	}
-	trusted, err := in.trusted()
+	trusted, err := trustedProxies(in)
 	if err != nil {
 		return fail(err)
 	}
@@ -227,18 +224,18 @@ func (in *invocation) serverConfig(logger *slog.Logger) (server.Config, *agent.R
 		}
 		ports[flag] = int(ap.Port())
 	}
-	http3, err := in.http3(addrs["https"])
+	http3, err := useHTTP3(in, addrs["https"])
 	if err != nil {
 		return fail(err)
 	}
-	domain, err := hostOf(in.String("domain"))
+	domain, err := parseHost(in.String("domain"))
 	if err != nil {
 		return fail(err)
 	}
 	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"), Names: lowered(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
 		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
-		Binary: exe, Version: version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
-	in.addTelemetry(&cfg)
+		Binary: exe, Version: in.version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
+	addTelemetry(in, &cfg)
 	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted, Listen: kept.listen}, nil
 }
 
@@ -259,7 +256,7 @@ func everywhere(addr string) string {
 	return addr
 }
 
-func (in *invocation) acme() (mesh.ACMESettings, error) {
+func acmeSettings(in *invocation) (mesh.ACMESettings, error) {
 	a := mesh.ACMESettings{Directory: in.String("acme-directory"), Email: in.String("acme-email"), Resolver: in.String("acme-resolver")}
 	if ip, err := netip.ParseAddr(a.Resolver); err == nil {
 		a.Resolver = netip.AddrPortFrom(ip, 53).String()
@@ -272,7 +269,7 @@ func (in *invocation) acme() (mesh.ACMESettings, error) {
 		if err != nil {
 			return a, cluster.Invalid("acme-ca", "%s cannot be read", file).Because("%v", err)
 		}
-		a.CA = textOf(data)
+		a.CA = decodeText(data)
 	}
 	a.Profile, a.Second.Directory = in.String("acme-profile"), in.String("acme-second")
 	var err error
@@ -281,15 +278,15 @@ func (in *invocation) acme() (mesh.ACMESettings, error) {
 			return a, err
 		}
 	}
-	if a.KeyID, a.MACKey, err = in.boundAccount("acme-eab", "PAAS_ACME_EAB_KEY"); err == nil {
-		a.Second.KeyID, a.Second.MACKey, err = in.boundAccount("acme-second-eab", "PAAS_ACME_SECOND_EAB_KEY")
+	if a.KeyID, a.MACKey, err = boundAccount(in, "acme-eab", "PAAS_ACME_EAB_KEY"); err == nil {
+		a.Second.KeyID, a.Second.MACKey, err = boundAccount(in, "acme-second-eab", "PAAS_ACME_SECOND_EAB_KEY")
 	}
 	return a, err
 }
 
 // boundAccount reads the key of an account at an authority that knows its customers, from the flags
 // that begin with name.
-func (in *invocation) boundAccount(name, variable string) (id string, key cluster.Redacted, _ error) {
+func boundAccount(in *invocation, name, variable string) (id string, key cluster.Redacted, _ error) {
 	if id = in.String(name + "-kid"); id != "" {
 		key = cluster.Redacted(in.env(variable))
 	}
@@ -299,14 +296,14 @@ func (in *invocation) boundAccount(name, variable string) (id string, key cluste
 			return "", "", cluster.Invalid(name+"-key", "the file of --%s-key cannot be read", name).
 				WithHint("the flag takes a file, so that other users do not see the key; or set " + variable + " to the key itself")
 		}
-		key = cluster.Redacted(textOf(data))
+		key = cluster.Redacted(decodeText(data))
 	}
 	// Authorities print the key in either alphabet of base64, with or without padding.
 	return id, cluster.Redacted(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(strings.TrimSpace(key.Reveal()))), nil
 }
 
 // welcome shows the first admin's login on the console, until there is an admin.
-func (in *invocation) welcome(ctx context.Context, h *host) error {
+func welcome(ctx context.Context, in *invocation, h *host) error {
 	token, err := h.server.OneTimeToken(ctx)
 	if err != nil || token == "" {
 		return err
@@ -322,11 +319,11 @@ func (in *invocation) welcome(ctx context.Context, h *host) error {
 	in.out.printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
 		h.server.Address(), fingerprint, token)
 	in.out.printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
-	return in.showJoins(ctx, h)
+	return showJoins(ctx, in, h)
 }
 
 // showJoins shows how other hosts join, while this one is alone.
-func (in *invocation) showJoins(ctx context.Context, h *host) error {
+func showJoins(ctx context.Context, in *invocation, h *host) error {
 	forServer, forAgent, err := h.server.FirstJoins(ctx)
 	if err != nil || forServer == nil {
 		return err
@@ -334,14 +331,4 @@ func (in *invocation) showJoins(ctx context.Context, h *host) error {
 	in.out.printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
 		joinCommand(&forServer.Join, shellQuote(forServer.Text)), joinCommand(&forAgent.Join, shellQuote(forAgent.Text)))
 	return nil
-}
-
-// fingerprintOf is "sha256:" and the hash of the certificate, as login takes it.
-func fingerprintOf(certificate string) (string, error) {
-	block, _ := pem.Decode([]byte(certificate))
-	if block == nil {
-		return "", errors.New("the authority's certificate is no PEM")
-	}
-	sum := sha256.Sum256(block.Bytes)
-	return "sha256:" + hex.EncodeToString(sum[:]), nil
 }

@@ -24,7 +24,7 @@ func TestContextLeavesAServerThatLeft(t *testing.T) {
 		"it never was one: a host for its own": {"https://127.0.0.1:7443", []string{next, third}, []string{next}, next, "https://127.0.0.1:7443"},
 		"a name":                               {"https://paas.example.com:7443", []string{old, next}, []string{next, third}, next, "https://paas.example.com:7443"},
 	} {
-		files := settings{t.TempDir()}
+		files := settings{dir: t.TempDir()}
 		if err := files.put(&target{name: "prod", server: c.server, token: "paas_x", ca: "PEM"}, makeCurrent); err != nil {
 			t.Fatal(err)
 		}

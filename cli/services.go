@@ -22,7 +22,7 @@ func servicesVerb() *verb {
 		examples: []string{"paas services create postgres db && paas link blog db", "paas services"},
 		verbs: append([]*verb{
 			{name: "list", aliases: []string{"ls"}, summary: "list the services that you may see", needs: needsServer, run: listServices, examples: []string{"paas services list"}},
-			{name: "create", aliases: []string{"new"}, summary: "create a database and start it", args: "KIND NAME", takes: arity{2, 2}, needs: needsServer, changes: true, run: createService,
+			{name: "create", aliases: []string{"new"}, summary: "create a database and start it", args: "KIND NAME", takes: arity{min: 2, max: 2}, needs: needsServer, changes: true, run: createService,
 				about: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " + services.DefaultPlan + ".",
 				flags: waitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "major `VERSION` of the database"},
 					&cli.BoolFlag{Name: "standby", Usage: "a copy in another zone, which takes over when the host is lost"}, syncFlag(), dataNodeFlag(),
@@ -82,11 +82,11 @@ func createService(ctx context.Context, in *invocation) error {
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
 		return cluster.Invalid("standby", "no service was created").Because("the standby is added when the database runs").WithHint("leave out --detach")
 	}
-	return in.makeService(ctx, wish)
+	return makeService(ctx, in, wish)
 }
 
 // makeService creates the service that the second argument names.
-func (in *invocation) makeService(ctx context.Context, wish api.CreateService) error {
+func makeService(ctx context.Context, in *invocation, wish api.CreateService) error {
 	wish.Name, wish.Plan, wish.Node = cluster.AppName(in.arg(1)), in.String("plan"), in.String("node")
 	if err := wish.Name.Validate(); err != nil {
 		return err
@@ -94,14 +94,14 @@ func (in *invocation) makeService(ctx context.Context, wish api.CreateService) e
 	in.header()
 	in.app = wish.Name
 	d, began := &rollout{invocation: in}, time.Now()
-	leave := func() leaving {
+	leave := func() detachNotice {
 		switch {
 		case d.begun != nil:
 			return d.leave()
 		case wish.From != "":
-			return leaving{"the restore was rolled back", fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
+			return detachNotice{message: "the restore was rolled back", hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
 		}
-		return leaving{"the service was not created", fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
+		return detachNotice{message: "the service was not created", hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
 	}
 	err := in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
@@ -117,7 +117,7 @@ func (in *invocation) makeService(ctx context.Context, wish api.CreateService) e
 	if in.out.json || in.jsonStream() || in.Bool("detach") {
 		return in.report(d.result, time.Since(began))
 	}
-	in.out.done("%s is ready  %s", in.app, in.out.outStyle.dim(short(time.Since(began))))
+	in.out.done("%s is ready  %s", in.app, in.out.outStyle.dim(shortDuration(time.Since(began))))
 	in.out.next("paas link APP " + string(in.app))
 	return nil
 }

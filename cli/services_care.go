@@ -23,15 +23,15 @@ func syncFlag() cli.Flag {
 func serviceCareVerbs() []*verb {
 	return []*verb{
 		{name: "backup", summary: "make a full backup now", args: "NAME", takes: one, needs: needsServer, changes: true, flags: backUpFlags(),
-			run:   onService(func(ctx context.Context, in *invocation, s service) error { return in.backUp(ctx, s.Service.Volume()) }),
+			run:   onService(func(ctx context.Context, in *invocation, s service) error { return backUp(ctx, in, s.Service.Volume()) }),
 			about: "Backups are made by themselves, too. paas services info shows them.", examples: []string{"paas services backup db", "paas services backup db --verify"}},
 		{name: "backups", summary: "show what can be restored, also of a service that is gone", args: "NAME", takes: one, needs: needsServer, run: listServiceBackups,
 			examples: []string{"paas services backups db"}},
-		{name: "restore", aliases: []string{"clone"}, summary: "create a new service with the data of now, or of an earlier time", args: "NAME NEW", takes: arity{2, 2},
+		{name: "restore", aliases: []string{"clone"}, summary: "create a new service with the data of now, or of an earlier time", args: "NAME NEW", takes: arity{min: 2, max: 2},
 			needs: needsServer, changes: true, run: restoreService, flags: taskFlags(momentFlag(), planFlag(), dataNodeFlag()),
 			about:    "It works from backups, also if NAME is down or was destroyed. NAME stays as it is.",
 			examples: []string{"paas services restore db db2 --to '2026-12-01 14:30'", "paas services clone db staging-db"}},
-		{name: "standby", summary: "add or remove the copy that takes over when a host is lost", args: "NAME on|off", takes: arity{2, 2}, needs: needsServer, changes: true,
+		{name: "standby", summary: "add or remove the copy that takes over when a host is lost", args: "NAME on|off", takes: arity{min: 2, max: 2}, needs: needsServer, changes: true,
 			run: onService(changeStandby), flags: taskFlags(syncFlag(), dataNodeFlag(), &cli.BoolFlag{Name: "accept-loss", Usage: "remove it also if it may have the newest data"}),
 			about: "A synchronous standby stays one until --sync=false.", examples: []string{"paas services standby db on --sync"}},
 		{name: "fail-over", aliases: []string{"failover"}, summary: "let the standby take over", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(changeStandby),
@@ -62,11 +62,11 @@ func listServiceBackups(ctx context.Context, in *invocation) error {
 
 func restoreService(ctx context.Context, in *invocation) (err error) {
 	wish := api.CreateService{From: cluster.AppName(in.arg(0))}
-	wish.To, err = in.restoreMoment()
+	wish.To, err = restoreMoment(in)
 	if err := cmp.Or(err, wish.From.Validate()); err != nil {
 		return err
 	}
-	return in.makeService(ctx, wish)
+	return makeService(ctx, in, wish)
 }
 
 func changeStandby(ctx context.Context, in *invocation, s service) error {
@@ -122,7 +122,7 @@ func rotatePassword(ctx context.Context, in *invocation, s service) error {
 
 func showQueries(ctx context.Context, in *invocation, s service) error {
 	var text strings.Builder
-	if err := in.transfer(ctx, s.exec(services.Queries), strings.NewReader(""), &text, "the queries were not read"); err != nil {
+	if err := transferData(ctx, in, s.exec(services.Queries), strings.NewReader(""), &text, "the queries were not read"); err != nil {
 		return err
 	}
 	return in.print(map[string]string{"text": text.String()}, func(o *output) { o.printf("%s", &text) })

@@ -27,13 +27,13 @@ func consoleVerb() *verb {
 }
 
 func exportServiceVerb() *verb {
-	return &verb{name: "export", summary: "save a dump of a service in a new file", args: "NAME FILE", takes: arity{2, 2}, needs: needsServer, run: onService(exportService),
+	return &verb{name: "export", summary: "save a dump of a service in a new file", args: "NAME FILE", takes: arity{min: 2, max: 2}, needs: needsServer, run: onService(exportService),
 		about:    "The dump shows one moment, while the database goes on. FILE appears only when it is complete.",
 		examples: []string{"paas services export db db.dump"}}
 }
 
 func importServiceVerb() *verb {
-	return &verb{name: "import", summary: "load a dump into a service that has no tables", args: "NAME FILE", takes: arity{2, 2}, needs: needsServer, changes: true, run: onService(importService),
+	return &verb{name: "import", summary: "load a dump into a service that has no tables", args: "NAME FILE", takes: arity{min: 2, max: 2}, needs: needsServer, changes: true, run: onService(importService),
 		about:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
 		examples: []string{"paas services import db latest.dump"}}
 }
@@ -45,14 +45,14 @@ func (s service) exec(script services.Script, args ...string) mesh.ExecRequest {
 
 func openConsole(ctx context.Context, in *invocation, s service) error {
 	request := s.exec(services.Console, in.args[1:]...)
-	return in.attach(ctx, request.Command, func(ctx context.Context, t *terminal) (int, error) {
+	return attachTerminal(ctx, in, request.Command, func(ctx context.Context, t *terminal) (int, error) {
 		request.TTY, request.Rows, request.Cols = t.tty, t.rows, t.cols
 		return in.client.Exec(ctx, request, t)
 	})
 }
 
-// transfer runs a script between from and to. refusal says what did not happen if it fails.
-func (in *invocation) transfer(ctx context.Context, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
+// transferData runs a script between from and to. refusal says what did not happen if it fails.
+func transferData(ctx context.Context, in *invocation, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
 	code, err := in.client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.out.err})
 	if err == nil && code != 0 {
 		return cluster.Conflict("dump", "%s", refusal).Because("the database's tool ended with code %d", code).WithHint("the lines above say why")
@@ -63,9 +63,9 @@ func (in *invocation) transfer(ctx context.Context, request mesh.ExecRequest, fr
 func exportService(ctx context.Context, in *invocation, s service) error {
 	name := in.arg(1)
 	if name == "-" {
-		return in.transfer(ctx, s.exec(services.Dump), strings.NewReader(""), in.out.out, "the dump is not complete")
+		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.out.out, "the dump is not complete")
 	}
-	if err := validPath("file", name); err != nil {
+	if err := validatePath("file", name); err != nil {
 		return err
 	}
 	unsaved := cluster.Invalid("file", "no dump was saved in %s", oneLine(name)).WithHint("choose another file")
@@ -78,7 +78,7 @@ func exportService(ctx context.Context, in *invocation, s service) error {
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
-	if err := in.transfer(ctx, s.exec(services.Dump), strings.NewReader(""), f, unsaved.Message); err != nil {
+	if err := transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), f, unsaved.Message); err != nil {
 		return err
 	}
 	size, err := f.Seek(0, io.SeekCurrent)
@@ -109,7 +109,7 @@ func importService(ctx context.Context, in *invocation, s service) error {
 	if err != nil {
 		return unreadableDump(refused, err)
 	}
-	leftOut, err := in.loadDump(ctx, s, opened, refused)
+	leftOut, err := loadDump(ctx, in, s, opened, refused)
 	if err != nil {
 		return err
 	}
@@ -127,7 +127,7 @@ func importService(ctx context.Context, in *invocation, s service) error {
 
 // loadDump sends a dump to the service. The service loads it only if services.InputEnd follows, so only once all of it
 // has passed the checks.
-func (in *invocation) loadDump(ctx context.Context, s service, d *dump.Dump, refused *cluster.Error) ([]string, error) {
+func loadDump(ctx context.Context, in *invocation, s service, d *dump.Dump, refused *cluster.Error) ([]string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, w := io.Pipe()
@@ -145,7 +145,7 @@ func (in *invocation) loadDump(ctx context.Context, s service, d *dump.Dump, ref
 	if d.Archive {
 		format = "archive"
 	}
-	if err := in.transfer(ctx, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.out.err, refused.Message); err != nil {
+	if err := transferData(ctx, in, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.out.err, refused.Message); err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	_ = r.Close() // never fails

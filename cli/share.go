@@ -29,8 +29,8 @@ const (
 	leastHostCPUs   = 0.1
 )
 
-// share reads what shareFlags say.
-func (in *invocation) share() (agent.Share, error) {
+// hostShare reads what shareFlags say.
+func hostShare(in *invocation) (agent.Share, error) {
 	var s agent.Share
 	if text := in.String("host-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
@@ -51,8 +51,8 @@ func (in *invocation) share() (agent.Share, error) {
 
 // checkedShare reads shareFlags and refuses more than the engine's machine has.
 // Without the engine's answer it is taken: the agent never plans with more than there is.
-func (in *invocation) checkedShare(ctx context.Context) (agent.Share, error) {
-	s, err := in.share()
+func checkedShare(ctx context.Context, in *invocation) (agent.Share, error) {
+	s, err := hostShare(in)
 	if err != nil || s == (agent.Share{}) {
 		return s, err
 	}

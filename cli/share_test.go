@@ -26,7 +26,7 @@ func TestShareOfTheHostIsReadAndBounded(t *testing.T) {
 		{[]string{"--host-cpus=Inf"}, agent.Share{}, "host-cpus"},
 		{[]string{"--host-cpus=two"}, agent.Share{}, "host-cpus"},
 	} {
-		got, err := withBuildFlags(t, c.args...).share()
+		got, err := hostShare(withBuildFlags(t, c.args...))
 		refused(t, c.args, err, c.code)
 		if err == nil && got != c.want {
 			t.Errorf("%q: got %+v, want %+v", c.args, got, c.want)
@@ -37,7 +37,7 @@ func TestShareOfTheHostIsReadAndBounded(t *testing.T) {
 func TestShareOfTheHostIsReadFromTheEnvironment(t *testing.T) {
 	t.Setenv("PAAS_HOST_MEMORY", "1.5G")
 	t.Setenv("PAAS_HOST_CPUS", "1")
-	got, err := withBuildFlags(t).share()
+	got, err := hostShare(withBuildFlags(t))
 	if want := (agent.Share{MemoryBytes: 3 << 29, CPUMilli: 1000}); err != nil || got != want {
 		t.Errorf("got %+v, %v, want %+v", got, err, want)
 	}

@@ -10,7 +10,7 @@ import (
 
 // tellSilent names replicas that pass their check and answer no request. They are
 // the app's to look into, so none is ended: what hangs now may be seen in it only now.
-func (in *invocation) tellSilent(list *api.ProcessList) {
+func tellSilent(in *invocation, list *api.ProcessList) {
 	found := answerless(list, time.Now())
 	if len(found) == 0 {
 		return

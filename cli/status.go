@@ -26,7 +26,7 @@ func showStatus(ctx context.Context, in *invocation) error {
 			return err
 		}
 		if in.app = found.app; in.app != "" {
-			return in.appStatus(ctx)
+			return appStatus(ctx, in)
 		}
 	}
 	s, err := in.client.Status(ctx)
@@ -56,7 +56,7 @@ func showStatus(ctx context.Context, in *invocation) error {
 	})
 }
 
-func (in *invocation) appStatus(ctx context.Context) error {
+func appStatus(ctx context.Context, in *invocation) error {
 	app, err := in.client.App(ctx, in.app)
 	if err != nil {
 		return err
@@ -75,22 +75,22 @@ func (in *invocation) appStatus(ctx context.Context) error {
 		o.table(replicaHead, replicaRows(o, list, time.Now()))
 	}
 	if o.outTTY {
-		o.fields([][2]string{{"  scale", formation(list)}, {"  domains", joined(app.Domains)}})
+		o.fields([][2]string{{"  scale", formation(list)}, {"  domains", join(app.Domains)}})
 	}
-	in.tellMaintenance(list)
-	in.tellStopped(list)
-	in.tellAsleep(list)
-	in.tellLoad(ctx)
-	in.tellDeployment(app, list)
-	in.tellFailed(app)
-	in.tellUnplaced(ctx, list)
-	in.tellCrashing(ctx, list)
-	in.tellSilent(list)
+	tellMaintenance(in, list)
+	tellStopped(in, list)
+	tellAsleep(in, list)
+	tellLoad(ctx, in)
+	tellDeployment(in, app, list)
+	tellFailed(in, app)
+	tellUnplaced(ctx, in, list)
+	tellCrashing(ctx, in, list)
+	tellSilent(in, list)
 	return nil
 }
 
 // tellLoad says what the app does at the moment, if that is known.
-func (in *invocation) tellLoad(ctx context.Context) {
+func tellLoad(ctx context.Context, in *invocation) {
 	u, err := in.client.Usage(ctx, in.app)
 	if err != nil || len(u.Apps) == 0 {
 		return // an older server, or nothing runs
@@ -101,7 +101,7 @@ func (in *invocation) tellLoad(ctx context.Context) {
 
 // tellDeployment says how long the app's deployment goes on, what it waits for, and how to
 // see more of it or to end it.
-func (in *invocation) tellDeployment(app *api.AppInfo, list *api.ProcessList) {
+func tellDeployment(in *invocation, app *api.AppInfo, list *api.ProcessList) {
 	x := app.Deployment
 	if x == nil {
 		return
@@ -114,7 +114,7 @@ func (in *invocation) tellDeployment(app *api.AppInfo, list *api.ProcessList) {
 		}
 		waits = cluster.Waits(all, x.Release, nil) // what has no place is told below
 	}
-	if in.tellCanary(app) {
+	if tellCanary(in, app) {
 		return
 	}
 	in.out.warnf("%s is being deployed for %s", x.Release, age(time.Since(x.CreatedAt)))
@@ -125,7 +125,7 @@ func (in *invocation) tellDeployment(app *api.AppInfo, list *api.ProcessList) {
 }
 
 // tellFailed says why the newest release does not serve, and how it may after all.
-func (in *invocation) tellFailed(app *api.AppInfo) {
+func tellFailed(in *invocation, app *api.AppInfo) {
 	x := app.Last
 	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current {
 		return

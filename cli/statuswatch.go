@@ -33,9 +33,9 @@ func statusOrWatch(ctx context.Context, in *invocation) error {
 		defer func() { in.out = shown }()
 		err := showStatus(ctx, in)
 		return s, err
-	}, shown.draw)
+	}, func(s *glimpse, err error) { drawStatus(shown, s, err) })
 	if ctx.Err() != nil {
-		return status(exitInterrupted)
+		return exitStatus(exitInterrupted)
 	}
 	return err
 }
@@ -74,8 +74,8 @@ func withoutAges(text string) string { return ageRE().ReplaceAllString(text, "â€
 // ageRE finds ages, the load and the index, which change although nothing happened.
 var ageRE = cluster.Pattern(`  load  .*|\b[0-9]+(?:s|m|h|d)\b|index [0-9]+|"index": [0-9]+`)
 
-// draw shows a glimpse: instead of the last one on a terminal, else below it.
-func (o *output) draw(s *glimpse, err error) {
+// drawStatus shows a glimpse: instead of the last one on a terminal, else below it.
+func drawStatus(o *output, s *glimpse, err error) {
 	switch {
 	case err != nil:
 		o.show(err)

@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,16 +14,16 @@ import (
 )
 
 func stopProcesses(ctx context.Context, in *invocation) error {
-	return in.switchProcesses(ctx, false)
+	return switchProcesses(ctx, in, false)
 }
 
 func startProcesses(ctx context.Context, in *invocation) error {
-	return in.switchProcesses(ctx, true)
+	return switchProcesses(ctx, in, true)
 }
 
-// types are the arguments as process types. One replica is none: it is refused by name, since
+// processTypes are the arguments as process types. One replica is none: it is refused by name, since
 // other tools stop and restart single ones.
-func (in *invocation) types() (types []cluster.ProcessType, err error) {
+func processTypes(in *invocation) (types []cluster.ProcessType, err error) {
 	for _, w := range in.args {
 		t, slot, _ := strings.Cut(w, ".")
 		if _, err := strconv.Atoi(slot); err == nil && cluster.ProcessType(t).Validate() == nil {
@@ -34,8 +36,8 @@ func (in *invocation) types() (types []cluster.ProcessType, err error) {
 	return types, nil
 }
 
-func (in *invocation) switchProcesses(ctx context.Context, start bool) error {
-	types, err := in.types()
+func switchProcesses(ctx context.Context, in *invocation, start bool) error {
+	types, err := processTypes(in)
 	if err != nil {
 		return err
 	}
@@ -45,7 +47,7 @@ func (in *invocation) switchProcesses(ctx context.Context, start bool) error {
 		return err
 	}
 	if !in.Bool("detach") {
-		if err := in.settle(ctx, change.Types); err != nil {
+		if err := awaitSettled(ctx, in, change.Types); err != nil {
 			return err
 		}
 	}
@@ -58,7 +60,7 @@ func (in *invocation) switchProcesses(ctx context.Context, start bool) error {
 		}
 	}
 	return in.print(list, func(o *output) {
-		what, took := string(in.app), o.outStyle.dim(short(time.Since(began)))
+		what, took := string(in.app), o.outStyle.dim(shortDuration(time.Since(began)))
 		if len(in.args) > 0 {
 			what = strings.Join(in.args, ", ") + " of " + what
 		}
@@ -73,7 +75,7 @@ func (in *invocation) switchProcesses(ctx context.Context, start bool) error {
 
 // stopped lists the stopped process types, each with the number of replicas that it will have.
 func stopped(list *api.ProcessList) (types []string) {
-	for _, t := range sortedKeys(list.Processes) {
+	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
 		if p := list.Processes[t]; p.Stopped {
 			types = append(types, fmt.Sprintf("%s=%d", t, p.Quantity))
 		}
@@ -82,7 +84,7 @@ func stopped(list *api.ProcessList) (types []string) {
 }
 
 // tellStopped says what was stopped, and how it starts.
-func (in *invocation) tellStopped(list *api.ProcessList) {
+func tellStopped(in *invocation, list *api.ProcessList) {
 	if types := stopped(list); len(types) > 0 {
 		in.out.notef("Stopped: %s\n", strings.Join(types, " "))
 		in.out.next("paas ps start -a " + string(list.App))

@@ -1,6 +1,10 @@
 package cli
 
-import "strings"
+import (
+	"strings"
+
+	"paas/cluster"
+)
 
 // glyph stands in front of a word: colour is never the only signal.
 type glyph string
@@ -63,4 +67,21 @@ func (s style) tint(t string) string {
 		return s.dim(t)
 	}
 	return t
+}
+
+// replicaState is a replica's state in one word.
+func replicaState(desired cluster.DesiredState, state cluster.AllocationState) (glyph, string) {
+	switch {
+	case desired == cluster.DesiredStop && !state.Terminal():
+		return busy, "stopping"
+	case state == cluster.AllocationHealthy && desired == cluster.DesiredDrain:
+		return busy, "draining"
+	case state == cluster.AllocationHealthy:
+		return good, state.String()
+	case state == cluster.AllocationUnhealthy, state == cluster.AllocationBackoff, state == cluster.AllocationFailed:
+		return bad, state.String()
+	case state == cluster.AllocationStopped:
+		return idle, state.String()
+	}
+	return busy, state.String()
 }

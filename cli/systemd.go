@@ -66,7 +66,7 @@ func (k *keptPorts) free(flag, address string) error {
 	if k.inherited[address] != nil {
 		return nil
 	}
-	return free(flag, address)
+	return checkFree(flag, address)
 }
 
 // listen returns the inherited listener of an address, or a new one.

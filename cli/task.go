@@ -17,8 +17,8 @@ func taskFlags(own ...cli.Flag) []cli.Flag {
 // task follows long work on the data of the app, and prints the server's last word.
 func (in *invocation) task(ctx context.Context, work func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	var last api.Progress
-	leave := func() leaving {
-		return leaving{"the work on " + string(in.app) + " is not finished", "see how far it came: paas events -a " + string(in.app)}
+	leave := func() detachNotice {
+		return detachNotice{message: "the work on " + string(in.app) + " is not finished", hint: "see how far it came: paas events -a " + string(in.app)}
 	}
 	err := in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		_, err := work(ctx, func(p api.Progress) { last = p; report(p) })

@@ -44,7 +44,7 @@ func telemetryFlag() cli.Flag {
 
 // addTelemetry has the server run the process that keeps measurements, unless it was told
 // not to.
-func (in *invocation) addTelemetry(c *server.Config) {
+func addTelemetry(in *invocation, c *server.Config) {
 	if in.Bool("no-telemetry") {
 		return
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"bufio"
-	"bytes"
 	"fmt"
 	"os"
 	"os/exec"
@@ -13,8 +12,6 @@ import (
 
 	"golang.org/x/sys/unix"
 	"golang.org/x/term"
-
-	"paas/api/mesh"
 )
 
 // openPTY makes a pseudo terminal.
@@ -123,62 +120,5 @@ func TestRunPassesTheTerminalThrough(t *testing.T) {
 	after, err := term.GetState(int(slave.Fd()))
 	if err != nil || *after != *before {
 		t.Errorf("the terminal was left changed: %v", err)
-	}
-}
-
-// TestNextStepsAfterACommandThatIsNotThere: an image without ls may have no shell, so none is named.
-func TestNextStepsAfterACommandThatIsNotThere(t *testing.T) {
-	for _, c := range []struct {
-		verb    *verb
-		args    []string
-		command int // where it begins in args
-		want    string
-	}{
-		{runVerb(), []string{"ls", "-l"}, 0, "paas cp -a blog web.1:/PATH ."},
-		{execVerb(), []string{"worker.2", "ls"}, 1, "paas cp -a blog worker.2:/PATH ."},
-		{runVerb(), []string{"ls | wc"}, 0, "paas run -a blog -- sh -c 'ls | wc'"},
-		{execVerb(), []string{"web.1", "A=1", "rake"}, 1, "paas exec -a blog web.1 -- sh -c 'A=1 rake'"},
-	} {
-		in := &invocation{verb: c.verb, app: "blog", args: c.args}
-		e := in.notStarted(c.args[c.command:], "No such file or directory")
-		if !strings.HasPrefix(e.Message, c.args[c.command]+" was not run") || !strings.HasSuffix(e.Hint, c.want) || strings.Contains(e.Hint, "sh -c") != strings.Contains(c.want, "sh -c") {
-			t.Errorf("%q: %s; %s", c.args, e.Message, e.Hint)
-		}
-	}
-}
-
-// What the engine's init says of a command that it cannot start is ours to say.
-func TestACommandThatIsNotThereIsToldInOurWords(t *testing.T) {
-	for name, c := range map[string]struct{ said, missing, shown string }{
-		"a pipe":         {"[FATAL tini (7)] exec nonsense failed: No such file or directory\n", "No such file or directory", ""},
-		"a terminal":     {"[FATAL tini (7)] exec nonsense failed: Permission denied\r\n", "Permission denied", ""},
-		"a replica":      {"paas: nonsense: command not found in the image\r\n", "No such file or directory", ""},
-		"no program":     {"paas: /etc/passwd: command not executable\r\n", "Permission denied", ""},
-		"something else": {"[FATAL tini (7)] exec is what I print\n", "", "[FATAL tini (7)] exec is what I print\n"},
-	} {
-		var out bytes.Buffer
-		tm := &terminal{out: &out, err: &out}
-		if err := tm.Send(t.Context(), mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(c.said)}); err != nil || tm.missing != c.missing || out.String() != c.shown {
-			t.Errorf("%s: missing %q, shown %q, %v", name, tm.missing, out.String(), err)
-		}
-	}
-	parts := &terminal{}
-	for _, said := range []string{"[FATAL tini (7)] ", "exec nonsense failed: No such file or directory", "\n"} {
-		if err := parts.Send(t.Context(), mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(said)}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if parts.missing == "" {
-		t.Error("words that came in parts were not understood")
-	}
-	var out bytes.Buffer
-	tm := &terminal{out: &out, err: &out}
-	for _, said := range []string{"hello\n", "[FATAL tini (7)] exec x failed: No such file\n"} {
-		if err := tm.Send(t.Context(), mesh.Frame{Kind: mesh.FrameStdout, Data: []byte(said)}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if tm.missing != "" || !strings.Contains(out.String(), "tini") {
-		t.Errorf("a program's own words were taken for the init's: %q", out.String())
 	}
 }

@@ -5,8 +5,6 @@ import (
 	"context"
 	"io"
 	"os"
-	"strconv"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -70,24 +68,6 @@ func createToken(ctx context.Context, in *invocation) error {
 	return err
 }
 
-// parseDays reads a duration that may be in days, which are what people count
-// such times in: "90d", "36h", "1d12h".
-func parseDays(s string) (time.Duration, error) {
-	days, rest, found := strings.Cut(s, "d")
-	if !found {
-		days, rest = "0", s
-	}
-	n, err := strconv.ParseUint(days, 10, 16)
-	var d time.Duration
-	if err == nil && rest != "" {
-		d, err = time.ParseDuration(rest)
-	}
-	if err != nil || d < 0 || n == 0 && d == 0 {
-		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", oneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
-	}
-	return time.Duration(n)*24*time.Hour + d, nil
-}
-
 // tokenName is who and where, for the events.
 func tokenName(env func(string) string) string {
 	host, err := os.Hostname()
@@ -110,7 +90,7 @@ func listTokens(ctx context.Context, in *invocation) error {
 		for _, t := range list {
 			apps, until := "all", "never ends"
 			if len(t.Apps) > 0 {
-				apps = joined(t.Apps)
+				apps = join(t.Apps)
 			}
 			if !t.ExpiresAt.IsZero() {
 				until = t.ExpiresAt.Local().Format(time.DateOnly)

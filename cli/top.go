@@ -39,7 +39,7 @@ func top(ctx context.Context, in *invocation) error {
 	for {
 		u, err := in.client.Usage(ctx, in.app)
 		if ctx.Err() != nil {
-			return status(exitInterrupted)
+			return exitStatus(exitInterrupted)
 		}
 		if err != nil {
 			return err
@@ -47,19 +47,19 @@ func top(ctx context.Context, in *invocation) error {
 		if live {
 			in.out.printf("%s", clearScreen)
 		}
-		if err := in.print(u, func(o *output) { o.usage(u, live) }); err != nil || !live {
+		if err := in.print(u, func(o *output) { printUsage(o, u, live) }); err != nil || !live {
 			return err
 		}
 		select {
 		case <-time.After(topEvery):
 		case <-ctx.Done():
-			return status(exitInterrupted)
+			return exitStatus(exitInterrupted)
 		}
 	}
 }
 
-// usage prints three tables, for programs with a first column that says which.
-func (o *output) usage(u *api.Usage, live bool) {
+// printUsage prints three tables, for programs with a first column that says which.
+func printUsage(o *output, u *api.Usage, live bool) {
 	var hosts, apps, replicas [][]string
 	for _, h := range u.Hosts {
 		hosts = append(hosts, []string{h.Name, h.Zone, fmt.Sprintf("%.0f%%", h.CPUPercent), fmt.Sprintf("%.0f%%", h.MemoryPercent), strconv.Itoa(h.Replicas)})
@@ -107,7 +107,7 @@ func latency(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
-	return short(d)
+	return shortDuration(d)
 }
 
 func share(part, whole int64) string {

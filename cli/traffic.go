@@ -109,7 +109,7 @@ func setTraffic(ctx context.Context, in *invocation) error {
 	if change == (api.ChangeTraffic{}) {
 		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was named").WithHint("see them: paas help traffic set")
 	}
-	return in.changeTraffic(ctx, change)
+	return changeTraffic(ctx, in, change)
 }
 
 func unsetTraffic(ctx context.Context, in *invocation) error {
@@ -132,10 +132,10 @@ func unsetTraffic(ctx context.Context, in *invocation) error {
 			return cluster.Invalid("rule", "there is no rule %q", word).Because("rules are %s", strings.Join(trafficWords, ", ")).WithHint("see what the app has: paas traffic")
 		}
 	}
-	return in.changeTraffic(ctx, change)
+	return changeTraffic(ctx, in, change)
 }
 
-func (in *invocation) changeTraffic(ctx context.Context, change api.ChangeTraffic) error {
+func changeTraffic(ctx context.Context, in *invocation, change api.ChangeTraffic) error {
 	now, err := in.client.ChangeTraffic(ctx, in.app, change)
 	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.Contains(e.Reason, "cache_all is not known") {
 		change.CacheAll = nil // that is the default of servers without that field

@@ -30,7 +30,7 @@ func trust(ctx context.Context, in *invocation) error {
 	}
 	name := in.String("out")
 	if name == "" {
-		files, err := home(in.env)
+		files, err := openSettings(in.env)
 		if err != nil {
 			return err
 		}

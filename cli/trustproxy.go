@@ -11,7 +11,7 @@ func trustFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "trust-proxy", Usage: "`CIDR` or address of a load balancer or CDN in front, or cloudflare or fastly: what it says of clients counts; may be repeated"}
 }
 
-// trusted reads --trust-proxy.
-func (in *invocation) trusted() (router.Proxies, error) {
+// trustedProxies reads --trust-proxy.
+func trustedProxies(in *invocation) (router.Proxies, error) {
 	return router.ParseProxies(in.StringSlice("trust-proxy"))
 }

@@ -185,12 +185,12 @@ func TestHostNamesAsTheyAreAtHand(t *testing.T) {
 		"shop.example.com/": "shop.example.com", "https://shop.example.com:443": "shop.example.com", "*.Shop.example.com": "*.shop.example.com", "müller.example": "xn--mller-kva.example",
 		"https://MÜLLER.example/": "xn--mller-kva.example", "*.müller.example": "*.xn--mller-kva.example", "xn--mller-kva.example": "xn--mller-kva.example",
 	} {
-		if got, err := hostOf(text); got != want || err != nil {
+		if got, err := parseHost(text); got != want || err != nil {
 			t.Errorf("%q is %q (%v), want %q", text, got, err, want)
 		}
 	}
 	for _, bad := range []string{"https://shop.example.com/blog", "https://shop.example.com:8443", "ftp://shop.example.com", "https://", "https://a:b@shop.example.com", "shop.example.com/?a=b", "blog\u202e.example", " ", "."} {
-		if got, err := hostOf(bad); exitCode(err) != exitUsage {
+		if got, err := parseHost(bad); exitCode(err) != exitUsage {
 			t.Errorf("%q was read as %q", bad, got)
 		}
 	}

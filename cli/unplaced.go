@@ -13,7 +13,7 @@ import (
 // tellUnplaced names the replicas that should run and fit nowhere, with what each node,
 // or zone, says against them. What waits for a volume whose node was removed waits until
 // a host with its data joins.
-func (in *invocation) tellUnplaced(ctx context.Context, list *api.ProcessList) {
+func tellUnplaced(ctx context.Context, in *invocation, list *api.ProcessList) {
 	found := unplaced(list)
 	if len(found) == 0 {
 		return

@@ -30,15 +30,3 @@ func TestReplicasWithoutAPlaceAreNamedOnceByType(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
-
-func TestLabelsAreReadFromWords(t *testing.T) {
-	set, unset, err := parseLabels([]string{"disk=ssd", "rack-", "a-b=c-d"})
-	if err != nil || set["disk"] != "ssd" || set["a-b"] != "c-d" || len(unset) != 1 || unset[0] != "rack" {
-		t.Errorf("got %v, %v, %v", set, unset, err)
-	}
-	for _, bad := range []string{"disk", "=x", "disk=", "-", "zone=b", "zone-", "Disk=x", "--force", "disk=ssd=x", ""} {
-		if set, unset, err := parseLabels([]string{bad}); cluster.KindOf(err) != cluster.KindInvalid {
-			t.Errorf("%q: got %v, %v, %v, want it refused", bad, set, unset, err)
-		}
-	}
-}

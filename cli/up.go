@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -20,9 +19,6 @@ import (
 	"paas/cluster"
 	"paas/server"
 )
-
-// devContext is the context that "up" writes.
-const devContext = "dev"
 
 func upVerb() *verb {
 	return &verb{name: "up", group: groupRun, summary: "run everything here, on loopback, for yourself", run: up,
@@ -46,75 +42,44 @@ func upVerb() *verb {
 		examples: []string{"paas up", "paas up --detach", "paas up --data /tmp/try --http 127.0.0.1:9080 --fresh"}}
 }
 
-// validPath refuses what no file system takes; the engine would say it in its way.
-func validPath(flag, path string) error {
-	if strings.ContainsRune(path, 0) {
-		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", oneLine(path))
-	}
-	return nil
-}
-
-// dataDir is --data, or the default one.
-func (in *invocation) dataDir() (string, error) {
-	if dir := in.String("data"); dir != "" {
-		if err := validPath("data", dir); err != nil {
-			return "", err
-		}
-		return filepath.Abs(dir)
-	}
-	return in.usualData()
-}
-
-// usualData is the data directory of who names none.
-func (in *invocation) usualData() (string, error) {
-	base := in.env("XDG_DATA_HOME")
-	if !filepath.IsAbs(base) {
-		if in.env("HOME") == "" {
-			return "", cluster.Invalid("data", "no data directory is named, and HOME is not set").WithHint("name one: --data DIR")
-		}
-		base = filepath.Join(in.env("HOME"), ".local", "share")
-	}
-	return filepath.Join(base, "paas", devContext), nil
-}
-
 func up(ctx context.Context, in *invocation) error {
 	dir, err := in.dataDir()
 	if err != nil {
 		return err
 	}
-	if err := in.checkUp(dir); err != nil {
+	if err := checkUp(in, dir); err != nil {
 		return err
 	}
-	in.warnGit(ctx)
+	warnGit(ctx, in)
 	if in.Bool("detach") {
-		return in.upDetached(ctx, dir)
+		return upDetached(ctx, in, dir)
 	}
 	news := &teller{invocation: in}
-	err = in.upHere(ctx, dir, news)
+	err = upHere(ctx, in, dir, news)
 	news.tell(nil, err)
 	return err
 }
 
 // checkUp refuses flags before anything is made, or with --fresh removed.
-func (in *invocation) checkUp(dir string) error {
+func checkUp(in *invocation, dir string) error {
 	for _, flag := range []string{"http", "https", "listen"} {
 		if _, err := cluster.ParseAddress(flag, in.String(flag)); err != nil {
 			return err
 		}
 	}
-	if _, err := in.logLevel(); err != nil {
+	if _, err := logLevel(in); err != nil {
 		return err
 	}
-	if _, err := in.buildLimits(); err != nil {
+	if _, err := buildLimits(in); err != nil {
 		return err
 	}
-	if _, err := in.offers(); err != nil {
+	if _, err := offeredPorts(in); err != nil {
 		return err
 	}
-	if _, err := in.trusted(); err != nil {
+	if _, err := trustedProxies(in); err != nil {
 		return err
 	}
-	domain, err := hostOf(in.String("domain"))
+	domain, err := parseHost(in.String("domain"))
 	if err != nil {
 		return err
 	}
@@ -123,9 +88,9 @@ func (in *invocation) checkUp(dir string) error {
 }
 
 // upHere runs everything in this process until ctx ends.
-func (in *invocation) upHere(ctx context.Context, dir string, news *teller) error {
+func upHere(ctx context.Context, in *invocation, dir string, news *teller) error {
 	began := time.Now()
-	files, err := home(in.env)
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}
@@ -133,7 +98,7 @@ func (in *invocation) upHere(ctx context.Context, dir string, news *teller) erro
 	if err != nil {
 		return err
 	}
-	if _, err := in.checkedShare(ctx); err != nil {
+	if _, err := checkedShare(ctx, in); err != nil {
 		return err
 	}
 	lock, err := lockData(dir)
@@ -142,17 +107,17 @@ func (in *invocation) upHere(ctx context.Context, dir string, news *teller) erro
 	}
 	defer lock.release()
 	if in.Bool("fresh") {
-		if err := in.wipe(ctx, dir, keepDir); err != nil {
+		if err := wipeData(ctx, in, dir, keepDir); err != nil {
 			return err
 		}
 	}
-	domain, err := hostOf(in.String("domain"))
+	domain, err := parseHost(in.String("domain"))
 	if err != nil {
 		return err
 	}
-	r := &upRecord{Version: version, Domain: domain, Context: devContext, Data: dir, Docker: docker,
-		PID: os.Getpid(), Began: beginOf(os.Getpid())}
-	h, err := in.openUp(dir, r)
+	r := &upRecord{Version: in.version, Domain: domain, Context: devContext, Data: dir, Docker: docker,
+		PID: os.Getpid(), Began: processStart(os.Getpid())}
+	h, err := openUp(in, dir, r)
 	if err != nil {
 		return err
 	}
@@ -174,11 +139,11 @@ func (in *invocation) upHere(ctx context.Context, dir string, news *teller) erro
 		return err // not asked for: replicas go on serving, and the next start adopts them
 	}
 	in.out.notef("Stopping …\n")
-	return errors.Join(err, in.stopContainers(dir, r))
+	return errors.Join(err, stopContainers(in, dir, r))
 }
 
 // openUp chooses the ports and opens server and agent on them.
-func (in *invocation) openUp(dir string, r *upRecord) (*host, error) {
+func openUp(in *invocation, dir string, r *upRecord) (*host, error) {
 	kept, err := readRecord(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -195,31 +160,31 @@ func (in *invocation) openUp(dir string, r *upRecord) (*host, error) {
 			return nil, err
 		}
 		if moved {
-			r.Notes = append(r.Notes, fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), in.holder(in.String(p.flag))))
+			r.Notes = append(r.Notes, fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), portHolder(in, in.String(p.flag))))
 		}
 		*p.to = addr
 	}
-	logger, err := in.logger()
+	logger, err := newLogger(in)
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := in.upConfig(dir, r, logger)
+	cfg, err := upConfig(in, dir, r, logger)
 	if err != nil {
 		return nil, err
 	}
-	offered, err := in.offers()
+	offered, err := offeredPorts(in)
 	if err != nil {
 		return nil, err
 	}
-	share, err := in.share()
+	share, err := hostShare(in)
 	if err != nil {
 		return nil, err
 	}
-	trusted, err := in.trusted()
+	trusted, err := trustedProxies(in)
 	if err != nil {
 		return nil, err
 	}
-	if r.HTTP3, err = in.http3(r.HTTPS); err != nil {
+	if r.HTTP3, err = useHTTP3(in, r.HTTPS); err != nil {
 		return nil, err
 	}
 	h, err := newHost(cfg, &agent.RouterConfig{HTTP: r.HTTP, HTTPS: r.HTTPS, HTTP3: r.HTTP3, Trusted: trusted, PlainLoopback: cfg.PlainLoopback}, withApps, offered, share)
@@ -230,7 +195,7 @@ func (in *invocation) openUp(dir string, r *upRecord) (*host, error) {
 	return h, nil
 }
 
-func (in *invocation) upConfig(dir string, r *upRecord, logger *slog.Logger) (server.Config, error) {
+func upConfig(in *invocation, dir string, r *upRecord, logger *slog.Logger) (server.Config, error) {
 	exe, err := executable()
 	if err != nil {
 		return server.Config{}, err
@@ -239,13 +204,13 @@ func (in *invocation) upConfig(dir string, r *upRecord, logger *slog.Logger) (se
 	if err != nil {
 		return server.Config{}, err
 	}
-	limits, err := in.buildLimits()
+	limits, err := buildLimits(in)
 	if err != nil {
 		return server.Config{}, err
 	}
 	cfg := server.Config{Dir: dir, Alone: true, Listen: r.Listen, Domain: r.Domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
-		Binary: exe, Version: version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback, Logger: logger}
-	in.addTelemetry(&cfg)
+		Binary: exe, Version: in.version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback, Logger: logger}
+	addTelemetry(in, &cfg)
 	return cfg, nil
 }
 
@@ -269,13 +234,13 @@ func (t *teller) tell(r *upRecord, err error) {
 		if fd := t.Int("ready-fd"); fd > 2 {
 			tellParent(fd, r, err)
 		} else if r != nil {
-			t.upScreen(r, "Ctrl-C")
+			upScreen(t.invocation, r, "Ctrl-C")
 		}
 	})
 }
 
 // upScreen is what a person sees when everything runs.
-func (in *invocation) upScreen(r *upRecord, stop string) {
+func upScreen(in *invocation, r *upRecord, stop string) {
 	o := in.out
 	if o.json {
 		_ = o.object(r) // a closed pipe ends us by signal
@@ -285,7 +250,7 @@ func (in *invocation) upScreen(r *upRecord, stop string) {
 	web, _ := r.web() // the process that runs has read it already
 	o.printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.bold("paas "+r.Version), stop)
 	o.printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.mark(good), r.Docker, s.mark(good), tilde(r.Data, in.env("HOME")))
-	o.printf("  %s ready in %s\n\n", s.mark(good), short(r.Took))
+	o.printf("  %s ready in %s\n\n", s.mark(good), shortDuration(r.Took))
 	app := "APP." + r.Domain
 	o.printf("  Apps   %s\n", web.URL(app))
 	if web.URL(app) == web.SecureURL(app) {
@@ -303,7 +268,7 @@ func (in *invocation) upScreen(r *upRecord, stop string) {
 		o.printf("  CLI    context %q is the current one now; no login needed\n", r.Context)
 		o.printf("         before it was %q; back to it: paas context use %s\n", r.Before, r.Before)
 	}
-	if link := in.dashboardLink(r); link != "" {
+	if link := dashboardLink(in, r); link != "" {
 		o.printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.bold(link))
 	}
 	if tunnel := throughSSH(in.env, web.HTTP, web.HTTPS); tunnel != "" {
@@ -312,7 +277,7 @@ func (in *invocation) upScreen(r *upRecord, stop string) {
 	for _, note := range r.Notes {
 		o.warnf("%s", note)
 	}
-	in.firstSteps(r)
+	firstSteps(in, r)
 }
 
 // tilde shortens a path below the home directory.
@@ -325,10 +290,10 @@ func tilde(path, home string) string {
 
 // stopContainers removes the cluster's containers, unless another process serves
 // them; the state says how to make them again.
-func (in *invocation) stopContainers(dir string, r *upRecord) error {
+func stopContainers(in *invocation, dir string, r *upRecord) error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime) // the program's own context has ended
 	defer cancel()
-	claim, err := in.claim(dir, r.Cluster)
+	claim, err := engineClaim(in, dir, r.Cluster)
 	if err != nil {
 		return err
 	}

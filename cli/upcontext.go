@@ -92,13 +92,13 @@ func readAccess(dir string) (a access, err error) {
 	return a, json.Unmarshal(plain, &a)
 }
 
-// claim writes the context of the data directory t.data and makes it the current
+// claimContext writes the context of the data directory t.data and makes it the current
 // one. It has the name that the directory's context had before, else the first of
 // dev, dev-2, … that is nobody else's; t.name is it. before is the context that was
 // the current one until now, "" if there was none.
-func (s settings) claim(t *target) (before string, err error) {
+func claimContext(s settings, t *target) (before string, err error) {
 	err = s.change(func(f *contextFile, c *credentialFile) error {
-		t.name = s.nameOf(f, t.data, t.ca)
+		t.name = contextNameFor(s, f, t.data, t.ca)
 		if _, there := f.Context[f.Current]; there && f.Current != t.name {
 			before = f.Current
 		}
@@ -110,10 +110,10 @@ func (s settings) claim(t *target) (before string, err error) {
 	return before, err
 }
 
-// nameOf is the name for the context of a data directory. A context whose
+// contextNameFor is the name for the context of a data directory. A context whose
 // directory is gone has left its name to others.
-func (s settings) nameOf(f *contextFile, dir, authority string) string {
-	for _, name := range sortedKeys(f.Context) {
+func contextNameFor(s settings, f *contextFile, dir, authority string) string {
+	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		if f.Context[name].Data == dir {
 			return name
 		}
@@ -133,23 +133,23 @@ func (s settings) nameOf(f *contextFile, dir, authority string) string {
 	}
 }
 
-// tokenOf returns the first token of the context of t.data, and of the directory
+// workingToken returns the first token of the context of t.data, and of the directory
 // itself, that is an admin's of t; "" if there is none.
-func (s settings) tokenOf(ctx context.Context, t *target) cluster.Redacted {
+func workingToken(ctx context.Context, s settings, t *target, version string) cluster.Redacted {
 	kept, err := readAccess(t.data) // without it there may still be a context
 	if err == nil && t.ca == "" {
 		t.ca = kept.CA
 	}
 	var tokens []cluster.Redacted
 	if f, err := s.contexts(); err == nil {
-		if old, err := s.lookup(s.nameOf(&f, t.data, t.ca)); err == nil && (t.ca == "" || old.ca == t.ca) {
+		if old, err := s.lookup(contextNameFor(s, &f, t.data, t.ca)); err == nil && (t.ca == "" || old.ca == t.ca) {
 			tokens, t.ca = append(tokens, old.token), old.ca
 		}
 	}
 	for _, token := range append(tokens, cluster.Redacted(kept.Token)) {
 		try := *t
 		try.token = token
-		client, err := try.client()
+		client, err := try.client(version)
 		if token == "" || err != nil {
 			continue
 		}
@@ -164,7 +164,7 @@ func (s settings) tokenOf(ctx context.Context, t *target) cluster.Redacted {
 // works is kept.
 func (h *host) writeContext(ctx context.Context, files settings, r *upRecord) error {
 	t := &target{server: "https://" + r.Listen, ca: h.server.CAPEM(), data: r.Data}
-	if t.token = files.tokenOf(ctx, t); t.token == "" {
+	if t.token = workingToken(ctx, files, t, r.Version); t.token == "" {
 		token, err := h.server.NewAdminToken(ctx, tokenName(os.Getenv))
 		if err != nil {
 			return err
@@ -174,25 +174,25 @@ func (h *host) writeContext(ctx context.Context, files settings, r *upRecord) er
 	if err := (access{t.token.Reveal(), t.ca}).write(r.Data); err != nil {
 		return err
 	}
-	before, err := files.claim(t)
+	before, err := claimContext(files, t)
 	r.Context, r.Before = t.name, before
 	return err
 }
 
 // renewContext writes the context of a cluster that runs already: it may have been
 // removed, or never have been in this home.
-func (in *invocation) renewContext(ctx context.Context, dir string, r *upRecord) error {
-	files, err := home(in.env)
+func renewContext(ctx context.Context, in *invocation, dir string, r *upRecord) error {
+	files, err := openSettings(in.env)
 	if err != nil {
 		return err
 	}
 	t := &target{server: "https://" + r.Listen, data: dir}
-	if t.token = files.tokenOf(ctx, t); t.token == "" {
+	if t.token = workingToken(ctx, files, t, in.version); t.token == "" {
 		return cluster.Errorf(cluster.KindUnauthenticated, "context", "paas runs in %s, but no context was written for it", dir).
 			Because("no admin token of it is known here").
 			WithHint("start it again, which makes one: paas down" + dataFlag(in, dir) + " && paas up --detach" + dataFlag(in, dir))
 	}
-	r.Before, err = files.claim(t)
+	r.Before, err = claimContext(files, t)
 	r.Context, r.Notes = t.name, nil
 	return err
 }
@@ -200,7 +200,7 @@ func (in *invocation) renewContext(ctx context.Context, dir string, r *upRecord)
 // dropContext forgets the contexts of a purged data directory, and returns their
 // names and the one that is the current one now.
 func dropContext(env func(string) string, dir string) (gone []string, current string, err error) {
-	files, err := home(env)
+	files, err := openSettings(env)
 	if err != nil {
 		return nil, "", err
 	}
@@ -208,7 +208,7 @@ func dropContext(env func(string) string, dir string) (gone []string, current st
 	if err != nil {
 		return nil, "", err
 	}
-	for _, name := range sortedKeys(f.Context) {
+	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		if f.Context[name].Data != dir {
 			continue
 		}
@@ -221,33 +221,11 @@ func dropContext(env func(string) string, dir string) (gone []string, current st
 	return gone, f.Current, err
 }
 
-// fallback is the current context after the one before is gone: the only one that
-// is left, or the only one whose cluster runs on this host. Else it is left to the
-// person: the next command must not go to a cluster by chance.
-func fallback(f *contextFile) string {
-	if len(f.Context) == 1 {
-		return slices.Collect(maps.Keys(f.Context))[0]
-	}
-	running := ""
-	for name, c := range f.Context {
-		if c.Data == "" {
-			continue
-		}
-		if r, err := readRecord(c.Data); err == nil && r.alive() {
-			if running != "" {
-				return ""
-			}
-			running = name
-		}
-	}
-	return running
-}
-
-// holder names who listens on addr: a cluster of this host, or a program.
-func (in *invocation) holder(addr string) string {
-	if files, err := home(in.env); err == nil {
+// portHolder names who listens on addr: a cluster of this host, or a program.
+func portHolder(in *invocation, addr string) string {
+	if files, err := openSettings(in.env); err == nil {
 		f, err := files.contexts()
-		for _, name := range sortedKeys(f.Context) {
+		for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 			dir := f.Context[name].Data
 			if err != nil || dir == "" {
 				continue
@@ -264,12 +242,12 @@ func (in *invocation) holder(addr string) string {
 // counts as held.
 func keepsData(dir string) bool {
 	_, err := os.Stat(dir)
-	return isData(dir) || err != nil && !errors.Is(err, fs.ErrNotExist)
+	return isDataDir(dir) || err != nil && !errors.Is(err, fs.ErrNotExist)
 }
 
 // tellRunning names the clusters of this host that do run, and how to stop them.
-func (in *invocation) tellRunning() {
-	files, err := home(in.env)
+func tellRunning(in *invocation) {
+	files, err := openSettings(in.env)
 	if err != nil {
 		return
 	}
@@ -277,7 +255,7 @@ func (in *invocation) tellRunning() {
 	if err != nil {
 		return
 	}
-	for _, name := range sortedKeys(f.Context) {
+	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		dir := f.Context[name].Data
 		if r, err := readRecord(dir); err == nil && dir != "" && r.alive() {
 			in.out.notef("The cluster of context %s runs; stop it: paas down%s\n", name, dataFlag(in, dir))

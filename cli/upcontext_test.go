@@ -2,33 +2,26 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"flag"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/clitest"
 	"paas/cluster"
+	"paas/server"
 )
-
-// state makes a data directory that counts as one.
-func stateIn(t *testing.T, dir string) string {
-	t.Helper()
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, dir, "cluster.cbor", "x")
-	return dir
-}
 
 func TestEveryDataDirectoryHasItsOwnContext(t *testing.T) {
 	top := t.TempDir()
-	files := settings{filepath.Join(top, "home")}
-	clone, usual := stateIn(t, filepath.Join(top, "clone")), stateIn(t, filepath.Join(top, "usual"))
+	files := settings{dir: filepath.Join(top, "home")}
+	clone, usual := clitest.DataDir(t, filepath.Join(top, "clone")), clitest.DataDir(t, filepath.Join(top, "usual"))
 	for _, step := range []struct{ dir, server, name, before string }{
 		{clone, "https://127.0.0.1:1", "dev", ""},
 		{usual, "https://127.0.0.1:2", "dev-2", "dev"},
@@ -36,7 +29,7 @@ func TestEveryDataDirectoryHasItsOwnContext(t *testing.T) {
 		{clone, "https://127.0.0.1:3", "dev", ""},
 	} {
 		at := &target{server: step.server, data: step.dir, token: "paas_x", ca: "CA of " + step.dir}
-		before, err := files.claim(at)
+		before, err := claimContext(files, at)
 		if err != nil || at.name != step.name || before != step.before {
 			t.Fatalf("%s: context %q before %q, want %q before %q; %v", step.dir, at.name, before, step.name, step.before, err)
 		}
@@ -51,20 +44,20 @@ func TestEveryDataDirectoryHasItsOwnContext(t *testing.T) {
 
 func TestAContextOfAPersonsOwnIsNotTaken(t *testing.T) {
 	top := t.TempDir()
-	files := settings{filepath.Join(top, "home")}
-	dir := stateIn(t, filepath.Join(top, "data"))
+	files := settings{dir: filepath.Join(top, "home")}
+	dir := clitest.DataDir(t, filepath.Join(top, "data"))
 	if err := files.put(&target{name: "dev", server: "https://dev.example.com:7443"}, makeCurrent); err != nil {
 		t.Fatal(err)
 	}
 	at := &target{server: "https://127.0.0.1:1", data: dir}
-	if before, err := files.claim(at); err != nil || at.name != "dev-2" || before != "dev" {
+	if before, err := claimContext(files, at); err != nil || at.name != "dev-2" || before != "dev" {
 		t.Fatalf("context %q before %q, %v", at.name, before, err)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	next := &target{server: "https://127.0.0.1:2", data: stateIn(t, filepath.Join(top, "next"))}
-	if _, err := files.claim(next); err != nil || next.name != "dev-2" {
+	next := &target{server: "https://127.0.0.1:2", data: clitest.DataDir(t, filepath.Join(top, "next"))}
+	if _, err := claimContext(files, next); err != nil || next.name != "dev-2" {
 		t.Fatalf("the name of a state that is gone is not free: %q, %v", next.name, err)
 	}
 }
@@ -72,26 +65,26 @@ func TestAContextOfAPersonsOwnIsNotTaken(t *testing.T) {
 func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	top := t.TempDir()
 	dir := filepath.Join(top, "data")
-	s := runServerIn(t, dir)
-	files := settings{filepath.Join(top, "home")}
-	r := &upRecord{Data: dir, Listen: s.Addr().String(), Context: "dev", PID: os.Getpid(), Began: beginOf(os.Getpid()), Ready: true}
+	s := startServer(t, dir)
+	files := settings{dir: filepath.Join(top, "home")}
+	r := &upRecord{Data: dir, Listen: s.Addr().String(), Context: "dev", PID: os.Getpid(), Began: processStart(os.Getpid()), Ready: true}
 	if err := errors.Join(r.write(dir), (&host{server: s}).writeContext(t.Context(), files, r)); err != nil {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(accessFile(dir)); err != nil || info.Mode().Perm() != 0o600 {
 		t.Fatalf("what the next one needs: %v, %v", info, err)
 	}
-	token := r.mustLookup(t, files).token
+	token := mustLookup(r, t, files).token
 	if err := errors.Join(files.drop("dev"), files.put(&target{name: "prod", server: "https://prod.example.com:7443"}, makeCurrent)); err != nil {
 		t.Fatal(err)
 	}
 	out, errs := &bytes.Buffer{}, &bytes.Buffer{}
 	env := func(k string) string { return map[string]string{"PAAS_HOME": files.dir, "LANG": "C.UTF-8"}[k] }
 	in := &invocation{program: &program{out: newOutput(out, errs, env), env: env}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
-	if err := in.alreadyUp(t.Context(), dir, r); err != nil {
+	if err := alreadyUp(t.Context(), in, dir, r); err != nil {
 		t.Fatal(err)
 	}
-	if now := r.mustLookup(t, files); now.name != "dev" || now.token != token || now.data != dir {
+	if now := mustLookup(r, t, files); now.name != "dev" || now.token != token || now.data != dir {
 		t.Fatalf("the context is %+v", now)
 	}
 	for _, want := range []string{`context "dev" is the current one now`, "paas context use prod"} {
@@ -102,12 +95,12 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	if err := errors.Join(files.drop("dev"), os.Remove(accessFile(dir))); err != nil {
 		t.Fatal(err)
 	}
-	if err := in.alreadyUp(t.Context(), dir, r); err == nil || !strings.Contains(asError(err).Hint, "paas down --data") {
+	if err := alreadyUp(t.Context(), in, dir, r); err == nil || !strings.Contains(asError(err).Hint, "paas down --data") {
 		t.Fatalf("without any token: %v", err)
 	}
 }
 
-func (r *upRecord) mustLookup(t *testing.T, files settings) *target {
+func mustLookup(r *upRecord, t *testing.T, files settings) *target {
 	t.Helper()
 	now, err := files.lookup("")
 	if err != nil {
@@ -118,10 +111,10 @@ func (r *upRecord) mustLookup(t *testing.T, files settings) *target {
 
 func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 	top := t.TempDir()
-	files := settings{filepath.Join(top, "home")}
+	files := settings{dir: filepath.Join(top, "home")}
 	env := func(k string) string { return map[string]string{"PAAS_HOME": files.dir}[k] }
-	running, other := stateIn(t, filepath.Join(top, "running")), stateIn(t, filepath.Join(top, "other"))
-	me := &upRecord{PID: os.Getpid(), Began: beginOf(os.Getpid()), Listen: "127.0.0.1:1"}
+	running, other := clitest.DataDir(t, filepath.Join(top, "running")), clitest.DataDir(t, filepath.Join(top, "other"))
+	me := &upRecord{PID: os.Getpid(), Began: processStart(os.Getpid()), Listen: "127.0.0.1:1"}
 	if err := me.write(running); err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +124,7 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 		}
 	}
 	in := &invocation{program: &program{env: env}}
-	if who := in.holder("127.0.0.1:1"); who != `the paas of context "dev" (`+running+")" {
+	if who := portHolder(in, "127.0.0.1:1"); who != `the paas of context "dev" (`+running+")" {
 		t.Errorf("who listens: %s", who)
 	}
 	if gone, current, err := dropContext(env, other); err != nil || len(gone) != 1 || gone[0] != "dev-2" || current != "dev" {
@@ -152,8 +145,8 @@ func TestTheGreetingsCommandsWorkWhereTheyAreRead(t *testing.T) {
 	if err := os.MkdirAll(filepath.Dir(exe), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	writeFile(t, filepath.Dir(exe), "paas", "x")
-	writeFile(t, dir, "paas", "another")
+	clitest.WriteFile(t, filepath.Dir(exe), "paas", "x")
+	clitest.WriteFile(t, dir, "paas", "another")
 	find := func(path string, err error) func(string) (string, error) {
 		return func(string) (string, error) { return path, err }
 	}
@@ -180,33 +173,24 @@ func TestTheGreetingsCommandsWorkWhereTheyAreRead(t *testing.T) {
 	}
 }
 
-func TestDoctorAndDownLookAtTheClusterThatIsMeant(t *testing.T) {
-	top := t.TempDir()
-	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"), "PAAS_CONTEXT": ""} {
-		t.Setenv(k, v)
-	}
-	files, clone := settings{filepath.Join(top, "home")}, stateIn(t, filepath.Join(top, "clone"))
-	if err := files.put(&target{name: "dev", server: "https://127.0.0.1:1", data: clone}, makeCurrent); err != nil {
-		t.Fatal(err)
-	}
-	p := &program{root: verbs(), env: os.Getenv, out: newOutput(io.Discard, io.Discard, os.Getenv)}
-	a, err := arrange(p.root, []string{"doctor"})
+func startServer(t *testing.T, dir string) *server.Server {
+	s, err := server.New(server.Config{Dir: dir, Listen: "127.0.0.1:0", Name: "node-1", Version: "dev", PublicHTTPS: 8443})
 	if err != nil {
 		t.Fatal(err)
 	}
-	in, err := p.at(a)
-	if err != nil {
-		t.Fatal(err)
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- s.Run(ctx) }()
+	t.Cleanup(func() {
+		cancel()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+	select {
+	case <-s.Ready():
+	case <-time.After(time.Minute):
+		t.Fatal("the server does not become ready")
 	}
-	if dir, err := in.stateDir(); err != nil || dir != clone {
-		t.Errorf("the doctor looks at %s, %v", dir, err)
-	}
-	me := &upRecord{PID: os.Getpid(), Began: beginOf(os.Getpid())}
-	if err := me.write(clone); err != nil {
-		t.Fatal(err)
-	}
-	if _, errs, code := paasIn(t, "down"); code != exitOK || !strings.Contains(errs, "Nothing runs in") ||
-		!strings.Contains(errs, "context dev runs; stop it: paas down --data "+clone+"\n") {
-		t.Errorf("down beside another cluster that runs: exit %d\n%s", code, errs)
-	}
+	return s
 }

@@ -107,13 +107,13 @@ func overwrite(path string, data []byte, full error) error {
 
 // alive reports whether the recorded process still is the same one.
 func (r *upRecord) alive() bool {
-	return r.PID > 0 && r.Began != "" && beginOf(r.PID) == r.Began
+	return r.PID > 0 && r.Began != "" && processStart(r.PID) == r.Began
 }
 
-// beginOf is a process's start time in clock ticks since boot, with the boot's
+// processStart is a process's start time in clock ticks since boot, with the boot's
 // ID; "" when there is none. Field 22 of stat; the name in field 2 may hold
 // anything, so fields are counted from its closing parenthesis.
-func beginOf(pid int) string {
+func processStart(pid int) string {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
 		return ""
@@ -161,8 +161,8 @@ func lockData(dir string) (*dataLock, error) {
 
 func (l *dataLock) release() { _ = l.file.Close() } // the kernel drops the lock in any case
 
-// isData reports whether dir is a data directory that this program made.
-func isData(dir string) bool {
+// isDataDir reports whether dir is a data directory that this program made.
+func isDataDir(dir string) bool {
 	for _, name := range []string{"up.json", "cluster.cbor"} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
 			return true

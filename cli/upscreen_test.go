@@ -11,7 +11,7 @@ func screenOf(t *testing.T, r upRecord) string {
 	var said bytes.Buffer
 	in := &invocation{program: &program{out: newOutput(&said, &said, func(string) string { return "" }), env: func(string) string { return "" }}}
 	r.HTTPS, r.Listen, r.Data = "127.0.0.1:8443", "127.0.0.1:7443", t.TempDir()
-	in.upScreen(&r, "Ctrl-C")
+	upScreen(in, &r, "Ctrl-C")
 	return said.String()
 }
 

@@ -77,8 +77,8 @@ func loginText(u *api.UserInfo) string {
 	return "nothing yet"
 }
 
-// role reads --role; RoleNone if it is not given.
-func (in *invocation) role() (role cluster.Role, err error) {
+// roleFlag reads --role; RoleNone if it is not given.
+func roleFlag(in *invocation) (role cluster.Role, err error) {
 	if text := in.String("role"); text != "" {
 		err = role.UnmarshalText([]byte(text))
 	}
@@ -90,7 +90,7 @@ func inviteUser(ctx context.Context, in *invocation) error {
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	role, err := in.role()
+	role, err := roleFlag(in)
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func inviteUser(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.printInvitation(name, link)
+	return printInvitation(in, name, link)
 }
 
 func resetLogin(ctx context.Context, in *invocation) error {
@@ -128,10 +128,10 @@ func resetLogin(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.printInvitation(name, link)
+	return printInvitation(in, name, link)
 }
 
-func (in *invocation) printInvitation(name cluster.UserName, link *api.LoginLink) error {
+func printInvitation(in *invocation, name cluster.UserName, link *api.LoginLink) error {
 	if in.out.json {
 		return in.out.object(link)
 	}
@@ -153,7 +153,7 @@ func setUser(ctx context.Context, in *invocation) error {
 	}
 	body := api.UpdateUser{Unlink: in.Bool("unlink")}
 	if in.String("role") != "" {
-		role, err := in.role()
+		role, err := roleFlag(in)
 		if err != nil {
 			return err
 		}

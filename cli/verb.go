@@ -47,10 +47,10 @@ type verb struct {
 type arity struct{ min, max int }
 
 var (
-	one        = arity{1, 1}
-	upToOne    = arity{0, 1}
-	oneOrMore  = arity{1, -1}
-	zeroOrMore = arity{0, -1}
+	one        = arity{min: 1, max: 1}
+	upToOne    = arity{min: 0, max: 1}
+	oneOrMore  = arity{min: 1, max: -1}
+	zeroOrMore = arity{min: 0, max: -1}
 )
 
 // handover says where another program's command line begins in a verb's own.
@@ -217,3 +217,16 @@ func waitFlags(own ...cli.Flag) []cli.Flag {
 func yesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"}
 }
+
+// Headings of the root help.
+const (
+	groupStart   = "Start"
+	groupLook    = "Look"
+	groupChange  = "Change"
+	groupOperate = "Operate"
+	groupRun     = "Servers"
+	groupSelf    = "This tool"
+)
+
+// groups is the order of the headings.
+var groups = []string{groupStart, groupLook, groupChange, groupOperate, groupRun, groupSelf}

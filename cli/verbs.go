@@ -2,19 +2,6 @@ package cli
 
 import "github.com/urfave/cli/v2"
 
-// Headings of the root help.
-const (
-	groupStart   = "Start"
-	groupLook    = "Look"
-	groupChange  = "Change"
-	groupOperate = "Operate"
-	groupRun     = "Servers"
-	groupSelf    = "This tool"
-)
-
-// groups is the order of the headings.
-var groups = []string{groupStart, groupLook, groupChange, groupOperate, groupRun, groupSelf}
-
 // verbs is the whole command line.
 func verbs() *verb {
 	root := &verb{name: "paas", summary: "run apps on your own machines",

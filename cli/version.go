@@ -6,9 +6,6 @@ import (
 	"runtime/debug"
 )
 
-// version is set by the build.
-var version = "dev"
-
 func versionVerb() *verb {
 	return &verb{name: "version", group: groupSelf, summary: "version of this program", examples: []string{"paas version --json"}, run: showVersion}
 }
@@ -24,7 +21,7 @@ type versionInfo struct {
 	Arch    string `json:"arch"`
 }
 
-func newVersionInfo() versionInfo {
+func newVersionInfo(version string) versionInfo {
 	v := versionInfo{Version: version, Go: runtime.Version(), OS: runtime.GOOS, Arch: runtime.GOARCH}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -44,7 +41,7 @@ func newVersionInfo() versionInfo {
 }
 
 func showVersion(_ context.Context, in *invocation) error {
-	v := newVersionInfo()
+	v := newVersionInfo(in.version)
 	return in.print(v, func(o *output) {
 		commit := v.Commit
 		if v.Dirty {

@@ -35,7 +35,7 @@ func volumesVerb() *verb {
 }
 
 func attachVerb() *verb {
-	return &verb{name: "attach", summary: "give a volume to a process type", args: "NAME PATH", takes: arity{2, 2}, needs: needsApp, changes: true, run: attachVolume,
+	return &verb{name: "attach", summary: "give a volume to a process type", args: "NAME PATH", takes: arity{min: 2, max: 2}, needs: needsApp, changes: true, run: attachVolume,
 		about: "Its replica is replaced by one that finds the volume at PATH. From then on the type has one\n" +
 			"replica at most, and each release stops it before it starts the next one.",
 		flags:    waitFlags(&cli.StringFlag{Name: "process", Usage: "process `TYPE` that gets it", Value: "web"}),
@@ -157,7 +157,7 @@ func attachVolume(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.remounted(ctx, v.Process, v.Name, func(o *output) {
+	return remounted(ctx, in, v.Process, v.Name, func(o *output) {
 		o.done("volume %s is at %s in %s", v.Name, v.Path, v.Process)
 		o.notef("  %s has one replica at most now; each release stops it before it starts the next one\n", v.Process)
 	})
@@ -171,15 +171,15 @@ func detachVolume(ctx context.Context, in *invocation) error {
 	if err := in.client.DetachVolume(ctx, in.app, before.Name); err != nil {
 		return err
 	}
-	return in.remounted(ctx, before.Process, before.Name, func(o *output) {
+	return remounted(ctx, in, before.Process, before.Name, func(o *output) {
 		o.done("volume %s is attached to nothing; its data stays", before.Name)
 	})
 }
 
 // remounted waits until the process type runs with what it has now.
-func (in *invocation) remounted(ctx context.Context, t cluster.ProcessType, name cluster.VolumeName, say func(*output)) error {
+func remounted(ctx context.Context, in *invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*output)) error {
 	if !in.Bool("detach") && t != "" {
-		if err := in.settle(ctx, []cluster.ProcessType{t}); err != nil {
+		if err := awaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
 			return err
 		}
 	}

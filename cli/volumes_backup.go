@@ -26,7 +26,7 @@ func momentFlag() cli.Flag {
 }
 
 // restoreMoment reads --to; zero without it.
-func (in *invocation) restoreMoment() (time.Time, error) {
+func restoreMoment(in *invocation) (time.Time, error) {
 	to, err := moment("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
 		return to, cluster.Invalid("to", "nothing was restored").Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
@@ -37,21 +37,21 @@ func (in *invocation) restoreMoment() (time.Time, error) {
 func volumeDataVerbs() []*verb {
 	return []*verb{
 		{name: "backup", summary: "back a volume up, now or every day", args: "NAME", takes: one, needs: needsApp, changes: true, flags: backUpFlags(),
-			run:      func(ctx context.Context, in *invocation) error { return in.backUp(ctx, cluster.VolumeName(in.arg(0))) },
+			run:      func(ctx context.Context, in *invocation) error { return backUp(ctx, in, cluster.VolumeName(in.arg(0))) },
 			about:    "The backup shows one moment. The replica stands still while the files are read again that\nchanged during the backup.",
 			examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
 		{name: "backups", summary: "show what can be restored, also of an app that is gone", needs: needsApp, run: listBackups, examples: []string{"paas volumes backups"}},
-		{name: api.CopyRestore, summary: "fill a new volume from a backup", args: "NAME NEW", takes: arity{2, 2}, needs: needsApp, changes: true, run: copyVolume,
+		{name: api.CopyRestore, summary: "fill a new volume from a backup", args: "NAME NEW", takes: arity{min: 2, max: 2}, needs: needsApp, changes: true, run: copyVolume,
 			flags: taskFlags(momentFlag(), dataNodeFlag()), examples: []string{"paas volumes restore data yesterday --to 1d"}},
-		{name: api.CopyClone, summary: "copy a volume into a new one", args: "NAME NEW", takes: arity{2, 2}, needs: needsApp, changes: true, run: copyVolume,
+		{name: api.CopyClone, summary: "copy a volume into a new one", args: "NAME NEW", takes: arity{min: 2, max: 2}, needs: needsApp, changes: true, run: copyVolume,
 			flags: taskFlags(dataNodeFlag()), examples: []string{"paas volumes clone data copy"}},
-		{name: api.CopyMove, summary: "move a volume to another node", args: "NAME [OLD]", takes: arity{1, 2}, needs: needsApp, changes: true, run: copyVolume,
+		{name: api.CopyMove, summary: "move a volume to another node", args: "NAME [OLD]", takes: arity{min: 1, max: 2}, needs: needsApp, changes: true, run: copyVolume,
 			about: "Its replica is stopped during the copy. The old data stays in the volume OLD, or NAME-old.",
 			flags: taskFlags(dataNodeFlag()), examples: []string{"paas volumes move data --node h2"}},
 	}
 }
 
-func (in *invocation) backUp(ctx context.Context, volume cluster.VolumeName) error {
+func backUp(ctx context.Context, in *invocation, volume cluster.VolumeName) error {
 	action := in.String("schedule")
 	switch {
 	case action == "" && in.Bool("verify"):
@@ -71,7 +71,7 @@ func copyVolume(ctx context.Context, in *invocation) (err error) {
 	if len(in.args) > 1 {
 		wish.Name = cluster.VolumeName(in.arg(1))
 	}
-	if wish.To, err = in.restoreMoment(); err != nil {
+	if wish.To, err = restoreMoment(in); err != nil {
 		return err
 	}
 	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
@@ -133,7 +133,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	}
 	rehearsal := "none yet"
 	if r := a.Rehearsal; r != nil {
-		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed], ago(r.At), short(r.Took), r.Result)
+		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed], ago(r.At), shortDuration(r.Took), r.Result)
 	}
 	return append(fields, [2]string{"Rehearsal", rehearsal})
 }

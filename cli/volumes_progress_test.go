@@ -19,16 +19,6 @@ func TestOperationsOnVolumesAreDescribed(t *testing.T) {
 	}
 }
 
-func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
-	v := api.VolumeInfo{Volume: cluster.Volume{App: "blog", Name: "data", Process: "web"}, NodeGone: true, Missing: true, Restoring: true}
-	if got := lostVolumes([]api.VolumeInfo{v}); got != nil {
-		t.Errorf("the advice is %q", got)
-	}
-	if found := judgeVolumes([]api.VolumeInfo{v}); len(found) != 1 || found[0].Do != "wait for that; to watch it: paas events -f -a blog" {
-		t.Errorf("the doctor found %+v", found)
-	}
-}
-
 func TestALostConnectionSaysThatACopyContinues(t *testing.T) {
 	err := afterLostConnection(cluster.Errorf(cluster.KindUnavailable, "broken", "the connection broke"), "blog")
 	if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), "the next leader finishes it") {

@@ -17,7 +17,7 @@ func volumeRecoveryVerbs() []*verb {
 		{name: "orphans", summary: "list volumes that nodes have and no app does", needs: needsServer, run: listOrphans,
 			about:    "Most orphans were created after the backup that the cluster state was restored from.",
 			examples: []string{"paas volumes orphans"}},
-		{name: "adopt", summary: "give an orphaned volume to an app", args: "ID [NAME]", takes: arity{1, 2}, needs: needsApp, changes: true, run: adoptVolume,
+		{name: "adopt", summary: "give an orphaned volume to an app", args: "ID [NAME]", takes: arity{min: 1, max: 2}, needs: needsApp, changes: true, run: adoptVolume,
 			about: "The volume keeps its data and its node. The app does not have to exist yet.",
 			flags: []cli.Flag{node()}, examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
 		{name: "destroy-orphan", summary: "delete an orphaned volume and its data", args: "ID", takes: one, needs: needsServer, changes: true, run: destroyOrphan,
@@ -36,14 +36,6 @@ func adviseOnLoss(o *output, v *api.VolumeInfo) {
 	if v.Missing && !v.Restoring {
 		o.warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, waysOutOfLoss(v))
 	}
-}
-
-func waysOutOfLoss(v *api.VolumeInfo) string {
-	restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, v.App)
-	if v.Service {
-		restore = fmt.Sprintf("paas services restore %s NEW", v.App)
-	}
-	return "mount its disk again, restore a backup (" + restore + "), or start empty: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
 }
 
 func listOrphans(ctx context.Context, in *invocation) error {

@@ -3,6 +3,8 @@ package cli
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"strings"
 
 	"paas/api"
@@ -36,7 +38,7 @@ func roleText(r cluster.Rights) string {
 	if r.Role != cluster.RoleNone || len(r.Apps) == 0 {
 		parts = append(parts, r.Role.String())
 	}
-	for _, app := range sortedKeys(r.Apps) {
+	for _, app := range slices.Sorted(maps.Keys(r.Apps)) {
 		parts = append(parts, r.Apps[app].String()+" in "+string(app))
 	}
 	return strings.Join(parts, ", ")

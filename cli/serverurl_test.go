@@ -6,8 +6,19 @@ import (
 	"testing"
 )
 
-// The words of the login that a server's console prints, and what git asks its
-// helper: there is nothing else by which a machine joins another.
+func TestServerURL(t *testing.T) {
+	for in, want := range map[string]string{"paas.example.com": "https://paas.example.com:7443", "https://192.0.2.1": "https://192.0.2.1:7443",
+		"https://h:1/x?y": "https://h:1", "http://127.0.0.1:8": "http://127.0.0.1:8", "[::1]": "https://[::1]:7443"} {
+		if got, err := serverURL(in); err != nil || got.String() != want {
+			t.Errorf("%q became %v (%v)", in, got, err)
+		}
+	}
+	for _, bad := range []string{"", "ftp://x", "https://", "https://a b"} {
+		if got, err := serverURL(bad); err == nil {
+			t.Errorf("%q became %v", bad, got)
+		}
+	}
+}
 
 func FuzzServerURL(f *testing.F) {
 	for _, s := range []string{"paas.example.com", "https://192.0.2.10:7443", "http://[::1]:80", "https://a@b", "https://x/../y?z#q", "ext::sh", "https://a b", "//x", "https://[fe80::1%25eth0]"} {
@@ -38,18 +49,6 @@ func FuzzParseFingerprint(f *testing.F) {
 		digits, err := parseFingerprint(text)
 		if err == nil && text != "" && (len(digits) != 64 || strings.Trim(digits, "0123456789abcdef") != "") {
 			t.Fatalf("%q was read as %q", text, digits)
-		}
-	})
-}
-
-func FuzzReadCredential(f *testing.F) {
-	f.Add("protocol=https\nhost=127.0.0.1:7443\n\n")
-	f.Add("capability[]=a\ncapability[]=b\n")
-	f.Add("host=a\nhost=b\n")
-	f.Fuzz(func(t *testing.T, text string) {
-		asked, err := readCredential(strings.NewReader(text))
-		if err == nil && strings.Count("\n"+text, "\nhost=") > 1 && !strings.Contains(text, "\n\n") && !strings.HasPrefix(text, "\n") && !strings.Contains(text, "\r") {
-			t.Fatalf("%q names two hosts and was read as %q", text, asked)
 		}
 	})
 }

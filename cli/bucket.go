@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cluster"
+)
+
+// bucketFlags give access to a bucket.
+func bucketFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
+		&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
+		&cli.StringFlag{Name: "region", Usage: "the bucket's `REGION`, if the storage does not tell it"},
+		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the CA that signed the storage's certificate"},
+	}
+}
+
+// bucketAt reads bucketFlags.
+func (in *invocation) bucketAt(url string) (*cluster.Bucket, cluster.Redacted, error) {
+	bucket := &cluster.Bucket{URL: url, KeyID: in.String("key-id"), Region: in.String("region")}
+	if name := in.String("ca"); name != "" {
+		pem, err := os.ReadFile(name)
+		if err != nil {
+			return nil, "", cluster.Invalid("ca", "%s cannot be read", oneLine(name)).Because("%v", innermost(err)).WithHint("name a PEM file")
+		}
+		bucket.CA = string(pem)
+	}
+	if _, _, _, err := bucket.Parts(); err != nil {
+		return nil, "", err
+	}
+	if secret := in.env("PAAS_BUCKET_SECRET"); secret != "" && !in.IsSet("secret") {
+		return bucket, cluster.Redacted(secret), nil
+	}
+	secret, err := in.secretFlag()
+	return bucket, secret, err
+}

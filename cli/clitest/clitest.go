@@ -1,0 +1,69 @@
+package clitest
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/identity"
+)
+
+// WriteFile writes text to the file name below dir, and creates its parent directories.
+func WriteFile(t *testing.T, dir, name, text string) {
+	t.Helper()
+	path := filepath.Join(dir, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// DataDir makes dir look like the data directory of a cluster, and returns it.
+func DataDir(t *testing.T, dir string) string {
+	t.Helper()
+	WriteFile(t, dir, "cluster.cbor", "x")
+	return dir
+}
+
+// Authority returns a new cluster CA.
+func Authority(t *testing.T) *identity.Authority {
+	t.Helper()
+	a, err := identity.NewAuthority("paas cluster test", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+// JoinString returns a join token of a. Its address is reserved for documentation.
+func JoinString(a *identity.Authority) *identity.JoinString {
+	id, secret, _ := identity.NewJoinSecret()
+	return &identity.JoinString{Addresses: []string{"192.0.2.1:7443"}, Fingerprint: a.Fingerprint(), ID: id, Secret: secret}
+}
+
+// Run runs a program in dir and fails the test if it fails.
+func Run(t *testing.T, dir string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", args, err, out)
+	}
+}
+
+// BadInputs returns values that only a free-text field should accept.
+func BadInputs() []string {
+	return []string{
+		"; rm -rf /", "$(id)", "`id`", "| cat", "a && b", "a b", "a\nb", `'"<>&`, "%s%n", "*", "{{7*7}}",
+		"-x", "--upload-pack=touch /tmp/x", "--", "-", "ext::sh -c id",
+		"..", ".", "../../etc/passwd", "a/../b", "/etc/passwd/x", "%2e%2e", `..\..`, "blog/", "blog.git",
+		"a\x00b", "\x00", "\x1b[31m", "\x7f", "bl\u043eg", "\uff42log", "blog\u202egolb", "blog\u200b", "\ufeffblog", "\U0001f4a9",
+		strings.Repeat("a", 10_000), strings.Repeat("../", 3_400), "", " ", "bad\xff\xfe", "\xed\xa0\x80",
+		"-1", "99999999999999999999", "1e309", "NaN", "0x10", "1.5", "null", "true", "[]",
+	}
+}

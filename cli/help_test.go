@@ -1,0 +1,64 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+// tooLong returns the lines of text that no terminal of that width shows whole. One long word is as
+// it is.
+func tooLong(text string, width int) (out []string) {
+	for line := range strings.SplitSeq(visible(text), "\n") {
+		if utf8.RuneCountInString(line) > width && len(strings.Fields(strings.TrimSuffix(line, ` \`))) > 1 {
+			out = append(out, line)
+		}
+	}
+	return out
+}
+
+// everyVerb calls f with each command that does something.
+func everyVerb(f func(v *verb)) {
+	var walk func(v *verb)
+	walk = func(v *verb) {
+		for _, s := range v.verbs {
+			walk(s)
+		}
+		if v.run != nil {
+			f(v)
+		}
+	}
+	walk(verbs())
+}
+
+// TestHelpFitsTheTerminal reads all pages: none is too wide, and no word of any is lost.
+func TestHelpFitsTheTerminal(t *testing.T) {
+	p := &program{root: verbs(), out: &output{outStyle: style{color: true}}}
+	pages := map[string]func(width int) string{"paas": func(int) string { return p.rootHelp() }}
+	for name, text := range topics {
+		pages[name] = func(int) string { return text }
+	}
+	everyVerb(func(v *verb) {
+		pages["paas "+v.path()] = func(width int) string { return p.verbHelp(v, width) }
+	})
+	words := func(text string) []string {
+		return slices.DeleteFunc(strings.Fields(visible(text)), func(w string) bool { return w == `\` })
+	}
+	for name, page := range pages {
+		if got := fitPage(page(0), 0); got != page(0) {
+			t.Errorf("%s: a page for programs was changed", name)
+		}
+		for _, width := range []int{60, 80, 120} {
+			text := fitPage(page(width), width)
+			if long := tooLong(text, width); long != nil {
+				t.Errorf("%s at %d columns: %d lines are too long:\n%s", name, width, len(long), strings.Join(long, "\n"))
+			}
+			if diff := cmp.Diff(words(page(0)), words(text)); diff != "" {
+				t.Errorf("%s at %d columns says something else: %s", name, width, diff)
+			}
+		}
+	}
+}

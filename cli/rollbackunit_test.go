@@ -1,0 +1,43 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"paas/cluster"
+)
+
+func TestRollbackSaysWhatChanges(t *testing.T) {
+	config := func(pairs ...string) map[string]cluster.Secret {
+		out := map[string]cluster.Secret{}
+		for i := 0; i < len(pairs); i += 2 {
+			out[pairs[i]] = cluster.Secret{Key: "k", Box: []byte(pairs[i+1])}
+		}
+		return out
+	}
+	now := &cluster.Release{Version: 3, Image: cluster.Image{Digest: "sha256:3"}, Config: config("NEW", "secret-1", "LEVEL", "secret-2")}
+	to := &cluster.Release{Version: 2, Image: cluster.Image{Digest: "sha256:2"}, Commit: "4f2c9e1aa", Description: "Deploy 4f2c9e1", CreatedBy: "maria", Config: config("OLD", "secret-3", "LEVEL", "secret-4")}
+	got := strings.Join(rollbackLines(now, to), "\n")
+	for _, want := range []string{"v2  Deploy 4f2c9e1  by maria", "code    the image of v2, commit 4f2c9e1", "~ LEVEL gets", "- NEW goes away", "+ OLD comes back"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in:\n%s", want, got)
+		}
+	}
+	if strings.Contains(got, "secret") {
+		t.Errorf("a value is shown:\n%s", got)
+	}
+	if got := strings.Join(rollbackLines(now, now), "\n"); !strings.Contains(got, "code    stays the same\nconfig  stays the same") {
+		t.Errorf("the same release:\n%s", got)
+	}
+}
+
+func TestRollbackToAFailedReleaseIsNoQuestion(t *testing.T) {
+	if err := refuseFailed("blog", &cluster.Release{Version: 3, State: cluster.ReleaseFailed}); cluster.KindOf(err) != cluster.KindConflict {
+		t.Errorf("a failed release: %v", err)
+	}
+	for _, state := range []cluster.ReleaseState{cluster.ReleasePending, cluster.ReleaseSucceeded} {
+		if err := refuseFailed("blog", &cluster.Release{Version: 3, State: state}); err != nil {
+			t.Errorf("a release that is %s: %v", state, err)
+		}
+	}
+}

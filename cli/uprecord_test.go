@@ -1,0 +1,89 @@
+package cli
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestOneProcessPerDataDirectory(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "data")
+	first, err := lockData(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	me := &upRecord{PID: os.Getpid(), Began: processStart(os.Getpid())}
+	if err := me.write(dir); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := lockData(dir); exitCode(err) != exitConflict || !strings.Contains(asError(err).Hint, "paas down --data "+dir) {
+		t.Fatalf("second process: %v", err)
+	}
+	first.release()
+	again, err := lockData(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	again.release()
+}
+
+func TestARecordKnowsItsProcess(t *testing.T) {
+	me := &upRecord{PID: os.Getpid(), Began: processStart(os.Getpid())}
+	if !me.alive() {
+		t.Error("this process does not know itself")
+	}
+	if (&upRecord{PID: os.Getpid(), Began: "another time"}).alive() {
+		t.Error("a process with the same number counts as the same one")
+	}
+	cmd := exec.Command("true")
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	child := &upRecord{PID: cmd.Process.Pid, Began: processStart(cmd.Process.Pid)}
+	if err := cmd.Wait(); err != nil {
+		t.Fatal(err)
+	}
+	if child.alive() || (&upRecord{}).alive() {
+		t.Error("a process that ended lives")
+	}
+}
+
+// A copied data directory holds the original's record: its process is not the
+// copy's to stop, nor its context the copy's to drop.
+func TestACopyIsNotTheOriginalsProcess(t *testing.T) {
+	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	me := &upRecord{PID: os.Getpid(), Began: processStart(os.Getpid()), Data: dir, Context: devContext, Cluster: "feedfeedfeedfeed"}
+	if err := errors.Join(me.write(dir), os.Symlink(dir, link)); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := readRecord(link); err != nil || !r.alive() {
+		t.Errorf("by another name of the same directory: %+v, %v", r, err)
+	}
+	other := t.TempDir()
+	if err := me.write(other); err != nil {
+		t.Fatal(err)
+	}
+	if r, err := readRecord(other); err != nil || r.alive() || r.Context != "" || r.Cluster != me.Cluster {
+		t.Errorf("in a copy: %+v, %v", r, err)
+	}
+}
+
+func TestOverwriteKeepsToTheFilesPlace(t *testing.T) {
+	full := errors.New("no space left on device")
+	path := filepath.Join(t.TempDir(), "up.json")
+	if err := overwrite(path, []byte("new"), full); !errors.Is(err, full) {
+		t.Errorf("without the file: got %v", err)
+	}
+	if err := os.WriteFile(path, []byte("a longer old text"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := overwrite(path, []byte("new"), full); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := os.ReadFile(path); string(got) != "new" {
+		t.Errorf("got %q", got)
+	}
+}
