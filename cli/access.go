@@ -5,6 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -28,7 +29,7 @@ func listAccess(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, a := range list {
 			kind, name, of := "person", string(a.User), "this app"
@@ -40,7 +41,7 @@ func listAccess(ctx context.Context, in *invocation) error {
 			}
 			rows = append(rows, []string{kind, name, a.Role.String(), of})
 		}
-		o.table([]string{"WHO", "NAME", "ROLE", "IN"}, rows)
+		o.Table([]string{"WHO", "NAME", "ROLE", "IN"}, rows)
 	})
 }
 
@@ -52,5 +53,5 @@ func removeAccess(ctx context.Context, in *invocation) error {
 	return in.print(struct {
 		App  cluster.AppName  `json:"app"`
 		User cluster.UserName `json:"user"`
-	}{in.app, name}, func(o *output) { o.done("%s has no role in %s any more", name, in.app) })
+	}{in.app, name}, func(o *display.Output) { o.Done("%s has no role in %s any more", name, in.app) })
 }

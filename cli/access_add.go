@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -22,7 +23,7 @@ func addAccess(ctx context.Context, in *invocation) error {
 	}
 	name := cluster.UserName(in.arg(0))
 	a, err := in.client.SetAccess(ctx, in.app, name, api.SetAccess{Role: role})
-	if cluster.KindOf(err) == cluster.KindNotFound && asError(err).Code == "user" && name.Validate() == nil {
+	if cluster.KindOf(err) == cluster.KindNotFound && display.AsError(err).Code == "user" && name.Validate() == nil {
 		a, err = createWithAccess(ctx, in, name, role, err)
 	}
 	if err != nil {
@@ -32,19 +33,19 @@ func addAccess(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(added{a, line}, func(o *output) {
-		o.done("%s is %s in %s", a.User, a.Role, in.app)
+	return in.print(added{a, line}, func(o *display.Output) {
+		o.Done("%s is %s in %s", a.User, a.Role, in.app)
 		if link != nil {
-			o.notef("  %s logs in with this line. It works once, until %s:\n", name, link.ExpiresAt.Local().Format("2006-01-02 15:04"))
+			o.Notef("  %s logs in with this line. It works once, until %s:\n", name, link.ExpiresAt.Local().Format("2006-01-02 15:04"))
 		} else {
-			o.notef("  %s logs in with this line, and agrees in a browser:\n", name)
+			o.Notef("  %s logs in with this line, and agrees in a browser:\n", name)
 		}
-		o.printf("%s\n", line)
+		o.Printf("%s\n", line)
 		if link != nil {
-			o.notef("  Or, to open the dashboard instead, with this link:\n%s\n", link.URL)
+			o.Notef("  Or, to open the dashboard instead, with this link:\n%s\n", link.URL)
 		}
 		if (api.LoginLink{URL: in.target.server}).Local() {
-			o.warnf("This works on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)")
+			o.Warnf("This works on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)")
 		}
 	})
 }
@@ -52,12 +53,12 @@ func addAccess(ctx context.Context, in *invocation) error {
 // createWithAccess makes a person who has a role in the app alone. unknown is why the role
 // could not be given before. A name that is almost another person's is not taken for a new one.
 func createWithAccess(ctx context.Context, in *invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
-	if near := asError(unknown); near.Reason != "" {
+	if near := display.AsError(unknown); near.Reason != "" {
 		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.app))
 	}
 	u, err := in.client.CreateUser(ctx, api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{in.app: role}})
 	if cluster.KindOf(err) == cluster.KindForbidden {
-		return nil, asError(unknown).WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.app))
+		return nil, display.AsError(unknown).WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.app))
 	}
 	if err != nil {
 		return nil, err
@@ -84,13 +85,13 @@ func loginLine(ctx context.Context, in *invocation, name cluster.UserName) (line
 			return "", nil, err
 		}
 		if invited {
-			in.out.warnf("The invitation that %s got before counts no more", name)
+			in.out.Warnf("The invitation that %s got before counts no more", name)
 		}
 		if link.Command != "" {
 			return link.Command, link, nil
 		}
 	}
-	line = "paas login " + shellWord(in.target.server)
+	line = "paas login " + display.ShellWord(in.target.server)
 	if fingerprint, err := fingerprintOf(in.target.ca); err == nil {
 		line += " --ca-fingerprint " + fingerprint
 	}

@@ -16,6 +16,7 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -206,7 +207,7 @@ func hostLabels(words []string) (map[string]string, error) {
 	for _, w := range words {
 		key, value, found := strings.Cut(w, "=")
 		if !found {
-			return nil, cluster.Invalid("label", "--label %s has no value", oneLine(w)).WithHint("write it as --label disk=ssd")
+			return nil, cluster.Invalid("label", "--label %s has no value", display.OneLine(w)).WithHint("write it as --label disk=ssd")
 		}
 		if err := errors.Join(cluster.ValidateLabel("label", key), cluster.ValidateLabel("label value", value)); err != nil {
 			return nil, err
@@ -232,7 +233,7 @@ func joinAgent(ctx context.Context, in *invocation, s agentSettings) (*agent.Mem
 			return nil, err
 		}
 		warnElsewhere(in, address.Addr())
-		in.out.notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
+		in.out.Notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
 		r, err := agent.Join(ctx, s.dir, *s.join, api.JoinRequest{Name: s.name, Zone: s.zone, Labels: s.labels, Address: address.String(), Router: s.router != nil, Apps: true})
 		if err != nil {
 			return nil, err
@@ -244,14 +245,14 @@ func joinAgent(ctx context.Context, in *invocation, s agentSettings) (*agent.Mem
 	m, err := agent.LoadMembership(s.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, cluster.Invalid("join", "the agent cannot start").Because("%s holds no place in a cluster", s.dir).
-			WithHint("make a join string on a server: paas join create\nand start the agent with it: paas agent --data " + shellWord(s.dir) + " --join 'paas://…'")
+			WithHint("make a join string on a server: paas join create\nand start the agent with it: paas agent --data " + display.ShellWord(s.dir) + " --join 'paas://…'")
 	}
 	if err != nil {
 		return nil, err
 	}
 	if m.Node().Role != identity.RoleAgent {
 		return nil, cluster.Conflict("role", "the agent cannot start from %s", s.dir).Because("this host is a server of a cluster there").
-			WithHint("start it as what it is: paas server --data " + shellWord(s.dir))
+			WithHint("start it as what it is: paas server --data " + display.ShellWord(s.dir))
 	}
 	return m, nil
 }

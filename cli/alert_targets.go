@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -38,20 +39,20 @@ func listTargets(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No target is told of alerts.\n")
-			o.next("paas alerts targets add ops --webhook URL")
+			o.Notef("No target is told of alerts.\n")
+			o.Next("paas alerts targets add ops --webhook URL")
 			return
 		}
 		var rows [][]string
 		for _, t := range list {
-			rows = append(rows, []string{string(t.Name), string(t.Kind), oneLine(t.Shown), ago(t.CreatedAt)})
+			rows = append(rows, []string{string(t.Name), string(t.Kind), display.OneLine(t.Shown), display.Ago(t.CreatedAt)})
 		}
-		o.table([]string{"TARGET", "KIND", "ADDRESS", "ADDED"}, rows)
+		o.Table([]string{"TARGET", "KIND", "ADDRESS", "ADDED"}, rows)
 		for _, t := range list {
 			if t.Problem != "" {
-				o.warnf("%s did not take the last message, which is sent again: %s", t.Name, oneLine(t.Problem))
+				o.Warnf("%s did not take the last message, which is sent again: %s", t.Name, display.OneLine(t.Problem))
 			}
 		}
 	})
@@ -81,17 +82,17 @@ func addTarget(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(t, func(o *output) {
+	return in.print(t, func(o *display.Output) {
 		if t.Replaced != "" {
-			o.notef("%s took the place of a target of that name (%s).\n", t.Name, oneLine(t.Replaced))
+			o.Notef("%s took the place of a target of that name (%s).\n", t.Name, display.OneLine(t.Replaced))
 		}
 		if t.Key == "" {
-			o.done("%s is told of alerts (%s, %s)", t.Name, t.Kind, oneLine(t.Shown))
+			o.Done("%s is told of alerts (%s, %s)", t.Name, t.Kind, display.OneLine(t.Shown))
 		} else { // the key alone goes to stdout, so that it can be piped
-			o.notef("%s is told of alerts (%s, %s). Its messages are signed with this key, which is shown only now:\n", t.Name, t.Kind, oneLine(t.Shown))
-			o.printf("%s\n", t.Key)
+			o.Notef("%s is told of alerts (%s, %s). Its messages are signed with this key, which is shown only now:\n", t.Name, t.Kind, display.OneLine(t.Shown))
+			o.Printf("%s\n", t.Key)
 		}
-		o.next("paas alerts test " + string(t.Name))
+		o.Next("paas alerts test " + string(t.Name))
 	})
 }
 
@@ -116,7 +117,7 @@ func removeTarget(ctx context.Context, in *invocation) error {
 	if err := in.client.RemoveAlertTarget(ctx, name); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *output) { o.done("%s is told of alerts no more", name) })
+	return in.print(struct{}{}, func(o *display.Output) { o.Done("%s is told of alerts no more", name) })
 }
 
 // testAlerts fails if a target did not take the message.
@@ -126,16 +127,16 @@ func testAlerts(ctx context.Context, in *invocation) error {
 		return err
 	}
 	failed := 0
-	if err := in.print(list, func(o *output) {
+	if err := in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, a := range list {
-			g, word := good, "taken"
+			g, word := display.Good, "taken"
 			if !a.OK {
-				g, word = bad, "not taken"
+				g, word = display.Bad, "not taken"
 			}
-			rows = append(rows, []string{string(a.Target), string(a.Kind), o.state(g, word), a.Took.Round(time.Millisecond).String(), oneLine(a.Answer)})
+			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word), a.Took.Round(time.Millisecond).String(), display.OneLine(a.Answer)})
 		}
-		o.table([]string{"TARGET", "KIND", "TEST", "TOOK", "ANSWER"}, rows)
+		o.Table([]string{"TARGET", "KIND", "TEST", "TOOK", "ANSWER"}, rows)
 	}); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -48,40 +49,40 @@ func listAlerts(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list.Alerts) == 0 {
-			o.notef("No alert fires.\n")
+			o.Notef("No alert fires.\n")
 		} else {
 			var rows [][]string
 			for _, a := range list.Alerts {
-				rows = append(rows, []string{o.state(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule), age(time.Since(a.Since)), oneLine(a.Summary)})
+				rows = append(rows, []string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule), display.Age(time.Since(a.Since)), display.OneLine(a.Summary)})
 			}
-			o.table([]string{"FIRES", "RULE", "FOR", "WHAT"}, rows)
+			o.Table([]string{"FIRES", "RULE", "FOR", "WHAT"}, rows)
 		}
-		o.notef("\n")
+		o.Notef("\n")
 		var rows [][]string
 		for _, r := range list.Rules {
 			rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity), lasting(r.For), queryText(o, r.Query)})
 		}
-		o.table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
+		o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
 		for _, r := range list.Rules {
 			if r.Problem != "" {
-				o.warnf("rule %s cannot fire: %s", r.Name, oneLine(r.Problem))
+				o.Warnf("rule %s cannot fire: %s", r.Name, display.OneLine(r.Problem))
 			}
 		}
 	})
 }
 
-func severityGlyph(s cluster.Severity) glyph {
+func severityGlyph(s cluster.Severity) display.Glyph {
 	if s == cluster.SeverityCritical {
-		return bad
+		return display.Bad
 	}
-	return warn
+	return display.Warn
 }
 
-func ruleState(o *output, r *api.AlertRuleInfo, silences []cluster.Silence) string {
+func ruleState(o *display.Output, r *api.AlertRuleInfo, silences []cluster.Silence) string {
 	if r.Off {
-		return o.state(idle, "off")
+		return o.State(display.Idle, "off")
 	}
 	for _, s := range silences {
 		if s.Rule == r.Name {
@@ -89,16 +90,16 @@ func ruleState(o *output, r *api.AlertRuleInfo, silences []cluster.Silence) stri
 			if s.Reason != "" {
 				text += ": " + s.Reason
 			}
-			return o.state(idle, oneLine(text))
+			return o.State(display.Idle, display.OneLine(text))
 		}
 	}
-	return o.state(good, "on")
+	return o.State(display.Good, "on")
 }
 
 // queryText is a whole query for programs, and its beginning for people: --json has the rest.
-func queryText(o *output, query string) string {
-	text := []rune(oneLine(query))
-	if o.outTTY && len(text) > queryWidth {
+func queryText(o *display.Output, query string) string {
+	text := []rune(display.OneLine(query))
+	if o.OutTTY && len(text) > queryWidth {
 		return string(text[:queryWidth-1]) + "…"
 	}
 	return string(text)
@@ -108,7 +109,7 @@ func lasting(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
-	return age(d)
+	return display.Age(d)
 }
 
 func addAlert(ctx context.Context, in *invocation) error {
@@ -119,14 +120,14 @@ func addAlert(ctx context.Context, in *invocation) error {
 		if err != nil {
 			return err
 		}
-		return in.print(found, func(o *output) { printAlertMatches(o, found) })
+		return in.print(found, func(o *display.Output) { printAlertMatches(o, found) })
 	}
 	r, err := in.client.SetAlertRule(ctx, name, rule)
 	if err != nil {
 		return err
 	}
-	return in.print(r, func(o *output) {
-		o.done("%s fires when this has an answer: %s", r.Name, oneLine(r.Query))
+	return in.print(r, func(o *display.Output) {
+		o.Done("%s fires when this has an answer: %s", r.Name, display.OneLine(r.Query))
 		if found != nil { // else the server is older than the question
 			warnUnmeasured(o, found.Unmeasured)
 		}
@@ -134,33 +135,33 @@ func addAlert(ctx context.Context, in *invocation) error {
 }
 
 // printAlertMatches lists what a rule would find now.
-func printAlertMatches(o *output, c *api.AlertCheck) {
+func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 	switch {
 	case c.Problem != "":
-		o.warnf("what the rule would find is not known: %s", oneLine(c.Problem))
+		o.Warnf("what the rule would find is not known: %s", display.OneLine(c.Problem))
 	case c.Total == 0:
-		o.notef("It finds nothing now.\n")
+		o.Notef("It finds nothing now.\n")
 	default:
 		var rows [][]string
 		for _, a := range c.Found {
-			rows = append(rows, []string{oneLine(a.Summary), oneLine(cluster.LabelText(a.Labels))})
+			rows = append(rows, []string{display.OneLine(a.Summary), display.OneLine(cluster.LabelText(a.Labels))})
 		}
-		o.table([]string{"WOULD FIRE", "LABELS"}, rows)
+		o.Table([]string{"WOULD FIRE", "LABELS"}, rows)
 		if more := c.Total - len(c.Found); more > 0 {
-			o.notef("and %d more\n", more)
+			o.Notef("and %d more\n", more)
 		}
 	}
 	warnUnmeasured(o, c.Unmeasured)
 }
 
 // warnUnmeasured names metrics that have no data yet: they may come, or be misspelt.
-func warnUnmeasured(o *output, all []cluster.UnknownMetric) {
+func warnUnmeasured(o *display.Output, all []cluster.UnknownMetric) {
 	for _, m := range all {
-		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", oneLine(m.Name))
+		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", display.OneLine(m.Name))
 		if len(m.Near) > 0 {
 			text += "; nearest: " + strings.Join(m.Near, ", ")
 		}
-		o.warnf("%s", text)
+		o.Warnf("%s", text)
 	}
 }
 
@@ -169,7 +170,7 @@ func removeAlert(ctx context.Context, in *invocation) error {
 	if err := in.client.RemoveAlertRule(ctx, name); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *output) { o.done("rule %s is removed", name) })
+	return in.print(struct{}{}, func(o *display.Output) { o.Done("rule %s is removed", name) })
 }
 
 func switchAlert(off bool) func(context.Context, *invocation) error {
@@ -178,12 +179,12 @@ func switchAlert(off bool) func(context.Context, *invocation) error {
 		if err != nil {
 			return err
 		}
-		return in.print(r, func(o *output) {
+		return in.print(r, func(o *display.Output) {
 			word := "on"
 			if r.Off {
 				word = "off"
 			}
-			o.done("%s is %s", r.Name, word)
+			o.Done("%s is %s", r.Name, word)
 		})
 	}
 }
@@ -197,7 +198,7 @@ func silenceAlerts(ctx context.Context, in *invocation) error {
 	for _, word := range in.args[1:] {
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
-			return cluster.Invalid("label", "%q is no label with a value", oneLine(word)).WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
+			return cluster.Invalid("label", "%q is no label with a value", display.OneLine(word)).WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
 		}
 		body.Labels[name] = value
 	}
@@ -205,12 +206,12 @@ func silenceAlerts(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(s, func(o *output) {
+	return in.print(s, func(o *display.Output) {
 		if lasts == 0 {
-			o.done("%s is silent no more", s.Rule)
+			o.Done("%s is silent no more", s.Rule)
 			return
 		}
-		o.done("no target is told of new alerts of %s until %s", strings.TrimSpace(string(s.Rule)+" "+oneLine(cluster.LabelText(s.Labels))), s.Until.Local().Format(time.DateTime))
+		o.Done("no target is told of new alerts of %s until %s", strings.TrimSpace(string(s.Rule)+" "+display.OneLine(cluster.LabelText(s.Labels))), s.Until.Local().Format(time.DateTime))
 	})
 }
 
@@ -221,18 +222,18 @@ func parseSilence(text string) (time.Duration, error) {
 	}
 	d, err := parseDays(text)
 	if err != nil {
-		return 0, cluster.Invalid("for", "--for %s is not a time", oneLine(text)).WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
+		return 0, cluster.Invalid("for", "--for %s is not a time", display.OneLine(text)).WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
 	}
 	return d, nil
 }
 
 // tellAlerts lists what fires, for the status of the cluster.
-func tellAlerts(o *output, alerts []cluster.Alert) (fields [][2]string) {
+func tellAlerts(o *display.Output, alerts []cluster.Alert) (fields [][2]string) {
 	for i, a := range alerts {
 		if i == 5 {
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})
 		}
-		fields = append(fields, [2]string{"Alert", o.state(severityGlyph(a.Severity), oneLine(a.Summary)+", for "+age(time.Since(a.Since)))})
+		fields = append(fields, [2]string{"Alert", o.State(severityGlyph(a.Severity), display.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
 	}
 	return fields
 }

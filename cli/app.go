@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"paas/builder/detect"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -47,8 +48,8 @@ func (in *invocation) findApp(ctx context.Context) error {
 	}
 	in.app, in.source = found.app, found.source
 	if found.away != "" {
-		in.out.warnf("git remote %q leads to a server that left the cluster", found.away)
-		in.out.next("paas git remote -a " + string(found.app) + " -r " + shellWord(found.away))
+		in.out.Warnf("git remote %q leads to a server that left the cluster", found.away)
+		in.out.Next("paas git remote -a " + string(found.app) + " -r " + display.ShellWord(found.away))
 	}
 	return nil
 }
@@ -99,7 +100,7 @@ func (in *invocation) inferApp(ctx context.Context) (inferred, error) {
 	if err != nil || found.app == "" {
 		return inferred{}, broken
 	}
-	in.out.warnf("%s: %s", asError(broken).Message, asError(broken).Reason)
+	in.out.Warnf("%s: %s", display.AsError(broken).Message, display.AsError(broken).Reason)
 	return found, nil
 }
 
@@ -119,7 +120,7 @@ func appOfManifest(dir string) (cluster.AppName, string, error) {
 				return name, "paas.toml", err
 			}
 		} else if err != nil {
-			return "", "", unreadManifest(cluster.Invalid("paas.toml", "paas.toml cannot be read").Because("%v", innermost(err)))
+			return "", "", unreadManifest(cluster.Invalid("paas.toml", "paas.toml cannot be read").Because("%v", display.Innermost(err)))
 		}
 		if top == "" || dir == top || dir == filepath.Dir(dir) {
 			return "", "", nil
@@ -248,7 +249,7 @@ func (in *invocation) chooseApp(ctx context.Context) error {
 		return cluster.Invalid("app", "two apps are named: %s and %s", name, flag).WithHint("name one of them")
 	}
 	if in.String("remote") != "" {
-		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name, oneLine(in.String("remote"))).WithHint("name one of them")
+		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name, display.OneLine(in.String("remote"))).WithHint("name one of them")
 	}
 	in.app, in.source = cluster.AppName(name), "argument"
 	return in.app.Validate()

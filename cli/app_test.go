@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -16,7 +17,7 @@ import (
 func inferIn(t *testing.T, dir string, flags []string, env map[string]string) (inferred, error) {
 	t.Helper()
 	t.Chdir(dir)
-	p := &program{root: testVerbs(), env: func(k string) string { return env[k] }, out: newOutput(io.Discard, io.Discard, func(string) string { return "" })}
+	p := &program{root: testVerbs(), env: func(k string) string { return env[k] }, out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}
 	in, err := psInvocation(p, flags)
 	if err != nil {
 		t.Fatal(err)
@@ -75,8 +76,8 @@ func TestTwoAppsAreNamedBoth(t *testing.T) {
 	}
 	clitest.Run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
 	_, err := inferIn(t, repo, nil, nil)
-	if exitCode(err) != exitUsage || !strings.Contains(asError(err).Hint, "-a blog\n") || !strings.Contains(asError(err).Hint, "-a blog-staging") {
-		t.Fatalf("got %v (%s)", err, asError(err).Hint)
+	if display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Hint, "-a blog\n") || !strings.Contains(display.AsError(err).Hint, "-a blog-staging") {
+		t.Fatalf("got %v (%s)", err, display.AsError(err).Hint)
 	}
 }
 
@@ -87,10 +88,10 @@ func TestAppInferenceErrors(t *testing.T) {
 		t.Fatalf("nothing to find: %+v, %v", got, err)
 	}
 	clitest.Run(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
-	if _, err := inferIn(t, repo, []string{"-r", "nosuch"}, nil); exitCode(err) != exitNotFound {
+	if _, err := inferIn(t, repo, []string{"-r", "nosuch"}, nil); display.ExitCode(err) != display.ExitNotFound {
 		t.Fatalf("unknown remote: %v", err)
 	}
-	if _, err := inferIn(t, repo, []string{"-r", "origin"}, nil); exitCode(err) != exitUsage || strings.Contains(err.Error(), "secret") {
+	if _, err := inferIn(t, repo, []string{"-r", "origin"}, nil); display.ExitCode(err) != display.ExitUsage || strings.Contains(err.Error(), "secret") {
 		t.Fatalf("foreign remote: %v", err)
 	}
 	// What only a build needs does not stop other commands.
@@ -99,7 +100,7 @@ func TestAppInferenceErrors(t *testing.T) {
 		t.Fatalf("paas.toml that does not build: %+v, %v", got, err)
 	}
 	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
-	if _, err := inferIn(t, repo, nil, nil); exitCode(err) != exitUsage || !strings.Contains(asError(err).Message, "paas.toml") {
+	if _, err := inferIn(t, repo, nil, nil); display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Message, "paas.toml") {
 		t.Fatalf("broken paas.toml: %v", err)
 	}
 	// A paas.toml above a folder that is in no repository belongs to somebody else.
@@ -133,7 +134,7 @@ func TestABrokenManifestStopsNobodyWhomARemoteLeads(t *testing.T) {
 	clitest.Run(t, repo, "git", "init", "-q", "--template=")
 	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
 	_, err := inferIn(t, repo, nil, nil)
-	if e := asError(err); e.Message != "the app's name was not read from paas.toml" || !strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
+	if e := display.AsError(err); e.Message != "the app's name was not read from paas.toml" || !strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
 		t.Fatalf("without a remote: %+v", e)
 	}
 	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")

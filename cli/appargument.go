@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -72,8 +73,8 @@ func onlyApp(a parsedLine) (parsedLine, error) {
 		case at < 0:
 			continue
 		case len(values) > 1 && (name == "remote" || !a.verb.severalApps):
-			return a, cluster.Invalid("app", "two apps are named: %s and %s", oneLine(values[0]), oneLine(values[1])).
-				Because("paas %s is about one", a.verb.path()).WithHint("name one of them: --" + name + " " + shellWord(values[0]))
+			return a, cluster.Invalid("app", "two apps are named: %s and %s", display.OneLine(values[0]), display.OneLine(values[1])).
+				Because("paas %s is about one", a.verb.path()).WithHint("name one of them: --" + name + " " + display.ShellWord(values[0]))
 		}
 		flags[at], a.flags = prefix+strings.Join(values, ","), flags
 	}
@@ -87,7 +88,7 @@ func appLine(v *verb, args []string) string {
 		line += " --"
 	}
 	for _, word := range args[1:] {
-		line += " " + shellWord(word)
+		line += " " + display.ShellWord(word)
 	}
 	return line
 }
@@ -122,12 +123,12 @@ func (in *invocation) shiftApp(ctx context.Context) bool {
 // was taken as an app that there is not.
 func (in *invocation) hintApp(ctx context.Context, err error) error {
 	var e *cluster.Error
-	var told *codedError // whose exit code has to stay
+	var told *display.CodedError // whose exit code has to stay
 	if errors.As(err, &told) || !errors.As(err, &e) || e.Kind != cluster.KindInvalid && e.Kind != cluster.KindNotFound {
 		return err
 	}
 	if e.Code == "app" && in.line.appArg != "" && len(in.verb.verbs) > 0 {
-		return asError(in.notACommand(parsedLine{verb: in.verb, stray: in.line.appArg})).Because("no app has that name, either")
+		return display.AsError(in.notACommand(parsedLine{verb: in.verb, stray: in.line.appArg})).Because("no app has that name, either")
 	}
 	if in.verb.needs < needsApp || in.source == "--app" || strings.Contains(e.Hint, "-a ") {
 		return err

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -66,47 +67,47 @@ func listApps(ctx context.Context, in *invocation) error {
 		return err
 	}
 	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas services lists them
-	return in.print(apps, func(o *output) {
+	return in.print(apps, func(o *display.Output) {
 		if len(apps) == 0 {
-			o.notef("No apps yet.\n")
-			o.next("paas apps create")
+			o.Notef("No apps yet.\n")
+			o.Next("paas apps create")
 			return
 		}
 		var rows [][]string
 		for _, a := range apps {
-			rows = append(rows, []string{string(a.Name), o.state(appState(&a)), versionText(a.Current), fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
+			rows = append(rows, []string{string(a.Name), o.State(appState(&a)), display.VersionText(a.Current), fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
 		}
-		o.table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
+		o.Table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
 	})
 }
 
 // appState is an app's health in one word.
-func appState(a *api.AppInfo) (glyph, string) {
+func appState(a *api.AppInfo) (display.Glyph, string) {
 	switch {
 	case a.Destroying:
-		return busy, "being destroyed"
+		return display.Busy, "being destroyed"
 	case a.Deployment != nil:
-		return busy, "deploying"
+		return display.Busy, "deploying"
 	case a.Maintenance != nil:
-		return warn, "maintenance"
+		return display.Warn, "maintenance"
 	case a.Current == 0:
-		return idle, "not deployed"
+		return display.Idle, "not deployed"
 	case a.Wanted == 0 && a.Asleep():
-		return idle, "asleep"
+		return display.Idle, "asleep"
 	case a.Wanted == 0 && len(a.Stopped) > 0:
-		return idle, "stopped"
+		return display.Idle, "stopped"
 	case a.Wanted == 0:
-		return idle, "scaled to zero"
+		return display.Idle, "scaled to zero"
 	case a.WriteError != "":
-		return bad, "down"
+		return display.Bad, "down"
 	case a.Healthy >= a.Wanted:
-		return good, "healthy"
+		return display.Good, "healthy"
 	case a.Healthy+a.Starting >= a.Wanted:
-		return busy, "starting"
+		return display.Busy, "starting"
 	case a.Healthy == 0:
-		return bad, "down"
+		return display.Bad, "down"
 	}
-	return warn, "degraded"
+	return display.Warn, "degraded"
 }
 
 func showApp(ctx context.Context, in *invocation) error {
@@ -117,15 +118,15 @@ func showApp(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *output) {
+	return in.print(a, func(o *display.Output) {
 		g, word := appState(a)
-		fields := [][2]string{{"App", string(a.Name)}, {"State", o.state(g, word)}, {"URL", a.URL}, {"Git", gitURL(in, a.GitURL)},
-			{"Domains", join(a.Domains)}, {"Release", versionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
+		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL}, {"Git", gitURL(in, a.GitURL)},
+			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
 			{"Deploys", deployBranch(a.DeployBranch)}, {"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{"Folder", a.Folder})
 		}
-		o.fields(fields)
+		o.Fields(fields)
 	})
 }
 
@@ -152,38 +153,38 @@ func createApp(ctx context.Context, in *invocation) error {
 	}
 	in.header()
 	if name == "" {
-		in.out.notef("%s\n", whyNot(dir, root))
+		in.out.Notef("%s\n", whyNot(dir, root))
 	}
 	app, err := in.client.CreateApp(ctx, api.CreateApp{Name: name, DeployBranch: in.String("deploy-branch")})
 	if root == "" && name != "" && cluster.KindOf(err) == cluster.KindConflict && in.arg(0)+in.String("app") == "" {
-		in.out.notef("The name %s is taken; another one is made up.\n", name)
+		in.out.Notef("The name %s is taken; another one is made up.\n", name)
 		app, err = in.client.CreateApp(ctx, api.CreateApp{DeployBranch: in.String("deploy-branch")})
 	}
 	if err != nil {
 		return withLink(err, name, root)
 	}
-	if !in.out.json {
-		in.out.done("App %s created  %s", app.Name, app.URL)
+	if !in.out.JSON {
+		in.out.Done("App %s created  %s", app.Name, app.URL)
 	}
 	if root != "" && !in.Bool("no-remote") {
 		if err := linkRemote(ctx, in, root, remote, app); err != nil {
 			return err
 		}
-	} else if !in.out.json {
-		in.out.next("paas deploy -a " + string(app.Name))
+	} else if !in.out.JSON {
+		in.out.Next("paas deploy -a " + string(app.Name))
 		if root == "" {
-			in.out.notef("  or with git: git init -b main && git add . && git commit -m First && paas git remote -a %s && git push paas main\n", app.Name)
+			in.out.Notef("  or with git: git init -b main && git add . && git commit -m First && paas git remote -a %s && git push paas main\n", app.Name)
 		}
 	}
-	if in.out.json {
-		return in.out.object(app)
+	if in.out.JSON {
+		return in.out.Object(app)
 	}
 	return nil
 }
 
 // withLink tells somebody whose app is there already how to push to it.
 func withLink(err error, name cluster.AppName, root string) error {
-	e := asError(err)
+	e := display.AsError(err)
 	if e.Kind != cluster.KindConflict || root == "" || name == "" {
 		return err
 	}
@@ -194,12 +195,12 @@ func withLink(err error, name cluster.AppName, root string) error {
 func whyNot(dir, root string) string {
 	folder := folderName(dir, root)
 	name := sanitised(folder)
-	e := asError(name.Validate())
+	e := display.AsError(name.Validate())
 	why := e.Message
 	if name == "" {
 		why = "an app's name begins with a letter from a to z"
 	}
-	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", oneLine(folder), why)
+	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", display.OneLine(folder), why)
 }
 
 func updateApp(ctx context.Context, in *invocation) error {
@@ -221,12 +222,12 @@ func updateApp(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *output) {
+	return in.print(a, func(o *display.Output) {
 		if change.DeployBranch != nil {
-			o.done("%s deploys %s", a.Name, deployBranch(a.DeployBranch))
+			o.Done("%s deploys %s", a.Name, deployBranch(a.DeployBranch))
 		}
 		if change.Folder != nil {
-			o.done("%s is built from %s, from the next push or deploy on", a.Name, appFolder(a.Folder))
+			o.Done("%s is built from %s, from the next push or deploy on", a.Name, appFolder(a.Folder))
 		}
 	})
 }
@@ -252,10 +253,10 @@ func destroyApp(ctx context.Context, in *invocation) error {
 		return err
 	}
 	kept := adviceOnKeptData(ctx, in, app)
-	in.out.notef("Destroying %s …\n", in.app)
+	in.out.Notef("Destroying %s …\n", in.app)
 	if err := in.client.DestroyApp(ctx, in.app, in.app); err != nil {
 		if isDone(ctx, err) {
-			return interrupted("the end of "+string(in.app)+" was asked for and goes on", "see: paas apps")
+			return display.Interrupted("the end of "+string(in.app)+" was asked for and goes on", "see: paas apps")
 		}
 		return err
 	}
@@ -264,13 +265,13 @@ func destroyApp(ctx context.Context, in *invocation) error {
 		App       cluster.AppName `json:"app"`
 		Destroyed bool            `json:"destroyed"`
 		Remotes   []string        `json:"git_remotes_removed,omitempty"`
-	}{in.app, true, removed}, func(o *output) {
-		o.done("App %s is gone", in.app)
+	}{in.app, true, removed}, func(o *display.Output) {
+		o.Done("App %s is gone", in.app)
 		for _, r := range removed {
-			o.done("git remote %q is gone, too: it led to nothing else", r)
+			o.Done("git remote %q is gone, too: it led to nothing else", r)
 		}
 		for _, line := range kept {
-			o.notef("  %s\n", line)
+			o.Notef("  %s\n", line)
 		}
 	})
 }

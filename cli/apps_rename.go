@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -41,19 +42,19 @@ func renameApp(ctx context.Context, in *invocation) error {
 	}
 	app.GitURL = gitURL(in, app.GitURL)
 	led := leadRemotes(ctx, in, old, app)
-	return in.print(app, func(o *output) {
-		o.done("App %s is called %s now  %s", in.app, app.Name, app.URL)
+	return in.print(app, func(o *display.Output) {
+		o.Done("App %s is called %s now  %s", in.app, app.Name, app.URL)
 		if app.Service != nil {
-			o.notef("Apps that are linked to it keep the address that they have.\n")
+			o.Notef("Apps that are linked to it keep the address that they have.\n")
 		} else {
-			o.notef("%s answers no more.\n", old.URL)
+			o.Notef("%s answers no more.\n", old.URL)
 		}
 		for _, remote := range led {
-			o.done("git remote %q → %s", remote, app.GitURL)
+			o.Done("git remote %q → %s", remote, app.GitURL)
 		}
 		if dir, err := os.Getwd(); err == nil {
 			if name, file, _ := appOfManifest(dir); name == in.app {
-				o.warnf("%s still names the old app: write app = %q there", file, app.Name)
+				o.Warnf("%s still names the old app: write app = %q there", file, app.Name)
 			}
 		}
 	})
@@ -75,8 +76,8 @@ func leadRemotes(ctx context.Context, in *invocation, old, app *api.AppInfo) (le
 			continue
 		}
 		if err := setRemote(ctx, root, name, app.GitURL); err != nil {
-			in.out.warnf("git remote %q still leads to the old name: %s", name, asError(err).Reason)
-			in.out.next("paas git remote -a " + string(app.Name) + " -r " + shellWord(name))
+			in.out.Warnf("git remote %q still leads to the old name: %s", name, display.AsError(err).Reason)
+			in.out.Next("paas git remote -a " + string(app.Name) + " -r " + display.ShellWord(name))
 			continue
 		}
 		led = append(led, name)

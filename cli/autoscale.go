@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -48,7 +49,7 @@ func showAutoscale(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			printNoAutoscale(o, in.app)
 			return
@@ -57,13 +58,13 @@ func showAutoscale(ctx context.Context, in *invocation) error {
 		for _, a := range list {
 			rows = append(rows, []string{string(a.Type), strconv.Itoa(a.Replicas), a.Autoscale.String()})
 		}
-		o.table([]string{"TYPE", "REPLICAS", "SCALED BY"}, rows)
+		o.Table([]string{"TYPE", "REPLICAS", "SCALED BY"}, rows)
 	})
 }
 
-func printNoAutoscale(o *output, app cluster.AppName) {
-	o.printf("Nothing of %s is scaled by its load.\n", app)
-	o.notef("begin with: paas autoscale set web --cpu %d\n", cluster.DefaultCPUPercent)
+func printNoAutoscale(o *display.Output, app cluster.AppName) {
+	o.Printf("Nothing of %s is scaled by its load.\n", app)
+	o.Notef("begin with: paas autoscale set web --cpu %d\n", cluster.DefaultCPUPercent)
 }
 
 func explainAutoscale(ctx context.Context, in *invocation) error {
@@ -76,12 +77,12 @@ func explainAutoscale(ctx context.Context, in *invocation) error {
 			return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, in.app).WithHint("begin with: paas autoscale set " + string(t) + " --cpu 70")
 		}
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			printNoAutoscale(o, in.app)
 		}
 		for _, a := range list {
-			o.printf("%s has %d of %d to %d replicas: %s\n", a.Type, a.Replicas, a.At(time.Now()).Min, a.Max, oneLine(a.Why))
+			o.Printf("%s has %d of %d to %d replicas: %s\n", a.Type, a.Replicas, a.At(time.Now()).Min, a.Max, display.OneLine(a.Why))
 		}
 	})
 }
@@ -132,8 +133,8 @@ func setAutoscale(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(now, func(o *output) {
-		o.done("%s is scaled by its load from now on: %s", t, now.Autoscale)
+	return in.print(now, func(o *display.Output) {
+		o.Done("%s is scaled by its load from now on: %s", t, now.Autoscale)
 	})
 }
 
@@ -158,7 +159,7 @@ func endAutoscale(ctx context.Context, in *invocation) error {
 	if err := in.client.EndAutoscale(ctx, in.app, t); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *output) { o.done("%s stays as it is: change it with paas scale %s=N", t, t) })
+	return in.print(struct{}{}, func(o *display.Output) { o.Done("%s stays as it is: change it with paas scale %s=N", t, t) })
 }
 
 func autoscaleHistory(ctx context.Context, in *invocation) error {
@@ -167,5 +168,5 @@ func autoscaleHistory(ctx context.Context, in *invocation) error {
 		return err
 	}
 	all = slices.DeleteFunc(all, func(e cluster.Event) bool { return !strings.HasPrefix(e.Action, "autoscale.") })
-	return in.print(all, func(o *output) { printEvents(o, all) })
+	return in.print(all, func(o *display.Output) { printEvents(o, all) })
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
@@ -46,7 +47,7 @@ func createBackup(ctx context.Context, in *invocation) error {
 	if name == "" {
 		name = "paas-" + time.Now().UTC().Format("20060102-150405") + ".backup"
 	}
-	if name == "-" && in.out.outTTY {
+	if name == "-" && in.out.OutTTY {
 		return cluster.Invalid("file", "a backup is not written to a terminal").WithHint("name a file: paas backup create FILE")
 	}
 	pass, err := backupPassphrase(in)
@@ -55,7 +56,7 @@ func createBackup(ctx context.Context, in *invocation) error {
 	}
 	ask := api.MakeBackup{Passphrase: pass, Images: in.Bool("with-images")}
 	if name == "-" {
-		v, _, err := makeBackup(ctx, in, in.out.out, ask)
+		v, _, err := makeBackup(ctx, in, in.out.Out, ask)
 		if err == nil {
 			printNotInBackup(in, v, ask)
 		}
@@ -70,8 +71,8 @@ func createBackup(ctx context.Context, in *invocation) error {
 		Bytes    int64             `json:"bytes"`
 		Images   int               `json:"images"`
 		NeedPush []cluster.AppName `json:"need_push,omitempty"`
-	}{name, size, v.Images, v.NeedPush}, func(o *output) {
-		o.done("%s  %d bytes, encrypted%s", name, size, withImages(v))
+	}{name, size, v.Images, v.NeedPush}, func(o *display.Output) {
+		o.Done("%s  %d bytes, encrypted%s", name, size, withImages(v))
 	}); err != nil {
 		return err
 	}
@@ -84,7 +85,7 @@ func withImages(v *server.Verified) string {
 	if v.Images+v.Repositories == 0 {
 		return ""
 	}
-	text := ", with " + counted(v.Images, "image") + " and "
+	text := ", with " + display.Counted(v.Images, "image") + " and "
 	if v.Repositories == 1 {
 		return text + "1 git repository"
 	}
@@ -96,22 +97,22 @@ func printNotInBackup(in *invocation, v *server.Verified, ask api.MakeBackup) {
 	o := in.out
 	switch {
 	case !ask.Images:
-		o.notef("  Not in it: images, git repositories, data of volumes, metrics, logs\n")
+		o.Notef("  Not in it: images, git repositories, data of volumes, metrics, logs\n")
 	case len(v.NeedPush) > 0:
-		o.notef("  Not in it: data of volumes, metrics, logs, and images that no server has\n")
+		o.Notef("  Not in it: data of volumes, metrics, logs, and images that no server has\n")
 	default:
-		o.notef("  Not in it: data of volumes, metrics, logs\n")
+		o.Notef("  Not in it: data of volumes, metrics, logs\n")
 	}
 	if len(v.Services) > 0 {
-		o.warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME", join(v.Services))
+		o.Warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME", display.Join(v.Services))
 	}
 	if len(v.NeedPush) == 0 {
 		return
 	}
-	o.notef("  After a restore these apps need a push before they serve: %s\n", join(v.NeedPush))
+	o.Notef("  After a restore these apps need a push before they serve: %s\n", display.Join(v.NeedPush))
 	if !ask.Images {
-		o.notef("  A backup from which they serve at once:\n")
-		o.next("paas backup create --with-images")
+		o.Notef("  A backup from which they serve at once:\n")
+		o.Next("paas backup create --with-images")
 	}
 }
 
@@ -135,12 +136,12 @@ func verifyBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(h, func(o *output) {
+	return in.print(h, func(o *display.Output) {
 		newest := ""
 		if !h.NewestEvent.IsZero() {
 			newest = ", newest event of " + h.NewestEvent.Local().Format(time.DateTime)
 		}
-		o.done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, counted(h.Apps, "app"), newest, h.Index, h.Bytes, withImages(h))
+		o.Done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, display.Counted(h.Apps, "app"), newest, h.Index, h.Bytes, withImages(h))
 	})
 }
 
@@ -154,7 +155,7 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 		return fmt.Errorf("find %s: %w", dir, err)
 	}
 	if isBucket(in.arg(0)) {
-		if err = restoreBucket(ctx, in, dir, in.arg(0)); err == nil && !in.out.json {
+		if err = restoreBucket(ctx, in, dir, in.arg(0)); err == nil && !in.out.JSON {
 			printRestoredHint(in.out, dir)
 		}
 		return err
@@ -179,20 +180,20 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 		Data     string            `json:"data"`
 		Images   int               `json:"images"`
 		NeedPush []cluster.AppName `json:"need_push,omitempty"`
-	}{dir, v.Images, v.NeedPush}, func(o *output) {
-		o.done("%s holds the restored state%s", dir, withImages(v))
+	}{dir, v.Images, v.NeedPush}, func(o *display.Output) {
+		o.Done("%s holds the restored state%s", dir, withImages(v))
 		printRestoredHint(o, dir)
 		if len(v.NeedPush) > 0 {
-			o.notef("The backup holds no images of %s: until its next push each of them says that its image cannot be fetched.\n", join(v.NeedPush))
-			o.notef("Push each one again: git push paas main, or paas deploy -a APP\n")
+			o.Notef("The backup holds no images of %s: until its next push each of them says that its image cannot be fetched.\n", display.Join(v.NeedPush))
+			o.Notef("Push each one again: git push paas main, or paas deploy -a APP\n")
 		}
-		o.notef("It holds no data of volumes: what the hosts have of it is used again.\n")
+		o.Notef("It holds no data of volumes: what the hosts have of it is used again.\n")
 	})
 }
 
-func printRestoredHint(o *output, dir string) {
-	o.next("paas server --data "+shellWord(dir), "or on loopback, for yourself: paas up --detach --data "+shellWord(dir))
-	o.notef("The server prints a login for its address when it starts.\n")
+func printRestoredHint(o *display.Output, dir string) {
+	o.Next("paas server --data "+display.ShellWord(dir), "or on loopback, for yourself: paas up --detach --data "+display.ShellWord(dir))
+	o.Notef("The server prints a login for its address when it starts.\n")
 }
 
 // backupPassphrase comes from a file, the environment or the terminal, never from an

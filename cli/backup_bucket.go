@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -66,12 +67,12 @@ func listBucket(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(all, func(o *output) {
+	return in.print(all, func(o *display.Output) {
 		var rows [][]string
 		for _, b := range all {
 			rows = append(rows, []string{b.ID, b.At.Local().Format(time.DateTime), b.Origin()})
 		}
-		o.table([]string{"ID", "TIME", "MADE BY"}, rows)
+		o.Table([]string{"ID", "TIME", "MADE BY"}, rows)
 	})
 }
 
@@ -84,23 +85,23 @@ func verifyBucket(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(b, func(o *output) {
-		o.done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, counted(b.Apps, "app"), withImages(b.Verified))
+	return in.print(b, func(o *display.Output) {
+		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, display.Counted(b.Apps, "app"), withImages(b.Verified))
 		printBucketContents(o, b)
 	})
 }
 
 // printBucketContents lists the volumes of a backup, and the apps that it cannot bring back.
-func printBucketContents(o *output, b *server.BucketBackup) {
+func printBucketContents(o *display.Output, b *server.BucketBackup) {
 	for _, v := range b.Volumes {
 		if v.Until.IsZero() {
-			o.warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
+			o.Warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
 		} else {
-			o.printf("  volume %s of %s: data until %s UTC\n", v.Name, v.App, v.Until.Format(time.DateTime))
+			o.Printf("  volume %s of %s: data until %s UTC\n", v.Name, v.App, v.Until.Format(time.DateTime))
 		}
 	}
 	if len(b.NeedPush) > 0 {
-		o.warnf("the backup has no images of %s; deploy each one again: git push paas main", join(b.NeedPush))
+		o.Warnf("the backup has no images of %s; deploy each one again: git push paas main", display.Join(b.NeedPush))
 	}
 }
 
@@ -110,7 +111,7 @@ func restoreBucket(ctx context.Context, in *invocation, dir, url string) error {
 	if err != nil {
 		return err
 	}
-	in.out.notef("Reading the backup from %s …\n", url)
+	in.out.Notef("Reading the backup from %s …\n", url)
 	b, err := server.RestoreBucket(ctx, dir, from)
 	if err != nil {
 		return err
@@ -121,12 +122,12 @@ func restoreBucket(ctx context.Context, in *invocation, dir, url string) error {
 	return in.print(struct {
 		Data string `json:"data"`
 		*server.BucketBackup
-	}{dir, b}, func(o *output) {
-		o.done("%s holds backup %s, %s%s", dir, b.Backup.ID, counted(b.Apps, "app"), withImages(b.Verified))
+	}{dir, b}, func(o *display.Output) {
+		o.Done("%s holds backup %s, %s%s", dir, b.Backup.ID, display.Counted(b.Apps, "app"), withImages(b.Verified))
 		printBucketContents(o, b)
 		if len(b.Volumes) > 0 {
-			o.notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)
-			o.notef("Follow that with: paas events --all\n")
+			o.Notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)
+			o.Notef("Follow that with: paas events --all\n")
 		}
 	})
 }
@@ -153,7 +154,7 @@ func checkRestore(in *invocation, join *identity.JoinString) error {
 func restoreAndLock(ctx context.Context, in *invocation, dir string) (*dataLock, error) {
 	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
 	if url := in.String("restore"); url != "" && string(was) == url {
-		in.out.notef("%s was restored already; --restore is no longer needed.\n", dir)
+		in.out.Notef("%s was restored already; --restore is no longer needed.\n", dir)
 	} else if url != "" {
 		if err := restoreBucket(ctx, in, dir, url); err != nil {
 			return nil, err

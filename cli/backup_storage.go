@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 )
 
 func backupStorageVerb() *verb {
@@ -28,17 +29,17 @@ func showBackupStorage(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(storage, func(o *output) {
+	return in.print(storage, func(o *display.Output) {
 		if storage.Bucket == nil {
-			o.notef("Only the servers keep backups of services and volumes.\n")
-			o.next("paas backup storage set https://HOST/BUCKET --key-id ID")
+			o.Notef("Only the servers keep backups of services and volumes.\n")
+			o.Next("paas backup storage set https://HOST/BUCKET --key-id ID")
 			return
 		}
-		o.fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}, {"State", newestStateBackup(storage.State)}})
+		o.Fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}, {"State", newestStateBackup(storage.State)}})
 		if storage.State != nil && storage.State.Failure != "" {
-			o.warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
+			o.Warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
 		}
-		o.notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
+		o.Notef("A restore from the bucket needs this cluster's passphrase. Keep it outside the cluster: paas backup storage key\n")
 	})
 }
 
@@ -70,5 +71,5 @@ func showBackupKey(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(key, func(o *output) { o.printf("%s\n", key.Key) })
+	return in.print(key, func(o *display.Output) { o.Printf("%s\n", key.Key) })
 }

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -63,7 +64,7 @@ func TestABackupIsWholeOrNotThere(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, said := b.run([]string{"backup", "create", "out/x.backup"}); code != exitConflict {
+	if code, said := b.run([]string{"backup", "create", "out/x.backup"}); code != display.ExitConflict {
 		t.Errorf("over another one: exit %d: %s", code, said)
 	}
 	b.env["PAAS_BACKUP_PASSPHRASE"] = "short"
@@ -84,7 +85,7 @@ func TestPassphrasesAreText(t *testing.T) {
 	dir := t.TempDir()
 	clitest.WriteFile(t, dir, "pass", "caf\xe9 and more\n")
 	b := &bench{t: t, root: verbs(), env: map[string]string{"HOME": dir}}
-	if code, said := b.run([]string{"backup", "restore", "file", "--data=" + dir + "/new", "--passphrase-file=" + filepath.Join(dir, "pass")}); code != exitUsage {
+	if code, said := b.run([]string{"backup", "restore", "file", "--data=" + dir + "/new", "--passphrase-file=" + filepath.Join(dir, "pass")}); code != display.ExitUsage {
 		t.Errorf("exit %d: %s", code, said)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -60,7 +61,7 @@ func makeBackup(ctx context.Context, in *invocation, w io.Writer, ask api.MakeBa
 		judged <- verdict{v, err}
 	}()
 	size := &growth{every: time.Second, say: func(text string) { printBackupSize(in.out, text) }}
-	if !in.out.errTTY {
+	if !in.out.ErrTTY {
 		size.every = 10 * time.Second // each text is a line there
 	}
 	err := in.client.Backup(ctx, ask, io.MultiWriter(w, copied, size))
@@ -105,11 +106,11 @@ func (g *growth) end() {
 }
 
 // printBackupSize replaces the line that it wrote before on a terminal. Elsewhere each text has its line.
-func printBackupSize(o *output, text string) {
+func printBackupSize(o *display.Output, text string) {
 	switch {
-	case o.errTTY:
-		o.notef("\r\x1b[K%s", text)
+	case o.ErrTTY:
+		o.Notef("\r\x1b[K%s", text)
 	case text != "":
-		o.notef("  %s\n", text)
+		o.Notef("  %s\n", text)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/dotenv"
 )
@@ -99,11 +100,11 @@ func refusedDotenv(t *testing.T, form, value string, err error) {
 		t.Errorf("%s %.80q was taken", form, value)
 		return
 	}
-	e := asError(err)
+	e := display.AsError(err)
 	said := fmt.Sprintf("%s\n%s\n%s", e.Message, e.Reason, e.Hint)
 	switch {
-	case exitCode(err) != exitUsage:
-		t.Errorf("%s %.80q: exit %d", form, value, exitCode(err))
+	case display.ExitCode(err) != display.ExitUsage:
+		t.Errorf("%s %.80q: exit %d", form, value, display.ExitCode(err))
 	case e.Message == "" || e.Reason == "" || e.Hint == "":
 		t.Errorf("%s %.80q: a part is missing: %q", form, value, said)
 	case len(said) > 1024 || !utf8.ValidString(said) || strings.ContainsFunc(said, func(r rune) bool { return r < ' ' && r != '\n' || r >= 0x202a && r <= 0x202e }):

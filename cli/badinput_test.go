@@ -20,6 +20,7 @@ import (
 
 	"paas/api"
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -108,10 +109,10 @@ func (b *bench) run(words []string) (int, string) {
 	defer cancel()
 	var out, errs bytes.Buffer
 	env := func(k string) string { return b.env[k] }
-	p := &program{stdin: strings.NewReader(""), out: newOutput(&out, &errs, env), env: env, root: b.root}
+	p := &program{stdin: strings.NewReader(""), out: display.NewOutput(&out, &errs, env), env: env, root: b.root}
 	err := p.run(ctx, words)
-	p.out.show(err)
-	return exitCode(err), errs.String()
+	p.out.Show(err)
+	return display.ExitCode(err), errs.String()
 }
 
 // state is each table of what the cluster knows, without what time alone changes.
@@ -211,10 +212,10 @@ func (b *bench) fingerprint() string {
 // was refused as it has to be.
 func (b *bench) judge(code int, said string) string {
 	switch {
-	case code == exitOK:
+	case code == display.ExitOK:
 		b.known, b.files = b.state(), b.fingerprint()
 		return "it was taken: " + said
-	case code != exitUsage && code != exitNotFound && code != exitConflict:
+	case code != display.ExitUsage && code != display.ExitNotFound && code != display.ExitConflict:
 		return fmt.Sprintf("exit %d: %s", code, said)
 	case !strings.HasPrefix(said, "✗ ") && !strings.Contains(said, "\n✗ "):
 		return "nothing says why: " + said

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -31,7 +32,7 @@ const (
 // board shows news on a terminal: steps that ended scroll by, what goes on is
 // painted in place.
 type board struct {
-	style style
+	style display.Style
 	size  func() (width, height int)
 	stop  chan struct{} // closed by close
 	ended chan struct{} // closed when the painter is gone
@@ -48,7 +49,7 @@ type board struct {
 	frame int
 }
 
-func newBoard(w io.Writer, s style, size func() (int, int)) *board {
+func newBoard(w io.Writer, s display.Style, size func() (int, int)) *board {
 	b := &board{style: s, size: size, stop: make(chan struct{}), ended: make(chan struct{}), w: w,
 		since: time.Now(), seen: map[string]api.InstanceNews{}}
 	go b.paint()
@@ -78,16 +79,16 @@ func (b *board) show(p api.Progress) {
 	defer b.mu.Unlock()
 	switch p.Kind {
 	case api.ProgressStep:
-		past := b.finished(good)
-		b.step, b.since, b.tail, b.why = oneLine(p.Text), time.Now(), nil, nil
+		past := b.finished(display.Good)
+		b.step, b.since, b.tail, b.why = display.OneLine(p.Text), time.Now(), nil, nil
 		b.redraw(past)
 	case api.ProgressWaiting:
 		b.why = nil
 		if p.Text != "" {
-			b.why = strings.Split(plainText(p.Text), "\n")
+			b.why = strings.Split(display.PlainText(p.Text), "\n")
 		}
 	case api.ProgressWarning:
-		b.redraw([]string{b.style.yellow("  ! " + oneLine(p.Text))})
+		b.redraw([]string{b.style.Yellow("  ! " + display.OneLine(p.Text))})
 	case api.ProgressInstance:
 		if n := p.Instance; n != nil {
 			key := n.Name + " " + n.Release.String()
@@ -97,14 +98,14 @@ func (b *board) show(p api.Progress) {
 			b.seen[key] = *n
 		}
 	case api.ProgressLine:
-		for line := range strings.SplitSeq(plainText(p.Text), "\n") {
+		for line := range strings.SplitSeq(display.PlainText(p.Text), "\n") {
 			b.tail = append(b.tail, line)
 		}
 		b.tail = b.tail[max(0, len(b.tail)-tailLines):]
 	}
 }
 
-func (b *board) close(how glyph) {
+func (b *board) close(how display.Glyph) {
 	close(b.stop)
 	<-b.ended
 	b.mu.Lock()
@@ -115,12 +116,12 @@ func (b *board) close(how glyph) {
 }
 
 // finished is the current step as it stays on the screen.
-func (b *board) finished(how glyph) []string {
+func (b *board) finished(how display.Glyph) []string {
 	if b.step == "" {
 		return nil
 	}
-	took := shortDuration(time.Since(b.since))
-	return []string{"  " + b.style.mark(how) + " " + b.step + "  " + b.style.dim(took)}
+	took := display.ShortDuration(time.Since(b.since))
+	return []string{"  " + b.style.Mark(how) + " " + b.step + "  " + b.style.Dim(took)}
 }
 
 // redraw replaces the block on the screen; past scrolls by above it.
@@ -133,7 +134,7 @@ func (b *board) redraw(past []string) {
 	}
 	out.WriteString("\r\x1b[J")
 	for _, line := range append(past, block...) {
-		out.WriteString(cut(b.style.text(line), width) + "\n")
+		out.WriteString(cut(b.style.Text(line), width) + "\n")
 	}
 	b.drawn = len(block)
 	_, _ = io.WriteString(b.w, out.String()) // the terminal is gone: so are we, soon
@@ -150,14 +151,14 @@ func (b *board) block(height int) []string {
 	if text == "" {
 		text = "Working"
 	}
-	lines := []string{"  " + b.style.cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " + b.style.dim(shortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
+	lines := []string{"  " + b.style.Cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " + b.style.Dim(display.ShortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
 	for _, l := range b.tail {
-		lines = append(lines, b.style.dim("      "+l))
+		lines = append(lines, b.style.Dim("      "+l))
 	}
 	lines = append(lines, b.instances()...)
 	if time.Since(b.since) >= explainAfter {
 		for _, why := range b.why {
-			lines = append(lines, "      "+b.style.yellow(why))
+			lines = append(lines, "      "+b.style.Yellow(why))
 		}
 	}
 	return lines[:min(len(lines), boardLines, max(1, height-2))]
@@ -178,9 +179,9 @@ func (b *board) instances() []string {
 	var lines []string
 	for _, n := range shown {
 		g, word := newsState(n)
-		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, oneLine(n.Node), b.style.tint(string(g)+" "+word))
+		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, display.OneLine(n.Node), b.style.Tint(string(g)+" "+word))
 		if n.Reason != "" {
-			line += "  " + b.style.dim(oneLine(n.Reason))
+			line += "  " + b.style.Dim(display.OneLine(n.Reason))
 		}
 		lines = append(lines, line)
 	}
@@ -202,13 +203,15 @@ func (b *board) zones(shown []api.InstanceNews) []string {
 		for _, state := range slices.Sorted(maps.Keys(counts[zone])) {
 			parts = append(parts, fmt.Sprintf("%d %s", counts[zone][state], state))
 		}
-		lines = append(lines, fmt.Sprintf("      zone %-10s %s", oneLine(zone), strings.Join(parts, " · ")))
+		lines = append(lines, fmt.Sprintf("      zone %-10s %s", display.OneLine(zone), strings.Join(parts, " · ")))
 	}
 	return lines
 }
 
 // newsState is a replica's state in one word.
-func newsState(n api.InstanceNews) (glyph, string) { return replicaState(n.Desired, n.State) }
+func newsState(n api.InstanceNews) (display.Glyph, string) {
+	return display.ReplicaState(n.Desired, n.State)
+}
 
 // cut shortens a painted line to width columns; escape sequences take none.
 func cut(line string, width int) string {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -56,7 +57,7 @@ func screen(t *testing.T, text string) []string {
 var stillSpinner = strings.NewReplacer("⠋", "⠹", "⠙", "⠹", "⠸", "⠹", "⠼", "⠹", "⠴", "⠹", "⠦", "⠹", "⠧", "⠹", "⠇", "⠹", "⠏", "⠹")
 
 func plainBoard(out *bytes.Buffer, width, height int) *board {
-	return newBoard(out, style{}, func() (int, int) { return width, height })
+	return newBoard(out, display.Style{}, func() (int, int) { return width, height })
 }
 
 func TestBoardPaintsInPlace(t *testing.T) {
@@ -82,7 +83,7 @@ func TestBoardPaintsInPlace(t *testing.T) {
 			t.Error(diff)
 		}
 		b.show(instanceProgress("web.1", 2, cluster.AllocationHealthy, ""))
-		b.close(good)
+		b.close(display.Good)
 		if diff := cmp.Diff([]string{"  ✓ Building  2s", "  ✓ Rolling out v1 → v2  250ms", ""}, screen(t, out.String())); diff != "" {
 			t.Error(diff)
 		}
@@ -91,7 +92,7 @@ func TestBoardPaintsInPlace(t *testing.T) {
 
 // TestBoardSaysHowTheLastStepWent: a step that failed or goes on has no tick.
 func TestBoardSaysHowTheLastStepWent(t *testing.T) {
-	for how, want := range map[glyph]string{good: "  ✓ Rolling out v2  0s", bad: "  ✗ Rolling out v2  0s", busy: "  … Rolling out v2  0s"} {
+	for how, want := range map[display.Glyph]string{display.Good: "  ✓ Rolling out v2  0s", display.Bad: "  ✗ Rolling out v2  0s", display.Busy: "  … Rolling out v2  0s"} {
 		synctest.Test(t, func(t *testing.T) {
 			var out bytes.Buffer
 			b := plainBoard(&out, 100, 24)
@@ -120,7 +121,7 @@ func TestBoardFitsTheScreen(t *testing.T) {
 		b.mu.Lock()
 		lines, zones := screen(t, strings.ReplaceAll(out.String(), "\x1b[0m", "")), b.instances()
 		b.mu.Unlock()
-		b.close(good)
+		b.close(display.Good)
 		if len(lines) > 10 {
 			t.Errorf("%d lines on a screen of 10", len(lines))
 		}
@@ -144,7 +145,7 @@ func TestBoardPaintsAtMostTenTimesASecond(t *testing.T) {
 			b.show(api.Progress{Kind: api.ProgressLine, Text: "x"})
 		}
 		time.Sleep(time.Second + time.Millisecond)
-		b.close(good)
+		b.close(display.Good)
 		if n := strings.Count(out.String(), "\x1b[J"); n > 12 {
 			t.Errorf("%d paintings in a second", n)
 		}
@@ -156,7 +157,7 @@ func TestPlainNewsLeavesTheLastWord(t *testing.T) {
 	p := plainNews{api.NewPlainNews(&out)}
 	p.show(api.Progress{Kind: api.ProgressStep, Text: "Building"})
 	p.show(api.Progress{Kind: api.ProgressDone})
-	p.close(good)
+	p.close(display.Good)
 	if got, want := out.String(), "-----> Building\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -177,15 +178,15 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 		{"failed", nil, 0, func(_ context.Context, report func(api.Progress)) error {
 			report(api.Progress{Kind: api.ProgressFailed, Log: []string{"the last words"}, Error: failure})
 			return failure
-		}, exitRollout, "the last words"},
-		{"timeout", []string{"--timeout", "3s"}, 0, untilDone, exitTimeout, "the wait of 3s is over"},
-		{"interrupted", nil, time.Second, untilDone, exitInterrupted, "Deployment d-1 goes on"},
+		}, display.ExitRollout, "the last words"},
+		{"timeout", []string{"--timeout", "3s"}, 0, untilDone, display.ExitTimeout, "the wait of 3s is over"},
+		{"interrupted", nil, time.Second, untilDone, display.ExitInterrupted, "Deployment d-1 goes on"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var out, errs bytes.Buffer
 				none := func(string) string { return "" }
-				p := &program{root: testVerbs(), env: none, out: newOutput(&out, &errs, none)}
+				p := &program{root: testVerbs(), env: none, out: display.NewOutput(&out, &errs, none)}
 				a, err := arrange(p.root, append([]string{"restart", "--progress=plain"}, c.flags...))
 				if err != nil {
 					t.Fatal(err)
@@ -200,11 +201,11 @@ func TestFollowEndsTheWaitAndNotTheWork(t *testing.T) {
 					time.AfterFunc(c.stop, cancel)
 				}
 				err = in.follow(ctx, func() detachNotice { return detachNotice{message: "deployment d-1 goes on", hint: "watch it"} }, c.work)
-				p.out.show(err)
-				if exitCode(err) != c.code || !strings.Contains(errs.String(), c.text) {
-					t.Errorf("exit %d, said:\n%s", exitCode(err), errs.String())
+				p.out.Show(err)
+				if display.ExitCode(err) != c.code || !strings.Contains(errs.String(), c.text) {
+					t.Errorf("exit %d, said:\n%s", display.ExitCode(err), errs.String())
 				}
-				if c.code == exitRollout && !errors.Is(err, failure) {
+				if c.code == display.ExitRollout && !errors.Is(err, failure) {
 					t.Errorf("the error was lost: %v", err)
 				}
 			})
@@ -218,8 +219,8 @@ func untilDone(ctx context.Context, _ func(api.Progress)) error {
 }
 
 func TestCutCountsNoEscapes(t *testing.T) {
-	s := style{color: true}
-	if got, want := cut(s.green("✓✓✓✓✓")+"tail", 4), "\x1b[32m✓✓✓\x1b[0m"; got != want {
+	s := display.Style{Color: true}
+	if got, want := cut(s.Green("✓✓✓✓✓")+"tail", 4), "\x1b[32m✓✓✓\x1b[0m"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := cut("short", 80); got != "short" {

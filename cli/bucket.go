@@ -5,6 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -24,7 +25,7 @@ func (in *invocation) bucketAt(url string) (*cluster.Bucket, cluster.Redacted, e
 	if name := in.String("ca"); name != "" {
 		pem, err := os.ReadFile(name)
 		if err != nil {
-			return nil, "", cluster.Invalid("ca", "%s cannot be read", oneLine(name)).Because("%v", innermost(err)).WithHint("name a PEM file")
+			return nil, "", cluster.Invalid("ca", "%s cannot be read", display.OneLine(name)).Because("%v", display.Innermost(err)).WithHint("name a PEM file")
 		}
 		bucket.CA = string(pem)
 	}

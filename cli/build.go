@@ -52,10 +52,10 @@ func explainBuild(ctx context.Context, in *invocation) error {
 		return err
 	}
 	for _, note := range e.notes {
-		in.out.notef("%s\n", note)
+		in.out.Notef("%s\n", note)
 	}
 	if in.Bool("explain") {
-		in.out.printf("%s", e.dockerfile)
+		in.out.Printf("%s", e.dockerfile)
 		return nil
 	}
 	if e.dockerfile == "" {
@@ -137,7 +137,7 @@ func saveDockerfile(in *invocation, path, text string) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	in.out.done("%s written: the next build uses it", path)
-	in.out.next("git add " + path)
+	in.out.Done("%s written: the next build uses it", path)
+	in.out.Next("git add " + path)
 	return nil
 }

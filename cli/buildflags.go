@@ -9,6 +9,7 @@ import (
 
 	"paas/builder"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -38,7 +39,7 @@ func buildLimits(in *invocation) (builder.Limits, error) {
 	if text := in.String("build-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < leastBuildMemory {
-			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M", oneLine(text)).WithHint("write it as 2G or 512M")
+			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M", display.OneLine(text)).WithHint("write it as 2G or 512M")
 		}
 		l.MemoryBytes = n
 	}
@@ -60,7 +61,7 @@ func offeredPorts(in *invocation) ([]uint16, error) {
 		part = strings.TrimSpace(part)
 		n, err := strconv.ParseUint(part, 10, 16)
 		if err != nil || n == 0 {
-			return nil, cluster.Invalid("offer", "--offer %q is no port", oneLine(part)).WithHint("write ports with commas between: --offer 3128,5432")
+			return nil, cluster.Invalid("offer", "--offer %q is no port", display.OneLine(part)).WithHint("write ports with commas between: --offer 3128,5432")
 		}
 		out = append(out, uint16(n))
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/builder"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -90,7 +91,7 @@ func refused(t *testing.T, args []string, err error, code string) {
 	if (err != nil) != (code != "") {
 		t.Errorf("%q: got %v", args, err)
 	}
-	if e := asError(err); err != nil && (e.Kind != cluster.KindInvalid || e.Code != code) {
+	if e := display.AsError(err); err != nil && (e.Kind != cluster.KindInvalid || e.Code != code) {
 		t.Errorf("%q: got %#v, want %s", args, e, code)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -26,7 +27,7 @@ func listBuilds(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, b := range list {
 			took := time.Since(b.CreatedAt)
@@ -37,13 +38,13 @@ func listBuilds(ctx context.Context, in *invocation) error {
 			if b.Failure != "" {
 				note = b.Failure
 			}
-			rows = append(rows, []string{string(b.ID), o.state(buildState(b.State)), b.Method, shortHash(b.Commit), shortDuration(took), ago(b.CreatedAt), oneLine(note), baseText(b.Bases)})
+			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit), display.ShortDuration(took), display.Ago(b.CreatedAt), display.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
-			o.notef("No builds yet.\n")
+			o.Notef("No builds yet.\n")
 			return
 		}
-		o.table([]string{"BUILD", "STATE", "METHOD", "COMMIT", "TOOK", "WHEN", "NOTE", "BASE"}, rows)
+		o.Table([]string{"BUILD", "STATE", "METHOD", "COMMIT", "TOOK", "WHEN", "NOTE", "BASE"}, rows)
 	})
 }
 
@@ -61,19 +62,19 @@ func baseText(bases []cluster.Base) string {
 	if more := len(bases) - 1; more > 0 {
 		text += fmt.Sprintf(" +%d", more)
 	}
-	return oneLine(text)
+	return display.OneLine(text)
 }
 
-func buildState(s cluster.BuildState) (glyph, string) {
+func buildState(s cluster.BuildState) (display.Glyph, string) {
 	switch s {
 	case cluster.BuildSucceeded:
-		return good, s.String()
+		return display.Good, s.String()
 	case cluster.BuildFailed:
-		return bad, s.String()
+		return display.Bad, s.String()
 	case cluster.BuildCancelled:
-		return idle, s.String()
+		return display.Idle, s.String()
 	}
-	return busy, s.String()
+	return display.Busy, s.String()
 }
 
 func shortHash(commit string) string {
@@ -103,9 +104,9 @@ func buildLog(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	err = in.client.BuildLog(ctx, in.app, id, in.out.out)
+	err = in.client.BuildLog(ctx, in.app, id, in.out.Out)
 	if ctx.Err() != nil && isDone(ctx, err) {
-		return exitStatus(exitInterrupted)
+		return display.ExitStatus(display.ExitInterrupted)
 	}
 	return err
 }
@@ -122,5 +123,5 @@ func cancelBuild(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(b, func(o *output) { o.done("build %s is stopped", id) })
+	return in.print(b, func(o *display.Output) { o.Done("build %s is stopped", id) })
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -40,13 +41,13 @@ func listCaches(ctx context.Context, in *invocation) error {
 	if only {
 		report.Apps = slices.DeleteFunc(report.Apps, func(c cluster.CacheUse) bool { return c.App != in.app })
 	}
-	return in.print(report, func(o *output) {
+	return in.print(report, func(o *display.Output) {
 		if len(report.Apps) == 0 && only {
-			o.notef("%s has no cached responses. See what is cached: paas traffic -a %[1]s, paas help traffic set\n", in.app)
+			o.Notef("%s has no cached responses. See what is cached: paas traffic -a %[1]s, paas help traffic set\n", in.app)
 		} else if len(report.Apps) == 0 {
-			o.notef("No app has cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on\n")
+			o.Notef("No app has cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on\n")
 		} else {
-			o.table([]string{"APP", "ANSWERS", "SIZE", "HITS", "FROM REPLICAS", "HIT RATE"}, cacheRows(report.Apps))
+			o.Table([]string{"APP", "ANSWERS", "SIZE", "HITS", "FROM REPLICAS", "HIT RATE"}, cacheRows(report.Apps))
 		}
 		warnSilentRouters(o, report.Silent, "is not counted")
 	})
@@ -61,8 +62,8 @@ func cacheRows(all []cluster.CacheUse) (rows [][]string) {
 }
 
 // warnSilentRouters warns of nodes whose router did not answer.
-func warnSilentRouters(o *output, names []string, what string) {
+func warnSilentRouters(o *display.Output, names []string, what string) {
 	if len(names) > 0 {
-		o.warnf("the router of %s did not answer: what it keeps %s", strings.Join(names, ", "), what)
+		o.Warnf("the router of %s did not answer: what it keeps %s", strings.Join(names, ", "), what)
 	}
 }

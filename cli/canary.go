@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 )
 
 // tellCanary says that the app's deployment is a canary, what follows, and how to end it either
@@ -16,10 +17,10 @@ func tellCanary(in *invocation, app *api.AppInfo) bool {
 	}
 	then := fmt.Sprintf("%s serves", app.Current)
 	if !c.Since.IsZero() {
-		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well", shortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
+		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well", display.ShortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
 	}
-	in.out.warnf("%s, %s", c, then)
-	in.out.next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments promote "+string(x.ID)+" -a "+string(app.Name),
+	in.out.Warnf("%s, %s", c, then)
+	in.out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments promote "+string(x.ID)+" -a "+string(app.Name),
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 	return true
 }

@@ -14,6 +14,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"paas/cli/display"
 )
 
 // GIT_SSL_CAINFO in somebody's environment beats the repository's own
@@ -62,16 +64,16 @@ func (s settings) dropOthers(name, keep string) error {
 
 // checkGitTrust says whether git asks the target's authority here: its variables
 // beat the repository's own configuration, and both together leave nothing of it.
-func (in *invocation) checkGitTrust(t *target) finding {
+func (in *invocation) checkGitTrust(t *target) display.Finding {
 	file, dir := in.env("GIT_SSL_CAINFO") != "", in.env("GIT_SSL_CAPATH") != ""
 	switch {
 	case t.caFile == "" || !file:
 	case t.caDir == "":
-		return warning("git trust", "in this shell: unset GIT_SSL_CAINFO", "git push will not trust %s: GIT_SSL_CAINFO is set and beats the repository's own authority", t.server)
+		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAINFO", "git push will not trust %s: GIT_SSL_CAINFO is set and beats the repository's own authority", t.server)
 	case dir:
-		return warning("git trust", "in this shell: unset GIT_SSL_CAPATH", "git push will not trust %s: GIT_SSL_CAINFO and GIT_SSL_CAPATH are set and beat the repository's own authority", t.server)
+		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAPATH", "git push will not trust %s: GIT_SSL_CAINFO and GIT_SSL_CAPATH are set and beat the repository's own authority", t.server)
 	}
-	return fine("git trust", "git push trusts %s", t.server)
+	return display.Fine("git trust", "git push trusts %s", t.server)
 }
 
 func (s settings) dropAuthority(name string) error {

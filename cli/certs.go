@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -29,20 +30,20 @@ func listCerts(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No certificates were uploaded.\n")
-			o.next("paas certs add cert.pem key.pem")
+			o.Notef("No certificates were uploaded.\n")
+			o.Next("paas certs add cert.pem key.pem")
 			return
 		}
 		var rows [][]string
 		for _, c := range list {
 			rows = append(rows, []string{string(c.ID), coveredNames(c), c.Issuer, c.NotAfter.Local().Format(time.DateOnly)})
 		}
-		o.table([]string{"ID", "HOSTS", "ISSUER", "EXPIRES"}, rows)
+		o.Table([]string{"ID", "HOSTS", "ISSUER", "EXPIRES"}, rows)
 		for _, c := range list {
 			if f := judgeCertificate(uploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
-				o.warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID, c.NotAfter.Local().Format(time.DateTime))
+				o.Warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID, c.NotAfter.Local().Format(time.DateTime))
 			}
 		}
 	})
@@ -78,14 +79,14 @@ func addCert(ctx context.Context, in *invocation) error {
 		return err
 	}
 	others, _ := in.client.Certificates(ctx) // only for a remark: it was added
-	return in.print(c, func(o *output) {
-		o.done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate), c.NotAfter.Local().Format(time.DateOnly))
+	return in.print(c, func(o *display.Output) {
+		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate), c.NotAfter.Local().Format(time.DateOnly))
 		if c.Alone {
-			o.warnf("no intermediate certificate came with it: some clients will not trust it. Add its chain: paas certs add cert.pem key.pem chain.pem")
+			o.Warnf("no intermediate certificate came with it: some clients will not trust it. Add its chain: paas certs add cert.pem key.pem chain.pem")
 		}
 		for _, old := range others {
 			if hosts := ownBeside(old, c.Certificate); hosts != "" {
-				o.notef("  %s  keeps certificate %s until %s; to serve the new one there, too: paas certs remove %s\n", hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
+				o.Notef("  %s  keeps certificate %s until %s; to serve the new one there, too: paas certs remove %s\n", hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
 			}
 		}
 	})
@@ -110,5 +111,5 @@ func removeCert(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		ID cluster.CertificateID `json:"id"`
-	}{id}, func(o *output) { o.done("certificate %s is served no more", id) })
+	}{id}, func(o *display.Output) { o.Done("certificate %s is served no more", id) })
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"time"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -18,21 +19,21 @@ const renewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
 
 // judgeCertificate warns when half of the time that a renewal has is over:
 // certificates are renewed at two thirds of their life.
-func judgeCertificate(c certFacts, now time.Time) finding {
-	bad := func(why, do string, args ...any) finding {
-		return broken("certificates", cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).Because(why, args...).WithHint(do))
+func judgeCertificate(c certFacts, now time.Time) display.Finding {
+	bad := func(why, do string, args ...any) display.Finding {
+		return display.Broken("certificates", cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).Because(why, args...).WithHint(do))
 	}
 	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	left, life := c.NotAfter.Sub(now), c.NotAfter.Sub(c.NotBefore)
 	switch {
 	case c.Err != nil:
-		return bad("%v", c.Do, innermost(c.Err))
+		return bad("%v", c.Do, display.Innermost(c.Err))
 	case now.Before(c.NotBefore):
 		return bad("it begins at %s, and this clock says %s", "set the clock: sudo timedatectl set-ntp true", day(c.NotBefore), day(now))
 	case left <= 0:
 		return bad("it expired at %s", "is this clock right? date -u\n"+c.Do, day(c.NotAfter))
 	case left < min(life/6, 30*24*time.Hour):
-		return warning("certificates", c.Do, "the certificate of %s expires at %s and should have been renewed by now", c.Of, day(c.NotAfter))
+		return display.Warning("certificates", c.Do, "the certificate of %s expires at %s and should have been renewed by now", c.Of, day(c.NotAfter))
 	}
-	return fine("certificates", "the certificate of %s is good until %s", c.Of, day(c.NotAfter))
+	return display.Fine("certificates", "the certificate of %s is good until %s", c.Of, day(c.NotAfter))
 }

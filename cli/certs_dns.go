@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -37,24 +38,24 @@ func showDNSAccount(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *output) {
+	return in.print(a, func(o *display.Output) {
 		if a.Provider == "" {
-			o.notef("The cluster has no DNS account: each name of an app gets a certificate of its own.\n")
-			o.next("paas certs dns set cloudflare")
+			o.Notef("The cluster has no DNS account: each name of an app gets a certificate of its own.\n")
+			o.Next("paas certs dns set cloudflare")
 			return
 		}
 		printDNSAccount(o, a)
 	})
 }
 
-func printDNSAccount(o *output, a *api.DNSAccountInfo) {
+func printDNSAccount(o *display.Output, a *api.DNSAccountInfo) {
 	state := "is being ordered"
 	if a.Certificate != "" {
 		state = string(a.Certificate) + ", good until " + day(a.Expires)
 	}
-	o.table([]string{"DNS ACCOUNT", ""}, [][]string{{"provider", a.Provider}, {"key", cmp.Or(a.KeyID, "-")}, {"for", cmp.Or(string(a.Host), "-")}, {"certificate", state}, {"next order", day(a.NextTry)}})
+	o.Table([]string{"DNS ACCOUNT", ""}, [][]string{{"provider", a.Provider}, {"key", cmp.Or(a.KeyID, "-")}, {"for", cmp.Or(string(a.Host), "-")}, {"certificate", state}, {"next order", day(a.NextTry)}})
 	if a.LastError != "" {
-		o.warnf("the last order failed: %s%s", oneLine(a.LastError), nextTry(a.NextTry, time.Now()))
+		o.Warnf("the last order failed: %s%s", display.OneLine(a.LastError), nextTry(a.NextTry, time.Now()))
 	}
 }
 
@@ -73,9 +74,9 @@ func setDNSAccount(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *output) {
-		o.done("%s took a record and removed it again: the certificate for %s is ordered now", a.Provider, a.Host)
-		o.next("paas certs dns")
+	return in.print(a, func(o *display.Output) {
+		o.Done("%s took a record and removed it again: the certificate for %s is ordered now", a.Provider, a.Host)
+		o.Next("paas certs dns")
 	})
 }
 
@@ -84,7 +85,7 @@ func removeDNSAccount(ctx context.Context, in *invocation) error {
 	if err := in.client.RemoveDNSAccount(ctx); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *output) {
-		o.done("the account is forgotten; its certificate is served until a third of its life is left, then each name gets its own")
+	return in.print(struct{}{}, func(o *display.Output) {
+		o.Done("the account is forgotten; its certificate is served until a third of its life is left, then each name gets its own")
 	})
 }

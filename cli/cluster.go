@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
@@ -23,7 +24,7 @@ func clusterVerb() *verb {
 				examples: []string{"paas cluster status", "paas cluster status --json"}},
 			{name: "export", summary: "print the whole state in its canonical form, secrets sealed", needs: needsServer,
 				examples: []string{"paas cluster export | sha256sum"},
-				run:      func(ctx context.Context, in *invocation) error { return in.client.Export(ctx, in.out.out) }},
+				run:      func(ctx context.Context, in *invocation) error { return in.client.Export(ctx, in.out.Out) }},
 			{name: "recover", summary: "make one server the only one, when most are lost for good", run: recoverCluster,
 				about: "It runs on the host of a server that is left, while no server runs. What that server has counts\n" +
 					"from then on; what only the lost ones had is lost. They are removed from the cluster: if one\n" +
@@ -46,7 +47,7 @@ func clusterStatus(ctx context.Context, in *invocation) error {
 	if in.old != nil {
 		askEach(ctx, in, st.Members)
 	}
-	return in.print(st, func(o *output) {
+	return in.print(st, func(o *display.Output) {
 		voters, up := 0, 0
 		var rows [][]string
 		for _, m := range st.Members {
@@ -56,10 +57,10 @@ func clusterStatus(ctx context.Context, in *invocation) error {
 			if m.Voter && m.State == cluster.NodeUp {
 				up++
 			}
-			rows = append(rows, []string{m.Name, m.Zone, serverRole(&m), o.state(serverState(&m)), m.Address, string(m.ID)})
+			rows = append(rows, []string{m.Name, m.Zone, serverRole(&m), o.State(serverState(&m)), m.Address, string(m.ID)})
 		}
-		o.table([]string{"SERVER", "ZONE", "ROLE", "STATE", "ADDRESS", "ID"}, rows)
-		o.printf("\n%s\n", quorum(voters, up))
+		o.Table([]string{"SERVER", "ZONE", "ROLE", "STATE", "ADDRESS", "ID"}, rows)
+		o.Printf("\n%s\n", quorum(voters, up))
 	})
 }
 
@@ -94,24 +95,24 @@ func serverRole(m *api.ServerStatus) string {
 	return "learner"
 }
 
-func serverState(m *api.ServerStatus) (glyph, string) {
+func serverState(m *api.ServerStatus) (display.Glyph, string) {
 	switch {
 	case m.State == cluster.NodeUp:
-		return good, "up"
+		return display.Good, "up"
 	case m.State == cluster.NodeDown:
-		return bad, "down"
+		return display.Bad, "down"
 	}
-	return idle, m.State.String()
+	return display.Idle, m.State.String()
 }
 
 // quorum says how many servers may be lost.
 func quorum(voters, up int) string {
 	need := cluster.Majority(voters)
 	spare := max(0, up-need)
-	text := fmt.Sprintf("%d of %d voters up; %d %s needed for changes", up, voters, need, isAre(need))
+	text := fmt.Sprintf("%d of %d voters up; %d %s needed for changes", up, voters, need, display.IsAre(need))
 	switch {
 	case up < need:
-		return fmt.Sprintf("%s: nothing can be changed until %d more %s up", text, need-up, isAre(need-up))
+		return fmt.Sprintf("%s: nothing can be changed until %d more %s up", text, need-up, display.IsAre(need-up))
 	case voters < 3:
 		return text + "; three servers survive the loss of one: paas join create --role server"
 	case spare == 0:
@@ -129,7 +130,7 @@ func recoverCluster(ctx context.Context, in *invocation) error {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
 	if !isDataDir(dir) {
-		return cluster.NotFound("data", "%s holds no server", oneLine(dir)).WithHint("name the data directory of one that is left: --data DIR")
+		return cluster.NotFound("data", "%s holds no server", display.OneLine(dir)).WithHint("name the data directory of one that is left: --data DIR")
 	}
 	lock, err := lockData(dir)
 	if err != nil {
@@ -141,21 +142,21 @@ func recoverCluster(ctx context.Context, in *invocation) error {
 			return err
 		}
 	}
-	if err := in.confirm(ctx, "The server in "+oneLine(dir)+" becomes the only one; all others are removed. Go on?"); err != nil {
+	if err := in.confirm(ctx, "The server in "+display.OneLine(dir)+" becomes the only one; all others are removed. Go on?"); err != nil {
 		return err
 	}
-	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.out.err, &slog.HandlerOptions{Level: slog.LevelWarn})))
+	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.out.Err, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		return err
 	}
 	return in.print(struct {
 		Data    string           `json:"data"`
 		Removed []cluster.Member `json:"removed"`
-	}{dir, others}, func(o *output) {
+	}{dir, others}, func(o *display.Output) {
 		for _, m := range others {
-			o.notef("  %s (%s) is removed when this server starts\n", m.Name, m.Address)
+			o.Notef("  %s (%s) is removed when this server starts\n", m.Name, m.Address)
 		}
-		o.done("%s is the only server of its cluster now", dir)
-		o.next("paas server --data "+shellWord(dir)+" …, with the flags as before", "then let new servers join: paas join create --role server")
+		o.Done("%s is the only server of its cluster now", dir)
+		o.Next("paas server --data "+display.ShellWord(dir)+" …, with the flags as before", "then let new servers join: paas join create --role server")
 	})
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -118,7 +119,7 @@ func TestEveryCodeHasHelp(t *testing.T) {
 		}
 	}
 	for k := cluster.Kind(0); !strings.HasPrefix(k.String(), "unknown("); k++ {
-		if code := exitCode(cluster.Errorf(k, "x", "x")); codePage(strconv.Itoa(code)) == "" {
+		if code := display.ExitCode(cluster.Errorf(k, "x", "x")); codePage(strconv.Itoa(code)) == "" {
 			t.Errorf("exit code %d has no help", code)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -44,7 +45,7 @@ func completionVerb() *verb {
 			if !ok {
 				return cluster.Invalid("shell", "no completion for %q", in.arg(0)).WithHint("use: bash, zsh or fish")
 			}
-			in.out.printf("%s", script)
+			in.out.Printf("%s", script)
 			return nil
 		}}
 }
@@ -63,8 +64,8 @@ func completeVerb() *verb {
 				if isFlag(w) && last == "" {
 					continue // flags are many; who wants one begins it
 				}
-				if strings.HasPrefix(w, last) && w == plainText(w) {
-					in.out.printf("%s\n", w)
+				if strings.HasPrefix(w, last) && w == display.PlainText(w) {
+					in.out.Printf("%s\n", w)
 				}
 			}
 			return nil

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -44,20 +45,20 @@ func listConfig(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list.Keys) == 0 {
-			o.notef("No variables are set.\n")
-			o.next("paas config set KEY=VALUE -a " + string(in.app))
+			o.Notef("No variables are set.\n")
+			o.Next("paas config set KEY=VALUE -a " + string(in.app))
 			return
 		}
 		var rows [][]string
 		for _, k := range list.Keys {
-			rows = append(rows, []string{k.Key, cluster.Redacted("").String(), versionText(k.Since)})
+			rows = append(rows, []string{k.Key, cluster.Redacted("").String(), display.VersionText(k.Since)})
 		}
-		o.table([]string{"KEY", "VALUE", "SINCE"}, rows)
-		if o.outTTY {
+		o.Table([]string{"KEY", "VALUE", "SINCE"}, rows)
+		if o.OutTTY {
 			of := " -a " + string(in.app)
-			o.next("paas config get "+list.Keys[0].Key+of, "paas config export"+of)
+			o.Next("paas config get "+list.Keys[0].Key+of, "paas config export"+of)
 		}
 	})
 }
@@ -70,8 +71,8 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 		if !ok {
 			if i > 0 && strings.Contains(words[i-1], "=") {
 				before, _, _ := strings.Cut(words[i-1], "=")
-				return nil, cluster.Invalid("config", "nothing was set").Because("the word after %s=… is no KEY=VALUE", oneLine(before)).
-					WithHint("put a value with blanks in quotes: paas config set " + oneLine(before) + "='…'")
+				return nil, cluster.Invalid("config", "nothing was set").Because("the word after %s=… is no KEY=VALUE", display.OneLine(before)).
+					WithHint("put a value with blanks in quotes: paas config set " + display.OneLine(before) + "='…'")
 			}
 			if err := cluster.ValidateConfigKey(key); err != nil {
 				return nil, err // no value would mend it
@@ -80,7 +81,7 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if len(words) > 1 && cluster.AppName(key).Validate() == nil {
 				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
 			}
-			return nil, cluster.Invalid("config", "%s is invalid", oneLine(key)).Because("a variable has the form KEY=VALUE").WithHint(hint)
+			return nil, cluster.Invalid("config", "%s is invalid", display.OneLine(key)).Because("a variable has the form KEY=VALUE").WithHint(hint)
 		}
 		if err := cluster.ValidateConfigKey(key); err != nil {
 			return nil, err
@@ -133,18 +134,18 @@ func changeConfig(ctx context.Context, in *invocation, change api.ChangeConfig) 
 	if len(change.Unset) > 0 {
 		doing, done, keys = "Unsetting", "unset", strings.Join(change.Unset, ", ")
 	}
-	if res.Deployment == "" && !in.out.json && !in.jsonStream() {
+	if res.Deployment == "" && !in.out.JSON && !in.jsonStream() {
 		// The values are the same as before, or the app has no release yet.
-		in.out.done("%s: %s; nothing has to be restarted", done, keys)
+		in.out.Done("%s: %s; nothing has to be restarted", done, keys)
 		return nil
 	}
-	in.out.notef("%s %s and restarting %s … %s\n", doing, keys, in.app, versionText(res.Release))
+	in.out.Notef("%s %s and restarting %s … %s\n", doing, keys, in.app, display.VersionText(res.Release))
 	if err := in.finish(ctx, res); err != nil {
 		return err
 	}
 	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
 		if builder.Public(key) {
-			in.out.notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.app)
+			in.out.Notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.app)
 			break
 		}
 	}
@@ -156,20 +157,20 @@ func getConfig(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(v)
+	if in.out.JSON {
+		return in.out.Object(v)
 	}
-	_, err = io.WriteString(in.out.out, v.Value+"\n") // raw: no transliteration
+	_, err = io.WriteString(in.out.Out, v.Value+"\n") // raw: no transliteration
 	return err
 }
 
 func importConfig(ctx context.Context, in *invocation) error {
 	set, left, err := readDotenv(in.arg(0), in.stdin)
 	if err != nil {
-		return notSet(in.arg(0), asError(err))
+		return notSet(in.arg(0), display.AsError(err))
 	}
 	for _, key := range left {
-		in.out.warnf("%s is left out: the platform sets it", key)
+		in.out.Warnf("%s is left out: the platform sets it", key)
 	}
 	if in.Bool("diff") {
 		return diffConfig(ctx, in, set)
@@ -216,28 +217,28 @@ func diffConfig(ctx context.Context, in *invocation, set map[string]cluster.Reda
 		diff = append(diff, configChange{key, "added"})
 	}
 	slices.SortFunc(diff, func(a, b configChange) int { return strings.Compare(a.Key, b.Key) })
-	if err := in.print(diff, func(o *output) { printDiff(o, diff) }); err != nil {
+	if err := in.print(diff, func(o *display.Output) { printDiff(o, diff) }); err != nil {
 		return err
 	}
 	changes := slices.ContainsFunc(diff, func(c configChange) bool { return c.Change == "added" || c.Change == "changed" })
 	if changes && in.Bool("exit-code") {
-		return exitStatus(exitChanges)
+		return display.ExitStatus(display.ExitChanges)
 	}
 	return nil
 }
 
-func printDiff(o *output, diff []configChange) {
+func printDiff(o *display.Output, diff []configChange) {
 	signs := map[string]string{"added": "+", "changed": "~", "same": "=", "kept": " "}
 	for _, c := range diff {
 		line := signs[c.Change] + " " + c.Key
 		switch c.Change {
 		case "added":
-			line = o.outStyle.green(line)
+			line = o.OutStyle.Green(line)
 		case "changed":
-			line = o.outStyle.yellow(line)
+			line = o.OutStyle.Yellow(line)
 		default:
-			line = o.outStyle.dim(line + "  (" + c.Change + ")")
+			line = o.OutStyle.Dim(line + "  (" + c.Change + ")")
 		}
-		o.printf("%s\n", line)
+		o.Printf("%s\n", line)
 	}
 }

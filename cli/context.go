@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -53,21 +54,21 @@ func listContexts(_ context.Context, in *invocation) error {
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		lines = append(lines, contextLine{name, name == f.Current, f.Context[name]})
 	}
-	return in.print(lines, func(o *output) {
+	return in.print(lines, func(o *display.Output) {
 		if len(lines) == 0 {
-			o.notef("No contexts yet.\n")
-			o.next("paas up", "paas login https://HOST:7443 --ca-fingerprint … --token …")
+			o.Notef("No contexts yet.\n")
+			o.Next("paas up", "paas login https://HOST:7443 --ca-fingerprint … --token …")
 			return
 		}
 		var rows [][]string
 		for _, l := range lines {
-			state := o.state(idle, "known")
+			state := o.State(display.Idle, "known")
 			if l.Current {
-				state = o.state(live, "current")
+				state = o.State(display.Live, "current")
 			}
 			rows = append(rows, []string{l.Name, state, l.Server})
 		}
-		o.table([]string{"CONTEXT", "STATE", "SERVER"}, rows)
+		o.Table([]string{"CONTEXT", "STATE", "SERVER"}, rows)
 	})
 }
 
@@ -87,7 +88,7 @@ func useContext(_ context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(contextLine{t.name, true, t.record()}, func(o *output) { o.done("context is %s  %s", t.name, t.server) })
+	return in.print(contextLine{t.name, true, t.record()}, func(o *display.Output) { o.Done("context is %s  %s", t.name, t.server) })
 }
 
 func addContext(_ context.Context, in *invocation) error {
@@ -119,10 +120,10 @@ func addContext(_ context.Context, in *invocation) error {
 	if err := files.put(t, use); err != nil {
 		return err
 	}
-	return in.print(contextLine{t.name, use == makeCurrent, t.record()}, func(o *output) {
-		o.done("context %s added  %s", t.name, t.server)
+	return in.print(contextLine{t.name, use == makeCurrent, t.record()}, func(o *display.Output) {
+		o.Done("context %s added  %s", t.name, t.server)
 		if use == keepCurrent {
-			o.next("paas context use " + t.name)
+			o.Next("paas context use " + t.name)
 		}
 	})
 }
@@ -158,5 +159,5 @@ func removeContext(_ context.Context, in *invocation) error {
 	if err := files.drop(t.name); err != nil {
 		return err
 	}
-	return in.print(t.record(), func(o *output) { o.done("context %s is forgotten", t.name) })
+	return in.print(t.record(), func(o *display.Output) { o.Done("context %s is forgotten", t.name) })
 }

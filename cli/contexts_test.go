@@ -10,13 +10,14 @@ import (
 	"time"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
 
 func TestContextFiles(t *testing.T) {
 	files := settings{dir: filepath.Join(t.TempDir(), "new", "home")}
-	if _, err := files.lookup(""); exitCode(err) != exitLogin {
+	if _, err := files.lookup(""); display.ExitCode(err) != display.ExitLogin {
 		t.Fatalf("without any context: %v", err)
 	}
 	dev := &target{name: "dev", server: "https://127.0.0.1:7443", token: "paas_x", ca: "PEM of dev"}
@@ -33,7 +34,7 @@ func TestContextFiles(t *testing.T) {
 	if got, err := files.lookup("prod"); err != nil || got.server != prod.server || got.ca != "" {
 		t.Fatalf("got %+v, %v", got, err)
 	}
-	if _, err := files.lookup("prd"); exitCode(err) != exitNotFound || asError(err).Reason != "nearest: prod" {
+	if _, err := files.lookup("prd"); display.ExitCode(err) != display.ExitNotFound || display.AsError(err).Reason != "nearest: prod" {
 		t.Fatalf("got %v", err)
 	}
 	for name, mode := range map[string]fs.FileMode{files.credentialsFile(): 0o600, files.contextsFile(): 0o600, files.caFile("dev"): 0o644} {
@@ -51,7 +52,7 @@ func TestContextFiles(t *testing.T) {
 		t.Fatalf("the one that is left: %+v, %v", got, err)
 	}
 	for _, bad := range []string{"", "../x", "a/b", "-x", ".x", "a b"} {
-		if err := files.put(&target{name: bad, server: "https://x"}, keepCurrent); exitCode(err) != exitUsage {
+		if err := files.put(&target{name: bad, server: "https://x"}, keepCurrent); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("name %q: %v", bad, err)
 		}
 	}
@@ -138,7 +139,7 @@ func TestPinComesFromTheContextOrTheEnvironment(t *testing.T) {
 	}
 	env["PAAS_CONTEXT"] = "nosuch"
 	delete(env, "PAAS_SERVER")
-	if _, err := find(); exitCode(err) != exitNotFound {
+	if _, err := find(); display.ExitCode(err) != display.ExitNotFound {
 		t.Fatalf("unknown context: %v", err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -35,12 +36,12 @@ func parsePlace(word string) (place, error) {
 	m := remoteRE().FindStringSubmatch(word)
 	switch {
 	case word == "" || strings.ContainsRune(word, 0):
-		return place{}, cluster.Invalid("path", "%q is no path", oneLine(word))
+		return place{}, cluster.Invalid("path", "%q is no path", display.OneLine(word))
 	case m == nil:
 		return place{path: word}, nil
 	case !strings.HasPrefix(m[2], "/"):
-		return place{}, cluster.Invalid("path", "%s is no whole path", oneLine(word)).
-			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + oneLine(m[2]) + "; a file here that is named so: ./" + oneLine(word))
+		return place{}, cluster.Invalid("path", "%s is no whole path", display.OneLine(word)).
+			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + display.OneLine(m[2]) + "; a file here that is named so: ./" + display.OneLine(word))
 	}
 	return place{m[1], m[2]}, nil
 }
@@ -67,8 +68,8 @@ func runCopy(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(done, func(o *output) {
-		o.done("%s, %s → %s", counted(done.Files, "file"), bytesUsed(float64(done.Bytes)), in.arg(1))
+	return in.print(done, func(o *display.Output) {
+		o.Done("%s, %s → %s", display.Counted(done.Files, "file"), display.BytesUsed(float64(done.Bytes)), in.arg(1))
 	})
 }
 
@@ -81,7 +82,7 @@ type copied struct {
 // copyIn sends a file or folder to a replica while it is read.
 func copyIn(ctx context.Context, in *invocation, source string, to place) (copied, error) {
 	if _, err := os.Stat(source); err != nil {
-		return copied{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", oneLine(source), innermost(err))
+		return copied{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", display.OneLine(source), display.Innermost(err))
 	}
 	r, w := io.Pipe()
 	p := &packer{}

@@ -26,13 +26,13 @@ func tellCrashing(ctx context.Context, in *invocation, list *api.ProcessList) {
 		return
 	}
 	for _, f := range found {
-		in.out.warnf("%s", f)
+		in.out.Warnf("%s", f)
 	}
 	way := []string{fmt.Sprintf("paas logs -a %s", list.App)}
 	if _, err := rollbackTarget(ctx, in, 0); err == nil {
 		way = append(way, fmt.Sprintf("paas rollback -a %s", list.App))
 	}
-	in.out.next(way...)
+	in.out.Next(way...)
 }
 
 // crashing says of each replica in a crash loop how it ends.

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -13,7 +14,7 @@ const devContext = "dev"
 // validatePath refuses what no file system takes; the engine would say it in its way.
 func validatePath(flag, path string) error {
 	if strings.ContainsRune(path, 0) {
-		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", oneLine(path))
+		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", display.OneLine(path))
 	}
 	return nil
 }
@@ -46,5 +47,5 @@ func dataFlag(in *invocation, dir string) string {
 	if usual, err := in.usualData(); err == nil && usual == dir {
 		return ""
 	}
-	return " --data " + shellWord(dir)
+	return " --data " + display.ShellWord(dir)
 }

@@ -58,7 +58,7 @@ func deploy(ctx context.Context, in *invocation) error {
 			return err
 		}
 		if source.note != "" {
-			in.out.notef("%s\n", source.note)
+			in.out.Notef("%s\n", source.note)
 		}
 		send = func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 			return d.upload(ctx, source, report)

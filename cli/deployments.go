@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -27,37 +28,37 @@ func listDeployments(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, d := range list {
 			took := time.Since(d.CreatedAt)
 			if !d.FinishedAt.IsZero() {
 				took = d.FinishedAt.Sub(d.CreatedAt)
 			}
-			why := oneLine(d.Canary)
+			why := display.OneLine(d.Canary)
 			if d.Failure != nil {
-				why = oneLine(d.Failure.Message)
+				why = display.OneLine(d.Failure.Message)
 			}
-			rows = append(rows, []string{string(d.ID), o.state(deploymentState(d.State)), versionText(d.From), versionText(d.Release), shortDuration(took), ago(d.CreatedAt), why})
+			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From), display.VersionText(d.Release), display.ShortDuration(took), display.Ago(d.CreatedAt), why})
 		}
 		if len(rows) == 0 {
-			o.notef("No deployments yet.\n")
+			o.Notef("No deployments yet.\n")
 			return
 		}
-		o.table([]string{"DEPLOYMENT", "STATE", "FROM", "TO", "TOOK", "WHEN", "WHY"}, rows)
+		o.Table([]string{"DEPLOYMENT", "STATE", "FROM", "TO", "TOOK", "WHEN", "WHY"}, rows)
 	})
 }
 
-func deploymentState(s cluster.DeploymentState) (glyph, string) {
+func deploymentState(s cluster.DeploymentState) (display.Glyph, string) {
 	switch s {
 	case cluster.DeploymentSucceeded:
-		return good, s.String()
+		return display.Good, s.String()
 	case cluster.DeploymentFailed:
-		return bad, s.String()
+		return display.Bad, s.String()
 	case cluster.DeploymentCancelled:
-		return idle, s.String()
+		return display.Idle, s.String()
 	}
-	return busy, s.String()
+	return display.Busy, s.String()
 }
 
 // deploymentArgument is the argument, or the app's newest deployment.
@@ -102,8 +103,8 @@ func cancelDeployment(ctx context.Context, in *invocation) error {
 	if err := in.client.CancelDeployment(ctx, in.app, d.ID); err != nil {
 		return err
 	}
-	return in.print(d, func(o *output) {
-		o.done("deployment %s is cancelled: everything goes back to %s", d.ID, versionText(d.From))
+	return in.print(d, func(o *display.Output) {
+		o.Done("deployment %s is cancelled: everything goes back to %s", d.ID, display.VersionText(d.From))
 	})
 }
 
@@ -115,8 +116,8 @@ func promoteDeployment(ctx context.Context, in *invocation) error {
 	if err := in.client.PromoteDeployment(ctx, in.app, d.ID); err != nil {
 		return err
 	}
-	return in.print(d, func(o *output) {
-		o.done("%s is promoted: it replaces %s", d.Release, versionText(d.From))
-		o.next("paas deployments watch " + string(d.ID) + " -a " + string(in.app))
+	return in.print(d, func(o *display.Output) {
+		o.Done("%s is promoted: it replaces %s", d.Release, display.VersionText(d.From))
+		o.Next("paas deployments watch " + string(d.ID) + " -a " + string(in.app))
 	})
 }

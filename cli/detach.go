@@ -15,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -137,9 +138,9 @@ func again(data string, running []string) string {
 				i++ // its value stands apart
 			}
 		default:
-			out += " " + shellWord(name)
+			out += " " + display.ShellWord(name)
 			if joined {
-				out += "=" + shellWord(value)
+				out += "=" + display.ShellWord(value)
 			}
 		}
 	}
@@ -169,7 +170,7 @@ func awaitChild(ctx context.Context, r *os.File, logFile string) (*upNews, error
 	case <-timeout.C:
 		return nil, notReady(logFile)
 	case <-ctx.Done():
-		return nil, interrupted("the start was stopped", "")
+		return nil, display.Interrupted("the start was stopped", "")
 	}
 }
 
@@ -181,7 +182,7 @@ func notReady(logFile string) error {
 func tellParent(fd int, r *upRecord, err error) {
 	news := upNews{Ready: r}
 	if err != nil {
-		news.Error = problem(asError(err))
+		news.Error = display.Problem(display.AsError(err))
 	}
 	if f := os.NewFile(uintptr(fd), "ready"); f != nil {
 		_ = json.NewEncoder(f).Encode(news) // the parent is gone, or had its news
@@ -193,7 +194,7 @@ func tellParent(fd int, r *upRecord, err error) {
 func alreadyUp(ctx context.Context, in *invocation, dir string, r *upRecord) error {
 	if in.Bool("fresh") {
 		return cluster.Conflict("running", "%s is in use", dir).Because("process %d runs there", r.PID).
-			WithHint("stop it first: paas down --data " + shellWord(dir))
+			WithHint("stop it first: paas down --data " + display.ShellWord(dir))
 	}
 	err := await(ctx, upTime, func() bool {
 		now, err := readRecord(dir)
@@ -203,24 +204,24 @@ func alreadyUp(ctx context.Context, in *invocation, dir string, r *upRecord) err
 		return err != nil || r.Ready || !r.alive()
 	})
 	if ctx.Err() != nil {
-		return interrupted(fmt.Sprintf("process %d goes on starting", r.PID), "see: "+filepath.Join(dir, "up.log"))
+		return display.Interrupted(fmt.Sprintf("process %d goes on starting", r.PID), "see: "+filepath.Join(dir, "up.log"))
 	}
 	if err != nil {
 		return notReady(filepath.Join(dir, "up.log"))
 	}
 	if !r.Ready {
-		return cluster.Errorf(cluster.KindUnavailable, "up", "the process that ran in %s has ended", dir).WithHint("try again: paas up --detach --data " + shellWord(dir))
+		return cluster.Errorf(cluster.KindUnavailable, "up", "the process that ran in %s has ended", dir).WithHint("try again: paas up --detach --data " + display.ShellWord(dir))
 	}
 	if err := renewContext(ctx, in, dir, r); err != nil {
 		return err
 	}
-	in.out.notef("paas runs already (process %d).\n", r.PID)
+	in.out.Notef("paas runs already (process %d).\n", r.PID)
 	running := commandLine(r.PID)
 	if left := newFlags(backgroundArgs(in, dir), running); len(left) > 0 {
-		in.out.notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n", strings.Join(left, " "), dataFlag(in, dir))
+		in.out.Notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n", strings.Join(left, " "), dataFlag(in, dir))
 	}
 	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
-		in.out.notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
+		in.out.Notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
 			r.Version, in.version, dataFlag(in, dir), again(dataFlag(in, dir), running))
 	}
 	upScreen(in, r, "paas down"+dataFlag(in, dir))

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/builder"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -34,33 +35,33 @@ func doctor(ctx context.Context, in *invocation) error {
 			failures++
 		}
 	}
-	err = in.print(all, func(o *output) {
+	err = in.print(all, func(o *display.Output) {
 		for _, f := range all {
-			g := map[string]glyph{"ok": good, "warning": warn, "broken": bad}[f.State]
-			mark := o.outStyle.mark(g)
-			if g == warn {
-				mark = o.outStyle.yellow(string(g))
+			g := map[string]display.Glyph{"ok": display.Good, "warning": display.Warn, "broken": display.Bad}[f.State]
+			mark := o.OutStyle.Mark(g)
+			if g == display.Warn {
+				mark = o.OutStyle.Yellow(string(g))
 			}
-			o.printf("  %s %s\n", mark, oneLine(f.Text))
+			o.Printf("  %s %s\n", mark, display.OneLine(f.Text))
 			if f.Do != "" {
-				o.printf("      %s\n", strings.ReplaceAll(f.Do, "\n", "\n      "))
+				o.Printf("      %s\n", strings.ReplaceAll(f.Do, "\n", "\n      "))
 			}
 		}
 	})
 	if err == nil && failures > 0 {
-		return exitStatus(exitFailed)
+		return display.ExitStatus(display.ExitFailed)
 	}
 	return err
 }
 
 // examine looks at this host first, then at the cluster that is chosen.
-func examine(ctx context.Context, in *invocation) ([]finding, error) {
+func examine(ctx context.Context, in *invocation) ([]display.Finding, error) {
 	dir, err := stateDir(in)
 	if err != nil {
 		return nil, err
 	}
 	engine := checkDocker(ctx)
-	all := []finding{engine, checkGit(ctx)}
+	all := []display.Finding{engine, checkGit(ctx)}
 	root := ""
 	if engine.State == "ok" {
 		root = engineRoot(ctx)
@@ -76,7 +77,7 @@ func examine(ctx context.Context, in *invocation) ([]finding, error) {
 	reached := false
 	if t != nil {
 		all = append(all, in.checkGitTrust(t))
-		var found []finding
+		var found []display.Finding
 		found, reached = checkServer(ctx, in, t, &clock, &certs)
 		all = append(all, found...)
 	}
@@ -106,49 +107,49 @@ func stateDir(in *invocation) (string, error) {
 // serverDir is where scripts/paas.service keeps a server's state.
 const serverDir = "/var/lib/paas"
 
-func checkDocker(ctx context.Context) finding {
+func checkDocker(ctx context.Context) display.Finding {
 	v, err := checkEngine(ctx)
 	if err != nil {
-		return broken("docker", err)
+		return display.Broken("docker", err)
 	}
-	return fine("docker", "Docker Engine %s", v)
+	return display.Fine("docker", "Docker Engine %s", v)
 }
 
 // checkBuildLimits says whether a build could take the whole host.
-func checkBuildLimits(ctx context.Context) finding {
+func checkBuildLimits(ctx context.Context) display.Finding {
 	err := builder.CheckLimits(ctx)
 	if err == nil {
-		return fine("build limits", "build steps are limited in memory, processes and CPU")
+		return display.Fine("build limits", "build steps are limited in memory, processes and CPU")
 	}
-	e := asError(err)
-	return warning("build limits", "run paas as root on the engine's host; with the systemd driver the engine needs version 2 of control groups", "%s: %s", e.Message, e.Reason)
+	e := display.AsError(err)
+	return display.Warning("build limits", "run paas as root on the engine's host; with the systemd driver the engine needs version 2 of control groups", "%s: %s", e.Message, e.Reason)
 }
 
-func checkGit(ctx context.Context) finding {
+func checkGit(ctx context.Context) display.Finding {
 	v, err := gitVersion(ctx)
 	if err != nil {
-		return broken("git", err)
+		return display.Broken("git", err)
 	}
-	return fine("git", "git %s", v)
+	return display.Fine("git", "git %s", v)
 }
 
-func checkContext(in *invocation) (*target, finding) {
+func checkContext(in *invocation) (*target, display.Finding) {
 	t, err := in.findTarget()
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
-		return nil, warning("context", asError(err).Hint, "no cluster is chosen yet")
+		return nil, display.Warning("context", display.AsError(err).Hint, "no cluster is chosen yet")
 	}
 	if err != nil {
-		return nil, broken("context", err)
+		return nil, display.Broken("context", err)
 	}
-	return t, fine("context", "context %s is %s", t.label(), t.server)
+	return t, display.Fine("context", "context %s is %s", t.label(), t.server)
 }
 
 // checkServer asks the chosen server who it is, and whether an app of it answers.
 // What it shows of its clock and of certificates is left to the judges of those.
-func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFacts, certs *[]certFacts) (out []finding, reached bool) {
+func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFacts, certs *[]certFacts) (out []display.Finding, reached bool) {
 	c, err := t.client(in.version)
 	if err != nil {
-		return []finding{broken("server", err)}, false
+		return []display.Finding{display.Broken("server", err)}, false
 	}
 	if shown, err := probeServer(ctx, t.server); err == nil {
 		clock.Server, clock.Took = shown.clock, shown.took
@@ -157,14 +158,14 @@ func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFac
 	began := time.Now()
 	s, err := c.Status(ctx)
 	if err != nil {
-		return []finding{broken("server", in.explain(t, err))}, false
+		return []display.Finding{display.Broken("server", in.explain(t, err))}, false
 	}
-	out = []finding{fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version, shortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
+	out = []display.Finding{display.Fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version, display.ShortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
 	if s.Version != in.version {
-		out = append(out, warning("version", "install the same version on both", "this tool is %s, the server is %s", in.version, s.Version))
+		out = append(out, display.Warning("version", "install the same version on both", "this tool is %s, the server is %s", in.version, s.Version))
 	}
 	if s.NodesUp < s.Nodes {
-		out = append(out, warning("nodes", "see which: paas nodes", "%s %s down", counted(s.Nodes-s.NodesUp, "node"), isAre(s.Nodes-s.NodesUp)))
+		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down", display.Counted(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
 		out = append(out, judgeVolumes(all)...)
@@ -191,25 +192,25 @@ func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFac
 }
 
 // checkLowSpace tells of a file system that the cluster found to be tight or full.
-func checkLowSpace(low api.NodeSpace) finding {
+func checkLowSpace(low api.NodeSpace) display.Finding {
 	const do = "see what is large: docker system df; drop build caches: docker builder prune"
 	text := fmt.Sprintf("the disk of node %s at %s is %s", low.Node, low.Path, low.Space)
 	if low.Level == cluster.SpaceFull {
-		return broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).Because("nothing is built until it is freed").WithHint(do))
+		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).Because("nothing is built until it is freed").WithHint(do))
 	}
-	return warning("disk", do, "%s; builds stop at 90%%", text)
+	return display.Warning("disk", do, "%s; builds stop at 90%%", text)
 }
 
 // checkNames looks how this host's resolver sees names below localhost, where the
 // apps are, at port.
-func checkNames(ctx context.Context, port int) finding {
+func checkNames(ctx context.Context, port int) display.Finding {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	const name = "app.localhost"
 	addrs, err := net.DefaultResolver.LookupHost(ctx, name)
 	if err == nil && len(addrs) > 0 && net.ParseIP(addrs[0]).IsLoopback() {
-		return fine("names", "%s leads here", name)
+		return display.Fine("names", "%s leads here", name)
 	}
-	return warning("names", "browsers and newer curls know by themselves; older ones need --resolve APP.localhost:"+strconv.Itoa(port)+":127.0.0.1,\n"+
+	return display.Warning("names", "browsers and newer curls know by themselves; older ones need --resolve APP.localhost:"+strconv.Itoa(port)+":127.0.0.1,\n"+
 		"other programs libnss-myhostname", "the system's resolver does not know %s", name)
 }

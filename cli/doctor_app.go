@@ -7,75 +7,76 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
 // checkApps looks at the app that is meant here, as other commands find it. Without one, the first app
 // that should answer shows whether requests come through.
-func checkApps(ctx context.Context, in *invocation, t *target, c *api.Client, s *api.ClusterStatus) []finding {
+func checkApps(ctx context.Context, in *invocation, t *target, c *api.Client, s *api.ClusterStatus) []display.Finding {
 	apps, err := c.Apps(ctx)
 	if err != nil {
-		return []finding{broken("apps", err)}
+		return []display.Finding{display.Broken("apps", err)}
 	}
 	in.target = t
 	found, err := in.inferApp(ctx)
 	if err != nil {
-		e := asError(err)
-		return []finding{warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message, e.Reason), checkAnswer(ctx, apps, s)}
+		e := display.AsError(err)
+		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message, e.Reason), checkAnswer(ctx, apps, s)}
 	}
 	if found.app == "" {
-		return []finding{checkAnswer(ctx, apps, s)}
+		return []display.Finding{checkAnswer(ctx, apps, s)}
 	}
 	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.app })
 	if i < 0 {
-		return []finding{warning("app", "see which there are: paas apps", "there is no app %s in the cluster, or not for you; %s names it", oneLine(string(found.app)), found.source),
+		return []display.Finding{display.Warning("app", "see which there are: paas apps", "there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.app)), found.source),
 			checkAnswer(ctx, apps, s)}
 	}
-	out := []finding{checkAnswer(ctx, apps[i:i+1], s)}
+	out := []display.Finding{checkAnswer(ctx, apps[i:i+1], s)}
 	list, err := c.Processes(ctx, found.app)
 	if err != nil {
-		return append(out, broken("replicas", err))
+		return append(out, display.Broken("replicas", err))
 	}
 	return append(out, judgeReplicas(list, time.Now())...)
 }
 
 // judgeReplicas tells of replicas that end by themselves.
-func judgeReplicas(list *api.ProcessList, now time.Time) (out []finding) {
+func judgeReplicas(list *api.ProcessList, now time.Time) (out []display.Finding) {
 	do := "see what it printed: paas logs -a " + string(list.App)
 	for _, text := range crashing(list, now) {
-		out = append(out, finding{Check: "replicas", State: "broken", Text: string(list.App) + ": " + text, Do: do})
+		out = append(out, display.Finding{Check: "replicas", State: "broken", Text: string(list.App) + ": " + text, Do: do})
 	}
 	if len(out) > 0 {
 		return out
 	}
 	for _, a := range list.Allocations {
 		if how := lastEnd(&a.Observed, now); how != "" && a.Desired == cluster.DesiredRun {
-			out = append(out, warning("replicas", do, "%s: %s %s", list.App, a.Instance, how))
+			out = append(out, display.Warning("replicas", do, "%s: %s %s", list.App, a.Instance, how))
 		}
 	}
 	return out
 }
 
 // checkAnswer goes the whole way of a request to the first of apps that should answer.
-func checkAnswer(ctx context.Context, apps []api.AppInfo, s *api.ClusterStatus) finding {
+func checkAnswer(ctx context.Context, apps []api.AppInfo, s *api.ClusterStatus) display.Finding {
 	for _, a := range apps {
 		if a.Current == 0 || a.Wanted == 0 || a.Service != nil {
 			continue
 		}
 		req, err := http.NewRequestWithContext(ctx, http.MethodHead, a.URL, nil)
 		if err != nil {
-			return broken("apps", err)
+			return display.Broken("apps", err)
 		}
 		res, err := edgeClient(s.EdgeCA).Do(req)
 		if err != nil {
-			return broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).Because("%v", innermost(err)).
+			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).Because("%v", display.Innermost(err)).
 				WithHint("see: paas status -a "+string(a.Name)+"\nand whether its name leads to a router of the cluster"))
 		}
 		_ = res.Body.Close() // HEAD has none
-		return fine("apps", "%s answers (%s)", a.URL, res.Status)
+		return display.Fine("apps", "%s answers (%s)", a.URL, res.Status)
 	}
 	if len(apps) == 1 && apps[0].Service == nil {
-		return fine("apps", "%s is not meant to answer yet", apps[0].Name)
+		return display.Fine("apps", "%s is not meant to answer yet", apps[0].Name)
 	}
-	return fine("apps", "no app is meant to answer yet")
+	return display.Fine("apps", "no app is meant to answer yet")
 }

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"paas/cli/display"
 )
 
 // Who renews which certificate, by itself and long before its end.
@@ -26,8 +28,8 @@ const (
 )
 
 // judgeCertificates names those that are not, or not for long, to be trusted.
-func judgeCertificates(all []certFacts, now time.Time) []finding {
-	var out []finding
+func judgeCertificates(all []certFacts, now time.Time) []display.Finding {
+	var out []display.Finding
 	var first time.Time
 	for _, c := range all {
 		if f := judgeCertificate(c, now); f.State != "ok" {
@@ -38,7 +40,7 @@ func judgeCertificates(all []certFacts, now time.Time) []finding {
 		}
 	}
 	if out == nil && len(all) > 0 {
-		out = append(out, fine("certificates", "certificates looked at: %d; good until %s at least", len(all), first.Format(time.DateOnly)))
+		out = append(out, display.Fine("certificates", "certificates looked at: %d; good until %s at least", len(all), first.Format(time.DateOnly)))
 	}
 	return out
 }

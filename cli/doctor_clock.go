@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -55,7 +56,7 @@ func readClock(root string, now time.Time) clockFacts {
 // judgeClock finds a clock that is wrong, either way, as far as anybody here can
 // know: the state holds times that are past, the server has a clock of its own,
 // and so has the hardware.
-func judgeClock(f clockFacts) finding {
+func judgeClock(f clockFacts) display.Finding {
 	const do = "set it: sudo timedatectl set-ntp true"
 	if behind := f.Newest.Sub(f.Now); !f.Newest.IsZero() && behind > maxSkew {
 		return skewed(behind, "behind the newest event of the cluster", do)
@@ -70,16 +71,16 @@ func judgeClock(f clockFacts) finding {
 		}
 	}
 	if !f.Free {
-		return fine("clock", "the clock says %s", f.Now.UTC().Format(time.RFC3339))
+		return display.Fine("clock", "the clock says %s", f.Now.UTC().Format(time.RFC3339))
 	}
 	if apart := f.Now.Sub(f.Hardware); !f.Hardware.IsZero() && !wholeZone(apart) {
 		where := "ahead of"
 		if apart < 0 {
 			where = "behind"
 		}
-		return warning("clock", do+"\nif the clock is right: sudo hwclock --systohc", "nothing keeps the clock right, and it is %s %s the hardware's", shortDuration(apart.Abs()), where)
+		return display.Warning("clock", do+"\nif the clock is right: sudo hwclock --systohc", "nothing keeps the clock right, and it is %s %s the hardware's", display.ShortDuration(apart.Abs()), where)
 	}
-	return warning("clock", do, "nothing keeps the clock right (no NTP); it says %s", f.Now.UTC().Format(time.RFC3339))
+	return display.Warning("clock", do, "nothing keeps the clock right (no NTP); it says %s", f.Now.UTC().Format(time.RFC3339))
 }
 
 // wholeZone reports whether a hardware clock is as far away as a zone may be:
@@ -88,10 +89,10 @@ func wholeZone(apart time.Duration) bool {
 	return apart.Abs() <= 15*time.Hour && (apart-apart.Round(15*time.Minute)).Abs() < time.Minute
 }
 
-func skewed(by time.Duration, how, do string) finding {
+func skewed(by time.Duration, how, do string) display.Finding {
 	if by < badSkew {
-		return warning("clock", do, "this clock is %s %s", shortDuration(by), how)
+		return display.Warning("clock", do, "this clock is %s %s", display.ShortDuration(by), how)
 	}
-	return broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s", shortDuration(by), how).
-		Because("%s", fmt.Sprintf("certificates and tokens bear %s", shortDuration(badSkew))).WithHint(do))
+	return display.Broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s", display.ShortDuration(by), how).
+		Because("%s", fmt.Sprintf("certificates and tokens bear %s", display.ShortDuration(badSkew))).WithHint(do))
 }

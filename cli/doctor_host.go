@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -49,11 +50,11 @@ func readKernel(root string) kernelFacts {
 }
 
 // judgeKernel names what is missing, what for, and how to get it.
-func judgeKernel(f kernelFacts) []finding {
-	var out []finding
+func judgeKernel(f kernelFacts) []display.Finding {
+	var out []display.Finding
 	missing := func(there bool, feature, why, do string) {
 		if !there {
-			out = append(out, broken("kernel", cluster.Errorf(cluster.KindUnavailable, "kernel", "the kernel has no %s", feature).Because("%s", why).WithHint(do)))
+			out = append(out, display.Broken("kernel", cluster.Errorf(cluster.KindUnavailable, "kernel", "the kernel has no %s", feature).Because("%s", why).WithHint(do)))
 		}
 	}
 	missing(f.Overlay, "overlay file system", "images are stacked with it", "load it: sudo modprobe overlay")
@@ -62,10 +63,10 @@ func judgeKernel(f kernelFacts) []finding {
 	missing(f.Nftables, "packet filter (nf_tables or ip_tables)", "apps could reach the host's own services", "load it: sudo modprobe nf_tables")
 	missing(f.Seccomp, "seccomp", "without it the engine lets apps make every system call", "take a kernel with CONFIG_SECCOMP_FILTER; those of distributions have it")
 	if !f.Bridge && len(out) == 0 {
-		return []finding{warning("kernel", "load it: sudo modprobe br_netfilter", "the kernel has no br_netfilter: traffic between apps on one bridge is not filtered")}
+		return []display.Finding{display.Warning("kernel", "load it: sudo modprobe br_netfilter", "the kernel has no br_netfilter: traffic between apps on one bridge is not filtered")}
 	}
 	if out == nil {
-		return []finding{fine("kernel", "the kernel has what containers need")}
+		return []display.Finding{display.Fine("kernel", "the kernel has what containers need")}
 	}
 	return out
 }

@@ -22,12 +22,13 @@ import (
 	"time"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
 // expect compares a finding with the state it should have and with what it should
 // say and advise.
-func expect(t *testing.T, name string, got finding, state, says, do string) {
+func expect(t *testing.T, name string, got display.Finding, state, says, do string) {
 	t.Helper()
 	if got.State != state || !strings.Contains(got.Text, says) || !strings.Contains(got.Do, do) || (state != "ok") != (got.Do != "") {
 		t.Errorf("%s: got %+v, want %s, %q, %q", name, got, state, says, do)

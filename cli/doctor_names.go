@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -28,14 +29,14 @@ type servedHost struct {
 
 // checkDomains looks whether the apps' host names lead to a router, and returns
 // those that routers serve. server is the URL at which c reaches the cluster.
-func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, server string) (hosts []servedHost, out []finding) {
+func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, server string) (hosts []servedHost, out []display.Finding) {
 	nodes, err := c.Nodes(ctx)
 	if err != nil {
-		return nil, []finding{broken("domains", err)}
+		return nil, []display.Finding{display.Broken("domains", err)}
 	}
 	apps, err := c.Apps(ctx)
 	if err != nil {
-		return nil, []finding{broken("domains", err)}
+		return nil, []display.Finding{display.Broken("domains", err)}
 	}
 	var routers []netip.Addr
 	for _, n := range nodes {
@@ -52,7 +53,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 	for _, a := range apps {
 		list, err := c.Domains(ctx, a.Name)
 		if err != nil {
-			return hosts, append(out, broken("domains", err))
+			return hosts, append(out, display.Broken("domains", err))
 		}
 		for _, d := range list {
 			if len(hosts) == lookedUp {
@@ -60,7 +61,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 			}
 			hosts = append(hosts, servedHost{d.Host, d.TLS, routers})
 			if d.Missing != "" && !d.NextTry.IsZero() { // what DNS lacks is judged below
-				out = append(out, warning("certificates", "visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
+				out = append(out, display.Warning("certificates", "visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
 					"%s has no public certificate yet: %s", d.Host, waitsFor(d, time.Now())))
 			}
 			if localName(string(d.Host)) || d.Default && wild {
@@ -116,7 +117,7 @@ func lookUp(ctx context.Context, host string) ([]netip.Addr, error) {
 // judgeDomain compares where a host name leads with where the routers are. They
 // may stand behind a balancer or an address translation, so another address is
 // worth knowing and no more. record is what has to stand in the DNS for host, with entries.
-func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers, entries []netip.Addr) finding {
+func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers, entries []netip.Addr) display.Finding {
 	at, it := "the address of this cluster's router", "it"
 	if record != string(host) {
 		it = record
@@ -127,9 +128,9 @@ func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 	if err != nil || len(found) == 0 {
 		why := "it has no A or AAAA record"
 		if err != nil {
-			why = fmt.Sprint(innermost(err))
+			why = fmt.Sprint(display.Innermost(err))
 		}
-		return broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s leads nowhere", host).Because("%s", why).
+		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s leads nowhere", host).Because("%s", why).
 			WithHint("add an A or AAAA record of "+record+" for "+at))
 	}
 	var elsewhere []netip.Addr
@@ -140,12 +141,12 @@ func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 	}
 	switch len(elsewhere) {
 	case 0:
-		return fine("domains", "%s leads to a router", host)
+		return display.Fine("domains", "%s leads to a router", host)
 	case len(found):
-		return warning("domains", "if no balancer or address translation stands between, point "+it+" to "+at,
+		return display.Warning("domains", "if no balancer or address translation stands between, point "+it+" to "+at,
 			"%s leads to %s, where no router of this cluster is known", host, addresses(elsewhere))
 	}
-	return warning("domains", "part of the visitors ends there: remove the records of "+record+" for "+addresses(elsewhere),
+	return display.Warning("domains", "part of the visitors ends there: remove the records of "+record+" for "+addresses(elsewhere),
 		"%s leads to a router, and to %s, where none of this cluster is known", host, addresses(elsewhere))
 }
 

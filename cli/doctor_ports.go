@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"paas/cli/display"
 )
 
 // portFacts is a port that is taken.
@@ -19,15 +21,15 @@ type portFacts struct {
 
 // checkPorts says whether paas would get its ports: those that the state in dir
 // had before, else the default ones of "up".
-func checkPorts(dir string) []finding {
+func checkPorts(dir string) []display.Finding {
 	r, err := readRecord(dir)
 	if err != nil {
 		r = &upRecord{Context: devContext}
 	}
 	if r.alive() {
-		return []finding{fine("ports", "process %d of paas has its ports", r.PID)}
+		return []display.Finding{display.Fine("ports", "process %d of paas has its ports", r.PID)}
 	}
-	var out []finding
+	var out []display.Finding
 	var ports []string
 	for _, p := range [][3]string{{"http", r.HTTP, "127.0.0.1:8080"}, {"https", r.HTTPS, "127.0.0.1:8443"}, {"listen", r.Listen, "127.0.0.1:7443"}} {
 		addr := cmp.Or(p[1], p[2])
@@ -36,24 +38,24 @@ func checkPorts(dir string) []finding {
 		if err := checkFree(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
 			out = append(out, judgePort(portFacts{p[0], addr, portOwner("/", n), r.Context == ""}))
 		} else if err != nil && !errors.Is(err, os.ErrPermission) { // who may not listen there need not be who will
-			out = append(out, broken("ports", err))
+			out = append(out, display.Broken("ports", err))
 		}
 		ports = append(ports, port)
 	}
 	if out == nil {
-		out = append(out, fine("ports", "the ports of paas are free: %s", strings.Join(ports, ", ")))
+		out = append(out, display.Fine("ports", "the ports of paas are free: %s", strings.Join(ports, ", ")))
 	}
 	return out
 }
 
 // judgePort says who has a port, and what to do about it.
-func judgePort(f portFacts) finding {
+func judgePort(f portFacts) display.Finding {
 	do := "paas up takes the next free one; or choose: paas up --" + f.Flag + " ADDRESS"
 	if f.Fixed {
 		do = "choose another one: paas server --" + f.Flag + " ADDRESS"
 	}
 	if f.Owner == "" {
-		return warning("ports", do+"\nwho has it: sudo paas doctor", "%s is in use", f.Addr)
+		return display.Warning("ports", do+"\nwho has it: sudo paas doctor", "%s is in use", f.Addr)
 	}
-	return warning("ports", do+"\nor stop "+f.Owner, "%s is in use by %s", f.Addr, f.Owner)
+	return display.Warning("ports", do+"\nor stop "+f.Owner, "%s is in use by %s", f.Addr, f.Owner)
 }

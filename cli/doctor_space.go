@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"time"
 
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/docker"
 )
@@ -19,18 +20,18 @@ const (
 	badDisk   = 256 << 20
 )
 
-func judgeMemory(f memoryFacts) finding {
+func judgeMemory(f memoryFacts) display.Finding {
 	const do = "stop something, or scale apps down: paas scale\nwhat takes it: ps aux --sort -rss"
 	text := fmt.Sprintf("%d of %d MiB of memory are available", f.AvailableBytes>>20, f.TotalBytes>>20)
 	switch {
 	case f.Err != nil:
-		return warning("memory", "", "memory is not known: %v", f.Err)
+		return display.Warning("memory", "", "memory is not known: %v", f.Err)
 	case f.AvailableBytes < badMemory:
-		return broken("memory", cluster.Errorf(cluster.KindUnavailable, "memory", "%s", text).Because("the kernel will end processes to get some").WithHint(do))
+		return display.Broken("memory", cluster.Errorf(cluster.KindUnavailable, "memory", "%s", text).Because("the kernel will end processes to get some").WithHint(do))
 	case f.AvailableBytes < lowMemory:
-		return warning("memory", do, "%s; builds want %d MiB", text, lowMemory>>20)
+		return display.Warning("memory", do, "%s; builds want %d MiB", text, lowMemory>>20)
 	}
-	return fine("memory", "%.1f GiB of memory are available", float64(f.AvailableBytes)/(1<<30))
+	return display.Fine("memory", "%.1f GiB of memory are available", float64(f.AvailableBytes)/(1<<30))
 }
 
 // diskFacts is one file system that a host depends on.
@@ -61,11 +62,11 @@ func readDisks(dirs ...string) []diskFacts {
 	return out
 }
 
-func judgeDisks(all []diskFacts) []finding {
+func judgeDisks(all []diskFacts) []display.Finding {
 	if len(all) == 0 {
-		return []finding{warning("disk", "", "how full the disk is, is not known")}
+		return []display.Finding{display.Warning("disk", "", "how full the disk is, is not known")}
 	}
-	var out []finding
+	var out []display.Finding
 	for _, f := range all {
 		out = append(out, judgeDisk(f))
 	}
@@ -74,23 +75,23 @@ func judgeDisks(all []diskFacts) []finding {
 
 // judgeDisk judges as a cluster does, and knows in addition how little is too
 // little on a small disk.
-func judgeDisk(f diskFacts) finding {
+func judgeDisk(f diskFacts) display.Finding {
 	const do = "see what is large: docker system df; drop build caches: docker builder prune"
-	bad := func(why, do string) finding {
-		return broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is %s", f.Path, f.Space).Because("%s", why).WithHint(do))
+	bad := func(why, do string) display.Finding {
+		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is %s", f.Path, f.Space).Because("%s", why).WithHint(do))
 	}
 	switch level := f.Judge(cluster.SpaceAmple); {
 	case f.ReadOnly:
-		return broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is read-only", f.Path).
+		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is read-only", f.Path).
 			Because("it was mounted so, or the kernel found errors on it").WithHint("see what the kernel says: sudo dmesg"))
 	case f.FreeBytes < badDisk:
 		return bad("neither state nor images can be written for long", do)
 	case level == cluster.SpaceFull:
 		return bad("nothing is built until some is freed", do)
 	case level == cluster.SpaceTight, f.FreeBytes < lowDisk:
-		return warning("disk", do, "the disk at %s is %s; builds stop at 90%%", f.Path, f.Space)
+		return display.Warning("disk", do, "the disk at %s is %s; builds stop at 90%%", f.Path, f.Space)
 	}
-	return fine("disk", "%.1f GiB of disk are free at %s", float64(f.FreeBytes)/(1<<30), f.Path)
+	return display.Fine("disk", "%.1f GiB of disk are free at %s", float64(f.FreeBytes)/(1<<30), f.Path)
 }
 
 // engineRoot is where the engine of this host keeps images; "" if it does not say.

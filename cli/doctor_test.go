@@ -16,6 +16,7 @@ import (
 
 	"paas/api"
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -141,7 +142,7 @@ func TestDoctorUsesTheDataDirectoryOfTheContext(t *testing.T) {
 	if err := files.put(&target{name: "dev", server: "https://127.0.0.1:1", data: clone}, makeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	p := &program{root: (&verb{verbs: []*verb{doctorVerb()}}).adopt(), env: os.Getenv, out: newOutput(io.Discard, io.Discard, os.Getenv)}
+	p := &program{root: (&verb{verbs: []*verb{doctorVerb()}}).adopt(), env: os.Getenv, out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
 	a, err := arrange(p.root, []string{"doctor"})
 	if err != nil {
 		t.Fatal(err)
@@ -182,9 +183,9 @@ func TestDoctorTellsOfCrashes(t *testing.T) {
 			cluster.Observation{State: cluster.AllocationBackoff, Restarts: 4, ExitCode: 3, StartedAt: now.Add(-time.Minute)}},
 	} {
 		list := &api.ProcessList{App: "blog", Allocations: []api.AllocationInfo{{Instance: "web.1", Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: c.o}}}}
-		var want []finding
+		var want []display.Finding
 		if c.state != "" {
-			want = []finding{{Check: "replicas", State: c.state, Text: c.text, Do: "see what it printed: paas logs -a blog"}}
+			want = []display.Finding{{Check: "replicas", State: c.state, Text: c.text, Do: "see what it printed: paas logs -a blog"}}
 		}
 		if d := cmp.Diff(want, judgeReplicas(list, now)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, d)

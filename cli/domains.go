@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 )
 
 func domainsVerb() *verb {
@@ -30,7 +31,7 @@ func listDomains(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, d := range list {
 			kind := "own"
@@ -42,21 +43,21 @@ func listDomains(ctx context.Context, in *invocation) error {
 			}
 			rows = append(rows, []string{string(d.Host), kind, certificateText(d), cmp.Or(d.Leads(), "-"), day(d.Expires), day(d.NextTry)})
 		}
-		o.table([]string{"HOST", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "NEXT ORDER"}, rows)
+		o.Table([]string{"HOST", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "NEXT ORDER"}, rows)
 		unseen := false
 		for _, d := range list {
 			if astray := d.Astray(); astray != "" && !strings.Contains(d.Missing, d.Record) {
-				o.warnf("%s %s", d.Host, astray)
+				o.Warnf("%s %s", d.Host, astray)
 			}
 			if d.Missing != "" {
-				o.warnf("%s", waitsFor(d, time.Now()))
+				o.Warnf("%s", waitsFor(d, time.Now()))
 				unseen = unseen || d.NextTry.IsZero()
 			} else if d.LastError != "" {
-				o.warnf("%s", lastError(d, time.Now()))
+				o.Warnf("%s", lastError(d, time.Now()))
 			}
 		}
 		if unseen {
-			o.notef("  If the record is right, this network's DNS answers otherwise than the public one (split DNS): start the servers with --acme-resolver IP\n")
+			o.Notef("  If the record is right, this network's DNS answers otherwise than the public one (split DNS): start the servers with --acme-resolver IP\n")
 		}
 	})
 }
@@ -136,10 +137,10 @@ func addDomain(ctx context.Context, in *invocation) error {
 	if err != nil {
 		s = &api.ClusterStatus{} // what was added stays: the port is all that is not known
 	}
-	return in.print(d, func(o *output) {
-		o.done("%s %s  %s", d.Host, leads(d), s.Ports().URL(d.Host))
+	return in.print(d, func(o *display.Output) {
+		o.Done("%s %s  %s", d.Host, leads(d), s.Ports().URL(d.Host))
 		for _, line := range afterAdd(d, in.target.server) {
-			o.notef("  %s\n", line)
+			o.Notef("  %s\n", line)
 		}
 	})
 }
@@ -192,5 +193,5 @@ func removeDomain(ctx context.Context, in *invocation) error {
 	if err := in.client.RemoveDomain(ctx, in.app, host); err != nil {
 		return err
 	}
-	return in.print(api.AddDomain{Host: host}, func(o *output) { o.done("%s is routed no more", host) })
+	return in.print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("%s is routed no more", host) })
 }

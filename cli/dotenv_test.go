@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/dotenv"
 )
@@ -59,7 +60,7 @@ func TestDotenvThatCannotBeReadNamesCauseAndWayOut(t *testing.T) {
 			t.Errorf("%s: taken as %q", form, set)
 			continue
 		}
-		if e := asError(err); !strings.Contains(e.Message+": "+e.Reason, c.cause) || !strings.Contains(e.Hint, c.do) {
+		if e := display.AsError(err); !strings.Contains(e.Message+": "+e.Reason, c.cause) || !strings.Contains(e.Hint, c.do) {
 			t.Errorf("%s: %v\n%s", form, err, e.Hint)
 		}
 	}
@@ -111,7 +112,7 @@ func TestDotenvErrorsNameTheLineAndNoSecret(t *testing.T) {
 		{"A=\"x\ny\" secret", "line 2"}, {"secret key=1", "line 1"}, {"=secret", "line 1"},
 	} {
 		_, _, err := dotenv.Parse(c.text)
-		if err == nil || !strings.Contains(err.Error(), c.line) || strings.Contains(err.Error(), "secret") || exitCode(err) != exitUsage {
+		if err == nil || !strings.Contains(err.Error(), c.line) || strings.Contains(err.Error(), "secret") || display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q: %v", c.text, err)
 		}
 	}
@@ -151,7 +152,7 @@ func TestParseAssignments(t *testing.T) {
 		t.Fatalf("%v\n%s", err, diff)
 	}
 	for _, bad := range [][]string{{"A"}, {"1A=x"}, {"PORT=1"}, {"A=1", "A=2"}, {"A=-", "B=-"}, {"A=x\x00y"}} {
-		if _, err := parseAssignments(bad, strings.NewReader("")); exitCode(err) != exitUsage {
+		if _, err := parseAssignments(bad, strings.NewReader("")); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q: %v", bad, err)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"paas/agent"
 	"paas/builder"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -39,7 +40,7 @@ func down(ctx context.Context, in *invocation) error {
 		return purgeHost(ctx, in, dir, r)
 	}
 	if r == nil {
-		in.out.notef("Nothing runs in %s.\n", dir)
+		in.out.Notef("Nothing runs in %s.\n", dir)
 		tellRunning(in)
 		return nil
 	}
@@ -51,13 +52,13 @@ func down(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if ran {
-		in.out.done("stopped; the state stays in %s", tilde(dir, in.env("HOME")))
+		in.out.Done("stopped; the state stays in %s", tilde(dir, in.env("HOME")))
 	} else {
-		in.out.notef("Nothing runs in %s; its state stays.\n", tilde(dir, in.env("HOME")))
+		in.out.Notef("Nothing runs in %s; its state stays.\n", tilde(dir, in.env("HOME")))
 		tellRunning(in)
 	}
 	if r.Context != "" {
-		in.out.next(again(dataFlag(in, dir), running))
+		in.out.Next(again(dataFlag(in, dir), running))
 	}
 	return nil
 }
@@ -65,14 +66,14 @@ func down(ctx context.Context, in *invocation) error {
 // stopHost ends the process that runs in dir, and its containers.
 func stopHost(ctx context.Context, in *invocation, dir string, r *upRecord) error {
 	if r.alive() {
-		in.out.notef("Stopping process %d …\n", r.PID)
+		in.out.Notef("Stopping process %d …\n", r.PID)
 		if err := syscall.Kill(r.PID, syscall.SIGTERM); err != nil {
 			return cluster.Errorf(cluster.KindForbidden, "process", "process %d cannot be stopped", r.PID).Because("%v", err).
 				WithHint("run it as the user who started it")
 		}
 		err := await(ctx, stopTime, func() bool { return !r.alive() })
 		if ctx.Err() != nil {
-			return interrupted(fmt.Sprintf("process %d goes on stopping", r.PID), "see its end in "+filepath.Join(dir, "up.log"))
+			return display.Interrupted(fmt.Sprintf("process %d goes on stopping", r.PID), "see its end in "+filepath.Join(dir, "up.log"))
 		}
 		if err != nil {
 			return cluster.Errorf(cluster.KindUnavailable, "process", "process %d still runs after %s", r.PID, stopTime).
@@ -93,7 +94,7 @@ func stopHost(ctx context.Context, in *invocation, dir string, r *upRecord) erro
 // purgeHost removes everything that "up" made, and nothing else.
 func purgeHost(ctx context.Context, in *invocation, dir string, r *upRecord) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		in.out.notef("There is nothing in %s.\n", dir)
+		in.out.Notef("There is nothing in %s.\n", dir)
 		return nil
 	}
 	if !isDataDir(dir) {
@@ -119,9 +120,9 @@ func purgeHost(ctx context.Context, in *invocation, dir string, r *upRecord) err
 	if err != nil {
 		return err
 	}
-	in.out.done("the cluster in %s is removed", tilde(dir, in.env("HOME")))
+	in.out.Done("the cluster in %s is removed", tilde(dir, in.env("HOME")))
 	if len(gone) > 0 && current != "" {
-		in.out.notef("Context %s is forgotten; the current one is %s now.\n", strings.Join(gone, ", "), current)
+		in.out.Notef("Context %s is forgotten; the current one is %s now.\n", strings.Join(gone, ", "), current)
 	}
 	return nil
 }
@@ -187,11 +188,11 @@ func wipeEngine(ctx context.Context, in *invocation, dir string, id cluster.Clus
 func tellKept(ctx context.Context, in *invocation, claim *agent.Claim) {
 	kept, err := claim.Kept(ctx)
 	if err != nil {
-		in.out.warnf("volumes stay; which ones, the engine did not say: %v", err)
+		in.out.Warnf("volumes stay; which ones, the engine did not say: %v", err)
 		return
 	}
 	for _, name := range kept {
-		in.out.notef("The data of docker volume %s stays; to remove it: docker volume rm %s\n", name, name)
+		in.out.Notef("The data of docker volume %s stays; to remove it: docker volume rm %s\n", name, name)
 	}
 }
 
@@ -202,7 +203,7 @@ func engineClaim(in *invocation, dir string, id cluster.ClusterID) (*agent.Claim
 	claim, err := agent.NewClaim(id, dir)
 	var other *agent.ClaimedError
 	if errors.As(err, &other) {
-		in.out.warnf("containers, network and images stay: %s serves the same cluster on this host", holder(other))
+		in.out.Warnf("containers, network and images stay: %s serves the same cluster on this host", holder(other))
 		return nil, nil
 	}
 	return claim, err

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -38,10 +39,10 @@ func listDrains(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No drains.\n")
-			o.next("paas drains add syslog+tls://HOST:PORT -a APP")
+			o.Notef("No drains.\n")
+			o.Next("paas drains add syslog+tls://HOST:PORT -a APP")
 			return
 		}
 		var rows [][]string
@@ -49,7 +50,7 @@ func listDrains(ctx context.Context, in *invocation) error {
 			rows = append(rows, []string{string(d.Name), linesOf(&d.Drain), d.Address, strconv.FormatUint(d.Sent, 10), strconv.FormatUint(d.Waiting, 10),
 				strconv.FormatUint(d.Lost, 10), drainError(o, &d)})
 		}
-		o.table([]string{"NAME", "LINES OF", "TARGET", "SENT", "WAITING", "LOST", "LAST ERROR"}, rows)
+		o.Table([]string{"NAME", "LINES OF", "TARGET", "SENT", "WAITING", "LOST", "LAST ERROR"}, rows)
 	})
 }
 
@@ -60,19 +61,19 @@ func linesOf(d *cluster.Drain) string {
 		of = string(d.App)
 	}
 	if len(d.Sources) > 0 {
-		of += " (" + join(d.Sources) + ")"
+		of += " (" + display.Join(d.Sources) + ")"
 	}
 	return of
 }
 
-func drainError(o *output, d *api.DrainInfo) string {
+func drainError(o *display.Output, d *api.DrainInfo) string {
 	switch {
 	case d.Error == "":
 		return "none"
-	case o.outTTY:
-		return d.ErrorAt.Local().Format(time.DateTime) + " " + oneLine(d.Error)
+	case o.OutTTY:
+		return d.ErrorAt.Local().Format(time.DateTime) + " " + display.OneLine(d.Error)
 	}
-	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + oneLine(d.Error)
+	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + display.OneLine(d.Error)
 }
 
 func addDrain(ctx context.Context, in *invocation) error {
@@ -91,19 +92,19 @@ func addDrain(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(d)
+	if in.out.JSON {
+		return in.out.Object(d)
 	}
 	made := fmt.Sprintf("drain %s sends lines of %s to %s", d.Name, linesOf(&d.Drain), d.Address)
 	if d.Key == "" {
-		in.out.done("%s", made)
-		in.out.next("paas drains test " + string(d.Name))
+		in.out.Done("%s", made)
+		in.out.Next("paas drains test " + string(d.Name))
 		return nil
 	}
-	in.out.notef("%s %s\n", in.out.errStyle.mark(good), made)
-	in.out.next("paas drains test " + string(d.Name))
-	in.out.notef("Its requests are signed with this key, which is shown only now:\n")
-	_, err = io.WriteString(in.out.out, d.Key+"\n")
+	in.out.Notef("%s %s\n", in.out.ErrStyle.Mark(display.Good), made)
+	in.out.Next("paas drains test " + string(d.Name))
+	in.out.Notef("Its requests are signed with this key, which is shown only now:\n")
+	_, err = io.WriteString(in.out.Out, d.Key+"\n")
 	return err
 }
 
@@ -145,8 +146,8 @@ func testDrain(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(t, func(o *output) {
-		o.done("the target of %s took a line in %v: %s", t.Name, max(t.Took.Round(time.Millisecond), time.Millisecond), oneLine(t.Answer))
+	return in.print(t, func(o *display.Output) {
+		o.Done("the target of %s took a line in %v: %s", t.Name, max(t.Took.Round(time.Millisecond), time.Millisecond), display.OneLine(t.Answer))
 	})
 }
 
@@ -158,5 +159,5 @@ func removeDrain(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		Name cluster.DrainName `json:"name"`
-	}{name}, func(o *output) { o.done("drain %s sends no more lines", name) })
+	}{name}, func(o *display.Output) { o.Done("drain %s sends no more lines", name) })
 }

@@ -16,6 +16,7 @@ import (
 	dockerapi "github.com/docker/docker/api"
 	"github.com/docker/docker/client"
 
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/docker"
 )
@@ -151,7 +152,7 @@ func (f *engineFacts) trouble() *cluster.Error {
 		return unusable("Docker Engine is not installed").Because("there is no dockerd, and no %s", f.Socket).
 			WithHint("install it: sudo apt-get install docker.io").Wrap(f.Dial)
 	case f.Dial != nil:
-		return unusable("Docker Engine does not run").Because("%s: %v", f.Socket, innermost(f.Dial)).
+		return unusable("Docker Engine does not run").Because("%s: %v", f.Socket, display.Innermost(f.Dial)).
 			WithHint("start it: sudo systemctl start docker\nif it does not stay: sudo journalctl -u docker").Wrap(f.Dial)
 	case f.Ask != nil:
 		return unusable("Docker Engine does not answer").Because("%v", f.Ask).
@@ -185,7 +186,7 @@ func engineFor(ctx context.Context, in *invocation, dir string) error {
 	_, err := checkEngine(ctx)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
 		if _, none := readRecord(dir); none == nil {
-			in.out.warnf("%s: what runs is served without it, until it is there", asError(err).Message)
+			in.out.Warnf("%s: what runs is served without it, until it is there", display.AsError(err).Message)
 			return nil
 		}
 	}

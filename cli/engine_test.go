@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/docker/docker/client"
+
+	"paas/cli/display"
 )
 
 // TestDockerHostIsNamed: who named another engine is not only told to install one.
@@ -21,8 +23,8 @@ func TestDockerHostIsNamed(t *testing.T) {
 	host := "unix://" + filepath.Join(t.TempDir(), "nothing.sock")
 	t.Setenv(client.EnvOverrideHost, host)
 	_, err := checkEngine(t.Context())
-	if err == nil || !strings.Contains(asError(err).Hint, "DOCKER_HOST is "+host) {
-		t.Errorf("got %v, hint %q", err, asError(err).Hint)
+	if err == nil || !strings.Contains(display.AsError(err).Hint, "DOCKER_HOST is "+host) {
+		t.Errorf("got %v, hint %q", err, display.AsError(err).Hint)
 	}
 }
 
@@ -32,7 +34,7 @@ func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
 	t.Setenv(client.EnvOverrideHost, "unix://"+filepath.Join(t.TempDir(), "nothing.sock"))
 	var said bytes.Buffer
 	none := func(string) string { return "" }
-	in := &invocation{program: &program{env: none, out: newOutput(io.Discard, &said, none)}}
+	in := &invocation{program: &program{env: none, out: display.NewOutput(io.Discard, &said, none)}}
 	dir := t.TempDir()
 	if err := engineFor(t.Context(), in, dir); err == nil || said.Len() > 0 {
 		t.Errorf("the first start needs an engine: got %v, said %q", err, &said)
@@ -73,7 +75,7 @@ func TestDoctorTellsWhatIsWrongWithDocker(t *testing.T) {
 			t.Errorf("%s: nothing is wrong", name)
 			continue
 		}
-		e := asError(err)
+		e := display.AsError(err)
 		if !strings.Contains(strings.ToUpper(e.Message), strings.ToUpper(c.says)) || !strings.Contains(e.Reason, c.why) || !strings.Contains(e.Hint, c.do) {
 			t.Errorf("%s: got %q, %q, %q", name, e.Message, e.Reason, e.Hint)
 		}

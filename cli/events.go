@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -35,7 +36,7 @@ func events(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if !in.Bool("follow") {
-		return in.print(list, func(o *output) { printEvents(o, list) })
+		return in.print(list, func(o *display.Output) { printEvents(o, list) })
 	}
 	since := uint64(0)
 	for _, e := range list {
@@ -46,26 +47,26 @@ func events(ctx context.Context, in *invocation) error {
 	}
 	err = in.client.FollowEvents(ctx, in.app, since, func(e cluster.Event) error { return printEvent(in, e) })
 	if ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled)) {
-		return exitStatus(exitInterrupted)
+		return display.ExitStatus(display.ExitInterrupted)
 	}
 	return err
 }
 
 func printEvent(in *invocation, e cluster.Event) error {
-	if in.out.json {
-		return in.out.line(e)
+	if in.out.JSON {
+		return in.out.Line(e)
 	}
 	printEvents(in.out, []cluster.Event{e})
 	return nil
 }
 
-func printEvents(o *output, list []cluster.Event) {
+func printEvents(o *display.Output, list []cluster.Event) {
 	for _, e := range list {
 		at := e.At.UTC().Format(time.RFC3339)
-		if !o.outTTY {
-			o.printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, oneLine(e.Text))
+		if !o.OutTTY {
+			o.Printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, display.OneLine(e.Text))
 			continue
 		}
-		o.printf("%s  %-14s %s\n", o.outStyle.dim(e.At.Local().Format(time.DateTime)), e.Actor, oneLine(e.Text))
+		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(e.At.Local().Format(time.DateTime)), e.Actor, display.OneLine(e.Text))
 	}
 }

@@ -13,21 +13,21 @@ func exportConfig(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(values)
+	if in.out.JSON {
+		return in.out.Object(values)
 	}
 	if len(values) == 0 {
-		in.out.notef("No variables are set.\n")
+		in.out.Notef("No variables are set.\n")
 		return nil
 	}
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		b.WriteString("export " + key + "=" + exported(values[key]) + "\n")
 		if strings.Contains(values[key], "\r\n") {
-			in.out.warnf("%s has Windows line ends, which paas config import reads as plain ones; --json keeps them", key)
+			in.out.Warnf("%s has Windows line ends, which paas config import reads as plain ones; --json keeps them", key)
 		}
 	}
-	_, err = io.WriteString(in.out.out, b.String()) // raw: no transliteration
+	_, err = io.WriteString(in.out.Out, b.String()) // raw: no transliteration
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -20,16 +21,16 @@ func firstSteps(in *invocation, r *upRecord) {
 	if err != nil {
 		return
 	}
-	in.out.notef("  Deploy something now:\n")
+	in.out.Notef("  Deploy something now:\n")
 	setup, paas := callable(exe, findProgram)
 	if setup != "" {
-		in.out.notef("    %s\n", setup)
+		in.out.Notef("    %s\n", setup)
 	}
 	name := freeSample(appNames(in, r), func(name string) bool {
 		_, err := os.Lstat(name)
 		return !errors.Is(err, fs.ErrNotExist)
 	})
-	in.out.notef("    %s sample %s && cd %s && %s apps create && git push paas main\n", paas, name, name, paas)
+	in.out.Notef("    %s sample %s && cd %s && %s apps create && git push paas main\n", paas, name, name, paas)
 }
 
 // callable is how people call the program at exe: by its name alone if a shell finds
@@ -39,9 +40,9 @@ func callable(exe string, find func(string) (string, error)) (setup, name string
 		return "", "paas"
 	}
 	if filepath.Base(exe) == "paas" {
-		return "export PATH=" + shellWord(filepath.Dir(exe)) + ":$PATH", "paas"
+		return "export PATH=" + display.ShellWord(filepath.Dir(exe)) + ":$PATH", "paas"
 	}
-	return "", shellWord(exe)
+	return "", display.ShellWord(exe)
 }
 
 func sameFile(a, b string) bool {

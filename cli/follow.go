@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -15,7 +16,7 @@ type renderer interface {
 	show(api.Progress)
 	// close ends the showing; nothing may be shown after it. glyph is how the step
 	// that was under way went: good, bad, or busy if it goes on.
-	close(glyph)
+	close(display.Glyph)
 }
 
 // detachNotice says what goes on when nobody waits for it any more.
@@ -47,25 +48,25 @@ func (in *invocation) follow(ctx context.Context, leave func() detachNotice, wor
 		return nil
 	case ctx.Err() != nil && isDone(ctx, err):
 		l := leave()
-		return interrupted(l.message, l.hint)
+		return display.Interrupted(l.message, l.hint)
 	case waiting.Err() != nil && isDone(waiting, err):
 		l := leave()
-		return timedOut(timeout, l.message, l.hint)
+		return display.TimedOut(timeout, l.message, l.hint)
 	case len(log) > 0:
-		return &logError{err: err, log: log}
+		return &display.LogError{Err: err, Log: log}
 	}
 	return err
 }
 
 // stepEnd is how the step went that was under way when the wait was over.
-func stepEnd(waiting context.Context, err error) glyph {
+func stepEnd(waiting context.Context, err error) display.Glyph {
 	switch {
 	case err == nil:
-		return good
+		return display.Good
 	case waiting.Err() != nil && isDone(waiting, err):
-		return busy
+		return display.Busy
 	}
-	return bad
+	return display.Bad
 }
 
 // checkWait refuses flags of waiting before anything is done that could be waited for.
@@ -77,7 +78,7 @@ func (in *invocation) checkWait() error {
 	case "", "auto", "tty", "plain", "json":
 		return nil
 	default:
-		return cluster.Invalid("progress", "--progress %s is not known", oneLine(form)).WithHint("use: auto, tty, plain or json")
+		return cluster.Invalid("progress", "--progress %s is not known", display.OneLine(form)).WithHint("use: auto, tty, plain or json")
 	}
 }
 
@@ -95,19 +96,19 @@ func (in *invocation) renderer() renderer {
 	o := in.out
 	switch in.progressForm() {
 	case "tty":
-		return newBoard(o.err, o.errStyle, terminalSize(o.err))
+		return newBoard(o.Err, o.ErrStyle, display.TerminalSize(o.Err))
 	case "plain":
-		return plainNews{api.NewPlainNews(o.err)}
+		return plainNews{api.NewPlainNews(o.Err)}
 	case "json":
 		return jsonNews{o}
 	}
-	if o.quiet {
+	if o.Quiet {
 		return silent{}
 	}
-	if o.errTTY && in.env("CI") == "" && in.env("TERM") != "dumb" {
-		return newBoard(o.err, o.errStyle, terminalSize(o.err))
+	if o.ErrTTY && in.env("CI") == "" && in.env("TERM") != "dumb" {
+		return newBoard(o.Err, o.ErrStyle, display.TerminalSize(o.Err))
 	}
-	return plainNews{api.NewPlainNews(o.err)}
+	return plainNews{api.NewPlainNews(o.Err)}
 }
 
 // jsonStream reports whether stdout is a stream of news, so that no object may
@@ -118,18 +119,18 @@ func (in *invocation) jsonStream() bool {
 
 type silent struct{}
 
-func (silent) show(api.Progress) {}
-func (silent) close(glyph)       {}
+func (silent) show(api.Progress)   {}
+func (silent) close(display.Glyph) {}
 
 // jsonNews is NDJSON on stdout, the last word included.
-type jsonNews struct{ out *output }
+type jsonNews struct{ out *display.Output }
 
 func (j jsonNews) show(p api.Progress) {
-	_ = j.out.line(p) // a closed pipe ends us by signal
-	j.out.told = j.out.told || p.Kind == api.ProgressFailed
+	_ = j.out.Line(p) // a closed pipe ends us by signal
+	j.out.Told = j.out.Told || p.Kind == api.ProgressFailed
 }
 
-func (jsonNews) close(glyph) {}
+func (jsonNews) close(display.Glyph) {}
 
 // plainNews appends one line per change.
 type plainNews struct{ *api.PlainNews }
@@ -140,7 +141,7 @@ func (p plainNews) show(n api.Progress) {
 	}
 }
 
-func (p plainNews) close(glyph) { p.Close() }
+func (p plainNews) close(display.Glyph) { p.Close() }
 
 // watch follows a deployment to its end and says how it went.
 func (in *invocation) watch(ctx context.Context, res *api.DeployResult) error {
@@ -173,15 +174,15 @@ func (in *invocation) report(res *api.DeployResult, took time.Duration) error {
 	switch {
 	case in.jsonStream() || res == nil:
 		return nil
-	case in.out.json:
-		return in.out.object(res)
+	case in.out.JSON:
+		return in.out.Object(res)
 	case res.Deployment == "":
-		in.out.done("nothing changed")
+		in.out.Done("nothing changed")
 	case in.Bool("detach"):
-		in.out.done("%s is on its way (deployment %s)", res.Release, res.Deployment)
-		in.out.next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.app))
+		in.out.Done("%s is on its way (deployment %s)", res.Release, res.Deployment)
+		in.out.Next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.app))
 	default:
-		in.out.done("%s is live  %s  %s", res.Release, res.URL, in.out.outStyle.dim(shortDuration(took)))
+		in.out.Done("%s is live  %s  %s", res.Release, res.URL, in.out.OutStyle.Dim(display.ShortDuration(took)))
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -119,11 +120,11 @@ func helperCommand(in *invocation) (string, error) {
 	}
 	command := "!"
 	if files, err := openSettings(in.env); err == nil && in.env("PAAS_HOME") != "" {
-		command += "PAAS_HOME=" + shellQuote(files.dir) + " "
+		command += "PAAS_HOME=" + display.ShellQuote(files.dir) + " "
 	}
-	command += shellQuote(exe) + " git-credential"
+	command += display.ShellQuote(exe) + " git-credential"
 	if in.target.name != "" {
-		command += " --context " + shellQuote(in.target.name)
+		command += " --context " + display.ShellQuote(in.target.name)
 	}
 	return command, nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -43,15 +44,15 @@ func gitClone(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return errors.Join(err, emptied(dir, made))
 	}
-	return in.print(cloned{app.Name, dir, branch}, func(o *output) {
+	return in.print(cloned{app.Name, dir, branch}, func(o *display.Output) {
 		if branch == "" {
-			o.done("%s is connected to %s, whose repository is empty", dir, name)
-			o.notef("  Nothing was pushed to it yet: paas deploy keeps no source.\n")
-			o.next("cd "+shellWord(dir), "git push "+remote+" main")
+			o.Done("%s is connected to %s, whose repository is empty", dir, name)
+			o.Notef("  Nothing was pushed to it yet: paas deploy keeps no source.\n")
+			o.Next("cd "+display.ShellWord(dir), "git push "+remote+" main")
 			return
 		}
-		o.done("%s is in %s, on branch %s", name, dir, branch)
-		o.next("cd "+shellWord(dir), "git push "+remote+" "+branch)
+		o.Done("%s is in %s, on branch %s", name, dir, branch)
+		o.Next("cd "+display.ShellWord(dir), "git push "+remote+" "+branch)
 	})
 }
 
@@ -133,10 +134,10 @@ func newFolder(dir string) (made bool, err error) {
 	case err == nil:
 		return false, nil
 	case !errors.Is(err, os.ErrNotExist):
-		return false, cluster.Invalid("folder", "%s cannot be used", dir).Because("%v", innermost(err))
+		return false, cluster.Invalid("folder", "%s cannot be used", dir).Because("%v", display.Innermost(err))
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return false, cluster.Invalid("folder", "%s cannot be made", dir).Because("%v", innermost(err))
+		return false, cluster.Invalid("folder", "%s cannot be made", dir).Because("%v", display.Innermost(err))
 	}
 	return true, nil
 }

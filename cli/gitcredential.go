@@ -32,7 +32,7 @@ func gitCredential(_ context.Context, in *invocation) error {
 	if in.target.token == "" {
 		return cluster.Errorf(cluster.KindUnauthenticated, "token", "context %s has no token", in.target.label()).WithHint("log in: paas login " + in.target.server)
 	}
-	_, err = io.WriteString(in.out.out, "username=paas\npassword="+in.target.token.Reveal()+"\n")
+	_, err = io.WriteString(in.out.Out, "username=paas\npassword="+in.target.token.Reveal()+"\n")
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -28,12 +29,12 @@ func git(ctx context.Context, dir string, args ...string) (string, error) {
 
 // gitShown runs git in dir with its progress on stderr. It returns what git said there, unless
 // that is a terminal, the only place where git shows progress.
-func gitShown(ctx context.Context, o *output, dir string, args ...string) (string, error) {
+func gitShown(ctx context.Context, o *display.Output, dir string, args ...string) (string, error) {
 	var said bytes.Buffer
 	cmd := exec.CommandContext(ctx, "git", args...)
 	cmd.Dir, cmd.Stderr = dir, &said
-	if o.errTTY && !o.quiet {
-		cmd.Stderr = o.err
+	if o.ErrTTY && !o.Quiet {
+		cmd.Stderr = o.Err
 	}
 	err := cmd.Run()
 	return strings.TrimSpace(said.String()), err

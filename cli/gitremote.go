@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -35,7 +36,7 @@ var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 func remoteName(in *invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
-		return "", cluster.Invalid("remote", "remote name %q is not valid", oneLine(name)).
+		return "", cluster.Invalid("remote", "remote name %q is not valid", display.OneLine(name)).
 			Because("a name is 1 to 63 letters, digits, '_' and '-', and starts with a letter or digit")
 	}
 	return name, nil
@@ -65,8 +66,8 @@ func gitRemote(ctx context.Context, in *invocation) error {
 	if err := linkRemote(ctx, in, root, remote, app); err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(app)
+	if in.out.JSON {
+		return in.out.Object(app)
 	}
 	return nil
 }
@@ -84,25 +85,25 @@ func linkRemote(ctx context.Context, in *invocation, root, remote string, app *a
 		return err
 	}
 	if other != "" {
-		in.out.warnf("git remote %q stays as it is: it points to %s", remote, other)
-		in.out.next(fmt.Sprintf("paas git remote -a %s -r %[1]s", app.Name))
+		in.out.Warnf("git remote %q stays as it is: it points to %s", remote, other)
+		in.out.Next(fmt.Sprintf("paas git remote -a %s -r %[1]s", app.Name))
 		return nil
 	}
 	if f := in.checkGitTrust(in.target); f.State != "ok" {
-		in.out.warnf("%s", f.Text)
-		in.out.next(f.Do)
+		in.out.Warnf("%s", f.Text)
+		in.out.Next(f.Do)
 	}
-	if !in.out.json {
-		in.out.done("git remote %q → %s", remote, app.GitURL)
+	if !in.out.JSON {
+		in.out.Done("git remote %q → %s", remote, app.GitURL)
 		branch := app.DeployBranch
 		if branch == "" {
 			branch = currentBranch(ctx, root)
 		}
 		if hash, _ := gitHead(ctx, root); hash == "" {
-			in.out.next("git add . && git commit -m 'First version'", "git push "+remote+" "+branch)
+			in.out.Next("git add . && git commit -m 'First version'", "git push "+remote+" "+branch)
 			return nil
 		}
-		in.out.next("git push " + remote + " " + branch)
+		in.out.Next("git push " + remote + " " + branch)
 	}
 	return nil
 }
@@ -126,8 +127,8 @@ func unlinkRemote(ctx context.Context, in *invocation, app *api.AppInfo) (remove
 			continue
 		}
 		if _, err := git(ctx, root, "remote", "remove", "--", name); err != nil {
-			in.out.warnf("git remote %q stays, and leads nowhere: %s", name, asError(err).Reason)
-			in.out.next("git remote remove " + name)
+			in.out.Warnf("git remote %q stays, and leads nowhere: %s", name, display.AsError(err).Reason)
+			in.out.Next("git remote remove " + name)
 			continue
 		}
 		removed = append(removed, name)

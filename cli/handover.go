@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -60,13 +61,13 @@ func (in *invocation) checkHandover(ctx context.Context) error {
 	line := func(flag string, command []string) string {
 		out := "paas " + in.verb.path() + flag
 		for _, word := range slices.Concat(in.args[:before], []string{"--"}, command) {
-			out += " " + shellWord(word)
+			out += " " + display.ShellWord(word)
 		}
 		return out
 	}
-	return cluster.Invalid("arguments", "%s stands after the command: nothing was run", oneLine(given)).
-		Because("everything from %s on belongs to the command", oneLine(command[0])).
-		WithHint("if it is meant for paas: " + line(" "+m.flag+" "+shellWord(m.value), rest) +
+	return cluster.Invalid("arguments", "%s stands after the command: nothing was run", display.OneLine(given)).
+		Because("everything from %s on belongs to the command", display.OneLine(command[0])).
+		WithHint("if it is meant for paas: " + line(" "+m.flag+" "+display.ShellWord(m.value), rest) +
 			"\nif it is the command's own: " + line("", command))
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -28,11 +29,11 @@ func showHelp(_ context.Context, in *invocation) error {
 		return showCode(in, in.arg(1))
 	}
 	if topic, ok := topics[word]; ok && len(in.args) == 1 {
-		in.out.page(topic)
+		in.out.Page(topic)
 		return nil
 	}
 	if word == "codes" && len(in.args) == 1 {
-		in.out.page(codeList())
+		in.out.Page(codeList())
 		return nil
 	}
 	words, _ := withoutColon(in.root, in.args)
@@ -41,7 +42,7 @@ func showHelp(_ context.Context, in *invocation) error {
 		return in.program.help(parsedLine{verb: v})
 	}
 	if page := codePage(in.arg(0)); page != "" && len(in.args) == 1 {
-		in.out.page(page)
+		in.out.Page(page)
 		return nil
 	}
 	return noHelp(in.program, v, left[0])
@@ -51,13 +52,13 @@ func showHelp(_ context.Context, in *invocation) error {
 func showCode(in *invocation, code string) error {
 	page := codePage(code)
 	if page == "" {
-		e := cluster.Invalid("topic", "no error has the code %q", oneLine(code)).WithHint("list them: paas help codes")
+		e := cluster.Invalid("topic", "no error has the code %q", display.OneLine(code)).WithHint("list them: paas help codes")
 		if near := cluster.Nearest(code, codeNames()); len(near) > 0 {
 			e = e.Because("nearest: %s", near[0])
 		}
 		return e
 	}
-	in.out.page(page)
+	in.out.Page(page)
 	return nil
 }
 

@@ -7,12 +7,14 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
+
+	"paas/cli/display"
 )
 
 // tooLong returns the lines of text that no terminal of that width shows whole. One long word is as
 // it is.
 func tooLong(text string, width int) (out []string) {
-	for line := range strings.SplitSeq(visible(text), "\n") {
+	for line := range strings.SplitSeq(display.Visible(text), "\n") {
 		if utf8.RuneCountInString(line) > width && len(strings.Fields(strings.TrimSuffix(line, ` \`))) > 1 {
 			out = append(out, line)
 		}
@@ -36,7 +38,7 @@ func everyVerb(f func(v *verb)) {
 
 // TestHelpFitsTheTerminal reads all pages: none is too wide, and no word of any is lost.
 func TestHelpFitsTheTerminal(t *testing.T) {
-	p := &program{root: verbs(), out: &output{outStyle: style{color: true}}}
+	p := &program{root: verbs(), out: &display.Output{OutStyle: display.Style{Color: true}}}
 	pages := map[string]func(width int) string{"paas": func(int) string { return p.rootHelp() }}
 	for name, text := range topics {
 		pages[name] = func(int) string { return text }
@@ -45,14 +47,14 @@ func TestHelpFitsTheTerminal(t *testing.T) {
 		pages["paas "+v.path()] = func(width int) string { return p.verbHelp(v, width) }
 	})
 	words := func(text string) []string {
-		return slices.DeleteFunc(strings.Fields(visible(text)), func(w string) bool { return w == `\` })
+		return slices.DeleteFunc(strings.Fields(display.Visible(text)), func(w string) bool { return w == `\` })
 	}
 	for name, page := range pages {
-		if got := fitPage(page(0), 0); got != page(0) {
+		if got := display.FitPage(page(0), 0); got != page(0) {
 			t.Errorf("%s: a page for programs was changed", name)
 		}
 		for _, width := range []int{60, 80, 120} {
-			text := fitPage(page(width), width)
+			text := display.FitPage(page(width), width)
 			if long := tooLong(text, width); long != nil {
 				t.Errorf("%s at %d columns: %d lines are too long:\n%s", name, width, len(long), strings.Join(long, "\n"))
 			}

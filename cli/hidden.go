@@ -10,6 +10,7 @@ import (
 
 	"paas/agent/carrier"
 	"paas/builder/site"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
@@ -17,8 +18,8 @@ import (
 func gitHookVerb() *verb {
 	return &verb{name: "git-hook", hidden: true, summary: "hook of the server's repositories", args: "NAME", takes: oneOrMore,
 		run: func(_ context.Context, in *invocation) error {
-			if code := server.GitHook(in.args, in.stdin, in.out.out); code != 0 {
-				return exitStatus(code)
+			if code := server.GitHook(in.args, in.stdin, in.out.Out); code != 0 {
+				return display.ExitStatus(code)
 			}
 			return nil
 		}}
@@ -33,14 +34,14 @@ func serveStaticVerb() *verb {
 				dir = "."
 			}
 			if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-				return cluster.Invalid("folder", "there is no folder %q to serve", oneLine(dir))
+				return cluster.Invalid("folder", "there is no folder %q to serve", display.OneLine(dir))
 			}
 			if at := in.String("listen"); at != "" {
 				if _, err := cluster.ParseAddress("listen", everywhere(at)); err != nil {
 					return err
 				}
 			}
-			return site.Serve(ctx, dir, in.String("listen"), slog.New(slog.NewTextHandler(in.out.err, nil)))
+			return site.Serve(ctx, dir, in.String("listen"), slog.New(slog.NewTextHandler(in.out.Err, nil)))
 		}}
 }
 
@@ -50,7 +51,7 @@ func finishStaticVerb() *verb {
 			if _, err := os.Stat(site.Folder); err != nil {
 				return cluster.Invalid("folder", "there is no folder %s to compress", site.Folder)
 			}
-			return site.Finish(site.Folder, in.out.out)
+			return site.Finish(site.Folder, in.out.Out)
 		}}
 }
 
@@ -76,7 +77,7 @@ func routesVerb() *verb {
 			if err != nil {
 				return err
 			}
-			return in.print(list, func(o *output) {
+			return in.print(list, func(o *display.Output) {
 				var rows [][]string
 				for _, r := range list {
 					rule := r.Scope.String()
@@ -98,7 +99,7 @@ func routesVerb() *verb {
 					}
 					rows = append(rows, []string{r.Method, r.Path, rule, r.Summary})
 				}
-				o.table([]string{"METHOD", "PATH", "RULE", "WHAT"}, rows)
+				o.Table([]string{"METHOD", "PATH", "RULE", "WHAT"}, rows)
 			})
 		}}
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 	gitserver "paas/server/git"
@@ -70,7 +71,7 @@ func claimed(dir string, err error) error {
 func stopHolder(c *agent.ClaimedError) string {
 	switch {
 	case c.Data != "":
-		return "stop it first: paas down --data " + shellWord(oneLine(c.Data))
+		return "stop it first: paas down --data " + display.ShellWord(display.OneLine(c.Data))
 	case c.PID != 0:
 		return fmt.Sprintf("stop it first: kill %d", c.PID)
 	}
@@ -85,7 +86,7 @@ func holder(c *agent.ClaimedError) string {
 		who = fmt.Sprintf("process %d", c.PID)
 	}
 	if c.Data != "" {
-		who += " (state in " + oneLine(c.Data) + ")"
+		who += " (state in " + display.OneLine(c.Data) + ")"
 	}
 	return who
 }
@@ -167,9 +168,9 @@ func newLogger(in *invocation) (*slog.Logger, error) {
 		return nil, err
 	}
 	opts := &slog.HandlerOptions{Level: level}
-	var h slog.Handler = slog.NewTextHandler(in.out.err, opts)
+	var h slog.Handler = slog.NewTextHandler(in.out.Err, opts)
 	if in.Bool("log-json") {
-		h = slog.NewJSONHandler(in.out.err, opts)
+		h = slog.NewJSONHandler(in.out.Err, opts)
 	}
 	adoptGlobalLog(h)
 	return slog.New(h), nil
@@ -177,7 +178,7 @@ func newLogger(in *invocation) (*slog.Logger, error) {
 
 func logLevel(in *invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
-		return 0, cluster.Invalid("log-level", "--log-level %s is not known", oneLine(in.String("log-level"))).WithHint("use: debug, info, warn or error")
+		return 0, cluster.Invalid("log-level", "--log-level %s is not known", display.OneLine(in.String("log-level"))).WithHint("use: debug, info, warn or error")
 	}
 	return level, nil
 }
@@ -202,8 +203,8 @@ func executable() (string, error) {
 // warnGit says at the start of a server that it cannot take pushes. All else works.
 func warnGit(ctx context.Context, in *invocation) {
 	if _, err := gitVersion(ctx); err != nil {
-		e := asError(err)
-		in.out.warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
+		e := display.AsError(err)
+		in.out.Warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
 	}
 }
 

@@ -20,6 +20,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/scripts/heldport"
 )
@@ -124,10 +125,10 @@ func TestLeavingAHostThatStopsIsNoFailure(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	in := &invocation{program: &program{out: newOutput(io.Discard, io.Discard, os.Getenv)}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("down", flag.ContinueOnError), nil)}
+	in := &invocation{program: &program{out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("down", flag.ContinueOnError), nil)}
 	for what, err := range map[string]error{"stopping": stopHost(ctx, in, dir, r), "starting": alreadyUp(ctx, in, dir, r)} {
-		if exitCode(err) != exitInterrupted || !strings.Contains(asError(err).Message, "goes on "+what) {
-			t.Errorf("%s: exit %d, %v", what, exitCode(err), err)
+		if display.ExitCode(err) != display.ExitInterrupted || !strings.Contains(display.AsError(err).Message, "goes on "+what) {
+			t.Errorf("%s: exit %d, %v", what, display.ExitCode(err), err)
 		}
 	}
 }
@@ -172,14 +173,14 @@ func TestPorts(t *testing.T) {
 	if addr, moved, err := choosePort(at(busy), "http", ""); err != nil || !moved || addr == busy {
 		t.Errorf("a busy default: %s %v %v", addr, moved, err)
 	}
-	if _, _, err := choosePort(at("127.0.0.1:1", "--http="+busy), "http", ""); exitCode(err) != exitConflict || !strings.Contains(asError(err).Reason, "listens there") {
+	if _, _, err := choosePort(at("127.0.0.1:1", "--http="+busy), "http", ""); display.ExitCode(err) != display.ExitConflict || !strings.Contains(display.AsError(err).Reason, "listens there") {
 		t.Errorf("a busy explicit one: %v", err)
 	}
 	kept := heldport.Address(t)
 	if addr, _, err := choosePort(at(busy), "http", kept); err != nil || addr != kept {
 		t.Errorf("the one of before: %s %v", addr, err)
 	}
-	if _, _, err := choosePort(at("nowhere"), "http", ""); exitCode(err) != exitUsage {
+	if _, _, err := choosePort(at("nowhere"), "http", ""); display.ExitCode(err) != display.ExitUsage {
 		t.Errorf("no address: %v", err)
 	}
 }
@@ -208,7 +209,7 @@ func TestDiskUsedShowsTheFullestDisk(t *testing.T) {
 	gb := int64(1 << 30)
 	ample := cluster.Space{Path: "/data", TotalBytes: 100 * gb, FreeBytes: 60 * gb}
 	full := cluster.Space{Path: "/var/lib/docker", TotalBytes: 100 * gb, FreeBytes: 5 * gb, Level: cluster.SpaceFull}
-	o := &output{}
+	o := &display.Output{}
 	for want, all := range map[string][]cluster.Space{"-": nil, "40%": {ample}, "95%": {ample, full}} {
 		if got := diskUsed(o, all); !strings.HasSuffix(got, want) {
 			t.Errorf("%+v: got %q, want %q", all, got, want)

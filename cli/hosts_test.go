@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/scripts/heldport"
 )
 
@@ -18,7 +19,7 @@ func TestPurgeRefusesForeignDirectories(t *testing.T) {
 	t.Setenv("PAAS_HOME", t.TempDir())
 	dir := t.TempDir()
 	clitest.WriteFile(t, dir, "thesis.txt", "x")
-	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != exitUsage || !strings.Contains(errs, "was not made by paas") {
+	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != display.ExitUsage || !strings.Contains(errs, "was not made by paas") {
 		t.Fatalf("exit %d\n%s", code, errs)
 	}
 	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", filepath.Join(dir, "nosuch")); code != 0 {
@@ -42,7 +43,7 @@ func TestServerRefusesWhatItCannotDo(t *testing.T) {
 		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-eab-kid", "kid-1"}, "give both"},
 		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-resolver", "dns.example.com"}, "no address of a DNS server"},
 	} {
-		if _, errs, code := paasIn(t, c.args...); code != exitUsage || !strings.Contains(errs, c.want) {
+		if _, errs, code := paasIn(t, c.args...); code != display.ExitUsage || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit %d\n%s", c.args, code, errs)
 		}
 	}
@@ -55,7 +56,7 @@ func TestWhatNobodyReachesIsNotAdvertised(t *testing.T) {
 	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
 		for _, role := range []string{"server", "agent"} {
 			_, errs, code := paasIn(t, append([]string{role, "--data", t.TempDir(), "--advertise", ip, "--join", j.Reveal()}, ports...)...)
-			if code != exitUsage || !strings.Contains(errs, "ther hosts cannot reach this one at ") || !strings.Contains(errs, "--advertise 192.0.2.20") {
+			if code != display.ExitUsage || !strings.Contains(errs, "ther hosts cannot reach this one at ") || !strings.Contains(errs, "--advertise 192.0.2.20") {
 				t.Errorf("%s --join --advertise %s: exit %d\n%s", role, ip, code, errs)
 			}
 		}
@@ -75,7 +76,7 @@ func TestAddressOfNoInterfaceIsWarnedOf(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "tcp://"+engine.Listener.Addr().String())
 	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--registry", "127.0.0.1:0"}
 	_, errs, code := paasIn(t, append([]string{"server", "--data", t.TempDir(), "--no-apps", "--advertise", "192.0.2.20", "--join", j.Reveal()}, ports...)...)
-	if code == exitOK || !strings.Contains(errs, "192.0.2.20 is the address of no network interface of this host") {
+	if code == display.ExitOK || !strings.Contains(errs, "192.0.2.20 is the address of no network interface of this host") {
 		t.Errorf("exit %d\n%s", code, errs)
 	}
 }
@@ -93,7 +94,7 @@ func TestDownNamesTheClusterOfTheContext(t *testing.T) {
 	if err := me.write(clone); err != nil {
 		t.Fatal(err)
 	}
-	if _, errs, code := paasIn(t, "down"); code != exitOK || !strings.Contains(errs, "Nothing runs in") ||
+	if _, errs, code := paasIn(t, "down"); code != display.ExitOK || !strings.Contains(errs, "Nothing runs in") ||
 		!strings.Contains(errs, "context dev runs; stop it: paas down --data "+clone+"\n") {
 		t.Errorf("down beside another cluster that runs: exit %d\n%s", code, errs)
 	}
@@ -120,14 +121,14 @@ func TestTheNextCommandNamesTheDataDirectory(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := "paas up --detach" + flag + "\n"
-		if _, errs, code := paasIn(t, "down", "--data", dir); code != exitOK || !strings.HasSuffix(errs, "Next: "+want) {
+		if _, errs, code := paasIn(t, "down", "--data", dir); code != display.ExitOK || !strings.HasSuffix(errs, "Next: "+want) {
 			t.Errorf("down: exit %d, %q; want %q", code, errs, want)
 		}
 		at := &target{name: devContext, server: "https://127.0.0.1:1", token: fakeToken, data: dir}
 		if err := (settings{dir: filepath.Join(home, "paas")}).put(at, makeCurrent); err != nil {
 			t.Fatal(err)
 		}
-		if _, errs, code := paasIn(t, "apps"); code != exitFailed || !strings.HasSuffix(errs, "start it with: "+want) {
+		if _, errs, code := paasIn(t, "apps"); code != display.ExitFailed || !strings.HasSuffix(errs, "start it with: "+want) {
 			t.Errorf("a server that is not there: exit %d, %q; want %q", code, errs, want)
 		}
 	}
@@ -140,7 +141,7 @@ func TestTheNextCommandNamesTheDataDirectory(t *testing.T) {
 	if err := (&upRecord{Data: dir}).write(dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, errs, code := paasIn(t, "down", "--data", dir); code != exitOK || strings.Contains(errs, "Next") {
+	if _, errs, code := paasIn(t, "down", "--data", dir); code != display.ExitOK || strings.Contains(errs, "Next") {
 		t.Errorf("down of a server: exit %d, %q", code, errs)
 	}
 }
@@ -158,17 +159,17 @@ func TestEngineErrorsSayWhatToDo(t *testing.T) {
 	}
 	for host, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "apt-get install docker.io", "unix://" + stopped: "systemctl start docker"} {
 		t.Setenv("DOCKER_HOST", host)
-		if _, err := checkEngine(t.Context()); err == nil || !strings.Contains(asError(err).Hint, want) {
-			t.Errorf("%s: %v (%s)", host, err, asError(err).Hint)
+		if _, err := checkEngine(t.Context()); err == nil || !strings.Contains(display.AsError(err).Hint, want) {
+			t.Errorf("%s: %v (%s)", host, err, display.AsError(err).Hint)
 		}
 	}
 	t.Setenv("PAAS_HOME", t.TempDir())
-	if out, errs, code := paasIn(t, "up", "--data", filepath.Join(dir, "data")); code != exitFailed || !strings.Contains(errs, "Do ") {
+	if out, errs, code := paasIn(t, "up", "--data", filepath.Join(dir, "data")); code != display.ExitFailed || !strings.Contains(errs, "Do ") {
 		t.Errorf("up without an engine: exit %d\n%s%s", code, out, errs)
 	}
 	for host, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens", "unix://" + stopped: "✗ Docker Engine"} {
 		t.Setenv("DOCKER_HOST", host)
-		if out, _, code := paasIn(t, "doctor"); code != exitFailed || !strings.Contains(out, want) {
+		if out, _, code := paasIn(t, "doctor"); code != display.ExitFailed || !strings.Contains(out, want) {
 			t.Errorf("doctor without an engine: exit %d, want %q\n%s", code, want, out)
 		}
 	}

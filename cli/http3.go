@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -25,7 +26,7 @@ func useHTTP3(in *invocation, addr string) (bool, error) {
 	if err == nil {
 		return true, c.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", innermost(err)).
+	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", display.Innermost(err)).
 		WithHint("choose another address: --https ADDRESS\nor go without HTTP/3: leave --http3 out").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -19,7 +20,7 @@ func openInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	}
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, cluster.NotFound("file", "%s cannot be read", oneLine(name)).Because("%v", innermost(err))
+		return nil, cluster.NotFound("file", "%s cannot be read", display.OneLine(name)).Because("%v", display.Innermost(err))
 	}
 	return f, nil
 }
@@ -85,15 +86,15 @@ func checkText(what string, secret cluster.Redacted) error {
 const maxCertificateFile = 256 << 10
 
 func readCertificateFile(name string) ([]byte, error) {
-	bad := cluster.Invalid("certificate_file", "%s cannot be read", oneLine(name))
+	bad := cluster.Invalid("certificate_file", "%s cannot be read", display.OneLine(name))
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, bad.Because("%v", innermost(err))
+		return nil, bad.Because("%v", display.Innermost(err))
 	}
 	defer func() { _ = f.Close() }()
 	text, err := io.ReadAll(io.LimitReader(f, maxCertificateFile+1))
 	if err != nil {
-		return nil, bad.Because("%v", innermost(err))
+		return nil, bad.Because("%v", display.Innermost(err))
 	}
 	if len(text) > maxCertificateFile {
 		return nil, bad.Because("it is larger than any certificate")
@@ -114,7 +115,7 @@ func parseDays(s string) (time.Duration, error) {
 		d, err = time.ParseDuration(rest)
 	}
 	if err != nil || d < 0 || n == 0 && d == 0 {
-		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", oneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
+		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", display.OneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
 	}
 	return time.Duration(n)*24*time.Hour + d, nil
 }

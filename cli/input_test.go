@@ -3,6 +3,8 @@ package cli
 import (
 	"testing"
 	"time"
+
+	"paas/cli/display"
 )
 
 func TestParseDays(t *testing.T) {
@@ -12,7 +14,7 @@ func TestParseDays(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"", "d", "0d", "-1d", "-3h", "99999999999d", "1d-3h", "90", "1w", "0", "1d\x00"} {
-		if got, err := parseDays(bad); exitCode(err) != exitUsage {
+		if got, err := parseDays(bad); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q: %v, %v", bad, got, err)
 		}
 	}

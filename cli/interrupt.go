@@ -6,6 +6,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"paas/cli/display"
 )
 
 // graceShown is how long a graceful end may take before somebody is told that
@@ -26,12 +28,12 @@ func (p *program) interruptible(ctx context.Context) (_ context.Context, stop fu
 			select {
 			case <-signals:
 				if slow != nil {
-					os.Exit(exitInterrupted)
+					os.Exit(display.ExitInterrupted)
 				}
 				cancel()
 				slow = time.After(graceShown)
 			case <-slow:
-				p.out.notef("Still ending; Ctrl-C again ends it at once.\n")
+				p.out.Notef("Still ending; Ctrl-C again ends it at once.\n")
 			case <-over:
 				return
 			}

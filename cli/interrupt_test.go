@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/cli/display"
 )
 
 // started is the program as a process of its own, with pipes.
@@ -91,8 +93,8 @@ func (s *started) interrupted() {
 	case <-time.After(30 * time.Second):
 		s.t.Fatalf("it goes on; it said:\n%s", s.text())
 	}
-	if code := s.cmd.ProcessState.ExitCode(); code != exitInterrupted {
-		s.t.Errorf("exit %d (%s), want %d; it said:\n%s", code, s.cmd.ProcessState, exitInterrupted, s.text())
+	if code := s.cmd.ProcessState.ExitCode(); code != display.ExitInterrupted {
+		s.t.Errorf("exit %d (%s), want %d; it said:\n%s", code, s.cmd.ProcessState, display.ExitInterrupted, s.text())
 	}
 }
 
@@ -210,7 +212,7 @@ func TestCtrlCBeforeTheCommandBeganEndsTheWait(t *testing.T) {
 		}
 	}()
 	_ = cmd.Wait() // its code is looked at
-	if code := cmd.ProcessState.ExitCode(); code != exitInterrupted {
-		t.Errorf("on a terminal: exit %d, want %d", code, exitInterrupted)
+	if code := cmd.ProcessState.ExitCode(); code != display.ExitInterrupted {
+		t.Errorf("on a terminal: exit %d, want %d", code, display.ExitInterrupted)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -49,7 +50,7 @@ func (in *invocation) prepare(ctx context.Context) error {
 	if in.target, err = in.findTarget(); err != nil {
 		return err
 	}
-	if !in.verb.changes && !in.out.json { // scripts and changes go by what is so
+	if !in.verb.changes && !in.out.JSON { // scripts and changes go by what is so
 		in.target.lastKnown = func(why error) { in.old = why }
 	}
 	if in.client, err = in.target.client(in.version); err != nil {
@@ -79,7 +80,7 @@ func (in *invocation) header() {
 	if in.app != "" {
 		text = "app " + string(in.app) + " (" + in.source + ") · " + text
 	}
-	in.out.notef("%s\n", in.out.errStyle.dim(text))
+	in.out.Notef("%s\n", in.out.ErrStyle.Dim(text))
 }
 
 // findTarget chooses the cluster: --context, then PAAS_SERVER, then
@@ -129,7 +130,7 @@ func (in *invocation) aged() error {
 	if in.old == nil {
 		return nil
 	}
-	return asError(in.old).Because("what is shown is what one server knew last; a majority of the servers has to be up")
+	return display.AsError(in.old).Because("what is shown is what one server knew last; a majority of the servers has to be up")
 }
 
 // explain adds what only this side knows: the command that starts a server that
@@ -162,7 +163,7 @@ func (in *invocation) loginHint(t *target) string {
 	case t.data != "":
 		return "log in to this host's own cluster again: paas up --detach" + dataFlag(in, t.data)
 	}
-	line := "paas login " + shellWord(t.server)
+	line := "paas login " + display.ShellWord(t.server)
 	if fingerprint, err := fingerprintOf(t.ca); err == nil {
 		line += " --ca-fingerprint " + fingerprint
 	}
@@ -188,9 +189,9 @@ func (in *invocation) otherContexts(name string) string {
 
 // print shows what a command found: the API's object with --json, else as show
 // writes it.
-func (in *invocation) print(v any, show func(o *output)) error {
-	if in.out.json {
-		return in.out.object(v)
+func (in *invocation) print(v any, show func(o *display.Output)) error {
+	if in.out.JSON {
+		return in.out.Object(v)
 	}
 	show(in.out)
 	return nil

@@ -16,6 +16,7 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -52,12 +53,12 @@ func createJoin(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(made)
+	if in.out.JSON {
+		return in.out.Object(made)
 	}
-	in.out.notef("Join string %s lets one host in as %s until %s. It is shown only now; on that host:\n%s\n",
-		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime), in.out.errStyle.dim("  "+joinCommand(&made.Join, "'…'")))
-	_, err = io.WriteString(in.out.out, made.Text+"\n")
+	in.out.Notef("Join string %s lets one host in as %s until %s. It is shown only now; on that host:\n%s\n",
+		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime), in.out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
+	_, err = io.WriteString(in.out.Out, made.Text+"\n")
 	return err
 }
 
@@ -79,7 +80,7 @@ func listJoins(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, j := range list {
 			state := "good"
@@ -91,7 +92,7 @@ func listJoins(ctx context.Context, in *invocation) error {
 			}
 			rows = append(rows, []string{string(j.ID), joinAs(&j), state, j.ExpiresAt.Local().Format(time.DateTime), j.CreatedBy})
 		}
-		o.table([]string{"ID", "ROLE", "STATE", "UNTIL", "BY"}, rows)
+		o.Table([]string{"ID", "ROLE", "STATE", "UNTIL", "BY"}, rows)
 	})
 }
 
@@ -103,7 +104,9 @@ func revokeJoin(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		ID cluster.TokenID `json:"id"`
-	}{id}, func(o *output) { o.done("join string %s is good for nothing any more; who joined with it stays", id) })
+	}{id}, func(o *display.Output) {
+		o.Done("join string %s is good for nothing any more; who joined with it stays", id)
+	})
 }
 
 // joinFlag is that of the verbs that make a host join.
@@ -147,13 +150,13 @@ func needsJoin(in *invocation, j *identity.JoinString, dir string, role identity
 		return false, elsewhere.Because("with the state in %s it belongs to another one", dir)
 	case n.Role != role:
 		return false, elsewhere.Because("with the state in %s it is in it already, as %s", dir, n.Role).
-			WithHint("start it as what it is: paas " + n.Role.String() + " --data " + shellWord(dir))
+			WithHint("start it as what it is: paas " + n.Role.String() + " --data " + display.ShellWord(dir))
 	case time.Now().After(n.NotAfter()):
 		return false, cluster.Conflict("certificate_expired", "this host cannot come back as who it was").
 			Because("its certificate ended at %s, while it was off", n.NotAfter().UTC().Format(time.RFC3339)).
 			WithHint("let it join anew, from an empty directory: --data DIR, and remove its old name: paas nodes remove")
 	}
-	in.out.notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, oneLine(dir))
+	in.out.Notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, display.OneLine(dir))
 	return false, nil
 }
 
@@ -196,7 +199,7 @@ func warnElsewhere(in *invocation, ip netip.Addr) {
 	if err != nil || ipAmong(own, ip) {
 		return
 	}
-	in.out.warnf("%s is the address of no network interface of this host: unless a gateway leads it here, no other host reaches this one", ip)
+	in.out.Warnf("%s is the address of no network interface of this host: unless a gateway leads it here, no other host reaches this one", ip)
 }
 
 // warnNamesake warns of another host in r that has the name of this one, which has just
@@ -209,7 +212,7 @@ func warnNamesake(in *invocation, r *cluster.Roster, dir string) error {
 	me, _ := r.Member(n.ID)
 	for _, m := range r.Members {
 		if m.Name == me.Name && m.ID != me.ID {
-			in.out.warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s", m.ID, me.Name, me.ID)
+			in.out.Warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s", m.ID, me.Name, me.ID)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -56,7 +57,7 @@ func TestNoStringIsUsedUpOnAHostOfTheCluster(t *testing.T) {
 	}
 	dir, me := servesHere(t, ours)
 	err := checkJoin(clitest.JoinString(ours), public)
-	if exitCode(err) != exitConflict || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(asError(err).Hint, "it is still good") {
+	if display.ExitCode(err) != display.ExitConflict || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(display.AsError(err).Hint, "it is still good") {
 		t.Errorf("a host that is in it: %v", err)
 	}
 	if err := checkJoin(clitest.JoinString(clitest.Authority(t)), public); err != nil {
@@ -73,7 +74,7 @@ func TestNamesakeIsWarnedOf(t *testing.T) {
 			t.Fatal("a roster is sorted")
 		}
 		var said strings.Builder
-		in := &invocation{program: &program{out: &output{out: io.Discard, err: &said}}}
+		in := &invocation{program: &program{out: &display.Output{Out: io.Discard, Err: &said}}}
 		if err := warnNamesake(in, r, dir); err != nil || strings.Contains(said.String(), "is named h1, too") != warns {
 			t.Errorf("beside %s: %v, %q", name, err, said.String())
 		}
@@ -86,7 +87,7 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 	ours := clitest.Authority(t)
 	dir, _ := servesHere(t, ours)
 	var said strings.Builder
-	in := &invocation{program: &program{out: &output{out: io.Discard, err: &said}}}
+	in := &invocation{program: &program{out: &display.Output{Out: io.Discard, Err: &said}}}
 	if joins, err := needsJoin(in, clitest.JoinString(ours), dir, identity.RoleAgent); joins || err != nil {
 		t.Fatalf("joins %t, %v", joins, err)
 	}
@@ -125,17 +126,17 @@ func TestAServerOnLoopbackIsAlone(t *testing.T) {
 		alone                  bool
 		code                   int
 	}{
-		{t.TempDir(), "127.0.0.1:7443", "", true, exitOK},
-		{single, "0.0.0.0:7443", "127.0.0.1", true, exitOK},
-		{single, "0.0.0.0:7443", "192.0.2.20", false, exitOK},
-		{single, "127.0.0.1:7443", "192.0.2.20", false, exitOK},
-		{several, "0.0.0.0:7443", "192.0.2.20", false, exitOK},
-		{several, "0.0.0.0:7443", "", false, exitOK},
-		{several, "0.0.0.0:7443", "127.0.0.1", true, exitUsage},
-		{several, "127.0.0.1:7443", "", true, exitUsage},
+		{t.TempDir(), "127.0.0.1:7443", "", true, display.ExitOK},
+		{single, "0.0.0.0:7443", "127.0.0.1", true, display.ExitOK},
+		{single, "0.0.0.0:7443", "192.0.2.20", false, display.ExitOK},
+		{single, "127.0.0.1:7443", "192.0.2.20", false, display.ExitOK},
+		{several, "0.0.0.0:7443", "192.0.2.20", false, display.ExitOK},
+		{several, "0.0.0.0:7443", "", false, display.ExitOK},
+		{several, "0.0.0.0:7443", "127.0.0.1", true, display.ExitUsage},
+		{several, "127.0.0.1:7443", "", true, display.ExitUsage},
 	} {
 		got, err := alone(server.Config{Dir: c.dir, Listen: c.listen, Advertise: c.advertise})
-		if err != nil && exitCode(err) != c.code || err == nil && (c.code != exitOK || got != c.alone) {
+		if err != nil && display.ExitCode(err) != c.code || err == nil && (c.code != display.ExitOK || got != c.alone) {
 			t.Errorf("%+v: alone %t, %v", c, got, err)
 		}
 	}
@@ -144,7 +145,7 @@ func TestAServerOnLoopbackIsAlone(t *testing.T) {
 func TestCheckJoinRefusesUnreachableAddresses(t *testing.T) {
 	j := clitest.JoinString(clitest.Authority(t))
 	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
-		if err := checkJoin(j, netip.MustParseAddr(ip)); exitCode(err) != exitUsage {
+		if err := checkJoin(j, netip.MustParseAddr(ip)); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%s, wherever it is from: %v", ip, err)
 		}
 		if err := checkAdvertised(ip, nil); (err == nil) != netip.MustParseAddr(ip).Unmap().IsLoopback() {

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -105,15 +106,15 @@ func releaseWithout(ctx context.Context, in *invocation, to cluster.AppName) err
 		return err
 	}
 	if err = in.watch(ctx, res); err != nil {
-		in.out.warnf("the link stays, because %s does not run without %s yet; to end it anyway: paas unlink %[1]s %[3]s --now", in.app, link.Variable, to)
+		in.out.Warnf("the link stays, because %s does not run without %s yet; to end it anyway: paas unlink %[1]s %[3]s --now", in.app, link.Variable, to)
 	}
 	return err
 }
 
 // finishLink says what became of the link, and follows its release if there is one.
 func finishLink(ctx context.Context, in *invocation, res *api.DeployResult, text string) error {
-	if !in.out.json && !in.jsonStream() {
-		if in.out.done("%s", text); res.Deployment == "" {
+	if !in.out.JSON && !in.jsonStream() {
+		if in.out.Done("%s", text); res.Deployment == "" {
 			return nil
 		}
 	}
@@ -125,16 +126,16 @@ func listLinks(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(append([]cluster.Link{}, app.Links...), func(o *output) {
+	return in.print(append([]cluster.Link{}, app.Links...), func(o *display.Output) {
 		if len(app.Links) == 0 {
-			o.notef("No links.\n")
-			o.next("paas link " + string(in.app) + " OTHER")
+			o.Notef("No links.\n")
+			o.Next("paas link " + string(in.app) + " OTHER")
 			return
 		}
 		var rows [][]string
 		for _, l := range app.Links {
 			rows = append(rows, []string{string(l.To), string(l.Host), cmp.Or(l.Variable, "-")})
 		}
-		o.table([]string{"TO", "HOST", "VARIABLE"}, rows)
+		o.Table([]string{"TO", "HOST", "VARIABLE"}, rows)
 	})
 }

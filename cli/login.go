@@ -17,6 +17,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -68,7 +69,7 @@ func login(ctx context.Context, in *invocation) error {
 	}
 	who, err := exchangeToken(ctx, t, tokenName(in.env), in.version)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
-		return asError(err).WithHint("the server's first token works once; ask an admin for another: paas token create")
+		return display.AsError(err).WithHint("the server's first token works once; ask an admin for another: paas token create")
 	}
 	if err != nil {
 		return err
@@ -76,9 +77,9 @@ func login(ctx context.Context, in *invocation) error {
 	if err := files.put(t, makeCurrent); err != nil {
 		return err
 	}
-	return in.print(who, func(o *output) {
-		o.done("logged in as %s (%s) on context %s", who.Name, who.Scope, t.name)
-		o.next("paas apps create")
+	return in.print(who, func(o *display.Output) {
+		o.Done("logged in as %s (%s) on context %s", who.Name, who.Scope, t.name)
+		o.Next("paas apps create")
 	})
 }
 
@@ -188,7 +189,7 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 	conn, err := d.DialContext(ctx, "tcp", at.Host)
 	if err != nil {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "unreachable", "cannot reach the server at %s", at.Host).
-			Because("%v", innermost(err)).WithHint("check the address and the firewall").Wrap(err)
+			Because("%v", display.Innermost(err)).WithHint("check the address and the firewall").Wrap(err)
 	}
 	defer conn.Close()
 	chain := conn.(*tls.Conn).ConnectionState().PeerCertificates

@@ -23,7 +23,7 @@ func askInBrowser(ctx context.Context, in *invocation, t *target) (cluster.Redac
 	if err != nil {
 		return "", err
 	}
-	in.out.notef("Open this address in a browser that is logged in, and agree there:\n\n    %s\n\nIt shows the code %s. Waiting …\n", started.URL, in.out.errStyle.bold(started.Code))
+	in.out.Notef("Open this address in a browser that is logged in, and agree there:\n\n    %s\n\nIt shows the code %s. Waiting …\n", started.URL, in.out.ErrStyle.Bold(started.Code))
 	tick := time.NewTicker(devicePoll)
 	defer tick.Stop()
 	for {

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -44,11 +45,11 @@ func logs(ctx context.Context, in *invocation) error {
 	lines := 0
 	show := func(l mesh.LogLine) error {
 		lines++
-		if in.out.json && l.At.IsZero() {
-			return in.out.line(l.Fields) // a row that a query computed
+		if in.out.JSON && l.At.IsZero() {
+			return in.out.Line(l.Fields) // a row that a query computed
 		}
-		if in.out.json {
-			return in.out.line(l)
+		if in.out.JSON {
+			return in.out.Line(l)
 		}
 		if len(in.others) > 0 {
 			l.Instance = strings.TrimSuffix(string(l.App)+" "+l.Instance, " ")
@@ -73,7 +74,7 @@ func logs(ctx context.Context, in *invocation) error {
 	if req.Lines == 0 {
 		req.Lines = -1 // only what comes from now on
 	}
-	if req.Follow && !in.out.json {
+	if req.Follow && !in.out.JSON {
 		noteSilence(ctx, in)
 	}
 	err = in.client.Logs(ctx, req, show)
@@ -93,7 +94,7 @@ func logs(ctx context.Context, in *invocation) error {
 func noteSilence(ctx context.Context, in *invocation) {
 	list, err := in.client.Processes(ctx, in.app)
 	if err == nil && len(list.Allocations) == 0 {
-		in.out.notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n", in.app, in.app)
+		in.out.Notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n", in.app, in.app)
 	}
 }
 
@@ -104,15 +105,15 @@ func endOfLogs(ctx context.Context, in *invocation, err error, lines int) error 
 		if in.app == "" {
 			who = "the cluster runs"
 		} else if len(in.others) > 0 {
-			who = join(append([]cluster.AppName{in.app}, in.others...)) + " run"
+			who = display.Join(append([]cluster.AppName{in.app}, in.others...)) + " run"
 		}
-		in.out.notef("Not followed any more; %s on.\n", who)
-		return exitStatus(exitInterrupted)
+		in.out.Notef("Not followed any more; %s on.\n", who)
+		return display.ExitStatus(display.ExitInterrupted)
 	}
 	if err == nil && lines == 0 && isSearch(in) {
-		in.out.notef("Nothing was found.\n")
+		in.out.Notef("Nothing was found.\n")
 	} else if err == nil && lines == 0 {
-		in.out.notef("No output yet.\n")
+		in.out.Notef("No output yet.\n")
 	}
 	return err
 }
@@ -124,7 +125,7 @@ func logSubject(in *invocation) (cluster.ProcessType, string, error) {
 		return process, instance, nil
 	}
 	if process != "" || instance != "" {
-		return "", "", cluster.Invalid("process", "no output is shown").Because("a process type or replica is named twice: %s, and with a flag", oneLine(arg)).
+		return "", "", cluster.Invalid("process", "no output is shown").Because("a process type or replica is named twice: %s, and with a flag", display.OneLine(arg)).
 			WithHint("name it once: paas logs web.1")
 	}
 	kind, _, replica := strings.Cut(arg, ".")
@@ -154,37 +155,37 @@ func preferType(ctx context.Context, in *invocation) {
 
 // printLogLine prints short local times for people, Heroku's form for programs. Only
 // on a terminal is an app's text cleaned: there it could do harm.
-func printLogLine(o *output, l mesh.LogLine) error {
+func printLogLine(o *display.Output, l mesh.LogLine) error {
 	if l.At.IsZero() { // a row that a query computed
 		var parts []string
 		for _, k := range slices.Sorted(maps.Keys(l.Fields)) {
 			parts = append(parts, k+"="+l.Fields[k])
 		}
-		_, err := io.WriteString(o.out, plainText(strings.Join(parts, "  "))+"\n")
+		_, err := io.WriteString(o.Out, display.PlainText(strings.Join(parts, "  "))+"\n")
 		return err
 	}
-	if !o.outTTY {
+	if !o.OutTTY {
 		name := l.Source
 		if l.Instance != "" {
 			name += "[" + l.Instance + "]"
 		}
-		_, err := io.WriteString(o.out, l.At.UTC().Format("2006-01-02T15:04:05.000Z07:00")+" "+name+": "+l.Text+"\n")
+		_, err := io.WriteString(o.Out, l.At.UTC().Format("2006-01-02T15:04:05.000Z07:00")+" "+name+": "+l.Text+"\n")
 		return err
 	}
-	s := o.outStyle
+	s := o.OutStyle
 	name := colorInstance(s, cmp.Or(l.Instance, l.Source))
 	if l.Source == "paas" {
-		name = s.dim("paas " + l.Instance)
+		name = s.Dim("paas " + l.Instance)
 	}
-	_, err := io.WriteString(o.out, s.dim(l.At.Local().Format("15:04:05.000"))+" "+name+" "+plainText(l.Text)+"\n")
+	_, err := io.WriteString(o.Out, s.Dim(l.At.Local().Format("15:04:05.000"))+" "+name+" "+display.PlainText(l.Text)+"\n")
 	return err
 }
 
 // colorInstance gives each replica a colour of its own.
-func colorInstance(s style, name string) string {
+func colorInstance(s display.Style, name string) string {
 	sum := 0
 	for _, c := range []byte(name) {
 		sum += int(c)
 	}
-	return s.sgr([]string{"36", "35", "34", "32", "33", "96", "95", "94"}[sum%8], name)
+	return s.Sgr([]string{"36", "35", "34", "32", "33", "96", "95", "94"}[sum%8], name)
 }

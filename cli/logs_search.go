@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -55,7 +56,7 @@ func runSearch(in *invocation, process cluster.ProcessType, instance string) (cl
 	}
 	for _, s := range in.StringSlice("source") {
 		if !slices.Contains(cluster.OutputSources(), cluster.OutputSource(s)) {
-			return q, cluster.Invalid("source", "--source %q is not known", oneLine(s)).WithHint("use: app, router, build, platform or audit")
+			return q, cluster.Invalid("source", "--source %q is not known", display.OneLine(s)).WithHint("use: app, router, build, platform or audit")
 		}
 		q.Sources = append(q.Sources, cluster.OutputSource(s))
 	}
@@ -99,7 +100,7 @@ func moment(flag, text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, oneLine(text)).WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
+	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, display.OneLine(text)).WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
 }
 
 // tellUnknownType says which process types the app has after a search for one that it does not
@@ -127,7 +128,7 @@ func tellUnknownType(ctx context.Context, in *invocation, process cluster.Proces
 	if near := cluster.Nearest(string(process), known); len(near) > 0 {
 		text += " Did you mean: paas logs --process " + near[0]
 	}
-	in.out.notef("%s\n", text)
+	in.out.Notef("%s\n", text)
 }
 
 // follower shows lines once each, also those that come to the servers late.

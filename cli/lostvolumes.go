@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -37,19 +38,19 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 }
 
 // judgeVolumes names the apps whose volume is out of reach, or has lost its data.
-func judgeVolumes(all []api.VolumeInfo) (out []finding) {
+func judgeVolumes(all []api.VolumeInfo) (out []display.Finding) {
 	for _, v := range all {
 		if v.Restoring && (v.NodeGone || v.Missing) {
-			out = append(out, finding{Check: "volumes", State: "broken", Do: "wait for that; to watch it: paas events -f -a " + string(v.App),
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: "wait for that; to watch it: paas events -f -a " + string(v.App),
 				Text: fmt.Sprintf("app %s: %s", v.App, volumeOperation(&v))})
 			continue
 		}
 		if v.NodeGone && v.Attached() {
-			out = append(out, finding{Check: "volumes", State: "broken", Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})
 		}
 		if v.Missing {
-			out = append(out, finding{Check: "volumes", State: "broken", Do: waysOutOfLoss(&v),
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: waysOutOfLoss(&v),
 				Text: fmt.Sprintf("volume %s of app %s is missing or empty on %s", v.Name, v.App, v.NodeName)})
 		}
 	}
@@ -78,16 +79,16 @@ func volumeOperation(v *api.VolumeInfo) string {
 }
 
 // tellOperations notes the operations on volumes with their commands, and reports whether there is any.
-func tellOperations(o *output, volumes ...api.VolumeInfo) (found bool) {
+func tellOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) {
 	for _, v := range volumes {
 		text := volumeOperation(&v)
 		if text == "" {
 			continue
 		}
 		found = true
-		o.notef("Note: %s\n  To watch it:  paas events -f -a %s\n", text, v.App)
+		o.Notef("Note: %s\n  To watch it:  paas events -f -a %s\n", text, v.App)
 		if v.Copy != nil {
-			o.notef("  To cancel it: %s\n", v.CancelAdvice())
+			o.Notef("  To cancel it: %s\n", v.CancelAdvice())
 		}
 	}
 	return found

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"paas/cli/display"
 	"paas/server"
 	"paas/telemetry/quiet"
 )
@@ -21,15 +22,15 @@ func runProgram(p *program, args []string, stdin io.Reader, stdout, stderr io.Wr
 	if len(args) > 0 && filepath.Base(args[0]) == "pre-receive" {
 		return server.GitHook([]string{"pre-receive"}, stdin, stdout)
 	}
-	p.stdin, p.out, p.env, p.root = stdin, newOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
+	p.stdin, p.out, p.env, p.root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
 	p.version = version
 	var words []string
 	if len(args) > 1 {
 		words = args[1:]
 	}
 	err := p.run(context.Background(), words)
-	p.out.show(err)
-	return exitCode(err)
+	p.out.Show(err)
+	return display.ExitCode(err)
 }
 
 // version is set by the build.

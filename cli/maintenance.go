@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -32,13 +33,13 @@ func showMaintenance(ctx context.Context, in *invocation) error {
 		On bool `json:"on"`
 		*cluster.Maintenance
 	}{a.Maintenance != nil, a.Maintenance}
-	return in.print(now, func(o *output) {
+	return in.print(now, func(o *display.Output) {
 		if a.Maintenance == nil {
-			o.printf("Maintenance of %s is off: visitors reach it.\n", in.app)
+			o.Printf("Maintenance of %s is off: visitors reach it.\n", in.app)
 			return
 		}
-		o.printf("%s\n", maintained(a.Maintenance))
-		o.next("paas maintenance off -a " + string(in.app))
+		o.Printf("%s\n", maintained(a.Maintenance))
+		o.Next("paas maintenance off -a " + string(in.app))
 	})
 }
 
@@ -48,14 +49,14 @@ func maintained(m *cluster.Maintenance) string {
 	if m.Own {
 		page = "the app's own page"
 	}
-	return "Maintenance is on: visitors get " + page + " (" + m.By + ", " + ago(m.Since) + ")"
+	return "Maintenance is on: visitors get " + page + " (" + m.By + ", " + display.Ago(m.Since) + ")"
 }
 
 // tellMaintenance is for who looks at an app that no visitor reaches.
 func tellMaintenance(in *invocation, list *api.ProcessList) {
 	if list.Maintenance != nil {
-		in.out.warnf("%s", maintained(list.Maintenance))
-		in.out.next("paas maintenance off -a " + string(list.App))
+		in.out.Warnf("%s", maintained(list.Maintenance))
+		in.out.Next("paas maintenance off -a " + string(list.App))
 	}
 }
 
@@ -80,7 +81,7 @@ func readPage(in *invocation, name string) (string, error) {
 	defer func() { _ = r.Close() }()
 	data, err := io.ReadAll(io.LimitReader(r, cluster.MaxPageBytes+1))
 	if err != nil {
-		return "", cluster.Invalid("page", "%s cannot be read", oneLine(name)).Because("%v", err)
+		return "", cluster.Invalid("page", "%s cannot be read", display.OneLine(name)).Because("%v", err)
 	}
 	return string(data), cluster.ValidatePage(string(data))
 }
@@ -94,12 +95,12 @@ func setMaintenance(ctx context.Context, in *invocation, change api.SetMaintenan
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *output) {
+	return in.print(a, func(o *display.Output) {
 		if a.Maintenance == nil {
-			o.done("visitors reach %s again  %s", in.app, a.URL)
+			o.Done("visitors reach %s again  %s", in.app, a.URL)
 			return
 		}
-		o.done("visitors of %s get a maintenance page  %s", in.app, a.URL)
-		o.next("paas maintenance off -a " + string(in.app))
+		o.Done("visitors of %s get a maintenance page  %s", in.app, a.URL)
+		o.Next("paas maintenance off -a " + string(in.app))
 	})
 }

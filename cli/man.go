@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -21,16 +22,16 @@ func writeManual(in *invocation, dir string) error {
 		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(title)) + section("DESCRIPTION", literal(text))
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return cluster.Invalid("man", "no manual pages were written").Because("%v", innermost(err))
+		return cluster.Invalid("man", "no manual pages were written").Because("%v", display.Innermost(err))
 	}
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(pages[name]), 0o644); err != nil {
-			return cluster.Invalid("man", "not all manual pages were written").Because("%v", innermost(err))
+			return cluster.Invalid("man", "not all manual pages were written").Because("%v", display.Innermost(err))
 		}
 	}
-	return in.print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *output) {
-		o.done("%s are in %s", counted(len(pages), "manual page"), dir)
-		o.next("man -l " + shellWord(filepath.Join(dir, "paas.1")))
+	return in.print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *display.Output) {
+		o.Done("%s are in %s", display.Counted(len(pages), "manual page"), dir)
+		o.Next("man -l " + display.ShellWord(filepath.Join(dir, "paas.1")))
 	})
 }
 

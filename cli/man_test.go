@@ -5,11 +5,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paas/cli/display"
 )
 
 func TestManualHasAPageForEachCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man")
-	p := &program{root: verbs(), out: newOutput(&strings.Builder{}, &strings.Builder{}, func(string) string { return "" })}
+	p := &program{root: verbs(), out: display.NewOutput(&strings.Builder{}, &strings.Builder{}, func(string) string { return "" })}
 	if err := writeManual((&invocation{program: p}), dir); err != nil {
 		t.Fatal(err)
 	}

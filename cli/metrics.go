@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -48,7 +49,7 @@ func appCharts() []chart {
 		{"errors", `100 * sum(rate(paas_router_requests_total{app="$A",code_class="5xx"}[$W])) / (sum(rate(paas_router_requests_total{app="$A"}[$W])) > 0) or 0 * sum(rate(paas_router_requests_total{app="$A"}[$W]))`, "", percent},
 		{"p95", `histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket{app="$A"}[$W])))`, "", latencySeconds},
 		{"CPU", `sum by (process) (rate(paas_instance_cpu_seconds_total{app="$A"}[$W]))`, "process", processorsUsed},
-		{"memory", `sum by (process) (paas_instance_memory_bytes{app="$A"})`, "process", bytesUsed},
+		{"memory", `sum by (process) (paas_instance_memory_bytes{app="$A"})`, "process", display.BytesUsed},
 		{"replicas", `sum by (process) (paas_app_instances{app="$A",state="healthy"})`, "process", number},
 	}
 }
@@ -57,7 +58,7 @@ func serviceCharts() []chart {
 	return []chart{
 		{"operations/s", `sum(rate(paas_service_operations_total{app="$A"}[$W]))`, "", number},
 		{"connections", `max(paas_service_connections{app="$A"})`, "", number},
-		{"size", `max(paas_service_size_bytes{app="$A"})`, "", bytesUsed},
+		{"size", `max(paas_service_size_bytes{app="$A"})`, "", display.BytesUsed},
 	}
 }
 
@@ -67,7 +68,7 @@ func clusterCharts() []chart {
 		{"host memory", `100 * sum by (node) (paas_node_memory_used_bytes) / sum by (node) (paas_node_memory_bytes)`, "node", percent},
 		{"requests/s", `sum by (app) (rate(paas_router_requests_total[$W]))`, "app", number},
 		{"app CPU", `sum by (app) (rate(paas_instance_cpu_seconds_total[$W]))`, "app", processorsUsed},
-		{"app memory", `sum by (app) (paas_instance_memory_bytes)`, "app", bytesUsed},
+		{"app memory", `sum by (app) (paas_instance_memory_bytes)`, "app", display.BytesUsed},
 	}
 }
 
@@ -79,7 +80,7 @@ func metrics(ctx context.Context, in *invocation) error {
 	}
 	since := end.Sub(from)
 	if since < time.Minute || since > maxSince {
-		return cluster.Invalid("since", "--since %s is out of range", oneLine(in.String("since"))).Because("it is 1m to %dd", int(maxSince.Hours()/24))
+		return cluster.Invalid("since", "--since %s is out of range", display.OneLine(in.String("since"))).Because("it is 1m to %dd", int(maxSince.Hours()/24))
 	}
 	step := max(cluster.ReadingInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
@@ -118,7 +119,7 @@ func metrics(ctx context.Context, in *invocation) error {
 			all = append(all, drawn{Chart: c.name(s.Labels), Series: s, unit: c.unit})
 		}
 	}
-	return in.print(all, func(o *output) {
+	return in.print(all, func(o *display.Output) {
 		if printCharts(o, all, at); len(all) == 0 && in.arg(0) != "" {
 			offerMetrics(ctx, in, at)
 		}
@@ -129,7 +130,7 @@ func metrics(ctx context.Context, in *invocation) error {
 func offerMetrics(ctx context.Context, in *invocation, at api.MetricsQuery) {
 	if name := cluster.AppName(in.arg(0)); name.Validate() == nil {
 		if _, err := in.client.App(ctx, name); err == nil {
-			in.out.next("paas metrics -a "+string(name), "paas metrics --all")
+			in.out.Next("paas metrics -a "+string(name), "paas metrics --all")
 			return
 		}
 	}
@@ -143,8 +144,8 @@ func offerMetrics(ctx context.Context, in *invocation, at api.MetricsQuery) {
 		names = append(names, s.Labels["__name__"])
 	}
 	slices.Sort(names)
-	in.out.notef("A query is made of these names: %s\n", strings.Join(names, ", "))
-	in.out.next("paas metrics " + names[0])
+	in.out.Notef("A query is made of these names: %s\n", strings.Join(names, ", "))
+	in.out.Next("paas metrics " + names[0])
 }
 
 // drawn is one line of a chart.
@@ -174,10 +175,10 @@ func (c chart) name(labels map[string]string) string {
 
 // printCharts prints one line for each series: a chart on a terminal, and its newest, lowest and
 // highest value.
-func printCharts(o *output, all []drawn, at api.MetricsQuery) {
+func printCharts(o *display.Output, all []drawn, at api.MetricsQuery) {
 	var rows [][]string
 	head := []string{"METRIC", "NOW", "LOWEST", "HIGHEST"}
-	if o.outTTY {
+	if o.OutTTY {
 		head = append(head, "SINCE "+at.Start.Local().Format("15:04, 2 Jan"))
 	}
 	for _, d := range all {
@@ -191,17 +192,17 @@ func printCharts(o *output, all []drawn, at api.MetricsQuery) {
 		if last := d.Points[len(d.Points)-1]; at.End.Sub(last.At) < 2*at.Step {
 			now = d.unit(last.Value)
 		}
-		row := []string{oneLine(d.Chart), now, d.unit(low), d.unit(high)}
-		if o.outTTY {
+		row := []string{display.OneLine(d.Chart), now, d.unit(low), d.unit(high)}
+		if o.OutTTY {
 			row = append(row, sparkline(d.Points, at, high))
 		}
 		rows = append(rows, row)
 	}
 	if len(rows) == 0 {
-		o.notef("Nothing was measured in that time.\n")
+		o.Notef("Nothing was measured in that time.\n")
 		return
 	}
-	o.table(head, rows)
+	o.Table(head, rows)
 }
 
 // sparkline draws points as bars from 0 to high, and what was not measured as blanks.

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -45,21 +46,21 @@ func listNodes(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, n := range list {
-			rows = append(rows, []string{n.Name, n.Zone, nodeRole(&n), o.state(nodeState(&n)), fmt.Sprint(n.Allocations),
+			rows = append(rows, []string{n.Name, n.Zone, nodeRole(&n), o.State(nodeState(&n)), fmt.Sprint(n.Allocations),
 				fmt.Sprintf("%s/%s", gib(n.ReservedBytes), gib(n.MemoryBytes)), fmt.Sprintf("%.1f/%.1f", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000),
 				n.DockerVersion, n.Version, n.Address, diskUsed(o, n.Space)})
 		}
-		o.table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GB", "CPU", "DOCKER", "VERSION", "ADDRESS", "DISK"}, rows)
+		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GB", "CPU", "DOCKER", "VERSION", "ADDRESS", "DISK"}, rows)
 	})
 }
 
 func gib(bytes int64) string { return fmt.Sprintf("%.1f", float64(bytes)/(1<<30)) }
 
 // diskUsed is a node's fullest file system, in percent.
-func diskUsed(o *output, all []cluster.Space) string {
+func diskUsed(o *display.Output, all []cluster.Space) string {
 	if len(all) == 0 {
 		return "-"
 	}
@@ -72,9 +73,9 @@ func diskUsed(o *output, all []cluster.Space) string {
 	used := fmt.Sprintf("%d%%", worst.Percent())
 	switch worst.Level {
 	case cluster.SpaceFull:
-		return o.state(bad, used)
+		return o.State(display.Bad, used)
 	case cluster.SpaceTight:
-		return o.state(warn, used)
+		return o.State(display.Warn, used)
 	}
 	return used
 }
@@ -89,20 +90,20 @@ func nodeRole(n *api.NodeInfo) string {
 	return "agent"
 }
 
-func nodeState(n *api.NodeInfo) (glyph, string) {
+func nodeState(n *api.NodeInfo) (display.Glyph, string) {
 	switch {
 	case n.State == cluster.NodeDown:
-		return bad, "down"
+		return display.Bad, "down"
 	case n.State != cluster.NodeUp:
-		return idle, n.State.String()
+		return display.Idle, n.State.String()
 	case n.Draining:
-		return busy, "draining"
+		return display.Busy, "draining"
 	case n.Cordoned:
-		return warn, "cordoned"
+		return display.Warn, "cordoned"
 	case !n.Apps:
-		return good, "up, no apps"
+		return display.Good, "up, no apps"
 	}
-	return good, "up"
+	return display.Good, "up"
 }
 
 func showNode(ctx context.Context, in *invocation) error {
@@ -110,23 +111,23 @@ func showNode(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(n, func(o *output) {
-		o.fields(nodeFields(o, n, time.Now()))
+	return in.print(n, func(o *display.Output) {
+		o.Fields(nodeFields(o, n, time.Now()))
 		if len(n.Replicas) > 0 {
-			o.table([]string{"APP", "INSTANCE", "RELEASE", "STATE", "UP", "STAYS BECAUSE"}, nodeRows(o, n, time.Now()))
+			o.Table([]string{"APP", "INSTANCE", "RELEASE", "STATE", "UP", "STAYS BECAUSE"}, nodeRows(o, n, time.Now()))
 		}
 		switch {
 		case n.Draining && len(n.Replicas) == 0:
-			o.next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
+			o.Next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
 		case n.Draining:
-			o.next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
+			o.Next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
 		case n.Cordoned:
-			o.next("paas nodes uncordon " + n.Name)
+			o.Next("paas nodes uncordon " + n.Name)
 		}
 	})
 }
 
-func nodeFields(o *output, n *api.NodeDetail, now time.Time) [][2]string {
+func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string {
 	router := "none"
 	if n.Router {
 		router = "its table was not heard of yet"
@@ -136,7 +137,7 @@ func nodeFields(o *output, n *api.NodeDetail, now time.Time) [][2]string {
 	}
 	heard := "not since this leader leads"
 	if !n.LastHeard.IsZero() {
-		heard = age(now.Sub(n.LastHeard)) + " ago"
+		heard = display.Age(now.Sub(n.LastHeard)) + " ago"
 	}
 	var labels []string
 	for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
@@ -149,7 +150,7 @@ func nodeFields(o *output, n *api.NodeDetail, now time.Time) [][2]string {
 	if labels == nil {
 		labels = []string{"none"}
 	}
-	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)}, {"State", o.state(nodeState(&n.NodeInfo)) + "  since " + age(now.Sub(n.StateAt))},
+	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)}, {"State", o.State(nodeState(&n.NodeInfo)) + "  since " + display.Age(now.Sub(n.StateAt))},
 		{"Heard", heard}, {"Address", n.Address}, {"Router", router}, {"Labels", strings.Join(labels, ", ")},
 		{"Memory", fmt.Sprintf("%s of %s GB reserved", gib(n.ReservedBytes), gib(n.MemoryBytes))},
 		{"CPU", fmt.Sprintf("%.1f of %.1f reserved, %s", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000, n.Arch)},
@@ -160,14 +161,14 @@ func nodeFields(o *output, n *api.NodeDetail, now time.Time) [][2]string {
 	return fields
 }
 
-func nodeRows(o *output, n *api.NodeDetail, now time.Time) [][]string {
+func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
 	var rows [][]string
 	for _, r := range n.Replicas {
 		up := "-"
 		if !r.Observed.StartedAt.IsZero() {
-			up = age(now.Sub(r.Observed.StartedAt))
+			up = display.Age(now.Sub(r.Observed.StartedAt))
 		}
-		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(), o.state(replicaState(r.Desired, r.Observed.State)), up, oneLine(strings.Join(r.Stays, "; "))})
+		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(), o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, display.OneLine(strings.Join(r.Stays, "; "))})
 	}
 	return rows
 }
@@ -205,7 +206,7 @@ func labelNode(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(n, func(o *output) {
+	return in.print(n, func(o *display.Output) {
 		var all []string
 		for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
 			all = append(all, k+"="+n.AllLabels[k])
@@ -213,28 +214,28 @@ func labelNode(ctx context.Context, in *invocation) error {
 		if all == nil {
 			all = []string{"no labels"}
 		}
-		o.done("%s has %s", n.Name, strings.Join(all, ", "))
+		o.Done("%s has %s", n.Name, strings.Join(all, ", "))
 	})
 }
 
 func cordonNode(ctx context.Context, in *invocation) error {
-	return setNodeSchedule(ctx, in, cluster.ScheduleCordoned, func(o *output, n *api.NodeDetail) {
-		o.done("%s is cordoned  %s", n.Name, o.outStyle.dim("no new replica comes; its "+replicaCount(len(n.Replicas))+" stay"))
-		o.next("paas nodes uncordon " + n.Name)
+	return setNodeSchedule(ctx, in, cluster.ScheduleCordoned, func(o *display.Output, n *api.NodeDetail) {
+		o.Done("%s is cordoned  %s", n.Name, o.OutStyle.Dim("no new replica comes; its "+replicaCount(len(n.Replicas))+" stay"))
+		o.Next("paas nodes uncordon " + n.Name)
 	})
 }
 
 func uncordonNode(ctx context.Context, in *invocation) error {
-	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *output, n *api.NodeDetail) { o.done("%s takes new replicas", n.Name) })
+	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) { o.Done("%s takes new replicas", n.Name) })
 }
 
-func replicaCount(n int) string { return counted(n, "replica") }
+func replicaCount(n int) string { return display.Counted(n, "replica") }
 
 // setNodeSchedule changes what may run on a node and says what then is.
-func setNodeSchedule(ctx context.Context, in *invocation, s cluster.NodeSchedule, say func(*output, *api.NodeDetail)) error {
+func setNodeSchedule(ctx context.Context, in *invocation, s cluster.NodeSchedule, say func(*display.Output, *api.NodeDetail)) error {
 	n, err := in.client.UpdateNode(ctx, in.arg(0), api.UpdateNode{Schedule: s})
 	if err != nil {
 		return err
 	}
-	return in.print(n, func(o *output) { say(o, n) })
+	return in.print(n, func(o *display.Output) { say(o, n) })
 }

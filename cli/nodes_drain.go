@@ -7,14 +7,15 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
 func drainNode(ctx context.Context, in *invocation) error {
 	if !in.Bool("watch") {
-		return setNodeSchedule(ctx, in, cluster.ScheduleDraining, func(o *output, n *api.NodeDetail) {
-			o.done("%s drains  %s", n.Name, o.outStyle.dim(replicaCount(len(n.Replicas))+" to move"))
-			o.next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
+		return setNodeSchedule(ctx, in, cluster.ScheduleDraining, func(o *display.Output, n *api.NodeDetail) {
+			o.Done("%s drains  %s", n.Name, o.OutStyle.Dim(replicaCount(len(n.Replicas))+" to move"))
+			o.Next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
 		})
 	}
 	if err := in.checkWait(); err != nil {
@@ -39,9 +40,9 @@ func drainNode(ctx context.Context, in *invocation) error {
 	if n, err = in.client.Node(ctx, string(n.ID)); err != nil {
 		return err
 	}
-	return in.print(n, func(o *output) {
-		o.done("%s is empty  %s", n.Name, o.outStyle.dim(shortDuration(time.Since(began))))
-		o.next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
+	return in.print(n, func(o *display.Output) {
+		o.Done("%s is empty  %s", n.Name, o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		o.Next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
 	})
 }
 
@@ -65,11 +66,11 @@ func removeNode(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(gone, func(o *output) {
-		o.done("%s is no member any more", gone.Name)
-		o.notef("  Its certificate is refused from now on. To bring the host back let it join anew: paas join create\n")
+	return in.print(gone, func(o *display.Output) {
+		o.Done("%s is no member any more", gone.Name)
+		o.Notef("  Its certificate is refused from now on. To bring the host back let it join anew: paas join create\n")
 		for _, v := range left {
-			o.warnf("%s", leftBehind(&v, gone.Name))
+			o.Warnf("%s", leftBehind(&v, gone.Name))
 		}
 	})
 }

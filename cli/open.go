@@ -23,10 +23,10 @@ func openPage(ctx context.Context, in *invocation) error {
 		if err != nil {
 			return err
 		}
-		if in.out.json {
-			return in.out.object(link)
+		if in.out.JSON {
+			return in.out.Object(link)
 		}
-		in.out.printf("%s\n", link.URL)
+		in.out.Printf("%s\n", link.URL)
 		return browse(ctx, in, link.URL)
 	}
 	if err := in.findApp(ctx); err != nil {
@@ -39,19 +39,19 @@ func openPage(ctx context.Context, in *invocation) error {
 	if app.Service != nil {
 		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).WithHint("open its client: paas services console " + string(app.Name))
 	}
-	if in.out.json {
-		return in.out.object(app)
+	if in.out.JSON {
+		return in.out.Object(app)
 	}
-	in.out.printf("%s\n", app.URL)
+	in.out.Printf("%s\n", app.URL)
 	if app.Current == 0 {
-		in.out.warnf("%s has no release yet: nothing answers there", in.app)
+		in.out.Warnf("%s has no release yet: nothing answers there", in.app)
 	}
 	return browse(ctx, in, app.URL)
 }
 
 // browse opens an address in a browser if there is one and the output is a terminal.
 func browse(ctx context.Context, in *invocation, address string) error {
-	if in.Bool("print") || !in.out.outTTY || in.env("DISPLAY") == "" && in.env("WAYLAND_DISPLAY") == "" && in.env("BROWSER") == "" {
+	if in.Bool("print") || !in.out.OutTTY || in.env("DISPLAY") == "" && in.env("WAYLAND_DISPLAY") == "" && in.env("BROWSER") == "" {
 		return nil
 	}
 	for _, program := range []string{"xdg-open", "open", "sensible-browser"} {
@@ -59,6 +59,6 @@ func browse(ctx context.Context, in *invocation, address string) error {
 			return exec.CommandContext(ctx, path, address).Start() // it lives on without us
 		}
 	}
-	in.out.notef("No program to open it with was found.\n")
+	in.out.Notef("No program to open it with was found.\n")
 	return nil
 }

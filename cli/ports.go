@@ -14,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -66,7 +67,7 @@ func checkFree(flag, addr string) error {
 	if err == nil {
 		return l.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", innermost(err)).WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
+	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", display.Innermost(err)).WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
 		return e.Because("ports below 1024 need root")
@@ -103,7 +104,7 @@ func portOwner(root string, port int) string {
 		if err != nil {
 			continue
 		}
-		return fmt.Sprintf("%s (pid %s)", oneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
+		return fmt.Sprintf("%s (pid %s)", display.OneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
 	}
 	return ""
 }

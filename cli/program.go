@@ -11,13 +11,14 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
 // program is the world that one invocation runs in.
 type program struct {
 	stdin io.Reader
-	out   *output
+	out   *display.Output
 	env   func(string) string
 	root  *verb
 	// version is the version of the running program.
@@ -33,7 +34,7 @@ func (p *program) run(ctx context.Context, words []string) error {
 	if i := slices.Index(words, "--"); i >= 0 {
 		head = words[:i]
 	}
-	p.out.json = slices.Contains(head, "--json") || p.env("PAAS_OUTPUT") == "json"
+	p.out.JSON = slices.Contains(head, "--json") || p.env("PAAS_OUTPUT") == "json"
 	words, ours := withoutColon(p.root, words)
 	a, err := arrange(p.root, words)
 	if err == nil {
@@ -48,8 +49,8 @@ func (p *program) run(ctx context.Context, words []string) error {
 	if err != nil {
 		return err
 	}
-	if ours != "" && p.out.errTTY {
-		p.out.notef("%s\n", p.out.errStyle.dim("read as: paas "+ours))
+	if ours != "" && p.out.ErrTTY {
+		p.out.Notef("%s\n", p.out.ErrStyle.Dim("read as: paas "+ours))
 	}
 	if a.verb == p.root && slices.Contains(a.flags, "--version") {
 		a = parsedLine{verb: p.root.sub("version"), path: []string{"version"}}
@@ -84,13 +85,13 @@ func (p *program) dispatch(ctx context.Context, a parsedLine) error {
 // invoke runs one command.
 func (p *program) invoke(ctx context.Context, a parsedLine, c *cli.Context) error {
 	v := a.verb
-	if err := parseColor(c.String("color")); err != nil {
+	if err := display.ParseColor(c.String("color")); err != nil {
 		return err
 	}
 	o := *p.out
-	o.json = o.json || c.Bool("json")
-	o.quiet = c.Bool("quiet")
-	o.paint(p.env, c.String("color"))
+	o.JSON = o.JSON || c.Bool("json")
+	o.Quiet = c.Bool("quiet")
+	o.Paint(p.env, c.String("color"))
 	p.out = &o // errors are told in the same way
 	if !v.ownSignals {
 		var stop func()
@@ -109,8 +110,8 @@ func (p *program) invoke(ctx context.Context, a parsedLine, c *cli.Context) erro
 		err = in.aged()
 	}
 	err = in.explain(in.target, in.hintApp(ctx, err))
-	var told *codedError
-	var quiet exitStatus
+	var told *display.CodedError
+	var quiet display.ExitStatus
 	if isDone(ctx, err) && err != nil && !errors.As(err, &told) && !errors.As(err, &quiet) {
 		return in.unanswered()
 	}
@@ -123,7 +124,7 @@ func (in *invocation) unanswered() error {
 	if in.app != "" {
 		hint = "see what became of it: paas status -a " + string(in.app)
 	}
-	return interrupted("interrupted before there was an answer", hint)
+	return display.Interrupted("interrupted before there was an answer", hint)
 }
 
 // checkArity refuses too few and too many arguments.

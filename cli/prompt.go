@@ -10,12 +10,13 @@ import (
 
 	"golang.org/x/term"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
 // mayAsk reports whether there is a person to ask.
 func (in *invocation) mayAsk() bool {
-	return isTerminal(in.stdin) && in.out.errTTY && !in.Bool("no-input") && in.env("CI") == ""
+	return display.IsTerminal(in.stdin) && in.out.ErrTTY && !in.Bool("no-input") && in.env("CI") == ""
 }
 
 // confirm asks a yes-or-no question; --yes answers it. Without a terminal it
@@ -28,13 +29,13 @@ func (in *invocation) confirm(ctx context.Context, question string) error {
 		return cluster.Invalid("yes", "paas %s needs a yes, and cannot ask for it", in.verb.path()).
 			Because("there is no terminal").WithHint("say it with: --yes")
 	}
-	_, _ = fmt.Fprint(in.out.err, in.out.errStyle.text("  "+question+"  [y/N] "))
+	_, _ = fmt.Fprint(in.out.Err, in.out.ErrStyle.Text("  "+question+"  [y/N] "))
 	answer, err := in.readLine(ctx)
 	if err != nil {
 		return err
 	}
 	if a := strings.ToLower(answer); a != "y" && a != "yes" {
-		return interrupted("nothing was changed", "")
+		return display.Interrupted("nothing was changed", "")
 	}
 	return nil
 }
@@ -43,8 +44,8 @@ func (in *invocation) confirm(ctx context.Context, question string) error {
 func (in *invocation) confirmName(ctx context.Context, name, warning string) error {
 	given := in.String("confirm")
 	if given == "" && in.mayAsk() {
-		in.out.warnf("%s", warning)
-		_, _ = fmt.Fprint(in.out.err, "  Type "+name+" to go on: ")
+		in.out.Warnf("%s", warning)
+		_, _ = fmt.Fprint(in.out.Err, "  Type "+name+" to go on: ")
 		var err error
 		if given, err = in.readLine(ctx); err != nil {
 			return err
@@ -75,21 +76,21 @@ func (in *invocation) readLine(ctx context.Context) (string, error) {
 	select {
 	case a := <-got:
 		if a.err == io.EOF {
-			_, _ = io.WriteString(in.out.err, "\n") // nobody typed the end of the line
+			_, _ = io.WriteString(in.out.Err, "\n") // nobody typed the end of the line
 			a.err = nil
 		}
 		return a.line, a.err
 	case <-ctx.Done():
-		_, _ = io.WriteString(in.out.err, "\n")
-		return "", interrupted("nothing was changed", "")
+		_, _ = io.WriteString(in.out.Err, "\n")
+		return "", display.Interrupted("nothing was changed", "")
 	}
 }
 
 // readHidden asks for a secret, which the terminal does not show. Only if mayAsk.
 func (in *invocation) readHidden(what string) (cluster.Redacted, error) {
-	_, _ = fmt.Fprintf(in.out.err, "  %s: ", what)
+	_, _ = fmt.Fprintf(in.out.Err, "  %s: ", what)
 	typed, err := term.ReadPassword(int(in.stdin.(*os.File).Fd()))
-	_, _ = fmt.Fprintln(in.out.err)
+	_, _ = fmt.Fprintln(in.out.Err)
 	return cluster.Redacted(typed), err
 }
 

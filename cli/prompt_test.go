@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 	"testing"
+
+	"paas/cli/display"
 )
 
 // TestUnansweredPromptsEndTheirLine: what is said after Ctrl-C or Ctrl-D begins
@@ -22,7 +24,7 @@ func TestUnansweredPromptsEndTheirLine(t *testing.T) {
 		stdin io.Reader
 	}{{ctx, waits}, {t.Context(), strings.NewReader("")}} {
 		errs.Reset()
-		in := &invocation{program: &program{env: none, stdin: c.stdin, out: newOutput(io.Discard, &errs, none)}}
+		in := &invocation{program: &program{env: none, stdin: c.stdin, out: display.NewOutput(io.Discard, &errs, none)}}
 		if answer, _ := in.readLine(c.ctx); answer != "" || errs.String() != "\n" {
 			t.Errorf("answer %q, said %q", answer, errs.String())
 		}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -42,24 +43,24 @@ func showProvider(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(p, func(o *output) {
+	return in.print(p, func(o *display.Output) {
 		if p.Issuer != "" {
 			printProvider(o, p)
 			return
 		}
-		o.notef("The cluster has no identity provider. Make a client for paas at one, and allow there\nthe redirect addresses that you use:\n")
+		o.Notef("The cluster has no identity provider. Make a client for paas at one, and allow there\nthe redirect addresses that you use:\n")
 		for _, address := range p.Redirects {
-			o.printf("%s\n", oneLine(address))
+			o.Printf("%s\n", display.OneLine(address))
 		}
-		o.next("paas users provider set URL --client-id ID --client-secret - --default viewer")
+		o.Next("paas users provider set URL --client-id ID --client-secret - --default viewer")
 	})
 }
 
 // printProvider shows p and what to enter there.
-func printProvider(o *output, p *api.ProviderInfo) {
-	rows := [][]string{{"name", oneLine(p.Name)}, {"address", oneLine(p.Issuer)}, {"client ID", oneLine(p.ClientID)}}
+func printProvider(o *display.Output, p *api.ProviderInfo) {
+	rows := [][]string{{"name", display.OneLine(p.Name)}, {"address", display.OneLine(p.Issuer)}, {"client ID", display.OneLine(p.ClientID)}}
 	for _, g := range p.Groups {
-		rows = append(rows, []string{"group " + oneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
+		rows = append(rows, []string{"group " + display.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
 	}
 	others := "not let in, unless invited"
 	if p.Default > cluster.RoleNone {
@@ -70,9 +71,9 @@ func printProvider(o *output, p *api.ProviderInfo) {
 	}
 	rows = append(rows, []string{"others", others}, []string{"logged in for", shortSpan(p.Session)})
 	for _, address := range p.Redirects {
-		rows = append(rows, []string{"redirect address", oneLine(address)})
+		rows = append(rows, []string{"redirect address", display.OneLine(address)})
 	}
-	o.table([]string{"PROVIDER", ""}, rows)
+	o.Table([]string{"PROVIDER", ""}, rows)
 }
 
 // shortSpan is a duration without the zeros at its end: 24h.
@@ -114,8 +115,8 @@ func setProvider(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(p, func(o *output) {
-		o.done("people can sign in through %s; allow there the redirect addresses that they use", oneLine(p.Name))
+	return in.print(p, func(o *display.Output) {
+		o.Done("people can sign in through %s; allow there the redirect addresses that they use", display.OneLine(p.Name))
 		printProvider(o, p)
 	})
 }
@@ -144,7 +145,7 @@ func removeProvider(ctx context.Context, in *invocation) error {
 	if err := in.client.RemoveProvider(ctx); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *output) {
-		o.done("people no longer sign in through the identity provider; invite those who have no password: paas users invite NAME")
+	return in.print(struct{}{}, func(o *display.Output) {
+		o.Done("people no longer sign in through the identity provider; invite those who have no password: paas users invite NAME")
 	})
 }

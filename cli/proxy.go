@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -37,7 +38,7 @@ func parsePorts(text string) (local, remote int, err error) {
 	}
 	local, remote = parse(here), parse(there)
 	if local < 0 || remote < 1 {
-		return 0, 0, cluster.Invalid("port", "%q names no port", oneLine(text)).WithHint("write a port, or the one here and the one there: paas proxy 15432:5432")
+		return 0, 0, cluster.Invalid("port", "%q names no port", display.OneLine(text)).WithHint("write a port, or the one here and the one there: paas proxy 15432:5432")
 	}
 	return local, remote, nil
 }
@@ -65,15 +66,15 @@ func proxy(ctx context.Context, in *invocation) error {
 		return cluster.Conflict("port", "port %d is in use on this machine", local).WithHint("choose another one here: paas proxy 0:" + strconv.Itoa(remote))
 	}
 	if err != nil {
-		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", innermost(err))
+		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", display.Innermost(err))
 	}
-	if in.out.json {
-		if err := in.out.line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
+	if in.out.JSON {
+		if err := in.out.Line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
 			return errors.Join(err, l.Close())
 		}
 	} else {
-		in.out.done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.app)
-		in.out.notef("  Ctrl-C ends it.\n")
+		in.out.Done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.app)
+		in.out.Notef("  Ctrl-C ends it.\n")
 	}
 	return forwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.app, Instance: instance, Port: remote})
 }
@@ -94,7 +95,7 @@ func hasReplica(ctx context.Context, in *invocation, name string) error {
 		}
 		there = append(there, a.Instance)
 	}
-	e := cluster.NotFound("instance", "app %s has no running replica %q", in.app, oneLine(name)).WithHint("see what runs with: paas ps -a " + string(in.app))
+	e := cluster.NotFound("instance", "app %s has no running replica %q", in.app, display.OneLine(name)).WithHint("see what runs with: paas ps -a " + string(in.app))
 	if len(there) > 0 {
 		slices.Sort(there)
 		e = e.Because("these run: %s", strings.Join(slices.Compact(there), ", "))
@@ -124,8 +125,8 @@ func forwardConnections(ctx context.Context, in *invocation, l net.Listener, to 
 			wake := context.AfterFunc(ctx, func() { _ = conn.Close() })
 			defer wake()
 			if _, err := in.client.Connect(ctx, to, &mesh.Bytes{In: conn, Out: conn}); err != nil && cluster.KindOf(err) != cluster.KindInternal && ctx.Err() == nil {
-				e := asError(err) // one that this machine's program broke off is none
-				in.out.warnf("%s: %s", e.Message, e.Reason)
+				e := display.AsError(err) // one that this machine's program broke off is none
+				in.out.Warnf("%s: %s", e.Message, e.Reason)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 )
 
 // The fake answers in capital letters.
@@ -24,7 +25,7 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := &invocation{program: &program{out: newOutput(io.Discard, io.Discard, func(string) string { return "" })}, client: c, app: "blog"}
+	in := &invocation{program: &program{out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}, client: c, app: "blog"}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -31,16 +32,16 @@ func listProcesses(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		tellMaintenance(in, list)
 		awaited := awaitedVolumes(ctx, in, list)
 		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
-			o.notef("Nothing runs.\n")
+			o.Notef("Nothing runs.\n")
 			tellOperations(o, awaited...)
 			return
 		}
 		if len(list.Allocations) == 0 && list.Processes[cluster.ProcessWeb].Asleep {
-			o.notef("Nothing runs: %s\n", webSleeps)
+			o.Notef("Nothing runs: %s\n", webSleeps)
 			return
 		}
 		if len(list.Allocations) == 0 && len(stopped(list)) > 0 {
@@ -48,21 +49,21 @@ func listProcesses(ctx context.Context, in *invocation) error {
 			return
 		}
 		if len(list.Allocations) == 0 {
-			o.notef("Nothing runs.\n")
+			o.Notef("Nothing runs.\n")
 			if len(list.Unplaced) > 0 {
 				tellUnplaced(ctx, in, list)
 				return
 			}
 			if list.Release == 0 {
-				o.next("git push paas main")
+				o.Next("git push paas main")
 			} else {
-				o.next("paas scale " + string(mainType(list)) + "=1 -a " + string(list.App))
+				o.Next("paas scale " + string(mainType(list)) + "=1 -a " + string(list.App))
 			}
 			return
 		}
-		o.table(replicaHead, replicaRows(o, list, time.Now()))
-		if o.outTTY {
-			o.notef("%s\n", o.errStyle.dim("  scale    "+formation(list)))
+		o.Table(replicaHead, replicaRows(o, list, time.Now()))
+		if o.OutTTY {
+			o.Notef("%s\n", o.ErrStyle.Dim("  scale    "+formation(list)))
 		}
 		if !tellOperations(o, awaited...) {
 			tellStopped(in, list)
@@ -90,21 +91,21 @@ const webSleeps = "web sleeps until the next request."
 
 func tellAsleep(in *invocation, list *api.ProcessList) {
 	if list.Processes[cluster.ProcessWeb].Asleep {
-		in.out.notef("%s\n", webSleeps)
+		in.out.Notef("%s\n", webSleeps)
 	}
 }
 
 var replicaHead = []string{"INSTANCE", "RELEASE", "NODE", "ZONE", "STATE", "UP", "RESTARTS", "WHY"}
 
-func replicaRows(o *output, list *api.ProcessList, now time.Time) [][]string {
+func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]string {
 	var rows [][]string
 	for _, a := range list.Allocations {
 		up := "-"
 		if !a.Observed.StartedAt.IsZero() && !a.Observed.State.Terminal() {
-			up = age(now.Sub(a.Observed.StartedAt))
+			up = display.Age(now.Sub(a.Observed.StartedAt))
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
-			o.state(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts), oneLine(cmp.Or(a.Observed.Reason, lastEnd(&a.Observed, now)))})
+			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts), display.OneLine(cmp.Or(a.Observed.Reason, lastEnd(&a.Observed, now)))})
 	}
 	return rows
 }
@@ -121,16 +122,16 @@ func lastEnd(o *cluster.Observation, now time.Time) string {
 	if o.OOM {
 		how = "ran out of memory"
 	}
-	return fmt.Sprintf("%s, started again %s ago", how, age(now.Sub(o.StartedAt)))
+	return fmt.Sprintf("%s, started again %s ago", how, display.Age(now.Sub(o.StartedAt)))
 }
 
 // allocationState is a replica's state, and what routers know of it beyond that.
-func allocationState(a *api.AllocationInfo, now time.Time) (glyph, string) {
-	g, word := replicaState(a.Desired, a.Observed.State)
+func allocationState(a *api.AllocationInfo, now time.Time) (display.Glyph, string) {
+	g, word := display.ReplicaState(a.Desired, a.Observed.State)
 	if a.SilentSince.IsZero() {
 		return g, word
 	}
-	return bad, word + ", not answering for " + age(now.Sub(a.SilentSince))
+	return display.Bad, word + ", not answering for " + display.Age(now.Sub(a.SilentSince))
 }
 
 // formation is the quantities as "scale" takes them: "web=3 worker=1".

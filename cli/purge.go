@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -15,7 +16,7 @@ func purgeCache(ctx context.Context, in *invocation) error {
 	quoted := unexpanded(in.args, isFile)
 	if err := cluster.ValidateCachePaths(in.args); err != nil {
 		if quoted != "" {
-			return asError(err).WithHint(quoteHint(quoted, in.app))
+			return display.AsError(err).WithHint(quoteHint(quoted, in.app))
 		}
 		return err
 	}
@@ -23,8 +24,8 @@ func purgeCache(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(done, func(o *output) {
-		what := counted(done.Answers, "answer") + " of " + string(in.app)
+	return in.print(done, func(o *display.Output) {
+		what := display.Counted(done.Answers, "answer") + " of " + string(in.app)
 		if len(in.args) > 0 {
 			what += " for " + strings.Join(in.args, " ")
 		}
@@ -33,13 +34,13 @@ func purgeCache(ctx context.Context, in *invocation) error {
 		} else if done.Copies > 0 {
 			what += fmt.Sprintf(", and %d on disk", done.Copies)
 		}
-		o.done("%s forgot %s", counted(done.Routers, "router"), what)
+		o.Done("%s forgot %s", display.Counted(done.Routers, "router"), what)
 		warnSilentRouters(o, done.Silent, "may be served again. Purge once more when it is back")
 		switch {
 		case quoted != "":
-			o.notef("  %s\n", quoteHint(quoted, in.app))
+			o.Notef("  %s\n", quoteHint(quoted, in.app))
 		case done.Answers == 0 && len(in.args) > 0 && !strings.HasSuffix(in.args[0], "*"):
-			o.notef("  a path stands for itself; for all that begin so: paas cache purge '%s*' -a %s\n", in.args[0], in.app)
+			o.Notef("  a path stands for itself; for all that begin so: paas cache purge '%s*' -a %s\n", in.args[0], in.app)
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -30,8 +31,8 @@ func rebuild(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if res != nil && res.Release == 0 && !in.out.json && !in.jsonStream() {
-		in.out.done("%s stays as it is: the new image holds the same  %s", in.app, in.out.outStyle.dim(shortDuration(time.Since(began))))
+	if res != nil && res.Release == 0 && !in.out.JSON && !in.jsonStream() {
+		in.out.Done("%s stays as it is: the new image holds the same  %s", in.app, in.out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 		return nil
 	}
 	return in.report(res, time.Since(began))
@@ -73,21 +74,21 @@ func rebuildAll(ctx context.Context, in *invocation) error {
 			continue
 		}
 		in.app = app.Name
-		in.out.notef("%s\n", in.out.errStyle.bold(string(app.Name)))
+		in.out.Notef("%s\n", in.out.ErrStyle.Bold(string(app.Name)))
 		one, err := rebuildNext(ctx, in, began)
 		all = append(all, one)
 		if err != nil {
-			end = exitStatus(exitFailed)
+			end = display.ExitStatus(display.ExitFailed)
 		}
 		if ctx.Err() != nil {
-			end = exitStatus(exitInterrupted)
+			end = display.ExitStatus(display.ExitInterrupted)
 			break
 		}
 	}
 	if in.jsonStream() {
 		return end
 	}
-	if err := in.print(all, func(o *output) { printRebuilt(o, all) }); err != nil {
+	if err := in.print(all, func(o *display.Output) { printRebuilt(o, all) }); err != nil {
 		return err
 	}
 	return end
@@ -99,10 +100,10 @@ func rebuildNext(ctx context.Context, in *invocation, since time.Time) (rebuilt,
 	one := rebuilt{App: in.app, State: "unchanged"}
 	switch {
 	case err != nil:
-		if !in.out.json && !in.jsonStream() {
-			in.out.show(err)
+		if !in.out.JSON && !in.jsonStream() {
+			in.out.Show(err)
 		}
-		one.State, one.Error = "failed", problem(asError(err))
+		one.State, one.Error = "failed", display.Problem(display.AsError(err))
 	case res != nil && res.Release != 0:
 		one.State, one.Release = "rebuilt", res.Release
 		if in.Bool("detach") {
@@ -113,12 +114,12 @@ func rebuildNext(ctx context.Context, in *invocation, since time.Time) (rebuilt,
 }
 
 // printRebuilt shows what became of all apps.
-func printRebuilt(o *output, all []rebuilt) {
+func printRebuilt(o *display.Output, all []rebuilt) {
 	if len(all) == 0 {
-		o.notef("No apps yet.\n")
+		o.Notef("No apps yet.\n")
 		return
 	}
-	glyphs := map[string]glyph{"rebuilt": good, "begun": busy, "unchanged": idle, "failed": bad, "empty": idle}
+	glyphs := map[string]display.Glyph{"rebuilt": display.Good, "begun": display.Busy, "unchanged": display.Idle, "failed": display.Bad, "empty": display.Idle}
 	var rows [][]string
 	for _, one := range all {
 		release, note := "-", ""
@@ -131,7 +132,7 @@ func printRebuilt(o *output, all []rebuilt) {
 				note += ": " + one.Error.Reason
 			}
 		}
-		rows = append(rows, []string{string(one.App), o.state(glyphs[one.State], one.State), release, oneLine(note)})
+		rows = append(rows, []string{string(one.App), o.State(glyphs[one.State], one.State), release, display.OneLine(note)})
 	}
-	o.table([]string{"APP", "STATE", "RELEASE", "NOTE"}, rows)
+	o.Table([]string{"APP", "STATE", "RELEASE", "NOTE"}, rows)
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -64,7 +65,7 @@ func checkExitCode(t *testing.T, line string) {
 	want, name, _ := strings.Cut(line, " ")
 	for k := cluster.Kind(0); !strings.HasPrefix(k.String(), "unknown("); k++ {
 		if k.String() == name {
-			if got := strconv.Itoa(exitCode(cluster.Errorf(k, "x", "x"))); got != want {
+			if got := strconv.Itoa(display.ExitCode(cluster.Errorf(k, "x", "x"))); got != want {
 				t.Errorf("an error of kind %s exits with %s, was %s", name, got, want)
 			}
 			return

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -29,18 +30,18 @@ func releaseOutput(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	w := &counting{to: in.out.out}
-	if in.out.json {
-		lines := &mesh.Lines{Take: func(text string) { _ = in.out.line(releaseLine{version, text}) }} // a closed pipe ends us by signal
+	w := &counting{to: in.out.Out}
+	if in.out.JSON {
+		lines := &mesh.Lines{Take: func(text string) { _ = in.out.Line(releaseLine{version, text}) }} // a closed pipe ends us by signal
 		defer lines.Flush()
 		w.to = lines
 	}
 	err = in.client.ReleaseOutput(ctx, in.app, version, w)
 	if ctx.Err() != nil && isDone(ctx, err) {
-		return exitStatus(exitInterrupted)
+		return display.ExitStatus(display.ExitInterrupted)
 	}
 	if err == nil && w.n == 0 {
-		in.out.notef("The release command of %s printed nothing.\n", version)
+		in.out.Notef("The release command of %s printed nothing.\n", version)
 	}
 	return err
 }

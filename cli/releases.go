@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -30,8 +31,8 @@ func listReleases(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(list)
+	if in.out.JSON {
+		return in.out.Object(list)
 	}
 	app, err := in.client.App(ctx, in.app)
 	if err != nil {
@@ -39,31 +40,31 @@ func listReleases(ctx context.Context, in *invocation) error {
 	}
 	o := in.out
 	if len(list) == 0 {
-		o.notef("No releases yet.\n")
-		o.next("git push paas main")
+		o.Notef("No releases yet.\n")
+		o.Next("git push paas main")
 		return nil
 	}
 	var rows [][]string
 	for _, r := range list {
-		rows = append(rows, []string{r.Version.String(), o.state(releaseState(&r, &app.App)), oneLine(r.Description), r.CreatedBy, ago(r.CreatedAt)})
+		rows = append(rows, []string{r.Version.String(), o.State(releaseState(&r, &app.App)), display.OneLine(r.Description), r.CreatedBy, display.Ago(r.CreatedAt)})
 	}
-	o.table([]string{"RELEASE", "STATE", "DESCRIPTION", "BY", "WHEN"}, rows)
+	o.Table([]string{"RELEASE", "STATE", "DESCRIPTION", "BY", "WHEN"}, rows)
 	return nil
 }
 
 // releaseState is what became of a release, in one word.
-func releaseState(r *cluster.Release, app *cluster.App) (glyph, string) {
+func releaseState(r *cluster.Release, app *cluster.App) (display.Glyph, string) {
 	switch {
 	case r.Version == app.Current:
-		return live, "current"
+		return display.Live, "current"
 	case app.Canary != nil && r.Version == app.Canary.Release:
-		return busy, fmt.Sprintf("canary %d %%", app.Canary.Percent)
+		return display.Busy, fmt.Sprintf("canary %d %%", app.Canary.Percent)
 	case r.State == cluster.ReleaseSucceeded:
-		return idle, "ready"
+		return display.Idle, "ready"
 	case r.State == cluster.ReleaseFailed:
-		return bad, "failed"
+		return display.Bad, "failed"
 	}
-	return busy, r.State.String()
+	return display.Busy, r.State.String()
 }
 
 func showRelease(ctx context.Context, in *invocation) error {
@@ -75,10 +76,10 @@ func showRelease(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(r, func(o *output) {
-		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()}, {"What", oneLine(r.Description)},
+	return in.print(r, func(o *display.Output) {
+		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()}, {"What", display.OneLine(r.Description)},
 			{"By", r.CreatedBy}, {"When", r.CreatedAt.Local().Format(time.DateTime)}}
-		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)}, {"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", join(slices.Sorted(maps.Keys(r.Config)))}} {
+		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)}, {"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", display.Join(slices.Sorted(maps.Keys(r.Config)))}} {
 			if p[1] != "" {
 				pairs = append(pairs, p)
 			}
@@ -91,7 +92,7 @@ func showRelease(ctx context.Context, in *invocation) error {
 			}
 			pairs = append(pairs, [2]string{"Process", text})
 		}
-		o.fields(pairs)
+		o.Fields(pairs)
 	})
 }
 
@@ -115,7 +116,7 @@ func commandText(command []string) string {
 	case len(command) == 0:
 		return "(the image's own)"
 	case len(command) == 3 && command[0] == "/bin/sh" && command[1] == "-c":
-		return oneLine(command[2])
+		return display.OneLine(command[2])
 	}
-	return oneLine(fmt.Sprint(command))
+	return display.OneLine(fmt.Sprint(command))
 }

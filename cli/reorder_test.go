@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -83,11 +84,11 @@ func TestFlagErrorsNameWhatWasMeant(t *testing.T) {
 				}
 				return
 			}
-			if err == nil || asError(err).Message != c.message || c.hint != "" && asError(err).Hint != c.hint {
-				t.Fatalf("got %q (hint %q)", err, asError(err).Hint)
+			if err == nil || display.AsError(err).Message != c.message || c.hint != "" && display.AsError(err).Hint != c.hint {
+				t.Fatalf("got %q (hint %q)", err, display.AsError(err).Hint)
 			}
-			if exitCode(err) != exitUsage {
-				t.Fatalf("exit code %d", exitCode(err))
+			if display.ExitCode(err) != display.ExitUsage {
+				t.Fatalf("exit code %d", display.ExitCode(err))
 			}
 		})
 	}

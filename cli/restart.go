@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 )
 
 func restartVerb() *verb {
@@ -23,7 +24,7 @@ func restart(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if in.Bool("detach") {
-		in.out.done("%s restarts", in.app)
+		in.out.Done("%s restarts", in.app)
 		return nil
 	}
 	if err := awaitSettled(ctx, in, types); err != nil {
@@ -32,13 +33,13 @@ func restart(ctx context.Context, in *invocation) error {
 	if in.jsonStream() {
 		return nil
 	}
-	if in.out.json {
+	if in.out.JSON {
 		list, err := in.client.Processes(ctx, in.app)
 		if err != nil {
 			return err
 		}
-		return in.out.object(list)
+		return in.out.Object(list)
 	}
-	in.out.done("%s was restarted  %s", in.app, in.out.outStyle.dim(shortDuration(time.Since(began))))
+	in.out.Done("%s was restarted  %s", in.app, in.out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 	return nil
 }

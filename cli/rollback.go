@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -47,8 +48,8 @@ func rollback(ctx context.Context, in *invocation) error {
 	if err := in.finish(ctx, res); err != nil {
 		return err
 	}
-	if !in.out.json && res.Deployment != "" {
-		in.out.notef("  config went back, too; undo: paas rollback\n")
+	if !in.out.JSON && res.Deployment != "" {
+		in.out.Notef("  config went back, too; undo: paas rollback\n")
 	}
 	return nil
 }
@@ -60,7 +61,7 @@ func showRollback(ctx context.Context, in *invocation, to *cluster.Release) erro
 		return err
 	}
 	for _, line := range rollbackLines(app.Release, to) {
-		in.out.notef("  %s\n", line)
+		in.out.Notef("  %s\n", line)
 	}
 	return nil
 }
@@ -68,7 +69,7 @@ func showRollback(ctx context.Context, in *invocation, to *cluster.Release) erro
 // rollbackLines say what changes when to replaces now, which is nil if nothing serves.
 // Of config they say the keys: values are secrets.
 func rollbackLines(now, to *cluster.Release) []string {
-	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, oneLine(to.Description), to.CreatedBy, ago(to.CreatedAt))}
+	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, display.OneLine(to.Description), to.CreatedBy, display.Ago(to.CreatedAt))}
 	if now == nil {
 		return lines
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -49,7 +50,7 @@ type assignment struct{ key, value string }
 func parseEnv(text string) (assignment, error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok {
-		return assignment{}, cluster.Invalid("env", "--env %s is invalid", oneLine(key)).Because("it has the form KEY=VALUE")
+		return assignment{}, cluster.Invalid("env", "--env %s is invalid", display.OneLine(key)).Because("it has the form KEY=VALUE")
 	}
 	if err := cluster.ValidateConfigKey(key); err != nil {
 		return assignment{}, err
@@ -99,7 +100,7 @@ func chooseReplica(ctx context.Context, in *invocation) (string, error) {
 		return found[0], nil
 	}
 	return "", cluster.Invalid("instance", "the command was not run").Because("%s has %d replicas", name, len(found)).
-		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.app) + " -- " + shellWord(in.args[1]))
+		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.app) + " -- " + display.ShellWord(in.args[1]))
 }
 
 // attachTerminal connects a remote command to this terminal or pipe; its exit code
@@ -117,16 +118,16 @@ func attachTerminal(ctx context.Context, in *invocation, command []string, run f
 	code, err := run(ctx, t)
 	t.close()
 	if ctx.Err() != nil && isDone(ctx, err) {
-		return interrupted("interrupted before the command began", sameLine(in))
+		return display.Interrupted("interrupted before the command began", sameLine(in))
 	}
 	if err != nil {
 		return err
 	}
 	if t.missing != "" {
-		return &codedError{err: notStarted(in, command, t.missing), code: code}
+		return &display.CodedError{Err: notStarted(in, command, t.missing), Code: code}
 	}
 	if code != 0 {
-		return exitStatus(code)
+		return display.ExitStatus(code)
 	}
 	return nil
 }
@@ -134,24 +135,24 @@ func attachTerminal(ctx context.Context, in *invocation, command []string, run f
 // notStarted explains a command that the image does not have. Small images have no shell either: one is
 // named only to those who typed what a shell has to read.
 func notStarted(in *invocation, command []string, why string) *cluster.Error {
-	e := cluster.Invalid("command", "%s was not run", oneLine(command[0])).Because("the app's image has no such program (%s)", why)
+	e := cluster.Invalid("command", "%s was not run", display.OneLine(command[0])).Because("the app's image has no such program (%s)", why)
 	replica, line := "web.1", "paas "+in.verb.path()+" -a "+string(in.app)
 	if len(in.args) > len(command) {
 		replica = in.args[0]
-		line += " " + shellWord(replica)
+		line += " " + display.ShellWord(replica)
 	}
 	if strings.ContainsAny(command[0], " \t\n|&;<>()$`*?~=") {
-		return e.WithHint("a shell has to read that: " + line + " -- sh -c " + shellWord(strings.Join(command, " ")))
+		return e.WithHint("a shell has to read that: " + line + " -- sh -c " + display.ShellWord(strings.Join(command, " ")))
 	}
 	return e.WithHint("name a program that the image has, with its path if it is not in PATH\n" +
-		"to look at files without one, copy them: paas cp -a " + string(in.app) + " " + shellWord(replica) + ":/PATH .")
+		"to look at files without one, copy them: paas cp -a " + string(in.app) + " " + display.ShellWord(replica) + ":/PATH .")
 }
 
 // sameLine is how to run the command once more.
 func sameLine(in *invocation) string {
 	line := "try again: paas " + in.verb.path() + " -a " + string(in.app)
 	for _, word := range in.args {
-		line += " " + shellWord(word)
+		line += " " + display.ShellWord(word)
 	}
 	return line
 }

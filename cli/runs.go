@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -28,10 +29,10 @@ func startRun(ctx context.Context, in *invocation, env map[string]cluster.Redact
 	if err != nil {
 		return err
 	}
-	return in.print(run, func(o *output) {
-		o.done("%s runs on %s", run.Instance, run.NodeName)
+	return in.print(run, func(o *display.Output) {
+		o.Done("%s runs on %s", run.Instance, run.NodeName)
 		app := " -a " + string(in.app)
-		o.notef("  Output: paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Its end is listed by: paas events%s\n", app, run.Instance, app, app)
+		o.Notef("  Output: paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Its end is listed by: paas events%s\n", app, run.Instance, app, app)
 	})
 }
 
@@ -51,9 +52,9 @@ func listRuns(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No one-off command runs.\n")
+			o.Notef("No one-off command runs.\n")
 			return
 		}
 		var rows [][]string
@@ -62,9 +63,9 @@ func listRuns(ctx context.Context, in *invocation) error {
 			if r.Detached {
 				how = "detached"
 			}
-			rows = append(rows, []string{r.Instance, r.Release.String(), r.NodeName, how, r.StartedBy, ago(r.StartedAt)})
+			rows = append(rows, []string{r.Instance, r.Release.String(), r.NodeName, how, r.StartedBy, display.Ago(r.StartedAt)})
 		}
-		o.table([]string{"NAME", "RELEASE", "NODE", "HOW", "BY", "STARTED"}, rows)
+		o.Table([]string{"NAME", "RELEASE", "NODE", "HOW", "BY", "STARTED"}, rows)
 	})
 }
 
@@ -72,9 +73,9 @@ func stopRun(ctx context.Context, in *invocation) error {
 	if err := in.client.StopRun(ctx, in.app, in.arg(0)); err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(map[string]string{"stopped": in.arg(0)})
+	if in.out.JSON {
+		return in.out.Object(map[string]string{"stopped": in.arg(0)})
 	}
-	in.out.done("%s is stopped", in.arg(0))
+	in.out.Done("%s is stopped", in.arg(0))
 	return nil
 }

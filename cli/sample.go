@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -46,9 +47,9 @@ func writeSample(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		Folder string `json:"folder"`
-	}{name}, func(o *output) {
-		o.done("%s is ready", name)
-		o.next("cd "+name+" && paas apps create", "git push paas main")
+	}{name}, func(o *display.Output) {
+		o.Done("%s is ready", name)
+		o.Next("cd "+name+" && paas apps create", "git push paas main")
 	})
 }
 

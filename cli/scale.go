@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -66,7 +67,7 @@ func scale(ctx context.Context, in *invocation) error {
 		if err != nil {
 			return err
 		}
-		return in.print(list.Formation, func(o *output) { o.printf("%s\n", formation(list)) })
+		return in.print(list.Formation, func(o *display.Output) { o.Printf("%s\n", formation(list)) })
 	}
 	change, err := parseScale(in.args)
 	if err != nil {
@@ -86,19 +87,19 @@ func scale(ctx context.Context, in *invocation) error {
 	if in.jsonStream() {
 		return nil
 	}
-	if in.out.json && !in.Bool("detach") { // as it is now, not as it was when asked
+	if in.out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
 		if list, err = in.client.Processes(ctx, in.app); err != nil {
 			return err
 		}
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var parts []string
 		for _, c := range change.Changes {
 			if part := fmt.Sprintf("%s is %d", c.Type, list.Formation[c.Type]); !slices.Contains(parts, part) {
 				parts = append(parts, part)
 			}
 		}
-		o.done("%s  %s", strings.Join(parts, ", "), o.outStyle.dim(shortDuration(time.Since(began))))
+		o.Done("%s  %s", strings.Join(parts, ", "), o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 		tellStopped(in, list)
 	})
 }

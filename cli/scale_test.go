@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"paas/api"
+	"paas/cli/display"
 )
 
 func TestParseScale(t *testing.T) {
@@ -17,7 +18,7 @@ func TestParseScale(t *testing.T) {
 		t.Fatalf("%v\n%s", err, diff)
 	}
 	for _, bad := range []string{"", "web", "web=", "web=-1", "=3", "web==3", "web=3x", "web = 3", "web=9999999999", "w/eb=1", "web=1:large", "-=3"} {
-		if s, err := parseScale([]string{bad}); exitCode(err) != exitUsage {
+		if s, err := parseScale([]string{bad}); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q was read as %v (%v)", bad, s, err)
 		}
 	}

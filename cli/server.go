@@ -15,6 +15,7 @@ import (
 
 	"paas/agent"
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -138,7 +139,7 @@ func joinServer(ctx context.Context, in *invocation, cfg server.Config, j *ident
 		}
 	}
 	warnElsewhere(in, ip)
-	in.out.notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
+	in.out.Notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
 	r, err := server.Join(ctx, cfg, *j)
 	if err != nil {
 		return err
@@ -316,9 +317,9 @@ func welcome(ctx context.Context, in *invocation, h *host) error {
 	if err != nil {
 		return err
 	}
-	in.out.printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
+	in.out.Printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
 		h.server.Address(), fingerprint, token)
-	in.out.printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
+	in.out.Printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
 	return showJoins(ctx, in, h)
 }
 
@@ -328,7 +329,7 @@ func showJoins(ctx context.Context, in *invocation, h *host) error {
 	if err != nil || forServer == nil {
 		return err
 	}
-	in.out.printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
-		joinCommand(&forServer.Join, shellQuote(forServer.Text)), joinCommand(&forAgent.Join, shellQuote(forAgent.Text)))
+	in.out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
+		joinCommand(&forServer.Join, display.ShellQuote(forServer.Text)), joinCommand(&forAgent.Join, display.ShellQuote(forAgent.Text)))
 	return nil
 }

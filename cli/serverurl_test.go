@@ -4,6 +4,8 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+
+	"paas/cli/display"
 )
 
 func TestServerURL(t *testing.T) {
@@ -27,7 +29,7 @@ func FuzzServerURL(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text string) {
 		u, err := serverURL(text)
 		if err != nil {
-			if exitCode(err) != exitUsage {
+			if display.ExitCode(err) != display.ExitUsage {
 				t.Fatalf("%q: %v", text, err)
 			}
 			return

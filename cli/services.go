@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
 )
@@ -114,11 +115,11 @@ func makeService(ctx context.Context, in *invocation, wish api.CreateService) er
 	if err != nil {
 		return err
 	}
-	if in.out.json || in.jsonStream() || in.Bool("detach") {
+	if in.out.JSON || in.jsonStream() || in.Bool("detach") {
 		return in.report(d.result, time.Since(began))
 	}
-	in.out.done("%s is ready  %s", in.app, in.out.outStyle.dim(shortDuration(time.Since(began))))
-	in.out.next("paas link APP " + string(in.app))
+	in.out.Done("%s is ready  %s", in.app, in.out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	in.out.Next("paas link APP " + string(in.app))
 	return nil
 }
 
@@ -128,17 +129,17 @@ func listServices(ctx context.Context, in *invocation) error {
 		return err
 	}
 	list := slices.DeleteFunc(slices.Clone(apps), func(a api.AppInfo) bool { return a.Service == nil })
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No services yet.\n")
-			o.next("paas services create postgres db")
+			o.Notef("No services yet.\n")
+			o.Next("paas services create postgres db")
 			return
 		}
 		var rows [][]string
 		for _, s := range list {
-			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.state(appState(&s)), cmp.Or(strings.Join(linkedTo(apps, s.Name), ", "), "-")})
+			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(appState(&s)), cmp.Or(strings.Join(linkedTo(apps, s.Name), ", "), "-")})
 		}
-		o.table([]string{"SERVICE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
+		o.Table([]string{"SERVICE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
 	})
 }
 
@@ -166,7 +167,7 @@ func showService(ctx context.Context, in *invocation, s service) error {
 		if err != nil {
 			return err
 		}
-		return in.print(url, func(o *output) { o.printf("%s\n", url.URL) })
+		return in.print(url, func(o *display.Output) { o.Printf("%s\n", url.URL) })
 	}
 	apps, err := in.client.Apps(ctx)
 	if err != nil {
@@ -189,8 +190,8 @@ func showService(ctx context.Context, in *invocation, s service) error {
 	if s.Release != nil {
 		all.Plan = services.PlanOf(*s.Service, s.Release).Name
 	}
-	return in.print(all, func(o *output) {
-		o.fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()}, {"State", o.state(appState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
+	return in.print(all, func(o *display.Output) {
+		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()}, {"State", o.State(appState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}}, s.dataFields(volumes, archives)...))
 	})
 }
@@ -198,7 +199,7 @@ func showService(ctx context.Context, in *invocation, s service) error {
 // healthFields returns the lines about faults and failovers that apply to a service.
 func (s service) healthFields() (fields [][2]string) {
 	if s.WriteError != "" {
-		fields = append(fields, [2]string{"Writes", "fail: " + oneLine(s.WriteError)})
+		fields = append(fields, [2]string{"Writes", "fail: " + display.OneLine(s.WriteError)})
 		if strings.Contains(s.WriteError, "maxmemory") {
 			fields = append(fields, [2]string{"Next", fmt.Sprintf("delete keys, or: paas services scale %s --plan PLAN", s.Name)})
 		}
@@ -277,13 +278,13 @@ func destroyService(ctx context.Context, in *invocation, s service) error {
 	if err := in.client.DestroyApp(ctx, s.Name, s.Name); err != nil {
 		return err
 	}
-	return in.print(map[string]any{"service": s.Name, "destroyed": true, "volume": s.Service.Volume()}, func(o *output) {
-		o.done("Service %s is gone; its data stays in volume %s", s.Name, s.Service.Volume())
-		o.notef("  To destroy the data, too: paas volumes destroy %s -a %s\n", s.Service.Volume(), s.Name)
+	return in.print(map[string]any{"service": s.Name, "destroyed": true, "volume": s.Service.Volume()}, func(o *display.Output) {
+		o.Done("Service %s is gone; its data stays in volume %s", s.Name, s.Service.Volume())
+		o.Notef("  To destroy the data, too: paas volumes destroy %s -a %s\n", s.Service.Volume(), s.Name)
 		if s.Pair != nil {
-			o.notef("  And the standby's copy:   paas volumes destroy %s -a %s\n", s.Service.StandbyVolume(), s.Name)
+			o.Notef("  And the standby's copy:   paas volumes destroy %s -a %s\n", s.Service.StandbyVolume(), s.Name)
 		}
-		o.notef("  To have the service back: %s --reuse\n", s.createLine())
+		o.Notef("  To have the service back: %s --reuse\n", s.createLine())
 	})
 }
 

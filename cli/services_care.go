@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
 )
@@ -125,5 +126,5 @@ func showQueries(ctx context.Context, in *invocation, s service) error {
 	if err := transferData(ctx, in, s.exec(services.Queries), strings.NewReader(""), &text, "the queries were not read"); err != nil {
 		return err
 	}
-	return in.print(map[string]string{"text": text.String()}, func(o *output) { o.printf("%s", &text) })
+	return in.print(map[string]string{"text": text.String()}, func(o *display.Output) { o.Printf("%s", &text) })
 }

@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
 	"paas/services/dump"
@@ -53,7 +54,7 @@ func openConsole(ctx context.Context, in *invocation, s service) error {
 
 // transferData runs a script between from and to. refusal says what did not happen if it fails.
 func transferData(ctx context.Context, in *invocation, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
-	code, err := in.client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.out.err})
+	code, err := in.client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.out.Err})
 	if err == nil && code != 0 {
 		return cluster.Conflict("dump", "%s", refusal).Because("the database's tool ended with code %d", code).WithHint("the lines above say why")
 	}
@@ -63,18 +64,18 @@ func transferData(ctx context.Context, in *invocation, request mesh.ExecRequest,
 func exportService(ctx context.Context, in *invocation, s service) error {
 	name := in.arg(1)
 	if name == "-" {
-		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.out.out, "the dump is not complete")
+		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.out.Out, "the dump is not complete")
 	}
 	if err := validatePath("file", name); err != nil {
 		return err
 	}
-	unsaved := cluster.Invalid("file", "no dump was saved in %s", oneLine(name)).WithHint("choose another file")
+	unsaved := cluster.Invalid("file", "no dump was saved in %s", display.OneLine(name)).WithHint("choose another file")
 	if _, err := os.Lstat(name); err == nil {
 		return unsaved.Because("it exists already")
 	}
 	f, err := os.CreateTemp(filepath.Dir(name), ".dump-*")
 	if err != nil {
-		return unsaved.Because("%v", innermost(err))
+		return unsaved.Because("%v", display.Innermost(err))
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
@@ -86,13 +87,13 @@ func exportService(ctx context.Context, in *invocation, s service) error {
 		err = os.Rename(f.Name(), name)
 	}
 	if err != nil {
-		return unsaved.Because("%v", innermost(err))
+		return unsaved.Because("%v", display.Innermost(err))
 	}
-	return in.print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *output) { o.done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size)) })
+	return in.print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) { o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size)) })
 }
 
 func importService(ctx context.Context, in *invocation, s service) error {
-	refused := cluster.Invalid("file", "%s was not imported", oneLine(in.arg(1))).WithHint("name a dump, such as that of paas services export")
+	refused := cluster.Invalid("file", "%s was not imported", display.OneLine(in.arg(1))).WithHint("name a dump, such as that of paas services export")
 	if !s.recipe.Has(services.Load) {
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).WithHint("send it commands instead: paas services console " + string(s.Name) + " <FILE")
 	}
@@ -100,7 +101,7 @@ func importService(ctx context.Context, in *invocation, s service) error {
 	if in.arg(1) != "-" {
 		f, err := os.Open(in.arg(1))
 		if err != nil {
-			return refused.Because("%v", innermost(err))
+			return refused.Because("%v", display.Innermost(err))
 		}
 		defer f.Close()
 		source = f
@@ -117,10 +118,10 @@ func importService(ctx context.Context, in *invocation, s service) error {
 	if len(leftOut) > 0 {
 		result["left_out"] = leftOut
 	}
-	return in.print(result, func(o *output) {
-		o.done("%s is imported into %s", in.arg(1), s.Name)
+	return in.print(result, func(o *display.Output) {
+		o.Done("%s is imported into %s", in.arg(1), s.Name)
 		if len(leftOut) > 0 {
-			o.notef("left out: %s\n", strings.Join(leftOut, ", "))
+			o.Notef("left out: %s\n", strings.Join(leftOut, ", "))
 		}
 	})
 }
@@ -145,7 +146,7 @@ func loadDump(ctx context.Context, in *invocation, s service, d *dump.Dump, refu
 	if d.Archive {
 		format = "archive"
 	}
-	if err := transferData(ctx, in, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.out.err, refused.Message); err != nil {
+	if err := transferData(ctx, in, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.out.Err, refused.Message); err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	_ = r.Close() // never fails
@@ -154,7 +155,7 @@ func loadDump(ctx context.Context, in *invocation, s service, d *dump.Dump, refu
 
 func unreadableDump(refused *cluster.Error, err error) error {
 	if e, ok := errors.AsType[*dump.Error](err); ok {
-		return refused.Because("%s", oneLine(e.Reason)).WithHint(e.Hint)
+		return refused.Because("%s", display.OneLine(e.Reason)).WithHint(e.Hint)
 	}
-	return refused.Because("%v", innermost(err))
+	return refused.Because("%v", display.Innermost(err))
 }

@@ -12,6 +12,7 @@ import (
 	"paas/builder"
 	"paas/builder/cgroup"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -35,14 +36,14 @@ func hostShare(in *invocation) (agent.Share, error) {
 	if text := in.String("host-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < leastHostMemory {
-			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s", oneLine(text), plain.Bytes(leastHostMemory)).WithHint("write it as 2G or 512M")
+			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s", display.OneLine(text), plain.Bytes(leastHostMemory)).WithHint("write it as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
 	if text := in.String("host-cpus"); text != "" {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if err != nil || !(n >= leastHostCPUs && n < math.MaxInt32) { // nor NaN
-			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g", oneLine(text), leastHostCPUs).WithHint("write it as 2 or 1.5")
+			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g", display.OneLine(text), leastHostCPUs).WithHint("write it as 2 or 1.5")
 		}
 		s.CPUMilli = int64(math.Round(n * 1000))
 	}

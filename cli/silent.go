@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -16,9 +17,9 @@ func tellSilent(in *invocation, list *api.ProcessList) {
 		return
 	}
 	for _, f := range found {
-		in.out.warnf("%s", f)
+		in.out.Warnf("%s", f)
 	}
-	in.out.next(fmt.Sprintf("paas logs -a %s", list.App), fmt.Sprintf("paas restart -a %s", list.App))
+	in.out.Next(fmt.Sprintf("paas logs -a %s", list.App), fmt.Sprintf("paas restart -a %s", list.App))
 }
 
 // answerless says of each replica that owes answers for how long, and what that means.
@@ -37,7 +38,7 @@ func answerless(list *api.ProcessList, now time.Time) (out []string) {
 		if others[a.Type] {
 			means = "the others get them"
 		}
-		out = append(out, fmt.Sprintf("%s takes requests and has answered none for %s; %s", a.Instance, age(now.Sub(a.SilentSince)), means))
+		out = append(out, fmt.Sprintf("%s takes requests and has answered none for %s; %s", a.Instance, display.Age(now.Sub(a.SilentSince)), means))
 	}
 	return out
 }

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+
+	"paas/cli/display"
 )
 
 // throughSSH is the command that brings loopback ports of this machine to the one that a person
@@ -19,7 +21,7 @@ func throughSSH(env func(string) string, ports ...int) string {
 	}
 	words := []string{"ssh", "-N"}
 	if fields[3] != "22" {
-		words = append(words, "-p", shellWord(fields[3]))
+		words = append(words, "-p", display.ShellWord(fields[3]))
 	}
 	slices.Sort(ports)
 	for _, port := range slices.Compact(ports) {
@@ -31,5 +33,5 @@ func throughSSH(env func(string) string, ports ...int) string {
 	if user := env("USER"); user != "" {
 		host = user + "@" + host
 	}
-	return strings.Join(append(words, shellWord(host)), " ")
+	return strings.Join(append(words, display.ShellWord(host)), " ")
 }

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -33,26 +34,26 @@ func showStatus(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(s, func(o *output) {
-		nodes, leader := o.state(good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
+	return in.print(s, func(o *display.Output) {
+		nodes, leader := o.State(display.Good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
 		switch {
 		case s.Leader == "": // it is the leader who hears them
-			nodes, leader = o.state(idle, fmt.Sprintf("%d; which of them are up is not known", s.Nodes)), "none"
+			nodes, leader = o.State(display.Idle, fmt.Sprintf("%d; which of them are up is not known", s.Nodes)), "none"
 		case s.NodesUp < s.Nodes:
-			nodes = o.state(bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
+			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
 		}
 		fields := [][2]string{{"Cluster", string(s.ID)}, {"Server", in.target.server + "  " + s.Version}, {"Nodes", nodes},
-			{"Leader", fmt.Sprintf("%s  (%s, index %d)", leader, counted(s.Servers, "server"), s.Index)},
+			{"Leader", fmt.Sprintf("%s  (%s, index %d)", leader, display.Counted(s.Servers, "server"), s.Index)},
 			{"Apps", fmt.Sprintf("%d  at %s", s.Apps, s.Ports().URL("APP."+s.Domain))}}
 		for _, low := range s.LowSpace {
-			g := warn
+			g := display.Warn
 			if low.Level == cluster.SpaceFull {
-				g = bad
+				g = display.Bad
 			}
-			fields = append(fields, [2]string{"Disk", o.state(g, low.Node+" "+low.Path+" "+low.String())})
+			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+low.String())})
 		}
-		o.fields(append(fields, tellAlerts(o, s.Alerts)...))
-		o.next("paas apps", "paas nodes")
+		o.Fields(append(fields, tellAlerts(o, s.Alerts)...))
+		o.Next("paas apps", "paas nodes")
 	})
 }
 
@@ -61,8 +62,8 @@ func appStatus(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(app)
+	if in.out.JSON {
+		return in.out.Object(app)
 	}
 	list, err := in.client.Processes(ctx, in.app)
 	if err != nil {
@@ -70,12 +71,12 @@ func appStatus(ctx context.Context, in *invocation) error {
 	}
 	o := in.out
 	g, word := appState(app)
-	o.printf("%s  %s  %s  %s\n", o.outStyle.bold(string(app.Name)), o.outStyle.tint(o.state(g, word)), releaseText(app), app.URL)
+	o.Printf("%s  %s  %s  %s\n", o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(o.State(g, word)), releaseText(app), app.URL)
 	if len(list.Allocations) > 0 {
-		o.table(replicaHead, replicaRows(o, list, time.Now()))
+		o.Table(replicaHead, replicaRows(o, list, time.Now()))
 	}
-	if o.outTTY {
-		o.fields([][2]string{{"  scale", formation(list)}, {"  domains", join(app.Domains)}})
+	if o.OutTTY {
+		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", display.Join(app.Domains)}})
 	}
 	tellMaintenance(in, list)
 	tellStopped(in, list)
@@ -96,7 +97,7 @@ func tellLoad(ctx context.Context, in *invocation) {
 		return // an older server, or nothing runs
 	}
 	a := u.Apps[0]
-	in.out.notef("%s\n", in.out.errStyle.dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, latency(a.P95), processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+	in.out.Notef("%s\n", in.out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, latency(a.P95), processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
 // tellDeployment says how long the app's deployment goes on, what it waits for, and how to
@@ -117,11 +118,11 @@ func tellDeployment(in *invocation, app *api.AppInfo, list *api.ProcessList) {
 	if tellCanary(in, app) {
 		return
 	}
-	in.out.warnf("%s is being deployed for %s", x.Release, age(time.Since(x.CreatedAt)))
+	in.out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
 	for _, w := range waits {
-		in.out.notef("    %s\n", oneLine(w))
+		in.out.Notef("    %s\n", display.OneLine(w))
 	}
-	in.out.next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
+	in.out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 }
 
 // tellFailed says why the newest release does not serve, and how it may after all.
@@ -132,10 +133,10 @@ func tellFailed(in *invocation, app *api.AppInfo) {
 	}
 	why := ""
 	if x.Failure != nil {
-		why = ": " + oneLine(x.Failure.Message)
+		why = ": " + display.OneLine(x.Failure.Message)
 	}
-	in.out.warnf("%s %s%s (%s)", x.Release, x.Fate(), why, ago(x.FinishedAt))
-	in.out.next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
+	in.out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
+	in.out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
 }
 
 // releaseText is the current release: what, who, when.
@@ -144,6 +145,6 @@ func releaseText(app *api.AppInfo) string {
 		return "no release yet"
 	}
 	r := app.Release
-	what := oneLine(r.Description)
-	return fmt.Sprintf("%s (%s, %s, %s)", r.Version, what, r.CreatedBy, ago(r.CreatedAt))
+	what := display.OneLine(r.Description)
+	return fmt.Sprintf("%s (%s, %s, %s)", r.Version, what, r.CreatedBy, display.Ago(r.CreatedAt))
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -22,20 +23,20 @@ func statusOrWatch(ctx context.Context, in *invocation) error {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
 	shown, compared := in.out, withoutAges
-	if shown.outTTY && !shown.json {
+	if shown.OutTTY && !shown.JSON {
 		compared = func(text string) string { return text }
 	}
 	err := watch(ctx, tick.C, compared, func() (glimpse, error) {
 		var s glimpse
 		o := *shown
-		o.out, o.err = &s.out, &s.err
+		o.Out, o.Err = &s.out, &s.err
 		in.out = &o
 		defer func() { in.out = shown }()
 		err := showStatus(ctx, in)
 		return s, err
 	}, func(s *glimpse, err error) { drawStatus(shown, s, err) })
 	if ctx.Err() != nil {
-		return exitStatus(exitInterrupted)
+		return display.ExitStatus(display.ExitInterrupted)
 	}
 	return err
 }
@@ -75,19 +76,19 @@ func withoutAges(text string) string { return ageRE().ReplaceAllString(text, "â€
 var ageRE = cluster.Pattern(`  load  .*|\b[0-9]+(?:s|m|h|d)\b|index [0-9]+|"index": [0-9]+`)
 
 // drawStatus shows a glimpse: instead of the last one on a terminal, else below it.
-func drawStatus(o *output, s *glimpse, err error) {
+func drawStatus(o *display.Output, s *glimpse, err error) {
 	switch {
 	case err != nil:
-		o.show(err)
-	case o.json:
+		o.Show(err)
+	case o.JSON:
 		var line bytes.Buffer
 		if json.Compact(&line, s.out.Bytes()) == nil { // it was encoded a moment ago
-			o.printf("%s\n", line.String())
+			o.Printf("%s\n", line.String())
 		}
-	case o.outTTY:
-		o.printf("%s%s%s", clearScreen, s.out.String(), s.err.String())
+	case o.OutTTY:
+		o.Printf("%s%s%s", clearScreen, s.out.String(), s.err.String())
 	default:
-		_, _ = io.Copy(o.out, &s.out) // a closed pipe ends us by signal
-		_, _ = io.Copy(o.err, &s.err)
+		_, _ = io.Copy(o.Out, &s.out) // a closed pipe ends us by signal
+		_, _ = io.Copy(o.Err, &s.err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -54,22 +55,22 @@ func switchProcesses(ctx context.Context, in *invocation, start bool) error {
 	if in.jsonStream() {
 		return nil
 	}
-	if in.out.json && !in.Bool("detach") { // as it is now, not as it was when asked
+	if in.out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
 		if list, err = in.client.Processes(ctx, in.app); err != nil {
 			return err
 		}
 	}
-	return in.print(list, func(o *output) {
-		what, took := string(in.app), o.outStyle.dim(shortDuration(time.Since(began)))
+	return in.print(list, func(o *display.Output) {
+		what, took := string(in.app), o.OutStyle.Dim(display.ShortDuration(time.Since(began)))
 		if len(in.args) > 0 {
 			what = strings.Join(in.args, ", ") + " of " + what
 		}
 		if change.Start {
-			o.done("%s runs: %s  %s", what, formation(list), took)
+			o.Done("%s runs: %s  %s", what, formation(list), took)
 			return
 		}
-		o.done("%s is stopped  %s", what, took)
-		o.next("paas ps start -a " + string(in.app))
+		o.Done("%s is stopped  %s", what, took)
+		o.Next("paas ps start -a " + string(in.app))
 	})
 }
 
@@ -86,7 +87,7 @@ func stopped(list *api.ProcessList) (types []string) {
 // tellStopped says what was stopped, and how it starts.
 func tellStopped(in *invocation, list *api.ProcessList) {
 	if types := stopped(list); len(types) > 0 {
-		in.out.notef("Stopped: %s\n", strings.Join(types, " "))
-		in.out.next("paas ps start -a " + string(list.App))
+		in.out.Notef("Stopped: %s\n", strings.Join(types, " "))
+		in.out.Next("paas ps start -a " + string(list.App))
 	}
 }

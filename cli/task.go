@@ -7,6 +7,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 )
 
 // taskFlags is waitFlags for work that cannot be left to the cluster.
@@ -27,5 +28,5 @@ func (in *invocation) task(ctx context.Context, work func(context.Context, func(
 	if err != nil || in.jsonStream() {
 		return err
 	}
-	return in.print(last, func(o *output) { o.done("%s", last.Text) })
+	return in.print(last, func(o *display.Output) { o.Done("%s", last.Text) })
 }

@@ -73,6 +73,6 @@ func telemetryStoresVerb() *verb {
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
 				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax), ReserveBytes: max(disk/reservePart, reserveMin), Keep: measurementsKeep,
 				OutputBytes: min(max(disk/10, outputDiskMin), outputDiskMax), KeepAudit: auditKeep,
-				Logger: slog.New(slog.NewTextHandler(in.out.err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.stdin)
+				Logger: slog.New(slog.NewTextHandler(in.out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.stdin)
 		}}
 }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"paas/api/mesh"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -42,9 +43,9 @@ type terminal struct {
 // openTerminal takes the terminal over, if stdin and stdout are one, so that
 // every key reaches the command. Before there is one, Ctrl-C calls interrupt.
 func openTerminal(in *invocation, interrupt func()) (*terminal, error) {
-	t := &terminal{out: in.out.out, err: in.out.err, frames: make(chan mesh.Frame), signals: make(chan os.Signal, 8),
-		passed: make(chan os.Signal, 8), over: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.out.notef}
-	t.tty = isTerminal(in.stdin) && in.out.outTTY && !in.Bool("no-tty")
+	t := &terminal{out: in.out.Out, err: in.out.Err, frames: make(chan mesh.Frame), signals: make(chan os.Signal, 8),
+		passed: make(chan os.Signal, 8), over: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.out.Notef}
+	t.tty = display.IsTerminal(in.stdin) && in.out.OutTTY && !in.Bool("no-tty")
 	if t.tty {
 		t.fd = int(in.stdin.(*os.File).Fd())
 		before, err := term.MakeRaw(t.fd)
@@ -84,7 +85,7 @@ func (t *terminal) heed() {
 		switch {
 		case s == syscall.SIGINT && asked:
 			t.restore()
-			os.Exit(exitInterrupted)
+			os.Exit(display.ExitInterrupted)
 		case (s == syscall.SIGINT || s == syscall.SIGTERM) && !t.joined.Load():
 			asked = true
 			t.interrupt()

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -39,7 +40,7 @@ func createToken(ctx context.Context, in *invocation) error {
 	}
 	t := api.CreateToken{Name: cmp.Or(in.arg(0), in.String("name")), TTL: ttl}
 	if flag := in.String("name"); flag != "" && flag != t.Name {
-		return cluster.Invalid("token_name", "no token is made").Because("two names are given: %s and %s", oneLine(t.Name), oneLine(flag)).
+		return cluster.Invalid("token_name", "no token is made").Because("two names are given: %s and %s", display.OneLine(t.Name), display.OneLine(flag)).
 			WithHint("give one of them: paas token create NAME")
 	}
 	if err := t.Scope.UnmarshalText([]byte(in.String("scope"))); err != nil || t.Scope == cluster.ScopeNone {
@@ -60,11 +61,11 @@ func createToken(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if in.out.json {
-		return in.out.object(made)
+	if in.out.JSON {
+		return in.out.Object(made)
 	}
-	in.out.notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope, made.ExpiresAt.Local().Format(time.DateTime))
-	_, err = io.WriteString(in.out.out, made.Text+"\n")
+	in.out.Notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope, made.ExpiresAt.Local().Format(time.DateTime))
+	_, err = io.WriteString(in.out.Out, made.Text+"\n")
 	return err
 }
 
@@ -85,12 +86,12 @@ func listTokens(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, t := range list {
 			apps, until := "all", "never ends"
 			if len(t.Apps) > 0 {
-				apps = join(t.Apps)
+				apps = display.Join(t.Apps)
 			}
 			if !t.ExpiresAt.IsZero() {
 				until = t.ExpiresAt.Local().Format(time.DateOnly)
@@ -101,7 +102,7 @@ func listTokens(ctx context.Context, in *invocation) error {
 			}
 			rows = append(rows, []string{string(t.ID), t.Name, scope, apps, until, t.CreatedBy})
 		}
-		o.table([]string{"ID", "NAME", "SCOPE", "APPS", "UNTIL", "BY"}, rows)
+		o.Table([]string{"ID", "NAME", "SCOPE", "APPS", "UNTIL", "BY"}, rows)
 	})
 }
 
@@ -113,5 +114,5 @@ func revokeToken(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		ID cluster.TokenID `json:"id"`
-	}{id}, func(o *output) { o.done("token %s is good for nothing any more", id) })
+	}{id}, func(o *display.Output) { o.Done("token %s is good for nothing any more", id) })
 }

@@ -10,6 +10,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/display"
 )
 
 const (
@@ -35,31 +36,31 @@ func top(ctx context.Context, in *invocation) error {
 		}
 		in.app = found.app
 	}
-	live := in.out.outTTY && !in.out.json && !in.Bool("once")
+	live := in.out.OutTTY && !in.out.JSON && !in.Bool("once")
 	for {
 		u, err := in.client.Usage(ctx, in.app)
 		if ctx.Err() != nil {
-			return exitStatus(exitInterrupted)
+			return display.ExitStatus(display.ExitInterrupted)
 		}
 		if err != nil {
 			return err
 		}
 		if live {
-			in.out.printf("%s", clearScreen)
+			in.out.Printf("%s", clearScreen)
 		}
-		if err := in.print(u, func(o *output) { printUsage(o, u, live) }); err != nil || !live {
+		if err := in.print(u, func(o *display.Output) { printUsage(o, u, live) }); err != nil || !live {
 			return err
 		}
 		select {
 		case <-time.After(topEvery):
 		case <-ctx.Done():
-			return exitStatus(exitInterrupted)
+			return display.ExitStatus(display.ExitInterrupted)
 		}
 	}
 }
 
 // printUsage prints three tables, for programs with a first column that says which.
-func printUsage(o *output, u *api.Usage, live bool) {
+func printUsage(o *display.Output, u *api.Usage, live bool) {
 	var hosts, apps, replicas [][]string
 	for _, h := range u.Hosts {
 		hosts = append(hosts, []string{h.Name, h.Zone, fmt.Sprintf("%.0f%%", h.CPUPercent), fmt.Sprintf("%.0f%%", h.MemoryPercent), strconv.Itoa(h.Replicas)})
@@ -85,19 +86,19 @@ func printUsage(o *output, u *api.Usage, live bool) {
 		if len(t.rows) == 0 {
 			continue
 		}
-		if !o.outTTY {
+		if !o.OutTTY {
 			for i := range t.rows {
 				t.rows[i] = append([]string{t.kind}, t.rows[i]...)
 			}
 		}
-		o.table(t.head, t.rows)
-		if o.outTTY {
-			o.printf("\n")
+		o.Table(t.head, t.rows)
+		if o.OutTTY {
+			o.Printf("\n")
 		}
 	}
 	if len(u.Hosts)+len(u.Replicas) == 0 {
-		o.notef("No replica is measured: none runs, or the first figures come in a few seconds.\n")
-		o.next("paas top --all", "paas ps")
+		o.Notef("No replica is measured: none runs, or the first figures come in a few seconds.\n")
+		o.Next("paas top --all", "paas ps")
 	}
 }
 
@@ -107,7 +108,7 @@ func latency(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
-	return shortDuration(d)
+	return display.ShortDuration(d)
 }
 
 func share(part, whole int64) string {

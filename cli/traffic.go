@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -39,13 +40,13 @@ func showTraffic(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(info, func(o *output) {
+	return in.print(info, func(o *display.Output) {
 		if info.Empty() {
-			o.printf("All requests reach %s.\n", in.app)
-			o.notef("ask for a password: paas traffic set --basic-auth staging\n")
+			o.Printf("All requests reach %s.\n", in.app)
+			o.Notef("ask for a password: paas traffic set --basic-auth staging\n")
 			return
 		}
-		o.fields(trafficFields(&info.TrafficRules))
+		o.Fields(trafficFields(&info.TrafficRules))
 	})
 }
 
@@ -144,13 +145,13 @@ func changeTraffic(ctx context.Context, in *invocation, change api.ChangeTraffic
 	if err != nil {
 		return err
 	}
-	return in.print(now, func(o *output) {
-		o.done("%s: %s", in.app, now.TrafficRules)
+	return in.print(now, func(o *display.Output) {
+		o.Done("%s: %s", in.app, now.TrafficRules)
 		if now.Password != "" {
-			o.printf("  The password is shown this once: %s\n", now.Password.Reveal())
+			o.Printf("  The password is shown this once: %s\n", now.Password.Reveal())
 		}
 		for _, note := range now.Notes {
-			o.warnf("%s", note)
+			o.Warnf("%s", note)
 		}
 	})
 }

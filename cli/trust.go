@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -25,7 +26,7 @@ func trust(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if in.Bool("print") {
-		_, err := io.WriteString(in.out.out, s.EdgeCA)
+		_, err := io.WriteString(in.out.Out, s.EdgeCA)
 		return err
 	}
 	name := in.String("out")
@@ -44,11 +45,11 @@ func trust(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		File string `json:"file"`
-	}{name}, func(o *output) {
-		file := shellQuote(name)
-		o.done("the authority of private host names is in %s", name)
-		o.printf("  Debian, Ubuntu  sudo install -m 0644 %s /usr/local/share/ca-certificates/paas-%s.crt && sudo update-ca-certificates\n", file, s.ID)
-		o.printf("  Firefox, Chrome certutil -d sql:$HOME/.pki/nssdb -A -t C,, -n paas-%s -i %s\n", s.ID, file)
-		o.printf("  curl            curl --cacert %s %s\n", file, s.Ports().SecureURL("APP."+s.Domain))
+	}{name}, func(o *display.Output) {
+		file := display.ShellQuote(name)
+		o.Done("the authority of private host names is in %s", name)
+		o.Printf("  Debian, Ubuntu  sudo install -m 0644 %s /usr/local/share/ca-certificates/paas-%s.crt && sudo update-ca-certificates\n", file, s.ID)
+		o.Printf("  Firefox, Chrome certutil -d sql:$HOME/.pki/nssdb -A -t C,, -n paas-%s -i %s\n", s.ID, file)
+		o.Printf("  curl            curl --cacert %s %s\n", file, s.Ports().SecureURL("APP."+s.Domain))
 	})
 }

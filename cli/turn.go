@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -29,7 +30,7 @@ func (in *invocation) inTurn(ctx context.Context, change func(context.Context) (
 	answered()
 	telling.Wait()
 	if err != nil && context.Cause(waiting) == errWaited {
-		return nil, timedOut(in.Duration("timeout"), "the change of "+string(in.app)+" was given up before its turn came",
+		return nil, display.TimedOut(in.Duration("timeout"), "the change of "+string(in.app)+" was given up before its turn came",
 			"see what it waited for: paas status -a "+string(in.app))
 	}
 	return res, err
@@ -58,7 +59,7 @@ func (in *invocation) tellTurn(ctx context.Context, giveUp func()) {
 		if told = id; in.Duration("timeout") > 0 {
 			over = limit.C
 		}
-		in.out.notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", oneLine(ahead.What), ahead.Cancel)
+		in.out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", display.OneLine(ahead.What), ahead.Cancel)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -25,10 +26,10 @@ func TestLinesAsPeopleTypeThem(t *testing.T) {
 		env := map[string]string{"PAAS_SERVER": srv.URL, "PAAS_TOKEN": fakeToken, "PAAS_APP": folder, "PAAS_HOME": t.TempDir(), "LANG": "C.UTF-8"}
 		var out bytes.Buffer
 		get := func(k string) string { return env[k] }
-		p := &program{stdin: strings.NewReader(""), out: newOutput(&out, &out, get), env: get, root: verbs()}
+		p := &program{stdin: strings.NewReader(""), out: display.NewOutput(&out, &out, get), env: get, root: verbs()}
 		err := p.run(t.Context(), words)
-		p.out.show(err)
-		return exitCode(err), out.String()
+		p.out.Show(err)
+		return display.ExitCode(err), out.String()
 	}
 	if code, said := say("", "apps", "create", "shop", "--no-remote"); code != 0 {
 		t.Fatal(said)
@@ -122,13 +123,13 @@ func TestLinesAsPeopleTypeThem(t *testing.T) {
 // refusal returns the program's error for a line that no server is asked about.
 func refusal(t *testing.T, words []string) *cluster.Error {
 	t.Helper()
-	p := &program{stdin: strings.NewReader(""), out: newOutput(&bytes.Buffer{}, &bytes.Buffer{}, os.Getenv), env: func(string) string { return "" }, root: verbs()}
+	p := &program{stdin: strings.NewReader(""), out: display.NewOutput(&bytes.Buffer{}, &bytes.Buffer{}, os.Getenv), env: func(string) string { return "" }, root: verbs()}
 	err := p.run(t.Context(), words)
-	if exitCode(err) != exitUsage {
+	if display.ExitCode(err) != display.ExitUsage {
 		t.Errorf("paas %q: %v", words, err)
 		return &cluster.Error{}
 	}
-	return asError(err)
+	return display.AsError(err)
 }
 
 func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
@@ -190,7 +191,7 @@ func TestHostNamesAsTheyAreAtHand(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{"https://shop.example.com/blog", "https://shop.example.com:8443", "ftp://shop.example.com", "https://", "https://a:b@shop.example.com", "shop.example.com/?a=b", "blog\u202e.example", " ", "."} {
-		if got, err := parseHost(bad); exitCode(err) != exitUsage {
+		if got, err := parseHost(bad); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q was read as %q", bad, got)
 		}
 	}

@@ -19,16 +19,16 @@ func tellUnplaced(ctx context.Context, in *invocation, list *api.ProcessList) {
 		return
 	}
 	for _, f := range found {
-		in.out.warnf("%s", f)
+		in.out.Warnf("%s", f)
 	}
 	next := []string{"paas nodes"}
 	if all, err := in.client.Volumes(ctx, list.App); err == nil { // else the reasons have to do
 		if lost := lostVolumes(all); len(lost) > 0 {
-			in.out.notef("  A volume is reattached automatically when the one host that has it joins again.\n")
+			in.out.Notef("  A volume is reattached automatically when the one host that has it joins again.\n")
 			next = slices.Concat([]string{"paas volumes orphans"}, lost, next)
 		}
 	}
-	in.out.next(next...)
+	in.out.Next(next...)
 }
 
 // unplaced says of each process type which replicas have no place, and why. One that

@@ -16,6 +16,7 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
@@ -138,7 +139,7 @@ func upHere(ctx context.Context, in *invocation, dir string, news *teller) error
 	if ctx.Err() == nil {
 		return err // not asked for: replicas go on serving, and the next start adopts them
 	}
-	in.out.notef("Stopping …\n")
+	in.out.Notef("Stopping …\n")
 	return errors.Join(err, stopContainers(in, dir, r))
 }
 
@@ -242,40 +243,40 @@ func (t *teller) tell(r *upRecord, err error) {
 // upScreen is what a person sees when everything runs.
 func upScreen(in *invocation, r *upRecord, stop string) {
 	o := in.out
-	if o.json {
-		_ = o.object(r) // a closed pipe ends us by signal
+	if o.JSON {
+		_ = o.Object(r) // a closed pipe ends us by signal
 		return
 	}
-	s := o.outStyle
+	s := o.OutStyle
 	web, _ := r.web() // the process that runs has read it already
-	o.printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.bold("paas "+r.Version), stop)
-	o.printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.mark(good), r.Docker, s.mark(good), tilde(r.Data, in.env("HOME")))
-	o.printf("  %s ready in %s\n\n", s.mark(good), shortDuration(r.Took))
+	o.Printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.Bold("paas "+r.Version), stop)
+	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker, s.Mark(display.Good), tilde(r.Data, in.env("HOME")))
+	o.Printf("  %s ready in %s\n\n", s.Mark(display.Good), display.ShortDuration(r.Took))
 	app := "APP." + r.Domain
-	o.printf("  Apps   %s\n", web.URL(app))
+	o.Printf("  Apps   %s\n", web.URL(app))
 	if web.URL(app) == web.SecureURL(app) {
-		o.printf("         http on %s redirects there\n", r.HTTP)
+		o.Printf("         http on %s redirects there\n", r.HTTP)
 	} else {
-		o.printf("         %s, too; paas trust makes browsers trust it\n", web.SecureURL(app))
+		o.Printf("         %s, too; paas trust makes browsers trust it\n", web.SecureURL(app))
 	}
 	if r.HTTP3 {
-		o.printf("         over HTTP/3, too, on UDP port %d\n", web.HTTPS)
+		o.Printf("         over HTTP/3, too, on UDP port %d\n", web.HTTPS)
 	}
-	o.printf("  API    https://%s\n", r.Listen)
+	o.Printf("  API    https://%s\n", r.Listen)
 	if r.Before == "" {
-		o.printf("  CLI    context %q is set; no login needed\n", r.Context)
+		o.Printf("  CLI    context %q is set; no login needed\n", r.Context)
 	} else {
-		o.printf("  CLI    context %q is the current one now; no login needed\n", r.Context)
-		o.printf("         before it was %q; back to it: paas context use %s\n", r.Before, r.Before)
+		o.Printf("  CLI    context %q is the current one now; no login needed\n", r.Context)
+		o.Printf("         before it was %q; back to it: paas context use %s\n", r.Before, r.Before)
 	}
 	if link := dashboardLink(in, r); link != "" {
-		o.printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.bold(link))
+		o.Printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.Bold(link))
 	}
 	if tunnel := throughSSH(in.env, web.HTTP, web.HTTPS); tunnel != "" {
-		o.printf("  You are here through SSH. For these addresses in a browser on your own machine, run there:\n    %s\n\n", tunnel)
+		o.Printf("  You are here through SSH. For these addresses in a browser on your own machine, run there:\n    %s\n\n", tunnel)
 	}
 	for _, note := range r.Notes {
-		o.warnf("%s", note)
+		o.Warnf("%s", note)
 	}
 	firstSteps(in, r)
 }

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paas/cli/display"
 )
 
 // TestDockerUpInTheBackground is `paas up --detach` from nothing to nothing: it
@@ -50,7 +52,7 @@ func TestDockerUpInTheBackground(t *testing.T) {
 	}
 	must("runs already", "up", "-d", "--data", data)
 	must("as it was started, without --host-memory=1G", "up", "-d", "--data", data, "--host-memory", "1G")
-	if out, code := paas("up", "--data", data); code != exitConflict || !strings.Contains(out, "is in use") {
+	if out, code := paas("up", "--data", data); code != display.ExitConflict || !strings.Contains(out, "is in use") {
 		t.Fatalf("a second process: exit %d\n%s", code, out)
 	}
 	must("Nodes\t1 of 1 up", "status")
@@ -68,7 +70,7 @@ func TestDockerUpInTheBackground(t *testing.T) {
 	if _, err := os.Stat(data); err == nil {
 		t.Fatal("purge left the data directory")
 	}
-	if out, code := paas("apps"); code != exitLogin {
+	if out, code := paas("apps"); code != display.ExitLogin {
 		t.Fatalf("purge left the context: exit %d\n%s", code, out)
 	}
 }

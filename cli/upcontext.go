@@ -258,7 +258,7 @@ func tellRunning(in *invocation) {
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		dir := f.Context[name].Data
 		if r, err := readRecord(dir); err == nil && dir != "" && r.alive() {
-			in.out.notef("The cluster of context %s runs; stop it: paas down%s\n", name, dataFlag(in, dir))
+			in.out.Notef("The cluster of context %s runs; stop it: paas down%s\n", name, dataFlag(in, dir))
 		}
 	}
 }

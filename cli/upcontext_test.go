@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/clitest"
+	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
@@ -80,7 +81,7 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	}
 	out, errs := &bytes.Buffer{}, &bytes.Buffer{}
 	env := func(k string) string { return map[string]string{"PAAS_HOME": files.dir, "LANG": "C.UTF-8"}[k] }
-	in := &invocation{program: &program{out: newOutput(out, errs, env), env: env}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
+	in := &invocation{program: &program{out: display.NewOutput(out, errs, env), env: env}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
 	if err := alreadyUp(t.Context(), in, dir, r); err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +96,7 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	if err := errors.Join(files.drop("dev"), os.Remove(accessFile(dir))); err != nil {
 		t.Fatal(err)
 	}
-	if err := alreadyUp(t.Context(), in, dir, r); err == nil || !strings.Contains(asError(err).Hint, "paas down --data") {
+	if err := alreadyUp(t.Context(), in, dir, r); err == nil || !strings.Contains(display.AsError(err).Hint, "paas down --data") {
 		t.Fatalf("without any token: %v", err)
 	}
 }
@@ -134,8 +135,8 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := files.lookup("")
-	if exitCode(err) != exitLogin || asError(err).Hint != "choose one: paas context use prod\nchoose one: paas context use stage" {
-		t.Fatalf("two that are elsewhere: %v, %q", err, asError(err).Hint)
+	if display.ExitCode(err) != display.ExitLogin || display.AsError(err).Hint != "choose one: paas context use prod\nchoose one: paas context use stage" {
+		t.Fatalf("two that are elsewhere: %v, %q", err, display.AsError(err).Hint)
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"paas/cli/display"
 )
 
 func TestOneProcessPerDataDirectory(t *testing.T) {
@@ -19,7 +21,7 @@ func TestOneProcessPerDataDirectory(t *testing.T) {
 	if err := me.write(dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := lockData(dir); exitCode(err) != exitConflict || !strings.Contains(asError(err).Hint, "paas down --data "+dir) {
+	if _, err := lockData(dir); display.ExitCode(err) != display.ExitConflict || !strings.Contains(display.AsError(err).Hint, "paas down --data "+dir) {
 		t.Fatalf("second process: %v", err)
 	}
 	first.release()

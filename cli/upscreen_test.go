@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+
+	"paas/cli/display"
 )
 
 func screenOf(t *testing.T, r upRecord) string {
 	t.Helper()
 	var said bytes.Buffer
-	in := &invocation{program: &program{out: newOutput(&said, &said, func(string) string { return "" }), env: func(string) string { return "" }}}
+	in := &invocation{program: &program{out: display.NewOutput(&said, &said, func(string) string { return "" }), env: func(string) string { return "" }}}
 	r.HTTPS, r.Listen, r.Data = "127.0.0.1:8443", "127.0.0.1:7443", t.TempDir()
 	upScreen(in, &r, "Ctrl-C")
 	return said.String()

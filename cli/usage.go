@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"paas/cli/display"
 )
 
 // asksHelp reports whether a line asks for help: it does so wherever -h stands.
@@ -16,18 +18,18 @@ func asksHelp(a parsedLine, words []string) bool {
 
 func (p *program) help(a parsedLine) error {
 	if a.verb == p.root {
-		p.out.page(p.rootHelp())
+		p.out.Page(p.rootHelp())
 		return nil
 	}
-	p.out.page(p.verbHelp(a.verb, p.out.columns()))
+	p.out.Page(p.verbHelp(a.verb, p.out.Columns()))
 	return nil
 }
 
 // rootHelp fits one screen: what is used daily line by line, the rest by name.
 func (p *program) rootHelp() string {
-	s := p.out.outStyle
+	s := p.out.OutStyle
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s — %s%s\n\n", s.bold("paas"), p.root.summary, s.dim("   "+p.version))
+	fmt.Fprintf(&b, "%s — %s%s\n\n", s.Bold("paas"), p.root.summary, s.Dim("   "+p.version))
 	for _, g := range groups {
 		head := g
 		var names []string
@@ -39,11 +41,11 @@ func (p *program) rootHelp() string {
 			if g == groupOperate || g == groupSelf {
 				continue
 			}
-			fmt.Fprintf(&b, "  %s %-12s %s\n", s.bold(fmt.Sprintf("%-10s", head)), v.name, v.summary)
+			fmt.Fprintf(&b, "  %s %-12s %s\n", s.Bold(fmt.Sprintf("%-10s", head)), v.name, v.summary)
 			head = ""
 		}
 		if head != "" {
-			fmt.Fprintf(&b, "  %s %s\n", s.bold(fmt.Sprintf("%-10s", head)), strings.Join(names, "  "))
+			fmt.Fprintf(&b, "  %s %s\n", s.Bold(fmt.Sprintf("%-10s", head)), strings.Join(names, "  "))
 		}
 	}
 	b.WriteString("\nExamples     paas apps create && git push paas main\n             paas logs -f -p web -n 50\n")
@@ -53,14 +55,14 @@ func (p *program) rootHelp() string {
 
 // verbHelp is a command's manual page; its command lines fit width.
 func (p *program) verbHelp(v *verb, width int) string {
-	s := p.out.outStyle
+	s := p.out.OutStyle
 	var b strings.Builder
 	fmt.Fprintf(&b, "paas %s — %s\n\n", v.path(), v.summary)
 	if v.run != nil {
-		fmt.Fprintf(&b, "%s\n  %s\n", s.bold("Usage"), strings.TrimSpace("paas "+v.path()+" [FLAG]... "+v.args))
+		fmt.Fprintf(&b, "%s\n  %s\n", s.Bold("Usage"), strings.TrimSpace("paas "+v.path()+" [FLAG]... "+v.args))
 	}
 	if len(v.verbs) > 0 {
-		fmt.Fprintf(&b, "%s\n", s.bold("Commands"))
+		fmt.Fprintf(&b, "%s\n", s.Bold("Commands"))
 		for _, c := range v.verbs {
 			if !c.hidden {
 				fmt.Fprintf(&b, "  %-34s %s\n", strings.TrimSpace("paas "+c.path()+" "+c.args), c.summary)
@@ -71,12 +73,12 @@ func (p *program) verbHelp(v *verb, width int) string {
 		fmt.Fprintf(&b, "\n%s\n", v.about)
 	}
 	if len(v.examples) > 0 {
-		fmt.Fprintf(&b, "\n%s\n", s.bold("Examples"))
+		fmt.Fprintf(&b, "\n%s\n", s.Bold("Examples"))
 		for _, e := range v.examples {
-			fmt.Fprintf(&b, "%s\n", strings.Join(fitCommand(e, width), "\n"))
+			fmt.Fprintf(&b, "%s\n", strings.Join(display.FitCommand(e, width), "\n"))
 		}
 	}
-	fmt.Fprintf(&b, "\n%s\n", s.bold("Flags"))
+	fmt.Fprintf(&b, "\n%s\n", s.Bold("Flags"))
 	for _, f := range v.allFlags() {
 		if line := flagHelp(f); line != "" {
 			fmt.Fprintf(&b, "  %s\n", line)

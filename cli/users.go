@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -49,23 +50,23 @@ func listUsers(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No users. This cluster is used with tokens alone: paas token list\n")
-			o.next("paas users invite NAME --role owner")
+			o.Notef("No users. This cluster is used with tokens alone: paas token list\n")
+			o.Next("paas users invite NAME --role owner")
 			return
 		}
 		var rows [][]string
 		for _, u := range list {
 			rows = append(rows, []string{string(u.Name), cmp.Or(u.FullName, "-"), u.Rights.String(), loginText(&u), strconv.Itoa(u.Browsers), strconv.Itoa(u.Tokens)})
 		}
-		o.table([]string{"NAME", "FULL NAME", "ROLE", "LOGS IN WITH", "BROWSERS", "TOKENS"}, rows)
+		o.Table([]string{"NAME", "FULL NAME", "ROLE", "LOGS IN WITH", "BROWSERS", "TOKENS"}, rows)
 	})
 }
 
 // loginText says how a person can get in.
 func loginText(u *api.UserInfo) string {
-	with := oneLine(u.LogsInWith())
+	with := display.OneLine(u.LogsInWith())
 	switch {
 	case with != "":
 		return with
@@ -132,16 +133,16 @@ func resetLogin(ctx context.Context, in *invocation) error {
 }
 
 func printInvitation(in *invocation, name cluster.UserName, link *api.LoginLink) error {
-	if in.out.json {
-		return in.out.object(link)
+	if in.out.JSON {
+		return in.out.Object(link)
 	}
-	in.out.notef("%s Send this link to %s. It works once, until %s:\n", in.out.errStyle.mark(good), name, link.ExpiresAt.Local().Format(time.DateTime))
-	_, err := io.WriteString(in.out.out, link.URL+"\n")
+	in.out.Notef("%s Send this link to %s. It works once, until %s:\n", in.out.ErrStyle.Mark(display.Good), name, link.ExpiresAt.Local().Format(time.DateTime))
+	_, err := io.WriteString(in.out.Out, link.URL+"\n")
 	if link.Command != "" {
-		in.out.notef("Or, to log in a command line instead, this command:\n%s\n", link.Command)
+		in.out.Notef("Or, to log in a command line instead, this command:\n%s\n", link.Command)
 	}
 	if link.Local() {
-		in.out.notef("%s Both work on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)\n", in.out.errStyle.mark(warn))
+		in.out.Notef("%s Both work on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)\n", in.out.ErrStyle.Mark(display.Warn))
 	}
 	return err
 }
@@ -171,7 +172,7 @@ func setUser(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(u, func(o *output) { o.done("%s: %s", u.Name, u.Rights) })
+	return in.print(u, func(o *display.Output) { o.Done("%s: %s", u.Name, u.Rights) })
 }
 
 func removeUser(ctx context.Context, in *invocation) error {
@@ -182,5 +183,5 @@ func removeUser(ctx context.Context, in *invocation) error {
 	}
 	return in.print(struct {
 		Name cluster.UserName `json:"name"`
-	}{name}, func(o *output) { o.done("%s is out, and so are all of their tokens", name) })
+	}{name}, func(o *display.Output) { o.Done("%s is out, and so are all of their tokens", name) })
 }

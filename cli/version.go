@@ -4,6 +4,8 @@ import (
 	"context"
 	"runtime"
 	"runtime/debug"
+
+	"paas/cli/display"
 )
 
 func versionVerb() *verb {
@@ -42,14 +44,14 @@ func newVersionInfo(version string) versionInfo {
 
 func showVersion(_ context.Context, in *invocation) error {
 	v := newVersionInfo(in.version)
-	return in.print(v, func(o *output) {
+	return in.print(v, func(o *display.Output) {
 		commit := v.Commit
 		if v.Dirty {
 			commit += " (changed)"
 		}
-		o.printf("paas %s\n", v.Version)
-		if o.outTTY || commit != "" {
-			o.printf("%s %s/%s %s\n", v.Go, v.OS, v.Arch, commit)
+		o.Printf("paas %s\n", v.Version)
+		if o.OutTTY || commit != "" {
+			o.Printf("%s %s/%s %s\n", v.Go, v.OS, v.Arch, commit)
 		}
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -61,17 +62,17 @@ func listVolumes(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No volumes.\n")
-			o.next("paas volumes create data")
+			o.Notef("No volumes.\n")
+			o.Next("paas volumes create data")
 			return
 		}
 		var rows [][]string
 		for _, v := range list {
-			rows = append(rows, []string{string(v.App), string(v.Name), attachedTo(&v), v.Path, volumeNode(&v), o.state(volumeState(&v))})
+			rows = append(rows, []string{string(v.App), string(v.Name), attachedTo(&v), v.Path, volumeNode(&v), o.State(volumeState(&v))})
 		}
-		o.table([]string{"APP", "VOLUME", "PROCESS", "PATH", "NODE", "STATE"}, rows)
+		o.Table([]string{"APP", "VOLUME", "PROCESS", "PATH", "NODE", "STATE"}, rows)
 		for _, v := range list {
 			adviseOnLoss(o, &v)
 		}
@@ -100,26 +101,26 @@ func volumeNode(v *api.VolumeInfo) string {
 }
 
 // volumeState is a volume's use in one phrase.
-func volumeState(v *api.VolumeInfo) (glyph, string) {
+func volumeState(v *api.VolumeInfo) (display.Glyph, string) {
 	switch {
 	case v.NodeGone:
-		return bad, "out of reach"
+		return display.Bad, "out of reach"
 	case v.NodeDown:
-		return bad, "waits for its node"
+		return display.Bad, "waits for its node"
 	case v.Missing:
-		return bad, "its data is missing"
+		return display.Bad, "its data is missing"
 	case v.Incomplete:
-		return busy, "its copy is not complete"
+		return display.Busy, "its copy is not complete"
 	case v.UsedBy != "" && v.Attached():
-		return good, "used by " + v.UsedBy
+		return display.Good, "used by " + v.UsedBy
 	case v.UsedBy != "":
-		return busy, "left by " + v.UsedBy
+		return display.Busy, "left by " + v.UsedBy
 	case v.AppGone:
-		return idle, "its app is gone"
+		return display.Idle, "its app is gone"
 	case v.Attached():
-		return idle, "attached, not used"
+		return display.Idle, "attached, not used"
 	}
-	return idle, "not attached"
+	return display.Idle, "not attached"
 }
 
 func showVolume(ctx context.Context, in *invocation) error {
@@ -127,13 +128,13 @@ func showVolume(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *output) {
+	return in.print(v, func(o *display.Output) {
 		at := "nothing"
 		if v.Attached() {
 			at = fmt.Sprintf("%s at %s", v.Process, v.Path)
 		}
 		g, word := volumeState(v)
-		o.fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.state(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
+		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
 			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
 		adviseOnLoss(o, v)
 		tellOperations(o, *v)
@@ -145,9 +146,9 @@ func createVolume(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *output) {
-		o.done("volume %s is created", v.Name)
-		o.next("paas volumes attach " + string(v.Name) + " /data")
+	return in.print(v, func(o *display.Output) {
+		o.Done("volume %s is created", v.Name)
+		o.Next("paas volumes attach " + string(v.Name) + " /data")
 	})
 }
 
@@ -157,9 +158,9 @@ func attachVolume(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return remounted(ctx, in, v.Process, v.Name, func(o *output) {
-		o.done("volume %s is at %s in %s", v.Name, v.Path, v.Process)
-		o.notef("  %s has one replica at most now; each release stops it before it starts the next one\n", v.Process)
+	return remounted(ctx, in, v.Process, v.Name, func(o *display.Output) {
+		o.Done("volume %s is at %s in %s", v.Name, v.Path, v.Process)
+		o.Notef("  %s has one replica at most now; each release stops it before it starts the next one\n", v.Process)
 	})
 }
 
@@ -171,13 +172,13 @@ func detachVolume(ctx context.Context, in *invocation) error {
 	if err := in.client.DetachVolume(ctx, in.app, before.Name); err != nil {
 		return err
 	}
-	return remounted(ctx, in, before.Process, before.Name, func(o *output) {
-		o.done("volume %s is attached to nothing; its data stays", before.Name)
+	return remounted(ctx, in, before.Process, before.Name, func(o *display.Output) {
+		o.Done("volume %s is attached to nothing; its data stays", before.Name)
 	})
 }
 
 // remounted waits until the process type runs with what it has now.
-func remounted(ctx context.Context, in *invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*output)) error {
+func remounted(ctx context.Context, in *invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*display.Output)) error {
 	if !in.Bool("detach") && t != "" {
 		if err := awaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
 			return err
@@ -209,13 +210,13 @@ func destroyVolume(ctx context.Context, in *invocation) error {
 		App       cluster.AppName    `json:"app"`
 		Volume    cluster.VolumeName `json:"volume"`
 		Destroyed bool               `json:"destroyed"`
-	}{in.app, name, true}, func(o *output) {
-		o.done("volume %s is destroyed", name)
+	}{in.app, name, true}, func(o *display.Output) {
+		o.Done("volume %s is destroyed", name)
 		switch {
 		case v.NodeGone:
-			o.notef("  node %s is no member any more: what it has of the data stays there\n", v.NodeName)
+			o.Notef("  node %s is no member any more: what it has of the data stays there\n", v.NodeName)
 		case v.NodeDown:
-			o.notef("  node %s is down: its data goes when it returns\n", v.NodeName)
+			o.Notef("  node %s is down: its data goes when it returns\n", v.NodeName)
 		}
 	})
 }

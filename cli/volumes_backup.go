@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -85,14 +86,14 @@ func listBackups(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(all, func(o *output) {
+	return in.print(all, func(o *display.Output) {
 		if len(all) == 0 {
-			o.notef("No backups.\n")
-			o.next("paas volumes backup NAME --schedule on")
+			o.Notef("No backups.\n")
+			o.Next("paas volumes backup NAME --schedule on")
 		}
 		for _, a := range all {
-			o.fields(append([][2]string{{"Volume", string(a.Volume)}, {"Folder", string(a.ID)}}, archiveFields(a)...))
-			o.printf("\n")
+			o.Fields(append([][2]string{{"Volume", string(a.Volume)}, {"Folder", string(a.ID)}}, archiveFields(a)...))
+			o.Printf("\n")
 		}
 	})
 }
@@ -133,7 +134,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	}
 	rehearsal := "none yet"
 	if r := a.Rehearsal; r != nil {
-		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed], ago(r.At), shortDuration(r.Took), r.Result)
+		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed], display.Ago(r.At), display.ShortDuration(r.Took), r.Result)
 	}
 	return append(fields, [2]string{"Rehearsal", rehearsal})
 }

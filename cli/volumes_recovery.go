@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -32,9 +33,9 @@ func volumeRecoveryVerbs() []*verb {
 }
 
 // adviseOnLoss names the ways out for a volume whose data is missing.
-func adviseOnLoss(o *output, v *api.VolumeInfo) {
+func adviseOnLoss(o *display.Output, v *api.VolumeInfo) {
 	if v.Missing && !v.Restoring {
-		o.warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, waysOutOfLoss(v))
+		o.Warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, waysOutOfLoss(v))
 	}
 }
 
@@ -43,9 +44,9 @@ func listOrphans(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *output) {
+	return in.print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			o.notef("No orphaned volumes.\n")
+			o.Notef("No orphaned volumes.\n")
 			return
 		}
 		var rows [][]string
@@ -56,8 +57,8 @@ func listOrphans(ctx context.Context, in *invocation) error {
 			}
 			rows = append(rows, []string{string(v.ID), v.NodeName, string(v.App), string(v.Name), cmp.Or(string(v.Content), "unknown"), copyOf})
 		}
-		o.table([]string{"ID", "NODE", "APP", "VOLUME", "CONTENT", "COPY OF"}, rows)
-		o.next(fmt.Sprintf("paas volumes adopt %s -a %s", list[0].ID, list[0].App))
+		o.Table([]string{"ID", "NODE", "APP", "VOLUME", "CONTENT", "COPY OF"}, rows)
+		o.Next(fmt.Sprintf("paas volumes adopt %s -a %s", list[0].ID, list[0].App))
 	})
 }
 
@@ -70,13 +71,13 @@ func adoptVolume(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *output) {
-		o.done("%s on node %s is now volume %s of app %s", v.ID, v.NodeName, v.Name, v.App)
+	return in.print(v, func(o *display.Output) {
+		o.Done("%s on node %s is now volume %s of app %s", v.ID, v.NodeName, v.Name, v.App)
 		switch {
 		case v.AppGone:
-			o.notef("  app %s does not exist: create it, or a service of that name with --reuse\n", v.App)
+			o.Notef("  app %s does not exist: create it, or a service of that name with --reuse\n", v.App)
 		case !v.Attached():
-			o.next(fmt.Sprintf("paas volumes attach %s /data -a %s", v.Name, v.App))
+			o.Next(fmt.Sprintf("paas volumes attach %s /data -a %s", v.Name, v.App))
 		}
 	})
 }
@@ -95,7 +96,7 @@ func destroyOrphan(ctx context.Context, in *invocation) error {
 	return in.print(struct {
 		ID        cluster.VolumeID `json:"id"`
 		Destroyed bool             `json:"destroyed"`
-	}{id, true}, func(o *output) { o.done("orphaned volume %s is destroyed", id) })
+	}{id, true}, func(o *display.Output) { o.Done("orphaned volume %s is destroyed", id) })
 }
 
 func acceptVolumeLoss(ctx context.Context, in *invocation) error {
@@ -107,9 +108,9 @@ func acceptVolumeLoss(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *output) {
-		o.done("volume %s starts empty", v.Name)
-		o.notef("  new backups are of the empty volume. For earlier data, restore with --to and a time from: paas volumes backups -a %s\n", v.App)
-		o.next("paas ps -a " + string(v.App))
+	return in.print(v, func(o *display.Output) {
+		o.Done("volume %s starts empty", v.Name)
+		o.Notef("  new backups are of the empty volume. For earlier data, restore with --to and a time from: paas volumes backups -a %s\n", v.App)
+		o.Next("paas ps -a " + string(v.App))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -27,8 +28,8 @@ func whoami(ctx context.Context, in *invocation) error {
 		Context string `json:"context,omitempty"`
 		Server  string `json:"server"`
 	}{who, roleText(who.Held()), in.target.name, in.target.server}
-	return in.print(found, func(o *output) {
-		o.fields([][2]string{{"User", cmp.Or(string(who.User), who.Name)}, {"Role", found.Role}, {"Context", cmp.Or(found.Context, "none (PAAS_SERVER)")}, {"Server", found.Server}})
+	return in.print(found, func(o *display.Output) {
+		o.Fields([][2]string{{"User", cmp.Or(string(who.User), who.Name)}, {"Role", found.Role}, {"Context", cmp.Or(found.Context, "none (PAAS_SERVER)")}, {"Server", found.Server}})
 	})
 }
 

@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"strings"
@@ -20,14 +20,14 @@ func TestProseStaysInItsColumn(t *testing.T) {
 		{strings.Repeat("word ", 15) + "end\nand on", 80, strings.TrimSpace(strings.Repeat("word ", 15)) + " end\nand on"},
 		{strings.Repeat("word ", 15) + "end\nand on", 60, strings.TrimSpace(strings.Repeat("word ", 12)) + "\nword word word end and on"},
 	} {
-		if diff := cmp.Diff(c.want, fitPage(c.text, c.width)); diff != "" {
+		if diff := cmp.Diff(c.want, FitPage(c.text, c.width)); diff != "" {
 			t.Errorf("%q at %d: %s", c.text, c.width, diff)
 		}
 	}
 }
 
 func TestCommandLinesStayCommandLines(t *testing.T) {
-	got := fitCommand("paas autoscale set web --schedule '0 8 * * mon-fri=5' --min 2", 40)
+	got := FitCommand("paas autoscale set web --schedule '0 8 * * mon-fri=5' --min 2", 40)
 	want := []string{`  paas autoscale set web --schedule \`, `      '0 8 * * mon-fri=5' --min 2`}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
@@ -38,7 +38,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	head := []string{"HOST", "CERTIFICATE", "DNS"}
 	row := []string{"shop.example.com", "the cluster's own authority until the public one is there", "leads to 192.0.2.10"}
 	for _, width := range []int{60, 80, 120, 30} {
-		text := align([][]string{head, row}, style{}, width)
+		text := align([][]string{head, row}, Style{}, width)
 		if long := overlongLines(text, width); long != nil {
 			t.Errorf("at %d columns: %q", width, long)
 		}
@@ -48,14 +48,14 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		"                  authority until     192.0.2.10\n" +
 		"                  the public one is\n" +
 		"                  there\n"
-	if diff := cmp.Diff(want, align([][]string{head, row}, style{}, 56)); diff != "" {
+	if diff := cmp.Diff(want, align([][]string{head, row}, Style{}, 56)); diff != "" {
 		t.Error(diff)
 	}
 	want = "APP   STATE\n  URL\nblog  ✓ healthy\n  https://blog.localhost\n" // no word is cut for want of room
-	if diff := cmp.Diff(want, align([][]string{{"APP", "STATE", "URL"}, {"blog", "✓ healthy", "https://blog.localhost"}}, style{}, 30)); diff != "" {
+	if diff := cmp.Diff(want, align([][]string{{"APP", "STATE", "URL"}, {"blog", "✓ healthy", "https://blog.localhost"}}, Style{}, 30)); diff != "" {
 		t.Error(diff)
 	}
-	if got := align([][]string{head, row}, style{}, 0); strings.Count(got, "\n") != 2 {
+	if got := align([][]string{head, row}, Style{}, 0); strings.Count(got, "\n") != 2 {
 		t.Errorf("without a limit: %s", got)
 	}
 }
@@ -63,7 +63,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 // overlongLines returns the lines of text that no terminal of that width shows whole. One long word is as
 // it is.
 func overlongLines(text string, width int) (out []string) {
-	for line := range strings.SplitSeq(visible(text), "\n") {
+	for line := range strings.SplitSeq(Visible(text), "\n") {
 		if utf8.RuneCountInString(line) > width && len(strings.Fields(strings.TrimSuffix(line, ` \`))) > 1 {
 			out = append(out, line)
 		}

@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"strings"
@@ -16,7 +16,7 @@ func TestEveryKindHasAnExitCode(t *testing.T) {
 		if !ok {
 			t.Fatalf("kind %s is new: give it an exit code", k)
 		}
-		if got := exitCode(cluster.Errorf(k, "x", "x")); got != code {
+		if got := ExitCode(cluster.Errorf(k, "x", "x")); got != code {
 			t.Errorf("%s is %d, want %d", k, got, code)
 		}
 		listed := 0
@@ -29,8 +29,8 @@ func TestEveryKindHasAnExitCode(t *testing.T) {
 			t.Errorf("%s is listed %d times", k, listed)
 		}
 	}
-	for err, code := range map[error]int{nil: 0, exitStatus(42): 42, interrupted("x", ""): 130, timedOut(1, "x", ""): 8, exitStatus(exitChanges): 10} {
-		if got := exitCode(err); got != code {
+	for err, code := range map[error]int{nil: 0, ExitStatus(42): 42, Interrupted("x", ""): 130, TimedOut(1, "x", ""): 8, ExitStatus(ExitChanges): 10} {
+		if got := ExitCode(err); got != code {
 			t.Errorf("%v is %d, want %d", err, got, code)
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"encoding/json"
@@ -13,24 +13,24 @@ import (
 	"paas/cluster"
 )
 
-// output is where an invocation speaks: data to out, everything else to err.
-type output struct {
-	out, err           io.Writer
-	outTTY, errTTY     bool
-	outStyle, errStyle style
-	json, quiet        bool
-	told               bool // a stream of news on stdout ended with the error already
+// Output is where an invocation speaks: data to out, everything else to err.
+type Output struct {
+	Out, Err           io.Writer
+	OutTTY, ErrTTY     bool
+	OutStyle, ErrStyle Style
+	JSON, Quiet        bool
+	Told               bool // a stream of news on stdout ended with the error already
 }
 
-func newOutput(out, err io.Writer, env func(string) string) *output {
-	o := &output{out: out, err: err, outTTY: isTerminal(out), errTTY: isTerminal(err)}
-	o.paint(env, "auto")
+func NewOutput(out, err io.Writer, env func(string) string) *Output {
+	o := &Output{Out: out, Err: err, OutTTY: IsTerminal(out), ErrTTY: IsTerminal(err)}
+	o.Paint(env, "auto")
 	return o
 }
 
-// paint decides on colours: the flag, NO_COLOR, FORCE_COLOR, and then whether a
+// Paint decides on colours: the flag, NO_COLOR, FORCE_COLOR, and then whether a
 // terminal shows it.
-func (o *output) paint(env func(string) string, when string) {
+func (o *Output) Paint(env func(string) string, when string) {
 	color := func(tty bool) bool {
 		switch {
 		case when == "always":
@@ -43,8 +43,8 @@ func (o *output) paint(env func(string) string, when string) {
 		return tty && env("TERM") != "dumb"
 	}
 	ascii := !utf8Locale(env)
-	o.outStyle = style{color: color(o.outTTY), ascii: ascii}
-	o.errStyle = style{color: color(o.errTTY), ascii: ascii}
+	o.OutStyle = Style{Color: color(o.OutTTY), ascii: ascii}
+	o.ErrStyle = Style{Color: color(o.ErrTTY), ascii: ascii}
 }
 
 // utf8Locale reads the locale as POSIX orders its variables. None at all is
@@ -58,81 +58,81 @@ func utf8Locale(env func(string) string) bool {
 	return true
 }
 
-func isTerminal(stream any) bool {
+func IsTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// printf writes data.
-func (o *output) printf(format string, args ...any) {
-	_, _ = fmt.Fprint(o.out, o.outStyle.text(fmt.Sprintf(format, args...))) // a closed pipe ends us by signal
+// Printf writes data.
+func (o *Output) Printf(format string, args ...any) {
+	_, _ = fmt.Fprint(o.Out, o.OutStyle.Text(fmt.Sprintf(format, args...))) // a closed pipe ends us by signal
 }
 
-// notef writes what is not data: headers, hints, progress.
-func (o *output) notef(format string, args ...any) {
-	if !o.quiet {
-		_, _ = fmt.Fprint(o.err, o.errStyle.text(fmt.Sprintf(format, args...)))
+// Notef writes what is not data: headers, hints, progress.
+func (o *Output) Notef(format string, args ...any) {
+	if !o.Quiet {
+		_, _ = fmt.Fprint(o.Err, o.ErrStyle.Text(fmt.Sprintf(format, args...)))
 	}
 }
 
-// warnf writes what a person must not miss, even with --quiet.
-func (o *output) warnf(format string, args ...any) {
-	s := o.errStyle
-	_, _ = fmt.Fprint(o.err, s.text(s.yellow("!")+" "+fmt.Sprintf(format, args...)+"\n"))
+// Warnf writes what a person must not miss, even with --quiet.
+func (o *Output) Warnf(format string, args ...any) {
+	s := o.ErrStyle
+	_, _ = fmt.Fprint(o.Err, s.Text(s.Yellow("!")+" "+fmt.Sprintf(format, args...)+"\n"))
 }
 
-// done says that something was changed; with --json it is silent, since the
+// Done says that something was changed; with --json it is silent, since the
 // object says it.
-func (o *output) done(format string, args ...any) {
-	if !o.json {
-		o.printf("%s %s\n", o.outStyle.mark(good), fmt.Sprintf(format, args...))
+func (o *Output) Done(format string, args ...any) {
+	if !o.JSON {
+		o.Printf("%s %s\n", o.OutStyle.Mark(Good), fmt.Sprintf(format, args...))
 	}
 }
 
-// next names what to do now.
-func (o *output) next(commands ...string) {
+// Next names what to do now.
+func (o *Output) Next(commands ...string) {
 	for i, c := range commands {
 		head := "Next:"
 		if i > 0 {
 			head = "     "
 		}
-		o.notef("  %s %s\n", head, c)
+		o.Notef("  %s %s\n", head, c)
 	}
 }
 
-// object prints one JSON value.
-func (o *output) object(v any) error {
-	e := json.NewEncoder(o.out)
+// Object prints one JSON value.
+func (o *Output) Object(v any) error {
+	e := json.NewEncoder(o.Out)
 	e.SetEscapeHTML(false)
 	e.SetIndent("", "  ")
 	return e.Encode(v)
 }
 
-// line prints one line of a JSON stream.
-func (o *output) line(v any) error {
-	e := json.NewEncoder(o.out)
+// Line prints one line of a JSON stream.
+func (o *Output) Line(v any) error {
+	e := json.NewEncoder(o.Out)
 	e.SetEscapeHTML(false)
 	return e.Encode(v)
 }
 
-// table prints rows: aligned with a header for people, tab-separated without one
+// Table prints rows: aligned with a header for people, tab-separated without one
 // for programs.
-func (o *output) table(head []string, rows [][]string) {
-	if !o.outTTY {
+func (o *Output) Table(head []string, rows [][]string) {
+	if !o.OutTTY {
 		for _, r := range rows {
 			for i, cell := range r {
 				r[i] = strings.NewReplacer("\t", " ", "\n", " ").Replace(cell)
 			}
-			o.printf("%s\n", strings.Join(r, "\t"))
+			o.Printf("%s\n", strings.Join(r, "\t"))
 		}
 		return
 	}
-	o.printf("%s", align(append([][]string{head}, rows...), o.outStyle, o.columns()))
+	o.Printf("%s", align(append([][]string{head}, rows...), o.OutStyle, o.Columns()))
 }
 
 // align pads cells to columns that fit width; the first row is the head. What a column has no room
 // for goes on below it. A width of 0 is no limit.
-func align(rows [][]string, s style, width int) string {
+func align(rows [][]string, s Style, width int) string {
 	var widths, words []int
 	for _, r := range rows {
 		for i, cell := range r {
@@ -151,9 +151,9 @@ func align(rows [][]string, s style, width int) string {
 	}
 	var b strings.Builder
 	for n, r := range rows {
-		paint := s.tint
+		paint := s.Tint
 		if n == 0 {
-			paint = s.dim
+			paint = s.Dim
 		}
 		cells := make([][]string, len(r))
 		for i, cell := range r {
@@ -196,16 +196,16 @@ func alignedLine(cells [][]string, widths []int, y int, paint func(string) strin
 	return strings.TrimRight(line.String(), " ")
 }
 
-// state is a word with its glyph on a terminal, and the word alone for programs.
-func (o *output) state(g glyph, word string) string {
-	if !o.outTTY {
+// State is a word with its glyph on a terminal, and the word alone for programs.
+func (o *Output) State(g Glyph, word string) string {
+	if !o.OutTTY {
 		return word
 	}
 	return string(g) + " " + word
 }
 
-// parseColor checks --color.
-func parseColor(when string) error {
+// ParseColor checks --color.
+func ParseColor(when string) error {
 	switch when {
 	case "auto", "always", "never":
 		return nil
@@ -213,16 +213,16 @@ func parseColor(when string) error {
 	return cluster.Invalid("color", "--color %s is not known", when).WithHint("use: auto, always or never")
 }
 
-// fields prints what is known of one thing, name by name.
-func (o *output) fields(pairs [][2]string) {
+// Fields prints what is known of one thing, name by name.
+func (o *Output) Fields(pairs [][2]string) {
 	for _, p := range pairs {
-		if !o.outTTY {
-			o.printf("%s\t%s\n", p[0], p[1])
+		if !o.OutTTY {
+			o.Printf("%s\t%s\n", p[0], p[1])
 			continue
 		}
-		o.printf("%s %s\n", o.outStyle.dim(fmt.Sprintf("%-10s", p[0])), o.outStyle.tint(p[1]))
+		o.Printf("%s %s\n", o.OutStyle.Dim(fmt.Sprintf("%-10s", p[0])), o.OutStyle.Tint(p[1]))
 	}
 }
 
-// page prints a text for people.
-func (o *output) page(text string) { o.printf("%s", fitPage(text, o.columns())) }
+// Page prints a text for people.
+func (o *Output) Page(text string) { o.Printf("%s", FitPage(text, o.Columns())) }

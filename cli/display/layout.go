@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"io"
@@ -12,12 +12,12 @@ import (
 	"paas/cluster"
 )
 
-// columns returns the width that data may take: the terminal's. 0 means no limit, for programs.
-func (o *output) columns() int {
-	if !o.outTTY {
+// Columns returns the width that data may take: the terminal's. 0 means no limit, for programs.
+func (o *Output) Columns() int {
+	if !o.OutTTY {
 		return 0
 	}
-	width, _ := terminalSize(o.out)()
+	width, _ := TerminalSize(o.Out)()
 	return width
 }
 
@@ -33,11 +33,11 @@ var (
 	gapRE    = cluster.Pattern(`\S( {2,})\S`)
 )
 
-// visible is a text without what only colours it.
-func visible(s string) string { return escapeRE().ReplaceAllString(s, "") }
+// Visible is a text without what only colours it.
+func Visible(s string) string { return escapeRE().ReplaceAllString(s, "") }
 
-// fitPage breaks the lines of a page that are too long for width, and keeps its columns. 0 is no limit.
-func fitPage(page string, width int) string {
+// FitPage breaks the lines of a page that are too long for width, and keeps its columns. 0 is no limit.
+func FitPage(page string, width int) string {
 	if width <= 0 {
 		return page
 	}
@@ -64,7 +64,7 @@ func fitPage(page string, width int) string {
 
 // goesOn reports whether the prose of one line goes on in the next.
 func goesOn(line, next string) bool {
-	a, b := visible(line), visible(next)
+	a, b := Visible(line), Visible(next)
 	return utf8.RuneCountInString(a) >= fullLine && strings.TrimSpace(b) != "" && indent(a) == indent(b) && gaps(a) == nil && gaps(b) == nil
 }
 
@@ -75,7 +75,7 @@ func gaps(line string) [][]int { return gapRE().FindAllStringSubmatchIndex(line,
 
 // fitLine breaks a line at its blanks. What follows stands under the last column that has prose.
 func fitLine(line string, width int) []string {
-	plain := visible(line)
+	plain := Visible(line)
 	if utf8.RuneCountInString(plain) <= width {
 		return []string{line}
 	}
@@ -126,9 +126,9 @@ func splitVisible(line string, columns int) (head, rest string) {
 // wrapWords writes words after head, as many in a line as fit; further lines begin at column under.
 func wrapWords(head string, words []string, under, width int) []string {
 	var out []string
-	line, used, empty := head, utf8.RuneCountInString(visible(head)), true
+	line, used, empty := head, utf8.RuneCountInString(Visible(head)), true
 	for _, word := range words {
-		n := utf8.RuneCountInString(visible(word))
+		n := utf8.RuneCountInString(Visible(word))
 		if !empty && used+1+n > width {
 			out = append(out, line)
 			line, used, empty = strings.Repeat(" ", under), under, true
@@ -141,8 +141,8 @@ func wrapWords(head string, words []string, under, width int) []string {
 	return append(out, strings.TrimRight(line, " "))
 }
 
-// fitCommand breaks a command line between its words so that a shell still reads it as one.
-func fitCommand(command string, width int) []string {
+// FitCommand breaks a command line between its words so that a shell still reads it as one.
+func FitCommand(command string, width int) []string {
 	const in = 2
 	if width <= 0 || in+utf8.RuneCountInString(command) <= width {
 		return []string{strings.Repeat(" ", in) + command}
@@ -216,8 +216,8 @@ func fitCell(cell string, width int) []string {
 	return wrapWords("", words, 0, width)
 }
 
-// terminalSize asks for the size each time: windows change.
-func terminalSize(w io.Writer) func() (width, height int) {
+// TerminalSize asks for the size each time: windows change.
+func TerminalSize(w io.Writer) func() (width, height int) {
 	return func() (int, int) {
 		if f, ok := w.(*os.File); ok {
 			if width, height, err := term.GetSize(int(f.Fd())); err == nil && width > 0 && height > 0 {

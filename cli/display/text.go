@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"errors"
@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// age is a duration in its largest unit, as people say it.
-func age(d time.Duration) string {
+// Age is a duration in its largest unit, as people say it.
+func Age(d time.Duration) string {
 	switch {
 	case d < 0:
 		return "0s"
@@ -28,22 +28,22 @@ func age(d time.Duration) string {
 	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
 
-// ago is when something was, relative to now.
-func ago(t time.Time) string {
+// Ago is when something was, relative to now.
+func Ago(t time.Time) string {
 	if t.IsZero() {
 		return "-"
 	}
-	return age(time.Since(t)) + " ago"
+	return Age(time.Since(t)) + " ago"
 }
 
-func versionText(v cluster.ReleaseVersion) string {
+func VersionText(v cluster.ReleaseVersion) string {
 	if v == 0 {
 		return "-"
 	}
 	return v.String()
 }
 
-func join[T ~string](items []T) string {
+func Join[T ~string](items []T) string {
 	var out []string
 	for _, i := range items {
 		out = append(out, string(i))
@@ -51,22 +51,22 @@ func join[T ~string](items []T) string {
 	return strings.Join(out, ", ")
 }
 
-// shellQuote makes s one word of a POSIX shell.
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+// ShellQuote makes s one word of a POSIX shell.
+func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// shellWord is s as people would type it: quoted if it has to be.
-func shellWord(s string) string {
+// ShellWord is s as people would type it: quoted if it has to be.
+func ShellWord(s string) string {
 	plain := func(r rune) bool {
 		return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/._-+,:@%", r))
 	}
 	if s != "" && !strings.ContainsFunc(s, func(r rune) bool { return !plain(r) }) {
 		return s
 	}
-	return shellQuote(s)
+	return ShellQuote(s)
 }
 
-// innermost is the cause without the layers of verbs and addresses around it.
-func innermost(err error) error {
+// Innermost is the cause without the layers of verbs and addresses around it.
+func Innermost(err error) error {
 	for {
 		inner := errors.Unwrap(err)
 		if inner == nil {
@@ -76,11 +76,11 @@ func innermost(err error) error {
 	}
 }
 
-// oneLine is text that an app or a server made up, on one line.
-func oneLine(s string) string { return api.OneLine(s) }
+// OneLine is text that an app or a server made up, on one line.
+func OneLine(s string) string { return api.OneLine(s) }
 
-// shortDuration shows a duration as precisely as people care.
-func shortDuration(d time.Duration) string {
+// ShortDuration shows a duration as precisely as people care.
+func ShortDuration(d time.Duration) string {
 	switch {
 	case d < 10*time.Millisecond:
 		return d.Round(time.Millisecond).String()
@@ -92,19 +92,19 @@ func shortDuration(d time.Duration) string {
 	return d.Round(time.Second).String()
 }
 
-// counted is n of noun, whose plural has an s.
-func counted(n int, noun string) string {
+// Counted is n of noun, whose plural has an s.
+func Counted(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun
 	}
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-func isAre(n int) string {
+func IsAre(n int) string {
 	if n == 1 {
 		return "is"
 	}
 	return "are"
 }
 
-func bytesUsed(v float64) string { return plain.Bytes(int64(v)) }
+func BytesUsed(v float64) string { return plain.Bytes(int64(v)) }

@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"bytes"
@@ -12,20 +12,20 @@ func TestTablesAreForPeopleOrForPrograms(t *testing.T) {
 		return [][]string{{"web.1", "✓ healthy", "a\tb"}, {"worker.12", "✗ failed", ""}}
 	}
 	var out bytes.Buffer
-	o := &output{out: &out}
-	o.table([]string{"INSTANCE", "STATE", "WHY"}, rows())
+	o := &Output{Out: &out}
+	o.Table([]string{"INSTANCE", "STATE", "WHY"}, rows())
 	if got, want := out.String(), "web.1\t✓ healthy\ta b\nworker.12\t✗ failed\t\n"; got != want {
 		t.Errorf("piped: %q", got)
 	}
 	out.Reset()
-	o = &output{out: &out, outTTY: true}
-	o.table([]string{"INSTANCE", "STATE", "WHY"}, rows())
+	o = &Output{Out: &out, OutTTY: true}
+	o.Table([]string{"INSTANCE", "STATE", "WHY"}, rows())
 	if diff := cmp.Diff("INSTANCE   STATE      WHY\nweb.1      ✓ healthy  a\tb\nworker.12  ✗ failed\n", out.String()); diff != "" {
 		t.Errorf("on a terminal: %s", diff)
 	}
 	out.Reset()
-	o.outStyle = style{color: true, ascii: true}
-	o.table([]string{"A"}, [][]string{{"✓ ok"}})
+	o.OutStyle = Style{Color: true, ascii: true}
+	o.Table([]string{"A"}, [][]string{{"✓ ok"}})
 	if got, want := out.String(), "\x1b[2mA\x1b[0m\n\x1b[32m+ ok\x1b[0m\n"; got != want {
 		t.Errorf("coloured, in ASCII: %q", got)
 	}
@@ -42,10 +42,10 @@ func TestColourIsDecidedInOrder(t *testing.T) {
 		{"auto", map[string]string{"NO_COLOR": "1", "FORCE_COLOR": "1"}, true, false}, {"auto", map[string]string{"FORCE_COLOR": "1"}, false, true},
 		{"auto", map[string]string{"TERM": "dumb"}, true, false},
 	} {
-		o := &output{outTTY: c.tty}
-		o.paint(func(k string) string { return c.env[k] }, c.when)
-		if o.outStyle.color != c.want {
-			t.Errorf("%+v: %v", c, o.outStyle.color)
+		o := &Output{OutTTY: c.tty}
+		o.Paint(func(k string) string { return c.env[k] }, c.when)
+		if o.OutStyle.Color != c.want {
+			t.Errorf("%+v: %v", c, o.OutStyle.Color)
 		}
 	}
 	for locale, utf8 := range map[string]bool{"": true, "C": false, "POSIX": false, "C.UTF-8": true, "de_DE.utf8": true, "de_DE.ISO-8859-1": false} {

@@ -1,4 +1,4 @@
-package cli
+package display
 
 import (
 	"context"
@@ -14,18 +14,18 @@ import (
 
 // Exit codes are part of the interface: documented by "paas help exit-codes".
 const (
-	exitOK          = 0
-	exitFailed      = 1
-	exitUsage       = 2
-	exitNotFound    = 3
-	exitLogin       = 4
-	exitConflict    = 5
-	exitRollout     = 6
+	ExitOK          = 0
+	ExitFailed      = 1
+	ExitUsage       = 2
+	ExitNotFound    = 3
+	ExitLogin       = 4
+	ExitConflict    = 5
+	ExitRollout     = 6
 	exitUnplaceable = 7
-	exitTimeout     = 8
+	ExitTimeout     = 8
 	exitBuild       = 9
-	exitChanges     = 10
-	exitInterrupted = 130
+	ExitChanges     = 10
+	ExitInterrupted = 130
 )
 
 // kindCodes is the one table of error kinds and exit codes.
@@ -33,58 +33,58 @@ var kindCodes = [...]struct {
 	kind cluster.Kind
 	code int
 }{
-	{cluster.KindInternal, exitFailed},
-	{cluster.KindInvalid, exitUsage},
-	{cluster.KindNotFound, exitNotFound},
-	{cluster.KindConflict, exitConflict},
-	{cluster.KindUnauthenticated, exitLogin},
-	{cluster.KindForbidden, exitLogin},
-	{cluster.KindUnavailable, exitFailed},
+	{cluster.KindInternal, ExitFailed},
+	{cluster.KindInvalid, ExitUsage},
+	{cluster.KindNotFound, ExitNotFound},
+	{cluster.KindConflict, ExitConflict},
+	{cluster.KindUnauthenticated, ExitLogin},
+	{cluster.KindForbidden, ExitLogin},
+	{cluster.KindUnavailable, ExitFailed},
 	{cluster.KindUnplaceable, exitUnplaceable},
 	{cluster.KindBuildFailed, exitBuild},
-	{cluster.KindRolloutFailed, exitRollout},
+	{cluster.KindRolloutFailed, ExitRollout},
 }
 
-// exitStatus ends the program with a code and without a word: what there was to say
+// ExitStatus ends the program with a code and without a word: what there was to say
 // has been said, or it is another command's own code.
-type exitStatus int
+type ExitStatus int
 
-func (s exitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
+func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// codedError is an error with an exit code that its kind does not tell.
-type codedError struct {
-	err  *cluster.Error
-	code int
+// CodedError is an error with an exit code that its kind does not tell.
+type CodedError struct {
+	Err  *cluster.Error
+	Code int
 }
 
-func (c *codedError) Error() string { return c.err.Error() }
+func (c *CodedError) Error() string { return c.Err.Error() }
 
 // Unwrap makes the cluster.Error visible to errors.As.
-func (c *codedError) Unwrap() error { return c.err }
+func (c *CodedError) Unwrap() error { return c.Err }
 
-// logError carries the last output of what failed, as evidence.
-type logError struct {
-	err error
-	log []string
+// LogError carries the last output of what failed, as evidence.
+type LogError struct {
+	Err error
+	Log []string
 }
 
-func (w *logError) Error() string { return w.err.Error() }
+func (w *LogError) Error() string { return w.Err.Error() }
 
 // Unwrap makes the error visible to errors.As.
-func (w *logError) Unwrap() error { return w.err }
+func (w *LogError) Unwrap() error { return w.Err }
 
-// exitCode is what the program's caller learns of err.
-func exitCode(err error) int {
-	var s exitStatus
-	var c *codedError
+// ExitCode is what the program's caller learns of err.
+func ExitCode(err error) int {
+	var s ExitStatus
+	var c *CodedError
 	var e *cluster.Error
 	switch {
 	case err == nil:
-		return exitOK
+		return ExitOK
 	case errors.As(err, &s):
 		return int(s)
 	case errors.As(err, &c):
-		return c.code
+		return c.Code
 	case errors.As(err, &e):
 		for _, k := range kindCodes {
 			if k.kind == e.Kind {
@@ -92,50 +92,50 @@ func exitCode(err error) int {
 			}
 		}
 	case errors.Is(err, context.Canceled):
-		return exitInterrupted
+		return ExitInterrupted
 	}
-	return exitFailed
+	return ExitFailed
 }
 
-// interrupted is Ctrl-C: what goes on without us, and how to see it again.
-func interrupted(message, hint string) error {
-	return &codedError{err: cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint), code: exitInterrupted}
+// Interrupted is Ctrl-C: what goes on without us, and how to see it again.
+func Interrupted(message, hint string) error {
+	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint), Code: ExitInterrupted}
 }
 
-// timedOut is --timeout: what goes on without us, and how to see it again.
-func timedOut(after time.Duration, message, hint string) error {
-	return &codedError{err: cluster.Errorf(cluster.KindUnavailable, "timeout", "%s", message).
-		Because("the wait of %s is over", after).WithHint(hint), code: exitTimeout}
+// TimedOut is --timeout: what goes on without us, and how to see it again.
+func TimedOut(after time.Duration, message, hint string) error {
+	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "timeout", "%s", message).
+		Because("the wait of %s is over", after).WithHint(hint), Code: ExitTimeout}
 }
 
-// show prints err in three parts, what, why, what to do, on stderr; with --json
+// Show prints err in three parts, what, why, what to do, on stderr; with --json
 // the problem object on stdout as well.
-func (o *output) show(err error) {
-	var s exitStatus
+func (o *Output) Show(err error) {
+	var s ExitStatus
 	if err == nil || errors.As(err, &s) {
 		return
 	}
-	e := shortened(asError(err))
-	if o.json && !o.told {
-		_ = o.object(problem(e)) // the exit code says it as well
+	e := shortened(AsError(err))
+	if o.JSON && !o.Told {
+		_ = o.Object(Problem(e)) // the exit code says it as well
 	}
 	var b strings.Builder
-	st := o.errStyle
-	b.WriteString(st.red(st.glyph(bad)) + " " + st.bold(headline(e.Message)) + "\n")
+	st := o.ErrStyle
+	b.WriteString(st.red(st.glyph(Bad)) + " " + st.Bold(headline(e.Message)) + "\n")
 	indent := "\n          "
 	if e.Reason != "" {
-		b.WriteString("  Why     " + strings.ReplaceAll(plainText(e.Reason), "\n", indent) + "\n")
+		b.WriteString("  Why     " + strings.ReplaceAll(PlainText(e.Reason), "\n", indent) + "\n")
 	}
-	var w *logError
-	if errors.As(err, &w) && len(w.log) > 0 {
-		for _, line := range w.log {
-			b.WriteString("            " + st.dim(plainText(line)) + "\n")
+	var w *LogError
+	if errors.As(err, &w) && len(w.Log) > 0 {
+		for _, line := range w.Log {
+			b.WriteString("            " + st.Dim(PlainText(line)) + "\n")
 		}
 	}
 	if e.Hint != "" {
-		b.WriteString("  Do      " + strings.ReplaceAll(plainText(e.Hint), "\n", indent) + "\n")
+		b.WriteString("  Do      " + strings.ReplaceAll(PlainText(e.Hint), "\n", indent) + "\n")
 	}
-	_, _ = fmt.Fprint(o.err, st.text(b.String())) // nobody is left to tell
+	_, _ = fmt.Fprint(o.Err, st.Text(b.String())) // nobody is left to tell
 }
 
 const (
@@ -175,7 +175,7 @@ var wordRE = cluster.Pattern(`\S+`)
 // headline begins with a capital letter, as sentences on their own do; names
 // that begin with a small one stay.
 func headline(s string) string {
-	s = plainText(s)
+	s = PlainText(s)
 	for _, word := range []string{"no ", "app ", "the ", "this ", "there ", "cannot ", "flag ", "host ", "release ", "only ", "a ", "value ", "config ",
 		"you ", "nothing ", "more ", "two ", "deployment ", "image ", "interrupted", "line ", "scope ", "process "} {
 		if strings.HasPrefix(s, word) {
@@ -185,8 +185,8 @@ func headline(s string) string {
 	return s
 }
 
-// asError is err as people see it.
-func asError(err error) *cluster.Error {
+// AsError is err as people see it.
+func AsError(err error) *cluster.Error {
 	var e *cluster.Error
 	if errors.As(err, &e) {
 		return e
@@ -197,8 +197,8 @@ func asError(err error) *cluster.Error {
 	return cluster.Errorf(cluster.KindInternal, "failed", "%s", err)
 }
 
-// problem is e as the API would have answered it.
-func problem(e *cluster.Error) *api.Problem {
+// Problem is e as the API would have answered it.
+func Problem(e *cluster.Error) *api.Problem {
 	p := &api.Problem{Type: "about:blank", Status: api.StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
 		Message: e.Message, Reason: e.Reason, Hint: e.Hint}
 	p.Title = http.StatusText(p.Status)
@@ -210,4 +210,4 @@ func problem(e *cluster.Error) *api.Problem {
 	return p
 }
 
-func plainText(s string) string { return api.PlainText(s) }
+func PlainText(s string) string { return api.PlainText(s) }

@@ -1,10 +1,10 @@
-package cli
+package display
 
 import "testing"
 
 func TestShellQuote(t *testing.T) {
 	for in, want := range map[string]string{"/a b": `'/a b'`, "it's": `'it'\''s'`, "$(x)": `'$(x)'`} {
-		if got := shellQuote(in); got != want {
+		if got := ShellQuote(in); got != want {
 			t.Errorf("%q became %s", in, got)
 		}
 	}

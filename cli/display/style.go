@@ -1,0 +1,87 @@
+package display
+
+import (
+	"strings"
+
+	"paas/cluster"
+)
+
+// Glyph stands in front of a word: colour is never the only signal.
+type Glyph string
+
+const (
+	Good Glyph = "✓"
+	Bad  Glyph = "✗"
+	Busy Glyph = "…"
+	Warn Glyph = "!"
+	Idle Glyph = "○"
+	Live Glyph = "●"
+)
+
+// Style is how one stream may be written to.
+type Style struct{ Color, ascii bool }
+
+// toASCII is for terminals whose locale is not UTF-8.
+var toASCII = strings.NewReplacer("✓", "+", "✗", "x", "…", "...", "○", "o", "●", "*", "→", "->", "·", "-", "—", "-",
+	"•", "*", "“", `"`, "”", `"`, "≤", "<=", "≥", ">=",
+	"⠋", "|", "⠙", "/", "⠹", "-", "⠸", "\\", "⠼", "|", "⠴", "/", "⠦", "-", "⠧", "\\", "⠇", "|", "⠏", "/")
+
+// Text is s as the stream can show it.
+func (s Style) Text(t string) string {
+	if s.ascii {
+		return toASCII.Replace(t)
+	}
+	return t
+}
+
+func (s Style) Sgr(code, t string) string {
+	if !s.Color || t == "" {
+		return t
+	}
+	return "\x1b[" + code + "m" + t + "\x1b[0m"
+}
+
+func (s Style) Bold(t string) string   { return s.Sgr("1", t) }
+func (s Style) Dim(t string) string    { return s.Sgr("2", t) }
+func (s Style) red(t string) string    { return s.Sgr("31", t) }
+func (s Style) Green(t string) string  { return s.Sgr("32", t) }
+func (s Style) Yellow(t string) string { return s.Sgr("33", t) }
+func (s Style) Cyan(t string) string   { return s.Sgr("36", t) }
+
+// glyph is g without colour.
+func (s Style) glyph(g Glyph) string { return s.Text(string(g)) }
+
+// Mark is g in its colour.
+func (s Style) Mark(g Glyph) string { return s.Tint(string(g)) }
+
+// Tint colours a text by the glyph that it begins with.
+func (s Style) Tint(t string) string {
+	switch {
+	case strings.HasPrefix(t, string(Good)), strings.HasPrefix(t, string(Live)):
+		return s.Green(t)
+	case strings.HasPrefix(t, string(Bad)):
+		return s.red(t)
+	case strings.HasPrefix(t, string(Busy)), strings.HasPrefix(t, string(Warn)+" "):
+		return s.Yellow(t)
+	case strings.HasPrefix(t, string(Idle)):
+		return s.Dim(t)
+	}
+	return t
+}
+
+// ReplicaState is a replica's state in one word.
+func ReplicaState(desired cluster.DesiredState, state cluster.AllocationState) (Glyph, string) {
+	switch {
+	case desired == cluster.DesiredStop && !state.Terminal():
+		return Busy, "stopping"
+	case state == cluster.AllocationHealthy && desired == cluster.DesiredDrain:
+		return Busy, "draining"
+	case state == cluster.AllocationHealthy:
+		return Good, state.String()
+	case state == cluster.AllocationUnhealthy, state == cluster.AllocationBackoff, state == cluster.AllocationFailed:
+		return Bad, state.String()
+	case state == cluster.AllocationStopped:
+		return Idle, state.String()
+	}
+	return Busy, state.String()
+}
