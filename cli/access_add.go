@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -16,13 +17,13 @@ type added struct {
 	Login string `json:"login"`
 }
 
-func addAccess(ctx context.Context, in *invocation) error {
+func addAccess(ctx context.Context, in *command.Invocation) error {
 	role, err := roleFlag(in)
 	if err != nil {
 		return err
 	}
-	name := cluster.UserName(in.arg(0))
-	a, err := in.client.SetAccess(ctx, in.app, name, api.SetAccess{Role: role})
+	name := cluster.UserName(in.Arg(0))
+	a, err := in.Client.SetAccess(ctx, in.App, name, api.SetAccess{Role: role})
 	if cluster.KindOf(err) == cluster.KindNotFound && display.AsError(err).Code == "user" && name.Validate() == nil {
 		a, err = createWithAccess(ctx, in, name, role, err)
 	}
@@ -33,8 +34,8 @@ func addAccess(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(added{a, line}, func(o *display.Output) {
-		o.Done("%s is %s in %s", a.User, a.Role, in.app)
+	return in.Print(added{a, line}, func(o *display.Output) {
+		o.Done("%s is %s in %s", a.User, a.Role, in.App)
 		if link != nil {
 			o.Notef("  %s logs in with this line. It works once, until %s:\n", name, link.ExpiresAt.Local().Format("2006-01-02 15:04"))
 		} else {
@@ -44,7 +45,7 @@ func addAccess(ctx context.Context, in *invocation) error {
 		if link != nil {
 			o.Notef("  Or, to open the dashboard instead, with this link:\n%s\n", link.URL)
 		}
-		if (api.LoginLink{URL: in.target.server}).Local() {
+		if (api.LoginLink{URL: in.Target.Server}).Local() {
 			o.Warnf("This works on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)")
 		}
 	})
@@ -52,13 +53,13 @@ func addAccess(ctx context.Context, in *invocation) error {
 
 // createWithAccess makes a person who has a role in the app alone. unknown is why the role
 // could not be given before. A name that is almost another person's is not taken for a new one.
-func createWithAccess(ctx context.Context, in *invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
+func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
 	if near := display.AsError(unknown); near.Reason != "" {
-		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.app))
+		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
 	}
-	u, err := in.client.CreateUser(ctx, api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{in.app: role}})
+	u, err := in.Client.CreateUser(ctx, api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{in.App: role}})
 	if cluster.KindOf(err) == cluster.KindForbidden {
-		return nil, display.AsError(unknown).WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.app))
+		return nil, display.AsError(unknown).WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
 	}
 	if err != nil {
 		return nil, err
@@ -68,8 +69,8 @@ func createWithAccess(ctx context.Context, in *invocation, name cluster.UserName
 
 // loginLine is the command with which a person logs in. Those who have a login need no
 // token, and only an owner of the cluster can make one; link is nil then.
-func loginLine(ctx context.Context, in *invocation, name cluster.UserName) (line string, link *api.LoginLink, err error) {
-	people, err := in.client.Users(ctx)
+func loginLine(ctx context.Context, in *command.Invocation, name cluster.UserName) (line string, link *api.LoginLink, err error) {
+	people, err := in.Client.Users(ctx)
 	known, invited := false, false
 	if i := slices.IndexFunc(people, func(u api.UserInfo) bool { return u.Name == name }); i >= 0 {
 		known, invited = people[i].LogsInWith() != "", !people[i].InvitedUntil.IsZero()
@@ -81,18 +82,18 @@ func loginLine(ctx context.Context, in *invocation, name cluster.UserName) (line
 		return "", nil, err
 	}
 	if !known {
-		if link, err = in.client.InviteUser(ctx, name); err != nil {
+		if link, err = in.Client.InviteUser(ctx, name); err != nil {
 			return "", nil, err
 		}
 		if invited {
-			in.out.Warnf("The invitation that %s got before counts no more", name)
+			in.Out.Warnf("The invitation that %s got before counts no more", name)
 		}
 		if link.Command != "" {
 			return link.Command, link, nil
 		}
 	}
-	line = "paas login " + display.ShellWord(in.target.server)
-	if fingerprint, err := fingerprintOf(in.target.ca); err == nil {
+	line = "paas login " + display.ShellWord(in.Target.Server)
+	if fingerprint, err := command.FingerprintOf(in.Target.CA); err == nil {
 		line += " --ca-fingerprint " + fingerprint
 	}
 	return line, nil, nil

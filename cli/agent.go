@@ -16,17 +16,18 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
 
-func agentVerb() *verb {
-	return &verb{name: "agent", group: groupRun, summary: "run an agent: apps of one host, and a router if you like", run: runAgent,
-		about: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
+func agentVerb() *command.Verb {
+	return &command.Verb{Name: "agent", Group: command.GroupRun, Summary: "run an agent: apps of one host, and a router if you like", Run: runAgent,
+		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
 			"start adopts them. On first start it joins a cluster; later it knows where it belongs, and starts\n" +
 			"without any server.",
-		flags: append([]cli.Flag{
+		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart", EnvVars: []string{"PAAS_DATA"}},
 			&cli.StringFlag{Name: "advertise", Usage: "`IP` that others reach this host at; that towards the servers if it is not given", EnvVars: []string{"PAAS_ADVERTISE"}},
 			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone", Value: "default", EnvVars: []string{"PAAS_ZONE"}},
@@ -41,7 +42,7 @@ func agentVerb() *verb {
 			http3Flag(),
 			&cli.StringFlag{Name: "offer", Usage: "more TCP `PORTS` of this host that apps may reach, with commas between"},
 		}, append(shareFlags(), logFlags("info")...)...),
-		examples: []string{"paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b --join 'paas://…'",
+		Examples: []string{"paas agent --data /var/lib/paas --advertise 192.0.2.20 --zone b --join 'paas://…'",
 			"paas agent --data /var/lib/paas --router --label disk=ssd"}}
 }
 
@@ -59,7 +60,7 @@ type agentSettings struct {
 	join      *identity.JoinString // nil without --join
 }
 
-func runAgent(ctx context.Context, in *invocation) error {
+func runAgent(ctx context.Context, in *command.Invocation) error {
 	logger, err := newLogger(in)
 	if err != nil {
 		return err
@@ -75,21 +76,21 @@ func runAgent(ctx context.Context, in *invocation) error {
 		return err
 	}
 	goFirst()
-	lock, err := lockData(s.dir)
+	lock, err := command.LockData(s.dir)
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer lock.Release()
 	m, err := joinAgent(ctx, in, s)
 	if err != nil {
 		return err
 	}
-	a, err := s.newAgent(m, in.version, logger)
+	a, err := s.newAgent(m, in.Version, logger)
 	if err != nil {
 		return err
 	}
-	err = runReady(ctx, a, func() error { return notify(in.env, "READY=1") })
-	_ = notify(in.env, "STOPPING=1") // systemd sees the end itself
+	err = runReady(ctx, a, func() error { return notify(in.Env, "READY=1") })
+	_ = notify(in.Env, "STOPPING=1") // systemd sees the end itself
 	return err
 }
 
@@ -109,7 +110,7 @@ func runReady(ctx context.Context, a *agent.Agent, ready func() error) error {
 }
 
 // readAgentSettings reads the flags.
-func readAgentSettings(in *invocation) (agentSettings, error) {
+func readAgentSettings(in *command.Invocation) (agentSettings, error) {
 	s := agentSettings{zone: in.String("zone"), name: in.String("name")}
 	var err error
 	if s.dir, err = agentDataDir(in); err != nil {
@@ -149,7 +150,7 @@ func readAgentSettings(in *invocation) (agentSettings, error) {
 }
 
 // agentPorts reads where the agent listens, and sees whether it can.
-func agentPorts(in *invocation, s *agentSettings) error {
+func agentPorts(in *command.Invocation, s *agentSettings) error {
 	s.listen = everywhere(in.String("listen"))
 	trusted, err := trustedProxies(in)
 	if err != nil {
@@ -159,7 +160,7 @@ func agentPorts(in *invocation, s *agentSettings) error {
 	if in.Bool("router") {
 		routed = []string{everywhere(in.String("http")), everywhere(in.String("https"))}
 	}
-	kept := inheritPorts(in.env, routed...)
+	kept := inheritPorts(in.Env, routed...)
 	if routed != nil {
 		s.router = &agent.RouterConfig{HTTP: routed[0], HTTPS: routed[1], Trusted: trusted, Listen: kept.listen}
 	}
@@ -181,11 +182,11 @@ func agentPorts(in *invocation, s *agentSettings) error {
 	return err
 }
 
-func agentDataDir(in *invocation) (string, error) {
+func agentDataDir(in *command.Invocation) (string, error) {
 	if in.String("data") == "" {
 		return "", cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas agent --data /var/lib/paas")
 	}
-	if err := validatePath("data", in.String("data")); err != nil {
+	if err := command.ValidatePath("data", in.String("data")); err != nil {
 		return "", err
 	}
 	return filepath.Abs(in.String("data"))
@@ -219,7 +220,7 @@ func hostLabels(words []string) (map[string]string, error) {
 
 // joinAgent is the host's place in its cluster: what it joins now, if --join says so,
 // or what it joined before.
-func joinAgent(ctx context.Context, in *invocation, s agentSettings) (*agent.Membership, error) {
+func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*agent.Membership, error) {
 	joins, err := needsJoin(in, s.join, s.dir, identity.RoleAgent)
 	if err != nil {
 		return nil, err
@@ -233,7 +234,7 @@ func joinAgent(ctx context.Context, in *invocation, s agentSettings) (*agent.Mem
 			return nil, err
 		}
 		warnElsewhere(in, address.Addr())
-		in.out.Notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
+		in.Out.Notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
 		r, err := agent.Join(ctx, s.dir, *s.join, api.JoinRequest{Name: s.name, Zone: s.zone, Labels: s.labels, Address: address.String(), Router: s.router != nil, Apps: true})
 		if err != nil {
 			return nil, err
@@ -309,9 +310,9 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, logger *slo
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())
 	}
-	r := &upRecord{Cluster: m.Cluster, Version: version, Listen: listener.Addr().String(), Data: s.dir, PID: os.Getpid(), Began: processStart(os.Getpid())}
+	r := &command.UpRecord{Cluster: m.Cluster, Version: version, Listen: listener.Addr().String(), Data: s.dir, PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
 	if s.router != nil {
 		r.HTTP, r.HTTPS = s.router.HTTP, s.router.HTTPS
 	}
-	return a, r.write(s.dir)
+	return a, r.Write(s.dir)
 }

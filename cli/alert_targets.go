@@ -7,19 +7,20 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func alertTargetsVerb() *verb {
-	return &verb{name: "targets", aliases: []string{"target"}, summary: "who is told of alerts",
-		examples: []string{"paas alerts targets", "paas alerts targets add ops --webhook https://alerts.example.com/hook"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list targets, without their secrets", needs: needsServer, run: listTargets, examples: []string{"paas alerts targets list"}},
-			{name: "add", summary: "tell a target of alerts", args: "NAME", takes: one, needs: needsServer, run: addTarget,
-				about: "Give one of --webhook, --slack, --alertmanager and --email. A target of the same name is replaced.\n" +
+func alertTargetsVerb() *command.Verb {
+	return &command.Verb{Name: "targets", Aliases: []string{"target"}, Summary: "who is told of alerts",
+		Examples: []string{"paas alerts targets", "paas alerts targets add ops --webhook https://alerts.example.com/hook"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list targets, without their secrets", Needs: command.NeedsServer, Run: listTargets, Examples: []string{"paas alerts targets list"}},
+			{Name: "add", Summary: "tell a target of alerts", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: addTarget,
+				About: "Give one of --webhook, --slack, --alertmanager and --email. A target of the same name is replaced.\n" +
 					"A webhook's key, which its messages are signed with, is shown once.",
-				flags: []cli.Flag{
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "webhook", Usage: "`URL` that gets signed JSON"},
 					&cli.StringFlag{Name: "slack", Usage: "`URL` of an incoming webhook of Slack, or of a chat that takes the same"},
 					&cli.StringFlag{Name: "alertmanager", Usage: "`URL` of a Prometheus Alertmanager"},
@@ -28,18 +29,18 @@ func alertTargetsVerb() *verb {
 					&cli.StringFlag{Name: "from", Usage: "`ADDRESS` that the mail comes from, instead of the same"},
 					&cli.StringFlag{Name: "user", Usage: "`NAME` to log in to the mail server with"},
 					&cli.StringFlag{Name: "password-file", Usage: "`FILE` whose first line is the password for it; - is stdin"},
-				}, examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
+				}, Examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
 					"paas alerts targets add mail --email ops@example.com --smtp mail.example.com:587 --user paas --password-file pass.txt"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "tell a target no more", args: "NAME", takes: one, needs: needsServer, run: removeTarget, examples: []string{"paas alerts targets remove ops"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "tell a target no more", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: removeTarget, Examples: []string{"paas alerts targets remove ops"}},
 		}}
 }
 
-func listTargets(ctx context.Context, in *invocation) error {
-	list, err := in.client.AlertTargets(ctx)
+func listTargets(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.AlertTargets(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No target is told of alerts.\n")
 			o.Next("paas alerts targets add ops --webhook URL")
@@ -58,7 +59,7 @@ func listTargets(ctx context.Context, in *invocation) error {
 	})
 }
 
-func addTarget(ctx context.Context, in *invocation) error {
+func addTarget(ctx context.Context, in *command.Invocation) error {
 	body := api.SetAlertTarget{To: in.String("email"), From: in.String("from"), SMTP: in.String("smtp"), User: in.String("user")}
 	given := 0
 	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetAlertmanager, cluster.TargetEmail} {
@@ -78,11 +79,11 @@ func addTarget(ctx context.Context, in *invocation) error {
 	if body.Password, err = targetPassword(in); err != nil {
 		return err
 	}
-	t, err := in.client.SetAlertTarget(ctx, cluster.TargetName(in.arg(0)), body)
+	t, err := in.Client.SetAlertTarget(ctx, cluster.TargetName(in.Arg(0)), body)
 	if err != nil {
 		return err
 	}
-	return in.print(t, func(o *display.Output) {
+	return in.Print(t, func(o *display.Output) {
 		if t.Replaced != "" {
 			o.Notef("%s took the place of a target of that name (%s).\n", t.Name, display.OneLine(t.Replaced))
 		}
@@ -97,37 +98,37 @@ func addTarget(ctx context.Context, in *invocation) error {
 }
 
 // targetPassword reads that of a mail server; "" without --password-file.
-func targetPassword(in *invocation) (cluster.Redacted, error) {
+func targetPassword(in *command.Invocation) (cluster.Redacted, error) {
 	name := in.String("password-file")
 	if name == "" {
 		return "", nil
 	}
-	text, err := in.passwordIn(name)
+	text, err := in.PasswordIn(name)
 	if err == nil && text == "" {
 		return "", cluster.Invalid("password", "the password is empty").WithHint("leave --password-file out if the mail server wants none")
 	}
 	if err != nil {
 		return "", err
 	}
-	return text, checkText("password", text)
+	return text, command.CheckText("password", text)
 }
 
-func removeTarget(ctx context.Context, in *invocation) error {
-	name := cluster.TargetName(in.arg(0))
-	if err := in.client.RemoveAlertTarget(ctx, name); err != nil {
+func removeTarget(ctx context.Context, in *command.Invocation) error {
+	name := cluster.TargetName(in.Arg(0))
+	if err := in.Client.RemoveAlertTarget(ctx, name); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *display.Output) { o.Done("%s is told of alerts no more", name) })
+	return in.Print(struct{}{}, func(o *display.Output) { o.Done("%s is told of alerts no more", name) })
 }
 
 // testAlerts fails if a target did not take the message.
-func testAlerts(ctx context.Context, in *invocation) error {
-	list, err := in.client.TestAlertTargets(ctx, cluster.TargetName(in.arg(0)))
+func testAlerts(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.TestAlertTargets(ctx, cluster.TargetName(in.Arg(0)))
 	if err != nil {
 		return err
 	}
 	failed := 0
-	if err := in.print(list, func(o *display.Output) {
+	if err := in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, a := range list {
 			g, word := display.Good, "taken"

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -17,39 +18,39 @@ import (
 // queryWidth limits the characters of a query that a terminal shows.
 const queryWidth = 72
 
-func alertsVerb() *verb {
-	return &verb{name: "alerts", aliases: []string{"alert"}, group: groupOperate, summary: "what is wrong, and who is told of it",
-		examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook", "paas alerts test"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list the alerts that fire, then all rules", needs: needsServer, run: listAlerts, examples: []string{"paas alerts list"}},
-			{name: "add", summary: "add a rule, or replace one", args: "NAME", takes: one, needs: needsServer, run: addAlert,
-				about: "Each series of the query's answer is one alert. In the summary {{label}} stands for a label of the\n" +
+func alertsVerb() *command.Verb {
+	return &command.Verb{Name: "alerts", Aliases: []string{"alert"}, Group: command.GroupOperate, Summary: "what is wrong, and who is told of it",
+		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook", "paas alerts test"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the alerts that fire, then all rules", Needs: command.NeedsServer, Run: listAlerts, Examples: []string{"paas alerts list"}},
+			{Name: "add", Summary: "add a rule, or replace one", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: addAlert,
+				About: "Each series of the query's answer is one alert. In the summary {{label}} stands for a label of the\n" +
 					"series and {{value}} for its value. A rule of the same name is replaced, also one that every cluster has.",
-				flags: []cli.Flag{
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "query", Usage: "`PROMQL` that has an answer when something is wrong"},
 					&cli.StringFlag{Name: "summary", Usage: "`TEXT` for people, one line", DefaultText: "the name"},
 					&cli.DurationFlag{Name: "for", Usage: "`TIME` that it has to last"},
 					&cli.StringFlag{Name: "severity", Usage: "`HOW` bad: critical, warning or info", Value: string(cluster.SeverityWarning)},
 					&cli.BoolFlag{Name: "check", Usage: "say what it would find now, and save nothing"},
-				}, examples: []string{"paas alerts add busy --query 'paas_app_release > 99' --for 5m --summary '{{app}} is busy'"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "remove a rule of your own", args: "NAME", takes: one, needs: needsServer, run: removeAlert, examples: []string{"paas alerts remove busy"}},
-			{name: "off", summary: "turn a rule off", args: "NAME", takes: one, needs: needsServer, run: switchAlert(true), examples: []string{"paas alerts off backup-age"}},
-			{name: "on", summary: "turn a rule on again", args: "NAME", takes: one, needs: needsServer, run: switchAlert(false), examples: []string{"paas alerts on backup-age"}},
-			{name: "silence", summary: "keep a rule's new alerts from all targets for a while", args: "NAME [LABEL=VALUE…]", takes: oneOrMore, needs: needsServer, run: silenceAlerts,
-				about:    "With labels it is about the alerts that have them. --for 0 ends a silence.",
-				flags:    []cli.Flag{&cli.StringFlag{Name: "for", Usage: "`TIME` that it lasts, at most 90d", Value: "2h"}, &cli.StringFlag{Name: "reason", Usage: "`TEXT` for people, one line"}},
-				examples: []string{"paas alerts silence node-down --for 2h", "paas alerts silence node-down node=h4 --for 1d --reason 'it gets new disks'"}},
+				}, Examples: []string{"paas alerts add busy --query 'paas_app_release > 99' --for 5m --summary '{{app}} is busy'"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a rule of your own", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: removeAlert, Examples: []string{"paas alerts remove busy"}},
+			{Name: "off", Summary: "turn a rule off", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: switchAlert(true), Examples: []string{"paas alerts off backup-age"}},
+			{Name: "on", Summary: "turn a rule on again", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: switchAlert(false), Examples: []string{"paas alerts on backup-age"}},
+			{Name: "silence", Summary: "keep a rule's new alerts from all targets for a while", Args: "NAME [LABEL=VALUE…]", Takes: command.OneOrMore, Needs: command.NeedsServer, Run: silenceAlerts,
+				About:    "With labels it is about the alerts that have them. --for 0 ends a silence.",
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "for", Usage: "`TIME` that it lasts, at most 90d", Value: "2h"}, &cli.StringFlag{Name: "reason", Usage: "`TEXT` for people, one line"}},
+				Examples: []string{"paas alerts silence node-down --for 2h", "paas alerts silence node-down node=h4 --for 1d --reason 'it gets new disks'"}},
 			alertTargetsVerb(),
-			{name: "test", summary: "send a test message and say what came back", args: "[TARGET]", takes: upToOne, needs: needsServer, run: testAlerts, examples: []string{"paas alerts test", "paas alerts test ops"}},
+			{Name: "test", Summary: "send a test message and say what came back", Args: "[TARGET]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: testAlerts, Examples: []string{"paas alerts test", "paas alerts test ops"}},
 		}}
 }
 
-func listAlerts(ctx context.Context, in *invocation) error {
-	list, err := in.client.Alerts(ctx)
+func listAlerts(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Alerts(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list.Alerts) == 0 {
 			o.Notef("No alert fires.\n")
 		} else {
@@ -112,21 +113,21 @@ func lasting(d time.Duration) string {
 	return display.Age(d)
 }
 
-func addAlert(ctx context.Context, in *invocation) error {
-	name, rule := cluster.AlertName(in.arg(0)), api.SetAlertRule{Query: in.String("query"), For: in.Duration("for"),
-		Severity: cluster.Severity(in.String("severity")), Summary: cmp.Or(in.String("summary"), in.arg(0))}
-	found, err := in.client.CheckAlertRule(ctx, name, rule)
+func addAlert(ctx context.Context, in *command.Invocation) error {
+	name, rule := cluster.AlertName(in.Arg(0)), api.SetAlertRule{Query: in.String("query"), For: in.Duration("for"),
+		Severity: cluster.Severity(in.String("severity")), Summary: cmp.Or(in.String("summary"), in.Arg(0))}
+	found, err := in.Client.CheckAlertRule(ctx, name, rule)
 	if in.Bool("check") {
 		if err != nil {
 			return err
 		}
-		return in.print(found, func(o *display.Output) { printAlertMatches(o, found) })
+		return in.Print(found, func(o *display.Output) { printAlertMatches(o, found) })
 	}
-	r, err := in.client.SetAlertRule(ctx, name, rule)
+	r, err := in.Client.SetAlertRule(ctx, name, rule)
 	if err != nil {
 		return err
 	}
-	return in.print(r, func(o *display.Output) {
+	return in.Print(r, func(o *display.Output) {
 		o.Done("%s fires when this has an answer: %s", r.Name, display.OneLine(r.Query))
 		if found != nil { // else the server is older than the question
 			warnUnmeasured(o, found.Unmeasured)
@@ -165,21 +166,21 @@ func warnUnmeasured(o *display.Output, all []cluster.UnknownMetric) {
 	}
 }
 
-func removeAlert(ctx context.Context, in *invocation) error {
-	name := cluster.AlertName(in.arg(0))
-	if err := in.client.RemoveAlertRule(ctx, name); err != nil {
+func removeAlert(ctx context.Context, in *command.Invocation) error {
+	name := cluster.AlertName(in.Arg(0))
+	if err := in.Client.RemoveAlertRule(ctx, name); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *display.Output) { o.Done("rule %s is removed", name) })
+	return in.Print(struct{}{}, func(o *display.Output) { o.Done("rule %s is removed", name) })
 }
 
-func switchAlert(off bool) func(context.Context, *invocation) error {
-	return func(ctx context.Context, in *invocation) error {
-		r, err := in.client.SwitchAlertRule(ctx, cluster.AlertName(in.arg(0)), api.SwitchAlertRule{Off: off})
+func switchAlert(off bool) func(context.Context, *command.Invocation) error {
+	return func(ctx context.Context, in *command.Invocation) error {
+		r, err := in.Client.SwitchAlertRule(ctx, cluster.AlertName(in.Arg(0)), api.SwitchAlertRule{Off: off})
 		if err != nil {
 			return err
 		}
-		return in.print(r, func(o *display.Output) {
+		return in.Print(r, func(o *display.Output) {
 			word := "on"
 			if r.Off {
 				word = "off"
@@ -189,24 +190,24 @@ func switchAlert(off bool) func(context.Context, *invocation) error {
 	}
 }
 
-func silenceAlerts(ctx context.Context, in *invocation) error {
+func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	lasts, err := parseSilence(in.String("for"))
 	if err != nil {
 		return err
 	}
 	body := api.SilenceAlerts{For: lasts, Labels: map[string]string{}, Reason: in.String("reason")}
-	for _, word := range in.args[1:] {
+	for _, word := range in.Args[1:] {
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
 			return cluster.Invalid("label", "%q is no label with a value", display.OneLine(word)).WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
 		}
 		body.Labels[name] = value
 	}
-	s, err := in.client.SilenceAlerts(ctx, cluster.AlertName(in.arg(0)), body)
+	s, err := in.Client.SilenceAlerts(ctx, cluster.AlertName(in.Arg(0)), body)
 	if err != nil {
 		return err
 	}
-	return in.print(s, func(o *display.Output) {
+	return in.Print(s, func(o *display.Output) {
 		if lasts == 0 {
 			o.Done("%s is silent no more", s.Rule)
 			return
@@ -220,7 +221,7 @@ func parseSilence(text string) (time.Duration, error) {
 	if text == "0" {
 		return 0, nil
 	}
-	d, err := parseDays(text)
+	d, err := command.ParseDays(text)
 	if err != nil {
 		return 0, cluster.Invalid("for", "--for %s is not a time", display.OneLine(text)).WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
 	}

@@ -10,64 +10,65 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func appsVerb() *verb {
-	return &verb{name: "apps", aliases: []string{"app"}, group: groupStart, summary: "list, create, show, rename and destroy apps",
-		examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list the apps that you may see", needs: needsServer, examples: []string{"paas apps list --json"}, run: listApps},
+func appsVerb() *command.Verb {
+	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart, Summary: "list, create, show, rename and destroy apps",
+		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the apps that you may see", Needs: command.NeedsServer, Examples: []string{"paas apps list --json"}, Run: listApps},
 			appsCreateVerb(),
-			{name: "info", aliases: []string{"show"}, summary: "show an app", args: "[NAME]", takes: upToOne, needs: needsServer, flags: appFlags(),
-				examples: []string{"paas apps info -a blog"}, run: showApp},
+			{Name: "info", Aliases: []string{"show"}, Summary: "show an app", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer, Flags: command.AppFlags(),
+				Examples: []string{"paas apps info -a blog"}, Run: showApp},
 			appsUpdateVerb(),
 			appsRenameVerb(),
 			appsDestroyVerb(),
 		}}
 }
 
-func appsCreateVerb() *verb {
-	return &verb{name: "create", aliases: []string{"new"}, summary: "create an app, and connect this folder to it", args: "[NAME]", takes: upToOne,
-		needs: needsServer, run: createApp,
-		about: "In a git work tree it also adds the remote \"paas\", so that git push deploys. Without NAME\n" +
+func appsCreateVerb() *command.Verb {
+	return &command.Verb{Name: "create", Aliases: []string{"new"}, Summary: "create an app, and connect this folder to it", Args: "[NAME]", Takes: command.UpToOne,
+		Needs: command.NeedsServer, Run: createApp,
+		About: "In a git work tree it also adds the remote \"paas\", so that git push deploys. Without NAME\n" +
 			"the name is paas.toml's, else the folder's; outside of git one is made up if that is taken.",
-		flags: []cli.Flag{
+		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app, instead of the argument"},
 			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"},
 			&cli.BoolFlag{Name: "no-remote", Usage: "leave git alone"},
 			&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy, instead of main and master"},
 		},
-		examples: []string{"paas apps create", "paas apps create blog && git push paas main"}}
+		Examples: []string{"paas apps create", "paas apps create blog && git push paas main"}}
 }
 
-func appsUpdateVerb() *verb {
-	return &verb{name: "update", summary: "change an app's settings", needs: needsApp, changes: true, run: updateApp,
-		about: "--folder is for repositories of several apps: the build gets that folder alone, with its own\n" +
+func appsUpdateVerb() *command.Verb {
+	return &command.Verb{Name: "update", Summary: "change an app's settings", Needs: command.NeedsApp, Changes: true, Run: updateApp,
+		About: "--folder is for repositories of several apps: the build gets that folder alone, with its own\n" +
 			"paas.toml, Procfile and .dockerignore. It counts from the next push or deploy on, and before\n" +
 			"[build] folder in the repository's paas.toml.",
-		flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy; \"\" is main and master"},
+		Flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy; \"\" is main and master"},
 			&cli.StringFlag{Name: "folder", Usage: "`FOLDER` of the repository that the app lies in; \"\" is its root, or what paas.toml says"}},
-		examples: []string{"paas apps update -a blog --deploy-branch release/2.0", "paas apps update -a blog --folder apps/blog"}}
+		Examples: []string{"paas apps update -a blog --deploy-branch release/2.0", "paas apps update -a blog --folder apps/blog"}}
 }
 
-func appsDestroyVerb() *verb {
-	return &verb{name: "destroy", aliases: []string{"delete"}, summary: "destroy an app and everything of it", args: "[NAME]", takes: upToOne,
-		needs: needsServer, run: destroyApp,
-		about: "Its containers, images, releases, config and git repository go for good. Its volumes\nstay: paas volumes list --all. The name has to be typed, or given with --confirm.",
-		flags: append(appFlags(), &cli.StringFlag{Name: "confirm", Usage: "the app's `NAME` again"}),
+func appsDestroyVerb() *command.Verb {
+	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy an app and everything of it", Args: "[NAME]", Takes: command.UpToOne,
+		Needs: command.NeedsServer, Run: destroyApp,
+		About: "Its containers, images, releases, config and git repository go for good. Its volumes\nstay: paas volumes list --all. The name has to be typed, or given with --confirm.",
+		Flags: append(command.AppFlags(), &cli.StringFlag{Name: "confirm", Usage: "the app's `NAME` again"}),
 
-		examples: []string{"paas apps destroy -a blog --confirm blog"}}
+		Examples: []string{"paas apps destroy -a blog --confirm blog"}}
 }
 
-func listApps(ctx context.Context, in *invocation) error {
-	apps, err := in.client.Apps(ctx)
+func listApps(ctx context.Context, in *command.Invocation) error {
+	apps, err := in.Client.Apps(ctx)
 	if err != nil {
 		return err
 	}
 	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas services lists them
-	return in.print(apps, func(o *display.Output) {
+	return in.Print(apps, func(o *display.Output) {
 		if len(apps) == 0 {
 			o.Notef("No apps yet.\n")
 			o.Next("paas apps create")
@@ -110,15 +111,15 @@ func appState(a *api.AppInfo) (display.Glyph, string) {
 	return display.Warn, "degraded"
 }
 
-func showApp(ctx context.Context, in *invocation) error {
-	if err := in.chooseApp(ctx); err != nil {
+func showApp(ctx context.Context, in *command.Invocation) error {
+	if err := in.ChooseApp(ctx); err != nil {
 		return err
 	}
-	a, err := in.client.App(ctx, in.app)
+	a, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *display.Output) {
+	return in.Print(a, func(o *display.Output) {
 		g, word := appState(a)
 		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL}, {"Git", gitURL(in, a.GitURL)},
 			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
@@ -137,12 +138,12 @@ func deployBranch(branch string) string {
 	return "pushes to " + branch
 }
 
-func createApp(ctx context.Context, in *invocation) error {
+func createApp(ctx context.Context, in *command.Invocation) error {
 	dir, err := os.Getwd()
 	if err != nil {
 		return fmt.Errorf("find the current folder: %w", err)
 	}
-	root := repositoryRoot(dir)
+	root := command.RepositoryRoot(dir)
 	remote, err := remoteName(in)
 	if err != nil {
 		return err
@@ -151,33 +152,33 @@ func createApp(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	in.header()
+	in.Header()
 	if name == "" {
-		in.out.Notef("%s\n", whyNot(dir, root))
+		in.Out.Notef("%s\n", whyNot(dir, root))
 	}
-	app, err := in.client.CreateApp(ctx, api.CreateApp{Name: name, DeployBranch: in.String("deploy-branch")})
-	if root == "" && name != "" && cluster.KindOf(err) == cluster.KindConflict && in.arg(0)+in.String("app") == "" {
-		in.out.Notef("The name %s is taken; another one is made up.\n", name)
-		app, err = in.client.CreateApp(ctx, api.CreateApp{DeployBranch: in.String("deploy-branch")})
+	app, err := in.Client.CreateApp(ctx, api.CreateApp{Name: name, DeployBranch: in.String("deploy-branch")})
+	if root == "" && name != "" && cluster.KindOf(err) == cluster.KindConflict && in.Arg(0)+in.String("app") == "" {
+		in.Out.Notef("The name %s is taken; another one is made up.\n", name)
+		app, err = in.Client.CreateApp(ctx, api.CreateApp{DeployBranch: in.String("deploy-branch")})
 	}
 	if err != nil {
 		return withLink(err, name, root)
 	}
-	if !in.out.JSON {
-		in.out.Done("App %s created  %s", app.Name, app.URL)
+	if !in.Out.JSON {
+		in.Out.Done("App %s created  %s", app.Name, app.URL)
 	}
 	if root != "" && !in.Bool("no-remote") {
 		if err := linkRemote(ctx, in, root, remote, app); err != nil {
 			return err
 		}
-	} else if !in.out.JSON {
-		in.out.Next("paas deploy -a " + string(app.Name))
+	} else if !in.Out.JSON {
+		in.Out.Next("paas deploy -a " + string(app.Name))
 		if root == "" {
-			in.out.Notef("  or with git: git init -b main && git add . && git commit -m First && paas git remote -a %s && git push paas main\n", app.Name)
+			in.Out.Notef("  or with git: git init -b main && git add . && git commit -m First && paas git remote -a %s && git push paas main\n", app.Name)
 		}
 	}
-	if in.out.JSON {
-		return in.out.Object(app)
+	if in.Out.JSON {
+		return in.Out.Object(app)
 	}
 	return nil
 }
@@ -194,7 +195,7 @@ func withLink(err error, name cluster.AppName, root string) error {
 // whyNot says why the app does not get the folder's name.
 func whyNot(dir, root string) string {
 	folder := folderName(dir, root)
-	name := sanitised(folder)
+	name := command.Sanitised(folder)
 	e := display.AsError(name.Validate())
 	why := e.Message
 	if name == "" {
@@ -203,7 +204,7 @@ func whyNot(dir, root string) string {
 	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", display.OneLine(folder), why)
 }
 
-func updateApp(ctx context.Context, in *invocation) error {
+func updateApp(ctx context.Context, in *command.Invocation) error {
 	var change api.UpdateApp
 	if in.IsSet("deploy-branch") {
 		change.DeployBranch = new(in.String("deploy-branch"))
@@ -218,11 +219,11 @@ func updateApp(ctx context.Context, in *invocation) error {
 	if change == (api.UpdateApp{}) {
 		return cluster.Invalid("arguments", "nothing is to be changed").WithHint("try: paas apps update --deploy-branch main")
 	}
-	a, err := in.client.UpdateApp(ctx, in.app, change)
+	a, err := in.Client.UpdateApp(ctx, in.App, change)
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *display.Output) {
+	return in.Print(a, func(o *display.Output) {
 		if change.DeployBranch != nil {
 			o.Done("%s deploys %s", a.Name, deployBranch(a.DeployBranch))
 		}
@@ -239,34 +240,34 @@ func appFolder(folder string) string {
 	return "folder " + folder
 }
 
-func destroyApp(ctx context.Context, in *invocation) error {
-	if err := in.chooseApp(ctx); err != nil {
+func destroyApp(ctx context.Context, in *command.Invocation) error {
+	if err := in.ChooseApp(ctx); err != nil {
 		return err
 	}
-	in.header()
-	app, err := in.client.App(ctx, in.app)
+	in.Header()
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err // before anybody types a name
 	}
-	warning := "this destroys app " + string(in.app) + " and everything of it for good"
-	if err := in.confirmName(ctx, string(in.app), warning); err != nil {
+	warning := "this destroys app " + string(in.App) + " and everything of it for good"
+	if err := in.ConfirmName(ctx, string(in.App), warning); err != nil {
 		return err
 	}
 	kept := adviceOnKeptData(ctx, in, app)
-	in.out.Notef("Destroying %s …\n", in.app)
-	if err := in.client.DestroyApp(ctx, in.app, in.app); err != nil {
-		if isDone(ctx, err) {
-			return display.Interrupted("the end of "+string(in.app)+" was asked for and goes on", "see: paas apps")
+	in.Out.Notef("Destroying %s …\n", in.App)
+	if err := in.Client.DestroyApp(ctx, in.App, in.App); err != nil {
+		if command.IsDone(ctx, err) {
+			return display.Interrupted("the end of "+string(in.App)+" was asked for and goes on", "see: paas apps")
 		}
 		return err
 	}
 	removed := unlinkRemote(ctx, in, app)
-	return in.print(struct {
+	return in.Print(struct {
 		App       cluster.AppName `json:"app"`
 		Destroyed bool            `json:"destroyed"`
 		Remotes   []string        `json:"git_remotes_removed,omitempty"`
-	}{in.app, true, removed}, func(o *display.Output) {
-		o.Done("App %s is gone", in.app)
+	}{in.App, true, removed}, func(o *display.Output) {
+		o.Done("App %s is gone", in.App)
 		for _, r := range removed {
 			o.Done("git remote %q is gone, too: it led to nothing else", r)
 		}

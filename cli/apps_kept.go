@@ -7,17 +7,18 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
 // adviceOnKeptData returns the lines that say how to recover or delete the data that destroying app keeps. It is
 // called before the destroy, which ends the caller's role in the app.
-func adviceOnKeptData(ctx context.Context, in *invocation, app *api.AppInfo) (lines []string) {
-	volumes, err := in.client.Volumes(ctx, app.Name)
+func adviceOnKeptData(ctx context.Context, in *command.Invocation, app *api.AppInfo) (lines []string) {
+	volumes, err := in.Client.Volumes(ctx, app.Name)
 	if err != nil {
 		return []string{"Its volumes and backups stay, if it had any. List them with: paas volumes -a " + string(app.Name)}
 	}
-	backups, _ := in.client.Archives(ctx, app.Name) // without them, the advice leaves restores out
+	backups, _ := in.Client.Archives(ctx, app.Name) // without them, the advice leaves restores out
 	return keptDataAdvice(app, volumes, backups)
 }
 

@@ -10,18 +10,19 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func autoscaleVerb() *verb {
-	return &verb{name: "autoscale", group: groupChange, summary: "let load decide how many replicas there are",
-		examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70", "paas autoscale explain"},
-		verbs: []*verb{
-			{name: "set", summary: "scale a process type by its load", args: "TYPE", takes: one, needs: needsApp, changes: true, run: setAutoscale,
-				about: "The target that asks for most replicas wins. More load is followed within seconds, less load when it\n" +
+func autoscaleVerb() *command.Verb {
+	return &command.Verb{Name: "autoscale", Group: command.GroupChange, Summary: "let load decide how many replicas there are",
+		Examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70", "paas autoscale explain"},
+		Verbs: []*command.Verb{
+			{Name: "set", Summary: "scale a process type by its load", Args: "TYPE", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: setAutoscale,
+				About: "The target that asks for most replicas wins. More load is followed within seconds, less load when it\n" +
 					"has lasted for --down-window. What is not named stays as it is; a target of 0 is taken away.",
-				flags: []cli.Flag{
+				Flags: []cli.Flag{
 					&cli.IntFlag{Name: "min", Usage: "at least `N` replicas; with 0 web sleeps without requests", DefaultText: "1"},
 					&cli.IntFlag{Name: "max", Usage: "at most `N` replicas", DefaultText: strconv.Itoa(cluster.DefaultMostReplicas)},
 					&cli.IntFlag{Name: "cpu", Usage: "`PERCENT` of the processors that a replica reserves, or of one", DefaultText: "70, without any other target"},
@@ -35,23 +36,23 @@ func autoscaleVerb() *verb {
 					&cli.StringSliceFlag{Name: "schedule", Usage: "`CRON=MIN`: at least MIN replicas from that time on (UTC), until the next line applies; may be repeated; '' takes all away"},
 					&cli.StringFlag{Name: "query", Usage: "`PROMQL` over the app's own metrics whose answer is one number; '' takes it away"},
 					&cli.Float64Flag{Name: "target", Usage: "`N` of that number for each replica"},
-				}, examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70", "paas autoscale set web --rps 50 --p95 250ms", "paas autoscale set web --min 0 --idle 30m",
+				}, Examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70", "paas autoscale set web --rps 50 --p95 250ms", "paas autoscale set web --min 0 --idle 30m",
 					"paas autoscale set web --schedule '0 8 * * mon-fri=5' --schedule '0 20 * * *=1'"}},
-			{name: "show", aliases: []string{"list", "ls"}, summary: "list limits, targets and replicas", needs: needsApp, run: showAutoscale, examples: []string{"paas autoscale show"}},
-			{name: "explain", summary: "say why there are so many replicas", args: "[TYPE]", takes: upToOne, needs: needsApp, run: explainAutoscale, examples: []string{"paas autoscale explain web"}},
-			{name: "history", summary: "list what load has changed", needs: needsApp, run: autoscaleHistory, examples: []string{"paas autoscale history"}},
-			{name: "off", summary: "scale a process type by hand again", args: "TYPE", takes: one, needs: needsApp, changes: true, run: endAutoscale, examples: []string{"paas autoscale off web"}},
+			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "list limits, targets and replicas", Needs: command.NeedsApp, Run: showAutoscale, Examples: []string{"paas autoscale show"}},
+			{Name: "explain", Summary: "say why there are so many replicas", Args: "[TYPE]", Takes: command.UpToOne, Needs: command.NeedsApp, Run: explainAutoscale, Examples: []string{"paas autoscale explain web"}},
+			{Name: "history", Summary: "list what load has changed", Needs: command.NeedsApp, Run: autoscaleHistory, Examples: []string{"paas autoscale history"}},
+			{Name: "off", Summary: "scale a process type by hand again", Args: "TYPE", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: endAutoscale, Examples: []string{"paas autoscale off web"}},
 		}}
 }
 
-func showAutoscale(ctx context.Context, in *invocation) error {
-	list, err := in.client.Autoscales(ctx, in.app)
+func showAutoscale(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Autoscales(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			printNoAutoscale(o, in.app)
+			printNoAutoscale(o, in.App)
 			return
 		}
 		var rows [][]string
@@ -67,19 +68,19 @@ func printNoAutoscale(o *display.Output, app cluster.AppName) {
 	o.Notef("begin with: paas autoscale set web --cpu %d\n", cluster.DefaultCPUPercent)
 }
 
-func explainAutoscale(ctx context.Context, in *invocation) error {
-	list, err := in.client.Autoscales(ctx, in.app)
+func explainAutoscale(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Autoscales(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	if t := cluster.ProcessType(in.arg(0)); t != "" {
+	if t := cluster.ProcessType(in.Arg(0)); t != "" {
 		if list = slices.DeleteFunc(list, func(a api.AutoscaleInfo) bool { return a.Type != t }); len(list) == 0 {
-			return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, in.app).WithHint("begin with: paas autoscale set " + string(t) + " --cpu 70")
+			return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, in.App).WithHint("begin with: paas autoscale set " + string(t) + " --cpu 70")
 		}
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
-			printNoAutoscale(o, in.app)
+			printNoAutoscale(o, in.App)
 		}
 		for _, a := range list {
 			o.Printf("%s has %d of %d to %d replicas: %s\n", a.Type, a.Replicas, a.At(time.Now()).Min, a.Max, display.OneLine(a.Why))
@@ -88,9 +89,9 @@ func explainAutoscale(ctx context.Context, in *invocation) error {
 }
 
 // setAutoscale changes what was named, and begins with the defaults.
-func setAutoscale(ctx context.Context, in *invocation) error {
-	t := cluster.ProcessType(in.arg(0))
-	list, err := in.client.Autoscales(ctx, in.app)
+func setAutoscale(ctx context.Context, in *command.Invocation) error {
+	t := cluster.ProcessType(in.Arg(0))
+	list, err := in.Client.Autoscales(ctx, in.App)
 	if err != nil {
 		return err
 	}
@@ -129,11 +130,11 @@ func setAutoscale(ctx context.Context, in *invocation) error {
 	if err := policy.ValidateFor(t); err != nil {
 		return err
 	}
-	now, err := in.client.SetAutoscale(ctx, in.app, t, policy)
+	now, err := in.Client.SetAutoscale(ctx, in.App, t, policy)
 	if err != nil {
 		return err
 	}
-	return in.print(now, func(o *display.Output) {
+	return in.Print(now, func(o *display.Output) {
 		o.Done("%s is scaled by its load from now on: %s", t, now.Autoscale)
 	})
 }
@@ -154,19 +155,19 @@ func schedule(parts []string) (lines []string) {
 	return lines
 }
 
-func endAutoscale(ctx context.Context, in *invocation) error {
-	t := cluster.ProcessType(in.arg(0))
-	if err := in.client.EndAutoscale(ctx, in.app, t); err != nil {
+func endAutoscale(ctx context.Context, in *command.Invocation) error {
+	t := cluster.ProcessType(in.Arg(0))
+	if err := in.Client.EndAutoscale(ctx, in.App, t); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *display.Output) { o.Done("%s stays as it is: change it with paas scale %s=N", t, t) })
+	return in.Print(struct{}{}, func(o *display.Output) { o.Done("%s stays as it is: change it with paas scale %s=N", t, t) })
 }
 
-func autoscaleHistory(ctx context.Context, in *invocation) error {
-	all, err := in.client.Events(ctx, in.app, 1000)
+func autoscaleHistory(ctx context.Context, in *command.Invocation) error {
+	all, err := in.Client.Events(ctx, in.App, 1000)
 	if err != nil {
 		return err
 	}
 	all = slices.DeleteFunc(all, func(e cluster.Event) bool { return !strings.HasPrefix(e.Action, "autoscale.") })
-	return in.print(all, func(o *display.Output) { printEvents(o, all) })
+	return in.Print(all, func(o *display.Output) { printEvents(o, all) })
 }

@@ -10,44 +10,45 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
 
-func backupVerb() *verb {
-	return &verb{name: "backup", group: groupOperate, summary: "save the cluster's state, encrypted, and bring it back",
-		examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},
-		verbs: []*verb{
-			{name: "verify", summary: "read a whole backup and say what it holds", args: "FILE|URL", takes: one, run: verifyBackup, flags: sourceFlags(),
-				about: "It needs no server: nothing is changed, and what a restore would read is read. URL is that of a bucket.",
-				examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
+func backupVerb() *command.Verb {
+	return &command.Verb{Name: "backup", Group: command.GroupOperate, Summary: "save the cluster's state, encrypted, and bring it back",
+		Examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},
+		Verbs: []*command.Verb{
+			{Name: "verify", Summary: "read a whole backup and say what it holds", Args: "FILE|URL", Takes: command.One, Run: verifyBackup, Flags: sourceFlags(),
+				About: "It needs no server: nothing is changed, and what a restore would read is read. URL is that of a bucket.",
+				Examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
 					"paas backup verify https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
-			{name: "list", summary: "list the scheduled backups in a bucket", args: "URL", takes: one, run: listBucket, flags: append(bucketFlags(), passphraseFlag()),
-				about:    "It needs no server. The passphrase is the line that paas backup storage key prints.",
-				examples: []string{"paas backup list https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
-			{name: "create", summary: "write an encrypted backup of the state", args: "[FILE]", takes: upToOne, needs: needsServer, run: createBackup, flags: []cli.Flag{passphraseFlag(),
+			{Name: "list", Summary: "list the scheduled backups in a bucket", Args: "URL", Takes: command.One, Run: listBucket, Flags: append(command.BucketFlags(), passphraseFlag()),
+				About:    "It needs no server. The passphrase is the line that paas backup storage key prints.",
+				Examples: []string{"paas backup list https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
+			{Name: "create", Summary: "write an encrypted backup of the state", Args: "[FILE]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: createBackup, Flags: []cli.Flag{passphraseFlag(),
 				&cli.BoolFlag{Name: "with-images", Usage: "git repositories and images of current releases, too: apps serve without a push after a restore"}},
-				about: "It holds apps, releases, config, certificates and the keys to them, but no data of volumes.\n" +
+				About: "It holds apps, releases, config, certificates and the keys to them, but no data of volumes.\n" +
 					"FILE - is stdout. Whoever restores it needs the passphrase.",
-				examples: []string{"paas backup create state.backup --passphrase-file pass.txt", "paas backup create all.backup --with-images"}},
-			{name: "restore", summary: "fill a new server's data directory from a backup", args: "FILE|URL", takes: one, run: restoreBackup,
-				flags: append(restoreFlags(), &cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}),
-				about: "It runs on the server's host, without a server. Start the server with the same directory then;\n" +
+				Examples: []string{"paas backup create state.backup --passphrase-file pass.txt", "paas backup create all.backup --with-images"}},
+			{Name: "restore", Summary: "fill a new server's data directory from a backup", Args: "FILE|URL", Takes: command.One, Run: restoreBackup,
+				Flags: append(restoreFlags(), &cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}),
+				About: "It runs on the server's host, without a server. Start the server with the same directory then;\n" +
 					"it prints a login. It is the same cluster, so stop the original first. From the URL of a bucket\n" +
 					"it also restores databases and volumes; paas server --restore URL does both steps.",
-				examples: []string{"paas backup restore state.backup --data /var/lib/paas",
+				Examples: []string{"paas backup restore state.backup --data /var/lib/paas",
 					"paas backup restore https://s3.example.com/backups --key-id AKIAEXAMPLE --data /var/lib/paas"}},
 			backupStorageVerb(),
 		}}
 }
 
-func createBackup(ctx context.Context, in *invocation) error {
-	name := in.arg(0)
+func createBackup(ctx context.Context, in *command.Invocation) error {
+	name := in.Arg(0)
 	if name == "" {
 		name = "paas-" + time.Now().UTC().Format("20060102-150405") + ".backup"
 	}
-	if name == "-" && in.out.OutTTY {
+	if name == "-" && in.Out.OutTTY {
 		return cluster.Invalid("file", "a backup is not written to a terminal").WithHint("name a file: paas backup create FILE")
 	}
 	pass, err := backupPassphrase(in)
@@ -56,7 +57,7 @@ func createBackup(ctx context.Context, in *invocation) error {
 	}
 	ask := api.MakeBackup{Passphrase: pass, Images: in.Bool("with-images")}
 	if name == "-" {
-		v, _, err := makeBackup(ctx, in, in.out.Out, ask)
+		v, _, err := makeBackup(ctx, in, in.Out.Out, ask)
 		if err == nil {
 			printNotInBackup(in, v, ask)
 		}
@@ -66,7 +67,7 @@ func createBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if err := in.print(struct {
+	if err := in.Print(struct {
 		File     string            `json:"file"`
 		Bytes    int64             `json:"bytes"`
 		Images   int               `json:"images"`
@@ -93,8 +94,8 @@ func withImages(v *server.Verified) string {
 }
 
 // printNotInBackup lists what has to be brought by other ways after a restore.
-func printNotInBackup(in *invocation, v *server.Verified, ask api.MakeBackup) {
-	o := in.out
+func printNotInBackup(in *command.Invocation, v *server.Verified, ask api.MakeBackup) {
+	o := in.Out
 	switch {
 	case !ask.Images:
 		o.Notef("  Not in it: images, git repositories, data of volumes, metrics, logs\n")
@@ -116,8 +117,8 @@ func printNotInBackup(in *invocation, v *server.Verified, ask api.MakeBackup) {
 	}
 }
 
-func verifyBackup(ctx context.Context, in *invocation) error {
-	if isBucket(in.arg(0)) {
+func verifyBackup(ctx context.Context, in *command.Invocation) error {
+	if isBucket(in.Arg(0)) {
 		return verifyBucket(ctx, in)
 	}
 	if err := noBucketFlags(in, "leave it out for a file"); err != nil {
@@ -127,7 +128,7 @@ func verifyBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	r, err := openInput(in.arg(0), in.stdin)
+	r, err := command.OpenInput(in.Arg(0), in.Stdin)
 	if err != nil {
 		return err
 	}
@@ -136,7 +137,7 @@ func verifyBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(h, func(o *display.Output) {
+	return in.Print(h, func(o *display.Output) {
 		newest := ""
 		if !h.NewestEvent.IsZero() {
 			newest = ", newest event of " + h.NewestEvent.Local().Format(time.DateTime)
@@ -145,7 +146,7 @@ func verifyBackup(ctx context.Context, in *invocation) error {
 	})
 }
 
-func restoreBackup(ctx context.Context, in *invocation) error {
+func restoreBackup(ctx context.Context, in *command.Invocation) error {
 	dir := in.String("data")
 	if dir == "" {
 		return cluster.Invalid("data", "the data directory is missing").WithHint("name an empty one: --data DIR")
@@ -154,9 +155,9 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return fmt.Errorf("find %s: %w", dir, err)
 	}
-	if isBucket(in.arg(0)) {
-		if err = restoreBucket(ctx, in, dir, in.arg(0)); err == nil && !in.out.JSON {
-			printRestoredHint(in.out, dir)
+	if isBucket(in.Arg(0)) {
+		if err = restoreBucket(ctx, in, dir, in.Arg(0)); err == nil && !in.Out.JSON {
+			printRestoredHint(in.Out, dir)
 		}
 		return err
 	}
@@ -167,7 +168,7 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	r, err := openInput(in.arg(0), in.stdin)
+	r, err := command.OpenInput(in.Arg(0), in.Stdin)
 	if err != nil {
 		return err
 	}
@@ -176,7 +177,7 @@ func restoreBackup(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		Data     string            `json:"data"`
 		Images   int               `json:"images"`
 		NeedPush []cluster.AppName `json:"need_push,omitempty"`
@@ -198,23 +199,23 @@ func printRestoredHint(o *display.Output, dir string) {
 
 // backupPassphrase comes from a file, the environment or the terminal, never from an
 // argument: those are seen by everybody on the host.
-func backupPassphrase(in *invocation) (cluster.Redacted, error) {
+func backupPassphrase(in *command.Invocation) (cluster.Redacted, error) {
 	pass, err := readPassphrase(in)
 	if err != nil {
 		return "", err
 	}
-	return pass, checkText("passphrase", pass)
+	return pass, command.CheckText("passphrase", pass)
 }
 
-func readPassphrase(in *invocation) (cluster.Redacted, error) {
+func readPassphrase(in *command.Invocation) (cluster.Redacted, error) {
 	switch file := in.String("passphrase-file"); {
 	case file != "":
-		return in.secretIn(file)
-	case in.env("PAAS_BACKUP_PASSPHRASE") != "":
-		return cluster.Redacted(in.env("PAAS_BACKUP_PASSPHRASE")), nil
-	case !in.mayAsk():
+		return in.SecretIn(file)
+	case in.Env("PAAS_BACKUP_PASSPHRASE") != "":
+		return cluster.Redacted(in.Env("PAAS_BACKUP_PASSPHRASE")), nil
+	case !in.MayAsk():
 		return "", cluster.Invalid("passphrase", "the passphrase is missing").Because("there is no terminal to ask on").
 			WithHint("give it: --passphrase-file FILE, or set PAAS_BACKUP_PASSPHRASE")
 	}
-	return in.readHidden("Passphrase")
+	return in.ReadHidden("Passphrase")
 }

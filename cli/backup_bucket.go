@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
@@ -22,7 +23,7 @@ func passphraseFlag() cli.Flag {
 
 // sourceFlags select a backup in a bucket.
 func sourceFlags() []cli.Flag {
-	return append(bucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
+	return append(command.BucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
 }
 
 // restoreFlags are those of a restore from a bucket.
@@ -36,7 +37,7 @@ func isBucket(source string) bool {
 }
 
 // noBucketFlags refuses the flags that only a bucket takes.
-func noBucketFlags(in *invocation, hint string) error {
+func noBucketFlags(in *command.Invocation, hint string) error {
 	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
 		if in.IsSet(name) {
 			return cluster.Invalid("bucket", "--%s needs the URL of a bucket", name).WithHint(hint)
@@ -46,20 +47,20 @@ func noBucketFlags(in *invocation, hint string) error {
 }
 
 // bucketSource reads restoreFlags, as far as the verb has them.
-func bucketSource(in *invocation, url string) (from server.BucketSource, err error) {
+func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {
 	from.Backup = in.String("backup")
 	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
 		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").WithHint("write it like this: --wait-for-hosts 10m")
 	}
-	if from.Bucket, from.Secret, err = in.bucketAt(url); err != nil {
+	if from.Bucket, from.Secret, err = in.BucketAt(url); err != nil {
 		return from, err
 	}
 	from.Passphrase, err = backupPassphrase(in)
 	return from, err
 }
 
-func listBucket(ctx context.Context, in *invocation) error {
-	from, err := bucketSource(in, in.arg(0))
+func listBucket(ctx context.Context, in *command.Invocation) error {
+	from, err := bucketSource(in, in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -67,7 +68,7 @@ func listBucket(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(all, func(o *display.Output) {
+	return in.Print(all, func(o *display.Output) {
 		var rows [][]string
 		for _, b := range all {
 			rows = append(rows, []string{b.ID, b.At.Local().Format(time.DateTime), b.Origin()})
@@ -76,8 +77,8 @@ func listBucket(ctx context.Context, in *invocation) error {
 	})
 }
 
-func verifyBucket(ctx context.Context, in *invocation) error {
-	from, err := bucketSource(in, in.arg(0))
+func verifyBucket(ctx context.Context, in *command.Invocation) error {
+	from, err := bucketSource(in, in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -85,7 +86,7 @@ func verifyBucket(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(b, func(o *display.Output) {
+	return in.Print(b, func(o *display.Output) {
 		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, display.Counted(b.Apps, "app"), withImages(b.Verified))
 		printBucketContents(o, b)
 	})
@@ -106,12 +107,12 @@ func printBucketContents(o *display.Output, b *server.BucketBackup) {
 }
 
 // restoreBucket fills dir from the bucket at url.
-func restoreBucket(ctx context.Context, in *invocation, dir, url string) error {
+func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string) error {
 	from, err := bucketSource(in, url)
 	if err != nil {
 		return err
 	}
-	in.out.Notef("Reading the backup from %s …\n", url)
+	in.Out.Notef("Reading the backup from %s …\n", url)
 	b, err := server.RestoreBucket(ctx, dir, from)
 	if err != nil {
 		return err
@@ -119,7 +120,7 @@ func restoreBucket(ctx context.Context, in *invocation, dir, url string) error {
 	if err := identity.WriteFile(filepath.Join(dir, restoredMark), []byte(url)); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		Data string `json:"data"`
 		*server.BucketBackup
 	}{dir, b}, func(o *display.Output) {
@@ -136,7 +137,7 @@ func restoreBucket(ctx context.Context, in *invocation, dir, url string) error {
 const restoredMark = "restored-from"
 
 // checkRestore refuses restore flags of a server that cannot work, before anything starts.
-func checkRestore(in *invocation, join *identity.JoinString) error {
+func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 	url := in.String("restore")
 	switch {
 	case url == "" && in.IsSet("passphrase-file"):
@@ -151,14 +152,14 @@ func checkRestore(in *invocation, join *identity.JoinString) error {
 }
 
 // restoreAndLock locks a server's data directory. A restore comes first, because it needs the directory empty.
-func restoreAndLock(ctx context.Context, in *invocation, dir string) (*dataLock, error) {
+func restoreAndLock(ctx context.Context, in *command.Invocation, dir string) (*command.DataLock, error) {
 	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
 	if url := in.String("restore"); url != "" && string(was) == url {
-		in.out.Notef("%s was restored already; --restore is no longer needed.\n", dir)
+		in.Out.Notef("%s was restored already; --restore is no longer needed.\n", dir)
 	} else if url != "" {
 		if err := restoreBucket(ctx, in, dir, url); err != nil {
 			return nil, err
 		}
 	}
-	return lockData(dir)
+	return command.LockData(dir)
 }

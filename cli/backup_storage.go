@@ -5,31 +5,34 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
-func backupStorageVerb() *verb {
-	return &verb{name: "storage", summary: "the S3-compatible bucket for backups of the cluster, services and volumes",
-		about: "A bucket gets scheduled backups of the cluster state and images, and a copy of all backups of\n" +
+func backupStorageVerb() *command.Verb {
+	return &command.Verb{Name: "storage", Summary: "the S3-compatible bucket for backups of the cluster, services and volumes",
+		About: "A bucket gets scheduled backups of the cluster state and images, and a copy of all backups of\n" +
 			"services and volumes. All are encrypted. The bucket and their key restore the whole cluster.",
-		examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
-		verbs: []*verb{
-			{name: "show", summary: "show the bucket, and the newest backup of the state in it", needs: needsServer, run: showBackupStorage, examples: []string{"paas backup storage show"}},
-			{name: "set", summary: "copy backups to a bucket from now on", args: "URL", takes: one, needs: needsServer, changes: true, run: setBackupStorage,
-				about: "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
-				flags: bucketFlags(), examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "stop copying; the bucket keeps what it has", needs: needsServer, changes: true,
-				run: func(ctx context.Context, in *invocation) error { return useStorage(ctx, in, api.BackupStorage{}) }, examples: []string{"paas backup storage remove"}},
-			{name: "key", summary: "print the passphrase that opens these backups without the cluster", needs: needsServer, run: showBackupKey, examples: []string{"paas backup storage key"}},
+		Examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
+		Verbs: []*command.Verb{
+			{Name: "show", Summary: "show the bucket, and the newest backup of the state in it", Needs: command.NeedsServer, Run: showBackupStorage, Examples: []string{"paas backup storage show"}},
+			{Name: "set", Summary: "copy backups to a bucket from now on", Args: "URL", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: setBackupStorage,
+				About: "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
+				Flags: command.BucketFlags(), Examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying; the bucket keeps what it has", Needs: command.NeedsServer, Changes: true,
+				Run: func(ctx context.Context, in *command.Invocation) error {
+					return useStorage(ctx, in, api.BackupStorage{})
+				}, Examples: []string{"paas backup storage remove"}},
+			{Name: "key", Summary: "print the passphrase that opens these backups without the cluster", Needs: command.NeedsServer, Run: showBackupKey, Examples: []string{"paas backup storage key"}},
 		}}
 }
 
-func showBackupStorage(ctx context.Context, in *invocation) error {
-	storage, err := in.client.BackupStorage(ctx)
+func showBackupStorage(ctx context.Context, in *command.Invocation) error {
+	storage, err := in.Client.BackupStorage(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(storage, func(o *display.Output) {
+	return in.Print(storage, func(o *display.Output) {
 		if storage.Bucket == nil {
 			o.Notef("Only the servers keep backups of services and volumes.\n")
 			o.Next("paas backup storage set https://HOST/BUCKET --key-id ID")
@@ -50,26 +53,26 @@ func newestStateBackup(b *api.StateBackup) string {
 	return "backed up at " + b.At.Local().Format(time.DateTime) + " (" + b.ID + ")"
 }
 
-func setBackupStorage(ctx context.Context, in *invocation) error {
-	bucket, secret, err := in.bucketAt(in.arg(0))
+func setBackupStorage(ctx context.Context, in *command.Invocation) error {
+	bucket, secret, err := in.BucketAt(in.Arg(0))
 	if err != nil {
 		return err
 	}
 	return useStorage(ctx, in, api.BackupStorage{Bucket: bucket, Secret: secret})
 }
 
-func useStorage(ctx context.Context, in *invocation, storage api.BackupStorage) error {
-	in.header()
-	if err := in.client.SetBackupStorage(ctx, storage); err != nil {
+func useStorage(ctx context.Context, in *command.Invocation, storage api.BackupStorage) error {
+	in.Header()
+	if err := in.Client.SetBackupStorage(ctx, storage); err != nil {
 		return err
 	}
 	return showBackupStorage(ctx, in)
 }
 
-func showBackupKey(ctx context.Context, in *invocation) error {
-	key, err := in.client.BackupKey(ctx)
+func showBackupKey(ctx context.Context, in *command.Invocation) error {
+	key, err := in.Client.BackupKey(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(key, func(o *display.Output) { o.Printf("%s\n", key.Key) })
+	return in.Print(key, func(o *display.Output) { o.Printf("%s\n", key.Key) })
 }

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
@@ -20,7 +21,7 @@ import (
 
 // saveBackup writes a backup to a file that is complete or absent: it has another name until
 // all of it was read back and found good.
-func saveBackup(ctx context.Context, in *invocation, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
+func saveBackup(ctx context.Context, in *command.Invocation, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
 	taken := cluster.Conflict("file", "%s is there already", name).WithHint("choose another name: paas backup create FILE")
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, taken
@@ -48,7 +49,7 @@ func saveBackup(ctx context.Context, in *invocation, name string, ask api.MakeBa
 }
 
 // makeBackup writes a backup to w, reads it as it passes, and returns what it holds and how long it is.
-func makeBackup(ctx context.Context, in *invocation, w io.Writer, ask api.MakeBackup) (*server.Verified, int64, error) {
+func makeBackup(ctx context.Context, in *command.Invocation, w io.Writer, ask api.MakeBackup) (*server.Verified, int64, error) {
 	type verdict struct {
 		*server.Verified
 		err error
@@ -60,11 +61,11 @@ func makeBackup(ctx context.Context, in *invocation, w io.Writer, ask api.MakeBa
 		_, _ = io.Copy(io.Discard, read) // or the rest would wait for a reader
 		judged <- verdict{v, err}
 	}()
-	size := &growth{every: time.Second, say: func(text string) { printBackupSize(in.out, text) }}
-	if !in.out.ErrTTY {
+	size := &growth{every: time.Second, say: func(text string) { printBackupSize(in.Out, text) }}
+	if !in.Out.ErrTTY {
 		size.every = 10 * time.Second // each text is a line there
 	}
-	err := in.client.Backup(ctx, ask, io.MultiWriter(w, copied, size))
+	err := in.Client.Backup(ctx, ask, io.MultiWriter(w, copied, size))
 	_ = copied.CloseWithError(err) // never fails; nil is the end
 	end := <-judged
 	size.end()

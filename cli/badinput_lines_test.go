@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
@@ -99,7 +100,7 @@ func tamed(l *badLine) string {
 	key := l.path + " " + l.field
 	_, notInt := strconv.ParseInt(v, 0, 64)
 	switch {
-	case v == "" && strings.HasPrefix(l.field, "--") && meansNone(l.flag):
+	case v == "" && strings.HasPrefix(l.field, "--") && command.MeansNone(l.flag):
 		return "it takes away what was set"
 	case isBool(l) && v == "true":
 		return "it is a truth value"
@@ -171,8 +172,8 @@ var grammars = map[string]func(string) error{
 	"deploy --canary":           func(v string) error { _, err := cluster.ParsePercent(v); return err },
 	"deploy argument 0":         isFolder,
 	"login argument 0":          func(v string) error { _, err := serverURL(v); return err },
-	"login --name":              validateContextName,
-	"context add argument 0":    validateContextName,
+	"login --name":              command.ValidateContextName,
+	"context add argument 0":    command.ValidateContextName,
 	"context add --server":      func(v string) error { _, err := serverURL(v); return err },
 	"up --domain":               isHost,
 	"server --domain":           isHost,
@@ -242,7 +243,7 @@ func isRemote(v string) error {
 	return isWord(v)
 }
 
-func isBool(l *badLine) bool { return l.flag != nil && !takesValue(l.flag) }
+func isBool(l *badLine) bool { return l.flag != nil && !command.TakesValue(l.flag) }
 
 func shown(v string) string {
 	if len(v) > 80 {

@@ -20,6 +20,7 @@ import (
 
 	"paas/api"
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
@@ -30,7 +31,7 @@ import (
 type bench struct {
 	t      *testing.T
 	client *api.Client
-	root   *verb
+	root   *command.Verb
 	env    map[string]string
 	top    string // of everything that commands could write to
 	export string // the last that was asked for
@@ -57,11 +58,11 @@ func newBench(t *testing.T) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := &target{name: "test", server: "https://" + s.Addr().String(), token: cluster.Redacted(token), ca: s.CAPEM()}
-	if err := (settings{dir: b.env["PAAS_HOME"]}).put(at, makeCurrent); err != nil {
+	at := &command.Target{Name: "test", Server: "https://" + s.Addr().String(), Token: cluster.Redacted(token), CA: s.CAPEM()}
+	if err := (command.Settings{Dir: b.env["PAAS_HOME"]}).Put(at, command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	if b.client, err = api.NewClient(api.ClientConfig{URL: at.server, Token: at.token, TLS: identity.PinnedConfig(at.ca), Version: "test"}); err != nil {
+	if b.client, err = api.NewClient(api.ClientConfig{URL: at.Server, Token: at.Token, TLS: identity.PinnedConfig(at.CA), Version: "test"}); err != nil {
 		t.Fatal(err)
 	}
 	tree := filepath.Join(b.top, "tree")
@@ -109,9 +110,9 @@ func (b *bench) run(words []string) (int, string) {
 	defer cancel()
 	var out, errs bytes.Buffer
 	env := func(k string) string { return b.env[k] }
-	p := &program{stdin: strings.NewReader(""), out: display.NewOutput(&out, &errs, env), env: env, root: b.root}
-	err := p.run(ctx, words)
-	p.out.Show(err)
+	p := &command.Program{Stdin: strings.NewReader(""), Out: display.NewOutput(&out, &errs, env), Env: env, Root: b.root}
+	err := p.Run(ctx, words)
+	p.Out.Show(err)
 	return display.ExitCode(err), errs.String()
 }
 
@@ -251,13 +252,13 @@ func TestBadInputOfEveryCommandChangesNothing(t *testing.T) {
 	b := newBench(t)
 	sent, tolerated := 0, 0
 	commands := map[string]bool{}
-	var walk func(v *verb)
-	walk = func(v *verb) {
-		for _, s := range v.verbs {
+	var walk func(v *command.Verb)
+	walk = func(v *command.Verb) {
+		for _, s := range v.Verbs {
 			walk(s)
 		}
-		path := v.path()
-		if v.run == nil {
+		path := v.Path()
+		if v.Run == nil {
 			return
 		}
 		commands[path] = true
@@ -295,22 +296,22 @@ func TestBadInputOfEveryCommandChangesNothing(t *testing.T) {
 }
 
 // badLines returns every bad variant of a line that would work.
-func badLines(v *verb, base []string) []*badLine {
+func badLines(v *command.Verb, base []string) []*badLine {
 	var out []*badLine
-	path, flags := strings.Fields(v.path()), flagTable(v.allFlags())
+	path, flags := strings.Fields(v.Path()), command.FlagTable(v.AllFlags())
 	add := func(field, value string, words ...string) {
-		out = append(out, &badLine{path: v.path(), field: field, flag: flags[strings.TrimPrefix(field, "--")], value: value, words: slices.Concat(path, words)})
+		out = append(out, &badLine{path: v.Path(), field: field, flag: flags[strings.TrimPrefix(field, "--")], value: value, words: slices.Concat(path, words)})
 	}
-	if len(v.verbs) == 0 && len(base) == 0 && v.takes.max == 0 {
+	if len(v.Verbs) == 0 && len(base) == 0 && v.Takes.Max == 0 {
 		for _, value := range few {
 			add("argument", value, "--", value)
 		}
 	}
 	for i, word := range base {
-		if v.takes.max == 0 || strings.HasPrefix(word, "-") || i > 0 && base[i-1] == "--" && v.belongs != noHandover {
+		if v.Takes.Max == 0 || strings.HasPrefix(word, "-") || i > 0 && base[i-1] == "--" && v.Belongs != command.NoHandover {
 			continue
 		}
-		for _, put := range shapes(v.path()) {
+		for _, put := range shapes(v.Path()) {
 			for _, value := range hostile {
 				// "--" keeps a leading dash from being a flag; what would be one is below.
 				words := slices.DeleteFunc(slices.Clone(base), func(w string) bool { return w == "--" || w == word })
@@ -321,10 +322,10 @@ func badLines(v *verb, base []string) []*badLine {
 	for _, word := range unknownFlags {
 		add("flag", word, append([]string{word}, base...)...)
 	}
-	for _, f := range v.allFlags() {
+	for _, f := range v.AllFlags() {
 		name := f.Names()[0]
 		rest := slices.DeleteFunc(slices.Clone(base), func(w string) bool { return strings.HasPrefix(w, "--"+name+"=") })
-		for _, put := range shapes(v.path() + " --" + name) {
+		for _, put := range shapes(v.Path() + " --" + name) {
 			for _, value := range valuesFor(v, f) {
 				add("--"+name+put.name, value, append([]string{"--" + name + "=" + put.in(value)}, rest...)...)
 			}
@@ -344,18 +345,18 @@ func argsOf(words []string) []string {
 // valuesFor returns a third of all that is hostile for a command's own flags, another third
 // for the next flag, so that each value is tried on dozens of them. PAAS_ALL_VALUES tries all
 // on each. What all commands share is tried on one of them.
-func valuesFor(v *verb, f cli.Flag) []string {
-	shared := slices.Concat(appFlags(), serverFlags(), baseFlags(), waitFlags())
+func valuesFor(v *command.Verb, f cli.Flag) []string {
+	shared := slices.Concat(command.AppFlags(), command.ServerFlags(), command.BaseFlags(), command.WaitFlags())
 	isShared := slices.ContainsFunc(shared, func(s cli.Flag) bool { return s.Names()[0] == f.Names()[0] })
-	own := slices.ContainsFunc(v.flags, func(o cli.Flag) bool { return o.Names()[0] == f.Names()[0] })
+	own := slices.ContainsFunc(v.Flags, func(o cli.Flag) bool { return o.Names()[0] == f.Names()[0] })
 	values := hostile
 	if os.Getenv("PAAS_ALL_VALUES") == "" {
 		values = nil
-		for i := (len(v.path()) + len(f.Names()[0])) % 3; i < len(hostile); i += 3 {
+		for i := (len(v.Path()) + len(f.Names()[0])) % 3; i < len(hostile); i += 3 {
 			values = append(values, hostile[i])
 		}
 	}
-	if isShared && !(own && v.needs < needsApp) && v.path() != "config set" {
+	if isShared && !(own && v.Needs < command.NeedsApp) && v.Path() != "config set" {
 		values = few
 	}
 	if _, ok := f.(*cli.DurationFlag); ok {

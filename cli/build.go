@@ -16,26 +16,27 @@ import (
 	"paas/builder/detect"
 	"paas/builder/recipe"
 	"paas/builder/source"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
-func buildVerb() *verb {
-	return &verb{name: "build", group: groupStart, summary: "show or save the Dockerfile that a folder gets, without building", args: "[DIR]", takes: upToOne,
-		about: "A folder without a Dockerfile is built with one that paas writes. --explain prints it and says how\n" +
+func buildVerb() *command.Verb {
+	return &command.Verb{Name: "build", Group: command.GroupStart, Summary: "show or save the Dockerfile that a folder gets, without building", Args: "[DIR]", Takes: command.UpToOne,
+		About: "A folder without a Dockerfile is built with one that paas writes. --explain prints it and says how\n" +
 			"it was chosen. --write saves it as DIR/Dockerfile: from then on it is yours to change.",
-		flags: []cli.Flag{
+		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "explain", Usage: "print the Dockerfile, and what was decided"},
 			&cli.BoolFlag{Name: "write", Usage: "save the Dockerfile in the folder"},
 		},
-		examples: []string{"paas build --explain", "paas build --write ./api"}, run: explainBuild}
+		Examples: []string{"paas build --explain", "paas build --write ./api"}, Run: explainBuild}
 }
 
-func explainBuild(ctx context.Context, in *invocation) error {
+func explainBuild(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("explain") == in.Bool("write") {
 		return cluster.Invalid("arguments", "paas build needs either --explain or --write").
 			WithHint("see the Dockerfile: paas build --explain\nbuild and roll out: paas deploy\nlist the builds: paas builds")
 	}
-	dir := cmp.Or(in.arg(0), ".")
+	dir := cmp.Or(in.Arg(0), ".")
 	if err := folderAt(dir, dir); err != nil {
 		return err
 	}
@@ -52,10 +53,10 @@ func explainBuild(ctx context.Context, in *invocation) error {
 		return err
 	}
 	for _, note := range e.notes {
-		in.out.Notef("%s\n", note)
+		in.Out.Notef("%s\n", note)
 	}
 	if in.Bool("explain") {
-		in.out.Printf("%s", e.dockerfile)
+		in.Out.Printf("%s", e.dockerfile)
 		return nil
 	}
 	if e.dockerfile == "" {
@@ -125,7 +126,7 @@ func explain(tree fs.FS) (*explanation, error) {
 }
 
 // saveDockerfile writes a new file and replaces none.
-func saveDockerfile(in *invocation, path, text string) error {
+func saveDockerfile(in *command.Invocation, path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
 		return cluster.Conflict("dockerfile", "%s was not written", path).Because("there is one already")
@@ -137,7 +138,7 @@ func saveDockerfile(in *invocation, path, text string) error {
 	if err := errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
-	in.out.Done("%s written: the next build uses it", path)
-	in.out.Next("git add " + path)
+	in.Out.Done("%s written: the next build uses it", path)
+	in.Out.Next("git add " + path)
 	return nil
 }

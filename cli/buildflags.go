@@ -9,6 +9,7 @@ import (
 
 	"paas/builder"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -30,7 +31,7 @@ const (
 )
 
 // buildLimits reads what buildFlags say about one build.
-func buildLimits(in *invocation) (builder.Limits, error) {
+func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	s, err := hostShare(in)
 	if err != nil {
 		return builder.Limits{}, err
@@ -51,7 +52,7 @@ func buildLimits(in *invocation) (builder.Limits, error) {
 }
 
 // offeredPorts reads --offer.
-func offeredPorts(in *invocation) ([]uint16, error) {
+func offeredPorts(in *command.Invocation) ([]uint16, error) {
 	text := in.String("offer")
 	if text == "" {
 		return nil, nil

@@ -10,12 +10,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/builder"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 // withBuildFlags is an invocation of a command that runs a builder.
-func withBuildFlags(t *testing.T, args ...string) *invocation {
+func withBuildFlags(t *testing.T, args ...string) *command.Invocation {
 	t.Helper()
 	set := flag.NewFlagSet("server", flag.ContinueOnError)
 	for _, f := range append(buildFlags(), shareFlags()...) {
@@ -26,7 +27,7 @@ func withBuildFlags(t *testing.T, args ...string) *invocation {
 	if err := set.Parse(args); err != nil {
 		t.Fatal(err)
 	}
-	return &invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
+	return &command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
 }
 
 func TestBuildLimitsAreReadAndBounded(t *testing.T) {

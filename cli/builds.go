@@ -6,28 +6,29 @@ import (
 	"strings"
 	"time"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func buildsVerb() *verb {
-	return &verb{name: "builds", group: groupLook, summary: "builds and their logs",
-		examples: []string{"paas builds", "paas builds log"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list builds, newest first", needs: needsApp, examples: []string{"paas builds list"}, run: listBuilds},
-			{name: "log", aliases: []string{"logs"}, summary: "print a build's log, following it while it runs", args: "[BUILD]", takes: upToOne, needs: needsApp,
-				about: "Without BUILD it is the newest one.", examples: []string{"paas builds log", "paas builds log b-12"}, run: buildLog},
-			{name: "cancel", summary: "stop a build", args: "[BUILD]", takes: upToOne, needs: needsApp, changes: true,
-				examples: []string{"paas builds cancel b-12"}, run: cancelBuild},
+func buildsVerb() *command.Verb {
+	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "builds and their logs",
+		Examples: []string{"paas builds", "paas builds log"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list builds, newest first", Needs: command.NeedsApp, Examples: []string{"paas builds list"}, Run: listBuilds},
+			{Name: "log", Aliases: []string{"logs"}, Summary: "print a build's log, following it while it runs", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
+				About: "Without BUILD it is the newest one.", Examples: []string{"paas builds log", "paas builds log b-12"}, Run: buildLog},
+			{Name: "cancel", Summary: "stop a build", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+				Examples: []string{"paas builds cancel b-12"}, Run: cancelBuild},
 		}}
 }
 
-func listBuilds(ctx context.Context, in *invocation) error {
-	list, err := in.client.Builds(ctx, in.app)
+func listBuilds(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Builds(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, b := range list {
 			took := time.Since(b.CreatedAt)
@@ -85,43 +86,43 @@ func shortHash(commit string) string {
 }
 
 // buildArgument is the argument, or the app's newest build.
-func buildArgument(ctx context.Context, in *invocation) (cluster.BuildID, error) {
-	if id := in.arg(0); id != "" {
+func buildArgument(ctx context.Context, in *command.Invocation) (cluster.BuildID, error) {
+	if id := in.Arg(0); id != "" {
 		return cluster.BuildID(id), nil
 	}
-	list, err := in.client.Builds(ctx, in.app)
+	list, err := in.Client.Builds(ctx, in.App)
 	if err != nil {
 		return "", err
 	}
 	if len(list) == 0 {
-		return "", cluster.NotFound("build", "app %s has no build yet", in.app).WithHint("deploy it: git push paas main")
+		return "", cluster.NotFound("build", "app %s has no build yet", in.App).WithHint("deploy it: git push paas main")
 	}
 	return list[0].ID, nil
 }
 
-func buildLog(ctx context.Context, in *invocation) error {
+func buildLog(ctx context.Context, in *command.Invocation) error {
 	id, err := buildArgument(ctx, in)
 	if err != nil {
 		return err
 	}
-	err = in.client.BuildLog(ctx, in.app, id, in.out.Out)
-	if ctx.Err() != nil && isDone(ctx, err) {
+	err = in.Client.BuildLog(ctx, in.App, id, in.Out.Out)
+	if ctx.Err() != nil && command.IsDone(ctx, err) {
 		return display.ExitStatus(display.ExitInterrupted)
 	}
 	return err
 }
 
-func cancelBuild(ctx context.Context, in *invocation) error {
+func cancelBuild(ctx context.Context, in *command.Invocation) error {
 	id, err := buildArgument(ctx, in)
 	if err != nil {
 		return err
 	}
-	if err := in.client.CancelBuild(ctx, in.app, id); err != nil {
+	if err := in.Client.CancelBuild(ctx, in.App, id); err != nil {
 		return err
 	}
-	b, err := in.client.Build(ctx, in.app, id)
+	b, err := in.Client.Build(ctx, in.App, id)
 	if err != nil {
 		return err
 	}
-	return in.print(b, func(o *display.Output) { o.Done("build %s is stopped", id) })
+	return in.Print(b, func(o *display.Output) { o.Done("build %s is stopped", id) })
 }

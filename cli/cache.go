@@ -8,42 +8,43 @@ import (
 	"strings"
 
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func cacheVerb() *verb {
-	return &verb{name: "cache", group: groupChange, summary: "show or purge the HTTP response cache", flags: appFlags(),
-		examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "show how much is kept of each app, and how often it is used", needs: needsServer, run: listCaches, flags: appFlags(),
-				about: "It shows all apps, unless one is named.", examples: []string{"paas cache list", "paas cache list -a blog"}},
-			{name: "purge", summary: "make all routers forget an app's answers", args: "[PATH]...", takes: zeroOrMore, needs: needsApp, changes: true, run: purgeCache,
-				about:    "PATH stands for itself with any query, and with a * at its end for all that begin so. Without any,\nall answers of the app go. A new release needs no purge: it never gets the answers of another one.",
-				examples: []string{"paas cache purge", "paas cache purge / '/news/*' -a blog"}},
+func cacheVerb() *command.Verb {
+	return &command.Verb{Name: "cache", Group: command.GroupChange, Summary: "show or purge the HTTP response cache", Flags: command.AppFlags(),
+		Examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "show how much is kept of each app, and how often it is used", Needs: command.NeedsServer, Run: listCaches, Flags: command.AppFlags(),
+				About: "It shows all apps, unless one is named.", Examples: []string{"paas cache list", "paas cache list -a blog"}},
+			{Name: "purge", Summary: "make all routers forget an app's answers", Args: "[PATH]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Run: purgeCache,
+				About:    "PATH stands for itself with any query, and with a * at its end for all that begin so. Without any,\nall answers of the app go. A new release needs no purge: it never gets the answers of another one.",
+				Examples: []string{"paas cache purge", "paas cache purge / '/news/*' -a blog"}},
 		}}
 }
 
-func listCaches(ctx context.Context, in *invocation) error {
+func listCaches(ctx context.Context, in *command.Invocation) error {
 	only := in.IsSet("app") || in.IsSet("remote")
 	if only {
-		if err := in.findApp(ctx); err != nil {
+		if err := in.FindApp(ctx); err != nil {
 			return err
 		}
-		if _, err := in.client.App(ctx, in.app); err != nil {
+		if _, err := in.Client.App(ctx, in.App); err != nil {
 			return err
 		}
 	}
-	report, err := in.client.Caches(ctx)
+	report, err := in.Client.Caches(ctx)
 	if err != nil {
 		return err
 	}
 	if only {
-		report.Apps = slices.DeleteFunc(report.Apps, func(c cluster.CacheUse) bool { return c.App != in.app })
+		report.Apps = slices.DeleteFunc(report.Apps, func(c cluster.CacheUse) bool { return c.App != in.App })
 	}
-	return in.print(report, func(o *display.Output) {
+	return in.Print(report, func(o *display.Output) {
 		if len(report.Apps) == 0 && only {
-			o.Notef("%s has no cached responses. See what is cached: paas traffic -a %[1]s, paas help traffic set\n", in.app)
+			o.Notef("%s has no cached responses. See what is cached: paas traffic -a %[1]s, paas help traffic set\n", in.App)
 		} else if len(report.Apps) == 0 {
 			o.Notef("No app has cached responses. To cache more than static sites and immutable assets: paas traffic set --cache on\n")
 		} else {

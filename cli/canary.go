@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
 // tellCanary says that the app's deployment is a canary, what follows, and how to end it either
 // way. It reports whether it is one.
-func tellCanary(in *invocation, app *api.AppInfo) bool {
+func tellCanary(in *command.Invocation, app *api.AppInfo) bool {
 	c, x := app.Canary, app.Deployment
 	if c == nil || x == nil || c.Release != x.Release {
 		return false
@@ -19,8 +20,8 @@ func tellCanary(in *invocation, app *api.AppInfo) bool {
 	if !c.Since.IsZero() {
 		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well", display.ShortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
 	}
-	in.out.Warnf("%s, %s", c, then)
-	in.out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments promote "+string(x.ID)+" -a "+string(app.Name),
+	in.Out.Warnf("%s, %s", c, then)
+	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments promote "+string(x.ID)+" -a "+string(app.Name),
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 	return true
 }

@@ -7,30 +7,31 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func certsVerb() *verb {
-	return &verb{name: "certs", group: groupOperate, summary: "certificates that you bring yourself",
-		examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list uploaded certificates, and when they expire", needs: needsServer, examples: []string{"paas certs list"}, run: listCerts},
-			{name: "add", summary: "serve a certificate for the hosts that it covers", args: "CERT [KEY [CHAIN]]", takes: arity{min: 1, max: 3}, needs: needsServer, run: addCert,
-				about:    "PEM files: the certificate, its key and its chain, in any order; one file may hold them all. It takes the\nplace of an older one for the same names, and of public ones (ACME) for all hosts that it covers.",
-				examples: []string{"paas certs add fullchain.pem key.pem", "paas certs add cert.pem key.pem chain.pem"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "serve a certificate no more", args: "ID", takes: one, needs: needsServer, run: removeCert,
-				examples: []string{"paas certs remove 0123456789ab"}},
+func certsVerb() *command.Verb {
+	return &command.Verb{Name: "certs", Group: command.GroupOperate, Summary: "certificates that you bring yourself",
+		Examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list uploaded certificates, and when they expire", Needs: command.NeedsServer, Examples: []string{"paas certs list"}, Run: listCerts},
+			{Name: "add", Summary: "serve a certificate for the hosts that it covers", Args: "CERT [KEY [CHAIN]]", Takes: command.Arity{Min: 1, Max: 3}, Needs: command.NeedsServer, Run: addCert,
+				About:    "PEM files: the certificate, its key and its chain, in any order; one file may hold them all. It takes the\nplace of an older one for the same names, and of public ones (ACME) for all hosts that it covers.",
+				Examples: []string{"paas certs add fullchain.pem key.pem", "paas certs add cert.pem key.pem chain.pem"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "serve a certificate no more", Args: "ID", Takes: command.One, Needs: command.NeedsServer, Run: removeCert,
+				Examples: []string{"paas certs remove 0123456789ab"}},
 			dnsAccountVerb(),
 		}}
 }
 
-func listCerts(ctx context.Context, in *invocation) error {
-	list, err := in.client.Certificates(ctx)
+func listCerts(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Certificates(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No certificates were uploaded.\n")
 			o.Next("paas certs add cert.pem key.pem")
@@ -62,24 +63,24 @@ func uploadedFacts(c cluster.Certificate) certFacts {
 	return certFacts{Of: coveredNames(c), NotBefore: c.NotBefore, NotAfter: c.NotAfter, Do: renewsUploaded}
 }
 
-func addCert(ctx context.Context, in *invocation) error {
+func addCert(ctx context.Context, in *command.Invocation) error {
 	var body api.AddCertificate
 	for i, into := range []*cluster.Redacted{&body.Certificate, &body.Key, &body.Chain} {
-		if in.arg(i) == "" {
+		if in.Arg(i) == "" {
 			continue
 		}
-		text, err := readCertificateFile(in.arg(i))
+		text, err := command.ReadCertificateFile(in.Arg(i))
 		if err != nil {
 			return err
 		}
-		*into = cluster.Redacted(decodeText(text))
+		*into = cluster.Redacted(command.DecodeText(text))
 	}
-	c, err := in.client.AddCertificate(ctx, body)
+	c, err := in.Client.AddCertificate(ctx, body)
 	if err != nil {
 		return err
 	}
-	others, _ := in.client.Certificates(ctx) // only for a remark: it was added
-	return in.print(c, func(o *display.Output) {
+	others, _ := in.Client.Certificates(ctx) // only for a remark: it was added
+	return in.Print(c, func(o *display.Output) {
 		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate), c.NotAfter.Local().Format(time.DateOnly))
 		if c.Alone {
 			o.Warnf("no intermediate certificate came with it: some clients will not trust it. Add its chain: paas certs add cert.pem key.pem chain.pem")
@@ -104,12 +105,12 @@ func ownBeside(old, added cluster.Certificate) string {
 	return strings.Join(hosts, " ")
 }
 
-func removeCert(ctx context.Context, in *invocation) error {
-	id := cluster.CertificateID(in.arg(0))
-	if err := in.client.RemoveCertificate(ctx, id); err != nil {
+func removeCert(ctx context.Context, in *command.Invocation) error {
+	id := cluster.CertificateID(in.Arg(0))
+	if err := in.Client.RemoveCertificate(ctx, id); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		ID cluster.CertificateID `json:"id"`
 	}{id}, func(o *display.Output) { o.Done("certificate %s is served no more", id) })
 }

@@ -11,43 +11,44 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
 
-func clusterVerb() *verb {
-	return &verb{name: "cluster", group: groupOperate, summary: "the servers and the whole state",
-		examples: []string{"paas cluster status", "paas cluster export > state.json"},
-		verbs: []*verb{
-			{name: "status", summary: "servers: who leads, who votes, how many may be lost", needs: needsServer, run: clusterStatus,
-				examples: []string{"paas cluster status", "paas cluster status --json"}},
-			{name: "export", summary: "print the whole state in its canonical form, secrets sealed", needs: needsServer,
-				examples: []string{"paas cluster export | sha256sum"},
-				run:      func(ctx context.Context, in *invocation) error { return in.client.Export(ctx, in.out.Out) }},
-			{name: "recover", summary: "make one server the only one, when most are lost for good", run: recoverCluster,
-				about: "It runs on the host of a server that is left, while no server runs. What that server has counts\n" +
+func clusterVerb() *command.Verb {
+	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "the servers and the whole state",
+		Examples: []string{"paas cluster status", "paas cluster export > state.json"},
+		Verbs: []*command.Verb{
+			{Name: "status", Summary: "servers: who leads, who votes, how many may be lost", Needs: command.NeedsServer, Run: clusterStatus,
+				Examples: []string{"paas cluster status", "paas cluster status --json"}},
+			{Name: "export", Summary: "print the whole state in its canonical form, secrets sealed", Needs: command.NeedsServer,
+				Examples: []string{"paas cluster export | sha256sum"},
+				Run:      func(ctx context.Context, in *command.Invocation) error { return in.Client.Export(ctx, in.Out.Out) }},
+			{Name: "recover", Summary: "make one server the only one, when most are lost for good", Run: recoverCluster,
+				About: "It runs on the host of a server that is left, while no server runs. What that server has counts\n" +
 					"from then on; what only the lost ones had is lost. They are removed from the cluster: if one\n" +
 					"comes back it is refused, and joins anew with an empty data directory. Agents and apps go on\n" +
 					"meanwhile. If only a minority is lost nothing has to be recovered: paas nodes remove NODE.",
-				flags: []cli.Flag{
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "data", Usage: "data `DIR` of the server that is left", EnvVars: []string{"PAAS_DATA"}},
 					&cli.BoolFlag{Name: "yes", Usage: "do it without a question"},
 					&cli.BoolFlag{Name: "force", Usage: "although so many of the others answer that nothing is lost"},
 				},
-				examples: []string{"paas cluster recover --data /var/lib/paas"}},
+				Examples: []string{"paas cluster recover --data /var/lib/paas"}},
 		}}
 }
 
-func clusterStatus(ctx context.Context, in *invocation) error {
-	st, err := in.client.Status(ctx)
+func clusterStatus(ctx context.Context, in *command.Invocation) error {
+	st, err := in.Client.Status(ctx)
 	if err != nil {
 		return err
 	}
-	if in.old != nil {
+	if in.Old != nil {
 		askEach(ctx, in, st.Members)
 	}
-	return in.print(st, func(o *display.Output) {
+	return in.Print(st, func(o *display.Output) {
 		voters, up := 0, 0
 		var rows [][]string
 		for _, m := range st.Members {
@@ -65,7 +66,7 @@ func clusterStatus(ctx context.Context, in *invocation) error {
 }
 
 // askEach replaces what is known of servers that nobody leads by whether they answer.
-func askEach(ctx context.Context, in *invocation, members []api.ServerStatus) {
+func askEach(ctx context.Context, in *command.Invocation, members []api.ServerStatus) {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
 	var work sync.WaitGroup
@@ -74,7 +75,7 @@ func askEach(ctx context.Context, in *invocation, members []api.ServerStatus) {
 		m.Leader = false
 		work.Go(func() {
 			m.State = cluster.NodeDown
-			if _, err := in.client.StatusOf(ctx, m.Address); err == nil {
+			if _, err := in.Client.StatusOf(ctx, m.Address); err == nil {
 				m.State = cluster.NodeUp
 			}
 		})
@@ -121,7 +122,7 @@ func quorum(voters, up int) string {
 	return fmt.Sprintf("%s: %d more may be lost", text, spare)
 }
 
-func recoverCluster(ctx context.Context, in *invocation) error {
+func recoverCluster(ctx context.Context, in *command.Invocation) error {
 	if in.String("data") == "" {
 		return cluster.Invalid("data", "the data directory is missing").WithHint("name that of a server that is left: --data DIR")
 	}
@@ -129,27 +130,27 @@ func recoverCluster(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
-	if !isDataDir(dir) {
+	if !command.IsDataDir(dir) {
 		return cluster.NotFound("data", "%s holds no server", display.OneLine(dir)).WithHint("name the data directory of one that is left: --data DIR")
 	}
-	lock, err := lockData(dir)
+	lock, err := command.LockData(dir)
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer lock.Release()
 	if !in.Bool("force") {
 		if err := server.CheckLost(ctx, dir); err != nil {
 			return err
 		}
 	}
-	if err := in.confirm(ctx, "The server in "+display.OneLine(dir)+" becomes the only one; all others are removed. Go on?"); err != nil {
+	if err := in.Confirm(ctx, "The server in "+display.OneLine(dir)+" becomes the only one; all others are removed. Go on?"); err != nil {
 		return err
 	}
-	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.out.Err, &slog.HandlerOptions{Level: slog.LevelWarn})))
+	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		Data    string           `json:"data"`
 		Removed []cluster.Member `json:"removed"`
 	}{dir, others}, func(o *display.Output) {

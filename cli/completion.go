@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -37,35 +38,35 @@ complete -c paas -f -a '(paas __complete -- (commandline -opc)[2..-1] (commandli
 `,
 }
 
-func completionVerb() *verb {
-	return &verb{name: "completion", group: groupSelf, summary: "completion script for a shell", args: "bash|zsh|fish", takes: one,
-		examples: []string{"source <(paas completion bash)", "paas completion fish > ~/.config/fish/completions/paas.fish"},
-		run: func(_ context.Context, in *invocation) error {
-			script, ok := shells[in.arg(0)]
+func completionVerb() *command.Verb {
+	return &command.Verb{Name: "completion", Group: command.GroupSelf, Summary: "completion script for a shell", Args: "bash|zsh|fish", Takes: command.One,
+		Examples: []string{"source <(paas completion bash)", "paas completion fish > ~/.config/fish/completions/paas.fish"},
+		Run: func(_ context.Context, in *command.Invocation) error {
+			script, ok := shells[in.Arg(0)]
 			if !ok {
-				return cluster.Invalid("shell", "no completion for %q", in.arg(0)).WithHint("use: bash, zsh or fish")
+				return cluster.Invalid("shell", "no completion for %q", in.Arg(0)).WithHint("use: bash, zsh or fish")
 			}
-			in.out.Printf("%s", script)
+			in.Out.Printf("%s", script)
 			return nil
 		}}
 }
 
-func completeVerb() *verb {
-	return &verb{name: "__complete", hidden: true, summary: "words that may come next", args: "-- WORD...", takes: zeroOrMore, belongs: afterNone,
-		run: func(ctx context.Context, in *invocation) error {
-			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.completionTimeout, completionTime))
+func completeVerb() *command.Verb {
+	return &command.Verb{Name: "__complete", Hidden: true, Summary: "words that may come next", Args: "-- WORD...", Takes: command.ZeroOrMore, Belongs: command.AfterNone,
+		Run: func(ctx context.Context, in *command.Invocation) error {
+			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.CompletionTimeout, completionTime))
 			defer cancel()
-			words := in.args
+			words := in.Args
 			if len(words) == 0 {
 				words = []string{""}
 			}
 			last := words[len(words)-1]
 			for _, w := range candidates(ctx, in, words[:len(words)-1]) {
-				if isFlag(w) && last == "" {
+				if command.IsFlag(w) && last == "" {
 					continue // flags are many; who wants one begins it
 				}
 				if strings.HasPrefix(w, last) && w == display.PlainText(w) {
-					in.out.Printf("%s\n", w)
+					in.Out.Printf("%s\n", w)
 				}
 			}
 			return nil
@@ -76,16 +77,16 @@ func completeVerb() *verb {
 const completionTime = 300 * time.Millisecond
 
 // candidates are the words that may follow words. Failures offer nothing.
-func candidates(ctx context.Context, in *invocation, words []string) []string {
-	a, err := arrange(in.root, words)
+func candidates(ctx context.Context, in *command.Invocation, words []string) []string {
+	a, err := command.Arrange(in.Root, words)
 	if err != nil { // most likely a flag that waits for its value
 		last := words[len(words)-1]
-		before, err := arrange(in.root, words[:len(words)-1]) // it may name the app
+		before, err := command.Arrange(in.Root, words[:len(words)-1]) // it may name the app
 		if err != nil {
 			return nil
 		}
-		if f := flagTable(before.verb.allFlags())[strings.TrimLeft(last, "-")]; f != nil && takesValue(f) {
-			other, err := in.invocationOf(before)
+		if f := command.FlagTable(before.Verb.AllFlags())[strings.TrimLeft(last, "-")]; f != nil && command.TakesValue(f) {
+			other, err := in.InvocationOf(before)
 			if err != nil {
 				return nil
 			}
@@ -94,18 +95,18 @@ func candidates(ctx context.Context, in *invocation, words []string) []string {
 		return nil
 	}
 	var out []string
-	for _, s := range a.verb.verbs {
-		if !s.hidden && len(a.args) == 0 {
-			out = append(out, s.name)
+	for _, s := range a.Verb.Verbs {
+		if !s.Hidden && len(a.Args) == 0 {
+			out = append(out, s.Name)
 		}
 	}
-	for _, f := range a.verb.allFlags() {
+	for _, f := range a.Verb.AllFlags() {
 		if v, ok := f.(cli.VisibleFlag); !ok || v.IsVisible() {
 			out = append(out, "--"+f.Names()[0])
 		}
 	}
-	if kind := positional[a.verb.path()]; kind != "" {
-		if other, err := in.invocationOf(a); err == nil {
+	if kind := positional[a.Verb.Path()]; kind != "" {
+		if other, err := in.InvocationOf(a); err == nil {
 			out = append(out, namesOfKind(ctx, other, kind)...)
 		}
 	}
@@ -123,15 +124,15 @@ var positional = map[string]string{
 }
 
 // namesOfKind lists the names of one kind.
-func namesOfKind(ctx context.Context, in *invocation, kind string) []string {
+func namesOfKind(ctx context.Context, in *command.Invocation, kind string) []string {
 	switch kind {
 	case "shell":
 		return slices.Sorted(maps.Keys(shells))
 	case "command":
 		out := slices.Sorted(maps.Keys(topics))
-		for _, v := range in.root.verbs {
-			if !v.hidden {
-				out = append(out, v.name)
+		for _, v := range in.Root.Verbs {
+			if !v.Hidden {
+				out = append(out, v.Name)
 			}
 		}
 		return out
@@ -142,17 +143,17 @@ func namesOfKind(ctx context.Context, in *invocation, kind string) []string {
 	case "scope":
 		return []string{"read", "deploy", "admin"}
 	case "context":
-		return in.contextNames()
+		return in.ContextNames()
 	}
 	var err error
-	if in.target, err = in.findTarget(); err != nil {
+	if in.Target, err = in.FindTarget(); err != nil {
 		return nil
 	}
-	if in.client, err = in.target.client(in.version); err != nil {
+	if in.Client, err = in.Target.Client(in.Version); err != nil {
 		return nil
 	}
 	if kind == "app" {
-		apps, err := in.client.Apps(ctx)
+		apps, err := in.Client.Apps(ctx)
 		if err != nil {
 			return nil
 		}
@@ -162,48 +163,48 @@ func namesOfKind(ctx context.Context, in *invocation, kind string) []string {
 		}
 		return out
 	}
-	if in.findApp(ctx) != nil {
+	if in.FindApp(ctx) != nil {
 		return nil
 	}
 	return namesInApp(ctx, in, kind)
 }
 
 // namesInApp lists names that belong to the app; an error is an empty list.
-func namesInApp(ctx context.Context, in *invocation, kind string) (out []string) {
+func namesInApp(ctx context.Context, in *command.Invocation, kind string) (out []string) {
 	switch kind {
 	case "key":
-		if list, err := in.client.Config(ctx, in.app); err == nil {
+		if list, err := in.Client.Config(ctx, in.App); err == nil {
 			for _, k := range list.Keys {
 				out = append(out, k.Key)
 			}
 		}
 	case "volume":
-		list, _ := in.client.Volumes(ctx, in.app)
+		list, _ := in.Client.Volumes(ctx, in.App)
 		for _, v := range list {
 			out = append(out, string(v.Name))
 		}
 	case "host":
-		list, _ := in.client.Domains(ctx, in.app)
+		list, _ := in.Client.Domains(ctx, in.App)
 		for _, d := range list {
 			out = append(out, string(d.Host))
 		}
 	case "release":
-		list, _ := in.client.Releases(ctx, in.app, 0)
+		list, _ := in.Client.Releases(ctx, in.App, 0)
 		for _, r := range list {
 			out = append(out, r.Version.String())
 		}
 	case "build":
-		list, _ := in.client.Builds(ctx, in.app)
+		list, _ := in.Client.Builds(ctx, in.App)
 		for _, b := range list {
 			out = append(out, string(b.ID))
 		}
 	case "deployment":
-		list, _ := in.client.Deployments(ctx, in.app)
+		list, _ := in.Client.Deployments(ctx, in.App)
 		for _, d := range list {
 			out = append(out, string(d.ID))
 		}
 	case "run":
-		list, _ := in.client.Runs(ctx, in.app)
+		list, _ := in.Client.Runs(ctx, in.App)
 		for _, r := range list {
 			out = append(out, r.Instance)
 		}
@@ -218,8 +219,8 @@ func namesInApp(ctx context.Context, in *invocation, kind string) (out []string)
 	return out
 }
 
-func processNames(ctx context.Context, in *invocation, kind string) (out []string) {
-	list, err := in.client.Processes(ctx, in.app)
+func processNames(ctx context.Context, in *command.Invocation, kind string) (out []string) {
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return nil
 	}

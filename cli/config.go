@@ -12,43 +12,44 @@ import (
 	"paas/api"
 	"paas/builder"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func configVerb() *verb {
-	return &verb{name: "config", group: groupChange, summary: "show and set environment variables",
-		about:    "Values are secrets: lists do not show them, and reading one leaves a line in the events.",
-		examples: []string{"paas config", "paas config set LOG_LEVEL=debug", "paas config get DATABASE_URL"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list variables, without values", needs: needsApp, examples: []string{"paas config list"}, run: listConfig},
-			{name: "set", summary: "set variables and roll them out", args: "KEY=VALUE...", takes: oneOrMore, needs: needsApp, changes: true,
-				flags: waitFlags(), run: setConfig, about: "KEY=- takes the value from stdin, so that it stays out of the shell's history.",
-				examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt"}},
-			{name: "unset", aliases: []string{"rm"}, summary: "remove variables and roll that out", args: "KEY...", takes: oneOrMore, needs: needsApp, changes: true,
-				flags: waitFlags(), run: unsetConfig, examples: []string{"paas config unset OLD_FLAG"}},
-			{name: "get", summary: "print one value, and nothing else", args: "KEY", takes: one, needs: needsApp, run: getConfig,
-				examples: []string{"paas config get DATABASE_URL"}},
-			{name: "export", summary: "print all variables with their values, for a shell or a file", needs: needsApp, run: exportConfig,
-				about:    "A shell and paas config import read back exactly what is set. The events show that the values\nwere read.",
-				examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"", "paas config export --json"}},
-			{name: "import", summary: "set variables from a .env file", args: "FILE", takes: one, needs: needsApp, run: importConfig,
-				about: "FILE - is stdin. Variables that are not in the file stay, and PORT and PAAS_… in it are left out: the\nplatform sets them. --diff reads the values that are set, which\nthe events show, and prints none.",
-				flags: waitFlags(&cli.BoolFlag{Name: "diff", Usage: "show what would change, without values, and change nothing"},
+func configVerb() *command.Verb {
+	return &command.Verb{Name: "config", Group: command.GroupChange, Summary: "show and set environment variables",
+		About:    "Values are secrets: lists do not show them, and reading one leaves a line in the events.",
+		Examples: []string{"paas config", "paas config set LOG_LEVEL=debug", "paas config get DATABASE_URL"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list variables, without values", Needs: command.NeedsApp, Examples: []string{"paas config list"}, Run: listConfig},
+			{Name: "set", Summary: "set variables and roll them out", Args: "KEY=VALUE...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
+				Flags: command.WaitFlags(), Run: setConfig, About: "KEY=- takes the value from stdin, so that it stays out of the shell's history.",
+				Examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt"}},
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove variables and roll that out", Args: "KEY...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
+				Flags: command.WaitFlags(), Run: unsetConfig, Examples: []string{"paas config unset OLD_FLAG"}},
+			{Name: "get", Summary: "print one value, and nothing else", Args: "KEY", Takes: command.One, Needs: command.NeedsApp, Run: getConfig,
+				Examples: []string{"paas config get DATABASE_URL"}},
+			{Name: "export", Summary: "print all variables with their values, for a shell or a file", Needs: command.NeedsApp, Run: exportConfig,
+				About:    "A shell and paas config import read back exactly what is set. The events show that the values\nwere read.",
+				Examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"", "paas config export --json"}},
+			{Name: "import", Summary: "set variables from a .env file", Args: "FILE", Takes: command.One, Needs: command.NeedsApp, Run: importConfig,
+				About: "FILE - is stdin. Variables that are not in the file stay, and PORT and PAAS_… in it are left out: the\nplatform sets them. --diff reads the values that are set, which\nthe events show, and prints none.",
+				Flags: command.WaitFlags(&cli.BoolFlag{Name: "diff", Usage: "show what would change, without values, and change nothing"},
 					&cli.BoolFlag{Name: "exit-code", Usage: "with --diff: exit 10 when something would change"}),
-				examples: []string{"paas config import .env", "paas config import .env --diff"}},
+				Examples: []string{"paas config import .env", "paas config import .env --diff"}},
 		}}
 }
 
-func listConfig(ctx context.Context, in *invocation) error {
-	list, err := in.client.Config(ctx, in.app)
+func listConfig(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Config(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list.Keys) == 0 {
 			o.Notef("No variables are set.\n")
-			o.Next("paas config set KEY=VALUE -a " + string(in.app))
+			o.Next("paas config set KEY=VALUE -a " + string(in.App))
 			return
 		}
 		var rows [][]string
@@ -57,7 +58,7 @@ func listConfig(ctx context.Context, in *invocation) error {
 		}
 		o.Table([]string{"KEY", "VALUE", "SINCE"}, rows)
 		if o.OutTTY {
-			of := " -a " + string(in.app)
+			of := " -a " + string(in.App)
 			o.Next("paas config get "+list.Keys[0].Key+of, "paas config export"+of)
 		}
 	})
@@ -111,21 +112,21 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 	return set, nil
 }
 
-func setConfig(ctx context.Context, in *invocation) error {
-	set, err := parseAssignments(in.args, in.stdin)
+func setConfig(ctx context.Context, in *command.Invocation) error {
+	set, err := parseAssignments(in.Args, in.Stdin)
 	if err != nil {
 		return err
 	}
 	return changeConfig(ctx, in, api.ChangeConfig{Set: set})
 }
 
-func unsetConfig(ctx context.Context, in *invocation) error {
-	return changeConfig(ctx, in, api.ChangeConfig{Unset: in.args})
+func unsetConfig(ctx context.Context, in *command.Invocation) error {
+	return changeConfig(ctx, in, api.ChangeConfig{Unset: in.Args})
 }
 
-func changeConfig(ctx context.Context, in *invocation, change api.ChangeConfig) error {
-	res, err := in.inTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.client.ChangeConfig(ctx, in.app, change)
+func changeConfig(ctx context.Context, in *command.Invocation, change api.ChangeConfig) error {
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
+		return in.Client.ChangeConfig(ctx, in.App, change)
 	})
 	if err != nil {
 		return err
@@ -134,51 +135,51 @@ func changeConfig(ctx context.Context, in *invocation, change api.ChangeConfig) 
 	if len(change.Unset) > 0 {
 		doing, done, keys = "Unsetting", "unset", strings.Join(change.Unset, ", ")
 	}
-	if res.Deployment == "" && !in.out.JSON && !in.jsonStream() {
+	if res.Deployment == "" && !in.Out.JSON && !in.JSONStream() {
 		// The values are the same as before, or the app has no release yet.
-		in.out.Done("%s: %s; nothing has to be restarted", done, keys)
+		in.Out.Done("%s: %s; nothing has to be restarted", done, keys)
 		return nil
 	}
-	in.out.Notef("%s %s and restarting %s … %s\n", doing, keys, in.app, display.VersionText(res.Release))
-	if err := in.finish(ctx, res); err != nil {
+	in.Out.Notef("%s %s and restarting %s … %s\n", doing, keys, in.App, display.VersionText(res.Release))
+	if err := in.Finish(ctx, res); err != nil {
 		return err
 	}
 	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
 		if builder.Public(key) {
-			in.out.Notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.app)
+			in.Out.Notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.App)
 			break
 		}
 	}
 	return nil
 }
 
-func getConfig(ctx context.Context, in *invocation) error {
-	v, err := in.client.ConfigValue(ctx, in.app, in.arg(0))
+func getConfig(ctx context.Context, in *command.Invocation) error {
+	v, err := in.Client.ConfigValue(ctx, in.App, in.Arg(0))
 	if err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(v)
+	if in.Out.JSON {
+		return in.Out.Object(v)
 	}
-	_, err = io.WriteString(in.out.Out, v.Value+"\n") // raw: no transliteration
+	_, err = io.WriteString(in.Out.Out, v.Value+"\n") // raw: no transliteration
 	return err
 }
 
-func importConfig(ctx context.Context, in *invocation) error {
-	set, left, err := readDotenv(in.arg(0), in.stdin)
+func importConfig(ctx context.Context, in *command.Invocation) error {
+	set, left, err := readDotenv(in.Arg(0), in.Stdin)
 	if err != nil {
-		return notSet(in.arg(0), display.AsError(err))
+		return notSet(in.Arg(0), display.AsError(err))
 	}
 	for _, key := range left {
-		in.out.Warnf("%s is left out: the platform sets it", key)
+		in.Out.Warnf("%s is left out: the platform sets it", key)
 	}
 	if in.Bool("diff") {
 		return diffConfig(ctx, in, set)
 	}
 	if len(set) == 0 {
-		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.arg(0)).WithHint("put lines of the form KEY=VALUE into it")
+		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.Arg(0)).WithHint("put lines of the form KEY=VALUE into it")
 	}
-	in.header()
+	in.Header()
 	return changeConfig(ctx, in, api.ChangeConfig{Set: set})
 }
 
@@ -190,8 +191,8 @@ type configChange struct {
 
 // diffConfig compares a file with what is set. It has to read the values, which
 // the events show; they stay in memory.
-func diffConfig(ctx context.Context, in *invocation, set map[string]cluster.Redacted) error {
-	list, err := in.client.Config(ctx, in.app)
+func diffConfig(ctx context.Context, in *command.Invocation, set map[string]cluster.Redacted) error {
+	list, err := in.Client.Config(ctx, in.App)
 	if err != nil {
 		return err
 	}
@@ -202,7 +203,7 @@ func diffConfig(ctx context.Context, in *invocation, set map[string]cluster.Reda
 			diff = append(diff, configChange{k.Key, "kept"})
 			continue
 		}
-		now, err := in.client.ConfigValue(ctx, in.app, k.Key)
+		now, err := in.Client.ConfigValue(ctx, in.App, k.Key)
 		if err != nil {
 			return err
 		}
@@ -217,7 +218,7 @@ func diffConfig(ctx context.Context, in *invocation, set map[string]cluster.Reda
 		diff = append(diff, configChange{key, "added"})
 	}
 	slices.SortFunc(diff, func(a, b configChange) int { return strings.Compare(a.Key, b.Key) })
-	if err := in.print(diff, func(o *display.Output) { printDiff(o, diff) }); err != nil {
+	if err := in.Print(diff, func(o *display.Output) { printDiff(o, diff) }); err != nil {
 		return err
 	}
 	changes := slices.ContainsFunc(diff, func(c configChange) bool { return c.Change == "added" || c.Change == "changed" })

@@ -10,27 +10,28 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
 
-func contextVerb() *verb {
-	return &verb{name: "context", aliases: []string{"contexts"}, group: groupSelf, summary: "clusters that this tool knows",
-		examples: []string{"paas context", "paas context use prod"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list contexts", examples: []string{"paas context list"}, run: listContexts},
-			{name: "use", summary: "make a context the current one", args: "NAME", takes: one, examples: []string{"paas context use prod"}, run: useContext},
-			{name: "add", summary: "add a cluster by address, authority and token", args: "NAME", takes: one, run: addContext,
-				flags: []cli.Flag{
+func contextVerb() *command.Verb {
+	return &command.Verb{Name: "context", Aliases: []string{"contexts"}, Group: command.GroupSelf, Summary: "clusters that this tool knows",
+		Examples: []string{"paas context", "paas context use prod"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list contexts", Examples: []string{"paas context list"}, Run: listContexts},
+			{Name: "use", Summary: "make a context the current one", Args: "NAME", Takes: command.One, Examples: []string{"paas context use prod"}, Run: useContext},
+			{Name: "add", Summary: "add a cluster by address, authority and token", Args: "NAME", Takes: command.One, Run: addContext,
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "server", Usage: "`URL`: https://HOST:7443"},
 					&cli.StringFlag{Name: "ca", Usage: "`FILE` with the cluster's authority (PEM); without it the system's roots count"},
 					&cli.StringFlag{Name: "token", Usage: "`TOKEN`, or - for stdin"},
 					&cli.BoolFlag{Name: "use", Usage: "make it the current one"},
 				},
-				examples: []string{"paas context add prod --server https://192.0.2.10:7443 --ca ca.pem --token - < token"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "forget a context and its token", args: "NAME", takes: one,
-				examples: []string{"paas context remove old"}, run: removeContext},
+				Examples: []string{"paas context add prod --server https://192.0.2.10:7443 --ca ca.pem --token - < token"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "forget a context and its token", Args: "NAME", Takes: command.One,
+				Examples: []string{"paas context remove old"}, Run: removeContext},
 		}}
 }
 
@@ -38,15 +39,15 @@ func contextVerb() *verb {
 type contextLine struct {
 	Name    string `json:"name"`
 	Current bool   `json:"current"`
-	contextRecord
+	command.ContextRecord
 }
 
-func listContexts(_ context.Context, in *invocation) error {
-	files, err := openSettings(in.env)
+func listContexts(_ context.Context, in *command.Invocation) error {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
-	f, err := files.contexts()
+	f, err := files.Contexts()
 	if err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func listContexts(_ context.Context, in *invocation) error {
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		lines = append(lines, contextLine{name, name == f.Current, f.Context[name]})
 	}
-	return in.print(lines, func(o *display.Output) {
+	return in.Print(lines, func(o *display.Output) {
 		if len(lines) == 0 {
 			o.Notef("No contexts yet.\n")
 			o.Next("paas up", "paas login https://HOST:7443 --ca-fingerprint … --token …")
@@ -72,35 +73,35 @@ func listContexts(_ context.Context, in *invocation) error {
 	})
 }
 
-func useContext(_ context.Context, in *invocation) error {
-	files, err := openSettings(in.env)
+func useContext(_ context.Context, in *command.Invocation) error {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
-	t, err := files.lookup(in.arg(0))
+	t, err := files.Lookup(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	err = files.change(func(f *contextFile, _ *credentialFile) error {
-		f.Current = t.name
+	err = files.Change(func(f *command.ContextFile, _ *command.CredentialFile) error {
+		f.Current = t.Name
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return in.print(contextLine{t.name, true, t.record()}, func(o *display.Output) { o.Done("context is %s  %s", t.name, t.server) })
+	return in.Print(contextLine{t.Name, true, t.Record()}, func(o *display.Output) { o.Done("context is %s  %s", t.Name, t.Server) })
 }
 
-func addContext(_ context.Context, in *invocation) error {
-	files, err := openSettings(in.env)
+func addContext(_ context.Context, in *command.Invocation) error {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
-	t := &target{name: in.arg(0), server: in.String("server")}
-	if t.server == "" {
+	t := &command.Target{Name: in.Arg(0), Server: in.String("server")}
+	if t.Server == "" {
 		return cluster.Invalid("server", "the cluster's address is missing").WithHint("give it: --server https://HOST:7443")
 	}
-	if t.token, err = readToken(in.String("token"), in.stdin); err != nil {
+	if t.Token, err = readToken(in.String("token"), in.Stdin); err != nil {
 		return err
 	}
 	if file := in.String("ca"); file != "" {
@@ -108,22 +109,22 @@ func addContext(_ context.Context, in *invocation) error {
 		if err != nil {
 			return cluster.Invalid("ca", "%s cannot be read", file).Because("%v", err)
 		}
-		t.ca = string(pem)
+		t.CA = string(pem)
 	}
-	if _, err := t.client(in.version); err != nil {
+	if _, err := t.Client(in.Version); err != nil {
 		return err
 	}
-	use := keepCurrent
+	use := command.KeepCurrent
 	if in.Bool("use") {
-		use = makeCurrent
+		use = command.MakeCurrent
 	}
-	if err := files.put(t, use); err != nil {
+	if err := files.Put(t, use); err != nil {
 		return err
 	}
-	return in.print(contextLine{t.name, use == makeCurrent, t.record()}, func(o *display.Output) {
-		o.Done("context %s added  %s", t.name, t.server)
-		if use == keepCurrent {
-			o.Next("paas context use " + t.name)
+	return in.Print(contextLine{t.Name, use == command.MakeCurrent, t.Record()}, func(o *display.Output) {
+		o.Done("context %s added  %s", t.Name, t.Server)
+		if use == command.KeepCurrent {
+			o.Next("paas context use " + t.Name)
 		}
 	})
 }
@@ -147,17 +148,17 @@ func readToken(text string, stdin io.Reader) (cluster.Redacted, error) {
 	return cluster.Redacted(text), nil
 }
 
-func removeContext(_ context.Context, in *invocation) error {
-	files, err := openSettings(in.env)
+func removeContext(_ context.Context, in *command.Invocation) error {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
-	t, err := files.lookup(in.arg(0))
+	t, err := files.Lookup(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	if err := files.drop(t.name); err != nil {
+	if err := files.Drop(t.Name); err != nil {
 		return err
 	}
-	return in.print(t.record(), func(o *display.Output) { o.Done("context %s is forgotten", t.name) })
+	return in.Print(t.Record(), func(o *display.Output) { o.Done("context %s is forgotten", t.Name) })
 }

@@ -11,16 +11,17 @@ import (
 	"strings"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func copyVerb() *verb {
-	return &verb{name: "cp", group: groupChange, summary: "copy files to a running replica, or from it", args: "SOURCE TARGET", takes: arity{min: 2, max: 2}, needs: needsApp, run: runCopy,
-		about: "One of the two is a replica's: web.1:/path. Folders are copied whole. A copy goes into TARGET if\n" +
+func copyVerb() *command.Verb {
+	return &command.Verb{Name: "cp", Group: command.GroupChange, Summary: "copy files to a running replica, or from it", Args: "SOURCE TARGET", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Run: runCopy,
+		About: "One of the two is a replica's: web.1:/path. Folders are copied whole. A copy goes into TARGET if\n" +
 			"that is a folder, else it gets that name. The image needs no tar. What is copied to a replica is gone\n" +
 			"with it, unless it lies in a volume, and other replicas do not have it.",
-		examples: []string{"paas cp seed.sql web.1:/tmp/", "paas cp web.1:/app/log ./log -a blog"}}
+		Examples: []string{"paas cp seed.sql web.1:/tmp/", "paas cp web.1:/app/log ./log -a blog"}}
 }
 
 // place is one end of a copy: a path here, or one in a replica.
@@ -46,12 +47,12 @@ func parsePlace(word string) (place, error) {
 	return place{m[1], m[2]}, nil
 }
 
-func runCopy(ctx context.Context, in *invocation) error {
-	from, err := parsePlace(in.arg(0))
+func runCopy(ctx context.Context, in *command.Invocation) error {
+	from, err := parsePlace(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	to, err := parsePlace(in.arg(1))
+	to, err := parsePlace(in.Arg(1))
 	if err != nil {
 		return err
 	}
@@ -68,8 +69,8 @@ func runCopy(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.print(done, func(o *display.Output) {
-		o.Done("%s, %s → %s", display.Counted(done.Files, "file"), display.BytesUsed(float64(done.Bytes)), in.arg(1))
+	return in.Print(done, func(o *display.Output) {
+		o.Done("%s, %s → %s", display.Counted(done.Files, "file"), display.BytesUsed(float64(done.Bytes)), in.Arg(1))
 	})
 }
 
@@ -80,7 +81,7 @@ type copied struct {
 }
 
 // copyIn sends a file or folder to a replica while it is read.
-func copyIn(ctx context.Context, in *invocation, source string, to place) (copied, error) {
+func copyIn(ctx context.Context, in *command.Invocation, source string, to place) (copied, error) {
 	if _, err := os.Stat(source); err != nil {
 		return copied{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", display.OneLine(source), display.Innermost(err))
 	}
@@ -92,7 +93,7 @@ func copyIn(ctx context.Context, in *invocation, source string, to place) (copie
 		w.CloseWithError(err)
 		packed <- err
 	}()
-	_, err := in.client.Copy(ctx, mesh.CopyRequest{App: in.app, Instance: to.instance, Path: to.path, In: true}, &mesh.Bytes{In: r, Out: io.Discard})
+	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: to.instance, Path: to.path, In: true}, &mesh.Bytes{In: r, Out: io.Discard})
 	_ = r.CloseWithError(io.ErrClosedPipe) // the packer ends, too, if it was refused
 	if bad := <-packed; bad != nil && !errors.Is(bad, io.ErrClosedPipe) {
 		return p.copied, fmt.Errorf("read %s: %w", source, bad)
@@ -101,7 +102,7 @@ func copyIn(ctx context.Context, in *invocation, source string, to place) (copie
 }
 
 // copyOut writes what a replica sends. The target's folder has to be there.
-func copyOut(ctx context.Context, in *invocation, from place, target string) (copied, error) {
+func copyOut(ctx context.Context, in *command.Invocation, from place, target string) (copied, error) {
 	if info, err := os.Stat(target); err == nil && info.IsDir() {
 		target = filepath.Join(target, path.Base(path.Clean(from.path)))
 	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(target))); err != nil || strings.HasSuffix(target, "/") {
@@ -115,7 +116,7 @@ func copyOut(ctx context.Context, in *invocation, from place, target string) (co
 		_ = r.CloseWithError(err) // the replica is not listened to any longer
 		unpacked <- err
 	}()
-	_, err := in.client.Copy(ctx, mesh.CopyRequest{App: in.app, Instance: from.instance, Path: from.path}, &mesh.Bytes{In: strings.NewReader(""), Out: w})
+	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: from.instance, Path: from.path}, &mesh.Bytes{In: strings.NewReader(""), Out: w})
 	_ = w.CloseWithError(err)
 	if bad := <-unpacked; bad != nil && err == nil {
 		return u.copied, bad

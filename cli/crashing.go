@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
@@ -20,19 +21,19 @@ const (
 
 // tellCrashing names what does not stay up, and the way out. A release that dies
 // after its deploy has ended is noticed by nobody else.
-func tellCrashing(ctx context.Context, in *invocation, list *api.ProcessList) {
+func tellCrashing(ctx context.Context, in *command.Invocation, list *api.ProcessList) {
 	found := crashing(list, time.Now())
 	if len(found) == 0 {
 		return
 	}
 	for _, f := range found {
-		in.out.Warnf("%s", f)
+		in.Out.Warnf("%s", f)
 	}
 	way := []string{fmt.Sprintf("paas logs -a %s", list.App)}
 	if _, err := rollbackTarget(ctx, in, 0); err == nil {
 		way = append(way, fmt.Sprintf("paas rollback -a %s", list.App))
 	}
-	in.out.Next(way...)
+	in.Out.Next(way...)
 }
 
 // crashing says of each replica in a crash loop how it ends.

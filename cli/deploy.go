@@ -11,27 +11,28 @@ import (
 
 	"paas/api"
 	"paas/builder/source"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
-func deployVerb() *verb {
-	return &verb{name: "deploy", group: groupStart, summary: "build and roll out a folder or an image (git push does the same)", args: "[DIR]", takes: upToOne,
-		needs: needsApp, changes: true, run: deploy,
-		about: "DIR is sent as it lies there, committed or not, without .git and what .gitignore and .paasignore\n" +
+func deployVerb() *command.Verb {
+	return &command.Verb{Name: "deploy", Group: command.GroupStart, Summary: "build and roll out a folder or an image (git push does the same)", Args: "[DIR]", Takes: command.UpToOne,
+		Needs: command.NeedsApp, Changes: true, Run: deploy,
+		About: "DIR is sent as it lies there, committed or not, without .git and what .gitignore and .paasignore\n" +
 			"name. Without DIR it is the current folder. In a folder of a repository it is all of that, unless\n" +
 			"-a names the app. Ctrl-C before the rollout cancels everything; after that the rollout goes on.\n" +
 			"With --canary, or canary in paas.toml's [deploy], the new release runs beside the\n" +
 			"current one for 5 minutes, and is taken back if it fails more requests or answers them slower.",
-		flags: waitFlags(&cli.StringFlag{Name: "image", Usage: "deploy the prebuilt image `REF` instead"},
+		Flags: command.WaitFlags(&cli.StringFlag{Name: "image", Usage: "deploy the prebuilt image `REF` instead"},
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "what the release's description says: `TEXT`"},
 			&cli.StringFlag{Name: "canary", Usage: "give the new release `SHARE` of the requests first, such as 10%; 0 for none"},
 			&cli.BoolFlag{Name: "fresh", Usage: "ask for base images anew, and run every step of the build again"}),
-		examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%", "paas deploy --image registry.example.com/blog:1.2"}}
+		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%", "paas deploy --image registry.example.com/blog:1.2"}}
 }
 
-func deploy(ctx context.Context, in *invocation) error {
+func deploy(ctx context.Context, in *command.Invocation) error {
 	image := in.String("image")
-	if image != "" && len(in.args) > 0 {
+	if image != "" && len(in.Args) > 0 {
 		return cluster.Invalid("arguments", "a folder and an image cannot be deployed at once").WithHint("give one of them")
 	}
 	if text := in.String("message"); text != "" {
@@ -44,36 +45,36 @@ func deploy(ctx context.Context, in *invocation) error {
 			return err
 		}
 	}
-	d := &rollout{invocation: in}
+	d := &rollout{Invocation: in}
 	send := func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.client.DeployImage(ctx, in.app, api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
+		return in.Client.DeployImage(ctx, in.App, api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
 	}
 	if image == "" {
 		cwd, err := os.Getwd()
 		if err != nil {
 			return fmt.Errorf("find the current folder: %w", err)
 		}
-		source, err := sourceOf(cwd, in.arg(0), in.source)
+		source, err := sourceOf(cwd, in.Arg(0), in.Source)
 		if err != nil {
 			return err
 		}
 		if source.note != "" {
-			in.out.Notef("%s\n", source.note)
+			in.Out.Notef("%s\n", source.note)
 		}
 		send = func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 			return d.upload(ctx, source, report)
 		}
 	}
 	began := time.Now()
-	if err := in.follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error { return d.run(ctx, report, send) }); err != nil {
+	if err := in.Follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error { return d.run(ctx, report, send) }); err != nil {
 		return err
 	}
-	return in.report(d.result, time.Since(began))
+	return in.Report(d.result, time.Since(began))
 }
 
 // rollout is one deploy and how far it came.
 type rollout struct {
-	*invocation
+	*command.Invocation
 	result *api.DeployResult
 	begun  *api.DeployResult // the deployment, once there is one: it no longer depends on us
 }
@@ -87,22 +88,22 @@ func (d *rollout) run(ctx context.Context, report func(api.Progress), send func(
 		if p.Result != nil && p.Result.Deployment != "" {
 			d.begun = p.Result
 			if d.Bool("detach") {
-				cancel(errWaited)
+				cancel(command.ErrWaited)
 			}
 		}
 	})
 	d.result = res
-	if context.Cause(ctx) == errWaited {
+	if context.Cause(ctx) == command.ErrWaited {
 		d.result, err = d.begun, nil
 	}
 	return err
 }
 
-func (d *rollout) leave() detachNotice {
+func (d *rollout) leave() command.DetachNotice {
 	if d.begun == nil {
-		return detachNotice{message: "the deploy was cancelled before anything was rolled out", hint: "deploy again: paas " + d.verb.path() + " -a " + string(d.app)}
+		return command.DetachNotice{Message: "the deploy was cancelled before anything was rolled out", Hint: "deploy again: paas " + d.Verb.Path() + " -a " + string(d.App)}
 	}
-	return d.leaveDeployment(d.begun)
+	return d.LeaveDeployment(d.begun)
 }
 
 // upload sends the tree while it is read.
@@ -119,7 +120,7 @@ func (d *rollout) upload(ctx context.Context, tree sourceTree, report func(api.P
 		archived <- err
 	}()
 	request.Archive = r
-	res, err := d.client.DeploySource(ctx, d.app, request, report)
+	res, err := d.Client.DeploySource(ctx, d.App, request, report)
 	_ = r.Close() // an upload that was refused is not read to its end
 	if bad := <-archived; bad != nil && cluster.KindOf(bad) == cluster.KindBuildFailed {
 		return res, bad // why the server saw the upload break off

@@ -5,30 +5,31 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func deploymentsVerb() *verb {
-	return &verb{name: "deployments", aliases: []string{"deploys"}, group: groupLook, summary: "rollouts: how they went, how one goes",
-		examples: []string{"paas deployments", "paas deployments watch"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list deployments, newest first", needs: needsApp, examples: []string{"paas deployments list"}, run: listDeployments},
-			{name: "watch", summary: "follow a deployment to its end", args: "[DEPLOYMENT]", takes: upToOne, needs: needsApp, flags: waitFlags()[1:],
-				about: "Without DEPLOYMENT it is the newest one.", examples: []string{"paas deployments watch d-91"}, run: watchDeployment},
-			{name: "cancel", summary: "cancel a deployment: everything goes back", args: "[DEPLOYMENT]", takes: upToOne, needs: needsApp, changes: true,
-				examples: []string{"paas deployments cancel d-91"}, run: cancelDeployment},
-			{name: "promote", summary: "end a canary: its release replaces the current one", args: "[DEPLOYMENT]", takes: upToOne, needs: needsApp, changes: true,
-				examples: []string{"paas deployments promote d-91"}, run: promoteDeployment},
+func deploymentsVerb() *command.Verb {
+	return &command.Verb{Name: "deployments", Aliases: []string{"deploys"}, Group: command.GroupLook, Summary: "rollouts: how they went, how one goes",
+		Examples: []string{"paas deployments", "paas deployments watch"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list deployments, newest first", Needs: command.NeedsApp, Examples: []string{"paas deployments list"}, Run: listDeployments},
+			{Name: "watch", Summary: "follow a deployment to its end", Args: "[DEPLOYMENT]", Takes: command.UpToOne, Needs: command.NeedsApp, Flags: command.WaitFlags()[1:],
+				About: "Without DEPLOYMENT it is the newest one.", Examples: []string{"paas deployments watch d-91"}, Run: watchDeployment},
+			{Name: "cancel", Summary: "cancel a deployment: everything goes back", Args: "[DEPLOYMENT]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+				Examples: []string{"paas deployments cancel d-91"}, Run: cancelDeployment},
+			{Name: "promote", Summary: "end a canary: its release replaces the current one", Args: "[DEPLOYMENT]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+				Examples: []string{"paas deployments promote d-91"}, Run: promoteDeployment},
 		}}
 }
 
-func listDeployments(ctx context.Context, in *invocation) error {
-	list, err := in.client.Deployments(ctx, in.app)
+func listDeployments(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Deployments(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, d := range list {
 			took := time.Since(d.CreatedAt)
@@ -62,62 +63,62 @@ func deploymentState(s cluster.DeploymentState) (display.Glyph, string) {
 }
 
 // deploymentArgument is the argument, or the app's newest deployment.
-func deploymentArgument(ctx context.Context, in *invocation) (*cluster.Deployment, error) {
-	list, err := in.client.Deployments(ctx, in.app)
+func deploymentArgument(ctx context.Context, in *command.Invocation) (*cluster.Deployment, error) {
+	list, err := in.Client.Deployments(ctx, in.App)
 	if err != nil {
 		return nil, err
 	}
-	id := cluster.DeploymentID(in.arg(0))
+	id := cluster.DeploymentID(in.Arg(0))
 	for _, d := range list {
 		if id == "" || d.ID == id {
 			return &d, nil
 		}
 	}
 	if id == "" {
-		return nil, cluster.NotFound("deployment", "app %s has no deployment yet", in.app).WithHint("deploy it: git push paas main")
+		return nil, cluster.NotFound("deployment", "app %s has no deployment yet", in.App).WithHint("deploy it: git push paas main")
 	}
-	return nil, cluster.NotFound("deployment", "app %s has no deployment %s", in.app, id).WithHint("list them with: paas deployments -a " + string(in.app))
+	return nil, cluster.NotFound("deployment", "app %s has no deployment %s", in.App, id).WithHint("list them with: paas deployments -a " + string(in.App))
 }
 
-func watchDeployment(ctx context.Context, in *invocation) error {
+func watchDeployment(ctx context.Context, in *command.Invocation) error {
 	d, err := deploymentArgument(ctx, in)
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	res := &api.DeployResult{App: in.app, Release: d.Release, Deployment: d.ID}
-	if err := in.watch(ctx, res); err != nil {
+	res := &api.DeployResult{App: in.App, Release: d.Release, Deployment: d.ID}
+	if err := in.Watch(ctx, res); err != nil {
 		return err
 	}
-	if app, err := in.client.App(ctx, in.app); err == nil {
+	if app, err := in.Client.App(ctx, in.App); err == nil {
 		res.URL = app.URL
 	}
-	return in.report(res, time.Since(began))
+	return in.Report(res, time.Since(began))
 }
 
-func cancelDeployment(ctx context.Context, in *invocation) error {
+func cancelDeployment(ctx context.Context, in *command.Invocation) error {
 	d, err := deploymentArgument(ctx, in)
 	if err != nil {
 		return err
 	}
-	if err := in.client.CancelDeployment(ctx, in.app, d.ID); err != nil {
+	if err := in.Client.CancelDeployment(ctx, in.App, d.ID); err != nil {
 		return err
 	}
-	return in.print(d, func(o *display.Output) {
+	return in.Print(d, func(o *display.Output) {
 		o.Done("deployment %s is cancelled: everything goes back to %s", d.ID, display.VersionText(d.From))
 	})
 }
 
-func promoteDeployment(ctx context.Context, in *invocation) error {
+func promoteDeployment(ctx context.Context, in *command.Invocation) error {
 	d, err := deploymentArgument(ctx, in)
 	if err != nil {
 		return err
 	}
-	if err := in.client.PromoteDeployment(ctx, in.app, d.ID); err != nil {
+	if err := in.Client.PromoteDeployment(ctx, in.App, d.ID); err != nil {
 		return err
 	}
-	return in.print(d, func(o *display.Output) {
+	return in.Print(d, func(o *display.Output) {
 		o.Done("%s is promoted: it replaces %s", d.Release, display.VersionText(d.From))
-		o.Next("paas deployments watch " + string(d.ID) + " -a " + string(in.app))
+		o.Next("paas deployments watch " + string(d.ID) + " -a " + string(in.App))
 	})
 }

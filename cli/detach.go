@@ -15,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -30,8 +31,8 @@ const (
 
 // upDetached starts this program again in the background and waits until it is
 // ready. One that runs already is fine.
-func upDetached(ctx context.Context, in *invocation, dir string) error {
-	if r, err := readRecord(dir); err == nil && r.alive() {
+func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
+	if r, err := command.ReadRecord(dir); err == nil && r.Alive() {
 		return alreadyUp(ctx, in, dir, r)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -69,7 +70,7 @@ func upDetached(ctx context.Context, in *invocation, dir string) error {
 	}
 	switch {
 	case news.Ready != nil:
-		upScreen(in, news.Ready, "paas down"+dataFlag(in, dir))
+		upScreen(in, news.Ready, "paas down"+command.DataFlag(in, dir))
 		return cmd.Process.Release()
 	case news.Error != nil:
 		e := &cluster.Error{Code: news.Error.Code, Message: news.Error.Message, Reason: news.Error.Reason, Hint: news.Error.Hint}
@@ -82,9 +83,9 @@ func upDetached(ctx context.Context, in *invocation, dir string) error {
 }
 
 // backgroundArgs are this invocation's flags of up, less those for us alone.
-func backgroundArgs(in *invocation, dir string) []string {
+func backgroundArgs(in *command.Invocation, dir string) []string {
 	args := []string{"up", "--data=" + dir, fmt.Sprintf("--ready-fd=%d", readyFD)}
-	for _, f := range upVerb().flags {
+	for _, f := range upVerb().Flags {
 		name := f.Names()[0]
 		if !in.IsSet(name) || slices.Contains([]string{"data", "ready-fd", "detach"}, name) {
 			continue
@@ -179,7 +180,7 @@ func notReady(logFile string) error {
 }
 
 // tellParent writes the one line of news and closes the descriptor.
-func tellParent(fd int, r *upRecord, err error) {
+func tellParent(fd int, r *command.UpRecord, err error) {
 	news := upNews{Ready: r}
 	if err != nil {
 		news.Error = display.Problem(display.AsError(err))
@@ -191,17 +192,17 @@ func tellParent(fd int, r *upRecord, err error) {
 }
 
 // alreadyUp waits until the process that runs is ready, and shows it.
-func alreadyUp(ctx context.Context, in *invocation, dir string, r *upRecord) error {
+func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *command.UpRecord) error {
 	if in.Bool("fresh") {
 		return cluster.Conflict("running", "%s is in use", dir).Because("process %d runs there", r.PID).
 			WithHint("stop it first: paas down --data " + display.ShellWord(dir))
 	}
 	err := await(ctx, upTime, func() bool {
-		now, err := readRecord(dir)
+		now, err := command.ReadRecord(dir)
 		if err == nil {
 			r = now
 		}
-		return err != nil || r.Ready || !r.alive()
+		return err != nil || r.Ready || !r.Alive()
 	})
 	if ctx.Err() != nil {
 		return display.Interrupted(fmt.Sprintf("process %d goes on starting", r.PID), "see: "+filepath.Join(dir, "up.log"))
@@ -215,16 +216,16 @@ func alreadyUp(ctx context.Context, in *invocation, dir string, r *upRecord) err
 	if err := renewContext(ctx, in, dir, r); err != nil {
 		return err
 	}
-	in.out.Notef("paas runs already (process %d).\n", r.PID)
+	in.Out.Notef("paas runs already (process %d).\n", r.PID)
 	running := commandLine(r.PID)
 	if left := newFlags(backgroundArgs(in, dir), running); len(left) > 0 {
-		in.out.Notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n", strings.Join(left, " "), dataFlag(in, dir))
+		in.Out.Notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n", strings.Join(left, " "), command.DataFlag(in, dir))
 	}
 	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
-		in.out.Notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
-			r.Version, in.version, dataFlag(in, dir), again(dataFlag(in, dir), running))
+		in.Out.Notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",
+			r.Version, in.Version, command.DataFlag(in, dir), again(command.DataFlag(in, dir), running))
 	}
-	upScreen(in, r, "paas down"+dataFlag(in, dir))
+	upScreen(in, r, "paas down"+command.DataFlag(in, dir))
 	return nil
 }
 

@@ -12,19 +12,20 @@ import (
 
 	"paas/api"
 	"paas/builder"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func doctorVerb() *verb {
-	return &verb{name: "doctor", group: groupOperate, summary: "find out why something does not work", run: doctor, needs: needsNothing,
-		flags: append(serverFlags(), &cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host", DefaultText: "where paas up or paas server keeps it"}),
-		about: "It looks at this host, the cluster, and the app whose folder this is, and changes nothing. Each line is\n" +
+func doctorVerb() *command.Verb {
+	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "find out why something does not work", Run: doctor, Needs: command.NeedsNothing,
+		Flags: append(command.ServerFlags(), &cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host", DefaultText: "where paas up or paas server keeps it"}),
+		About: "It looks at this host, the cluster, and the app whose folder this is, and changes nothing. Each line is\n" +
 			"fine (✓), worth knowing (!) or broken (✗), with what to do; the exit code is 1 when something is broken.",
-		examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
+		Examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
 }
 
-func doctor(ctx context.Context, in *invocation) error {
+func doctor(ctx context.Context, in *command.Invocation) error {
 	all, err := examine(ctx, in)
 	if err != nil {
 		return err
@@ -35,7 +36,7 @@ func doctor(ctx context.Context, in *invocation) error {
 			failures++
 		}
 	}
-	err = in.print(all, func(o *display.Output) {
+	err = in.Print(all, func(o *display.Output) {
 		for _, f := range all {
 			g := map[string]display.Glyph{"ok": display.Good, "warning": display.Warn, "broken": display.Bad}[f.State]
 			mark := o.OutStyle.Mark(g)
@@ -55,7 +56,7 @@ func doctor(ctx context.Context, in *invocation) error {
 }
 
 // examine looks at this host first, then at the cluster that is chosen.
-func examine(ctx context.Context, in *invocation) ([]display.Finding, error) {
+func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, error) {
 	dir, err := stateDir(in)
 	if err != nil {
 		return nil, err
@@ -76,7 +77,7 @@ func examine(ctx context.Context, in *invocation) ([]display.Finding, error) {
 	all = append(all, f)
 	reached := false
 	if t != nil {
-		all = append(all, in.checkGitTrust(t))
+		all = append(all, in.CheckGitTrust(t))
 		var found []display.Finding
 		found, reached = checkServer(ctx, in, t, &clock, &certs)
 		all = append(all, found...)
@@ -91,14 +92,14 @@ func examine(ctx context.Context, in *invocation) ([]display.Finding, error) {
 
 // stateDir is --data, or that of the context's cluster if it is of this host, or the
 // default one; or an operator's, if that alone holds a state.
-func stateDir(in *invocation) (string, error) {
+func stateDir(in *command.Invocation) (string, error) {
 	if !in.IsSet("data") {
-		if t, err := in.findTarget(); err == nil && t.data != "" && isDataDir(t.data) {
-			return t.data, nil
+		if t, err := in.FindTarget(); err == nil && t.Data != "" && command.IsDataDir(t.Data) {
+			return t.Data, nil
 		}
 	}
-	dir, err := in.dataDir()
-	if err == nil && !in.IsSet("data") && !isDataDir(dir) && isDataDir(serverDir) {
+	dir, err := in.DataDir()
+	if err == nil && !in.IsSet("data") && !command.IsDataDir(dir) && command.IsDataDir(serverDir) {
 		return serverDir, nil
 	}
 	return dir, err
@@ -133,36 +134,36 @@ func checkGit(ctx context.Context) display.Finding {
 	return display.Fine("git", "git %s", v)
 }
 
-func checkContext(in *invocation) (*target, display.Finding) {
-	t, err := in.findTarget()
+func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
+	t, err := in.FindTarget()
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return nil, display.Warning("context", display.AsError(err).Hint, "no cluster is chosen yet")
 	}
 	if err != nil {
 		return nil, display.Broken("context", err)
 	}
-	return t, display.Fine("context", "context %s is %s", t.label(), t.server)
+	return t, display.Fine("context", "context %s is %s", t.Label(), t.Server)
 }
 
 // checkServer asks the chosen server who it is, and whether an app of it answers.
 // What it shows of its clock and of certificates is left to the judges of those.
-func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFacts, certs *[]certFacts) (out []display.Finding, reached bool) {
-	c, err := t.client(in.version)
+func checkServer(ctx context.Context, in *command.Invocation, t *command.Target, clock *clockFacts, certs *[]certFacts) (out []display.Finding, reached bool) {
+	c, err := t.Client(in.Version)
 	if err != nil {
 		return []display.Finding{display.Broken("server", err)}, false
 	}
-	if shown, err := probeServer(ctx, t.server); err == nil {
+	if shown, err := probeServer(ctx, t.Server); err == nil {
 		clock.Server, clock.Took = shown.clock, shown.took
 		*certs = append(*certs, shown.cert)
 	}
 	began := time.Now()
 	s, err := c.Status(ctx)
 	if err != nil {
-		return []display.Finding{display.Broken("server", in.explain(t, err))}, false
+		return []display.Finding{display.Broken("server", in.Explain(t, err))}, false
 	}
 	out = []display.Finding{display.Fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version, display.ShortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
-	if s.Version != in.version {
-		out = append(out, display.Warning("version", "install the same version on both", "this tool is %s, the server is %s", in.version, s.Version))
+	if s.Version != in.Version {
+		out = append(out, display.Warning("version", "install the same version on both", "this tool is %s, the server is %s", in.Version, s.Version))
 	}
 	if s.NodesUp < s.Nodes {
 		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down", display.Counted(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
@@ -181,7 +182,7 @@ func checkServer(ctx context.Context, in *invocation, t *target, clock *clockFac
 			*certs = append(*certs, uploadedFacts(u))
 		}
 	}
-	hosts, found := checkDomains(ctx, c, s, t.server)
+	hosts, found := checkDomains(ctx, c, s, t.Server)
 	out = append(out, checkApps(ctx, in, t, c, s)...)
 	out = append(out, found...)
 	*certs = append(*certs, probeHosts(ctx, hosts, s.HTTPSPort)...)

@@ -7,33 +7,34 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 // checkApps looks at the app that is meant here, as other commands find it. Without one, the first app
 // that should answer shows whether requests come through.
-func checkApps(ctx context.Context, in *invocation, t *target, c *api.Client, s *api.ClusterStatus) []display.Finding {
+func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c *api.Client, s *api.ClusterStatus) []display.Finding {
 	apps, err := c.Apps(ctx)
 	if err != nil {
 		return []display.Finding{display.Broken("apps", err)}
 	}
-	in.target = t
-	found, err := in.inferApp(ctx)
+	in.Target = t
+	found, err := in.InferApp(ctx)
 	if err != nil {
 		e := display.AsError(err)
 		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message, e.Reason), checkAnswer(ctx, apps, s)}
 	}
-	if found.app == "" {
+	if found.App == "" {
 		return []display.Finding{checkAnswer(ctx, apps, s)}
 	}
-	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.app })
+	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.App })
 	if i < 0 {
-		return []display.Finding{display.Warning("app", "see which there are: paas apps", "there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.app)), found.source),
+		return []display.Finding{display.Warning("app", "see which there are: paas apps", "there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.App)), found.Source),
 			checkAnswer(ctx, apps, s)}
 	}
 	out := []display.Finding{checkAnswer(ctx, apps[i:i+1], s)}
-	list, err := c.Processes(ctx, found.app)
+	list, err := c.Processes(ctx, found.App)
 	if err != nil {
 		return append(out, display.Broken("replicas", err))
 	}

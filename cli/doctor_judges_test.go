@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -227,8 +228,8 @@ func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {
 	}
 	defer l.Close()
 	dir := t.TempDir()
-	r := &upRecord{HTTP: l.Addr().String(), HTTPS: "127.0.0.1:0", Listen: "127.0.0.1:0"}
-	if err := r.write(dir); err != nil {
+	r := &command.UpRecord{HTTP: l.Addr().String(), HTTPS: "127.0.0.1:0", Listen: "127.0.0.1:0"}
+	if err := r.Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	got := checkPorts(dir)
@@ -236,13 +237,13 @@ func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {
 		t.Fatalf("got %+v", got)
 	}
 	expect(t, "a server's", got[0], "warning", r.HTTP+" is in use", "paas server --http ADDRESS")
-	r.Context = devContext
-	if err := r.write(dir); err != nil {
+	r.Context = command.DevContext
+	if err := r.Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	expect(t, "up's", checkPorts(dir)[0], "warning", r.HTTP+" is in use by ", "paas up --http ADDRESS")
-	r.PID, r.Began = os.Getpid(), processStart(os.Getpid())
-	if err := r.write(dir); err != nil {
+	r.PID, r.Began = os.Getpid(), command.ProcessStart(os.Getpid())
+	if err := r.Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	expect(t, "its own", checkPorts(dir)[0], "ok", "has its ports", "")

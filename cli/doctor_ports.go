@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
@@ -22,11 +23,11 @@ type portFacts struct {
 // checkPorts says whether paas would get its ports: those that the state in dir
 // had before, else the default ones of "up".
 func checkPorts(dir string) []display.Finding {
-	r, err := readRecord(dir)
+	r, err := command.ReadRecord(dir)
 	if err != nil {
-		r = &upRecord{Context: devContext}
+		r = &command.UpRecord{Context: command.DevContext}
 	}
-	if r.alive() {
+	if r.Alive() {
 		return []display.Finding{display.Fine("ports", "process %d of paas has its ports", r.PID)}
 	}
 	var out []display.Finding

@@ -16,6 +16,7 @@ import (
 
 	"paas/api"
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -138,16 +139,16 @@ func TestDoctorUsesTheDataDirectoryOfTheContext(t *testing.T) {
 	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"), "PAAS_CONTEXT": ""} {
 		t.Setenv(k, v)
 	}
-	files, clone := settings{dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
-	if err := files.put(&target{name: "dev", server: "https://127.0.0.1:1", data: clone}, makeCurrent); err != nil {
+	files, clone := command.Settings{Dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
+	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone}, command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	p := &program{root: (&verb{verbs: []*verb{doctorVerb()}}).adopt(), env: os.Getenv, out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
-	a, err := arrange(p.root, []string{"doctor"})
+	p := &command.Program{Root: (&command.Verb{Verbs: []*command.Verb{doctorVerb()}}).Adopt(), Env: os.Getenv, Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
+	a, err := command.Arrange(p.Root, []string{"doctor"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	in, err := p.invocationOf(a)
+	in, err := p.InvocationOf(a)
 	if err != nil {
 		t.Fatal(err)
 	}

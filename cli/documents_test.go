@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/identity"
 )
 
@@ -104,12 +105,12 @@ func namesCommands(t *testing.T, where, text string, form *regexp.Regexp, whole 
 			if last := len(line) - 1; last >= 0 && line[last] == "…" {
 				line = line[:last] // and so on
 			}
-			a, err := arrange(root, line)
+			a, err := command.Arrange(root, line)
 			if err == nil && whole {
-				err = checkArity(a)
+				err = command.CheckArity(a)
 			}
-			if err != nil || a.stray != "" {
-				t.Errorf("%s: paas %s: %v %q", where, strings.Join(line, " "), err, a.stray)
+			if err != nil || a.Stray != "" {
+				t.Errorf("%s: paas %s: %v %q", where, strings.Join(line, " "), err, a.Stray)
 			}
 		}
 	}

@@ -11,27 +11,28 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
-func domainsVerb() *verb {
-	return &verb{name: "domains", group: groupChange, summary: "host names and their certificates",
-		examples: []string{"paas domains", "paas domains add shop.example.com", "paas domains add '*.shop.example.com'"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list an app's host names", needs: needsApp, examples: []string{"paas domains list"}, run: listDomains},
-			{name: "add", summary: "route a host name to an app", args: "HOST", takes: one, needs: needsApp, changes: true, run: addDomain, flags: redirectFlag(),
-				examples: []string{"paas domains add shop.example.com", "paas domains add www.shop.example --redirect shop.example"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "end a route", args: "HOST", takes: one, needs: needsApp, changes: true, run: removeDomain,
-				examples: []string{"paas domains remove shop.example.com"}},
+func domainsVerb() *command.Verb {
+	return &command.Verb{Name: "domains", Group: command.GroupChange, Summary: "host names and their certificates",
+		Examples: []string{"paas domains", "paas domains add shop.example.com", "paas domains add '*.shop.example.com'"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's host names", Needs: command.NeedsApp, Examples: []string{"paas domains list"}, Run: listDomains},
+			{Name: "add", Summary: "route a host name to an app", Args: "HOST", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: redirectFlag(),
+				Examples: []string{"paas domains add shop.example.com", "paas domains add www.shop.example --redirect shop.example"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a route", Args: "HOST", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: removeDomain,
+				Examples: []string{"paas domains remove shop.example.com"}},
 		}}
 }
 
-func listDomains(ctx context.Context, in *invocation) error {
-	list, err := in.client.Domains(ctx, in.app)
+func listDomains(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Domains(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, d := range list {
 			kind := "own"
@@ -115,8 +116,8 @@ func nextTry(at, now time.Time) string {
 	return "; next try at " + at.Local().Format("15:04")
 }
 
-func addDomain(ctx context.Context, in *invocation) error {
-	host, err := parseHost(in.arg(0))
+func addDomain(ctx context.Context, in *command.Invocation) error {
+	host, err := parseHost(in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -124,22 +125,22 @@ func addDomain(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	d, err := in.client.AddDomain(ctx, in.app, api.AddDomain{Host: host, Redirect: redirect})
+	d, err := in.Client.AddDomain(ctx, in.App, api.AddDomain{Host: host, Redirect: redirect})
 	if err != nil {
 		return err
 	}
-	if list, err := in.client.Domains(ctx, in.app); err == nil { // else it is not known where the name leads
+	if list, err := in.Client.Domains(ctx, in.App); err == nil { // else it is not known where the name leads
 		if i := slices.IndexFunc(list, func(x api.DomainInfo) bool { return x.Host == d.Host }); i >= 0 {
 			d = &list[i]
 		}
 	}
-	s, err := in.client.Status(ctx)
+	s, err := in.Client.Status(ctx)
 	if err != nil {
 		s = &api.ClusterStatus{} // what was added stays: the port is all that is not known
 	}
-	return in.print(d, func(o *display.Output) {
+	return in.Print(d, func(o *display.Output) {
 		o.Done("%s %s  %s", d.Host, leads(d), s.Ports().URL(d.Host))
-		for _, line := range afterAdd(d, in.target.server) {
+		for _, line := range afterAdd(d, in.Target.Server) {
 			o.Notef("  %s\n", line)
 		}
 	})
@@ -185,13 +186,13 @@ func acmeNote(d *api.DomainInfo) string {
 	return "\n               (public ones: start the server with --acme-email ADDRESS)"
 }
 
-func removeDomain(ctx context.Context, in *invocation) error {
-	host, err := parseHost(in.arg(0))
+func removeDomain(ctx context.Context, in *command.Invocation) error {
+	host, err := parseHost(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	if err := in.client.RemoveDomain(ctx, in.app, host); err != nil {
+	if err := in.Client.RemoveDomain(ctx, in.App, host); err != nil {
 		return err
 	}
-	return in.print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("%s is routed no more", host) })
+	return in.Print(api.AddDomain{Host: host}, func(o *display.Output) { o.Done("%s is routed no more", host) })
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cluster"
 	"paas/cluster/dotenv"
 )
@@ -16,7 +17,7 @@ const maxDotenvBytes = 4 << 20
 
 // readDotenv reads a .env file; left are the keys in it that the platform sets itself.
 func readDotenv(name string, stdin io.Reader) (set map[string]cluster.Redacted, left []string, err error) {
-	r, err := openInput(name, stdin)
+	r, err := command.OpenInput(name, stdin)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/cluster/dotenv"
@@ -78,7 +79,7 @@ func TestSecretsOfOneLineInEveryForm(t *testing.T) {
 	for form, file := range map[string]string{
 		"as it is": "s3cret", "LF": "s3cret\n", "CRLF": "s3cret\r\n", "mark": "\ufeffs3cret\r\n", "UTF-16": "\xff\xfe" + utf16le("s3cret\r\n"), "NUL at the end": "s3cret\x00", "more lines": "s3cret\r\nx\r\n",
 	} {
-		if got, err := firstLine(strings.NewReader(file)); err != nil || got.Reveal() != "s3cret" {
+		if got, err := command.FirstLine(strings.NewReader(file)); err != nil || got.Reveal() != "s3cret" {
 			t.Errorf("%s: %q, %v", form, got.Reveal(), err)
 		}
 		if form == "more lines" {
@@ -88,7 +89,7 @@ func TestSecretsOfOneLineInEveryForm(t *testing.T) {
 			t.Errorf("%s, as a value: %q, %v", form, got["A"].Reveal(), err)
 		}
 	}
-	if got := decodeText([]byte("\x30\x82\x01\x00")); got != "\x30\x82\x01\x00" {
+	if got := command.DecodeText([]byte("\x30\x82\x01\x00")); got != "\x30\x82\x01\x00" {
 		t.Errorf("a binary certificate became %q", got)
 	}
 }

@@ -14,25 +14,26 @@ import (
 
 	"paas/agent"
 	"paas/builder"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func downVerb() *verb {
-	return &verb{name: "down", group: groupRun, summary: "stop what paas up started; the state stays", run: down,
-		flags: []cli.Flag{
+func downVerb() *command.Verb {
+	return &command.Verb{Name: "down", Group: command.GroupRun, Summary: "stop what paas up started; the state stays", Run: down,
+		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state", DefaultText: "~/.local/share/paas/dev"},
 			&cli.BoolFlag{Name: "purge", Usage: "remove everything that it made, too: containers, network, images, state, context; volumes stay"},
-			yesFlag()},
-		examples: []string{"paas down", "paas down --purge --yes"}}
+			command.YesFlag()},
+		Examples: []string{"paas down", "paas down --purge --yes"}}
 }
 
-func down(ctx context.Context, in *invocation) error {
-	dir, err := in.dataDir()
+func down(ctx context.Context, in *command.Invocation) error {
+	dir, err := in.DataDir()
 	if err != nil {
 		return err
 	}
-	r, err := readRecord(dir)
+	r, err := command.ReadRecord(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -40,11 +41,11 @@ func down(ctx context.Context, in *invocation) error {
 		return purgeHost(ctx, in, dir, r)
 	}
 	if r == nil {
-		in.out.Notef("Nothing runs in %s.\n", dir)
+		in.Out.Notef("Nothing runs in %s.\n", dir)
 		tellRunning(in)
 		return nil
 	}
-	ran, running := r.alive(), []string(nil)
+	ran, running := r.Alive(), []string(nil)
 	if ran {
 		running = commandLine(r.PID)
 	}
@@ -52,26 +53,26 @@ func down(ctx context.Context, in *invocation) error {
 		return err
 	}
 	if ran {
-		in.out.Done("stopped; the state stays in %s", tilde(dir, in.env("HOME")))
+		in.Out.Done("stopped; the state stays in %s", tilde(dir, in.Env("HOME")))
 	} else {
-		in.out.Notef("Nothing runs in %s; its state stays.\n", tilde(dir, in.env("HOME")))
+		in.Out.Notef("Nothing runs in %s; its state stays.\n", tilde(dir, in.Env("HOME")))
 		tellRunning(in)
 	}
 	if r.Context != "" {
-		in.out.Next(again(dataFlag(in, dir), running))
+		in.Out.Next(again(command.DataFlag(in, dir), running))
 	}
 	return nil
 }
 
 // stopHost ends the process that runs in dir, and its containers.
-func stopHost(ctx context.Context, in *invocation, dir string, r *upRecord) error {
-	if r.alive() {
-		in.out.Notef("Stopping process %d …\n", r.PID)
+func stopHost(ctx context.Context, in *command.Invocation, dir string, r *command.UpRecord) error {
+	if r.Alive() {
+		in.Out.Notef("Stopping process %d …\n", r.PID)
 		if err := syscall.Kill(r.PID, syscall.SIGTERM); err != nil {
 			return cluster.Errorf(cluster.KindForbidden, "process", "process %d cannot be stopped", r.PID).Because("%v", err).
 				WithHint("run it as the user who started it")
 		}
-		err := await(ctx, stopTime, func() bool { return !r.alive() })
+		err := await(ctx, stopTime, func() bool { return !r.Alive() })
 		if ctx.Err() != nil {
 			return display.Interrupted(fmt.Sprintf("process %d goes on stopping", r.PID), "see its end in "+filepath.Join(dir, "up.log"))
 		}
@@ -80,11 +81,11 @@ func stopHost(ctx context.Context, in *invocation, dir string, r *upRecord) erro
 				WithHint("see " + filepath.Join(dir, "up.log") + ", then: kill -9 " + fmt.Sprint(r.PID))
 		}
 	}
-	lock, err := lockData(dir)
+	lock, err := command.LockData(dir)
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer lock.Release()
 	if r.Cluster == "" {
 		return nil // it never came so far as to make something
 	}
@@ -92,15 +93,15 @@ func stopHost(ctx context.Context, in *invocation, dir string, r *upRecord) erro
 }
 
 // purgeHost removes everything that "up" made, and nothing else.
-func purgeHost(ctx context.Context, in *invocation, dir string, r *upRecord) error {
+func purgeHost(ctx context.Context, in *command.Invocation, dir string, r *command.UpRecord) error {
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		in.out.Notef("There is nothing in %s.\n", dir)
+		in.Out.Notef("There is nothing in %s.\n", dir)
 		return nil
 	}
-	if !isDataDir(dir) {
+	if !command.IsDataDir(dir) {
 		return cluster.Invalid("data", "%s was not made by paas", dir).Because("it holds no state").WithHint("name the right one: --data DIR")
 	}
-	if err := in.confirm(ctx, "Remove all apps and state in "+dir+" for good?"); err != nil {
+	if err := in.Confirm(ctx, "Remove all apps and state in "+dir+" for good?"); err != nil {
 		return err
 	}
 	if r != nil {
@@ -108,21 +109,21 @@ func purgeHost(ctx context.Context, in *invocation, dir string, r *upRecord) err
 			return err
 		}
 	}
-	lock, err := lockData(dir)
+	lock, err := command.LockData(dir)
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer lock.Release()
 	if err := wipeData(ctx, in, dir, removeDir); err != nil {
 		return err
 	}
-	gone, current, err := dropContext(in.env, dir)
+	gone, current, err := dropContext(in.Env, dir)
 	if err != nil {
 		return err
 	}
-	in.out.Done("the cluster in %s is removed", tilde(dir, in.env("HOME")))
+	in.Out.Done("the cluster in %s is removed", tilde(dir, in.Env("HOME")))
 	if len(gone) > 0 && current != "" {
-		in.out.Notef("Context %s is forgotten; the current one is %s now.\n", strings.Join(gone, ", "), current)
+		in.Out.Notef("Context %s is forgotten; the current one is %s now.\n", strings.Join(gone, ", "), current)
 	}
 	return nil
 }
@@ -137,8 +138,8 @@ const (
 
 // wipeData removes containers, network and images of the state in dir, then the
 // state. What another process on this host serves stays. The caller holds the lock.
-func wipeData(ctx context.Context, in *invocation, dir string, then ending) error {
-	r, err := readRecord(dir)
+func wipeData(ctx context.Context, in *command.Invocation, dir string, then ending) error {
+	r, err := command.ReadRecord(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -158,7 +159,7 @@ func wipeData(ctx context.Context, in *invocation, dir string, then ending) erro
 	if then == keepDir {
 		return nil
 	}
-	if err := removeFile(filepath.Join(dir, "lock")); err != nil {
+	if err := command.RemoveFile(filepath.Join(dir, "lock")); err != nil {
 		return err
 	}
 	if err := os.Remove(dir); err != nil && !errors.Is(err, syscall.ENOTEMPTY) {
@@ -168,7 +169,7 @@ func wipeData(ctx context.Context, in *invocation, dir string, then ending) erro
 }
 
 // wipeEngine removes what the state in dir made on the engine.
-func wipeEngine(ctx context.Context, in *invocation, dir string, id cluster.ClusterID) error {
+func wipeEngine(ctx context.Context, in *command.Invocation, dir string, id cluster.ClusterID) error {
 	claim, err := engineClaim(in, dir, id)
 	if claim == nil {
 		return err
@@ -185,25 +186,25 @@ func wipeEngine(ctx context.Context, in *invocation, dir string, id cluster.Clus
 }
 
 // tellKept names the volumes that stay when everything else goes.
-func tellKept(ctx context.Context, in *invocation, claim *agent.Claim) {
+func tellKept(ctx context.Context, in *command.Invocation, claim *agent.Claim) {
 	kept, err := claim.Kept(ctx)
 	if err != nil {
-		in.out.Warnf("volumes stay; which ones, the engine did not say: %v", err)
+		in.Out.Warnf("volumes stay; which ones, the engine did not say: %v", err)
 		return
 	}
 	for _, name := range kept {
-		in.out.Notef("The data of docker volume %s stays; to remove it: docker volume rm %s\n", name, name)
+		in.Out.Notef("The data of docker volume %s stays; to remove it: docker volume rm %s\n", name, name)
 	}
 }
 
 // engineClaim takes the sole right to what a cluster has on the engine. It is nil when
 // another process has it: the state in dir is a copy, or was copied, and what runs
 // belongs to that process.
-func engineClaim(in *invocation, dir string, id cluster.ClusterID) (*agent.Claim, error) {
+func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*agent.Claim, error) {
 	claim, err := agent.NewClaim(id, dir)
 	var other *agent.ClaimedError
 	if errors.As(err, &other) {
-		in.out.Warnf("containers, network and images stay: %s serves the same cluster on this host", holder(other))
+		in.Out.Warnf("containers, network and images stay: %s serves the same cluster on this host", holder(other))
 		return nil, nil
 	}
 	return claim, err

@@ -16,6 +16,7 @@ import (
 	dockerapi "github.com/docker/docker/api"
 	"github.com/docker/docker/client"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/docker"
@@ -182,11 +183,11 @@ func minorOf(api string) int {
 
 // engineFor is checkEngine for a server. Where paas ran before, replicas may run
 // that are served without an engine, as long as that is not there.
-func engineFor(ctx context.Context, in *invocation, dir string) error {
+func engineFor(ctx context.Context, in *command.Invocation, dir string) error {
 	_, err := checkEngine(ctx)
 	if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
-		if _, none := readRecord(dir); none == nil {
-			in.out.Warnf("%s: what runs is served without it, until it is there", display.AsError(err).Message)
+		if _, none := command.ReadRecord(dir); none == nil {
+			in.Out.Warnf("%s: what runs is served without it, until it is there", display.AsError(err).Message)
 			return nil
 		}
 	}

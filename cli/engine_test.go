@@ -15,6 +15,7 @@ import (
 
 	"github.com/docker/docker/client"
 
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
@@ -34,12 +35,12 @@ func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
 	t.Setenv(client.EnvOverrideHost, "unix://"+filepath.Join(t.TempDir(), "nothing.sock"))
 	var said bytes.Buffer
 	none := func(string) string { return "" }
-	in := &invocation{program: &program{env: none, out: display.NewOutput(io.Discard, &said, none)}}
+	in := &command.Invocation{Program: &command.Program{Env: none, Out: display.NewOutput(io.Discard, &said, none)}}
 	dir := t.TempDir()
 	if err := engineFor(t.Context(), in, dir); err == nil || said.Len() > 0 {
 		t.Errorf("the first start needs an engine: got %v, said %q", err, &said)
 	}
-	if err := (&upRecord{}).write(dir); err != nil {
+	if err := (&command.UpRecord{}).Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	if err := engineFor(t.Context(), in, dir); err != nil || !strings.Contains(said.String(), "served without it") {

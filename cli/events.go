@@ -7,36 +7,37 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func eventsVerb() *verb {
-	return &verb{name: "events", group: groupLook, summary: "what changed, when, by whom", needs: needsServer, run: events,
-		flags: append(appFlags(),
+func eventsVerb() *command.Verb {
+	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "what changed, when, by whom", Needs: command.NeedsServer, Run: events,
+		Flags: append(command.AppFlags(),
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until Ctrl-C"},
 			&cli.BoolFlag{Name: "all", Usage: "of every app and the cluster, also in an app's folder"},
 			&cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "the last `N`", Value: 50}),
-		examples: []string{"paas events", "paas events -f --all --json"}}
+		Examples: []string{"paas events", "paas events -f --all --json"}}
 }
 
-func events(ctx context.Context, in *invocation) error {
+func events(ctx context.Context, in *command.Invocation) error {
 	if n := in.Int("num"); n < 1 || n > 1000 {
 		return cluster.Invalid("num", "--num %d is out of range", n).Because("it is 1 to 1000")
 	}
 	if !in.Bool("all") {
-		found, err := in.inferApp(ctx)
+		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err
 		}
-		in.app = found.app
+		in.App = found.App
 	}
-	list, err := in.client.Events(ctx, in.app, in.Int("num"))
+	list, err := in.Client.Events(ctx, in.App, in.Int("num"))
 	if err != nil {
 		return err
 	}
 	if !in.Bool("follow") {
-		return in.print(list, func(o *display.Output) { printEvents(o, list) })
+		return in.Print(list, func(o *display.Output) { printEvents(o, list) })
 	}
 	since := uint64(0)
 	for _, e := range list {
@@ -45,18 +46,18 @@ func events(ctx context.Context, in *invocation) error {
 			return err
 		}
 	}
-	err = in.client.FollowEvents(ctx, in.app, since, func(e cluster.Event) error { return printEvent(in, e) })
+	err = in.Client.FollowEvents(ctx, in.App, since, func(e cluster.Event) error { return printEvent(in, e) })
 	if ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled)) {
 		return display.ExitStatus(display.ExitInterrupted)
 	}
 	return err
 }
 
-func printEvent(in *invocation, e cluster.Event) error {
-	if in.out.JSON {
-		return in.out.Line(e)
+func printEvent(in *command.Invocation, e cluster.Event) error {
+	if in.Out.JSON {
+		return in.Out.Line(e)
 	}
-	printEvents(in.out, []cluster.Event{e})
+	printEvents(in.Out, []cluster.Event{e})
 	return nil
 }
 

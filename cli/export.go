@@ -6,28 +6,30 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"paas/cli/command"
 )
 
-func exportConfig(ctx context.Context, in *invocation) error {
-	values, err := in.client.ConfigValues(ctx, in.app)
+func exportConfig(ctx context.Context, in *command.Invocation) error {
+	values, err := in.Client.ConfigValues(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(values)
+	if in.Out.JSON {
+		return in.Out.Object(values)
 	}
 	if len(values) == 0 {
-		in.out.Notef("No variables are set.\n")
+		in.Out.Notef("No variables are set.\n")
 		return nil
 	}
 	var b strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		b.WriteString("export " + key + "=" + exported(values[key]) + "\n")
 		if strings.Contains(values[key], "\r\n") {
-			in.out.Warnf("%s has Windows line ends, which paas config import reads as plain ones; --json keeps them", key)
+			in.Out.Warnf("%s has Windows line ends, which paas config import reads as plain ones; --json keeps them", key)
 		}
 	}
-	_, err = io.WriteString(in.out.Out, b.String()) // raw: no transliteration
+	_, err = io.WriteString(in.Out.Out, b.String()) // raw: no transliteration
 	return err
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -25,7 +26,7 @@ func TestStatusSaysWhyTheNewestReleaseDoesNotServe(t *testing.T) {
 		"nothing was there":  {api.AppInfo{App: cluster.App{Name: "blog"}}, nil},
 	} {
 		var said bytes.Buffer
-		in := &invocation{program: &program{out: &display.Output{Out: &said, Err: &said}}}
+		in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: &said, Err: &said}}}
 		tellFailed(in, &c.app)
 		for _, want := range c.want {
 			if !strings.Contains(said.String(), want) {

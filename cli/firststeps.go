@@ -10,27 +10,28 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 // firstSteps says how to deploy something now, in commands that work where this
 // one was typed.
-func firstSteps(in *invocation, r *upRecord) {
+func firstSteps(in *command.Invocation, r *command.UpRecord) {
 	exe, err := os.Executable()
 	if err != nil {
 		return
 	}
-	in.out.Notef("  Deploy something now:\n")
-	setup, paas := callable(exe, findProgram)
+	in.Out.Notef("  Deploy something now:\n")
+	setup, paas := callable(exe, command.FindProgram)
 	if setup != "" {
-		in.out.Notef("    %s\n", setup)
+		in.Out.Notef("    %s\n", setup)
 	}
 	name := freeSample(appNames(in, r), func(name string) bool {
 		_, err := os.Lstat(name)
 		return !errors.Is(err, fs.ErrNotExist)
 	})
-	in.out.Notef("    %s sample %s && cd %s && %s apps create && git push paas main\n", paas, name, name, paas)
+	in.Out.Notef("    %s sample %s && cd %s && %s apps create && git push paas main\n", paas, name, name, paas)
 }
 
 // callable is how people call the program at exe: by its name alone if a shell finds
@@ -66,7 +67,7 @@ func freeSample(apps map[cluster.AppName]bool, there func(string) bool) string {
 
 // dashboardLink is an address that opens the dashboard of the cluster that runs, logged in;
 // "" if it does not make one at once.
-func dashboardLink(in *invocation, r *upRecord) string {
+func dashboardLink(in *command.Invocation, r *command.UpRecord) string {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	client := clientOf(in, r)
@@ -81,16 +82,16 @@ func dashboardLink(in *invocation, r *upRecord) string {
 }
 
 // clientOf asks the cluster that runs, by the context that up made; nil without one.
-func clientOf(in *invocation, r *upRecord) *api.Client {
-	files, err := openSettings(in.env)
+func clientOf(in *command.Invocation, r *command.UpRecord) *api.Client {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return nil
 	}
-	t, err := files.lookup(r.Context)
+	t, err := files.Lookup(r.Context)
 	if err != nil {
 		return nil
 	}
-	client, err := t.client(in.version)
+	client, err := t.Client(in.Version)
 	if err != nil {
 		return nil
 	}
@@ -98,7 +99,7 @@ func clientOf(in *invocation, r *upRecord) *api.Client {
 }
 
 // appNames are the apps of the cluster that runs; none if it does not say at once.
-func appNames(in *invocation, r *upRecord) map[cluster.AppName]bool {
+func appNames(in *command.Invocation, r *command.UpRecord) map[cluster.AppName]bool {
 	names := map[cluster.AppName]bool{}
 	client := clientOf(in, r)
 	if client == nil {

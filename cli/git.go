@@ -9,17 +9,18 @@ import (
 	"slices"
 	"strings"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 // gitHead is the hash of the work tree's commit, and whether files differ from it.
 func gitHead(ctx context.Context, dir string) (hash string, dirty bool) {
-	hash, err := git(ctx, dir, "rev-parse", "--verify", "--quiet", "HEAD")
+	hash, err := command.Git(ctx, dir, "rev-parse", "--verify", "--quiet", "HEAD")
 	if err != nil {
 		return "", false
 	}
-	changes, err := git(ctx, dir, "status", "--porcelain")
+	changes, err := command.Git(ctx, dir, "status", "--porcelain")
 	return hash, err != nil || changes != ""
 }
 
@@ -27,8 +28,8 @@ func gitHead(ctx context.Context, dir string) (hash string, dirty bool) {
 // that its server is known by, and this program as the only credential helper
 // for that server. Everything is the repository's own configuration. If the remote
 // leads elsewhere nothing is changed, and the answer is its URL.
-func connectGit(ctx context.Context, in *invocation, dir, remote, at string) (string, error) {
-	if other := otherRemote(in, gitRemotes(ctx, dir)[remote], at); other != "" { // the repository stays as it is
+func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at string) (string, error) {
+	if other := otherRemote(in, command.GitRemotes(ctx, dir)[remote], at); other != "" { // the repository stays as it is
 		return other, nil
 	}
 	base, err := baseURL(at)
@@ -50,17 +51,17 @@ func connectGit(ctx context.Context, in *invocation, dir, remote, at string) (st
 		// of a body whose end it was told, with the body's last bytes still unsent.
 		set("http."+base+".version", "HTTP/1.1"),
 	}
-	if in.target.caFile != "" {
-		steps = append(steps, set("http."+base+".sslCAInfo", in.target.caFile))
-		if in.target.caDir != "" {
-			steps = append(steps, set("http."+base+".sslCAPath", in.target.caDir))
+	if in.Target.CAFile != "" {
+		steps = append(steps, set("http."+base+".sslCAInfo", in.Target.CAFile))
+		if in.Target.CADir != "" {
+			steps = append(steps, set("http."+base+".sslCAPath", in.Target.CADir))
 		}
 	}
 	if loopbackURL(base) {
 		steps = append(steps, set("http."+base+".proxy", ""))
 	}
 	for _, s := range steps {
-		if _, err := git(ctx, dir, s...); err != nil {
+		if _, err := command.Git(ctx, dir, s...); err != nil {
 			return "", err
 		}
 	}
@@ -69,30 +70,30 @@ func connectGit(ctx context.Context, in *invocation, dir, remote, at string) (st
 
 // otherRemote returns a remote's URL if it leads neither to at nor to where the server of at was before: to another app,
 // another git host, or the cluster of another context. "" is a remote that is not there.
-func otherRemote(in *invocation, old, at string) string {
+func otherRemote(in *command.Invocation, old, at string) string {
 	if old == "" || old == at {
 		return ""
 	}
 	was, err := url.Parse(old)
 	now, atErr := url.Parse(at)
 	if err != nil || atErr != nil || was.Scheme != now.Scheme || was.Path != now.Path || otherCluster(in, old) {
-		return withoutPassword(old)
+		return command.WithoutPassword(old)
 	}
 	return ""
 }
 
 // otherCluster reports whether a URL leads to the server of a context that is not the one in use.
-func otherCluster(in *invocation, at string) bool {
-	files, err := openSettings(in.env)
+func otherCluster(in *command.Invocation, at string) bool {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return false
 	}
-	f, err := files.contexts()
+	f, err := files.Contexts()
 	if err != nil {
 		return false
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
-		if t := (&target{server: f.Context[name].Server, others: f.Context[name].Servers}); name != in.target.name && t.server != in.target.server && t.remoteApp(at) != "" {
+		if t := (&command.Target{Server: f.Context[name].Server, Others: f.Context[name].Servers}); name != in.Target.Name && t.Server != in.Target.Server && t.RemoteApp(at) != "" {
 			return true
 		}
 	}
@@ -102,39 +103,39 @@ func otherCluster(in *invocation, at string) bool {
 // setRemote makes a remote lead to at.
 func setRemote(ctx context.Context, dir, remote, at string) error {
 	change := []string{"remote", "add", "--", remote, at}
-	if old, ok := gitRemotes(ctx, dir)[remote]; ok && old == at {
+	if old, ok := command.GitRemotes(ctx, dir)[remote]; ok && old == at {
 		return nil
 	} else if ok {
 		change[1] = "set-url"
 	}
-	_, err := git(ctx, dir, change...)
+	_, err := command.Git(ctx, dir, change...)
 	return err
 }
 
 // helperCommand is what git runs for credentials: this very program, quoted for
 // the shell that git hands it to.
-func helperCommand(in *invocation) (string, error) {
+func helperCommand(in *command.Invocation) (string, error) {
 	exe, err := os.Executable()
 	if err != nil {
 		return "", err
 	}
-	command := "!"
-	if files, err := openSettings(in.env); err == nil && in.env("PAAS_HOME") != "" {
-		command += "PAAS_HOME=" + display.ShellQuote(files.dir) + " "
+	helper := "!"
+	if files, err := command.OpenSettings(in.Env); err == nil && in.Env("PAAS_HOME") != "" {
+		helper += "PAAS_HOME=" + display.ShellQuote(files.Dir) + " "
 	}
-	command += display.ShellQuote(exe) + " git-credential"
-	if in.target.name != "" {
-		command += " --context " + display.ShellQuote(in.target.name)
+	helper += display.ShellQuote(exe) + " git-credential"
+	if in.Target.Name != "" {
+		helper += " --context " + display.ShellQuote(in.Target.Name)
 	}
-	return command, nil
+	return helper, nil
 }
 
 // gitURL is an app's git address at the server that the context names: the server that
 // answers says its own address, which may lead nowhere from here, and another one may
 // lead tomorrow. Any takes pushes.
-func gitURL(in *invocation, at string) string {
+func gitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
-	base, baseErr := baseURL(in.target.server)
+	base, baseErr := baseURL(in.Target.Server)
 	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // what is not TLS is for this program alone
 		return at
 	}

@@ -11,19 +11,20 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func gitCloneVerb() *verb {
-	return &verb{name: "clone", summary: "get an app's repository, connected for git push", args: "APP [DIR]", takes: arity{min: 0, max: 2}, needs: needsServer,
-		about: "DIR is a new or an empty folder; the app's name if it is not given. git knows the server's\ncertificate and your login there, as after paas git remote.",
-		flags: []cli.Flag{&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app; then the argument is DIR"},
+func gitCloneVerb() *command.Verb {
+	return &command.Verb{Name: "clone", Summary: "get an app's repository, connected for git push", Args: "APP [DIR]", Takes: command.Arity{Min: 0, Max: 2}, Needs: command.NeedsServer,
+		About: "DIR is a new or an empty folder; the app's name if it is not given. git knows the server's\ncertificate and your login there, as after paas git remote.",
+		Flags: []cli.Flag{&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app; then the argument is DIR"},
 			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},
-		examples: []string{"paas git clone blog", "paas git clone blog ~/src/blog -r staging"}, run: gitClone}
+		Examples: []string{"paas git clone blog", "paas git clone blog ~/src/blog -r staging"}, Run: gitClone}
 }
 
-func gitClone(ctx context.Context, in *invocation) error {
+func gitClone(ctx context.Context, in *command.Invocation) error {
 	remote, err := remoteName(in)
 	if err != nil {
 		return err
@@ -32,7 +33,7 @@ func gitClone(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	app, err := in.client.App(ctx, name)
+	app, err := in.Client.App(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -44,7 +45,7 @@ func gitClone(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return errors.Join(err, emptied(dir, made))
 	}
-	return in.print(cloned{app.Name, dir, branch}, func(o *display.Output) {
+	return in.Print(cloned{app.Name, dir, branch}, func(o *display.Output) {
 		if branch == "" {
 			o.Done("%s is connected to %s, whose repository is empty", dir, name)
 			o.Notef("  Nothing was pushed to it yet: paas deploy keeps no source.\n")
@@ -57,8 +58,8 @@ func gitClone(ctx context.Context, in *invocation) error {
 }
 
 // cloneOf reads which app's repository belongs where.
-func cloneOf(in *invocation) (app cluster.AppName, dir string, err error) {
-	words := in.args
+func cloneOf(in *command.Invocation) (app cluster.AppName, dir string, err error) {
+	words := in.Args
 	if in.IsSet("app") {
 		words = append([]string{in.String("app")}, words...)
 	}
@@ -88,27 +89,27 @@ type cloned struct {
 // cloneRepository makes a work tree in dir, which is empty, and returns its branch. The work tree is
 // connected before anything is fetched: a plain git clone knows neither the server's
 // authority nor the login.
-func cloneRepository(ctx context.Context, in *invocation, dir, remote string, app *api.AppInfo) (string, error) {
-	if _, err := git(ctx, dir, "init", "--quiet"); err != nil {
+func cloneRepository(ctx context.Context, in *command.Invocation, dir, remote string, app *api.AppInfo) (string, error) {
+	if _, err := command.Git(ctx, dir, "init", "--quiet"); err != nil {
 		return "", err
 	}
 	if _, err := connectGit(ctx, in, dir, remote, gitURL(in, app.GitURL)); err != nil {
 		return "", err
 	}
-	if said, err := gitShown(ctx, in.out, dir, "fetch", remote); err != nil {
+	if said, err := command.GitShown(ctx, in.Out, dir, "fetch", remote); err != nil {
 		return "", cluster.Errorf(cluster.KindUnavailable, "git", "the repository was not fetched").Because("%s", said).
 			WithHint("see whether the server answers: paas status").Wrap(err)
 	}
-	refs, err := git(ctx, dir, "for-each-ref", "--format=%(refname:lstrip=3)", "refs/remotes/"+remote)
+	refs, err := command.Git(ctx, dir, "for-each-ref", "--format=%(refname:lstrip=3)", "refs/remotes/"+remote)
 	if err != nil {
 		return "", err
 	}
 	branch := deployedBranch(app.DeployBranch, strings.Fields(refs))
 	if branch == "" {
-		_, err := git(ctx, dir, "symbolic-ref", "HEAD", "refs/heads/main")
+		_, err := command.Git(ctx, dir, "symbolic-ref", "HEAD", "refs/heads/main")
 		return "", err
 	}
-	_, err = git(ctx, dir, "checkout", "--quiet", "-B", branch, "--track", remote+"/"+branch)
+	_, err = command.Git(ctx, dir, "checkout", "--quiet", "-B", branch, "--track", remote+"/"+branch)
 	return branch, err
 }
 

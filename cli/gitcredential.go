@@ -7,32 +7,33 @@ import (
 	"net/url"
 	"strings"
 
+	"paas/cli/command"
 	"paas/cluster"
 )
 
-func gitCredentialVerb() *verb {
-	return &verb{name: "git-credential", hidden: true, summary: "credential helper for git", args: "get|store|erase", takes: one, needs: needsServer,
-		about: "git runs it; paas apps create sets it up. It answers for its context's server alone.", run: gitCredential}
+func gitCredentialVerb() *command.Verb {
+	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git", Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
+		About: "git runs it; paas apps create sets it up. It answers for its context's server alone.", Run: gitCredential}
 }
 
 // gitCredential implements git-credential(7): git asks with "get"; what it wants
 // stored or erased is not ours to change.
-func gitCredential(_ context.Context, in *invocation) error {
-	if in.arg(0) != "get" {
+func gitCredential(_ context.Context, in *command.Invocation) error {
+	if in.Arg(0) != "get" {
 		return nil
 	}
-	asked, err := readCredential(in.stdin)
+	asked, err := readCredential(in.Stdin)
 	if err != nil {
 		return err
 	}
-	own, err := url.Parse(in.target.server)
+	own, err := url.Parse(in.Target.Server)
 	if err != nil || asked["protocol"] != own.Scheme || !strings.EqualFold(asked["host"], own.Host) {
 		return nil // another helper may know
 	}
-	if in.target.token == "" {
-		return cluster.Errorf(cluster.KindUnauthenticated, "token", "context %s has no token", in.target.label()).WithHint("log in: paas login " + in.target.server)
+	if in.Target.Token == "" {
+		return cluster.Errorf(cluster.KindUnauthenticated, "token", "context %s has no token", in.Target.Label()).WithHint("log in: paas login " + in.Target.Server)
 	}
-	_, err = io.WriteString(in.out.Out, "username=paas\npassword="+in.target.token.Reveal()+"\n")
+	_, err = io.WriteString(in.Out.Out, "username=paas\npassword="+in.Target.Token.Reveal()+"\n")
 	return err
 }
 

@@ -14,17 +14,18 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func gitVerb() *verb {
-	return &verb{name: "git", group: groupStart, summary: "connect a git work tree to an app, or get an app's repository", examples: []string{"paas git remote -a blog", "paas git clone blog"},
-		verbs: []*verb{{name: "remote", summary: "add the remote of an app that exists already", args: "[NAME]", takes: upToOne, needs: needsServer,
-			flags: []cli.Flag{
+func gitVerb() *command.Verb {
+	return &command.Verb{Name: "git", Group: command.GroupStart, Summary: "connect a git work tree to an app, or get an app's repository", Examples: []string{"paas git remote -a blog", "paas git clone blog"},
+		Verbs: []*command.Verb{{Name: "remote", Summary: "add the remote of an app that exists already", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer,
+			Flags: []cli.Flag{
 				&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app"},
 				&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},
-			examples: []string{"paas git remote -a blog", "paas git remote -a blog-staging -r staging"}, run: gitRemote},
+			Examples: []string{"paas git remote -a blog", "paas git remote -a blog-staging -r staging"}, Run: gitRemote},
 			gitCloneVerb()}}
 }
 
@@ -33,7 +34,7 @@ func gitVerb() *verb {
 var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
 // remoteName is --remote, checked before anything is made.
-func remoteName(in *invocation) (string, error) {
+func remoteName(in *command.Invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
 		return "", cluster.Invalid("remote", "remote name %q is not valid", display.OneLine(name)).
@@ -42,7 +43,7 @@ func remoteName(in *invocation) (string, error) {
 	return name, nil
 }
 
-func gitRemote(ctx context.Context, in *invocation) error {
+func gitRemote(ctx context.Context, in *command.Invocation) error {
 	remote, err := remoteName(in)
 	if err != nil {
 		return err
@@ -51,7 +52,7 @@ func gitRemote(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	root := repositoryRoot(dir)
+	root := command.RepositoryRoot(dir)
 	if root == "" {
 		return cluster.Invalid("git", "this folder is in no git work tree").WithHint("make it one: git init")
 	}
@@ -59,23 +60,23 @@ func gitRemote(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	app, err := in.client.App(ctx, name)
+	app, err := in.Client.App(ctx, name)
 	if err != nil {
 		return err
 	}
 	if err := linkRemote(ctx, in, root, remote, app); err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(app)
+	if in.Out.JSON {
+		return in.Out.Object(app)
 	}
 	return nil
 }
 
 // linkRemote connects the work tree at root to app and says what to do next.
-func linkRemote(ctx context.Context, in *invocation, root, remote string, app *api.AppInfo) error {
+func linkRemote(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
 	app.GitURL = gitURL(in, app.GitURL)
-	if at := gitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
+	if at := command.GitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
 		if err := setRemote(ctx, root, remote, presentURL(at, app)); err != nil {
 			return err
 		}
@@ -85,50 +86,50 @@ func linkRemote(ctx context.Context, in *invocation, root, remote string, app *a
 		return err
 	}
 	if other != "" {
-		in.out.Warnf("git remote %q stays as it is: it points to %s", remote, other)
-		in.out.Next(fmt.Sprintf("paas git remote -a %s -r %[1]s", app.Name))
+		in.Out.Warnf("git remote %q stays as it is: it points to %s", remote, other)
+		in.Out.Next(fmt.Sprintf("paas git remote -a %s -r %[1]s", app.Name))
 		return nil
 	}
-	if f := in.checkGitTrust(in.target); f.State != "ok" {
-		in.out.Warnf("%s", f.Text)
-		in.out.Next(f.Do)
+	if f := in.CheckGitTrust(in.Target); f.State != "ok" {
+		in.Out.Warnf("%s", f.Text)
+		in.Out.Next(f.Do)
 	}
-	if !in.out.JSON {
-		in.out.Done("git remote %q → %s", remote, app.GitURL)
+	if !in.Out.JSON {
+		in.Out.Done("git remote %q → %s", remote, app.GitURL)
 		branch := app.DeployBranch
 		if branch == "" {
 			branch = currentBranch(ctx, root)
 		}
 		if hash, _ := gitHead(ctx, root); hash == "" {
-			in.out.Next("git add . && git commit -m 'First version'", "git push "+remote+" "+branch)
+			in.Out.Next("git add . && git commit -m 'First version'", "git push "+remote+" "+branch)
 			return nil
 		}
-		in.out.Next("git push " + remote + " " + branch)
+		in.Out.Next("git push " + remote + " " + branch)
 	}
 	return nil
 }
 
 // unlinkRemote removes the remotes of the work tree here that lead to app, which is gone,
 // and to nothing else.
-func unlinkRemote(ctx context.Context, in *invocation, app *api.AppInfo) (removed []string) {
+func unlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo) (removed []string) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil // nothing is linked where there is nothing
 	}
-	root := repositoryRoot(dir)
+	root := command.RepositoryRoot(dir)
 	if root == "" {
 		return nil
 	}
 	app.GitURL = gitURL(in, app.GitURL)
-	elsewhere := func(at string) bool { return at != app.GitURL && in.target.remoteApp(at) != app.Name }
-	remotes := ownRemotes(ctx, root)
+	elsewhere := func(at string) bool { return at != app.GitURL && in.Target.RemoteApp(at) != app.Name }
+	remotes := command.OwnRemotes(ctx, root)
 	for _, name := range slices.Sorted(maps.Keys(remotes)) {
 		if slices.ContainsFunc(remotes[name], elsewhere) {
 			continue
 		}
-		if _, err := git(ctx, root, "remote", "remove", "--", name); err != nil {
-			in.out.Warnf("git remote %q stays, and leads nowhere: %s", name, display.AsError(err).Reason)
-			in.out.Next("git remote remove " + name)
+		if _, err := command.Git(ctx, root, "remote", "remove", "--", name); err != nil {
+			in.Out.Warnf("git remote %q stays, and leads nowhere: %s", name, display.AsError(err).Reason)
+			in.Out.Next("git remote remove " + name)
 			continue
 		}
 		removed = append(removed, name)
@@ -139,7 +140,7 @@ func unlinkRemote(ctx context.Context, in *invocation, app *api.AppInfo) (remove
 // currentBranch is what a first push should name: the work tree's branch if it
 // deploys, else main.
 func currentBranch(ctx context.Context, root string) string {
-	branch, err := git(ctx, root, "symbolic-ref", "--short", "HEAD")
+	branch, err := command.Git(ctx, root, "symbolic-ref", "--short", "HEAD")
 	switch {
 	case err != nil:
 		return "main"
@@ -152,8 +153,8 @@ func currentBranch(ctx context.Context, root string) string {
 // newName is the argument, --app, paas.toml's name or the folder's: that of the
 // work tree, or the current one outside of git. The server makes one up for a folder
 // whose name no app can have.
-func newName(in *invocation, dir, root string) (cluster.AppName, error) {
-	given, flag := in.arg(0), in.String("app")
+func newName(in *command.Invocation, dir, root string) (cluster.AppName, error) {
+	given, flag := in.Arg(0), in.String("app")
 	switch {
 	case given != "" && flag != "" && given != flag:
 		return "", cluster.Invalid("app", "two names are given: %s and %s", given, flag).WithHint("give one of them")
@@ -162,10 +163,10 @@ func newName(in *invocation, dir, root string) (cluster.AppName, error) {
 	case flag != "":
 		return cluster.AppName(flag), cluster.AppName(flag).Validate()
 	}
-	if name, _, err := appOfManifest(dir); err != nil || name != "" {
+	if name, _, err := command.AppOfManifest(dir); err != nil || name != "" {
 		return name, err
 	}
-	name := sanitised(folderName(dir, root))
+	name := command.Sanitised(folderName(dir, root))
 	if name.Validate() != nil {
 		return "", nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
@@ -23,13 +24,13 @@ func tooLong(text string, width int) (out []string) {
 }
 
 // everyVerb calls f with each command that does something.
-func everyVerb(f func(v *verb)) {
-	var walk func(v *verb)
-	walk = func(v *verb) {
-		for _, s := range v.verbs {
+func everyVerb(f func(v *command.Verb)) {
+	var walk func(v *command.Verb)
+	walk = func(v *command.Verb) {
+		for _, s := range v.Verbs {
 			walk(s)
 		}
-		if v.run != nil {
+		if v.Run != nil {
 			f(v)
 		}
 	}
@@ -38,13 +39,13 @@ func everyVerb(f func(v *verb)) {
 
 // TestHelpFitsTheTerminal reads all pages: none is too wide, and no word of any is lost.
 func TestHelpFitsTheTerminal(t *testing.T) {
-	p := &program{root: verbs(), out: &display.Output{OutStyle: display.Style{Color: true}}}
-	pages := map[string]func(width int) string{"paas": func(int) string { return p.rootHelp() }}
+	p := &command.Program{Root: verbs(), Out: &display.Output{OutStyle: display.Style{Color: true}}}
+	pages := map[string]func(width int) string{"paas": func(int) string { return p.RootHelp() }}
 	for name, text := range topics {
 		pages[name] = func(int) string { return text }
 	}
-	everyVerb(func(v *verb) {
-		pages["paas "+v.path()] = func(width int) string { return p.verbHelp(v, width) }
+	everyVerb(func(v *command.Verb) {
+		pages["paas "+v.Path()] = func(width int) string { return p.VerbHelp(v, width) }
 	})
 	words := func(text string) []string {
 		return slices.DeleteFunc(strings.Fields(display.Visible(text)), func(w string) bool { return w == `\` })

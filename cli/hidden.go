@@ -10,26 +10,27 @@ import (
 
 	"paas/agent/carrier"
 	"paas/builder/site"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
 
-func gitHookVerb() *verb {
-	return &verb{name: "git-hook", hidden: true, summary: "hook of the server's repositories", args: "NAME", takes: oneOrMore,
-		run: func(_ context.Context, in *invocation) error {
-			if code := server.GitHook(in.args, in.stdin, in.out.Out); code != 0 {
+func gitHookVerb() *command.Verb {
+	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "hook of the server's repositories", Args: "NAME", Takes: command.OneOrMore,
+		Run: func(_ context.Context, in *command.Invocation) error {
+			if code := server.GitHook(in.Args, in.Stdin, in.Out.Out); code != 0 {
 				return display.ExitStatus(code)
 			}
 			return nil
 		}}
 }
 
-func serveStaticVerb() *verb {
-	return &verb{name: "serve-static", hidden: true, summary: "file server of static sites", args: "[DIR]", takes: upToOne,
-		flags: []cli.Flag{&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`; else every address, on $PORT or 8080"}},
-		run: func(ctx context.Context, in *invocation) error {
-			dir := in.arg(0)
+func serveStaticVerb() *command.Verb {
+	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "file server of static sites", Args: "[DIR]", Takes: command.UpToOne,
+		Flags: []cli.Flag{&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`; else every address, on $PORT or 8080"}},
+		Run: func(ctx context.Context, in *command.Invocation) error {
+			dir := in.Arg(0)
 			if dir == "" {
 				dir = "."
 			}
@@ -41,27 +42,27 @@ func serveStaticVerb() *verb {
 					return err
 				}
 			}
-			return site.Serve(ctx, dir, in.String("listen"), slog.New(slog.NewTextHandler(in.out.Err, nil)))
+			return site.Serve(ctx, dir, in.String("listen"), slog.New(slog.NewTextHandler(in.Out.Err, nil)))
 		}}
 }
 
-func finishStaticVerb() *verb {
-	return &verb{name: "finish-static", hidden: true, summary: "compress the static site in " + site.Folder + ", while its image is built",
-		run: func(_ context.Context, in *invocation) error {
+func finishStaticVerb() *command.Verb {
+	return &command.Verb{Name: "finish-static", Hidden: true, Summary: "compress the static site in " + site.Folder + ", while its image is built",
+		Run: func(_ context.Context, in *command.Invocation) error {
 			if _, err := os.Stat(site.Folder); err != nil {
 				return cluster.Invalid("folder", "there is no folder %s to compress", site.Folder)
 			}
-			return site.Finish(site.Folder, in.out.Out)
+			return site.Finish(site.Folder, in.Out.Out)
 		}}
 }
 
 // carrierCommand runs this very program, also when a newer one has replaced its file.
 func carrierCommand() []string { return []string{"/proc/self/exe", "carry-links"} }
 
-func carryLinksVerb() *verb {
-	return &verb{name: "carry-links", hidden: true, ownSignals: true, summary: "copy the bytes of links; an agent starts it",
-		run: func(_ context.Context, in *invocation) error {
-			agent, _ := in.stdin.(*os.File)
+func carryLinksVerb() *command.Verb {
+	return &command.Verb{Name: "carry-links", Hidden: true, OwnSignals: true, Summary: "copy the bytes of links; an agent starts it",
+		Run: func(_ context.Context, in *command.Invocation) error {
+			agent, _ := in.Stdin.(*os.File)
 			if info, err := agent.Stat(); err != nil || info.Mode()&os.ModeSocket == 0 {
 				return cluster.Invalid("command", "nothing is carried").Because("only an agent can start this command").WithHint("link two apps: paas link APP OTHER")
 			}
@@ -70,14 +71,14 @@ func carryLinksVerb() *verb {
 		}}
 }
 
-func routesVerb() *verb {
-	return &verb{name: "routes", hidden: true, summary: "the server's live route table, with the right that each route demands", needs: needsServer,
-		run: func(ctx context.Context, in *invocation) error {
-			list, err := in.client.Routes(ctx)
+func routesVerb() *command.Verb {
+	return &command.Verb{Name: "routes", Hidden: true, Summary: "the server's live route table, with the right that each route demands", Needs: command.NeedsServer,
+		Run: func(ctx context.Context, in *command.Invocation) error {
+			list, err := in.Client.Routes(ctx)
 			if err != nil {
 				return err
 			}
-			return in.print(list, func(o *display.Output) {
+			return in.Print(list, func(o *display.Output) {
 				var rows [][]string
 				for _, r := range list {
 					rule := r.Scope.String()

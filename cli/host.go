@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/agent"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
@@ -100,7 +101,7 @@ const (
 )
 
 // readPlacing reads --no-apps.
-func readPlacing(in *invocation) placing {
+func readPlacing(in *command.Invocation) placing {
 	if in.Bool("no-apps") {
 		return withoutApps
 	}
@@ -162,21 +163,21 @@ func logFlags(level string) []cli.Flag {
 }
 
 // newLogger writes to stderr.
-func newLogger(in *invocation) (*slog.Logger, error) {
+func newLogger(in *command.Invocation) (*slog.Logger, error) {
 	level, err := logLevel(in)
 	if err != nil {
 		return nil, err
 	}
 	opts := &slog.HandlerOptions{Level: level}
-	var h slog.Handler = slog.NewTextHandler(in.out.Err, opts)
+	var h slog.Handler = slog.NewTextHandler(in.Out.Err, opts)
 	if in.Bool("log-json") {
-		h = slog.NewJSONHandler(in.out.Err, opts)
+		h = slog.NewJSONHandler(in.Out.Err, opts)
 	}
 	adoptGlobalLog(h)
 	return slog.New(h), nil
 }
 
-func logLevel(in *invocation) (level slog.Level, err error) {
+func logLevel(in *command.Invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
 		return 0, cluster.Invalid("log-level", "--log-level %s is not known", display.OneLine(in.String("log-level"))).WithHint("use: debug, info, warn or error")
 	}
@@ -201,10 +202,10 @@ func executable() (string, error) {
 }
 
 // warnGit says at the start of a server that it cannot take pushes. All else works.
-func warnGit(ctx context.Context, in *invocation) {
+func warnGit(ctx context.Context, in *command.Invocation) {
 	if _, err := gitVersion(ctx); err != nil {
 		e := display.AsError(err)
-		in.out.Warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
+		in.Out.Warnf("no app can be pushed to this host: %s (%s); %s", e.Message, e.Reason, e.Hint)
 	}
 }
 

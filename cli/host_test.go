@@ -20,6 +20,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/scripts/heldport"
@@ -42,8 +43,8 @@ func TestTheParentIsToldOnce(t *testing.T) {
 	}
 	set := flag.NewFlagSet("up", flag.ContinueOnError)
 	set.Int("ready-fd", fd, "")
-	news := &teller{invocation: &invocation{Context: cli.NewContext(&cli.App{}, set, nil)}}
-	news.tell(&upRecord{PID: 7}, nil)
+	news := &teller{Invocation: &command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}}
+	news.tell(&command.UpRecord{PID: 7}, nil)
 	if got, err := awaitChild(t.Context(), r, "up.log"); err != nil || got.Ready == nil || got.Ready.PID != 7 {
 		t.Fatalf("the parent heard %+v, %v", got, err)
 	}
@@ -66,7 +67,7 @@ func TestTheParentIsToldOnce(t *testing.T) {
 func TestABackgroundHostGetsEveryFlag(t *testing.T) {
 	set := flag.NewFlagSet("up", flag.ContinueOnError)
 	values := map[string]string{}
-	for _, f := range upVerb().flags {
+	for _, f := range upVerb().Flags {
 		if err := f.Apply(set); err != nil {
 			t.Fatal(err)
 		}
@@ -82,7 +83,7 @@ func TestABackgroundHostGetsEveryFlag(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	in := &invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
+	in := &command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
 	if err := set.Set("trust-proxy", "10.0.0.0/8"); err != nil { // a second time
 		t.Fatal(err)
 	}
@@ -119,13 +120,13 @@ func TestLeavingAHostThatStopsIsNoFailure(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	r := &upRecord{PID: sleeper.Process.Pid, Began: processStart(sleeper.Process.Pid)}
-	if err := r.write(dir); err != nil {
+	r := &command.UpRecord{PID: sleeper.Process.Pid, Began: command.ProcessStart(sleeper.Process.Pid)}
+	if err := r.Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	in := &invocation{program: &program{out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("down", flag.ContinueOnError), nil)}
+	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("down", flag.ContinueOnError), nil)}
 	for what, err := range map[string]error{"stopping": stopHost(ctx, in, dir, r), "starting": alreadyUp(ctx, in, dir, r)} {
 		if display.ExitCode(err) != display.ExitInterrupted || !strings.Contains(display.AsError(err).Message, "goes on "+what) {
 			t.Errorf("%s: exit %d, %v", what, display.ExitCode(err), err)
@@ -143,14 +144,14 @@ func TestWipeRemovesOnlyWhatIsOurs(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := wipeData(t.Context(), (&invocation{}), dir, removeDir); err != nil {
+	if err := wipeData(t.Context(), (&command.Invocation{}), dir, removeDir); err != nil {
 		t.Fatal(err)
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != 2 || entries[0].Name() != "photos" || entries[1].Name() != "thesis.txt" {
 		t.Fatalf("left: %v, %v", entries, err)
 	}
-	if isDataDir(dir) {
+	if command.IsDataDir(dir) {
 		t.Error("what is left counts as ours")
 	}
 }

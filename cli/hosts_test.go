@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/scripts/heldport"
 )
@@ -86,12 +87,12 @@ func TestDownNamesTheClusterOfTheContext(t *testing.T) {
 	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"), "PAAS_CONTEXT": ""} {
 		t.Setenv(k, v)
 	}
-	files, clone := settings{dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
-	if err := files.put(&target{name: "dev", server: "https://127.0.0.1:1", data: clone}, makeCurrent); err != nil {
+	files, clone := command.Settings{Dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
+	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone}, command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	me := &upRecord{PID: os.Getpid(), Began: processStart(os.Getpid())}
-	if err := me.write(clone); err != nil {
+	me := &command.UpRecord{PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
+	if err := me.Write(clone); err != nil {
 		t.Fatal(err)
 	}
 	if _, errs, code := paasIn(t, "down"); code != display.ExitOK || !strings.Contains(errs, "Nothing runs in") ||
@@ -112,20 +113,20 @@ func TestTheNextCommandNamesTheDataDirectory(t *testing.T) {
 		filepath.Join(home, "try"):                   " --data " + filepath.Join(home, "try"),
 		filepath.Join(home, "a b"):                   " --data '" + filepath.Join(home, "a b") + "'",
 	} {
-		lock, err := lockData(dir)
+		lock, err := command.LockData(dir)
 		if err != nil {
 			t.Fatal(err)
 		}
-		lock.release()
-		if err := (&upRecord{Context: devContext, Data: dir}).write(dir); err != nil {
+		lock.Release()
+		if err := (&command.UpRecord{Context: command.DevContext, Data: dir}).Write(dir); err != nil {
 			t.Fatal(err)
 		}
 		want := "paas up --detach" + flag + "\n"
 		if _, errs, code := paasIn(t, "down", "--data", dir); code != display.ExitOK || !strings.HasSuffix(errs, "Next: "+want) {
 			t.Errorf("down: exit %d, %q; want %q", code, errs, want)
 		}
-		at := &target{name: devContext, server: "https://127.0.0.1:1", token: fakeToken, data: dir}
-		if err := (settings{dir: filepath.Join(home, "paas")}).put(at, makeCurrent); err != nil {
+		at := &command.Target{Name: command.DevContext, Server: "https://127.0.0.1:1", Token: fakeToken, Data: dir}
+		if err := (command.Settings{Dir: filepath.Join(home, "paas")}).Put(at, command.MakeCurrent); err != nil {
 			t.Fatal(err)
 		}
 		if _, errs, code := paasIn(t, "apps"); code != display.ExitFailed || !strings.HasSuffix(errs, "start it with: "+want) {
@@ -133,12 +134,12 @@ func TestTheNextCommandNamesTheDataDirectory(t *testing.T) {
 		}
 	}
 	dir := filepath.Join(home, "server")
-	lock, err := lockData(dir)
+	lock, err := command.LockData(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	lock.release()
-	if err := (&upRecord{Data: dir}).write(dir); err != nil {
+	lock.Release()
+	if err := (&command.UpRecord{Data: dir}).Write(dir); err != nil {
 		t.Fatal(err)
 	}
 	if _, errs, code := paasIn(t, "down", "--data", dir); code != display.ExitOK || strings.Contains(errs, "Next") {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -18,7 +19,7 @@ func http3Flag() cli.Flag {
 }
 
 // useHTTP3 reads --http3 for a router whose HTTPS is at addr, and sees whether it can have the UDP port.
-func useHTTP3(in *invocation, addr string) (bool, error) {
+func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 	if !in.Bool("http3") {
 		return false, nil
 	}

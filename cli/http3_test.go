@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
 )
 
 // TestHTTP3NeedsAFreeUDPPort: that the TCP port of the number is free says nothing of it.
@@ -21,7 +23,7 @@ func TestHTTP3NeedsAFreeUDPPort(t *testing.T) {
 	for _, asked := range []bool{true, false} {
 		set := flag.NewFlagSet("up", flag.ContinueOnError)
 		set.Bool("http3", asked, "")
-		in := &invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
+		in := &command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}
 		on, err := useHTTP3(in, addr)
 		if on || (err != nil) != asked {
 			t.Errorf("asked %t: %t, %v", asked, on, err)
@@ -35,7 +37,7 @@ func TestHTTP3NeedsAFreeUDPPort(t *testing.T) {
 	}
 	set := flag.NewFlagSet("up", flag.ContinueOnError)
 	set.Bool("http3", true, "")
-	if on, err := useHTTP3((&invocation{Context: cli.NewContext(&cli.App{}, set, nil)}), addr); !on || err != nil {
+	if on, err := useHTTP3((&command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}), addr); !on || err != nil {
 		t.Errorf("a free port: %t, %v", on, err)
 	}
 }

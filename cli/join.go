@@ -16,31 +16,32 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
 )
 
-func joinVerb() *verb {
-	return &verb{name: "join", aliases: []string{"joins"}, group: groupOperate, summary: "strings that let hosts join the cluster",
-		examples: []string{"paas join create --role agent", "paas join revoke 0123456789ab"},
-		verbs: []*verb{
-			{name: "create", summary: "create a join string; it is shown once", needs: needsServer, run: createJoin,
-				flags: []cli.Flag{
+func joinVerb() *command.Verb {
+	return &command.Verb{Name: "join", Aliases: []string{"joins"}, Group: command.GroupOperate, Summary: "strings that let hosts join the cluster",
+		Examples: []string{"paas join create --role agent", "paas join revoke 0123456789ab"},
+		Verbs: []*command.Verb{
+			{Name: "create", Summary: "create a join string; it is shown once", Needs: command.NeedsServer, Run: createJoin,
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "role", Usage: "`ROLE` of the host: server or agent", Value: "agent"},
 					&cli.StringFlag{Name: "ttl", Usage: "how `LONG` it is good, at most 7d", Value: "1h"},
 				},
-				about: "It lets one host in, once. It names servers, says how they are known, and holds a secret:\n" +
+				About: "It lets one host in, once. It names servers, says how they are known, and holds a secret:\n" +
 					"whoever has it can join. The string alone goes to stdout, so that it can be piped.",
-				examples: []string{"paas join create --role server", "paas join create --ttl 1d"}},
-			{name: "list", aliases: []string{"ls"}, summary: "list join strings, without their text", needs: needsServer, examples: []string{"paas join list"}, run: listJoins},
-			{name: "revoke", aliases: []string{"rm"}, summary: "make a join string good for nothing", args: "ID", takes: one, needs: needsServer,
-				examples: []string{"paas join revoke 0123456789ab"}, run: revokeJoin},
+				Examples: []string{"paas join create --role server", "paas join create --ttl 1d"}},
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list join strings, without their text", Needs: command.NeedsServer, Examples: []string{"paas join list"}, Run: listJoins},
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "make a join string good for nothing", Args: "ID", Takes: command.One, Needs: command.NeedsServer,
+				Examples: []string{"paas join revoke 0123456789ab"}, Run: revokeJoin},
 		}}
 }
 
-func createJoin(ctx context.Context, in *invocation) error {
-	ttl, err := parseDays(in.String("ttl"))
+func createJoin(ctx context.Context, in *command.Invocation) error {
+	ttl, err := command.ParseDays(in.String("ttl"))
 	if err != nil {
 		return err
 	}
@@ -48,17 +49,17 @@ func createJoin(ctx context.Context, in *invocation) error {
 	if err := j.Role.UnmarshalText([]byte(in.String("role"))); err != nil || j.Role == identity.RoleNone {
 		return cluster.Invalid("role", "role %q is not known", in.String("role")).WithHint("use: server or agent")
 	}
-	in.header()
-	made, err := in.client.CreateJoin(ctx, j)
+	in.Header()
+	made, err := in.Client.CreateJoin(ctx, j)
 	if err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(made)
+	if in.Out.JSON {
+		return in.Out.Object(made)
 	}
-	in.out.Notef("Join string %s lets one host in as %s until %s. It is shown only now; on that host:\n%s\n",
-		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime), in.out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
-	_, err = io.WriteString(in.out.Out, made.Text+"\n")
+	in.Out.Notef("Join string %s lets one host in as %s until %s. It is shown only now; on that host:\n%s\n",
+		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime), in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
+	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
 }
 
@@ -75,12 +76,12 @@ func joinCommand(j *cluster.Join, text string) string {
 	return "paas " + joinAs(j) + " --data /var/lib/paas --advertise IP --zone ZONE --join " + text
 }
 
-func listJoins(ctx context.Context, in *invocation) error {
-	list, err := in.client.Joins(ctx)
+func listJoins(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Joins(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, j := range list {
 			state := "good"
@@ -96,13 +97,13 @@ func listJoins(ctx context.Context, in *invocation) error {
 	})
 }
 
-func revokeJoin(ctx context.Context, in *invocation) error {
-	id := cluster.TokenID(in.arg(0))
-	in.header()
-	if err := in.client.RevokeJoin(ctx, id); err != nil {
+func revokeJoin(ctx context.Context, in *command.Invocation) error {
+	id := cluster.TokenID(in.Arg(0))
+	in.Header()
+	if err := in.Client.RevokeJoin(ctx, id); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		ID cluster.TokenID `json:"id"`
 	}{id}, func(o *display.Output) {
 		o.Done("join string %s is good for nothing any more; who joined with it stays", id)
@@ -115,7 +116,7 @@ func joinFlag() cli.Flag {
 }
 
 // joinString is --join; nil without it.
-func joinString(in *invocation) (*identity.JoinString, error) {
+func joinString(in *command.Invocation) (*identity.JoinString, error) {
 	if in.String("join") == "" {
 		return nil, nil
 	}
@@ -129,7 +130,7 @@ func joinString(in *invocation) (*identity.JoinString, error) {
 // needsJoin reports whether the host with the data directory dir has to join with j. One
 // that is in the cluster already stays who it is, so that a unit file may keep the
 // flag; one that is in another is left as it is, with an error.
-func needsJoin(in *invocation, j *identity.JoinString, dir string, role identity.Role) (bool, error) {
+func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role identity.Role) (bool, error) {
 	if j == nil {
 		return false, nil
 	}
@@ -156,7 +157,7 @@ func needsJoin(in *invocation, j *identity.JoinString, dir string, role identity
 			Because("its certificate ended at %s, while it was off", n.NotAfter().UTC().Format(time.RFC3339)).
 			WithHint("let it join anew, from an empty directory: --data DIR, and remove its old name: paas nodes remove")
 	}
-	in.out.Notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, display.OneLine(dir))
+	in.Out.Notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, display.OneLine(dir))
 	return false, nil
 }
 
@@ -194,17 +195,17 @@ func checkJoin(j *identity.JoinString, ip netip.Addr) error {
 
 // warnElsewhere warns of an address that no interface of this host has: a gateway may
 // lead it here, and nobody can see that from here.
-func warnElsewhere(in *invocation, ip netip.Addr) {
+func warnElsewhere(in *command.Invocation, ip netip.Addr) {
 	own, err := net.InterfaceAddrs()
 	if err != nil || ipAmong(own, ip) {
 		return
 	}
-	in.out.Warnf("%s is the address of no network interface of this host: unless a gateway leads it here, no other host reaches this one", ip)
+	in.Out.Warnf("%s is the address of no network interface of this host: unless a gateway leads it here, no other host reaches this one", ip)
 }
 
 // warnNamesake warns of another host in r that has the name of this one, which has just
 // joined: a command that names one of them is refused.
-func warnNamesake(in *invocation, r *cluster.Roster, dir string) error {
+func warnNamesake(in *command.Invocation, r *cluster.Roster, dir string) error {
 	n, err := loadNode(dir)
 	if err != nil {
 		return err
@@ -212,7 +213,7 @@ func warnNamesake(in *invocation, r *cluster.Roster, dir string) error {
 	me, _ := r.Member(n.ID)
 	for _, m := range r.Members {
 		if m.Name == me.Name && m.ID != me.ID {
-			in.out.Warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s", m.ID, me.Name, me.ID)
+			in.Out.Warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s", m.ID, me.Name, me.ID)
 		}
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
@@ -74,7 +75,7 @@ func TestNamesakeIsWarnedOf(t *testing.T) {
 			t.Fatal("a roster is sorted")
 		}
 		var said strings.Builder
-		in := &invocation{program: &program{out: &display.Output{Out: io.Discard, Err: &said}}}
+		in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: io.Discard, Err: &said}}}
 		if err := warnNamesake(in, r, dir); err != nil || strings.Contains(said.String(), "is named h1, too") != warns {
 			t.Errorf("beside %s: %v, %q", name, err, said.String())
 		}
@@ -87,7 +88,7 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 	ours := clitest.Authority(t)
 	dir, _ := servesHere(t, ours)
 	var said strings.Builder
-	in := &invocation{program: &program{out: &display.Output{Out: io.Discard, Err: &said}}}
+	in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: io.Discard, Err: &said}}}
 	if joins, err := needsJoin(in, clitest.JoinString(ours), dir, identity.RoleAgent); joins || err != nil {
 		t.Fatalf("joins %t, %v", joins, err)
 	}

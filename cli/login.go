@@ -17,68 +17,69 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func loginVerb() *verb {
-	return &verb{name: "login", group: groupSelf, summary: "log in to a cluster", args: "URL", takes: one, run: login,
-		about: "Without a token it shows an address: a person who is logged in there in a browser agrees. A\n" +
+func loginVerb() *command.Verb {
+	return &command.Verb{Name: "login", Group: command.GroupSelf, Summary: "log in to a cluster", Args: "URL", Takes: command.One, Run: login,
+		About: "Without a token it shows an address: a person who is logged in there in a browser agrees. A\n" +
 			"one-time token, as the server's console shows it, is exchanged for a lasting one. The server is\n" +
 			"known by a public certificate, or else by the fingerprint of its authority, never by its address.",
-		flags: []cli.Flag{
+		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "token", Usage: "`TOKEN` from the server's console or from paas token create; - is stdin"},
 			&cli.StringFlag{Name: "ca-fingerprint", Usage: "`SHA256` of the cluster's authority: sha256:…"},
 			&cli.StringFlag{Name: "ca", Usage: "`FILE` with the cluster's authority (PEM), instead of the fingerprint"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the context; the host's if it is not given"},
 		},
-		examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…", "paas login https://apps.example.com:443"}}
+		Examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…", "paas login https://apps.example.com:443"}}
 }
 
-func login(ctx context.Context, in *invocation) error {
-	at, err := serverURL(in.arg(0))
+func login(ctx context.Context, in *command.Invocation) error {
+	at, err := serverURL(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	files, err := openSettings(in.env)
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
-	t := &target{name: in.String("name"), server: at.String()}
-	if t.name == "" {
-		t.name = strings.ReplaceAll(at.Hostname(), ":", "-")
+	t := &command.Target{Name: in.String("name"), Server: at.String()}
+	if t.Name == "" {
+		t.Name = strings.ReplaceAll(at.Hostname(), ":", "-")
 	}
-	if err := validateContextName(t.name); err != nil {
+	if err := command.ValidateContextName(t.Name); err != nil {
 		return err
 	}
 	if in.String("token") != "" || in.Bool("no-input") {
-		if t.token, err = readToken(in.String("token"), in.stdin); err != nil {
+		if t.Token, err = readToken(in.String("token"), in.Stdin); err != nil {
 			return err
 		}
 	}
 	if _, err := parseFingerprint(in.String("ca-fingerprint")); err != nil {
 		return err
 	}
-	if t.ca, err = loginAuthority(ctx, in, at); err != nil {
+	if t.CA, err = loginAuthority(ctx, in, at); err != nil {
 		return err
 	}
-	if t.token == "" {
-		if t.token, err = askInBrowser(ctx, in, t); err != nil {
+	if t.Token == "" {
+		if t.Token, err = askInBrowser(ctx, in, t); err != nil {
 			return err
 		}
 	}
-	who, err := exchangeToken(ctx, t, tokenName(in.env), in.version)
+	who, err := exchangeToken(ctx, t, tokenName(in.Env), in.Version)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return display.AsError(err).WithHint("the server's first token works once; ask an admin for another: paas token create")
 	}
 	if err != nil {
 		return err
 	}
-	if err := files.put(t, makeCurrent); err != nil {
+	if err := files.Put(t, command.MakeCurrent); err != nil {
 		return err
 	}
-	return in.print(who, func(o *display.Output) {
-		o.Done("logged in as %s (%s) on context %s", who.Name, who.Scope, t.name)
+	return in.Print(who, func(o *display.Output) {
+		o.Done("logged in as %s (%s) on context %s", who.Name, who.Scope, t.Name)
 		o.Next("paas apps create")
 	})
 }
@@ -100,13 +101,13 @@ func serverURL(arg string) (*url.URL, error) {
 
 // loginAuthority is the certificate that the server must be signed by: a file's, or
 // the one in the server's chain that has the fingerprint.
-func loginAuthority(ctx context.Context, in *invocation, at *url.URL) (string, error) {
+func loginAuthority(ctx context.Context, in *command.Invocation, at *url.URL) (string, error) {
 	if file := in.String("ca"); file != "" {
 		data, err := os.ReadFile(file)
 		if err != nil {
 			return "", cluster.Invalid("ca", "%s cannot be read", file).Because("%v", err)
 		}
-		return decodeText(data), signedBy(ctx, at, file, []byte(decodeText(data)))
+		return command.DecodeText(data), signedBy(ctx, at, file, []byte(command.DecodeText(data)))
 	}
 	if at.Scheme == "http" {
 		return "", nil // loopback only: the client sees to it
@@ -165,7 +166,7 @@ func parseFingerprint(text string) (string, error) {
 
 // refuseUnknown is for servers without a fingerprint: those that the system's
 // roots vouch for are fine.
-func refuseUnknown(in *invocation, at *url.URL, chain []*x509.Certificate) error {
+func refuseUnknown(in *command.Invocation, at *url.URL, chain []*x509.Certificate) error {
 	pool := x509.NewCertPool()
 	for _, c := range chain[1:] {
 		pool.AddCert(c)
@@ -200,8 +201,8 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 }
 
 // exchangeToken makes a one-time token a lasting one; a lasting one stays as it is.
-func exchangeToken(ctx context.Context, t *target, name, version string) (*api.Actor, error) {
-	client, err := t.client(version)
+func exchangeToken(ctx context.Context, t *command.Target, name, version string) (*api.Actor, error) {
+	client, err := t.Client(version)
 	if err != nil {
 		return nil, err
 	}
@@ -217,6 +218,6 @@ func exchangeToken(ctx context.Context, t *target, name, version string) (*api.A
 	if err != nil {
 		return nil, err
 	}
-	t.token = cluster.Redacted(made.Text)
+	t.Token = cluster.Redacted(made.Text)
 	return &api.Actor{Token: made.ID, Name: cmp.Or(string(made.User), made.Name), Scope: made.Scope, Apps: made.Apps}, nil
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
@@ -14,16 +15,16 @@ const devicePoll = time.Second
 
 // askInBrowser logs t in with the help of a browser: it shows an address, and waits until a
 // person who is logged in there agrees.
-func askInBrowser(ctx context.Context, in *invocation, t *target) (cluster.Redacted, error) {
-	client, err := t.client(in.version)
+func askInBrowser(ctx context.Context, in *command.Invocation, t *command.Target) (cluster.Redacted, error) {
+	client, err := t.Client(in.Version)
 	if err != nil {
 		return "", err
 	}
-	started, err := client.StartDevice(ctx, api.StartDevice{Name: tokenName(in.env)})
+	started, err := client.StartDevice(ctx, api.StartDevice{Name: tokenName(in.Env)})
 	if err != nil {
 		return "", err
 	}
-	in.out.Notef("Open this address in a browser that is logged in, and agree there:\n\n    %s\n\nIt shows the code %s. Waiting …\n", started.URL, in.out.ErrStyle.Bold(started.Code))
+	in.Out.Notef("Open this address in a browser that is logged in, and agree there:\n\n    %s\n\nIt shows the code %s. Waiting …\n", started.URL, in.Out.ErrStyle.Bold(started.Code))
 	tick := time.NewTicker(devicePoll)
 	defer tick.Stop()
 	for {

@@ -11,26 +11,27 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func logsVerb() *verb {
-	return &verb{name: "logs", aliases: []string{"log"}, group: groupLook, summary: "output of an app's replicas", args: "[TYPE | INSTANCE]", takes: upToOne, needs: needsApp, severalApps: true, allApps: true, run: logs,
-		about: "Without an argument it is the output of all replicas; web is one process type's, web.1 one replica's.\n" +
+func logsVerb() *command.Verb {
+	return &command.Verb{Name: "logs", Aliases: []string{"log"}, Group: command.GroupLook, Summary: "output of an app's replicas", Args: "[TYPE | INSTANCE]", Takes: command.UpToOne, Needs: command.NeedsApp, SeveralApps: true, AllApps: true, Run: logs,
+		About: "Without an argument it is the output of all replicas; web is one process type's, web.1 one replica's.\n" +
 			"With --since and the flags after it, the servers' copy is searched: it has what replicas printed that\n" +
 			"are gone, requests, builds, and what happened to the cluster. Several apps: -a blog -a shop.",
-		flags: append([]cli.Flag{
+		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f", "tail", "t"}, Usage: "go on until Ctrl-C"},
 			&cli.IntFlag{Name: "lines", Aliases: []string{"n", "num"}, Usage: "the last `N` lines of each replica", Value: 100},
 			&cli.StringFlag{Name: "process", Aliases: []string{"p", "process-type"}, Usage: "one process `TYPE` only"},
 			&cli.StringFlag{Name: "instance", Aliases: []string{"i"}, Usage: "one replica only: `web.1`"},
 			&cli.BoolFlag{Name: "all", Usage: "every app and the cluster itself"},
 		}, searchFlags()...),
-		examples: []string{"paas logs -f", "paas logs -n 20 -p worker", "paas logs web.1 --json", "paas logs --since 2h --grep timeout", "paas logs --level error -a blog,shop"}}
+		Examples: []string{"paas logs -f", "paas logs -n 20 -p worker", "paas logs web.1 --json", "paas logs --since 2h --grep timeout", "paas logs --level error -a blog,shop"}}
 }
 
-func logs(ctx context.Context, in *invocation) error {
+func logs(ctx context.Context, in *command.Invocation) error {
 	if n := in.Int("lines"); n < 0 || n > 10000 {
 		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it is 0 to 10000")
 	}
@@ -45,16 +46,16 @@ func logs(ctx context.Context, in *invocation) error {
 	lines := 0
 	show := func(l mesh.LogLine) error {
 		lines++
-		if in.out.JSON && l.At.IsZero() {
-			return in.out.Line(l.Fields) // a row that a query computed
+		if in.Out.JSON && l.At.IsZero() {
+			return in.Out.Line(l.Fields) // a row that a query computed
 		}
-		if in.out.JSON {
-			return in.out.Line(l)
+		if in.Out.JSON {
+			return in.Out.Line(l)
 		}
-		if len(in.others) > 0 {
+		if len(in.Others) > 0 {
 			l.Instance = strings.TrimSuffix(string(l.App)+" "+l.Instance, " ")
 		}
-		return printLogLine(in.out, l)
+		return printLogLine(in.Out, l)
 	}
 	if isSearch(in) || process == oneOffs || process == cluster.ProcessRelease { // these have no replicas to ask
 		q, err := runSearch(in, process, instance)
@@ -67,20 +68,20 @@ func logs(ctx context.Context, in *invocation) error {
 		}
 		return endOfLogs(ctx, in, err, lines)
 	}
-	if len(in.others) > 0 {
+	if len(in.Others) > 0 {
 		return endOfLogs(ctx, in, liveLogs(ctx, in, process, instance, show), lines)
 	}
-	req := mesh.LogsRequest{App: in.app, Type: process, Instance: instance, Lines: in.Int("lines"), Follow: in.Bool("follow")}
+	req := mesh.LogsRequest{App: in.App, Type: process, Instance: instance, Lines: in.Int("lines"), Follow: in.Bool("follow")}
 	if req.Lines == 0 {
 		req.Lines = -1 // only what comes from now on
 	}
-	if req.Follow && !in.out.JSON {
+	if req.Follow && !in.Out.JSON {
 		noteSilence(ctx, in)
 	}
-	err = in.client.Logs(ctx, req, show)
+	err = in.Client.Logs(ctx, req, show)
 	if err == nil && lines == 0 {
-		q := cluster.OutputSearch{Apps: []cluster.AppName{in.app}, Sources: []cluster.OutputSource{cluster.OutputApp}, Process: process, Instance: instance, Last: req.Lines}
-		if in.client.SearchOutput(ctx, q, show) != nil {
+		q := cluster.OutputSearch{Apps: []cluster.AppName{in.App}, Sources: []cluster.OutputSource{cluster.OutputApp}, Process: process, Instance: instance, Last: req.Lines}
+		if in.Client.SearchOutput(ctx, q, show) != nil {
 			lines = 0 // nothing is kept, or an older server does not know how to search
 		}
 	}
@@ -91,36 +92,36 @@ func logs(ctx context.Context, in *invocation) error {
 }
 
 // noteSilence says why a follower may see nothing for long.
-func noteSilence(ctx context.Context, in *invocation) {
-	list, err := in.client.Processes(ctx, in.app)
+func noteSilence(ctx context.Context, in *command.Invocation) {
+	list, err := in.Client.Processes(ctx, in.App)
 	if err == nil && len(list.Allocations) == 0 {
-		in.out.Notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n", in.app, in.app)
+		in.Out.Notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n", in.App, in.App)
 	}
 }
 
 // endOfLogs says why nothing more comes.
-func endOfLogs(ctx context.Context, in *invocation, err error, lines int) error {
-	if ctx.Err() != nil && isDone(ctx, err) {
-		who := string(in.app) + " runs"
-		if in.app == "" {
+func endOfLogs(ctx context.Context, in *command.Invocation, err error, lines int) error {
+	if ctx.Err() != nil && command.IsDone(ctx, err) {
+		who := string(in.App) + " runs"
+		if in.App == "" {
 			who = "the cluster runs"
-		} else if len(in.others) > 0 {
-			who = display.Join(append([]cluster.AppName{in.app}, in.others...)) + " run"
+		} else if len(in.Others) > 0 {
+			who = display.Join(append([]cluster.AppName{in.App}, in.Others...)) + " run"
 		}
-		in.out.Notef("Not followed any more; %s on.\n", who)
+		in.Out.Notef("Not followed any more; %s on.\n", who)
 		return display.ExitStatus(display.ExitInterrupted)
 	}
 	if err == nil && lines == 0 && isSearch(in) {
-		in.out.Notef("Nothing was found.\n")
+		in.Out.Notef("Nothing was found.\n")
 	} else if err == nil && lines == 0 {
-		in.out.Notef("No output yet.\n")
+		in.Out.Notef("No output yet.\n")
 	}
 	return err
 }
 
 // logSubject output is meant: the argument's, which is a type or a replica, or the flags'.
-func logSubject(in *invocation) (cluster.ProcessType, string, error) {
-	process, instance, arg := cluster.ProcessType(in.String("process")), in.String("instance"), in.arg(0)
+func logSubject(in *command.Invocation) (cluster.ProcessType, string, error) {
+	process, instance, arg := cluster.ProcessType(in.String("process")), in.String("instance"), in.Arg(0)
 	if arg == "" {
 		return process, instance, nil
 	}
@@ -139,17 +140,17 @@ func logSubject(in *invocation) (cluster.ProcessType, string, error) {
 }
 
 // preferType takes the argument as the app if the app of this folder has no such process type: "logs blog".
-func preferType(ctx context.Context, in *invocation) {
-	t := cluster.ProcessType(in.arg(0))
-	if t == "" || in.source == "" || in.source == "--app" || t == oneOffs || t == cluster.ProcessRelease || t.Validate() != nil {
+func preferType(ctx context.Context, in *command.Invocation) {
+	t := cluster.ProcessType(in.Arg(0))
+	if t == "" || in.Source == "" || in.Source == "--app" || t == oneOffs || t == cluster.ProcessRelease || t.Validate() != nil {
 		return
 	}
-	list, err := in.client.Processes(ctx, in.app)
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return // the logs' own request says why
 	}
-	if _, has := list.Formation[t]; !has && in.shiftApp(ctx) {
-		in.header()
+	if _, has := list.Formation[t]; !has && in.ShiftApp(ctx) {
+		in.Header()
 	}
 }
 

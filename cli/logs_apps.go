@@ -6,18 +6,19 @@ import (
 	"time"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
 // liveLogs shows what the replicas of several apps printed last, by time, then, with --follow, what
 // they print.
-func liveLogs(ctx context.Context, in *invocation, process cluster.ProcessType, instance string, show func(mesh.LogLine) error) error {
-	q := cluster.OutputSearch{Apps: append([]cluster.AppName{in.app}, in.others...), Process: process, Instance: instance}
+func liveLogs(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string, show func(mesh.LogLine) error) error {
+	q := cluster.OutputSearch{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	if n := in.Int("lines"); n > 0 {
 		var all []mesh.LogLine
 		for _, app := range q.Apps {
-			err := in.client.Logs(ctx, mesh.LogsRequest{App: app, Type: process, Instance: instance, Lines: n}, func(l mesh.LogLine) error {
+			err := in.Client.Logs(ctx, mesh.LogsRequest{App: app, Type: process, Instance: instance, Lines: n}, func(l mesh.LogLine) error {
 				l.App = app
 				all = append(all, l)
 				return nil

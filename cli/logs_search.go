@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -44,15 +45,15 @@ func searchFlags() []cli.Flag {
 }
 
 // isSearch reports whether the line asks for what the servers keep.
-func isSearch(in *invocation) bool {
+func isSearch(in *command.Invocation) bool {
 	return in.Bool("all") || slices.ContainsFunc(searchFlags(), func(f cli.Flag) bool { return in.IsSet(f.Names()[0]) })
 }
 
 // runSearch turns the flags into a search.
-func runSearch(in *invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
+func runSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
 	q := cluster.OutputSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"), Query: in.String("query")}
-	if in.app != "" {
-		q.Apps = append([]cluster.AppName{in.app}, in.others...)
+	if in.App != "" {
+		q.Apps = append([]cluster.AppName{in.App}, in.Others...)
 	}
 	for _, s := range in.StringSlice("source") {
 		if !slices.Contains(cluster.OutputSources(), cluster.OutputSource(s)) {
@@ -87,7 +88,7 @@ func moment(flag, text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	if d, err := parseDays(text); err == nil {
+	if d, err := command.ParseDays(text); err == nil {
 		return now.Add(-d), nil
 	}
 	for _, form := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", "15:04"} {
@@ -105,14 +106,14 @@ func moment(flag, text string, now time.Time) (time.Time, error) {
 
 // tellUnknownType says which process types the app has after a search for one that it does not
 // have. Nothing is wrong with that: an older release may have had it.
-func tellUnknownType(ctx context.Context, in *invocation, process cluster.ProcessType, instance string) {
+func tellUnknownType(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string) {
 	if name, _, _ := strings.Cut(instance, "."); name != "" {
 		process = cluster.ProcessType(name)
 	}
-	if process == "" || process == oneOffs || process == cluster.ProcessRelease || len(in.others) > 0 || in.app == "" {
+	if process == "" || process == oneOffs || process == cluster.ProcessRelease || len(in.Others) > 0 || in.App == "" {
 		return
 	}
-	list, err := in.client.Processes(ctx, in.app)
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil || len(list.Formation) == 0 {
 		return // the hint is worth no error
 	}
@@ -124,11 +125,11 @@ func tellUnknownType(ctx context.Context, in *invocation, process cluster.Proces
 	if slices.Contains(known, string(process)) {
 		return
 	}
-	text := fmt.Sprintf("%s has no process type %q; it has: %s.", in.app, process, strings.Join(known, ", "))
+	text := fmt.Sprintf("%s has no process type %q; it has: %s.", in.App, process, strings.Join(known, ", "))
 	if near := cluster.Nearest(string(process), known); len(near) > 0 {
 		text += " Did you mean: paas logs --process " + near[0]
 	}
-	in.out.Notef("%s\n", text)
+	in.Out.Notef("%s\n", text)
 }
 
 // follower shows lines once each, also those that come to the servers late.
@@ -153,14 +154,14 @@ func (f *follower) line(l mesh.LogLine) error {
 }
 
 // searchLogs shows what the servers keep, then, with --follow, what comes.
-func searchLogs(ctx context.Context, in *invocation, q cluster.OutputSearch, show func(mesh.LogLine) error) error {
+func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSearch, show func(mesh.LogLine) error) error {
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	follow := in.Bool("follow")
 	if !follow {
-		return in.client.SearchOutput(ctx, q, show)
+		return in.Client.SearchOutput(ctx, q, show)
 	}
 	if q.Last > 0 || !q.Since.IsZero() && !in.IsSet("lines") {
-		if err := in.client.SearchOutput(ctx, q, f.line); err != nil {
+		if err := in.Client.SearchOutput(ctx, q, f.line); err != nil {
 			return err
 		}
 		f.recent = recentLines
@@ -184,14 +185,14 @@ func searchLogs(ctx context.Context, in *invocation, q cluster.OutputSearch, sho
 			clear(f.shown)
 			q.Since = f.newest.Add(1)
 		}
-		if err := in.client.SearchOutput(ctx, q, f.line); err != nil {
+		if err := in.Client.SearchOutput(ctx, q, f.line); err != nil {
 			return err
 		}
 	}
 }
 
 // followReplicas shows what the replicas of several apps print, as they print it.
-func followReplicas(ctx context.Context, in *invocation, q cluster.OutputSearch, f *follower) error {
+func followReplicas(ctx context.Context, in *command.Invocation, q cluster.OutputSearch, f *follower) error {
 	matches, err := regexp.Compile(q.Grep)
 	if err != nil {
 		return err
@@ -201,7 +202,7 @@ func followReplicas(ctx context.Context, in *invocation, q cluster.OutputSearch,
 	g, ctx := errgroup.WithContext(ctx)
 	for _, app := range q.Apps {
 		g.Go(func() error {
-			return in.client.Logs(ctx, mesh.LogsRequest{App: app, Type: q.Process, Instance: q.Instance, Lines: f.recent, Follow: true}, func(l mesh.LogLine) error {
+			return in.Client.Logs(ctx, mesh.LogsRequest{App: app, Type: q.Process, Instance: q.Instance, Lines: f.recent, Follow: true}, func(l mesh.LogLine) error {
 				if l.At.Before(since) || !matches.MatchString(l.Text) {
 					return nil
 				}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -95,12 +96,12 @@ func tellOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) {
 }
 
 // awaitedVolumes returns the volumes with an operation that may be why replicas of an app do not run.
-func awaitedVolumes(ctx context.Context, in *invocation, list *api.ProcessList) []api.VolumeInfo {
+func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.ProcessList) []api.VolumeInfo {
 	unhealthy := func(a api.AllocationInfo) bool { return a.Observed.State != cluster.AllocationHealthy }
 	if len(list.Allocations) > 0 && len(list.Unplaced)+len(stopped(list)) == 0 && !slices.ContainsFunc(list.Allocations, unhealthy) {
 		return nil
 	}
-	all, _ := in.client.Volumes(ctx, list.App) // the replicas are shown anyway
+	all, _ := in.Client.Volumes(ctx, list.App) // the replicas are shown anyway
 	return slices.DeleteFunc(all, func(v api.VolumeInfo) bool {
 		return !v.Restoring && (v.Copy == nil || v.Copy.Kind != cluster.CopyMove && v.Copy.Kind != cluster.CopyService)
 	})

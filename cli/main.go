@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/server"
 	"paas/telemetry/quiet"
@@ -14,22 +15,22 @@ import (
 // Main runs one invocation of the program and returns its exit code. args[0] is
 // the name it was called by: git calls it "pre-receive".
 func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
-	return runProgram(new(program), args, stdin, stdout, stderr)
+	return runProgram(new(command.Program), args, stdin, stdout, stderr)
 }
 
-func runProgram(p *program, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	quiet.End()
 	if len(args) > 0 && filepath.Base(args[0]) == "pre-receive" {
 		return server.GitHook([]string{"pre-receive"}, stdin, stdout)
 	}
-	p.stdin, p.out, p.env, p.root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
-	p.version = version
+	p.Stdin, p.Out, p.Env, p.Root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
+	p.Version = version
 	var words []string
 	if len(args) > 1 {
 		words = args[1:]
 	}
-	err := p.run(context.Background(), words)
-	p.out.Show(err)
+	err := p.Run(context.Background(), words)
+	p.Out.Show(err)
 	return display.ExitCode(err)
 }
 

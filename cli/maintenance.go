@@ -7,25 +7,26 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func maintenanceVerb() *verb {
-	return &verb{name: "maintenance", group: groupChange, summary: "show visitors a page while an app is worked on",
-		examples: []string{"paas maintenance", "paas maintenance on", "paas maintenance off"},
-		verbs: []*verb{
-			{name: "show", summary: "show whether visitors reach the app", needs: needsApp, run: showMaintenance, examples: []string{"paas maintenance show -a blog"}},
-			{name: "on", summary: "show visitors a page in place of the app", needs: needsApp, changes: true, run: beginMaintenance,
-				flags:    []cli.Flag{&cli.StringFlag{Name: "page", Usage: "HTML `FILE` of the app's own, of 64 KiB at most; - is stdin"}},
-				about:    "Replicas go on running, and so do deploys. Visitors get status 503 with Retry-After, so that search\nengines keep what they know of the site. Rules of paas traffic hold for the page, too.",
-				examples: []string{"paas maintenance on", "paas maintenance on --page closed.html -a blog"}},
-			{name: "off", summary: "let visitors in again", needs: needsApp, changes: true, run: endMaintenance, examples: []string{"paas maintenance off"}},
+func maintenanceVerb() *command.Verb {
+	return &command.Verb{Name: "maintenance", Group: command.GroupChange, Summary: "show visitors a page while an app is worked on",
+		Examples: []string{"paas maintenance", "paas maintenance on", "paas maintenance off"},
+		Verbs: []*command.Verb{
+			{Name: "show", Summary: "show whether visitors reach the app", Needs: command.NeedsApp, Run: showMaintenance, Examples: []string{"paas maintenance show -a blog"}},
+			{Name: "on", Summary: "show visitors a page in place of the app", Needs: command.NeedsApp, Changes: true, Run: beginMaintenance,
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "page", Usage: "HTML `FILE` of the app's own, of 64 KiB at most; - is stdin"}},
+				About:    "Replicas go on running, and so do deploys. Visitors get status 503 with Retry-After, so that search\nengines keep what they know of the site. Rules of paas traffic hold for the page, too.",
+				Examples: []string{"paas maintenance on", "paas maintenance on --page closed.html -a blog"}},
+			{Name: "off", Summary: "let visitors in again", Needs: command.NeedsApp, Changes: true, Run: endMaintenance, Examples: []string{"paas maintenance off"}},
 		}}
 }
 
-func showMaintenance(ctx context.Context, in *invocation) error {
-	a, err := in.client.App(ctx, in.app)
+func showMaintenance(ctx context.Context, in *command.Invocation) error {
+	a, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
@@ -33,13 +34,13 @@ func showMaintenance(ctx context.Context, in *invocation) error {
 		On bool `json:"on"`
 		*cluster.Maintenance
 	}{a.Maintenance != nil, a.Maintenance}
-	return in.print(now, func(o *display.Output) {
+	return in.Print(now, func(o *display.Output) {
 		if a.Maintenance == nil {
-			o.Printf("Maintenance of %s is off: visitors reach it.\n", in.app)
+			o.Printf("Maintenance of %s is off: visitors reach it.\n", in.App)
 			return
 		}
 		o.Printf("%s\n", maintained(a.Maintenance))
-		o.Next("paas maintenance off -a " + string(in.app))
+		o.Next("paas maintenance off -a " + string(in.App))
 	})
 }
 
@@ -53,14 +54,14 @@ func maintained(m *cluster.Maintenance) string {
 }
 
 // tellMaintenance is for who looks at an app that no visitor reaches.
-func tellMaintenance(in *invocation, list *api.ProcessList) {
+func tellMaintenance(in *command.Invocation, list *api.ProcessList) {
 	if list.Maintenance != nil {
-		in.out.Warnf("%s", maintained(list.Maintenance))
-		in.out.Next("paas maintenance off -a " + string(list.App))
+		in.Out.Warnf("%s", maintained(list.Maintenance))
+		in.Out.Next("paas maintenance off -a " + string(list.App))
 	}
 }
 
-func beginMaintenance(ctx context.Context, in *invocation) error {
+func beginMaintenance(ctx context.Context, in *command.Invocation) error {
 	change := api.SetMaintenance{On: true}
 	if in.IsSet("page") {
 		page, err := readPage(in, in.String("page"))
@@ -73,8 +74,8 @@ func beginMaintenance(ctx context.Context, in *invocation) error {
 }
 
 // readPage reads an HTML file, or stdin for "-".
-func readPage(in *invocation, name string) (string, error) {
-	r, err := openInput(name, in.stdin)
+func readPage(in *command.Invocation, name string) (string, error) {
+	r, err := command.OpenInput(name, in.Stdin)
 	if err != nil {
 		return "", err
 	}
@@ -86,21 +87,21 @@ func readPage(in *invocation, name string) (string, error) {
 	return string(data), cluster.ValidatePage(string(data))
 }
 
-func endMaintenance(ctx context.Context, in *invocation) error {
+func endMaintenance(ctx context.Context, in *command.Invocation) error {
 	return setMaintenance(ctx, in, api.SetMaintenance{})
 }
 
-func setMaintenance(ctx context.Context, in *invocation, change api.SetMaintenance) error {
-	a, err := in.client.SetMaintenance(ctx, in.app, change)
+func setMaintenance(ctx context.Context, in *command.Invocation, change api.SetMaintenance) error {
+	a, err := in.Client.SetMaintenance(ctx, in.App, change)
 	if err != nil {
 		return err
 	}
-	return in.print(a, func(o *display.Output) {
+	return in.Print(a, func(o *display.Output) {
 		if a.Maintenance == nil {
-			o.Done("visitors reach %s again  %s", in.app, a.URL)
+			o.Done("visitors reach %s again  %s", in.App, a.URL)
 			return
 		}
-		o.Done("visitors of %s get a maintenance page  %s", in.app, a.URL)
-		o.Next("paas maintenance off -a " + string(in.app))
+		o.Done("visitors of %s get a maintenance page  %s", in.App, a.URL)
+		o.Next("paas maintenance off -a " + string(in.App))
 	})
 }

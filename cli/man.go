@@ -8,15 +8,16 @@ import (
 	"slices"
 	"strings"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 // writeManual writes a page for each command that people see, and for each topic, as man reads
 // them. They are made from what the help is made from.
-func writeManual(in *invocation, dir string) error {
-	pages := map[string]string{"paas.1": rootPage(in.root), "paas-codes.7": codesPage()}
-	addPages(pages, in.root)
+func writeManual(in *command.Invocation, dir string) error {
+	pages := map[string]string{"paas.1": rootPage(in.Root), "paas-codes.7": codesPage()}
+	addPages(pages, in.Root)
 	for name, text := range topics {
 		title, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
 		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(title)) + section("DESCRIPTION", literal(text))
@@ -29,16 +30,16 @@ func writeManual(in *invocation, dir string) error {
 			return cluster.Invalid("man", "not all manual pages were written").Because("%v", display.Innermost(err))
 		}
 	}
-	return in.print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *display.Output) {
+	return in.Print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *display.Output) {
 		o.Done("%s are in %s", display.Counted(len(pages), "manual page"), dir)
 		o.Next("man -l " + display.ShellWord(filepath.Join(dir, "paas.1")))
 	})
 }
 
 // addPages adds those of the commands below v.
-func addPages(pages map[string]string, v *verb) {
-	for _, s := range v.verbs {
-		if s.hidden {
+func addPages(pages map[string]string, v *command.Verb) {
+	for _, s := range v.Verbs {
+		if s.Hidden {
 			continue
 		}
 		pages[pageName(s)+".1"] = commandPage(s)
@@ -47,14 +48,14 @@ func addPages(pages map[string]string, v *verb) {
 }
 
 // pageName is "paas-config-set", as git names its pages.
-func pageName(v *verb) string { return "paas-" + strings.ReplaceAll(v.path(), " ", "-") }
+func pageName(v *command.Verb) string { return "paas-" + strings.ReplaceAll(v.Path(), " ", "-") }
 
-func rootPage(root *verb) string {
+func rootPage(root *command.Verb) string {
 	var b strings.Builder
-	b.WriteString(manHead("paas", 1) + section("NAME", "paas \\- "+roff(root.summary)) + section("SYNOPSIS", ".B paas\nCOMMAND [FLAG]... [ARGUMENT]...") + ".SH COMMANDS\n")
-	for _, v := range root.verbs {
-		if !v.hidden {
-			fmt.Fprintf(&b, ".TP\n.BR %s (1)\n%s\n", pageName(v), roff(v.summary))
+	b.WriteString(manHead("paas", 1) + section("NAME", "paas \\- "+roff(root.Summary)) + section("SYNOPSIS", ".B paas\nCOMMAND [FLAG]... [ARGUMENT]...") + ".SH COMMANDS\n")
+	for _, v := range root.Verbs {
+		if !v.Hidden {
+			fmt.Fprintf(&b, ".TP\n.BR %s (1)\n%s\n", pageName(v), roff(v.Summary))
 		}
 	}
 	b.WriteString(".SH FILES\n.TP\n.I ~/.config/paas\ncontexts and credentials\n.SH SEE ALSO\n")
@@ -67,32 +68,32 @@ func rootPage(root *verb) string {
 	return b.String() + "\n"
 }
 
-func commandPage(v *verb) string {
+func commandPage(v *command.Verb) string {
 	name := pageName(v)
 	var b strings.Builder
-	b.WriteString(manHead(name, 1) + section("NAME", name+" \\- "+roff(v.summary)))
-	if v.run != nil {
-		b.WriteString(section("SYNOPSIS", ".B paas "+v.path()+"\n"+roff(strings.TrimSpace("[FLAG]... "+v.args))))
+	b.WriteString(manHead(name, 1) + section("NAME", name+" \\- "+roff(v.Summary)))
+	if v.Run != nil {
+		b.WriteString(section("SYNOPSIS", ".B paas "+v.Path()+"\n"+roff(strings.TrimSpace("[FLAG]... "+v.Args))))
 	}
-	if v.about != "" {
-		b.WriteString(section("DESCRIPTION", roff(v.about)))
+	if v.About != "" {
+		b.WriteString(section("DESCRIPTION", roff(v.About)))
 	}
-	if len(v.verbs) > 0 {
+	if len(v.Verbs) > 0 {
 		b.WriteString(".SH COMMANDS\n")
-		for _, s := range v.verbs {
-			if !s.hidden {
-				fmt.Fprintf(&b, ".TP\n.BR %s (1)\n%s\n", pageName(s), roff(s.summary))
+		for _, s := range v.Verbs {
+			if !s.Hidden {
+				fmt.Fprintf(&b, ".TP\n.BR %s (1)\n%s\n", pageName(s), roff(s.Summary))
 			}
 		}
 	}
 	b.WriteString(".SH OPTIONS\n")
-	for _, f := range v.allFlags() {
-		if names, text := flagParts(f); names != "" {
+	for _, f := range v.AllFlags() {
+		if names, text := command.FlagParts(f); names != "" {
 			fmt.Fprintf(&b, ".TP\n.B %s\n%s\n", roff(strings.TrimSpace(names)), roff(text))
 		}
 	}
-	if len(v.examples) > 0 {
-		b.WriteString(section("EXAMPLES", literal(strings.Join(v.examples, "\n"))))
+	if len(v.Examples) > 0 {
+		b.WriteString(section("EXAMPLES", literal(strings.Join(v.Examples, "\n"))))
 	}
 	return b.String() + section("SEE ALSO", ".BR paas (1)")
 }

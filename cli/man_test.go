@@ -6,19 +6,20 @@ import (
 	"strings"
 	"testing"
 
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
 func TestManualHasAPageForEachCommand(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "man")
-	p := &program{root: verbs(), out: display.NewOutput(&strings.Builder{}, &strings.Builder{}, func(string) string { return "" })}
-	if err := writeManual((&invocation{program: p}), dir); err != nil {
+	p := &command.Program{Root: verbs(), Out: display.NewOutput(&strings.Builder{}, &strings.Builder{}, func(string) string { return "" })}
+	if err := writeManual((&command.Invocation{Program: p}), dir); err != nil {
 		t.Fatal(err)
 	}
-	var walk func(v *verb)
-	walk = func(v *verb) {
-		for _, s := range v.verbs {
-			if s.hidden {
+	var walk func(v *command.Verb)
+	walk = func(v *command.Verb) {
+		for _, s := range v.Verbs {
+			if s.Hidden {
 				continue
 			}
 			page, err := os.ReadFile(filepath.Join(dir, pageName(s)+".1"))
@@ -33,7 +34,7 @@ func TestManualHasAPageForEachCommand(t *testing.T) {
 			walk(s)
 		}
 	}
-	walk(p.root)
+	walk(p.Root)
 	for name, want := range map[string]string{"paas.1": ".BR paas-scale (1)", "paas-codes.7": ".B H\\-timeout", "paas-exit-codes.7": "usage error"} {
 		if page, err := os.ReadFile(filepath.Join(dir, name)); err != nil || !strings.Contains(string(page), want) {
 			t.Errorf("%s has no %q: %v", name, want, err)

@@ -6,32 +6,33 @@ import (
 	"testing"
 
 	"paas/builder/detect"
+	"paas/cli/command"
 )
 
 // each calls f for every command.
-func each(v *verb, f func(*verb)) {
-	for _, s := range v.verbs {
+func each(v *command.Verb, f func(*command.Verb)) {
+	for _, s := range v.Verbs {
 		f(s)
 		each(s, f)
 	}
 }
 
 func TestEveryCommandHasAManualPage(t *testing.T) {
-	each(verbs(), func(v *verb) {
-		if v.hidden {
+	each(verbs(), func(v *command.Verb) {
+		if v.Hidden {
 			return
 		}
-		if v.summary == "" || len(v.examples) == 0 {
-			t.Errorf("paas %s has no summary or no example", v.path())
+		if v.Summary == "" || len(v.Examples) == 0 {
+			t.Errorf("paas %s has no summary or no example", v.Path())
 		}
-		if v.parent.parent == nil && v.group == "" {
-			t.Errorf("paas %s is in no group", v.path())
+		if v.Parent.Parent == nil && v.Group == "" {
+			t.Errorf("paas %s is in no group", v.Path())
 		}
-		if v.run == nil && len(v.verbs) == 0 {
-			t.Errorf("paas %s does nothing", v.path())
+		if v.Run == nil && len(v.Verbs) == 0 {
+			t.Errorf("paas %s does nothing", v.Path())
 		}
-		if (v.takes.max != 0) != (v.args != "") {
-			t.Errorf("paas %s takes %v and says %q", v.path(), v.takes, v.args)
+		if (v.Takes.Max != 0) != (v.Args != "") {
+			t.Errorf("paas %s takes %v and says %q", v.Path(), v.Takes, v.Args)
 		}
 	})
 }
@@ -39,12 +40,12 @@ func TestEveryCommandHasAManualPage(t *testing.T) {
 // TestEveryExampleIsACommand reads the examples as the program would.
 func TestEveryExampleIsACommand(t *testing.T) {
 	root := verbs()
-	each(root, func(v *verb) {
-		for _, example := range v.examples {
+	each(root, func(v *command.Verb) {
+		for _, example := range v.Examples {
 			for _, line := range commandLines(example) {
-				a, err := arrange(root, line)
-				if err != nil || a.stray != "" || checkArity(a) != nil {
-					t.Errorf("paas %s shows %q: %v %q %v", v.path(), strings.Join(line, " "), err, a.stray, checkArity(a))
+				a, err := command.Arrange(root, line)
+				if err != nil || a.Stray != "" || command.CheckArity(a) != nil {
+					t.Errorf("paas %s shows %q: %v %q %v", v.Path(), strings.Join(line, " "), err, a.Stray, command.CheckArity(a))
 				}
 			}
 		}
@@ -77,21 +78,21 @@ func commandLines(shell string) [][]string {
 }
 
 func TestNamesAndFlagsAreUnambiguous(t *testing.T) {
-	each(verbs(), func(v *verb) {
+	each(verbs(), func(v *command.Verb) {
 		seen := map[string]bool{}
-		for _, s := range v.verbs {
-			for _, n := range append([]string{s.name}, s.aliases...) {
+		for _, s := range v.Verbs {
+			for _, n := range append([]string{s.Name}, s.Aliases...) {
 				if seen[n] {
-					t.Errorf("paas %s has two commands %s", v.path(), n)
+					t.Errorf("paas %s has two commands %s", v.Path(), n)
 				}
 				seen[n] = true
 			}
 		}
 		flags := map[string]bool{}
-		for _, f := range v.allFlags() {
+		for _, f := range v.AllFlags() {
 			for _, n := range f.Names() {
 				if flags[n] {
-					t.Errorf("paas %s has two flags %s", v.path(), n)
+					t.Errorf("paas %s has two flags %s", v.Path(), n)
 				}
 				flags[n] = true
 			}

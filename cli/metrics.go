@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -25,13 +26,13 @@ const (
 	maxSince = 366 * 24 * time.Hour
 )
 
-func metricsVerb() *verb {
-	return &verb{name: "metrics", group: groupLook, summary: "charts of what was measured", args: "[QUERY]", takes: upToOne, needs: needsServer, run: metrics,
-		about: "Without a query it shows an app's requests, errors, latency, CPU and memory, or with --all those\n" +
+func metricsVerb() *command.Verb {
+	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "charts of what was measured", Args: "[QUERY]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: metrics,
+		About: "Without a query it shows an app's requests, errors, latency, CPU and memory, or with --all those\n" +
 			"of hosts and of every app. A query is in PromQL. A gap in a chart means that nothing was measured.",
-		flags: append(appFlags(), &cli.BoolFlag{Name: "all", Usage: "hosts and every app, also in an app's folder"},
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "hosts and every app, also in an app's folder"},
 			&cli.StringFlag{Name: "since", Usage: "from this `TIME` on: 24h, 7d, 2026-01-02", Value: "1h"}),
-		examples: []string{"paas metrics -a blog", "paas metrics --all --since 24h", "paas metrics 'sum(rate(paas_router_requests_total[1m]))by(app)'"}}
+		Examples: []string{"paas metrics -a blog", "paas metrics --all --since 24h", "paas metrics 'sum(rate(paas_router_requests_total[1m]))by(app)'"}}
 }
 
 // chart is one query with its name and unit for people.
@@ -72,7 +73,7 @@ func clusterCharts() []chart {
 	}
 }
 
-func metrics(ctx context.Context, in *invocation) error {
+func metrics(ctx context.Context, in *command.Invocation) error {
 	end := time.Now().Truncate(time.Second)
 	from, err := moment("since", in.String("since"), end)
 	if err != nil {
@@ -85,33 +86,33 @@ func metrics(ctx context.Context, in *invocation) error {
 	step := max(cluster.ReadingInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}
 	if !in.Bool("all") {
-		found, err := in.inferApp(ctx)
+		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err
 		}
-		in.app = found.app
+		in.App = found.App
 	}
 	charts := clusterCharts()
 	switch {
-	case in.arg(0) != "":
-		charts = []chart{{query: in.arg(0), unit: number}}
+	case in.Arg(0) != "":
+		charts = []chart{{query: in.Arg(0), unit: number}}
 		if in.IsSet("app") || in.IsSet("remote") {
-			at.App = in.app
+			at.App = in.App
 		}
-	case in.app != "":
-		at.App, charts = in.app, appCharts()
-		if app, err := in.client.App(ctx, in.app); err == nil && app.Service != nil { // a destroyed app still has measurements
+	case in.App != "":
+		at.App, charts = in.App, appCharts()
+		if app, err := in.Client.App(ctx, in.App); err == nil && app.Service != nil { // a destroyed app still has measurements
 			charts = append(serviceCharts(), charts...)
 		}
 	}
-	fill := strings.NewReplacer("$W", fmt.Sprintf("%ds", int(max(leastWindow, step).Seconds())), "$A", string(in.app))
+	fill := strings.NewReplacer("$W", fmt.Sprintf("%ds", int(max(leastWindow, step).Seconds())), "$A", string(in.App))
 	var all []drawn
 	for _, c := range charts {
 		at.Query = c.query
-		if in.arg(0) == "" {
+		if in.Arg(0) == "" {
 			at.Query = fill.Replace(c.query)
 		}
-		series, err := in.client.Metrics(ctx, at)
+		series, err := in.Client.Metrics(ctx, at)
 		if err != nil {
 			return err
 		}
@@ -119,23 +120,23 @@ func metrics(ctx context.Context, in *invocation) error {
 			all = append(all, drawn{Chart: c.name(s.Labels), Series: s, unit: c.unit})
 		}
 	}
-	return in.print(all, func(o *display.Output) {
-		if printCharts(o, all, at); len(all) == 0 && in.arg(0) != "" {
+	return in.Print(all, func(o *display.Output) {
+		if printCharts(o, all, at); len(all) == 0 && in.Arg(0) != "" {
 			offerMetrics(ctx, in, at)
 		}
 	})
 }
 
 // offerMetrics helps those whose query found nothing: with the app that it names, or with the names of what was measured.
-func offerMetrics(ctx context.Context, in *invocation, at api.MetricsQuery) {
-	if name := cluster.AppName(in.arg(0)); name.Validate() == nil {
-		if _, err := in.client.App(ctx, name); err == nil {
-			in.out.Next("paas metrics -a "+string(name), "paas metrics --all")
+func offerMetrics(ctx context.Context, in *command.Invocation, at api.MetricsQuery) {
+	if name := cluster.AppName(in.Arg(0)); name.Validate() == nil {
+		if _, err := in.Client.App(ctx, name); err == nil {
+			in.Out.Next("paas metrics -a "+string(name), "paas metrics --all")
 			return
 		}
 	}
 	at.Query = `count by (__name__) ({__name__=~"paas_.+",__name__!~".+_(bucket|sum)"})`
-	series, err := in.client.Metrics(ctx, at)
+	series, err := in.Client.Metrics(ctx, at)
 	if err != nil || len(series) == 0 {
 		return // what was asked for has its answer
 	}
@@ -144,8 +145,8 @@ func offerMetrics(ctx context.Context, in *invocation, at api.MetricsQuery) {
 		names = append(names, s.Labels["__name__"])
 	}
 	slices.Sort(names)
-	in.out.Notef("A query is made of these names: %s\n", strings.Join(names, ", "))
-	in.out.Next("paas metrics " + names[0])
+	in.Out.Notef("A query is made of these names: %s\n", strings.Join(names, ", "))
+	in.Out.Next("paas metrics " + names[0])
 }
 
 // drawn is one line of a chart.

@@ -11,42 +11,43 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func nodesVerb() *verb {
-	return &verb{name: "nodes", aliases: []string{"node"}, group: groupOperate, summary: "hosts: zone, state, what is reserved; drain, label, remove",
-		about: "NODE is a node's name, its ID, or the first digits of its ID.", examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list the hosts", needs: needsServer, examples: []string{"paas nodes list"}, run: listNodes},
-			{name: "info", summary: "show a host and what is on it", args: "NODE", takes: one, needs: needsServer, examples: []string{"paas nodes info web-3"}, run: showNode},
-			{name: "label", summary: "set labels, or remove them: disk=ssd rack-", args: "NODE [KEY=VALUE | KEY-]...", takes: arity{min: 2, max: -1}, needs: needsServer, changes: true, run: labelNode,
-				about:    "Constraints of process types ask for labels. What is set here goes before what the node's\nown agent reports.",
-				examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
-			{name: "cordon", summary: "let no new replica come; what is there stays", args: "NODE", takes: one, needs: needsServer, changes: true, run: cordonNode, examples: []string{"paas nodes cordon web-3"}},
-			{name: "drain", summary: "move everything elsewhere, starting before stopping", args: "NODE", takes: one, needs: needsServer, changes: true, run: drainNode,
-				about: "It returns at once, unless --watch follows until nothing is left, or until what is left can go\n" +
+func nodesVerb() *command.Verb {
+	return &command.Verb{Name: "nodes", Aliases: []string{"node"}, Group: command.GroupOperate, Summary: "hosts: zone, state, what is reserved; drain, label, remove",
+		About: "NODE is a node's name, its ID, or the first digits of its ID.", Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the hosts", Needs: command.NeedsServer, Examples: []string{"paas nodes list"}, Run: listNodes},
+			{Name: "info", Summary: "show a host and what is on it", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
+			{Name: "label", Summary: "set labels, or remove them: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...", Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
+				About:    "Constraints of process types ask for labels. What is set here goes before what the node's\nown agent reports.",
+				Examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
+			{Name: "cordon", Summary: "let no new replica come; what is there stays", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
+			{Name: "drain", Summary: "move everything elsewhere, starting before stopping", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: drainNode,
+				About: "It returns at once, unless --watch follows until nothing is left, or until what is left can go\n" +
 					"nowhere: then it says why, node by node (exit 7), and what is left serves on.",
-				flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "follow until the node is empty"},
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "follow until the node is empty"},
 					&cli.DurationFlag{Name: "timeout", Usage: "watch so long at most; the drain goes on (exit 8)"},
 					&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"}},
-				examples: []string{"paas nodes drain web-3 --watch"}},
-			{name: "uncordon", aliases: []string{"undrain"}, summary: "let new replicas come again; ends a drain", args: "NODE", takes: one, needs: needsServer, changes: true, run: uncordonNode,
-				examples: []string{"paas nodes uncordon web-3"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "end a host's membership for good", args: "NODE", takes: one, needs: needsServer, changes: true, run: removeNode,
-				about:    "Its certificate is refused from then on: to come back it has to join anew. One that is up and\nruns replicas is refused: drain it first. With --force they are lost, and replaced elsewhere,\nbut not what has a volume there: it stays down until that is detached, and the data stays on\nthe host's disk, out of reach.",
-				flags:    []cli.Flag{yesFlag(), &cli.BoolFlag{Name: "force", Usage: "although it runs replicas or has the data of volumes"}},
-				examples: []string{"paas nodes remove web-3"}},
+				Examples: []string{"paas nodes drain web-3 --watch"}},
+			{Name: "uncordon", Aliases: []string{"undrain"}, Summary: "let new replicas come again; ends a drain", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: uncordonNode,
+				Examples: []string{"paas nodes uncordon web-3"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a host's membership for good", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeNode,
+				About:    "Its certificate is refused from then on: to come back it has to join anew. One that is up and\nruns replicas is refused: drain it first. With --force they are lost, and replaced elsewhere,\nbut not what has a volume there: it stays down until that is detached, and the data stays on\nthe host's disk, out of reach.",
+				Flags:    []cli.Flag{command.YesFlag(), &cli.BoolFlag{Name: "force", Usage: "although it runs replicas or has the data of volumes"}},
+				Examples: []string{"paas nodes remove web-3"}},
 		}}
 }
 
-func listNodes(ctx context.Context, in *invocation) error {
-	list, err := in.client.Nodes(ctx)
+func listNodes(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Nodes(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, n := range list {
 			rows = append(rows, []string{n.Name, n.Zone, nodeRole(&n), o.State(nodeState(&n)), fmt.Sprint(n.Allocations),
@@ -106,12 +107,12 @@ func nodeState(n *api.NodeInfo) (display.Glyph, string) {
 	return display.Good, "up"
 }
 
-func showNode(ctx context.Context, in *invocation) error {
-	n, err := in.client.Node(ctx, in.arg(0))
+func showNode(ctx context.Context, in *command.Invocation) error {
+	n, err := in.Client.Node(ctx, in.Arg(0))
 	if err != nil {
 		return err
 	}
-	return in.print(n, func(o *display.Output) {
+	return in.Print(n, func(o *display.Output) {
 		o.Fields(nodeFields(o, n, time.Now()))
 		if len(n.Replicas) > 0 {
 			o.Table([]string{"APP", "INSTANCE", "RELEASE", "STATE", "UP", "STAYS BECAUSE"}, nodeRows(o, n, time.Now()))
@@ -197,16 +198,16 @@ func parseLabels(words []string) (set map[string]string, unset []string, err err
 	return set, unset, nil
 }
 
-func labelNode(ctx context.Context, in *invocation) error {
-	set, unset, err := parseLabels(in.args[1:])
+func labelNode(ctx context.Context, in *command.Invocation) error {
+	set, unset, err := parseLabels(in.Args[1:])
 	if err != nil {
 		return err
 	}
-	n, err := in.client.UpdateNode(ctx, in.arg(0), api.UpdateNode{SetLabels: set, UnsetLabels: unset})
+	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{SetLabels: set, UnsetLabels: unset})
 	if err != nil {
 		return err
 	}
-	return in.print(n, func(o *display.Output) {
+	return in.Print(n, func(o *display.Output) {
 		var all []string
 		for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
 			all = append(all, k+"="+n.AllLabels[k])
@@ -218,24 +219,24 @@ func labelNode(ctx context.Context, in *invocation) error {
 	})
 }
 
-func cordonNode(ctx context.Context, in *invocation) error {
+func cordonNode(ctx context.Context, in *command.Invocation) error {
 	return setNodeSchedule(ctx, in, cluster.ScheduleCordoned, func(o *display.Output, n *api.NodeDetail) {
 		o.Done("%s is cordoned  %s", n.Name, o.OutStyle.Dim("no new replica comes; its "+replicaCount(len(n.Replicas))+" stay"))
 		o.Next("paas nodes uncordon " + n.Name)
 	})
 }
 
-func uncordonNode(ctx context.Context, in *invocation) error {
+func uncordonNode(ctx context.Context, in *command.Invocation) error {
 	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) { o.Done("%s takes new replicas", n.Name) })
 }
 
 func replicaCount(n int) string { return display.Counted(n, "replica") }
 
 // setNodeSchedule changes what may run on a node and says what then is.
-func setNodeSchedule(ctx context.Context, in *invocation, s cluster.NodeSchedule, say func(*display.Output, *api.NodeDetail)) error {
-	n, err := in.client.UpdateNode(ctx, in.arg(0), api.UpdateNode{Schedule: s})
+func setNodeSchedule(ctx context.Context, in *command.Invocation, s cluster.NodeSchedule, say func(*display.Output, *api.NodeDetail)) error {
+	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{Schedule: s})
 	if err != nil {
 		return err
 	}
-	return in.print(n, func(o *display.Output) { say(o, n) })
+	return in.Print(n, func(o *display.Output) { say(o, n) })
 }

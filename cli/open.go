@@ -6,52 +6,53 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cluster"
 )
 
-func openVerb() *verb {
-	return &verb{name: "open", group: groupStart, summary: "open an app, or the dashboard, in a browser", needs: needsServer, run: openPage,
-		about: "The dashboard opens logged in, with the rights of this context: its address works once, within\nten minutes.",
-		flags: append(appFlags(), &cli.BoolFlag{Name: "dashboard", Usage: "the dashboard instead of an app"},
+func openVerb() *command.Verb {
+	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app, or the dashboard, in a browser", Needs: command.NeedsServer, Run: openPage,
+		About: "The dashboard opens logged in, with the rights of this context: its address works once, within\nten minutes.",
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "dashboard", Usage: "the dashboard instead of an app"},
 			&cli.BoolFlag{Name: "print", Usage: "only print the address"}),
-		examples: []string{"paas open", "curl $(paas open --print)", "paas open --dashboard"}}
+		Examples: []string{"paas open", "curl $(paas open --print)", "paas open --dashboard"}}
 }
 
-func openPage(ctx context.Context, in *invocation) error {
+func openPage(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("dashboard") {
-		link, err := in.client.CreateLoginLink(ctx)
+		link, err := in.Client.CreateLoginLink(ctx)
 		if err != nil {
 			return err
 		}
-		if in.out.JSON {
-			return in.out.Object(link)
+		if in.Out.JSON {
+			return in.Out.Object(link)
 		}
-		in.out.Printf("%s\n", link.URL)
+		in.Out.Printf("%s\n", link.URL)
 		return browse(ctx, in, link.URL)
 	}
-	if err := in.findApp(ctx); err != nil {
+	if err := in.FindApp(ctx); err != nil {
 		return err
 	}
-	app, err := in.client.App(ctx, in.app)
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
 	if app.Service != nil {
 		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).WithHint("open its client: paas services console " + string(app.Name))
 	}
-	if in.out.JSON {
-		return in.out.Object(app)
+	if in.Out.JSON {
+		return in.Out.Object(app)
 	}
-	in.out.Printf("%s\n", app.URL)
+	in.Out.Printf("%s\n", app.URL)
 	if app.Current == 0 {
-		in.out.Warnf("%s has no release yet: nothing answers there", in.app)
+		in.Out.Warnf("%s has no release yet: nothing answers there", in.App)
 	}
 	return browse(ctx, in, app.URL)
 }
 
 // browse opens an address in a browser if there is one and the output is a terminal.
-func browse(ctx context.Context, in *invocation, address string) error {
-	if in.Bool("print") || !in.out.OutTTY || in.env("DISPLAY") == "" && in.env("WAYLAND_DISPLAY") == "" && in.env("BROWSER") == "" {
+func browse(ctx context.Context, in *command.Invocation, address string) error {
+	if in.Bool("print") || !in.Out.OutTTY || in.Env("DISPLAY") == "" && in.Env("WAYLAND_DISPLAY") == "" && in.Env("BROWSER") == "" {
 		return nil
 	}
 	for _, program := range []string{"xdg-open", "open", "sensible-browser"} {
@@ -59,6 +60,6 @@ func browse(ctx context.Context, in *invocation, address string) error {
 			return exec.CommandContext(ctx, path, address).Start() // it lives on without us
 		}
 	}
-	in.out.Notef("No program to open it with was found.\n")
+	in.Out.Notef("No program to open it with was found.\n")
 	return nil
 }

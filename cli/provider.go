@@ -8,20 +8,21 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func providerVerb() *verb {
-	return &verb{name: "provider", summary: "let people sign in through an identity provider",
-		about:    "Keycloak, Authentik, Dex, Google, Entra and others that speak OpenID Connect.",
-		examples: []string{"paas users provider", "paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --default viewer"},
-		verbs: []*verb{
-			{name: "show", summary: "show the provider, and the addresses to allow there", needs: needsServer, run: showProvider, examples: []string{"paas users provider show"}},
-			{name: "set", summary: "use a provider from now on, instead of the last one", args: "URL", takes: one, needs: needsServer, changes: true, run: setProvider,
-				about: "URL is the issuer, or the address of its OpenID configuration. Groups decide again at each login what\n" +
+func providerVerb() *command.Verb {
+	return &command.Verb{Name: "provider", Summary: "let people sign in through an identity provider",
+		About:    "Keycloak, Authentik, Dex, Google, Entra and others that speak OpenID Connect.",
+		Examples: []string{"paas users provider", "paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --default viewer"},
+		Verbs: []*command.Verb{
+			{Name: "show", Summary: "show the provider, and the addresses to allow there", Needs: command.NeedsServer, Run: showProvider, Examples: []string{"paas users provider show"}},
+			{Name: "set", Summary: "use a provider from now on, instead of the last one", Args: "URL", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: setProvider,
+				About: "URL is the issuer, or the address of its OpenID configuration. Groups decide again at each login what\n" +
 					"people may do; where no group has a role, roles given by hand stay. Without --client-secret the last\none stays if URL and --client-id are the same.",
-				flags: []cli.Flag{
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "client-id", Usage: "`ID` of this cluster at the provider"},
 					&cli.StringFlag{Name: "client-secret", Usage: "`SECRET` that goes with it; - asks for it, or reads stdin"},
 					&cli.StringSliceFlag{Name: "group", Usage: "`GROUP=ROLE` for a group's members, GROUP=ROLE@APP in one app; may be repeated"},
@@ -32,18 +33,18 @@ func providerVerb() *verb {
 					&cli.BoolFlag{Name: "trust-email", Usage: "its email addresses are verified, although it does not say so"},
 					&cli.DurationFlag{Name: "session", Usage: "a browser stays logged in for this `TIME`, instead of 24h"},
 					&cli.StringFlag{Name: "ca", Usage: "trust only the certificate authorities in this `FILE`"},
-				}, examples: []string{"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --group ops=operator --group blog-team=developer@blog",
+				}, Examples: []string{"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --group ops=operator --group blog-team=developer@blog",
 					"paas users provider set https://accounts.google.com --client-id ID --client-secret - --default viewer --domain example.com"}},
-			{name: "remove", aliases: []string{"rm"}, summary: "remove the provider: people no longer sign in through it", needs: needsServer, changes: true, run: removeProvider, examples: []string{"paas users provider remove"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the provider: people no longer sign in through it", Needs: command.NeedsServer, Changes: true, Run: removeProvider, Examples: []string{"paas users provider remove"}},
 		}}
 }
 
-func showProvider(ctx context.Context, in *invocation) error {
-	p, err := in.client.Provider(ctx)
+func showProvider(ctx context.Context, in *command.Invocation) error {
+	p, err := in.Client.Provider(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(p, func(o *display.Output) {
+	return in.Print(p, func(o *display.Output) {
 		if p.Issuer != "" {
 			printProvider(o, p)
 			return
@@ -85,8 +86,8 @@ func shortSpan(d time.Duration) string {
 	return text
 }
 
-func setProvider(ctx context.Context, in *invocation) error {
-	body := api.SetProvider{Issuer: in.arg(0), Name: in.String("name"), ClientID: in.String("client-id"), GroupsClaim: in.String("groups-claim"),
+func setProvider(ctx context.Context, in *command.Invocation) error {
+	body := api.SetProvider{Issuer: in.Arg(0), Name: in.String("name"), ClientID: in.String("client-id"), GroupsClaim: in.String("groups-claim"),
 		Domains: in.StringSlice("domain"), TrustEmail: in.Bool("trust-email"), Session: in.Duration("session")}
 	if err := cluster.ValidateIssuer(body.Issuer); err != nil {
 		return err
@@ -97,11 +98,11 @@ func setProvider(ctx context.Context, in *invocation) error {
 		}
 	}
 	var err error
-	if body.Groups, err = flagValues(in, "group", cluster.ParseGroupRole); err != nil {
+	if body.Groups, err = command.FlagValues(in, "group", cluster.ParseGroupRole); err != nil {
 		return err
 	}
 	if file := in.String("ca"); file != "" {
-		text, err := readCertificateFile(file)
+		text, err := command.ReadCertificateFile(file)
 		if err != nil {
 			return err
 		}
@@ -110,26 +111,26 @@ func setProvider(ctx context.Context, in *invocation) error {
 	if body.ClientSecret, err = clientSecret(in); err != nil {
 		return err
 	}
-	in.header()
-	p, err := in.client.SetProvider(ctx, body)
+	in.Header()
+	p, err := in.Client.SetProvider(ctx, body)
 	if err != nil {
 		return err
 	}
-	return in.print(p, func(o *display.Output) {
+	return in.Print(p, func(o *display.Output) {
 		o.Done("people can sign in through %s; allow there the redirect addresses that they use", display.OneLine(p.Name))
 		printProvider(o, p)
 	})
 }
 
 // clientSecret reads the value of --client-secret; "" without it.
-func clientSecret(in *invocation) (secret cluster.Redacted, err error) {
+func clientSecret(in *command.Invocation) (secret cluster.Redacted, err error) {
 	switch text := in.String("client-secret"); {
 	case text != "-":
 		secret = cluster.Redacted(text)
-	case in.mayAsk():
-		secret, err = in.readHidden("Client secret")
+	case in.MayAsk():
+		secret, err = in.ReadHidden("Client secret")
 	default:
-		secret, err = firstLine(in.stdin)
+		secret, err = command.FirstLine(in.Stdin)
 	}
 	if err != nil {
 		return "", err
@@ -140,12 +141,12 @@ func clientSecret(in *invocation) (secret cluster.Redacted, err error) {
 	return secret, cluster.ValidateClientSecret(secret)
 }
 
-func removeProvider(ctx context.Context, in *invocation) error {
-	in.header()
-	if err := in.client.RemoveProvider(ctx); err != nil {
+func removeProvider(ctx context.Context, in *command.Invocation) error {
+	in.Header()
+	if err := in.Client.RemoveProvider(ctx); err != nil {
 		return err
 	}
-	return in.print(struct{}{}, func(o *display.Output) {
+	return in.Print(struct{}{}, func(o *display.Output) {
 		o.Done("people no longer sign in through the identity provider; invite those who have no password: paas users invite NAME")
 	})
 }

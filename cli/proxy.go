@@ -11,16 +11,17 @@ import (
 	"syscall"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func proxyVerb() *verb {
-	return &verb{name: "proxy", group: groupLook, summary: "reach a port of a running replica from this machine", args: "PORT | LOCAL:REMOTE [INSTANCE]", takes: arity{min: 1, max: 2}, needs: needsApp, numberFirst: true, run: proxy,
-		about: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +
+func proxyVerb() *command.Verb {
+	return &command.Verb{Name: "proxy", Group: command.GroupLook, Summary: "reach a port of a running replica from this machine", Args: "PORT | LOCAL:REMOTE [INSTANCE]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
+		About: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +
 			"replica's port; nothing is opened to others. INSTANCE is web.1, or a process type for any of its\n" +
 			"replicas; web if it is not given. The program there has to listen on 0.0.0.0, not on 127.0.0.1.",
-		examples: []string{"paas proxy db 5432", "paas proxy 8081:8080 web.2 -a blog"}}
+		Examples: []string{"paas proxy db 5432", "paas proxy 8081:8080 web.2 -a blog"}}
 }
 
 // parsePorts reads PORT or LOCAL:REMOTE. LOCAL 0 is any free port.
@@ -43,14 +44,14 @@ func parsePorts(text string) (local, remote int, err error) {
 	return local, remote, nil
 }
 
-func proxy(ctx context.Context, in *invocation) error {
-	local, remote, err := parsePorts(in.arg(0))
+func proxy(ctx context.Context, in *command.Invocation) error {
+	local, remote, err := parsePorts(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	instance := in.arg(1)
+	instance := in.Arg(1)
 	if instance == "" {
-		app, err := in.client.App(ctx, in.app)
+		app, err := in.Client.App(ctx, in.App)
 		if err != nil {
 			return err
 		}
@@ -68,20 +69,20 @@ func proxy(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", display.Innermost(err))
 	}
-	if in.out.JSON {
-		if err := in.out.Line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
+	if in.Out.JSON {
+		if err := in.Out.Line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
 			return errors.Join(err, l.Close())
 		}
 	} else {
-		in.out.Done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.app)
-		in.out.Notef("  Ctrl-C ends it.\n")
+		in.Out.Done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.App)
+		in.Out.Notef("  Ctrl-C ends it.\n")
 	}
-	return forwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.app, Instance: instance, Port: remote})
+	return forwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.App, Instance: instance, Port: remote})
 }
 
 // hasReplica refuses the name of what does not run, before a port is opened for it.
-func hasReplica(ctx context.Context, in *invocation, name string) error {
-	list, err := in.client.Processes(ctx, in.app)
+func hasReplica(ctx context.Context, in *command.Invocation, name string) error {
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func hasReplica(ctx context.Context, in *invocation, name string) error {
 		}
 		there = append(there, a.Instance)
 	}
-	e := cluster.NotFound("instance", "app %s has no running replica %q", in.app, display.OneLine(name)).WithHint("see what runs with: paas ps -a " + string(in.app))
+	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, display.OneLine(name)).WithHint("see what runs with: paas ps -a " + string(in.App))
 	if len(there) > 0 {
 		slices.Sort(there)
 		e = e.Because("these run: %s", strings.Join(slices.Compact(there), ", "))
@@ -105,7 +106,7 @@ func hasReplica(ctx context.Context, in *invocation, name string) error {
 
 // forwardConnections carries the connections that l takes until ctx ends, which is how it is meant to
 // end.
-func forwardConnections(ctx context.Context, in *invocation, l net.Listener, to mesh.ConnectRequest) error {
+func forwardConnections(ctx context.Context, in *command.Invocation, l net.Listener, to mesh.ConnectRequest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() }) // wakes Accept
 	defer stop()
@@ -124,9 +125,9 @@ func forwardConnections(ctx context.Context, in *invocation, l net.Listener, to 
 			defer conn.Close()
 			wake := context.AfterFunc(ctx, func() { _ = conn.Close() })
 			defer wake()
-			if _, err := in.client.Connect(ctx, to, &mesh.Bytes{In: conn, Out: conn}); err != nil && cluster.KindOf(err) != cluster.KindInternal && ctx.Err() == nil {
+			if _, err := in.Client.Connect(ctx, to, &mesh.Bytes{In: conn, Out: conn}); err != nil && cluster.KindOf(err) != cluster.KindInternal && ctx.Err() == nil {
 				e := display.AsError(err) // one that this machine's program broke off is none
-				in.out.Warnf("%s: %s", e.Message, e.Reason)
+				in.Out.Warnf("%s: %s", e.Message, e.Reason)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
@@ -17,7 +18,7 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer srv.Close()
-	c, err := (&target{server: srv.URL, token: fakeToken}).client("dev")
+	c, err := (&command.Target{Server: srv.URL, Token: fakeToken}).Client("dev")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +26,7 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := &invocation{program: &program{out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}, client: c, app: "blog"}
+	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(io.Discard, io.Discard, func(string) string { return "" })}, Client: c, App: "blog"}
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {

@@ -10,29 +10,30 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func psVerb() *verb {
-	return &verb{name: "ps", group: groupLook, summary: "what runs: replicas, where, how; stop and start it",
-		examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "what runs: replicas, where, how", needs: needsApp, examples: []string{"paas ps list -a blog"}, run: listProcesses},
-			{name: "stop", summary: "stop an app or some of its process types, and keep the number of replicas", args: "[TYPE]...", takes: zeroOrMore, needs: needsApp,
-				changes: true, flags: waitFlags(), run: stopProcesses, examples: []string{"paas ps stop", "paas ps stop worker -a blog"},
-				about: "Visitors of a stopped app get a page that says so (503). A deploy, paas scale and paas config\nchange what starts later, but start nothing: paas ps start does."},
-			{name: "start", summary: "start again what was stopped", args: "[TYPE]...", takes: zeroOrMore, needs: needsApp,
-				changes: true, flags: waitFlags(), run: startProcesses, examples: []string{"paas ps start", "paas ps start worker -a blog"}},
+func psVerb() *command.Verb {
+	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "what runs: replicas, where, how; stop and start it",
+		Examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "what runs: replicas, where, how", Needs: command.NeedsApp, Examples: []string{"paas ps list -a blog"}, Run: listProcesses},
+			{Name: "stop", Summary: "stop an app or some of its process types, and keep the number of replicas", Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
+				Changes: true, Flags: command.WaitFlags(), Run: stopProcesses, Examples: []string{"paas ps stop", "paas ps stop worker -a blog"},
+				About: "Visitors of a stopped app get a page that says so (503). A deploy, paas scale and paas config\nchange what starts later, but start nothing: paas ps start does."},
+			{Name: "start", Summary: "start again what was stopped", Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
+				Changes: true, Flags: command.WaitFlags(), Run: startProcesses, Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
 		}}
 }
 
-func listProcesses(ctx context.Context, in *invocation) error {
-	list, err := in.client.Processes(ctx, in.app)
+func listProcesses(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		tellMaintenance(in, list)
 		awaited := awaitedVolumes(ctx, in, list)
 		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
@@ -89,9 +90,9 @@ func mainType(list *api.ProcessList) cluster.ProcessType {
 
 const webSleeps = "web sleeps until the next request."
 
-func tellAsleep(in *invocation, list *api.ProcessList) {
+func tellAsleep(in *command.Invocation, list *api.ProcessList) {
 	if list.Processes[cluster.ProcessWeb].Asleep {
-		in.out.Notef("%s\n", webSleeps)
+		in.Out.Notef("%s\n", webSleeps)
 	}
 }
 

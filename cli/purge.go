@@ -8,28 +8,29 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func purgeCache(ctx context.Context, in *invocation) error {
-	quoted := unexpanded(in.args, isFile)
-	if err := cluster.ValidateCachePaths(in.args); err != nil {
+func purgeCache(ctx context.Context, in *command.Invocation) error {
+	quoted := unexpanded(in.Args, isFile)
+	if err := cluster.ValidateCachePaths(in.Args); err != nil {
 		if quoted != "" {
-			return display.AsError(err).WithHint(quoteHint(quoted, in.app))
+			return display.AsError(err).WithHint(quoteHint(quoted, in.App))
 		}
 		return err
 	}
-	done, err := in.client.PurgeCache(ctx, in.app, api.PurgeCache{Paths: in.args})
+	done, err := in.Client.PurgeCache(ctx, in.App, api.PurgeCache{Paths: in.Args})
 	if err != nil {
 		return err
 	}
-	return in.print(done, func(o *display.Output) {
-		what := display.Counted(done.Answers, "answer") + " of " + string(in.app)
-		if len(in.args) > 0 {
-			what += " for " + strings.Join(in.args, " ")
+	return in.Print(done, func(o *display.Output) {
+		what := display.Counted(done.Answers, "answer") + " of " + string(in.App)
+		if len(in.Args) > 0 {
+			what += " for " + strings.Join(in.Args, " ")
 		}
-		if done.Copies > 0 && len(in.args) > 0 {
+		if done.Copies > 0 && len(in.Args) > 0 {
 			what += fmt.Sprintf(", and all %d on disk, also those of other paths", done.Copies)
 		} else if done.Copies > 0 {
 			what += fmt.Sprintf(", and %d on disk", done.Copies)
@@ -38,9 +39,9 @@ func purgeCache(ctx context.Context, in *invocation) error {
 		warnSilentRouters(o, done.Silent, "may be served again. Purge once more when it is back")
 		switch {
 		case quoted != "":
-			o.Notef("  %s\n", quoteHint(quoted, in.app))
-		case done.Answers == 0 && len(in.args) > 0 && !strings.HasSuffix(in.args[0], "*"):
-			o.Notef("  a path stands for itself; for all that begin so: paas cache purge '%s*' -a %s\n", in.args[0], in.app)
+			o.Notef("  %s\n", quoteHint(quoted, in.App))
+		case done.Answers == 0 && len(in.Args) > 0 && !strings.HasSuffix(in.Args[0], "*"):
+			o.Notef("  a path stands for itself; for all that begin so: paas cache purge '%s*' -a %s\n", in.Args[0], in.App)
 		}
 	})
 }

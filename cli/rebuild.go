@@ -7,22 +7,23 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func rebuildVerb() *verb {
-	return &verb{name: "rebuild", group: groupChange, summary: "build the current release again, to get security fixes without a push",
-		needs: needsApp, changes: true, allApps: true, run: rebuild,
-		about: "Base images are asked for anew, and every step of the build runs again, such as apt-get upgrade.\n" +
+func rebuildVerb() *command.Verb {
+	return &command.Verb{Name: "rebuild", Group: command.GroupChange, Summary: "build the current release again, to get security fixes without a push",
+		Needs: command.NeedsApp, Changes: true, AllApps: true, Run: rebuild,
+		About: "Base images are asked for anew, and every step of the build runs again, such as apt-get upgrade.\n" +
 			"The source is that of the current release, the config is that of now. If the same image comes out,\n" +
 			"nothing is released. A prebuilt image is pulled again. The source of a folder is not kept: send it\n" +
 			"again with paas deploy --fresh DIR. With --all the exit code is 1 if an app was not rebuilt.",
-		flags:    waitFlags(&cli.BoolFlag{Name: "all", Usage: "every app, one after another, also after one failed"}),
-		examples: []string{"paas rebuild", "paas rebuild -a blog", "paas rebuild --all"}}
+		Flags:    command.WaitFlags(&cli.BoolFlag{Name: "all", Usage: "every app, one after another, also after one failed"}),
+		Examples: []string{"paas rebuild", "paas rebuild -a blog", "paas rebuild --all"}}
 }
 
-func rebuild(ctx context.Context, in *invocation) error {
+func rebuild(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("all") {
 		return rebuildAll(ctx, in)
 	}
@@ -31,19 +32,19 @@ func rebuild(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	if res != nil && res.Release == 0 && !in.out.JSON && !in.jsonStream() {
-		in.out.Done("%s stays as it is: the new image holds the same  %s", in.app, in.out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	if res != nil && res.Release == 0 && !in.Out.JSON && !in.JSONStream() {
+		in.Out.Done("%s stays as it is: the new image holds the same  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 		return nil
 	}
-	return in.report(res, time.Since(began))
+	return in.Report(res, time.Since(began))
 }
 
 // rebuildApp rebuilds the app on base images that were asked for since then.
-func rebuildApp(ctx context.Context, in *invocation, since time.Time) (*api.DeployResult, error) {
-	d := &rollout{invocation: in}
-	err := in.follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error {
+func rebuildApp(ctx context.Context, in *command.Invocation, since time.Time) (*api.DeployResult, error) {
+	d := &rollout{Invocation: in}
+	err := in.Follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			return in.client.Rebuild(ctx, in.app, api.Rebuild{Since: since}, report)
+			return in.Client.Rebuild(ctx, in.App, api.Rebuild{Since: since}, report)
 		})
 	})
 	return d.result, err
@@ -58,23 +59,23 @@ type rebuilt struct {
 }
 
 // rebuildAll rebuilds every app that has a release.
-func rebuildAll(ctx context.Context, in *invocation) error {
+func rebuildAll(ctx context.Context, in *command.Invocation) error {
 	if in.IsSet("app") {
 		return cluster.Invalid("all", "nothing is rebuilt").Because("--all and --app exclude each other").WithHint("give one of them")
 	}
-	apps, err := in.client.Apps(ctx)
+	apps, err := in.Client.Apps(ctx)
 	if err != nil {
 		return err
 	}
-	in.header()
+	in.Header()
 	began, all, end := time.Now(), []rebuilt{}, error(nil)
 	for _, app := range apps {
 		if app.Current == 0 {
 			all = append(all, rebuilt{App: app.Name, State: "empty"})
 			continue
 		}
-		in.app = app.Name
-		in.out.Notef("%s\n", in.out.ErrStyle.Bold(string(app.Name)))
+		in.App = app.Name
+		in.Out.Notef("%s\n", in.Out.ErrStyle.Bold(string(app.Name)))
 		one, err := rebuildNext(ctx, in, began)
 		all = append(all, one)
 		if err != nil {
@@ -85,23 +86,23 @@ func rebuildAll(ctx context.Context, in *invocation) error {
 			break
 		}
 	}
-	if in.jsonStream() {
+	if in.JSONStream() {
 		return end
 	}
-	if err := in.print(all, func(o *display.Output) { printRebuilt(o, all) }); err != nil {
+	if err := in.Print(all, func(o *display.Output) { printRebuilt(o, all) }); err != nil {
 		return err
 	}
 	return end
 }
 
 // rebuildNext rebuilds one of all apps. It shows the error, which it returns.
-func rebuildNext(ctx context.Context, in *invocation, since time.Time) (rebuilt, error) {
+func rebuildNext(ctx context.Context, in *command.Invocation, since time.Time) (rebuilt, error) {
 	res, err := rebuildApp(ctx, in, since)
-	one := rebuilt{App: in.app, State: "unchanged"}
+	one := rebuilt{App: in.App, State: "unchanged"}
 	switch {
 	case err != nil:
-		if !in.out.JSON && !in.jsonStream() {
-			in.out.Show(err)
+		if !in.Out.JSON && !in.JSONStream() {
+			in.Out.Show(err)
 		}
 		one.State, one.Error = "failed", display.Problem(display.AsError(err))
 	case res != nil && res.Release != 0:

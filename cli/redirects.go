@@ -6,6 +6,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
@@ -14,7 +15,7 @@ func redirectFlag() []cli.Flag {
 }
 
 // redirectTarget is the host that visitors are to be sent to; "" if the app itself is to answer.
-func redirectTarget(in *invocation) (cluster.Hostname, error) {
+func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
 	if in.String("redirect") == "" {
 		return "", nil
 	}

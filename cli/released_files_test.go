@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"paas/cli/command"
 	formats "paas/scripts/released"
 )
 
@@ -13,11 +14,11 @@ import (
 func TestReleasedContextsOpen(t *testing.T) { formats.Each(t, checkReleasedContextsOpen) }
 
 func checkReleasedContextsOpen(t *testing.T, _ int, dir string) {
-	target, err := settings{dir: filepath.Join(dir, "home", ".config", "paas")}.lookup("")
+	target, err := command.Settings{Dir: filepath.Join(dir, "home", ".config", "paas")}.Lookup("")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if target.name != "one" || target.server != "https://172.17.0.1:27443" || target.token == "" || !strings.Contains(target.ca, "BEGIN CERTIFICATE") {
-		t.Errorf("context %s at %s with token %t and authority %.30q", target.name, target.server, target.token != "", target.ca)
+	if target.Name != "one" || target.Server != "https://172.17.0.1:27443" || target.Token == "" || !strings.Contains(target.CA, "BEGIN CERTIFICATE") {
+		t.Errorf("context %s at %s with token %t and authority %.30q", target.Name, target.Server, target.Token != "", target.CA)
 	}
 }

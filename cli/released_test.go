@@ -13,6 +13,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -46,7 +47,7 @@ func TestReleasedCommandsAreAccepted(t *testing.T) {
 		case isExit:
 			checkExitCode(t, code)
 		case isSpelling:
-			if _, got := withoutColon(verbs(), []string{spelling}); got != cmp.Or(corrected[spelling], ours) {
+			if _, got := command.WithoutColon(verbs(), []string{spelling}); got != cmp.Or(corrected[spelling], ours) {
 				t.Errorf("paas %s is %q, was %q", spelling, got, ours)
 			}
 		default:
@@ -80,7 +81,7 @@ func checkCommand(t *testing.T, names, takes string, flags []string) {
 	all := strings.Split(names, "|")
 	path := strings.Fields(all[0])
 	if takes == "-" {
-		if a, err := arrange(verbs(), path); err != nil || a.verb.path() != all[0] {
+		if a, err := command.Arrange(verbs(), path); err != nil || a.Verb.Path() != all[0] {
 			t.Errorf("paas %s is gone", all[0])
 		}
 		return
@@ -126,32 +127,32 @@ func dashed(flag string) string {
 func accept(t *testing.T, path, flag string, words []string, arguments int) {
 	t.Helper()
 	root := verbs()
-	a, err := arrange(root, words)
+	a, err := command.Arrange(root, words)
 	if err == nil {
-		err = checkArity(a)
+		err = command.CheckArity(a)
 	}
-	if err != nil || a.stray != "" {
-		t.Errorf("paas %s: %v %s", strings.Join(words, " "), err, a.stray)
+	if err != nil || a.Stray != "" {
+		t.Errorf("paas %s: %v %s", strings.Join(words, " "), err, a.Stray)
 		return
 	}
 	if flag == "help" || flag == "h" {
-		if !asksHelp(a, words) {
+		if !command.AsksHelp(a, words) {
 			t.Errorf("paas %s shows no help", strings.Join(words, " "))
 		}
 		return
 	}
 	ran := false
 	app := &cli.App{Name: "paas", Writer: io.Discard, ErrWriter: io.Discard, HideHelp: true, HideVersion: true, ExitErrHandler: func(*cli.Context, error) {}}
-	for _, v := range root.verbs {
-		app.Commands = append(app.Commands, v.command(func(_ context.Context, v *verb, c *cli.Context) error {
+	for _, v := range root.Verbs {
+		app.Commands = append(app.Commands, v.Command(func(_ context.Context, v *command.Verb, c *cli.Context) error {
 			ran = true
-			if v.path() != path || c.Args().Len() != arguments || flag != "" && !c.IsSet(flag) {
-				t.Errorf("paas %s: is %q with arguments %q, flags %q", strings.Join(words, " "), v.path(), c.Args().Slice(), c.FlagNames())
+			if v.Path() != path || c.Args().Len() != arguments || flag != "" && !c.IsSet(flag) {
+				t.Errorf("paas %s: is %q with arguments %q, flags %q", strings.Join(words, " "), v.Path(), c.Args().Slice(), c.FlagNames())
 			}
 			return nil
 		}))
 	}
-	if err := app.Run(append([]string{"paas"}, a.line()...)); err != nil || !ran {
+	if err := app.Run(append([]string{"paas"}, a.Line()...)); err != nil || !ran {
 		t.Errorf("paas %s: %v", strings.Join(words, " "), err)
 	}
 }

@@ -6,14 +6,15 @@ import (
 	"strings"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func releaseOutputVerb() *verb {
-	return &verb{name: "output", aliases: []string{"log"}, summary: "print what a release command printed, following it while it runs", args: "[VERSION]", takes: upToOne, needs: needsApp,
-		about:    "Without VERSION it is the newest release whose command was run. The output is kept as\nlong as the app's last 50 deployments, at most 16 MiB of each.",
-		examples: []string{"paas releases output", "paas releases output v7 -a blog"}, run: releaseOutput}
+func releaseOutputVerb() *command.Verb {
+	return &command.Verb{Name: "output", Aliases: []string{"log"}, Summary: "print what a release command printed, following it while it runs", Args: "[VERSION]", Takes: command.UpToOne, Needs: command.NeedsApp,
+		About:    "Without VERSION it is the newest release whose command was run. The output is kept as\nlong as the app's last 50 deployments, at most 16 MiB of each.",
+		Examples: []string{"paas releases output", "paas releases output v7 -a blog"}, Run: releaseOutput}
 }
 
 // releaseLine is one line of a release command's output, with --json.
@@ -22,36 +23,36 @@ type releaseLine struct {
 	Text    string                 `json:"text"`
 }
 
-func releaseOutput(ctx context.Context, in *invocation) error {
-	if strings.HasPrefix(in.arg(0), "b-") { // "releases:output BUILD" names a build in the scripts of older versions
+func releaseOutput(ctx context.Context, in *command.Invocation) error {
+	if strings.HasPrefix(in.Arg(0), "b-") { // "releases:output BUILD" names a build in the scripts of older versions
 		return buildLog(ctx, in)
 	}
 	version, err := commandVersion(ctx, in)
 	if err != nil {
 		return err
 	}
-	w := &counting{to: in.out.Out}
-	if in.out.JSON {
-		lines := &mesh.Lines{Take: func(text string) { _ = in.out.Line(releaseLine{version, text}) }} // a closed pipe ends us by signal
+	w := &counting{to: in.Out.Out}
+	if in.Out.JSON {
+		lines := &mesh.Lines{Take: func(text string) { _ = in.Out.Line(releaseLine{version, text}) }} // a closed pipe ends us by signal
 		defer lines.Flush()
 		w.to = lines
 	}
-	err = in.client.ReleaseOutput(ctx, in.app, version, w)
-	if ctx.Err() != nil && isDone(ctx, err) {
+	err = in.Client.ReleaseOutput(ctx, in.App, version, w)
+	if ctx.Err() != nil && command.IsDone(ctx, err) {
 		return display.ExitStatus(display.ExitInterrupted)
 	}
 	if err == nil && w.n == 0 {
-		in.out.Notef("The release command of %s printed nothing.\n", version)
+		in.Out.Notef("The release command of %s printed nothing.\n", version)
 	}
 	return err
 }
 
 // commandVersion is the argument, or the newest release whose command was run.
-func commandVersion(ctx context.Context, in *invocation) (cluster.ReleaseVersion, error) {
-	if s := in.arg(0); s != "" {
+func commandVersion(ctx context.Context, in *command.Invocation) (cluster.ReleaseVersion, error) {
+	if s := in.Arg(0); s != "" {
 		return cluster.ParseReleaseVersion(s)
 	}
-	list, err := in.client.Deployments(ctx, in.app)
+	list, err := in.Client.Deployments(ctx, in.App)
 	if err != nil {
 		return 0, err
 	}
@@ -60,7 +61,7 @@ func commandVersion(ctx context.Context, in *invocation) (cluster.ReleaseVersion
 			return x.Release, nil
 		}
 	}
-	return 0, cluster.NotFound("release_output", "app %s has no output of a release command", in.app).Because("none of its last deployments ran one").
+	return 0, cluster.NotFound("release_output", "app %s has no output of a release command", in.App).Because("none of its last deployments ran one").
 		WithHint("say what runs before each release goes live: a line \"release: COMMAND\" in the Procfile")
 }
 

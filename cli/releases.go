@@ -9,36 +9,37 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func releasesVerb() *verb {
+func releasesVerb() *command.Verb {
 	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N` newest", Value: 15}
-	return &verb{name: "releases", group: groupLook, summary: "versions of an app: code, config, who, when", needs: needsApp, flags: []cli.Flag{limit},
-		examples: []string{"paas releases", "paas releases info v7"}, run: listReleases,
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list releases, newest first", needs: needsApp, flags: []cli.Flag{limit},
-				examples: []string{"paas releases list -n 50"}, run: listReleases},
-			{name: "info", aliases: []string{"show"}, summary: "show one release", args: "[VERSION]", takes: upToOne, needs: needsApp,
-				examples: []string{"paas releases info v7"}, run: showRelease},
+	return &command.Verb{Name: "releases", Group: command.GroupLook, Summary: "versions of an app: code, config, who, when", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
+		Examples: []string{"paas releases", "paas releases info v7"}, Run: listReleases,
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list releases, newest first", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
+				Examples: []string{"paas releases list -n 50"}, Run: listReleases},
+			{Name: "info", Aliases: []string{"show"}, Summary: "show one release", Args: "[VERSION]", Takes: command.UpToOne, Needs: command.NeedsApp,
+				Examples: []string{"paas releases info v7"}, Run: showRelease},
 			releaseOutputVerb(),
 		}}
 }
 
-func listReleases(ctx context.Context, in *invocation) error {
-	list, err := in.client.Releases(ctx, in.app, in.Int("num"))
+func listReleases(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Releases(ctx, in.App, in.Int("num"))
 	if err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(list)
+	if in.Out.JSON {
+		return in.Out.Object(list)
 	}
-	app, err := in.client.App(ctx, in.app)
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	o := in.out
+	o := in.Out
 	if len(list) == 0 {
 		o.Notef("No releases yet.\n")
 		o.Next("git push paas main")
@@ -67,16 +68,16 @@ func releaseState(r *cluster.Release, app *cluster.App) (display.Glyph, string) 
 	return display.Busy, r.State.String()
 }
 
-func showRelease(ctx context.Context, in *invocation) error {
+func showRelease(ctx context.Context, in *command.Invocation) error {
 	version, err := releaseArgument(ctx, in)
 	if err != nil {
 		return err
 	}
-	r, err := in.client.Release(ctx, in.app, version)
+	r, err := in.Client.Release(ctx, in.App, version)
 	if err != nil {
 		return err
 	}
-	return in.print(r, func(o *display.Output) {
+	return in.Print(r, func(o *display.Output) {
 		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()}, {"What", display.OneLine(r.Description)},
 			{"By", r.CreatedBy}, {"When", r.CreatedAt.Local().Format(time.DateTime)}}
 		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)}, {"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", display.Join(slices.Sorted(maps.Keys(r.Config)))}} {
@@ -97,16 +98,16 @@ func showRelease(ctx context.Context, in *invocation) error {
 }
 
 // releaseArgument is the argument, or the current release.
-func releaseArgument(ctx context.Context, in *invocation) (cluster.ReleaseVersion, error) {
-	if s := in.arg(0); s != "" {
+func releaseArgument(ctx context.Context, in *command.Invocation) (cluster.ReleaseVersion, error) {
+	if s := in.Arg(0); s != "" {
 		return cluster.ParseReleaseVersion(s)
 	}
-	app, err := in.client.App(ctx, in.app)
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return 0, err
 	}
 	if app.Current == 0 {
-		return 0, cluster.NotFound("release", "app %s has no release yet", in.app).WithHint("deploy it: git push paas main")
+		return 0, cluster.NotFound("release", "app %s has no release yet", in.App).WithHint("deploy it: git push paas main")
 	}
 	return app.Current, nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -47,17 +48,17 @@ func TestFlagsMayStandAnywhere(t *testing.T) {
 		{"nosuch -a x", "", "--app=x", "nosuch"},
 	} {
 		t.Run(c.line, func(t *testing.T) {
-			a, err := arrange(verbs(), strings.Fields(c.line))
+			a, err := command.Arrange(verbs(), strings.Fields(c.line))
 			if c.path == "" { // the root knows no --app, and says so only where it matters
-				if len(a.path) != 0 {
-					t.Fatalf("path is %v", a.path)
+				if len(a.Path) != 0 {
+					t.Fatalf("path is %v", a.Path)
 				}
 				return
 			}
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := []string{strings.Join(a.path, " "), strings.Join(a.flags, " "), strings.Join(a.args, " ")}
+			got := []string{strings.Join(a.Path, " "), strings.Join(a.Flags, " "), strings.Join(a.Args, " ")}
 			if diff := cmp.Diff([]string{c.path, c.flags, c.args}, got); diff != "" {
 				t.Error(diff)
 			}
@@ -77,7 +78,7 @@ func TestFlagErrorsNameWhatWasMeant(t *testing.T) {
 		{"ps --a blog", "paas ps has no flag --a", ""},
 	} {
 		t.Run(c.line, func(t *testing.T) {
-			_, err := arrange(verbs(), strings.Fields(c.line))
+			_, err := command.Arrange(verbs(), strings.Fields(c.line))
 			if c.line == "scale web=1 -app blog" { // -a takes "pp": short flags carry their values
 				if err != nil {
 					t.Fatalf("got %v", err)
@@ -100,7 +101,7 @@ func TestColonSpellings(t *testing.T) {
 		{"ps:scale web=1", "scale web=1"}, {"apps:create x", "apps create x"}, {"releases:rollback v1", "rollback v1"},
 		{"apps", "apps"}, {"config:frobnicate", "config:frobnicate"}, {"run config:set", "run config:set"}, {":", ":"}, {"a:b:c", "a:b:c"},
 	} {
-		got, _ := withoutColon(verbs(), strings.Fields(c[0]))
+		got, _ := command.WithoutColon(verbs(), strings.Fields(c[0]))
 		if strings.Join(got, " ") != c[1] {
 			t.Errorf("%q became %q, want %q", c[0], strings.Join(got, " "), c[1])
 		}
@@ -115,17 +116,17 @@ func TestArrangedOnceIsArrangedForGood(t *testing.T) {
 		"-la", "--app=x", "config", "set", "A=-1", "-", "--context", "-fn5", "logs", "deploy", "--image", "releases", "info", "-h", "", "=", "--="})
 	rapid.Check(t, func(t *rapid.T) {
 		line := rapid.SliceOfN(words, 0, 8).Draw(t, "line")
-		a, err := arrange(root, line)
+		a, err := command.Arrange(root, line)
 		if err != nil {
 			return
 		}
-		again, err := arrange(root, a.line())
+		again, err := command.Arrange(root, a.Line())
 		if err != nil {
-			t.Fatalf("%q: its own arrangement %q is refused: %v", line, a.line(), err)
+			t.Fatalf("%q: its own arrangement %q is refused: %v", line, a.Line(), err)
 		}
 		// A group that has no such sub-command keeps it as an argument; so must its arrangement.
-		if !slices.Equal(a.line(), again.line()) {
-			t.Fatalf("%q: %q, then %q", line, a.line(), again.line())
+		if !slices.Equal(a.Line(), again.Line()) {
+			t.Fatalf("%q: %q, then %q", line, a.Line(), again.Line())
 		}
 	})
 }
@@ -137,22 +138,22 @@ func FuzzArrange(f *testing.F) {
 	root := verbs()
 	f.Fuzz(func(t *testing.T, text string) {
 		words := strings.Split(text, " ")
-		words, _ = withoutColon(root, words)
-		a, err := arrange(root, words)
+		words, _ = command.WithoutColon(root, words)
+		a, err := command.Arrange(root, words)
 		if err != nil {
 			if cluster.KindOf(err) != cluster.KindInvalid {
 				t.Fatalf("%q: %v", words, err)
 			}
 			return
 		}
-		if i := slices.Index(words, "--"); i >= 0 && a.verb.belongs == noHandover {
+		if i := slices.Index(words, "--"); i >= 0 && a.Verb.Belongs == command.NoHandover {
 			tail := words[i+1:]
-			if n := len(a.args) - len(tail); len(tail) > 0 && a.path != nil && (n < 0 || !slices.Equal(a.args[n:], tail)) && !slices.ContainsFunc(a.flags, func(f string) bool { return strings.HasSuffix(f, "=--") }) {
-				t.Fatalf("%q: what follows -- became %q", words, a.args)
+			if n := len(a.Args) - len(tail); len(tail) > 0 && a.Path != nil && (n < 0 || !slices.Equal(a.Args[n:], tail)) && !slices.ContainsFunc(a.Flags, func(f string) bool { return strings.HasSuffix(f, "=--") }) {
+				t.Fatalf("%q: what follows -- became %q", words, a.Args)
 			}
 		}
-		if again, err := arrange(root, a.line()); err != nil || !slices.Equal(a.line(), again.line()) {
-			t.Fatalf("%q: %q, then %q (%v)", words, a.line(), again.line(), err)
+		if again, err := command.Arrange(root, a.Line()); err != nil || !slices.Equal(a.Line(), again.Line()) {
+			t.Fatalf("%q: %q, then %q (%v)", words, a.Line(), again.Line(), err)
 		}
 	})
 }

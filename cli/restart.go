@@ -5,41 +5,42 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
-func restartVerb() *verb {
-	return &verb{name: "restart", group: groupChange, summary: "replace replicas one by one, without downtime", args: "[TYPE]...",
-		takes: zeroOrMore, needs: needsApp, changes: true, flags: waitFlags(), run: restart,
-		examples: []string{"paas restart", "paas restart worker -a blog"}}
+func restartVerb() *command.Verb {
+	return &command.Verb{Name: "restart", Group: command.GroupChange, Summary: "replace replicas one by one, without downtime", Args: "[TYPE]...",
+		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Flags: command.WaitFlags(), Run: restart,
+		Examples: []string{"paas restart", "paas restart worker -a blog"}}
 }
 
-func restart(ctx context.Context, in *invocation) error {
+func restart(ctx context.Context, in *command.Invocation) error {
 	types, err := processTypes(in)
 	if err != nil {
 		return err
 	}
 	began := time.Now()
-	if err := in.client.Restart(ctx, in.app, api.Restart{Types: types}); err != nil {
+	if err := in.Client.Restart(ctx, in.App, api.Restart{Types: types}); err != nil {
 		return err
 	}
 	if in.Bool("detach") {
-		in.out.Done("%s restarts", in.app)
+		in.Out.Done("%s restarts", in.App)
 		return nil
 	}
 	if err := awaitSettled(ctx, in, types); err != nil {
 		return err
 	}
-	if in.jsonStream() {
+	if in.JSONStream() {
 		return nil
 	}
-	if in.out.JSON {
-		list, err := in.client.Processes(ctx, in.app)
+	if in.Out.JSON {
+		list, err := in.Client.Processes(ctx, in.App)
 		if err != nil {
 			return err
 		}
-		return in.out.Object(list)
+		return in.Out.Object(list)
 	}
-	in.out.Done("%s was restarted  %s", in.app, in.out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	in.Out.Done("%s was restarted  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 	return nil
 }

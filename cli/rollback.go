@@ -7,20 +7,21 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func rollbackVerb() *verb {
-	return &verb{name: "rollback", group: groupChange, summary: "return to an earlier release, config included", args: "[VERSION]", takes: upToOne,
-		needs: needsApp, changes: true, flags: append(waitFlags(yesFlag()), &cli.BoolFlag{Name: "again", Usage: "start a release that failed once more: what it lacked may be there now"}), run: rollback,
-		about:    "It makes a new release from an old one; without VERSION, from the one before. Releases\nthat failed are not eligible; --again tries one of them once more.",
-		examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again"}}
+func rollbackVerb() *command.Verb {
+	return &command.Verb{Name: "rollback", Group: command.GroupChange, Summary: "return to an earlier release, config included", Args: "[VERSION]", Takes: command.UpToOne,
+		Needs: command.NeedsApp, Changes: true, Flags: append(command.WaitFlags(command.YesFlag()), &cli.BoolFlag{Name: "again", Usage: "start a release that failed once more: what it lacked may be there now"}), Run: rollback,
+		About:    "It makes a new release from an old one; without VERSION, from the one before. Releases\nthat failed are not eligible; --again tries one of them once more.",
+		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again"}}
 }
 
-func rollback(ctx context.Context, in *invocation) error {
+func rollback(ctx context.Context, in *command.Invocation) error {
 	var to cluster.ReleaseVersion
-	if s := in.arg(0); s != "" {
+	if s := in.Arg(0); s != "" {
 		var err error
 		if to, err = cluster.ParseReleaseVersion(s); err != nil {
 			return err
@@ -36,32 +37,32 @@ func rollback(ctx context.Context, in *invocation) error {
 	if err := showRollback(ctx, in, rel); err != nil {
 		return err
 	}
-	if err := in.confirm(ctx, "Return "+string(in.app)+" to "+rel.Version.String()+"? Code and config go back; data is not touched."); err != nil {
+	if err := in.Confirm(ctx, "Return "+string(in.App)+" to "+rel.Version.String()+"? Code and config go back; data is not touched."); err != nil {
 		return err
 	}
-	res, err := in.inTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.client.Rollback(ctx, in.app, api.Rollback{To: rel.Version})
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
+		return in.Client.Rollback(ctx, in.App, api.Rollback{To: rel.Version})
 	})
 	if err != nil {
 		return err
 	}
-	if err := in.finish(ctx, res); err != nil {
+	if err := in.Finish(ctx, res); err != nil {
 		return err
 	}
-	if !in.out.JSON && res.Deployment != "" {
-		in.out.Notef("  config went back, too; undo: paas rollback\n")
+	if !in.Out.JSON && res.Deployment != "" {
+		in.Out.Notef("  config went back, too; undo: paas rollback\n")
 	}
 	return nil
 }
 
 // showRollback says which release the app returns to, and what that changes.
-func showRollback(ctx context.Context, in *invocation, to *cluster.Release) error {
-	app, err := in.client.App(ctx, in.app)
+func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Release) error {
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
 	for _, line := range rollbackLines(app.Release, to) {
-		in.out.Notef("  %s\n", line)
+		in.Out.Notef("  %s\n", line)
 	}
 	return nil
 }
@@ -100,35 +101,35 @@ func rollbackLines(now, to *cluster.Release) []string {
 }
 
 // tryAgain starts a release that failed.
-func tryAgain(ctx context.Context, in *invocation, version cluster.ReleaseVersion) error {
+func tryAgain(ctx context.Context, in *command.Invocation, version cluster.ReleaseVersion) error {
 	if version == 0 {
-		return cluster.Invalid("version", "--again needs a release that failed").WithHint("list them: paas releases -a " + string(in.app))
+		return cluster.Invalid("version", "--again needs a release that failed").WithHint("list them: paas releases -a " + string(in.App))
 	}
-	res, err := in.inTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.client.Rollback(ctx, in.app, api.Rollback{To: version, Again: true})
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
+		return in.Client.Rollback(ctx, in.App, api.Rollback{To: version, Again: true})
 	})
 	if err != nil {
 		return err
 	}
-	return in.finish(ctx, res)
+	return in.Finish(ctx, res)
 }
 
 // rollbackTarget is the release that a rollback returns to: to, or without one
 // the newest before the current one that became healthy, which is the server's
 // rule as well.
-func rollbackTarget(ctx context.Context, in *invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
+func rollbackTarget(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
 	if to > 0 {
-		r, err := in.client.Release(ctx, in.app, to)
+		r, err := in.Client.Release(ctx, in.App, to)
 		if err != nil {
 			return nil, err
 		}
-		return r, refuseFailed(in.app, r)
+		return r, refuseFailed(in.App, r)
 	}
-	app, err := in.client.App(ctx, in.app)
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return nil, err
 	}
-	list, err := in.client.Releases(ctx, in.app, 0)
+	list, err := in.Client.Releases(ctx, in.App, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +138,7 @@ func rollbackTarget(ctx context.Context, in *invocation, to cluster.ReleaseVersi
 			return &r, nil
 		}
 	}
-	nothing := cluster.Conflict("no_rollback", "app %s has nothing to roll back to", in.app)
+	nothing := cluster.Conflict("no_rollback", "app %s has nothing to roll back to", in.App)
 	if app.Current == 0 {
 		return nil, nothing.Because("none of its releases ever served").WithHint("deploy it: git push paas main")
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -16,11 +17,11 @@ func TestRollbackAsksAboutARelease(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer srv.Close()
-	c, err := (&target{server: srv.URL, token: fakeToken}).client("dev")
+	c, err := (&command.Target{Server: srv.URL, Token: fakeToken}).Client("dev")
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := &invocation{program: &program{}, client: c, app: "blog"}
+	in := &command.Invocation{Program: &command.Program{}, Client: c, App: "blog"}
 	for to, want := range map[cluster.ReleaseVersion]cluster.ReleaseVersion{0: 1, 2: 2} {
 		if rel, err := rollbackTarget(t.Context(), in, to); err != nil || rel.Version != want {
 			t.Errorf("rollback to %s is asked as %v, %v", to, rel, err)

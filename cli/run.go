@@ -8,28 +8,29 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func runVerb() *verb {
-	return &verb{name: "run", group: groupChange, summary: "one-off command in a new container", args: "[--] COMMAND [ARG]...", takes: oneOrMore,
-		needs: needsApp, belongs: afterNone, ownSignals: true, changes: true, run: runCommand,
-		about: "The container has the current release's image and config, and goes when the command ends.\n" +
+func runVerb() *command.Verb {
+	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container", Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
+		Needs: command.NeedsApp, Belongs: command.AfterNone, OwnSignals: true, Changes: true, Run: runCommand,
+		About: "The container has the current release's image and config, and goes when the command ends.\n" +
 			"Our flags stand before COMMAND; everything from there on is COMMAND's. An -a APP after COMMAND is\n" +
 			"refused, unless a -- before COMMAND says whose it is. The exit code is COMMAND's own. A terminal, its\n" +
 			"size, signals and piped input are passed through; without a terminal a second Ctrl-C ends the wait,\n" +
 			"and with it the container.",
-		flags: []cli.Flag{
+		Flags: []cli.Flag{
 			&cli.StringSliceFlag{Name: "env", Aliases: []string{"e"}, Usage: "`KEY=VALUE` beside the app's config; may be repeated"},
 			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "start the command and leave it; paas logs run has its output"},
 			&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},
-		examples: []string{"paas run bash", "paas run --detach rake reports:build", "paas run -a blog -- rake db:migrate", "pg_dump old | paas run psql"}}
+		Examples: []string{"paas run bash", "paas run --detach rake reports:build", "paas run -a blog -- rake db:migrate", "pg_dump old | paas run psql"}}
 }
 
-func runCommand(ctx context.Context, in *invocation) error {
+func runCommand(ctx context.Context, in *command.Invocation) error {
 	env := map[string]cluster.Redacted{}
-	given, err := flagValues(in, "env", parseEnv)
+	given, err := command.FlagValues(in, "env", parseEnv)
 	if err != nil {
 		return err
 	}
@@ -39,8 +40,8 @@ func runCommand(ctx context.Context, in *invocation) error {
 	if in.Bool("detach") {
 		return startRun(ctx, in, env)
 	}
-	return attachTerminal(ctx, in, in.args, func(ctx context.Context, t *terminal) (int, error) {
-		return in.client.Run(ctx, mesh.RunRequest{App: in.app, Command: in.args, TTY: t.tty, Rows: t.rows, Cols: t.cols, Env: env}, t)
+	return attachTerminal(ctx, in, in.Args, func(ctx context.Context, t *command.Terminal) (int, error) {
+		return in.Client.Run(ctx, mesh.RunRequest{App: in.App, Command: in.Args, TTY: t.TTY, Rows: t.Rows, Cols: t.Cols, Env: env}, t)
 	})
 }
 
@@ -58,32 +59,32 @@ func parseEnv(text string) (assignment, error) {
 	return assignment{key, value}, cluster.ValidateConfigValue(key, value)
 }
 
-func execVerb() *verb {
-	return &verb{name: "exec", group: groupChange, summary: "command inside a running replica", args: "INSTANCE [--] COMMAND [ARG]...", takes: arity{min: 2, max: -1},
-		needs: needsApp, belongs: afterFirst, ownSignals: true, changes: true, run: execCommand,
-		about: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
+func execVerb() *command.Verb {
+	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica", Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
+		Needs: command.NeedsApp, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: execCommand,
+		About: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
 			"Everything from COMMAND on is COMMAND's.",
-		flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},
-		examples: []string{"paas exec web.1 sh", "paas exec web.1 -- ps aux"}}
+		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},
+		Examples: []string{"paas exec web.1 sh", "paas exec web.1 -- ps aux"}}
 }
 
-func execCommand(ctx context.Context, in *invocation) error {
+func execCommand(ctx context.Context, in *command.Invocation) error {
 	instance, err := chooseReplica(ctx, in)
 	if err != nil {
 		return err
 	}
-	return attachTerminal(ctx, in, in.args[1:], func(ctx context.Context, t *terminal) (int, error) {
-		return in.client.Exec(ctx, mesh.ExecRequest{App: in.app, Instance: instance, Command: in.args[1:], TTY: t.tty, Rows: t.rows, Cols: t.cols}, t)
+	return attachTerminal(ctx, in, in.Args[1:], func(ctx context.Context, t *command.Terminal) (int, error) {
+		return in.Client.Exec(ctx, mesh.ExecRequest{App: in.App, Instance: instance, Command: in.Args[1:], TTY: t.TTY, Rows: t.Rows, Cols: t.Cols}, t)
 	})
 }
 
 // chooseReplica is the instance that the first argument names: a type's only one, too.
-func chooseReplica(ctx context.Context, in *invocation) (string, error) {
-	name := in.arg(0)
+func chooseReplica(ctx context.Context, in *command.Invocation) (string, error) {
+	name := in.Arg(0)
 	if strings.Contains(name, ".") || cluster.ProcessType(name).Validate() != nil {
 		return name, nil // the server knows what it is
 	}
-	list, err := in.client.Processes(ctx, in.app)
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return "", err
 	}
@@ -100,31 +101,31 @@ func chooseReplica(ctx context.Context, in *invocation) (string, error) {
 		return found[0], nil
 	}
 	return "", cluster.Invalid("instance", "the command was not run").Because("%s has %d replicas", name, len(found)).
-		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.app) + " -- " + display.ShellWord(in.args[1]))
+		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.App) + " -- " + display.ShellWord(in.Args[1]))
 }
 
 // attachTerminal connects a remote command to this terminal or pipe; its exit code
 // becomes ours.
-func attachTerminal(ctx context.Context, in *invocation, command []string, run func(context.Context, *terminal) (int, error)) error {
+func attachTerminal(ctx context.Context, in *command.Invocation, argv []string, run func(context.Context, *command.Terminal) (int, error)) error {
 	if err := wordsAreText(in); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	t, err := openTerminal(in, cancel)
+	t, err := command.OpenTerminal(in, cancel)
 	if err != nil {
 		return err
 	}
 	code, err := run(ctx, t)
-	t.close()
-	if ctx.Err() != nil && isDone(ctx, err) {
+	t.Close()
+	if ctx.Err() != nil && command.IsDone(ctx, err) {
 		return display.Interrupted("interrupted before the command began", sameLine(in))
 	}
 	if err != nil {
 		return err
 	}
-	if t.missing != "" {
-		return &display.CodedError{Err: notStarted(in, command, t.missing), Code: code}
+	if t.Missing != "" {
+		return &display.CodedError{Err: notStarted(in, argv, t.Missing), Code: code}
 	}
 	if code != 0 {
 		return display.ExitStatus(code)
@@ -134,24 +135,24 @@ func attachTerminal(ctx context.Context, in *invocation, command []string, run f
 
 // notStarted explains a command that the image does not have. Small images have no shell either: one is
 // named only to those who typed what a shell has to read.
-func notStarted(in *invocation, command []string, why string) *cluster.Error {
+func notStarted(in *command.Invocation, command []string, why string) *cluster.Error {
 	e := cluster.Invalid("command", "%s was not run", display.OneLine(command[0])).Because("the app's image has no such program (%s)", why)
-	replica, line := "web.1", "paas "+in.verb.path()+" -a "+string(in.app)
-	if len(in.args) > len(command) {
-		replica = in.args[0]
+	replica, line := "web.1", "paas "+in.Verb.Path()+" -a "+string(in.App)
+	if len(in.Args) > len(command) {
+		replica = in.Args[0]
 		line += " " + display.ShellWord(replica)
 	}
 	if strings.ContainsAny(command[0], " \t\n|&;<>()$`*?~=") {
 		return e.WithHint("a shell has to read that: " + line + " -- sh -c " + display.ShellWord(strings.Join(command, " ")))
 	}
 	return e.WithHint("name a program that the image has, with its path if it is not in PATH\n" +
-		"to look at files without one, copy them: paas cp -a " + string(in.app) + " " + display.ShellWord(replica) + ":/PATH .")
+		"to look at files without one, copy them: paas cp -a " + string(in.App) + " " + display.ShellWord(replica) + ":/PATH .")
 }
 
 // sameLine is how to run the command once more.
-func sameLine(in *invocation) string {
-	line := "try again: paas " + in.verb.path() + " -a " + string(in.app)
-	for _, word := range in.args {
+func sameLine(in *command.Invocation) string {
+	line := "try again: paas " + in.Verb.Path() + " -a " + string(in.App)
+	for _, word := range in.Args {
 		line += " " + display.ShellWord(word)
 	}
 	return line

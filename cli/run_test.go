@@ -7,13 +7,15 @@ import (
 	"testing"
 
 	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
 )
 
 // TestConfigValuesKeepTheirCommas is about paas run --env.
 func TestConfigValuesKeepTheirCommas(t *testing.T) {
 	set := flag.NewFlagSet("run", flag.ContinueOnError)
 	set.Var(cli.NewStringSlice("HOSTS=a,b", "A=1,B=2"), "env", "")
-	got, err := flagValues(&invocation{Context: cli.NewContext(&cli.App{}, set, nil)}, "env", parseEnv)
+	got, err := command.FlagValues(&command.Invocation{Context: cli.NewContext(&cli.App{}, set, nil)}, "env", parseEnv)
 	if err != nil || !slices.Equal(got, []assignment{{"HOSTS", "a,b"}, {"A", "1"}, {"B", "2"}}) {
 		t.Errorf("%+v, %v", got, err)
 	}
@@ -22,7 +24,7 @@ func TestConfigValuesKeepTheirCommas(t *testing.T) {
 // TestNextStepsAfterACommandThatIsNotThere: an image without ls may have no shell, so none is named.
 func TestNextStepsAfterACommandThatIsNotThere(t *testing.T) {
 	for _, c := range []struct {
-		verb    *verb
+		verb    *command.Verb
 		args    []string
 		command int // where it begins in args
 		want    string
@@ -32,7 +34,7 @@ func TestNextStepsAfterACommandThatIsNotThere(t *testing.T) {
 		{runVerb(), []string{"ls | wc"}, 0, "paas run -a blog -- sh -c 'ls | wc'"},
 		{execVerb(), []string{"web.1", "A=1", "rake"}, 1, "paas exec -a blog web.1 -- sh -c 'A=1 rake'"},
 	} {
-		in := &invocation{verb: c.verb, app: "blog", args: c.args}
+		in := &command.Invocation{Verb: c.verb, App: "blog", Args: c.args}
 		e := notStarted(in, c.args[c.command:], "No such file or directory")
 		if !strings.HasPrefix(e.Message, c.args[c.command]+" was not run") || !strings.HasSuffix(e.Hint, c.want) || strings.Contains(e.Hint, "sh -c") != strings.Contains(c.want, "sh -c") {
 			t.Errorf("%q: %s; %s", c.args, e.Message, e.Hint)

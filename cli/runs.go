@@ -6,39 +6,40 @@ import (
 	"unicode/utf8"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func runsVerb() *verb {
-	return &verb{name: "runs", group: groupLook, summary: "one-off commands that run now; stop them", needs: needsApp,
-		examples: []string{"paas runs", "paas runs stop run.4711"},
-		verbs: []*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list the one-off commands that run", needs: needsApp, examples: []string{"paas runs list -a blog"}, run: listRuns},
-			{name: "stop", summary: "stop a one-off command", args: "NAME", takes: one, needs: needsApp, changes: true,
-				examples: []string{"paas runs stop run.4711 -a blog"}, run: stopRun},
+func runsVerb() *command.Verb {
+	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "one-off commands that run now; stop them", Needs: command.NeedsApp,
+		Examples: []string{"paas runs", "paas runs stop run.4711"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the one-off commands that run", Needs: command.NeedsApp, Examples: []string{"paas runs list -a blog"}, Run: listRuns},
+			{Name: "stop", Summary: "stop a one-off command", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true,
+				Examples: []string{"paas runs stop run.4711 -a blog"}, Run: stopRun},
 		}}
 }
 
 // startRun starts a command that goes on without this program.
-func startRun(ctx context.Context, in *invocation, env map[string]cluster.Redacted) error {
+func startRun(ctx context.Context, in *command.Invocation, env map[string]cluster.Redacted) error {
 	if err := wordsAreText(in); err != nil {
 		return err
 	}
-	run, err := in.client.StartRun(ctx, in.app, api.StartRun{Command: in.args, Env: env})
+	run, err := in.Client.StartRun(ctx, in.App, api.StartRun{Command: in.Args, Env: env})
 	if err != nil {
 		return err
 	}
-	return in.print(run, func(o *display.Output) {
+	return in.Print(run, func(o *display.Output) {
 		o.Done("%s runs on %s", run.Instance, run.NodeName)
-		app := " -a " + string(in.app)
+		app := " -a " + string(in.App)
 		o.Notef("  Output: paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Its end is listed by: paas events%s\n", app, run.Instance, app, app)
 	})
 }
 
 // wordsAreText refuses a command that no program could be given.
-func wordsAreText(in *invocation) error {
-	for i, word := range in.args {
+func wordsAreText(in *command.Invocation) error {
+	for i, word := range in.Args {
 		if !utf8.ValidString(word) || strings.ContainsRune(word, 0) {
 			return cluster.Invalid("command", "word %d of the command is not text", i+1).Because("it holds a NUL byte, or bytes that are not UTF-8").
 				WithHint("send it through stdin: paas run -- COMMAND < FILE")
@@ -47,12 +48,12 @@ func wordsAreText(in *invocation) error {
 	return nil
 }
 
-func listRuns(ctx context.Context, in *invocation) error {
-	list, err := in.client.Runs(ctx, in.app)
+func listRuns(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Runs(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No one-off command runs.\n")
 			return
@@ -69,13 +70,13 @@ func listRuns(ctx context.Context, in *invocation) error {
 	})
 }
 
-func stopRun(ctx context.Context, in *invocation) error {
-	if err := in.client.StopRun(ctx, in.app, in.arg(0)); err != nil {
+func stopRun(ctx context.Context, in *command.Invocation) error {
+	if err := in.Client.StopRun(ctx, in.App, in.Arg(0)); err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(map[string]string{"stopped": in.arg(0)})
+	if in.Out.JSON {
+		return in.Out.Object(map[string]string{"stopped": in.Arg(0)})
 	}
-	in.out.Done("%s is stopped", in.arg(0))
+	in.Out.Done("%s is stopped", in.Arg(0))
 	return nil
 }

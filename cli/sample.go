@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -16,14 +17,14 @@ import (
 //go:embed sample
 var sampleFiles embed.FS
 
-func sampleVerb() *verb {
-	return &verb{name: "sample", group: groupStart, summary: "write a tiny site to deploy first", args: "NAME", takes: one, run: writeSample,
-		about:    "It makes the folder NAME with a git work tree in it. Building it needs no image and no network.",
-		examples: []string{"paas sample hello && cd hello && paas apps create && git push paas main"}}
+func sampleVerb() *command.Verb {
+	return &command.Verb{Name: "sample", Group: command.GroupStart, Summary: "write a tiny site to deploy first", Args: "NAME", Takes: command.One, Run: writeSample,
+		About:    "It makes the folder NAME with a git work tree in it. Building it needs no image and no network.",
+		Examples: []string{"paas sample hello && cd hello && paas apps create && git push paas main"}}
 }
 
-func writeSample(ctx context.Context, in *invocation) error {
-	name := in.arg(0)
+func writeSample(ctx context.Context, in *command.Invocation) error {
+	name := in.Arg(0)
 	if err := cluster.AppName(filepath.Base(name)).Validate(); err != nil {
 		return err
 	}
@@ -45,7 +46,7 @@ func writeSample(ctx context.Context, in *invocation) error {
 	if err := commitSample(ctx, name); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		Folder string `json:"folder"`
 	}{name}, func(o *display.Output) {
 		o.Done("%s is ready", name)
@@ -70,15 +71,15 @@ func copyFiles(dir string, files fs.FS) error {
 // commitSample makes the first commit, without a signature: that would ask for a password. Where git
 // knows no author this folder gets one, so that the next commits work, too.
 func commitSample(ctx context.Context, dir string) error {
-	if _, err := git(ctx, dir, "init", "--quiet", "--initial-branch=main"); err != nil {
+	if _, err := command.Git(ctx, dir, "init", "--quiet", "--initial-branch=main"); err != nil {
 		return err
 	}
 	var steps [][]string
-	if _, err := git(ctx, dir, "config", "user.email"); err != nil {
+	if _, err := command.Git(ctx, dir, "config", "user.email"); err != nil {
 		steps = [][]string{{"config", "user.name", "paas"}, {"config", "user.email", "paas@localhost"}}
 	}
 	for _, args := range append(steps, []string{"add", "--all"}, []string{"-c", "commit.gpgsign=false", "commit", "--quiet", "--message=A first page"}) {
-		if _, err := git(ctx, dir, args...); err != nil {
+		if _, err := command.Git(ctx, dir, args...); err != nil {
 			return err
 		}
 	}

@@ -9,16 +9,17 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func scaleVerb() *verb {
-	return &verb{name: "scale", group: groupChange, summary: "number of replicas: web=3 worker+1", args: "[TYPE=N | TYPE+N | TYPE-N]...",
-		takes: zeroOrMore, needs: needsApp, flags: waitFlags(), run: scale,
-		about: "Without arguments it prints the quantities in a form that can be pasted back. What does not\n" +
+func scaleVerb() *command.Verb {
+	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "number of replicas: web=3 worker+1", Args: "[TYPE=N | TYPE+N | TYPE-N]...",
+		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Flags: command.WaitFlags(), Run: scale,
+		About: "Without arguments it prints the quantities in a form that can be pasted back. What does not\n" +
 			"fit on the nodes is refused with numbers, and nothing is changed (exit 7).",
-		examples: []string{"paas scale web=3", "paas scale web+1 worker-1", "paas scale -a blog"}}
+		Examples: []string{"paas scale web=3", "paas scale web+1 worker-1", "paas scale -a blog"}}
 }
 
 // scaleRE is TYPE, an operator and a number.
@@ -61,21 +62,21 @@ func noQuantity(word string, rest []string) error {
 	return cluster.Invalid("scale", "no number is given for %s", word).WithHint(hint)
 }
 
-func scale(ctx context.Context, in *invocation) error {
-	if len(in.args) == 0 {
-		list, err := in.client.Processes(ctx, in.app)
+func scale(ctx context.Context, in *command.Invocation) error {
+	if len(in.Args) == 0 {
+		list, err := in.Client.Processes(ctx, in.App)
 		if err != nil {
 			return err
 		}
-		return in.print(list.Formation, func(o *display.Output) { o.Printf("%s\n", formation(list)) })
+		return in.Print(list.Formation, func(o *display.Output) { o.Printf("%s\n", formation(list)) })
 	}
-	change, err := parseScale(in.args)
+	change, err := parseScale(in.Args)
 	if err != nil {
 		return err
 	}
-	in.header()
+	in.Header()
 	began := time.Now()
-	list, err := in.client.Scale(ctx, in.app, change)
+	list, err := in.Client.Scale(ctx, in.App, change)
 	if err != nil {
 		return err
 	}
@@ -84,15 +85,15 @@ func scale(ctx context.Context, in *invocation) error {
 			return err
 		}
 	}
-	if in.jsonStream() {
+	if in.JSONStream() {
 		return nil
 	}
-	if in.out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
-		if list, err = in.client.Processes(ctx, in.app); err != nil {
+	if in.Out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
+		if list, err = in.Client.Processes(ctx, in.App); err != nil {
 			return err
 		}
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var parts []string
 		for _, c := range change.Changes {
 			if part := fmt.Sprintf("%s is %d", c.Type, list.Formation[c.Type]); !slices.Contains(parts, part) {
@@ -105,11 +106,11 @@ func scale(ctx context.Context, in *invocation) error {
 }
 
 // awaitSettled waits until what runs of the types is what is wanted; none means all.
-func awaitSettled(ctx context.Context, in *invocation, types []cluster.ProcessType) error {
-	leave := func() detachNotice {
-		return detachNotice{message: "the change to " + string(in.app) + " goes on", hint: "see: paas ps -a " + string(in.app)}
+func awaitSettled(ctx context.Context, in *command.Invocation, types []cluster.ProcessType) error {
+	leave := func() command.DetachNotice {
+		return command.DetachNotice{Message: "the change to " + string(in.App) + " goes on", Hint: "see: paas ps -a " + string(in.App)}
 	}
-	return in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
-		return in.client.Settle(ctx, in.app, types, report)
+	return in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
+		return in.Client.Settle(ctx, in.App, types, report)
 	})
 }

@@ -7,13 +7,15 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"paas/cli/command"
 )
 
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){
 		// A busy machine does not answer a completion in the time that a person waits.
 		"paas": func() {
-			os.Exit(runProgram(&program{completionTimeout: time.Minute}, os.Args, os.Stdin, os.Stdout, os.Stderr))
+			os.Exit(runProgram(&command.Program{CompletionTimeout: time.Minute}, os.Args, os.Stdin, os.Stdout, os.Stderr))
 		},
 	})
 }
@@ -31,11 +33,11 @@ func TestScripts(t *testing.T) {
 			}
 			e.Defer(srv.Close)
 			home := filepath.Join(e.WorkDir, "home")
-			files := settings{dir: filepath.Join(home, "paas")}
-			if err := files.put(&target{name: "test", server: srv.URL, token: fakeToken}, makeCurrent); err != nil {
+			files := command.Settings{Dir: filepath.Join(home, "paas")}
+			if err := files.Put(&command.Target{Name: "test", Server: srv.URL, Token: fakeToken}, command.MakeCurrent); err != nil {
 				return err
 			}
-			for key, value := range map[string]string{"HOME": home, "PAAS_HOME": files.dir,
+			for key, value := range map[string]string{"HOME": home, "PAAS_HOME": files.Dir,
 				"SERVER": srv.URL, "TOKEN": fakeToken, "LANG": "C.UTF-8", "GIT_CONFIG_NOSYSTEM": "1", "GIT_CEILING_DIRECTORIES": e.WorkDir, "USER": "maria", "TZ": "UTC"} {
 				e.Setenv(key, value)
 			}

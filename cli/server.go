@@ -15,6 +15,7 @@ import (
 
 	"paas/agent"
 	"paas/api/mesh"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/identity"
@@ -25,11 +26,11 @@ import (
 // for its mail and no other directory.
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 
-func serverVerb() *verb {
-	return &verb{name: "server", group: groupRun, summary: "run a server: control plane, router and apps of one host", run: runServer,
-		about: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
+func serverVerb() *command.Verb {
+	return &command.Verb{Name: "server", Group: command.GroupRun, Summary: "run a server: control plane, router and apps of one host", Run: runServer,
+		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
 			"start adopts them. On first start it prints the one command that logs the first admin in.",
-		flags: append([]cli.Flag{
+		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart", EnvVars: []string{"PAAS_DATA"}},
 			&cli.StringFlag{Name: "advertise", Usage: "`IP` that others reach this host at", EnvVars: []string{"PAAS_ADVERTISE"}},
 			&cli.StringSliceFlag{Name: "tls-san", Usage: "`NAME` or IP beside it that people reach API and git at: a gateway's, a host name; may be repeated", EnvVars: []string{"PAAS_TLS_SAN"}},
@@ -57,11 +58,11 @@ func serverVerb() *verb {
 			trustFlag(),
 			http3Flag(),
 		}, slices.Concat(restoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
-		examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
+		Examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
 			"paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b --join 'paas://…'"}}
 }
 
-func runServer(ctx context.Context, in *invocation) error {
+func runServer(ctx context.Context, in *command.Invocation) error {
 	logger, err := newLogger(in)
 	if err != nil {
 		return err
@@ -94,7 +95,7 @@ func runServer(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer lock.Release()
 	if err := joinServer(ctx, in, cfg, join); err != nil {
 		return err
 	}
@@ -105,23 +106,23 @@ func runServer(ctx context.Context, in *invocation) error {
 	if err != nil {
 		return err
 	}
-	r := &upRecord{Cluster: h.server.ClusterID(), Version: in.version, HTTP: router.HTTP, HTTPS: router.HTTPS, Listen: h.server.Addr().String(),
-		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: processStart(os.Getpid())}
-	if err := r.write(cfg.Dir); err != nil { // so that "down --purge" knows what to remove
+	r := &command.UpRecord{Cluster: h.server.ClusterID(), Version: in.Version, HTTP: router.HTTP, HTTPS: router.HTTPS, Listen: h.server.Addr().String(),
+		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
+	if err := r.Write(cfg.Dir); err != nil { // so that "down --purge" knows what to remove
 		return errors.Join(err, h.server.Close())
 	}
 	err = h.run(ctx, func(ctx context.Context) error {
 		if err := welcome(ctx, in, h); err != nil {
 			return err
 		}
-		return notify(in.env, "READY=1")
+		return notify(in.Env, "READY=1")
 	})
-	_ = notify(in.env, "STOPPING=1") // systemd sees the end itself
+	_ = notify(in.Env, "STOPPING=1") // systemd sees the end itself
 	return err
 }
 
 // joinServer lets this host into a cluster, if --join says so and it is in none.
-func joinServer(ctx context.Context, in *invocation, cfg server.Config, j *identity.JoinString) error {
+func joinServer(ctx context.Context, in *command.Invocation, cfg server.Config, j *identity.JoinString) error {
 	joins, err := needsJoin(in, j, cfg.Dir, identity.RoleServer)
 	if err != nil || !joins {
 		return err
@@ -139,7 +140,7 @@ func joinServer(ctx context.Context, in *invocation, cfg server.Config, j *ident
 		}
 	}
 	warnElsewhere(in, ip)
-	in.out.Notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
+	in.Out.Notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
 	r, err := server.Join(ctx, cfg, *j)
 	if err != nil {
 		return err
@@ -183,12 +184,12 @@ func alone(cfg server.Config) (bool, error) {
 }
 
 // serverConfig turns flags into what server and router are made of.
-func serverConfig(in *invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
+func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
 	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
 	if in.String("data") == "" {
 		return fail(cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas server --data /var/lib/paas"))
 	}
-	if err := validatePath("data", in.String("data")); err != nil {
+	if err := command.ValidatePath("data", in.String("data")); err != nil {
 		return fail(err)
 	}
 	dir, err := filepath.Abs(in.String("data"))
@@ -211,7 +212,7 @@ func serverConfig(in *invocation, logger *slog.Logger) (server.Config, *agent.Ro
 	if err != nil {
 		return fail(err)
 	}
-	kept := inheritPorts(in.env, everywhere(in.String("http")), everywhere(in.String("https")))
+	kept := inheritPorts(in.Env, everywhere(in.String("http")), everywhere(in.String("https")))
 	addrs := map[string]string{}
 	ports := map[string]int{}
 	for _, flag := range []string{"listen", "http", "https"} {
@@ -235,7 +236,7 @@ func serverConfig(in *invocation, logger *slog.Logger) (server.Config, *agent.Ro
 	}
 	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"), Names: lowered(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
 		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
-		Binary: exe, Version: in.version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
+		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
 	addTelemetry(in, &cfg)
 	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted, Listen: kept.listen}, nil
 }
@@ -257,7 +258,7 @@ func everywhere(addr string) string {
 	return addr
 }
 
-func acmeSettings(in *invocation) (mesh.ACMESettings, error) {
+func acmeSettings(in *command.Invocation) (mesh.ACMESettings, error) {
 	a := mesh.ACMESettings{Directory: in.String("acme-directory"), Email: in.String("acme-email"), Resolver: in.String("acme-resolver")}
 	if ip, err := netip.ParseAddr(a.Resolver); err == nil {
 		a.Resolver = netip.AddrPortFrom(ip, 53).String()
@@ -270,7 +271,7 @@ func acmeSettings(in *invocation) (mesh.ACMESettings, error) {
 		if err != nil {
 			return a, cluster.Invalid("acme-ca", "%s cannot be read", file).Because("%v", err)
 		}
-		a.CA = decodeText(data)
+		a.CA = command.DecodeText(data)
 	}
 	a.Profile, a.Second.Directory = in.String("acme-profile"), in.String("acme-second")
 	var err error
@@ -287,9 +288,9 @@ func acmeSettings(in *invocation) (mesh.ACMESettings, error) {
 
 // boundAccount reads the key of an account at an authority that knows its customers, from the flags
 // that begin with name.
-func boundAccount(in *invocation, name, variable string) (id string, key cluster.Redacted, _ error) {
+func boundAccount(in *command.Invocation, name, variable string) (id string, key cluster.Redacted, _ error) {
 	if id = in.String(name + "-kid"); id != "" {
-		key = cluster.Redacted(in.env(variable))
+		key = cluster.Redacted(in.Env(variable))
 	}
 	if file := in.String(name + "-key"); file != "" {
 		data, err := os.ReadFile(file)
@@ -297,19 +298,19 @@ func boundAccount(in *invocation, name, variable string) (id string, key cluster
 			return "", "", cluster.Invalid(name+"-key", "the file of --%s-key cannot be read", name).
 				WithHint("the flag takes a file, so that other users do not see the key; or set " + variable + " to the key itself")
 		}
-		key = cluster.Redacted(decodeText(data))
+		key = cluster.Redacted(command.DecodeText(data))
 	}
 	// Authorities print the key in either alphabet of base64, with or without padding.
 	return id, cluster.Redacted(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(strings.TrimSpace(key.Reveal()))), nil
 }
 
 // welcome shows the first admin's login on the console, until there is an admin.
-func welcome(ctx context.Context, in *invocation, h *host) error {
+func welcome(ctx context.Context, in *command.Invocation, h *host) error {
 	token, err := h.server.OneTimeToken(ctx)
 	if err != nil || token == "" {
 		return err
 	}
-	fingerprint, err := fingerprintOf(h.server.CAPEM())
+	fingerprint, err := command.FingerprintOf(h.server.CAPEM())
 	if err != nil {
 		return err
 	}
@@ -317,19 +318,19 @@ func welcome(ctx context.Context, in *invocation, h *host) error {
 	if err != nil {
 		return err
 	}
-	in.out.Printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
+	in.Out.Printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
 		h.server.Address(), fingerprint, token)
-	in.out.Printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
+	in.Out.Printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
 	return showJoins(ctx, in, h)
 }
 
 // showJoins shows how other hosts join, while this one is alone.
-func showJoins(ctx context.Context, in *invocation, h *host) error {
+func showJoins(ctx context.Context, in *command.Invocation, h *host) error {
 	forServer, forAgent, err := h.server.FirstJoins(ctx)
 	if err != nil || forServer == nil {
 		return err
 	}
-	in.out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
+	in.Out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
 		joinCommand(&forServer.Join, display.ShellQuote(forServer.Text)), joinCommand(&forAgent.Join, display.ShellQuote(forAgent.Text)))
 	return nil
 }

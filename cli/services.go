@@ -11,36 +11,37 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
 )
 
-func servicesVerb() *verb {
-	return &verb{name: "services", aliases: []string{"service"}, group: groupChange, summary: "databases: " + strings.Join(services.Kinds(), ", "),
-		about: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +
+func servicesVerb() *command.Verb {
+	return &command.Verb{Name: "services", Aliases: []string{"service"}, Group: command.GroupChange, Summary: "databases: " + strings.Join(services.Kinds(), ", "),
+		About: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +
 			"work on it, too: paas ps db, paas metrics -a db, paas restart -a db, paas proxy db 5432.",
-		examples: []string{"paas services create postgres db && paas link blog db", "paas services"},
-		verbs: append([]*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list the services that you may see", needs: needsServer, run: listServices, examples: []string{"paas services list"}},
-			{name: "create", aliases: []string{"new"}, summary: "create a database and start it", args: "KIND NAME", takes: arity{min: 2, max: 2}, needs: needsServer, changes: true, run: createService,
-				about: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " + services.DefaultPlan + ".",
-				flags: waitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "major `VERSION` of the database"},
+		Examples: []string{"paas services create postgres db && paas link blog db", "paas services"},
+		Verbs: append([]*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the services that you may see", Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas services list"}},
+			{Name: "create", Aliases: []string{"new"}, Summary: "create a database and start it", Args: "KIND NAME", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
+				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " + services.DefaultPlan + ".",
+				Flags: command.WaitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "major `VERSION` of the database"},
 					&cli.BoolFlag{Name: "standby", Usage: "a copy in another zone, which takes over when the host is lost"}, syncFlag(), dataNodeFlag(),
 					&cli.BoolFlag{Name: "cache", Usage: "let Valkey forget old keys when it is full, and make no backups"},
 					&cli.BoolFlag{Name: "reuse", Usage: "go on with the data that a destroyed service of this name left"}),
-				examples: []string{"paas services create postgres db --version 17 --plan small", "paas services create valkey cache"}},
-			{name: "info", aliases: []string{"show"}, summary: "show a service", args: "NAME", takes: one, needs: needsServer, run: onService(showService),
-				flags: []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}}, examples: []string{"paas services info db"}},
+				Examples: []string{"paas services create postgres db --version 17 --plan small", "paas services create valkey cache"}},
+			{Name: "info", Aliases: []string{"show"}, Summary: "show a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: onService(showService),
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}}, Examples: []string{"paas services info db"}},
 			consoleVerb(),
-			{name: "logs", summary: "output of a service", args: "NAME", takes: one, needs: needsServer, run: onService(serviceLogs),
-				flags: logsVerb().flags[:2], examples: []string{"paas services logs db -f"}},
-			{name: "scale", summary: "restart a service with another plan", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(scaleService),
-				flags: waitFlags(planFlag()), examples: []string{"paas services scale db --plan medium"}},
+			{Name: "logs", Summary: "output of a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: onService(serviceLogs),
+				Flags: logsVerb().Flags[:2], Examples: []string{"paas services logs db -f"}},
+			{Name: "scale", Summary: "restart a service with another plan", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
+				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas services scale db --plan medium"}},
 			exportServiceVerb(), importServiceVerb(),
-			{name: "destroy", aliases: []string{"delete"}, summary: "destroy a service; its volume stays", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(destroyService),
-				about: "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
-				flags: []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}}, examples: []string{"paas services destroy db --confirm db"}},
+			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a service; its volume stays", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
+				About: "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}}, Examples: []string{"paas services destroy db --confirm db"}},
 		}, serviceCareVerbs()...)}
 }
 
@@ -51,15 +52,15 @@ type service struct {
 }
 
 // onService runs a command on the service that the first argument names.
-func onService(run func(context.Context, *invocation, service) error) func(context.Context, *invocation) error {
-	return func(ctx context.Context, in *invocation) error {
-		in.app, in.source = cluster.AppName(in.arg(0)), "argument"
-		if err := in.app.Validate(); err != nil {
+func onService(run func(context.Context, *command.Invocation, service) error) func(context.Context, *command.Invocation) error {
+	return func(ctx context.Context, in *command.Invocation) error {
+		in.App, in.Source = cluster.AppName(in.Arg(0)), "argument"
+		if err := in.App.Validate(); err != nil {
 			return err
 		}
-		app, err := in.client.App(ctx, in.app)
+		app, err := in.Client.App(ctx, in.App)
 		if cluster.KindOf(err) == cluster.KindNotFound {
-			return cluster.NotFound("service", "there is no service %s", in.app).WithHint("list them: paas services")
+			return cluster.NotFound("service", "there is no service %s", in.App).WithHint("list them: paas services")
 		}
 		if err == nil {
 			err = app.IsService()
@@ -71,15 +72,15 @@ func onService(run func(context.Context, *invocation, service) error) func(conte
 		if err != nil {
 			return err
 		}
-		if in.verb.changes {
-			in.header()
+		if in.Verb.Changes {
+			in.Header()
 		}
 		return run(ctx, in, service{app, recipe})
 	}
 }
 
-func createService(ctx context.Context, in *invocation) error {
-	wish := api.CreateService{Kind: in.arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"), Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync")}
+func createService(ctx context.Context, in *command.Invocation) error {
+	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"), Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync")}
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
 		return cluster.Invalid("standby", "no service was created").Because("the standby is added when the database runs").WithHint("leave out --detach")
 	}
@@ -87,49 +88,49 @@ func createService(ctx context.Context, in *invocation) error {
 }
 
 // makeService creates the service that the second argument names.
-func makeService(ctx context.Context, in *invocation, wish api.CreateService) error {
-	wish.Name, wish.Plan, wish.Node = cluster.AppName(in.arg(1)), in.String("plan"), in.String("node")
+func makeService(ctx context.Context, in *command.Invocation, wish api.CreateService) error {
+	wish.Name, wish.Plan, wish.Node = cluster.AppName(in.Arg(1)), in.String("plan"), in.String("node")
 	if err := wish.Name.Validate(); err != nil {
 		return err
 	}
-	in.header()
-	in.app = wish.Name
-	d, began := &rollout{invocation: in}, time.Now()
-	leave := func() detachNotice {
+	in.Header()
+	in.App = wish.Name
+	d, began := &rollout{Invocation: in}, time.Now()
+	leave := func() command.DetachNotice {
 		switch {
 		case d.begun != nil:
 			return d.leave()
 		case wish.From != "":
-			return detachNotice{message: "the restore was rolled back", hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
+			return command.DetachNotice{Message: "the restore was rolled back", Hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
 		}
-		return detachNotice{message: "the service was not created", hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
+		return command.DetachNotice{Message: "the service was not created", Hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
 	}
-	err := in.follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
+	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-			return in.client.CreateService(ctx, wish, report)
+			return in.Client.CreateService(ctx, wish, report)
 		})
 	})
 	if wish.From != "" {
-		err = afterLostConnection(err, in.app)
+		err = afterLostConnection(err, in.App)
 	}
 	if err != nil {
 		return err
 	}
-	if in.out.JSON || in.jsonStream() || in.Bool("detach") {
-		return in.report(d.result, time.Since(began))
+	if in.Out.JSON || in.JSONStream() || in.Bool("detach") {
+		return in.Report(d.result, time.Since(began))
 	}
-	in.out.Done("%s is ready  %s", in.app, in.out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
-	in.out.Next("paas link APP " + string(in.app))
+	in.Out.Done("%s is ready  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+	in.Out.Next("paas link APP " + string(in.App))
 	return nil
 }
 
-func listServices(ctx context.Context, in *invocation) error {
-	apps, err := in.client.Apps(ctx)
+func listServices(ctx context.Context, in *command.Invocation) error {
+	apps, err := in.Client.Apps(ctx)
 	if err != nil {
 		return err
 	}
 	list := slices.DeleteFunc(slices.Clone(apps), func(a api.AppInfo) bool { return a.Service == nil })
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No services yet.\n")
 			o.Next("paas services create postgres db")
@@ -161,23 +162,23 @@ func linkedTo(apps []api.AppInfo, to cluster.AppName) []string {
 	return names
 }
 
-func showService(ctx context.Context, in *invocation, s service) error {
+func showService(ctx context.Context, in *command.Invocation, s service) error {
 	if in.Bool("url") {
-		url, err := in.client.ServiceURL(ctx, s.Name)
+		url, err := in.Client.ServiceURL(ctx, s.Name)
 		if err != nil {
 			return err
 		}
-		return in.print(url, func(o *display.Output) { o.Printf("%s\n", url.URL) })
+		return in.Print(url, func(o *display.Output) { o.Printf("%s\n", url.URL) })
 	}
-	apps, err := in.client.Apps(ctx)
+	apps, err := in.Client.Apps(ctx)
 	if err != nil {
 		return err
 	}
-	volumes, err := in.client.Volumes(ctx, s.Name)
+	volumes, err := in.Client.Volumes(ctx, s.Name)
 	if err != nil {
 		return err
 	}
-	archives, err := in.client.Archives(ctx, s.Name)
+	archives, err := in.Client.Archives(ctx, s.Name)
 	if err != nil {
 		return err
 	}
@@ -190,7 +191,7 @@ func showService(ctx context.Context, in *invocation, s service) error {
 	if s.Release != nil {
 		all.Plan = services.PlanOf(*s.Service, s.Release).Name
 	}
-	return in.print(all, func(o *display.Output) {
+	return in.Print(all, func(o *display.Output) {
 		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()}, {"State", o.State(appState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}}, s.dataFields(volumes, archives)...))
 	})
@@ -253,32 +254,32 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 	return append(fields, [2]string{"Backups", fmt.Sprintf("none; to have them: paas services backup %s --schedule on", s.Name)})
 }
 
-func serviceLogs(ctx context.Context, in *invocation, _ service) error {
-	in.args = nil // logs would take the name for a process type
+func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {
+	in.Args = nil // logs would take the name for a process type
 	return logs(ctx, in)
 }
 
-func scaleService(ctx context.Context, in *invocation, s service) error {
+func scaleService(ctx context.Context, in *command.Invocation, s service) error {
 	if in.String("plan") == "" {
 		return cluster.Invalid("plan", "%s keeps its plan", s.Name).Because("no other one is named").WithHint("add --plan with one of: " + services.Plans())
 	}
-	res, err := in.inTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
-		return in.client.ScaleService(ctx, s.Name, api.ScaleService{Plan: in.String("plan")})
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
+		return in.Client.ScaleService(ctx, s.Name, api.ScaleService{Plan: in.String("plan")})
 	})
 	if err != nil {
 		return err
 	}
-	return in.finish(ctx, res)
+	return in.Finish(ctx, res)
 }
 
-func destroyService(ctx context.Context, in *invocation, s service) error {
-	if err := in.confirmName(ctx, string(s.Name), "this destroys service "+string(s.Name)+"; its volume stays"); err != nil {
+func destroyService(ctx context.Context, in *command.Invocation, s service) error {
+	if err := in.ConfirmName(ctx, string(s.Name), "this destroys service "+string(s.Name)+"; its volume stays"); err != nil {
 		return err
 	}
-	if err := in.client.DestroyApp(ctx, s.Name, s.Name); err != nil {
+	if err := in.Client.DestroyApp(ctx, s.Name, s.Name); err != nil {
 		return err
 	}
-	return in.print(map[string]any{"service": s.Name, "destroyed": true, "volume": s.Service.Volume()}, func(o *display.Output) {
+	return in.Print(map[string]any{"service": s.Name, "destroyed": true, "volume": s.Service.Volume()}, func(o *display.Output) {
 		o.Done("Service %s is gone; its data stays in volume %s", s.Name, s.Service.Volume())
 		o.Notef("  To destroy the data, too: paas volumes destroy %s -a %s\n", s.Service.Volume(), s.Name)
 		if s.Pair != nil {

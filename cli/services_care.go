@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
@@ -21,48 +22,50 @@ func syncFlag() cli.Flag {
 }
 
 // serviceCareVerbs lists the commands that keep a service's data safe.
-func serviceCareVerbs() []*verb {
-	return []*verb{
-		{name: "backup", summary: "make a full backup now", args: "NAME", takes: one, needs: needsServer, changes: true, flags: backUpFlags(),
-			run:   onService(func(ctx context.Context, in *invocation, s service) error { return backUp(ctx, in, s.Service.Volume()) }),
-			about: "Backups are made by themselves, too. paas services info shows them.", examples: []string{"paas services backup db", "paas services backup db --verify"}},
-		{name: "backups", summary: "show what can be restored, also of a service that is gone", args: "NAME", takes: one, needs: needsServer, run: listServiceBackups,
-			examples: []string{"paas services backups db"}},
-		{name: "restore", aliases: []string{"clone"}, summary: "create a new service with the data of now, or of an earlier time", args: "NAME NEW", takes: arity{min: 2, max: 2},
-			needs: needsServer, changes: true, run: restoreService, flags: taskFlags(momentFlag(), planFlag(), dataNodeFlag()),
-			about:    "It works from backups, also if NAME is down or was destroyed. NAME stays as it is.",
-			examples: []string{"paas services restore db db2 --to '2026-12-01 14:30'", "paas services clone db staging-db"}},
-		{name: "standby", summary: "add or remove the copy that takes over when a host is lost", args: "NAME on|off", takes: arity{min: 2, max: 2}, needs: needsServer, changes: true,
-			run: onService(changeStandby), flags: taskFlags(syncFlag(), dataNodeFlag(), &cli.BoolFlag{Name: "accept-loss", Usage: "remove it also if it may have the newest data"}),
-			about: "A synchronous standby stays one until --sync=false.", examples: []string{"paas services standby db on --sync"}},
-		{name: "fail-over", aliases: []string{"failover"}, summary: "let the standby take over", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(changeStandby),
-			flags: taskFlags(&cli.BoolFlag{Name: "accept-loss", Usage: "also if the standby is not in step"},
+func serviceCareVerbs() []*command.Verb {
+	return []*command.Verb{
+		{Name: "backup", Summary: "make a full backup now", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Flags: backUpFlags(),
+			Run: onService(func(ctx context.Context, in *command.Invocation, s service) error {
+				return backUp(ctx, in, s.Service.Volume())
+			}),
+			About: "Backups are made by themselves, too. paas services info shows them.", Examples: []string{"paas services backup db", "paas services backup db --verify"}},
+		{Name: "backups", Summary: "show what can be restored, also of a service that is gone", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: listServiceBackups,
+			Examples: []string{"paas services backups db"}},
+		{Name: "restore", Aliases: []string{"clone"}, Summary: "create a new service with the data of now, or of an earlier time", Args: "NAME NEW", Takes: command.Arity{Min: 2, Max: 2},
+			Needs: command.NeedsServer, Changes: true, Run: restoreService, Flags: command.TaskFlags(momentFlag(), planFlag(), dataNodeFlag()),
+			About:    "It works from backups, also if NAME is down or was destroyed. NAME stays as it is.",
+			Examples: []string{"paas services restore db db2 --to '2026-12-01 14:30'", "paas services clone db staging-db"}},
+		{Name: "standby", Summary: "add or remove the copy that takes over when a host is lost", Args: "NAME on|off", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true,
+			Run: onService(changeStandby), Flags: command.TaskFlags(syncFlag(), dataNodeFlag(), &cli.BoolFlag{Name: "accept-loss", Usage: "remove it also if it may have the newest data"}),
+			About: "A synchronous standby stays one until --sync=false.", Examples: []string{"paas services standby db on --sync"}},
+		{Name: "fail-over", Aliases: []string{"failover"}, Summary: "let the standby take over", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(changeStandby),
+			Flags: command.TaskFlags(&cli.BoolFlag{Name: "accept-loss", Usage: "also if the standby is not in step"},
 				&cli.BoolFlag{Name: api.StandbyPause, Usage: "turn automatic failover off instead, for maintenance"},
 				&cli.BoolFlag{Name: api.StandbyResume, Usage: "turn automatic failover on again"}),
-			examples: []string{"paas services fail-over db", "paas services fail-over db --pause"}},
-		{name: "upgrade", summary: "move to the newest image, or to another major version", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(upgradeService),
-			about: "Without flags the service restarts on the newest image of its major version, the standby first.\nA major upgrade has three steps: --version, --switch, --finish.",
-			flags: taskFlags(&cli.StringFlag{Name: "version", Usage: "copy it to a new service of this major `VERSION`, which follows it"},
+			Examples: []string{"paas services fail-over db", "paas services fail-over db --pause"}},
+		{Name: "upgrade", Summary: "move to the newest image, or to another major version", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(upgradeService),
+			About: "Without flags the service restarts on the newest image of its major version, the standby first.\nA major upgrade has three steps: --version, --switch, --finish.",
+			Flags: command.TaskFlags(&cli.StringFlag{Name: "version", Usage: "copy it to a new service of this major `VERSION`, which follows it"},
 				&cli.StringFlag{Name: "as", Usage: "`NAME` of the new service, instead of NAME-VERSION"},
 				&cli.BoolFlag{Name: api.UpgradeSwitch, Usage: "let the service that follows serve the apps; once more goes back"},
 				&cli.BoolFlag{Name: api.UpgradeFinish, Usage: "end the replication between both"}),
-			examples: []string{"paas services upgrade db", "paas services upgrade db --version 18", "paas services upgrade db --switch"}},
-		{name: "rotate", summary: "give a service and its linked apps a new password", args: "NAME", takes: one, needs: needsServer, changes: true, run: onService(rotatePassword),
-			flags: taskFlags(), examples: []string{"paas services rotate db"}},
-		{name: "queries", summary: "show the slowest queries", args: "NAME", takes: one, needs: needsServer, run: onService(showQueries), examples: []string{"paas services queries db"}},
+			Examples: []string{"paas services upgrade db", "paas services upgrade db --version 18", "paas services upgrade db --switch"}},
+		{Name: "rotate", Summary: "give a service and its linked apps a new password", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(rotatePassword),
+			Flags: command.TaskFlags(), Examples: []string{"paas services rotate db"}},
+		{Name: "queries", Summary: "show the slowest queries", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: onService(showQueries), Examples: []string{"paas services queries db"}},
 	}
 }
 
-func listServiceBackups(ctx context.Context, in *invocation) error {
-	in.app = cluster.AppName(in.arg(0))
-	if err := in.app.Validate(); err != nil {
+func listServiceBackups(ctx context.Context, in *command.Invocation) error {
+	in.App = cluster.AppName(in.Arg(0))
+	if err := in.App.Validate(); err != nil {
 		return err
 	}
 	return listBackups(ctx, in)
 }
 
-func restoreService(ctx context.Context, in *invocation) (err error) {
-	wish := api.CreateService{From: cluster.AppName(in.arg(0))}
+func restoreService(ctx context.Context, in *command.Invocation) (err error) {
+	wish := api.CreateService{From: cluster.AppName(in.Arg(0))}
 	wish.To, err = restoreMoment(in)
 	if err := cmp.Or(err, wish.From.Validate()); err != nil {
 		return err
@@ -70,7 +73,7 @@ func restoreService(ctx context.Context, in *invocation) (err error) {
 	return makeService(ctx, in, wish)
 }
 
-func changeStandby(ctx context.Context, in *invocation, s service) error {
+func changeStandby(ctx context.Context, in *command.Invocation, s service) error {
 	wish := api.ChangeStandby{Node: in.String("node"), AcceptLoss: in.Bool("accept-loss")}
 	switch {
 	case in.Bool(api.StandbyPause) && in.Bool(api.StandbyResume), wish.AcceptLoss && (in.Bool(api.StandbyPause) || in.Bool(api.StandbyResume)):
@@ -79,23 +82,23 @@ func changeStandby(ctx context.Context, in *invocation, s service) error {
 		wish.Action = api.StandbyPause
 	case in.Bool(api.StandbyResume):
 		wish.Action = api.StandbyResume
-	case len(in.args) == 1:
+	case len(in.Args) == 1:
 		wish.Action = api.StandbyFailOver
-	case in.arg(1) == "off":
+	case in.Arg(1) == "off":
 		wish.Action = api.StandbyOff
-	case in.arg(1) != "on":
+	case in.Arg(1) != "on":
 		return cluster.Invalid("standby", "the standby was not changed").WithHint(fmt.Sprintf("write on or off: paas services standby %s on", s.Name))
 	case in.Bool("sync"), !in.IsSet("sync") && s.Pair != nil && s.Pair.Sync:
 		wish.Action = api.StandbySync
 	default:
 		wish.Action = api.StandbyAsync
 	}
-	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.client.ChangeStandby(ctx, s.Name, wish, report)
+	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+		return in.Client.ChangeStandby(ctx, s.Name, wish, report)
 	})
 }
 
-func upgradeService(ctx context.Context, in *invocation, s service) error {
+func upgradeService(ctx context.Context, in *command.Invocation, s service) error {
 	wish := api.UpgradeService{Version: in.String("version"), Name: cluster.AppName(in.String("as"))}
 	if wish.Version != "" || wish.Name != "" {
 		wish.Action = api.UpgradeBegin
@@ -110,21 +113,21 @@ func upgradeService(ctx context.Context, in *invocation, s service) error {
 	if wish.Action == "" {
 		return rebuild(ctx, in)
 	}
-	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.client.UpgradeService(ctx, s.Name, wish, report)
+	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+		return in.Client.UpgradeService(ctx, s.Name, wish, report)
 	})
 }
 
-func rotatePassword(ctx context.Context, in *invocation, s service) error {
-	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.client.RotatePassword(ctx, s.Name, report)
+func rotatePassword(ctx context.Context, in *command.Invocation, s service) error {
+	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+		return in.Client.RotatePassword(ctx, s.Name, report)
 	})
 }
 
-func showQueries(ctx context.Context, in *invocation, s service) error {
+func showQueries(ctx context.Context, in *command.Invocation, s service) error {
 	var text strings.Builder
 	if err := transferData(ctx, in, s.exec(services.Queries), strings.NewReader(""), &text, "the queries were not read"); err != nil {
 		return err
 	}
-	return in.print(map[string]string{"text": text.String()}, func(o *display.Output) { o.Printf("%s", &text) })
+	return in.Print(map[string]string{"text": text.String()}, func(o *display.Output) { o.Printf("%s", &text) })
 }

@@ -13,30 +13,31 @@ import (
 
 	"paas/api/mesh"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
 	"paas/services/dump"
 )
 
-func consoleVerb() *verb {
-	return &verb{name: "console", aliases: []string{"psql", "connect"}, summary: "open the database's own client", args: "NAME [--] [ARG]...", takes: oneOrMore,
-		needs: needsServer, belongs: afterFirst, ownSignals: true, changes: true, run: onService(openConsole),
-		about:    "It runs psql, valkey-cli or mariadb in the service's container, as the user that apps have.",
-		flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the client a terminal"}},
-		examples: []string{"paas services console db", "paas services psql db -- -c 'select now()'"}}
+func consoleVerb() *command.Verb {
+	return &command.Verb{Name: "console", Aliases: []string{"psql", "connect"}, Summary: "open the database's own client", Args: "NAME [--] [ARG]...", Takes: command.OneOrMore,
+		Needs: command.NeedsServer, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: onService(openConsole),
+		About:    "It runs psql, valkey-cli or mariadb in the service's container, as the user that apps have.",
+		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the client a terminal"}},
+		Examples: []string{"paas services console db", "paas services psql db -- -c 'select now()'"}}
 }
 
-func exportServiceVerb() *verb {
-	return &verb{name: "export", summary: "save a dump of a service in a new file", args: "NAME FILE", takes: arity{min: 2, max: 2}, needs: needsServer, run: onService(exportService),
-		about:    "The dump shows one moment, while the database goes on. FILE appears only when it is complete.",
-		examples: []string{"paas services export db db.dump"}}
+func exportServiceVerb() *command.Verb {
+	return &command.Verb{Name: "export", Summary: "save a dump of a service in a new file", Args: "NAME FILE", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
+		About:    "The dump shows one moment, while the database goes on. FILE appears only when it is complete.",
+		Examples: []string{"paas services export db db.dump"}}
 }
 
-func importServiceVerb() *verb {
-	return &verb{name: "import", summary: "load a dump into a service that has no tables", args: "NAME FILE", takes: arity{min: 2, max: 2}, needs: needsServer, changes: true, run: onService(importService),
-		about:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
-		examples: []string{"paas services import db latest.dump"}}
+func importServiceVerb() *command.Verb {
+	return &command.Verb{Name: "import", Summary: "load a dump into a service that has no tables", Args: "NAME FILE", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
+		About:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
+		Examples: []string{"paas services import db latest.dump"}}
 }
 
 // exec asks for one of the recipe's scripts in the service's container.
@@ -44,29 +45,29 @@ func (s service) exec(script services.Script, args ...string) mesh.ExecRequest {
 	return mesh.ExecRequest{App: s.Name, Instance: string(s.Service.Process()), Command: s.recipe.Command(*s.Service, script, args...)}
 }
 
-func openConsole(ctx context.Context, in *invocation, s service) error {
-	request := s.exec(services.Console, in.args[1:]...)
-	return attachTerminal(ctx, in, request.Command, func(ctx context.Context, t *terminal) (int, error) {
-		request.TTY, request.Rows, request.Cols = t.tty, t.rows, t.cols
-		return in.client.Exec(ctx, request, t)
+func openConsole(ctx context.Context, in *command.Invocation, s service) error {
+	request := s.exec(services.Console, in.Args[1:]...)
+	return attachTerminal(ctx, in, request.Command, func(ctx context.Context, t *command.Terminal) (int, error) {
+		request.TTY, request.Rows, request.Cols = t.TTY, t.Rows, t.Cols
+		return in.Client.Exec(ctx, request, t)
 	})
 }
 
 // transferData runs a script between from and to. refusal says what did not happen if it fails.
-func transferData(ctx context.Context, in *invocation, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
-	code, err := in.client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.out.Err})
+func transferData(ctx context.Context, in *command.Invocation, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
+	code, err := in.Client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.Out.Err})
 	if err == nil && code != 0 {
 		return cluster.Conflict("dump", "%s", refusal).Because("the database's tool ended with code %d", code).WithHint("the lines above say why")
 	}
 	return err
 }
 
-func exportService(ctx context.Context, in *invocation, s service) error {
-	name := in.arg(1)
+func exportService(ctx context.Context, in *command.Invocation, s service) error {
+	name := in.Arg(1)
 	if name == "-" {
-		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.out.Out, "the dump is not complete")
+		return transferData(ctx, in, s.exec(services.Dump), strings.NewReader(""), in.Out.Out, "the dump is not complete")
 	}
-	if err := validatePath("file", name); err != nil {
+	if err := command.ValidatePath("file", name); err != nil {
 		return err
 	}
 	unsaved := cluster.Invalid("file", "no dump was saved in %s", display.OneLine(name)).WithHint("choose another file")
@@ -89,17 +90,17 @@ func exportService(ctx context.Context, in *invocation, s service) error {
 	if err != nil {
 		return unsaved.Because("%v", display.Innermost(err))
 	}
-	return in.print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) { o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size)) })
+	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) { o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size)) })
 }
 
-func importService(ctx context.Context, in *invocation, s service) error {
-	refused := cluster.Invalid("file", "%s was not imported", display.OneLine(in.arg(1))).WithHint("name a dump, such as that of paas services export")
+func importService(ctx context.Context, in *command.Invocation, s service) error {
+	refused := cluster.Invalid("file", "%s was not imported", display.OneLine(in.Arg(1))).WithHint("name a dump, such as that of paas services export")
 	if !s.recipe.Has(services.Load) {
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).WithHint("send it commands instead: paas services console " + string(s.Name) + " <FILE")
 	}
-	source := in.stdin
-	if in.arg(1) != "-" {
-		f, err := os.Open(in.arg(1))
+	source := in.Stdin
+	if in.Arg(1) != "-" {
+		f, err := os.Open(in.Arg(1))
 		if err != nil {
 			return refused.Because("%v", display.Innermost(err))
 		}
@@ -118,8 +119,8 @@ func importService(ctx context.Context, in *invocation, s service) error {
 	if len(leftOut) > 0 {
 		result["left_out"] = leftOut
 	}
-	return in.print(result, func(o *display.Output) {
-		o.Done("%s is imported into %s", in.arg(1), s.Name)
+	return in.Print(result, func(o *display.Output) {
+		o.Done("%s is imported into %s", in.Arg(1), s.Name)
 		if len(leftOut) > 0 {
 			o.Notef("left out: %s\n", strings.Join(leftOut, ", "))
 		}
@@ -128,7 +129,7 @@ func importService(ctx context.Context, in *invocation, s service) error {
 
 // loadDump sends a dump to the service. The service loads it only if services.InputEnd follows, so only once all of it
 // has passed the checks.
-func loadDump(ctx context.Context, in *invocation, s service, d *dump.Dump, refused *cluster.Error) ([]string, error) {
+func loadDump(ctx context.Context, in *command.Invocation, s service, d *dump.Dump, refused *cluster.Error) ([]string, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, w := io.Pipe()
@@ -146,7 +147,7 @@ func loadDump(ctx context.Context, in *invocation, s service, d *dump.Dump, refu
 	if d.Archive {
 		format = "archive"
 	}
-	if err := transferData(ctx, in, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.out.Err, refused.Message); err != nil {
+	if err := transferData(ctx, in, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.Out.Err, refused.Message); err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	_ = r.Close() // never fails

@@ -12,6 +12,7 @@ import (
 	"paas/builder"
 	"paas/builder/cgroup"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -31,7 +32,7 @@ const (
 )
 
 // hostShare reads what shareFlags say.
-func hostShare(in *invocation) (agent.Share, error) {
+func hostShare(in *command.Invocation) (agent.Share, error) {
 	var s agent.Share
 	if text := in.String("host-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
@@ -52,7 +53,7 @@ func hostShare(in *invocation) (agent.Share, error) {
 
 // checkedShare reads shareFlags and refuses more than the engine's machine has.
 // Without the engine's answer it is taken: the agent never plans with more than there is.
-func checkedShare(ctx context.Context, in *invocation) (agent.Share, error) {
+func checkedShare(ctx context.Context, in *command.Invocation) (agent.Share, error) {
 	s, err := hostShare(in)
 	if err != nil || s == (agent.Share{}) {
 		return s, err

@@ -5,21 +5,22 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 // tellSilent names replicas that pass their check and answer no request. They are
 // the app's to look into, so none is ended: what hangs now may be seen in it only now.
-func tellSilent(in *invocation, list *api.ProcessList) {
+func tellSilent(in *command.Invocation, list *api.ProcessList) {
 	found := answerless(list, time.Now())
 	if len(found) == 0 {
 		return
 	}
 	for _, f := range found {
-		in.out.Warnf("%s", f)
+		in.Out.Warnf("%s", f)
 	}
-	in.out.Next(fmt.Sprintf("paas logs -a %s", list.App), fmt.Sprintf("paas restart -a %s", list.App))
+	in.Out.Next(fmt.Sprintf("paas logs -a %s", list.App), fmt.Sprintf("paas restart -a %s", list.App))
 }
 
 // answerless says of each replica that owes answers for how long, and what that means.

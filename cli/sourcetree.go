@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 
 	"paas/builder/detect"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -54,14 +55,14 @@ func sourceOf(cwd, arg, source string) (sourceTree, error) {
 }
 
 func treeAt(dir string) sourceTree {
-	top := repositoryRoot(dir)
+	top := command.RepositoryRoot(dir)
 	return sourceTree{dir: dir, appFolder: top != "" && top != dir}
 }
 
 // appRoot is the folder at or above dir that belongs to the app as a whole: that of the
 // paas.toml that names it, if one does, else the root of the repository; "" outside of one.
 func appRoot(dir string, named bool) string {
-	top := repositoryRoot(dir)
+	top := command.RepositoryRoot(dir)
 	if top == "" || !named {
 		return top
 	}

@@ -9,32 +9,33 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func statusVerb() *verb {
-	return &verb{name: "status", group: groupLook, summary: "health of an app, or of the cluster", needs: needsServer, run: statusOrWatch,
-		flags: append(appFlags(), &cli.BoolFlag{Name: "cluster", Usage: "the cluster, also in an app's folder"},
+func statusVerb() *command.Verb {
+	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "health of an app, or of the cluster", Needs: command.NeedsServer, Run: statusOrWatch,
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "cluster", Usage: "the cluster, also in an app's folder"},
 			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "show it anew whenever it changes, until Ctrl-C"}),
-		about: "In an app's folder, or with -a, it shows the app; elsewhere the cluster.", examples: []string{"paas status -a blog", "paas status --watch", "paas status --cluster --json"}}
+		About: "In an app's folder, or with -a, it shows the app; elsewhere the cluster.", Examples: []string{"paas status -a blog", "paas status --watch", "paas status --cluster --json"}}
 }
 
-func showStatus(ctx context.Context, in *invocation) error {
+func showStatus(ctx context.Context, in *command.Invocation) error {
 	if !in.Bool("cluster") {
-		found, err := in.inferApp(ctx)
+		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err
 		}
-		if in.app = found.app; in.app != "" {
+		if in.App = found.App; in.App != "" {
 			return appStatus(ctx, in)
 		}
 	}
-	s, err := in.client.Status(ctx)
+	s, err := in.Client.Status(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(s, func(o *display.Output) {
+	return in.Print(s, func(o *display.Output) {
 		nodes, leader := o.State(display.Good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
 		switch {
 		case s.Leader == "": // it is the leader who hears them
@@ -42,7 +43,7 @@ func showStatus(ctx context.Context, in *invocation) error {
 		case s.NodesUp < s.Nodes:
 			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
 		}
-		fields := [][2]string{{"Cluster", string(s.ID)}, {"Server", in.target.server + "  " + s.Version}, {"Nodes", nodes},
+		fields := [][2]string{{"Cluster", string(s.ID)}, {"Server", in.Target.Server + "  " + s.Version}, {"Nodes", nodes},
 			{"Leader", fmt.Sprintf("%s  (%s, index %d)", leader, display.Counted(s.Servers, "server"), s.Index)},
 			{"Apps", fmt.Sprintf("%d  at %s", s.Apps, s.Ports().URL("APP."+s.Domain))}}
 		for _, low := range s.LowSpace {
@@ -57,19 +58,19 @@ func showStatus(ctx context.Context, in *invocation) error {
 	})
 }
 
-func appStatus(ctx context.Context, in *invocation) error {
-	app, err := in.client.App(ctx, in.app)
+func appStatus(ctx context.Context, in *command.Invocation) error {
+	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(app)
+	if in.Out.JSON {
+		return in.Out.Object(app)
 	}
-	list, err := in.client.Processes(ctx, in.app)
+	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	o := in.out
+	o := in.Out
 	g, word := appState(app)
 	o.Printf("%s  %s  %s  %s\n", o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(o.State(g, word)), releaseText(app), app.URL)
 	if len(list.Allocations) > 0 {
@@ -91,18 +92,18 @@ func appStatus(ctx context.Context, in *invocation) error {
 }
 
 // tellLoad says what the app does at the moment, if that is known.
-func tellLoad(ctx context.Context, in *invocation) {
-	u, err := in.client.Usage(ctx, in.app)
+func tellLoad(ctx context.Context, in *command.Invocation) {
+	u, err := in.Client.Usage(ctx, in.App)
 	if err != nil || len(u.Apps) == 0 {
 		return // an older server, or nothing runs
 	}
 	a := u.Apps[0]
-	in.out.Notef("%s\n", in.out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, latency(a.P95), processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, latency(a.P95), processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
 // tellDeployment says how long the app's deployment goes on, what it waits for, and how to
 // see more of it or to end it.
-func tellDeployment(in *invocation, app *api.AppInfo, list *api.ProcessList) {
+func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessList) {
 	x := app.Deployment
 	if x == nil {
 		return
@@ -118,15 +119,15 @@ func tellDeployment(in *invocation, app *api.AppInfo, list *api.ProcessList) {
 	if tellCanary(in, app) {
 		return
 	}
-	in.out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
+	in.Out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
 	for _, w := range waits {
-		in.out.Notef("    %s\n", display.OneLine(w))
+		in.Out.Notef("    %s\n", display.OneLine(w))
 	}
-	in.out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
+	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 }
 
 // tellFailed says why the newest release does not serve, and how it may after all.
-func tellFailed(in *invocation, app *api.AppInfo) {
+func tellFailed(in *command.Invocation, app *api.AppInfo) {
 	x := app.Last
 	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current {
 		return
@@ -135,8 +136,8 @@ func tellFailed(in *invocation, app *api.AppInfo) {
 	if x.Failure != nil {
 		why = ": " + display.OneLine(x.Failure.Message)
 	}
-	in.out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
-	in.out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
+	in.Out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
+	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
 }
 
 // releaseText is the current release: what, who, when.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -16,13 +17,13 @@ const watchEvery = 2 * time.Second
 
 // statusOrWatch shows the status once, or with --watch until Ctrl-C: on a terminal always the
 // newest, elsewhere each that differs from the one before by more than ages.
-func statusOrWatch(ctx context.Context, in *invocation) error {
+func statusOrWatch(ctx context.Context, in *command.Invocation) error {
 	if !in.Bool("watch") {
 		return showStatus(ctx, in)
 	}
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
-	shown, compared := in.out, withoutAges
+	shown, compared := in.Out, withoutAges
 	if shown.OutTTY && !shown.JSON {
 		compared = func(text string) string { return text }
 	}
@@ -30,8 +31,8 @@ func statusOrWatch(ctx context.Context, in *invocation) error {
 		var s glimpse
 		o := *shown
 		o.Out, o.Err = &s.out, &s.err
-		in.out = &o
-		defer func() { in.out = shown }()
+		in.Out = &o
+		defer func() { in.Out = shown }()
 		err := showStatus(ctx, in)
 		return s, err
 	}, func(s *glimpse, err error) { drawStatus(shown, s, err) })

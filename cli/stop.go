@@ -10,40 +10,41 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func stopProcesses(ctx context.Context, in *invocation) error {
+func stopProcesses(ctx context.Context, in *command.Invocation) error {
 	return switchProcesses(ctx, in, false)
 }
 
-func startProcesses(ctx context.Context, in *invocation) error {
+func startProcesses(ctx context.Context, in *command.Invocation) error {
 	return switchProcesses(ctx, in, true)
 }
 
 // processTypes are the arguments as process types. One replica is none: it is refused by name, since
 // other tools stop and restart single ones.
-func processTypes(in *invocation) (types []cluster.ProcessType, err error) {
-	for _, w := range in.args {
+func processTypes(in *command.Invocation) (types []cluster.ProcessType, err error) {
+	for _, w := range in.Args {
 		t, slot, _ := strings.Cut(w, ".")
 		if _, err := strconv.Atoi(slot); err == nil && cluster.ProcessType(t).Validate() == nil {
-			command := "paas " + in.verb.path()
+			command := "paas " + in.Verb.Path()
 			return nil, cluster.Invalid("process_type", "%s is one replica, and stays as it is", w).Because("%s is for all replicas of a process type", command).
-				WithHint(fmt.Sprintf("name the type: %s %s -a %s", command, t, in.app))
+				WithHint(fmt.Sprintf("name the type: %s %s -a %s", command, t, in.App))
 		}
 		types = append(types, cluster.ProcessType(w))
 	}
 	return types, nil
 }
 
-func switchProcesses(ctx context.Context, in *invocation, start bool) error {
+func switchProcesses(ctx context.Context, in *command.Invocation, start bool) error {
 	types, err := processTypes(in)
 	if err != nil {
 		return err
 	}
 	began, change := time.Now(), api.Stop{Types: types, Start: start}
-	list, err := in.client.Stop(ctx, in.app, change)
+	list, err := in.Client.Stop(ctx, in.App, change)
 	if err != nil {
 		return err
 	}
@@ -52,25 +53,25 @@ func switchProcesses(ctx context.Context, in *invocation, start bool) error {
 			return err
 		}
 	}
-	if in.jsonStream() {
+	if in.JSONStream() {
 		return nil
 	}
-	if in.out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
-		if list, err = in.client.Processes(ctx, in.app); err != nil {
+	if in.Out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
+		if list, err = in.Client.Processes(ctx, in.App); err != nil {
 			return err
 		}
 	}
-	return in.print(list, func(o *display.Output) {
-		what, took := string(in.app), o.OutStyle.Dim(display.ShortDuration(time.Since(began)))
-		if len(in.args) > 0 {
-			what = strings.Join(in.args, ", ") + " of " + what
+	return in.Print(list, func(o *display.Output) {
+		what, took := string(in.App), o.OutStyle.Dim(display.ShortDuration(time.Since(began)))
+		if len(in.Args) > 0 {
+			what = strings.Join(in.Args, ", ") + " of " + what
 		}
 		if change.Start {
 			o.Done("%s runs: %s  %s", what, formation(list), took)
 			return
 		}
 		o.Done("%s is stopped  %s", what, took)
-		o.Next("paas ps start -a " + string(in.app))
+		o.Next("paas ps start -a " + string(in.App))
 	})
 }
 
@@ -85,9 +86,9 @@ func stopped(list *api.ProcessList) (types []string) {
 }
 
 // tellStopped says what was stopped, and how it starts.
-func tellStopped(in *invocation, list *api.ProcessList) {
+func tellStopped(in *command.Invocation, list *api.ProcessList) {
 	if types := stopped(list); len(types) > 0 {
-		in.out.Notef("Stopped: %s\n", strings.Join(types, " "))
-		in.out.Next("paas ps start -a " + string(list.App))
+		in.Out.Notef("Stopped: %s\n", strings.Join(types, " "))
+		in.Out.Next("paas ps start -a " + string(list.App))
 	}
 }

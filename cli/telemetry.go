@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cluster"
 	"paas/server"
 	"paas/telemetry"
@@ -44,7 +45,7 @@ func telemetryFlag() cli.Flag {
 
 // addTelemetry has the server run the process that keeps measurements, unless it was told
 // not to.
-func addTelemetry(in *invocation, c *server.Config) {
+func addTelemetry(in *command.Invocation, c *server.Config) {
 	if in.Bool("no-telemetry") {
 		return
 	}
@@ -52,10 +53,10 @@ func addTelemetry(in *invocation, c *server.Config) {
 	c.Telemetry = []string{c.Binary, telemetryCommand, "--memory", strconv.FormatInt(c.TelemetryMemory, 10)}
 }
 
-func telemetryStoresVerb() *verb {
-	return &verb{name: telemetryCommand, hidden: true, summary: "keeps the measurements of the server that started it, in the working directory",
-		flags: []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},
-		run: func(_ context.Context, in *invocation) error {
+func telemetryStoresVerb() *command.Verb {
+	return &command.Verb{Name: telemetryCommand, Hidden: true, Summary: "keeps the measurements of the server that started it, in the working directory",
+		Flags: []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},
+		Run: func(_ context.Context, in *command.Invocation) error {
 			if in.Int64("memory") < telemetryMemoryMin {
 				return cluster.Invalid("memory", "--memory %d is too little", in.Int64("memory")).Because("it is at least %d", telemetryMemoryMin)
 			}
@@ -73,6 +74,6 @@ func telemetryStoresVerb() *verb {
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
 				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax), ReserveBytes: max(disk/reservePart, reserveMin), Keep: measurementsKeep,
 				OutputBytes: min(max(disk/10, outputDiskMin), outputDiskMax), KeepAudit: auditKeep,
-				Logger: slog.New(slog.NewTextHandler(in.out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.stdin)
+				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.Stdin)
 		}}
 }

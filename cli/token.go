@@ -10,35 +10,36 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func tokenVerb() *verb {
-	return &verb{name: "token", aliases: []string{"tokens"}, group: groupOperate, summary: "credentials for people and machines",
-		examples: []string{"paas token create --name ci --scope deploy --app blog", "paas token revoke 0123456789ab"},
-		verbs: []*verb{
-			{name: "create", summary: "create a token; it is shown once", args: "[NAME]", takes: upToOne, needs: needsServer, run: createToken,
-				flags: []cli.Flag{
+func tokenVerb() *command.Verb {
+	return &command.Verb{Name: "token", Aliases: []string{"tokens"}, Group: command.GroupOperate, Summary: "credentials for people and machines",
+		Examples: []string{"paas token create --name ci --scope deploy --app blog", "paas token revoke 0123456789ab"},
+		Verbs: []*command.Verb{
+			{Name: "create", Summary: "create a token; it is shown once", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: createToken,
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "name", Usage: "`NAME` that events show, instead of the argument"},
 					&cli.StringFlag{Name: "scope", Usage: "`SCOPE`: read, deploy or admin", Value: "deploy"},
 					&cli.StringSliceFlag{Name: "app", Aliases: []string{"a"}, Usage: "only this `APP`; may be repeated"},
 					&cli.StringFlag{Name: "ttl", Usage: "how `LONG` it is good, at most 366d", Value: "90d"},
 				},
-				about:    "NAME is who uses it, as events show it. The token alone goes to stdout, so that it can be piped.",
-				examples: []string{"paas token create ci --app blog", "paas token create --name pager --scope read --ttl 30d"}},
-			{name: "list", aliases: []string{"ls"}, summary: "list tokens, without their text", needs: needsServer, examples: []string{"paas token list"}, run: listTokens},
-			{name: "revoke", aliases: []string{"rm"}, summary: "revoke a token at once", args: "ID", takes: one, needs: needsServer,
-				examples: []string{"paas token revoke 0123456789ab"}, run: revokeToken},
+				About:    "NAME is who uses it, as events show it. The token alone goes to stdout, so that it can be piped.",
+				Examples: []string{"paas token create ci --app blog", "paas token create --name pager --scope read --ttl 30d"}},
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list tokens, without their text", Needs: command.NeedsServer, Examples: []string{"paas token list"}, Run: listTokens},
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke a token at once", Args: "ID", Takes: command.One, Needs: command.NeedsServer,
+				Examples: []string{"paas token revoke 0123456789ab"}, Run: revokeToken},
 		}}
 }
 
-func createToken(ctx context.Context, in *invocation) error {
-	ttl, err := parseDays(in.String("ttl"))
+func createToken(ctx context.Context, in *command.Invocation) error {
+	ttl, err := command.ParseDays(in.String("ttl"))
 	if err != nil {
 		return err
 	}
-	t := api.CreateToken{Name: cmp.Or(in.arg(0), in.String("name")), TTL: ttl}
+	t := api.CreateToken{Name: cmp.Or(in.Arg(0), in.String("name")), TTL: ttl}
 	if flag := in.String("name"); flag != "" && flag != t.Name {
 		return cluster.Invalid("token_name", "no token is made").Because("two names are given: %s and %s", display.OneLine(t.Name), display.OneLine(flag)).
 			WithHint("give one of them: paas token create NAME")
@@ -51,21 +52,21 @@ func createToken(ctx context.Context, in *invocation) error {
 			WithHint("name who uses it: paas token create ci --app APP")
 	}
 	if t.Name == "" {
-		t.Name = tokenName(in.env)
+		t.Name = tokenName(in.Env)
 	}
 	for _, a := range in.StringSlice("app") {
 		t.Apps = append(t.Apps, cluster.AppName(a))
 	}
-	in.header()
-	made, err := in.client.CreateToken(ctx, t)
+	in.Header()
+	made, err := in.Client.CreateToken(ctx, t)
 	if err != nil {
 		return err
 	}
-	if in.out.JSON {
-		return in.out.Object(made)
+	if in.Out.JSON {
+		return in.Out.Object(made)
 	}
-	in.out.Notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope, made.ExpiresAt.Local().Format(time.DateTime))
-	_, err = io.WriteString(in.out.Out, made.Text+"\n")
+	in.Out.Notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope, made.ExpiresAt.Local().Format(time.DateTime))
+	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
 }
 
@@ -81,12 +82,12 @@ func tokenName(env func(string) string) string {
 	return host
 }
 
-func listTokens(ctx context.Context, in *invocation) error {
-	list, err := in.client.Tokens(ctx)
+func listTokens(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Tokens(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		var rows [][]string
 		for _, t := range list {
 			apps, until := "all", "never ends"
@@ -106,13 +107,13 @@ func listTokens(ctx context.Context, in *invocation) error {
 	})
 }
 
-func revokeToken(ctx context.Context, in *invocation) error {
-	id := cluster.TokenID(in.arg(0))
-	in.header()
-	if err := in.client.RevokeToken(ctx, id); err != nil {
+func revokeToken(ctx context.Context, in *command.Invocation) error {
+	id := cluster.TokenID(in.Arg(0))
+	in.Header()
+	if err := in.Client.RevokeToken(ctx, id); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		ID cluster.TokenID `json:"id"`
 	}{id}, func(o *display.Output) { o.Done("token %s is good for nothing any more", id) })
 }

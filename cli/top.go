@@ -10,6 +10,7 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
@@ -21,24 +22,24 @@ const (
 	clearScreen = "\x1b[H\x1b[J"
 )
 
-func topVerb() *verb {
-	return &verb{name: "top", group: groupLook, summary: "what hosts, apps and replicas do, the busiest first", needs: needsServer, run: top,
-		flags:    append(appFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"}, &cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
-		about:    "Figures are means of the last 5 s. CPU is in processors: 0.5 is half of one.",
-		examples: []string{"paas top", "paas top -a blog --once", "paas top --json"}}
+func topVerb() *command.Verb {
+	return &command.Verb{Name: "top", Group: command.GroupLook, Summary: "what hosts, apps and replicas do, the busiest first", Needs: command.NeedsServer, Run: top,
+		Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"}, &cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
+		About:    "Figures are means of the last 5 s. CPU is in processors: 0.5 is half of one.",
+		Examples: []string{"paas top", "paas top -a blog --once", "paas top --json"}}
 }
 
-func top(ctx context.Context, in *invocation) error {
+func top(ctx context.Context, in *command.Invocation) error {
 	if !in.Bool("all") {
-		found, err := in.inferApp(ctx)
+		found, err := in.InferApp(ctx)
 		if err != nil {
 			return err
 		}
-		in.app = found.app
+		in.App = found.App
 	}
-	live := in.out.OutTTY && !in.out.JSON && !in.Bool("once")
+	live := in.Out.OutTTY && !in.Out.JSON && !in.Bool("once")
 	for {
-		u, err := in.client.Usage(ctx, in.app)
+		u, err := in.Client.Usage(ctx, in.App)
 		if ctx.Err() != nil {
 			return display.ExitStatus(display.ExitInterrupted)
 		}
@@ -46,9 +47,9 @@ func top(ctx context.Context, in *invocation) error {
 			return err
 		}
 		if live {
-			in.out.Printf("%s", clearScreen)
+			in.Out.Printf("%s", clearScreen)
 		}
-		if err := in.print(u, func(o *display.Output) { printUsage(o, u, live) }); err != nil || !live {
+		if err := in.Print(u, func(o *display.Output) { printUsage(o, u, live) }); err != nil || !live {
 			return err
 		}
 		select {

@@ -8,41 +8,42 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func trafficVerb() *verb {
-	return &verb{name: "traffic", group: groupChange, summary: "say which requests reach an app",
-		examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24 --rate 20/s"},
-		verbs: []*verb{
-			{name: "show", aliases: []string{"list", "ls"}, summary: "list an app's rules", needs: needsApp, run: showTraffic, examples: []string{"paas traffic show"}},
-			{name: "set", summary: "change rules", needs: needsApp, changes: true, run: setTraffic,
-				about: "What is not named stays as it is. Routers know the rules within a second; nothing is deployed.",
-				flags: []cli.Flag{
+func trafficVerb() *command.Verb {
+	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "say which requests reach an app",
+		Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24 --rate 20/s"},
+		Verbs: []*command.Verb{
+			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "list an app's rules", Needs: command.NeedsApp, Run: showTraffic, Examples: []string{"paas traffic show"}},
+			{Name: "set", Summary: "change rules", Needs: command.NeedsApp, Changes: true, Run: setTraffic,
+				About: "What is not named stays as it is. Routers know the rules within a second; nothing is deployed.",
+				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "basic-auth", Usage: "let only those in who know `USER[:PASSWORD]`; without a password one is made and shown once"},
 					&cli.StringSliceFlag{Name: "allow", Usage: "answer these `ADDRESSES` only: 192.0.2.7, 192.0.2.0/24, 2001:db8::/32"},
 					&cli.StringSliceFlag{Name: "deny", Usage: "refuse these `ADDRESSES`, also if --allow has them"},
 					&cli.StringFlag{Name: "rate", Usage: "let each client address send `N/TIME` requests: 20/s, 100/m or 1000/h"},
 					&cli.BoolFlag{Name: "sticky", Usage: "keep a browser at the replica that answered it"},
 					&cli.StringFlag{Name: "cache", Usage: "`on` caches all responses that are marked for shared caches, off none"},
-				}, examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
-			{name: "unset", aliases: []string{"rm"}, summary: "take rules away", args: "RULE...", takes: oneOrMore, needs: needsApp, changes: true, run: unsetTraffic,
-				about: "RULE is one of: " + strings.Join(trafficWords, ", ") + ".", examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
+				}, Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "take rules away", Args: "RULE...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
+				About: "RULE is one of: " + strings.Join(trafficWords, ", ") + ".", Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
 		}}
 }
 
 // trafficWords are the rules by the names of their flags.
 var trafficWords = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache"}
 
-func showTraffic(ctx context.Context, in *invocation) error {
-	info, err := in.client.Traffic(ctx, in.app)
+func showTraffic(ctx context.Context, in *command.Invocation) error {
+	info, err := in.Client.Traffic(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(info, func(o *display.Output) {
+	return in.Print(info, func(o *display.Output) {
 		if info.Empty() {
-			o.Printf("All requests reach %s.\n", in.app)
+			o.Printf("All requests reach %s.\n", in.App)
 			o.Notef("ask for a password: paas traffic set --basic-auth staging\n")
 			return
 		}
@@ -68,7 +69,7 @@ func trafficFields(t *cluster.TrafficRules) (fields [][2]string) {
 	return fields
 }
 
-func setTraffic(ctx context.Context, in *invocation) error {
+func setTraffic(ctx context.Context, in *command.Invocation) error {
 	var change api.ChangeTraffic
 	if in.IsSet("basic-auth") {
 		user, password, given := strings.Cut(in.String("basic-auth"), ":")
@@ -113,9 +114,9 @@ func setTraffic(ctx context.Context, in *invocation) error {
 	return changeTraffic(ctx, in, change)
 }
 
-func unsetTraffic(ctx context.Context, in *invocation) error {
+func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 	var change api.ChangeTraffic
-	for _, word := range in.args {
+	for _, word := range in.Args {
 		switch word {
 		case "basic-auth":
 			change.User = new(string)
@@ -136,17 +137,17 @@ func unsetTraffic(ctx context.Context, in *invocation) error {
 	return changeTraffic(ctx, in, change)
 }
 
-func changeTraffic(ctx context.Context, in *invocation, change api.ChangeTraffic) error {
-	now, err := in.client.ChangeTraffic(ctx, in.app, change)
+func changeTraffic(ctx context.Context, in *command.Invocation, change api.ChangeTraffic) error {
+	now, err := in.Client.ChangeTraffic(ctx, in.App, change)
 	if e, ok := errors.AsType[*cluster.Error](err); ok && strings.Contains(e.Reason, "cache_all is not known") {
 		change.CacheAll = nil // that is the default of servers without that field
-		now, err = in.client.ChangeTraffic(ctx, in.app, change)
+		now, err = in.Client.ChangeTraffic(ctx, in.App, change)
 	}
 	if err != nil {
 		return err
 	}
-	return in.print(now, func(o *display.Output) {
-		o.Done("%s: %s", in.app, now.TrafficRules)
+	return in.Print(now, func(o *display.Output) {
+		o.Done("%s: %s", in.App, now.TrafficRules)
 		if now.Password != "" {
 			o.Printf("  The password is shown this once: %s\n", now.Password.Reveal())
 		}

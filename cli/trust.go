@@ -7,43 +7,44 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func trustVerb() *verb {
-	return &verb{name: "trust", group: groupOperate, summary: "make browsers trust private host names", needs: needsServer, run: trust,
-		about: "Hosts such as APP.localhost have certificates of the cluster's own authority. This writes its\n" +
+func trustVerb() *command.Verb {
+	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "make browsers trust private host names", Needs: command.NeedsServer, Run: trust,
+		About: "Hosts such as APP.localhost have certificates of the cluster's own authority. This writes its\n" +
 			"certificate and says how to trust it; it changes no trust store itself.",
-		flags: []cli.Flag{&cli.BoolFlag{Name: "print", Usage: "only print the certificate (PEM)"},
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "print", Usage: "only print the certificate (PEM)"},
 			&cli.StringFlag{Name: "out", Aliases: []string{"o"}, Usage: "write it to `FILE`"}},
-		examples: []string{"paas trust", "paas trust --print > edge-ca.pem"}}
+		Examples: []string{"paas trust", "paas trust --print > edge-ca.pem"}}
 }
 
-func trust(ctx context.Context, in *invocation) error {
-	s, err := in.client.Status(ctx)
+func trust(ctx context.Context, in *command.Invocation) error {
+	s, err := in.Client.Status(ctx)
 	if err != nil {
 		return err
 	}
 	if in.Bool("print") {
-		_, err := io.WriteString(in.out.Out, s.EdgeCA)
+		_, err := io.WriteString(in.Out.Out, s.EdgeCA)
 		return err
 	}
 	name := in.String("out")
 	if name == "" {
-		files, err := openSettings(in.env)
+		files, err := command.OpenSettings(in.Env)
 		if err != nil {
 			return err
 		}
-		if err := os.MkdirAll(files.dir, 0o700); err != nil {
+		if err := os.MkdirAll(files.Dir, 0o700); err != nil {
 			return err
 		}
-		name = files.dir + "/edge-ca-" + string(s.ID) + ".pem"
+		name = files.Dir + "/edge-ca-" + string(s.ID) + ".pem"
 	}
 	if err := os.WriteFile(name, []byte(s.EdgeCA), 0o644); err != nil {
 		return cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		File string `json:"file"`
 	}{name}, func(o *display.Output) {
 		file := display.ShellQuote(name)

@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/router"
 )
 
@@ -12,6 +13,6 @@ func trustFlag() cli.Flag {
 }
 
 // trustedProxies reads --trust-proxy.
-func trustedProxies(in *invocation) (router.Proxies, error) {
+func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 	return router.ParseProxies(in.StringSlice("trust-proxy"))
 }

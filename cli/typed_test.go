@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -26,9 +27,9 @@ func TestLinesAsPeopleTypeThem(t *testing.T) {
 		env := map[string]string{"PAAS_SERVER": srv.URL, "PAAS_TOKEN": fakeToken, "PAAS_APP": folder, "PAAS_HOME": t.TempDir(), "LANG": "C.UTF-8"}
 		var out bytes.Buffer
 		get := func(k string) string { return env[k] }
-		p := &program{stdin: strings.NewReader(""), out: display.NewOutput(&out, &out, get), env: get, root: verbs()}
-		err := p.run(t.Context(), words)
-		p.out.Show(err)
+		p := &command.Program{Stdin: strings.NewReader(""), Out: display.NewOutput(&out, &out, get), Env: get, Root: verbs()}
+		err := p.Run(t.Context(), words)
+		p.Out.Show(err)
 		return display.ExitCode(err), out.String()
 	}
 	if code, said := say("", "apps", "create", "shop", "--no-remote"); code != 0 {
@@ -123,8 +124,8 @@ func TestLinesAsPeopleTypeThem(t *testing.T) {
 // refusal returns the program's error for a line that no server is asked about.
 func refusal(t *testing.T, words []string) *cluster.Error {
 	t.Helper()
-	p := &program{stdin: strings.NewReader(""), out: display.NewOutput(&bytes.Buffer{}, &bytes.Buffer{}, os.Getenv), env: func(string) string { return "" }, root: verbs()}
-	err := p.run(t.Context(), words)
+	p := &command.Program{Stdin: strings.NewReader(""), Out: display.NewOutput(&bytes.Buffer{}, &bytes.Buffer{}, os.Getenv), Env: func(string) string { return "" }, Root: verbs()}
+	err := p.Run(t.Context(), words)
 	if display.ExitCode(err) != display.ExitUsage {
 		t.Errorf("paas %q: %v", words, err)
 		return &cluster.Error{}
@@ -135,22 +136,22 @@ func refusal(t *testing.T, words []string) *cluster.Error {
 func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
 	const why = "that is what a shell variable leaves that is not set"
 	t.Setenv("HOME", t.TempDir())
-	everyVerb(func(v *verb) {
-		path := strings.Fields(v.path())
-		needed := slices.Repeat([]string{"x"}, v.takes.min)
-		for _, f := range v.allFlags() {
-			if !takesValue(f) || meansNone(f) {
+	everyVerb(func(v *command.Verb) {
+		path := strings.Fields(v.Path())
+		needed := slices.Repeat([]string{"x"}, v.Takes.Min)
+		for _, f := range v.AllFlags() {
+			if !command.TakesValue(f) || command.MeansNone(f) {
 				continue
 			}
 			if e := refusal(t, slices.Concat(path, []string{"--" + f.Names()[0], ""}, needed)); e.Reason != why {
-				t.Errorf("paas %s --%s '': %v", v.path(), f.Names()[0], e)
+				t.Errorf("paas %s --%s '': %v", v.Path(), f.Names()[0], e)
 			}
 		}
-		if v.takes.max == 0 || v.belongs != noHandover && v.takes.min == 0 {
+		if v.Takes.Max == 0 || v.Belongs != command.NoHandover && v.Takes.Min == 0 {
 			return
 		}
 		if e := refusal(t, append(path, slices.Concat([]string{""}, needed[min(1, len(needed)):])...)); e.Reason != why {
-			t.Errorf("paas %s '': %v", v.path(), e)
+			t.Errorf("paas %s '': %v", v.Path(), e)
 		}
 	})
 }
@@ -158,19 +159,19 @@ func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
 func TestAllTimesAreAskedForInTheSameWords(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	found := 0
-	everyVerb(func(v *verb) {
-		for _, f := range v.allFlags() {
+	everyVerb(func(v *command.Verb) {
+		for _, f := range v.AllFlags() {
 			if _, ok := f.(*cli.DurationFlag); !ok {
 				continue
 			}
 			found++
 			for _, value := range []string{"5", "5 min"} {
-				line := slices.Concat(strings.Fields(v.path()), []string{"--" + f.Names()[0], value}, slices.Repeat([]string{"x"}, v.takes.min))
-				if e := refusal(t, line); e.Hint != durationHint || !strings.Contains(e.Message, f.Names()[0]) {
+				line := slices.Concat(strings.Fields(v.Path()), []string{"--" + f.Names()[0], value}, slices.Repeat([]string{"x"}, v.Takes.Min))
+				if e := refusal(t, line); e.Hint != command.DurationHint || !strings.Contains(e.Message, f.Names()[0]) {
 					t.Errorf("paas %q: %v", line, e)
 				}
 			}
-			if help := flagHelp(f); !strings.Contains(help, "5m or 300s") && !strings.Contains(help, "(default ") {
+			if help := command.FlagHelp(f); !strings.Contains(help, "5m or 300s") && !strings.Contains(help, "(default ") {
 				t.Errorf("the help names no unit: %s", help)
 			}
 		}

@@ -7,28 +7,29 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cluster"
 )
 
 // tellUnplaced names the replicas that should run and fit nowhere, with what each node,
 // or zone, says against them. What waits for a volume whose node was removed waits until
 // a host with its data joins.
-func tellUnplaced(ctx context.Context, in *invocation, list *api.ProcessList) {
+func tellUnplaced(ctx context.Context, in *command.Invocation, list *api.ProcessList) {
 	found := unplaced(list)
 	if len(found) == 0 {
 		return
 	}
 	for _, f := range found {
-		in.out.Warnf("%s", f)
+		in.Out.Warnf("%s", f)
 	}
 	next := []string{"paas nodes"}
-	if all, err := in.client.Volumes(ctx, list.App); err == nil { // else the reasons have to do
+	if all, err := in.Client.Volumes(ctx, list.App); err == nil { // else the reasons have to do
 		if lost := lostVolumes(all); len(lost) > 0 {
-			in.out.Notef("  A volume is reattached automatically when the one host that has it joins again.\n")
+			in.Out.Notef("  A volume is reattached automatically when the one host that has it joins again.\n")
 			next = slices.Concat([]string{"paas volumes orphans"}, lost, next)
 		}
 	}
-	in.out.Next(next...)
+	in.Out.Next(next...)
 }
 
 // unplaced says of each process type which replicas have no place, and why. One that

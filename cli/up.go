@@ -16,17 +16,18 @@ import (
 
 	"paas/agent"
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
 )
 
-func upVerb() *verb {
-	return &verb{name: "up", group: groupRun, summary: "run everything here, on loopback, for yourself", run: up,
-		about: "One process is server, agent, router, builder and git endpoint. It needs Docker and nothing\n" +
+func upVerb() *command.Verb {
+	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "run everything here, on loopback, for yourself", Run: up,
+		About: "One process is server, agent, router, builder and git endpoint. It needs Docker and nothing\n" +
 			"else: no root, no domain, no account. Ctrl-C or paas down stops it with its containers and\n" +
 			"keeps the state; the next paas up brings the apps back.",
-		flags: append([]cli.Flag{
+		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP: apps answer there to browsers of this host", Value: "127.0.0.1:8080"},
 			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of HTTPS", Value: "127.0.0.1:8443"},
 			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API and git", Value: "127.0.0.1:7443"},
@@ -40,11 +41,11 @@ func upVerb() *verb {
 			trustFlag(),
 			http3Flag(),
 		}, slices.Concat(buildFlags(), shareFlags(), logFlags("warn"))...),
-		examples: []string{"paas up", "paas up --detach", "paas up --data /tmp/try --http 127.0.0.1:9080 --fresh"}}
+		Examples: []string{"paas up", "paas up --detach", "paas up --data /tmp/try --http 127.0.0.1:9080 --fresh"}}
 }
 
-func up(ctx context.Context, in *invocation) error {
-	dir, err := in.dataDir()
+func up(ctx context.Context, in *command.Invocation) error {
+	dir, err := in.DataDir()
 	if err != nil {
 		return err
 	}
@@ -55,14 +56,14 @@ func up(ctx context.Context, in *invocation) error {
 	if in.Bool("detach") {
 		return upDetached(ctx, in, dir)
 	}
-	news := &teller{invocation: in}
+	news := &teller{Invocation: in}
 	err = upHere(ctx, in, dir, news)
 	news.tell(nil, err)
 	return err
 }
 
 // checkUp refuses flags before anything is made, or with --fresh removed.
-func checkUp(in *invocation, dir string) error {
+func checkUp(in *command.Invocation, dir string) error {
 	for _, flag := range []string{"http", "https", "listen"} {
 		if _, err := cluster.ParseAddress(flag, in.String(flag)); err != nil {
 			return err
@@ -89,9 +90,9 @@ func checkUp(in *invocation, dir string) error {
 }
 
 // upHere runs everything in this process until ctx ends.
-func upHere(ctx context.Context, in *invocation, dir string, news *teller) error {
+func upHere(ctx context.Context, in *command.Invocation, dir string, news *teller) error {
 	began := time.Now()
-	files, err := openSettings(in.env)
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
@@ -102,11 +103,11 @@ func upHere(ctx context.Context, in *invocation, dir string, news *teller) error
 	if _, err := checkedShare(ctx, in); err != nil {
 		return err
 	}
-	lock, err := lockData(dir)
+	lock, err := command.LockData(dir)
 	if err != nil {
 		return err
 	}
-	defer lock.release()
+	defer lock.Release()
 	if in.Bool("fresh") {
 		if err := wipeData(ctx, in, dir, keepDir); err != nil {
 			return err
@@ -116,13 +117,13 @@ func upHere(ctx context.Context, in *invocation, dir string, news *teller) error
 	if err != nil {
 		return err
 	}
-	r := &upRecord{Version: in.version, Domain: domain, Context: devContext, Data: dir, Docker: docker,
-		PID: os.Getpid(), Began: processStart(os.Getpid())}
+	r := &command.UpRecord{Version: in.Version, Domain: domain, Context: command.DevContext, Data: dir, Docker: docker,
+		PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
 	h, err := openUp(in, dir, r)
 	if err != nil {
 		return err
 	}
-	if err := r.write(dir); err != nil {
+	if err := r.Write(dir); err != nil {
 		return errors.Join(err, h.server.Close())
 	}
 	err = h.run(ctx, func(ctx context.Context) error {
@@ -130,7 +131,7 @@ func upHere(ctx context.Context, in *invocation, dir string, news *teller) error
 			return err
 		}
 		r.Ready, r.Took = true, time.Since(began)
-		if err := r.write(dir); err != nil {
+		if err := r.Write(dir); err != nil {
 			return err
 		}
 		news.tell(r, nil)
@@ -139,18 +140,18 @@ func upHere(ctx context.Context, in *invocation, dir string, news *teller) error
 	if ctx.Err() == nil {
 		return err // not asked for: replicas go on serving, and the next start adopts them
 	}
-	in.out.Notef("Stopping …\n")
+	in.Out.Notef("Stopping …\n")
 	return errors.Join(err, stopContainers(in, dir, r))
 }
 
 // openUp chooses the ports and opens server and agent on them.
-func openUp(in *invocation, dir string, r *upRecord) (*host, error) {
-	kept, err := readRecord(dir)
+func openUp(in *command.Invocation, dir string, r *command.UpRecord) (*host, error) {
+	kept, err := command.ReadRecord(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	if kept == nil {
-		kept = &upRecord{}
+		kept = &command.UpRecord{}
 	}
 	for _, p := range []struct {
 		flag, kept string
@@ -196,12 +197,12 @@ func openUp(in *invocation, dir string, r *upRecord) (*host, error) {
 	return h, nil
 }
 
-func upConfig(in *invocation, dir string, r *upRecord, logger *slog.Logger) (server.Config, error) {
+func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *slog.Logger) (server.Config, error) {
 	exe, err := executable()
 	if err != nil {
 		return server.Config{}, err
 	}
-	web, err := r.web()
+	web, err := r.Web()
 	if err != nil {
 		return server.Config{}, err
 	}
@@ -210,47 +211,47 @@ func upConfig(in *invocation, dir string, r *upRecord, logger *slog.Logger) (ser
 		return server.Config{}, err
 	}
 	cfg := server.Config{Dir: dir, Alone: true, Listen: r.Listen, Domain: r.Domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
-		Binary: exe, Version: in.version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback, Logger: logger}
+		Binary: exe, Version: in.Version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback, Logger: logger}
 	addTelemetry(in, &cfg)
 	return cfg, nil
 }
 
 // upNews is what a background process tells the one that started it.
 type upNews struct {
-	Ready *upRecord    `json:"ready,omitempty"`
-	Error *api.Problem `json:"error,omitempty"`
+	Ready *command.UpRecord `json:"ready,omitempty"`
+	Error *api.Problem      `json:"error,omitempty"`
 }
 
 // teller has one piece of news for who started us, and tells it once: with it the
 // parent's descriptor is closed, and its number may be another file's from then on.
 type teller struct {
-	*invocation
+	*command.Invocation
 	once sync.Once
 }
 
 // tell says that the host is ready, or why it is not, to a person or to the
 // parent of a background process.
-func (t *teller) tell(r *upRecord, err error) {
+func (t *teller) tell(r *command.UpRecord, err error) {
 	t.once.Do(func() {
 		if fd := t.Int("ready-fd"); fd > 2 {
 			tellParent(fd, r, err)
 		} else if r != nil {
-			upScreen(t.invocation, r, "Ctrl-C")
+			upScreen(t.Invocation, r, "Ctrl-C")
 		}
 	})
 }
 
 // upScreen is what a person sees when everything runs.
-func upScreen(in *invocation, r *upRecord, stop string) {
-	o := in.out
+func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
+	o := in.Out
 	if o.JSON {
 		_ = o.Object(r) // a closed pipe ends us by signal
 		return
 	}
 	s := o.OutStyle
-	web, _ := r.web() // the process that runs has read it already
+	web, _ := r.Web() // the process that runs has read it already
 	o.Printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.Bold("paas "+r.Version), stop)
-	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker, s.Mark(display.Good), tilde(r.Data, in.env("HOME")))
+	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker, s.Mark(display.Good), tilde(r.Data, in.Env("HOME")))
 	o.Printf("  %s ready in %s\n\n", s.Mark(display.Good), display.ShortDuration(r.Took))
 	app := "APP." + r.Domain
 	o.Printf("  Apps   %s\n", web.URL(app))
@@ -272,7 +273,7 @@ func upScreen(in *invocation, r *upRecord, stop string) {
 	if link := dashboardLink(in, r); link != "" {
 		o.Printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.Bold(link))
 	}
-	if tunnel := throughSSH(in.env, web.HTTP, web.HTTPS); tunnel != "" {
+	if tunnel := throughSSH(in.Env, web.HTTP, web.HTTPS); tunnel != "" {
 		o.Printf("  You are here through SSH. For these addresses in a browser on your own machine, run there:\n    %s\n\n", tunnel)
 	}
 	for _, note := range r.Notes {
@@ -291,7 +292,7 @@ func tilde(path, home string) string {
 
 // stopContainers removes the cluster's containers, unless another process serves
 // them; the state says how to make them again.
-func stopContainers(in *invocation, dir string, r *upRecord) error {
+func stopContainers(in *command.Invocation, dir string, r *command.UpRecord) error {
 	ctx, cancel := context.WithTimeout(context.Background(), stopTime) // the program's own context has ended
 	defer cancel()
 	claim, err := engineClaim(in, dir, r.Cluster)
@@ -305,5 +306,5 @@ func stopContainers(in *invocation, dir string, r *upRecord) error {
 		}
 	}
 	r.PID, r.Began, r.Ready = 0, "", false
-	return r.write(dir)
+	return r.Write(dir)
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
@@ -46,8 +47,8 @@ func TestDockerUpInTheBackground(t *testing.T) {
 	addrs := []string{"--http", loopback(t), "--https", loopback(t), "--listen", loopback(t)}
 	t.Cleanup(func() { paas("down", "--purge", "--yes", "--data", data) })
 	must("ready in", append([]string{"up", "-d", "--data", data}, addrs...)...)
-	r, err := readRecord(data)
-	if err != nil || !r.alive() || !r.Ready {
+	r, err := command.ReadRecord(data)
+	if err != nil || !r.Alive() || !r.Ready {
 		t.Fatalf("record %+v, %v", r, err)
 	}
 	must("runs already", "up", "-d", "--data", data)
@@ -58,11 +59,11 @@ func TestDockerUpInTheBackground(t *testing.T) {
 	must("Nodes\t1 of 1 up", "status")
 	must("created", "apps", "create", "kept")
 	must("Next: paas up --detach --data "+data, "down", "--data", data)
-	if r.alive() {
+	if r.Alive() {
 		t.Fatal("down left the process running")
 	}
 	must("ready in", "up", "-d", "--data", data) // the ports of before, without naming them
-	if again, err := readRecord(data); err != nil || again.Listen != r.Listen || again.HTTPS != r.HTTPS {
+	if again, err := command.ReadRecord(data); err != nil || again.Listen != r.Listen || again.HTTPS != r.HTTPS {
 		t.Fatalf("ports changed: %+v, %v", again, err)
 	}
 	must("kept\tnot deployed", "apps")

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 
+	"paas/cli/command"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -68,7 +69,7 @@ func (a access) write(dir string) error {
 	if err != nil {
 		return fmt.Errorf("encode up's access: %w", err)
 	}
-	return replaceFile(accessFile(dir), text, 0o600)
+	return command.ReplaceFile(accessFile(dir), text, 0o600)
 }
 
 // readAccess returns what write kept. An absent file is fs.ErrNotExist.
@@ -96,30 +97,30 @@ func readAccess(dir string) (a access, err error) {
 // one. It has the name that the directory's context had before, else the first of
 // dev, dev-2, … that is nobody else's; t.name is it. before is the context that was
 // the current one until now, "" if there was none.
-func claimContext(s settings, t *target) (before string, err error) {
-	err = s.change(func(f *contextFile, c *credentialFile) error {
-		t.name = contextNameFor(s, f, t.data, t.ca)
-		if _, there := f.Context[f.Current]; there && f.Current != t.name {
+func claimContext(s command.Settings, t *command.Target) (before string, err error) {
+	err = s.Change(func(f *command.ContextFile, c *command.CredentialFile) error {
+		t.Name = contextNameFor(s, f, t.Data, t.CA)
+		if _, there := f.Context[f.Current]; there && f.Current != t.Name {
 			before = f.Current
 		}
-		f.Context[t.name] = t.record()
-		c.Context[t.name] = credential{Token: t.token.Reveal()}
-		f.Current = t.name
-		return s.writeAuthority(t.name, t.ca)
+		f.Context[t.Name] = t.Record()
+		c.Context[t.Name] = command.Credential{Token: t.Token.Reveal()}
+		f.Current = t.Name
+		return s.WriteAuthority(t.Name, t.CA)
 	})
 	return before, err
 }
 
 // contextNameFor is the name for the context of a data directory. A context whose
 // directory is gone has left its name to others.
-func contextNameFor(s settings, f *contextFile, dir, authority string) string {
+func contextNameFor(s command.Settings, f *command.ContextFile, dir, authority string) string {
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		if f.Context[name].Data == dir {
 			return name
 		}
 	}
 	for n := 1; ; n++ {
-		name := devContext
+		name := command.DevContext
 		if n > 1 {
 			name += "-" + strconv.Itoa(n)
 		}
@@ -127,7 +128,7 @@ func contextNameFor(s settings, f *contextFile, dir, authority string) string {
 		if !taken || r.Data != "" && !keepsData(r.Data) {
 			return name
 		}
-		if pem, err := os.ReadFile(s.caFile(name)); err == nil && r.Data == "" && string(pem) == authority {
+		if pem, err := os.ReadFile(s.CAFile(name)); err == nil && r.Data == "" && string(pem) == authority {
 			return name // of before contexts knew their directories
 		}
 	}
@@ -135,21 +136,21 @@ func contextNameFor(s settings, f *contextFile, dir, authority string) string {
 
 // workingToken returns the first token of the context of t.data, and of the directory
 // itself, that is an admin's of t; "" if there is none.
-func workingToken(ctx context.Context, s settings, t *target, version string) cluster.Redacted {
-	kept, err := readAccess(t.data) // without it there may still be a context
-	if err == nil && t.ca == "" {
-		t.ca = kept.CA
+func workingToken(ctx context.Context, s command.Settings, t *command.Target, version string) cluster.Redacted {
+	kept, err := readAccess(t.Data) // without it there may still be a context
+	if err == nil && t.CA == "" {
+		t.CA = kept.CA
 	}
 	var tokens []cluster.Redacted
-	if f, err := s.contexts(); err == nil {
-		if old, err := s.lookup(contextNameFor(s, &f, t.data, t.ca)); err == nil && (t.ca == "" || old.ca == t.ca) {
-			tokens, t.ca = append(tokens, old.token), old.ca
+	if f, err := s.Contexts(); err == nil {
+		if old, err := s.Lookup(contextNameFor(s, &f, t.Data, t.CA)); err == nil && (t.CA == "" || old.CA == t.CA) {
+			tokens, t.CA = append(tokens, old.Token), old.CA
 		}
 	}
 	for _, token := range append(tokens, cluster.Redacted(kept.Token)) {
 		try := *t
-		try.token = token
-		client, err := try.client(version)
+		try.Token = token
+		client, err := try.Client(version)
 		if token == "" || err != nil {
 			continue
 		}
@@ -162,49 +163,49 @@ func workingToken(ctx context.Context, s settings, t *target, version string) cl
 
 // writeContext makes the running server the current context. A token that still
 // works is kept.
-func (h *host) writeContext(ctx context.Context, files settings, r *upRecord) error {
-	t := &target{server: "https://" + r.Listen, ca: h.server.CAPEM(), data: r.Data}
-	if t.token = workingToken(ctx, files, t, r.Version); t.token == "" {
+func (h *host) writeContext(ctx context.Context, files command.Settings, r *command.UpRecord) error {
+	t := &command.Target{Server: "https://" + r.Listen, CA: h.server.CAPEM(), Data: r.Data}
+	if t.Token = workingToken(ctx, files, t, r.Version); t.Token == "" {
 		token, err := h.server.NewAdminToken(ctx, tokenName(os.Getenv))
 		if err != nil {
 			return err
 		}
-		t.token = cluster.Redacted(token)
+		t.Token = cluster.Redacted(token)
 	}
-	if err := (access{t.token.Reveal(), t.ca}).write(r.Data); err != nil {
+	if err := (access{t.Token.Reveal(), t.CA}).write(r.Data); err != nil {
 		return err
 	}
 	before, err := claimContext(files, t)
-	r.Context, r.Before = t.name, before
+	r.Context, r.Before = t.Name, before
 	return err
 }
 
 // renewContext writes the context of a cluster that runs already: it may have been
 // removed, or never have been in this home.
-func renewContext(ctx context.Context, in *invocation, dir string, r *upRecord) error {
-	files, err := openSettings(in.env)
+func renewContext(ctx context.Context, in *command.Invocation, dir string, r *command.UpRecord) error {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return err
 	}
-	t := &target{server: "https://" + r.Listen, data: dir}
-	if t.token = workingToken(ctx, files, t, in.version); t.token == "" {
+	t := &command.Target{Server: "https://" + r.Listen, Data: dir}
+	if t.Token = workingToken(ctx, files, t, in.Version); t.Token == "" {
 		return cluster.Errorf(cluster.KindUnauthenticated, "context", "paas runs in %s, but no context was written for it", dir).
 			Because("no admin token of it is known here").
-			WithHint("start it again, which makes one: paas down" + dataFlag(in, dir) + " && paas up --detach" + dataFlag(in, dir))
+			WithHint("start it again, which makes one: paas down" + command.DataFlag(in, dir) + " && paas up --detach" + command.DataFlag(in, dir))
 	}
 	r.Before, err = claimContext(files, t)
-	r.Context, r.Notes = t.name, nil
+	r.Context, r.Notes = t.Name, nil
 	return err
 }
 
 // dropContext forgets the contexts of a purged data directory, and returns their
 // names and the one that is the current one now.
 func dropContext(env func(string) string, dir string) (gone []string, current string, err error) {
-	files, err := openSettings(env)
+	files, err := command.OpenSettings(env)
 	if err != nil {
 		return nil, "", err
 	}
-	f, err := files.contexts()
+	f, err := files.Contexts()
 	if err != nil {
 		return nil, "", err
 	}
@@ -212,26 +213,26 @@ func dropContext(env func(string) string, dir string) (gone []string, current st
 		if f.Context[name].Data != dir {
 			continue
 		}
-		if err := files.drop(name); err != nil {
+		if err := files.Drop(name); err != nil {
 			return gone, "", err
 		}
 		gone = append(gone, name)
 	}
-	f, err = files.contexts()
+	f, err = files.Contexts()
 	return gone, f.Current, err
 }
 
 // portHolder names who listens on addr: a cluster of this host, or a program.
-func portHolder(in *invocation, addr string) string {
-	if files, err := openSettings(in.env); err == nil {
-		f, err := files.contexts()
+func portHolder(in *command.Invocation, addr string) string {
+	if files, err := command.OpenSettings(in.Env); err == nil {
+		f, err := files.Contexts()
 		for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 			dir := f.Context[name].Data
 			if err != nil || dir == "" {
 				continue
 			}
-			if r, err := readRecord(dir); err == nil && r.alive() && slices.Contains([]string{r.HTTP, r.HTTPS, r.Listen}, addr) {
-				return fmt.Sprintf("the paas of context %q (%s)", name, tilde(dir, in.env("HOME")))
+			if r, err := command.ReadRecord(dir); err == nil && r.Alive() && slices.Contains([]string{r.HTTP, r.HTTPS, r.Listen}, addr) {
+				return fmt.Sprintf("the paas of context %q (%s)", name, tilde(dir, in.Env("HOME")))
 			}
 		}
 	}
@@ -242,23 +243,23 @@ func portHolder(in *invocation, addr string) string {
 // counts as held.
 func keepsData(dir string) bool {
 	_, err := os.Stat(dir)
-	return isDataDir(dir) || err != nil && !errors.Is(err, fs.ErrNotExist)
+	return command.IsDataDir(dir) || err != nil && !errors.Is(err, fs.ErrNotExist)
 }
 
 // tellRunning names the clusters of this host that do run, and how to stop them.
-func tellRunning(in *invocation) {
-	files, err := openSettings(in.env)
+func tellRunning(in *command.Invocation) {
+	files, err := command.OpenSettings(in.Env)
 	if err != nil {
 		return
 	}
-	f, err := files.contexts()
+	f, err := files.Contexts()
 	if err != nil {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
 		dir := f.Context[name].Data
-		if r, err := readRecord(dir); err == nil && dir != "" && r.alive() {
-			in.out.Notef("The cluster of context %s runs; stop it: paas down%s\n", name, dataFlag(in, dir))
+		if r, err := command.ReadRecord(dir); err == nil && dir != "" && r.Alive() {
+			in.Out.Notef("The cluster of context %s runs; stop it: paas down%s\n", name, command.DataFlag(in, dir))
 		}
 	}
 }

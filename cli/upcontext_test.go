@@ -14,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/clitest"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/server"
@@ -21,7 +22,7 @@ import (
 
 func TestEveryDataDirectoryHasItsOwnContext(t *testing.T) {
 	top := t.TempDir()
-	files := settings{dir: filepath.Join(top, "home")}
+	files := command.Settings{Dir: filepath.Join(top, "home")}
 	clone, usual := clitest.DataDir(t, filepath.Join(top, "clone")), clitest.DataDir(t, filepath.Join(top, "usual"))
 	for _, step := range []struct{ dir, server, name, before string }{
 		{clone, "https://127.0.0.1:1", "dev", ""},
@@ -29,37 +30,37 @@ func TestEveryDataDirectoryHasItsOwnContext(t *testing.T) {
 		{clone, "https://127.0.0.1:3", "dev", "dev-2"}, // again, on another port
 		{clone, "https://127.0.0.1:3", "dev", ""},
 	} {
-		at := &target{server: step.server, data: step.dir, token: "paas_x", ca: "CA of " + step.dir}
+		at := &command.Target{Server: step.server, Data: step.dir, Token: "paas_x", CA: "CA of " + step.dir}
 		before, err := claimContext(files, at)
-		if err != nil || at.name != step.name || before != step.before {
-			t.Fatalf("%s: context %q before %q, want %q before %q; %v", step.dir, at.name, before, step.name, step.before, err)
+		if err != nil || at.Name != step.name || before != step.before {
+			t.Fatalf("%s: context %q before %q, want %q before %q; %v", step.dir, at.Name, before, step.name, step.before, err)
 		}
-		if now, err := files.lookup(""); err != nil || now.name != step.name || now.server != step.server || now.ca != at.ca {
+		if now, err := files.Lookup(""); err != nil || now.Name != step.name || now.Server != step.server || now.CA != at.CA {
 			t.Fatalf("%s: the current context is %+v, %v", step.dir, now, err)
 		}
 	}
-	if other, err := files.lookup("dev-2"); err != nil || other.server != "https://127.0.0.1:2" {
+	if other, err := files.Lookup("dev-2"); err != nil || other.Server != "https://127.0.0.1:2" {
 		t.Fatalf("the other cluster's context: %+v, %v", other, err)
 	}
 }
 
 func TestAContextOfAPersonsOwnIsNotTaken(t *testing.T) {
 	top := t.TempDir()
-	files := settings{dir: filepath.Join(top, "home")}
+	files := command.Settings{Dir: filepath.Join(top, "home")}
 	dir := clitest.DataDir(t, filepath.Join(top, "data"))
-	if err := files.put(&target{name: "dev", server: "https://dev.example.com:7443"}, makeCurrent); err != nil {
+	if err := files.Put(&command.Target{Name: "dev", Server: "https://dev.example.com:7443"}, command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	at := &target{server: "https://127.0.0.1:1", data: dir}
-	if before, err := claimContext(files, at); err != nil || at.name != "dev-2" || before != "dev" {
-		t.Fatalf("context %q before %q, %v", at.name, before, err)
+	at := &command.Target{Server: "https://127.0.0.1:1", Data: dir}
+	if before, err := claimContext(files, at); err != nil || at.Name != "dev-2" || before != "dev" {
+		t.Fatalf("context %q before %q, %v", at.Name, before, err)
 	}
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	next := &target{server: "https://127.0.0.1:2", data: clitest.DataDir(t, filepath.Join(top, "next"))}
-	if _, err := claimContext(files, next); err != nil || next.name != "dev-2" {
-		t.Fatalf("the name of a state that is gone is not free: %q, %v", next.name, err)
+	next := &command.Target{Server: "https://127.0.0.1:2", Data: clitest.DataDir(t, filepath.Join(top, "next"))}
+	if _, err := claimContext(files, next); err != nil || next.Name != "dev-2" {
+		t.Fatalf("the name of a state that is gone is not free: %q, %v", next.Name, err)
 	}
 }
 
@@ -67,25 +68,25 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	top := t.TempDir()
 	dir := filepath.Join(top, "data")
 	s := startServer(t, dir)
-	files := settings{dir: filepath.Join(top, "home")}
-	r := &upRecord{Data: dir, Listen: s.Addr().String(), Context: "dev", PID: os.Getpid(), Began: processStart(os.Getpid()), Ready: true}
-	if err := errors.Join(r.write(dir), (&host{server: s}).writeContext(t.Context(), files, r)); err != nil {
+	files := command.Settings{Dir: filepath.Join(top, "home")}
+	r := &command.UpRecord{Data: dir, Listen: s.Addr().String(), Context: "dev", PID: os.Getpid(), Began: command.ProcessStart(os.Getpid()), Ready: true}
+	if err := errors.Join(r.Write(dir), (&host{server: s}).writeContext(t.Context(), files, r)); err != nil {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(accessFile(dir)); err != nil || info.Mode().Perm() != 0o600 {
 		t.Fatalf("what the next one needs: %v, %v", info, err)
 	}
-	token := mustLookup(r, t, files).token
-	if err := errors.Join(files.drop("dev"), files.put(&target{name: "prod", server: "https://prod.example.com:7443"}, makeCurrent)); err != nil {
+	token := mustLookup(r, t, files).Token
+	if err := errors.Join(files.Drop("dev"), files.Put(&command.Target{Name: "prod", Server: "https://prod.example.com:7443"}, command.MakeCurrent)); err != nil {
 		t.Fatal(err)
 	}
 	out, errs := &bytes.Buffer{}, &bytes.Buffer{}
-	env := func(k string) string { return map[string]string{"PAAS_HOME": files.dir, "LANG": "C.UTF-8"}[k] }
-	in := &invocation{program: &program{out: display.NewOutput(out, errs, env), env: env}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
+	env := func(k string) string { return map[string]string{"PAAS_HOME": files.Dir, "LANG": "C.UTF-8"}[k] }
+	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(out, errs, env), Env: env}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
 	if err := alreadyUp(t.Context(), in, dir, r); err != nil {
 		t.Fatal(err)
 	}
-	if now := mustLookup(r, t, files); now.name != "dev" || now.token != token || now.data != dir {
+	if now := mustLookup(r, t, files); now.Name != "dev" || now.Token != token || now.Data != dir {
 		t.Fatalf("the context is %+v", now)
 	}
 	for _, want := range []string{`context "dev" is the current one now`, "paas context use prod"} {
@@ -93,7 +94,7 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 			t.Errorf("the greeting lacks %q:\n%s", want, out)
 		}
 	}
-	if err := errors.Join(files.drop("dev"), os.Remove(accessFile(dir))); err != nil {
+	if err := errors.Join(files.Drop("dev"), os.Remove(accessFile(dir))); err != nil {
 		t.Fatal(err)
 	}
 	if err := alreadyUp(t.Context(), in, dir, r); err == nil || !strings.Contains(display.AsError(err).Hint, "paas down --data") {
@@ -101,9 +102,9 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	}
 }
 
-func mustLookup(r *upRecord, t *testing.T, files settings) *target {
+func mustLookup(r *command.UpRecord, t *testing.T, files command.Settings) *command.Target {
 	t.Helper()
-	now, err := files.lookup("")
+	now, err := files.Lookup("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,29 +113,29 @@ func mustLookup(r *upRecord, t *testing.T, files settings) *target {
 
 func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 	top := t.TempDir()
-	files := settings{dir: filepath.Join(top, "home")}
-	env := func(k string) string { return map[string]string{"PAAS_HOME": files.dir}[k] }
+	files := command.Settings{Dir: filepath.Join(top, "home")}
+	env := func(k string) string { return map[string]string{"PAAS_HOME": files.Dir}[k] }
 	running, other := clitest.DataDir(t, filepath.Join(top, "running")), clitest.DataDir(t, filepath.Join(top, "other"))
-	me := &upRecord{PID: os.Getpid(), Began: processStart(os.Getpid()), Listen: "127.0.0.1:1"}
-	if err := me.write(running); err != nil {
+	me := &command.UpRecord{PID: os.Getpid(), Began: command.ProcessStart(os.Getpid()), Listen: "127.0.0.1:1"}
+	if err := me.Write(running); err != nil {
 		t.Fatal(err)
 	}
-	for _, x := range []*target{{name: "prod", server: "https://prod:1"}, {name: "dev", server: "https://127.0.0.1:1", data: running}, {name: "dev-2", server: "https://127.0.0.1:2", data: other}} {
-		if err := files.put(x, makeCurrent); err != nil {
+	for _, x := range []*command.Target{{Name: "prod", Server: "https://prod:1"}, {Name: "dev", Server: "https://127.0.0.1:1", Data: running}, {Name: "dev-2", Server: "https://127.0.0.1:2", Data: other}} {
+		if err := files.Put(x, command.MakeCurrent); err != nil {
 			t.Fatal(err)
 		}
 	}
-	in := &invocation{program: &program{env: env}}
+	in := &command.Invocation{Program: &command.Program{Env: env}}
 	if who := portHolder(in, "127.0.0.1:1"); who != `the paas of context "dev" (`+running+")" {
 		t.Errorf("who listens: %s", who)
 	}
 	if gone, current, err := dropContext(env, other); err != nil || len(gone) != 1 || gone[0] != "dev-2" || current != "dev" {
 		t.Fatalf("gone %v, current %q, %v", gone, current, err)
 	}
-	if err := errors.Join(files.put(&target{name: "stage", server: "https://stage:1"}, keepCurrent), files.drop("dev")); err != nil {
+	if err := errors.Join(files.Put(&command.Target{Name: "stage", Server: "https://stage:1"}, command.KeepCurrent), files.Drop("dev")); err != nil {
 		t.Fatal(err)
 	}
-	_, err := files.lookup("")
+	_, err := files.Lookup("")
 	if display.ExitCode(err) != display.ExitLogin || display.AsError(err).Hint != "choose one: paas context use prod\nchoose one: paas context use stage" {
 		t.Fatalf("two that are elsewhere: %v, %q", err, display.AsError(err).Hint)
 	}

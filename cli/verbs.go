@@ -1,12 +1,16 @@
 package cli
 
-import "github.com/urfave/cli/v2"
+import (
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
+)
 
 // verbs is the whole command line.
-func verbs() *verb {
-	root := &verb{name: "paas", summary: "run apps on your own machines",
-		flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
-		verbs: []*verb{
+func verbs() *command.Verb {
+	root := &command.Verb{Name: "paas", Summary: "run apps on your own machines",
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
+		Verbs: []*command.Verb{
 			sampleVerb(), appsVerb(), deployVerb(), buildVerb(), openVerb(),
 			statusVerb(), topVerb(), metricsVerb(), psVerb(), logsVerb(), releasesVerb(), buildsVerb(), deploymentsVerb(), eventsVerb(), linksVerb(),
 			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), rollbackVerb(), rebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), accessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
@@ -15,5 +19,5 @@ func verbs() *verb {
 			gitVerb(), completionVerb(), versionVerb(), helpVerb(),
 			completeVerb(), gitCredentialVerb(), gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb(), routesVerb(),
 		}}
-	return root.adopt()
+	return root.Adopt()
 }

@@ -5,11 +5,12 @@ import (
 	"runtime"
 	"runtime/debug"
 
+	"paas/cli/command"
 	"paas/cli/display"
 )
 
-func versionVerb() *verb {
-	return &verb{name: "version", group: groupSelf, summary: "version of this program", examples: []string{"paas version --json"}, run: showVersion}
+func versionVerb() *command.Verb {
+	return &command.Verb{Name: "version", Group: command.GroupSelf, Summary: "version of this program", Examples: []string{"paas version --json"}, Run: showVersion}
 }
 
 // versionInfo is what "version --json" prints.
@@ -42,9 +43,9 @@ func newVersionInfo(version string) versionInfo {
 	return v
 }
 
-func showVersion(_ context.Context, in *invocation) error {
-	v := newVersionInfo(in.version)
-	return in.print(v, func(o *display.Output) {
+func showVersion(_ context.Context, in *command.Invocation) error {
+	v := newVersionInfo(in.Version)
+	return in.Print(v, func(o *display.Output) {
 		commit := v.Commit
 		if v.Dirty {
 			commit += " (changed)"

@@ -8,61 +8,62 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func volumesVerb() *verb {
-	return &verb{name: "volumes", aliases: []string{"volume"}, group: groupChange, summary: "data that outlives an app's replicas",
-		about: "A volume is a directory on one node. It is attached to one process type, which then has one\n" +
+func volumesVerb() *command.Verb {
+	return &command.Verb{Name: "volumes", Aliases: []string{"volume"}, Group: command.GroupChange, Summary: "data that outlives an app's replicas",
+		About: "A volume is a directory on one node. It is attached to one process type, which then has one\n" +
 			"replica at most, on that node. More: paas help volumes",
-		examples: []string{"paas volumes create data && paas volumes attach data /data", "paas volumes"},
-		verbs: append([]*verb{
-			{name: "list", aliases: []string{"ls"}, summary: "list an app's volumes, also of an app that is gone", needs: needsServer, run: listVolumes,
-				flags:    append(appFlags(), &cli.BoolFlag{Name: "all", Usage: "of all apps"}),
-				examples: []string{"paas volumes list", "paas volumes list --all"}},
-			{name: "info", aliases: []string{"show"}, summary: "show a volume", args: "NAME", takes: one, needs: needsApp, run: showVolume,
-				examples: []string{"paas volumes info data"}},
-			{name: "create", aliases: []string{"new"}, summary: "create a volume", args: "NAME", takes: one, needs: needsApp, changes: true, run: createVolume,
-				flags:    []cli.Flag{&cli.StringFlag{Name: "node", Usage: "`NODE` for its data; without it the first replica's"}},
-				examples: []string{"paas volumes create data", "paas volumes create data --node host-2"}},
+		Examples: []string{"paas volumes create data && paas volumes attach data /data", "paas volumes"},
+		Verbs: append([]*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's volumes, also of an app that is gone", Needs: command.NeedsServer, Run: listVolumes,
+				Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "of all apps"}),
+				Examples: []string{"paas volumes list", "paas volumes list --all"}},
+			{Name: "info", Aliases: []string{"show"}, Summary: "show a volume", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Run: showVolume,
+				Examples: []string{"paas volumes info data"}},
+			{Name: "create", Aliases: []string{"new"}, Summary: "create a volume", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: createVolume,
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "node", Usage: "`NODE` for its data; without it the first replica's"}},
+				Examples: []string{"paas volumes create data", "paas volumes create data --node host-2"}},
 			attachVerb(), detachVerb(),
-			{name: "destroy", aliases: []string{"delete"}, summary: "destroy a volume and its data for good", args: "NAME", takes: one, needs: needsApp, changes: true, run: destroyVolume,
-				about: "Nothing else ever removes the data: no release, no end of the app, no paas down --purge, no\n" +
+			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a volume and its data for good", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
+				About: "Nothing else ever removes the data: no release, no end of the app, no paas down --purge, no\n" +
 					"removal of the node. The name has to be typed again, or given with --confirm.",
-				flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
-				examples: []string{"paas volumes destroy data --confirm data"}},
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
+				Examples: []string{"paas volumes destroy data --confirm data"}},
 		}, append(volumeDataVerbs(), volumeRecoveryVerbs()...)...)}
 }
 
-func attachVerb() *verb {
-	return &verb{name: "attach", summary: "give a volume to a process type", args: "NAME PATH", takes: arity{min: 2, max: 2}, needs: needsApp, changes: true, run: attachVolume,
-		about: "Its replica is replaced by one that finds the volume at PATH. From then on the type has one\n" +
+func attachVerb() *command.Verb {
+	return &command.Verb{Name: "attach", Summary: "give a volume to a process type", Args: "NAME PATH", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: attachVolume,
+		About: "Its replica is replaced by one that finds the volume at PATH. From then on the type has one\n" +
 			"replica at most, and each release stops it before it starts the next one.",
-		flags:    waitFlags(&cli.StringFlag{Name: "process", Usage: "process `TYPE` that gets it", Value: "web"}),
-		examples: []string{"paas volumes attach data /data", "paas volumes attach data /var/lib/queue --process worker"}}
+		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "process `TYPE` that gets it", Value: "web"}),
+		Examples: []string{"paas volumes attach data /data", "paas volumes attach data /var/lib/queue --process worker"}}
 }
 
-func detachVerb() *verb {
-	return &verb{name: "detach", summary: "take a volume from its process type; the data stays", args: "NAME", takes: one, needs: needsApp, changes: true, run: detachVolume,
-		flags: waitFlags(), examples: []string{"paas volumes detach data"}}
+func detachVerb() *command.Verb {
+	return &command.Verb{Name: "detach", Summary: "take a volume from its process type; the data stays", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: detachVolume,
+		Flags: command.WaitFlags(), Examples: []string{"paas volumes detach data"}}
 }
 
-func listVolumes(ctx context.Context, in *invocation) error {
+func listVolumes(ctx context.Context, in *command.Invocation) error {
 	all := in.Bool("all")
-	if in.app == "" && !all {
-		if err := in.findApp(ctx); err != nil {
+	if in.App == "" && !all {
+		if err := in.FindApp(ctx); err != nil {
 			return err
 		}
 	}
 	if all {
-		in.app = ""
+		in.App = ""
 	}
-	list, err := in.client.Volumes(ctx, in.app)
+	list, err := in.Client.Volumes(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No volumes.\n")
 			o.Next("paas volumes create data")
@@ -123,12 +124,12 @@ func volumeState(v *api.VolumeInfo) (display.Glyph, string) {
 	return display.Idle, "not attached"
 }
 
-func showVolume(ctx context.Context, in *invocation) error {
-	v, err := in.client.Volume(ctx, in.app, cluster.VolumeName(in.arg(0)))
+func showVolume(ctx context.Context, in *command.Invocation) error {
+	v, err := in.Client.Volume(ctx, in.App, cluster.VolumeName(in.Arg(0)))
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *display.Output) {
+	return in.Print(v, func(o *display.Output) {
 		at := "nothing"
 		if v.Attached() {
 			at = fmt.Sprintf("%s at %s", v.Process, v.Path)
@@ -141,20 +142,20 @@ func showVolume(ctx context.Context, in *invocation) error {
 	})
 }
 
-func createVolume(ctx context.Context, in *invocation) error {
-	v, err := in.client.CreateVolume(ctx, in.app, api.CreateVolume{Name: cluster.VolumeName(in.arg(0)), Node: in.String("node")})
+func createVolume(ctx context.Context, in *command.Invocation) error {
+	v, err := in.Client.CreateVolume(ctx, in.App, api.CreateVolume{Name: cluster.VolumeName(in.Arg(0)), Node: in.String("node")})
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *display.Output) {
+	return in.Print(v, func(o *display.Output) {
 		o.Done("volume %s is created", v.Name)
 		o.Next("paas volumes attach " + string(v.Name) + " /data")
 	})
 }
 
-func attachVolume(ctx context.Context, in *invocation) error {
-	v, err := in.client.AttachVolume(ctx, in.app, cluster.VolumeName(in.arg(0)),
-		api.AttachVolume{Process: cluster.ProcessType(in.String("process")), Path: in.arg(1)})
+func attachVolume(ctx context.Context, in *command.Invocation) error {
+	v, err := in.Client.AttachVolume(ctx, in.App, cluster.VolumeName(in.Arg(0)),
+		api.AttachVolume{Process: cluster.ProcessType(in.String("process")), Path: in.Arg(1)})
 	if err != nil {
 		return err
 	}
@@ -164,12 +165,12 @@ func attachVolume(ctx context.Context, in *invocation) error {
 	})
 }
 
-func detachVolume(ctx context.Context, in *invocation) error {
-	before, err := in.client.Volume(ctx, in.app, cluster.VolumeName(in.arg(0)))
+func detachVolume(ctx context.Context, in *command.Invocation) error {
+	before, err := in.Client.Volume(ctx, in.App, cluster.VolumeName(in.Arg(0)))
 	if err != nil {
 		return err
 	}
-	if err := in.client.DetachVolume(ctx, in.app, before.Name); err != nil {
+	if err := in.Client.DetachVolume(ctx, in.App, before.Name); err != nil {
 		return err
 	}
 	return remounted(ctx, in, before.Process, before.Name, func(o *display.Output) {
@@ -178,39 +179,39 @@ func detachVolume(ctx context.Context, in *invocation) error {
 }
 
 // remounted waits until the process type runs with what it has now.
-func remounted(ctx context.Context, in *invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*display.Output)) error {
+func remounted(ctx context.Context, in *command.Invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*display.Output)) error {
 	if !in.Bool("detach") && t != "" {
 		if err := awaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
 			return err
 		}
 	}
-	if in.jsonStream() {
+	if in.JSONStream() {
 		return nil
 	}
-	v, err := in.client.Volume(ctx, in.app, name) // as it is now
+	v, err := in.Client.Volume(ctx, in.App, name) // as it is now
 	if err != nil {
 		return err
 	}
-	return in.print(v, say)
+	return in.Print(v, say)
 }
 
-func destroyVolume(ctx context.Context, in *invocation) error {
-	name := cluster.VolumeName(in.arg(0))
-	v, err := in.client.Volume(ctx, in.app, name)
+func destroyVolume(ctx context.Context, in *command.Invocation) error {
+	name := cluster.VolumeName(in.Arg(0))
+	v, err := in.Client.Volume(ctx, in.App, name)
 	if err != nil {
 		return err // before anybody types a name
 	}
-	if err := in.confirmName(ctx, string(name), "this destroys volume "+string(name)+" of app "+string(in.app)+" and its data for good"); err != nil {
+	if err := in.ConfirmName(ctx, string(name), "this destroys volume "+string(name)+" of app "+string(in.App)+" and its data for good"); err != nil {
 		return err
 	}
-	if err := in.client.DestroyVolume(ctx, in.app, name, name); err != nil {
+	if err := in.Client.DestroyVolume(ctx, in.App, name, name); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		App       cluster.AppName    `json:"app"`
 		Volume    cluster.VolumeName `json:"volume"`
 		Destroyed bool               `json:"destroyed"`
-	}{in.app, name, true}, func(o *display.Output) {
+	}{in.App, name, true}, func(o *display.Output) {
 		o.Done("volume %s is destroyed", name)
 		switch {
 		case v.NodeGone:

@@ -9,12 +9,13 @@ import (
 
 	"paas/api"
 	"paas/builder/plain"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
 func backUpFlags() []cli.Flag {
-	return taskFlags(&cli.BoolFlag{Name: "verify", Usage: "restore the newest backup for a test instead"},
+	return command.TaskFlags(&cli.BoolFlag{Name: "verify", Usage: "restore the newest backup for a test instead"},
 		&cli.StringFlag{Name: "schedule", Usage: "switch regular backups `on|off` instead"})
 }
 
@@ -27,7 +28,7 @@ func momentFlag() cli.Flag {
 }
 
 // restoreMoment reads --to; zero without it.
-func restoreMoment(in *invocation) (time.Time, error) {
+func restoreMoment(in *command.Invocation) (time.Time, error) {
 	to, err := moment("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
 		return to, cluster.Invalid("to", "nothing was restored").Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
@@ -35,24 +36,26 @@ func restoreMoment(in *invocation) (time.Time, error) {
 	return to, err
 }
 
-func volumeDataVerbs() []*verb {
-	return []*verb{
-		{name: "backup", summary: "back a volume up, now or every day", args: "NAME", takes: one, needs: needsApp, changes: true, flags: backUpFlags(),
-			run:      func(ctx context.Context, in *invocation) error { return backUp(ctx, in, cluster.VolumeName(in.arg(0))) },
-			about:    "The backup shows one moment. The replica stands still while the files are read again that\nchanged during the backup.",
-			examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
-		{name: "backups", summary: "show what can be restored, also of an app that is gone", needs: needsApp, run: listBackups, examples: []string{"paas volumes backups"}},
-		{name: api.CopyRestore, summary: "fill a new volume from a backup", args: "NAME NEW", takes: arity{min: 2, max: 2}, needs: needsApp, changes: true, run: copyVolume,
-			flags: taskFlags(momentFlag(), dataNodeFlag()), examples: []string{"paas volumes restore data yesterday --to 1d"}},
-		{name: api.CopyClone, summary: "copy a volume into a new one", args: "NAME NEW", takes: arity{min: 2, max: 2}, needs: needsApp, changes: true, run: copyVolume,
-			flags: taskFlags(dataNodeFlag()), examples: []string{"paas volumes clone data copy"}},
-		{name: api.CopyMove, summary: "move a volume to another node", args: "NAME [OLD]", takes: arity{min: 1, max: 2}, needs: needsApp, changes: true, run: copyVolume,
-			about: "Its replica is stopped during the copy. The old data stays in the volume OLD, or NAME-old.",
-			flags: taskFlags(dataNodeFlag()), examples: []string{"paas volumes move data --node h2"}},
+func volumeDataVerbs() []*command.Verb {
+	return []*command.Verb{
+		{Name: "backup", Summary: "back a volume up, now or every day", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Flags: backUpFlags(),
+			Run: func(ctx context.Context, in *command.Invocation) error {
+				return backUp(ctx, in, cluster.VolumeName(in.Arg(0)))
+			},
+			About:    "The backup shows one moment. The replica stands still while the files are read again that\nchanged during the backup.",
+			Examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
+		{Name: "backups", Summary: "show what can be restored, also of an app that is gone", Needs: command.NeedsApp, Run: listBackups, Examples: []string{"paas volumes backups"}},
+		{Name: api.CopyRestore, Summary: "fill a new volume from a backup", Args: "NAME NEW", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
+			Flags: command.TaskFlags(momentFlag(), dataNodeFlag()), Examples: []string{"paas volumes restore data yesterday --to 1d"}},
+		{Name: api.CopyClone, Summary: "copy a volume into a new one", Args: "NAME NEW", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
+			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes clone data copy"}},
+		{Name: api.CopyMove, Summary: "move a volume to another node", Args: "NAME [OLD]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
+			About: "Its replica is stopped during the copy. The old data stays in the volume OLD, or NAME-old.",
+			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes move data --node h2"}},
 	}
 }
 
-func backUp(ctx context.Context, in *invocation, volume cluster.VolumeName) error {
+func backUp(ctx context.Context, in *command.Invocation, volume cluster.VolumeName) error {
 	action := in.String("schedule")
 	switch {
 	case action == "" && in.Bool("verify"):
@@ -62,31 +65,31 @@ func backUp(ctx context.Context, in *invocation, volume cluster.VolumeName) erro
 	case action != api.BackUpOn && action != api.BackUpOff || in.Bool("verify"):
 		return cluster.Invalid("data_backup", "the schedule was not changed").WithHint("write --schedule on or --schedule off, without --verify")
 	}
-	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.client.BackUp(ctx, in.app, volume, api.BackUp{Action: action}, report)
+	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+		return in.Client.BackUp(ctx, in.App, volume, api.BackUp{Action: action}, report)
 	})
 }
 
-func copyVolume(ctx context.Context, in *invocation) (err error) {
-	wish := api.CopyVolume{Action: in.verb.name, Name: cluster.VolumeName(in.arg(0) + "-old"), Node: in.String("node")}
-	if len(in.args) > 1 {
-		wish.Name = cluster.VolumeName(in.arg(1))
+func copyVolume(ctx context.Context, in *command.Invocation) (err error) {
+	wish := api.CopyVolume{Action: in.Verb.Name, Name: cluster.VolumeName(in.Arg(0) + "-old"), Node: in.String("node")}
+	if len(in.Args) > 1 {
+		wish.Name = cluster.VolumeName(in.Arg(1))
 	}
 	if wish.To, err = restoreMoment(in); err != nil {
 		return err
 	}
-	return in.task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		res, err := in.client.CopyVolume(ctx, in.app, cluster.VolumeName(in.arg(0)), wish, report)
-		return res, afterLostConnection(err, in.app)
+	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+		res, err := in.Client.CopyVolume(ctx, in.App, cluster.VolumeName(in.Arg(0)), wish, report)
+		return res, afterLostConnection(err, in.App)
 	})
 }
 
-func listBackups(ctx context.Context, in *invocation) error {
-	all, err := in.client.Archives(ctx, in.app)
+func listBackups(ctx context.Context, in *command.Invocation) error {
+	all, err := in.Client.Archives(ctx, in.App)
 	if err != nil {
 		return err
 	}
-	return in.print(all, func(o *display.Output) {
+	return in.Print(all, func(o *display.Output) {
 		if len(all) == 0 {
 			o.Notef("No backups.\n")
 			o.Next("paas volumes backup NAME --schedule on")

@@ -8,27 +8,28 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func volumeRecoveryVerbs() []*verb {
+func volumeRecoveryVerbs() []*command.Verb {
 	node := func() cli.Flag { return &cli.StringFlag{Name: "node", Usage: "the `NODE` that has it, if several do"} }
-	return []*verb{
-		{name: "orphans", summary: "list volumes that nodes have and no app does", needs: needsServer, run: listOrphans,
-			about:    "Most orphans were created after the backup that the cluster state was restored from.",
-			examples: []string{"paas volumes orphans"}},
-		{name: "adopt", summary: "give an orphaned volume to an app", args: "ID [NAME]", takes: arity{min: 1, max: 2}, needs: needsApp, changes: true, run: adoptVolume,
-			about: "The volume keeps its data and its node. The app does not have to exist yet.",
-			flags: []cli.Flag{node()}, examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
-		{name: "destroy-orphan", summary: "delete an orphaned volume and its data", args: "ID", takes: one, needs: needsServer, changes: true, run: destroyOrphan,
-			flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "the volume's `ID` again"}},
-			examples: []string{"paas volumes destroy-orphan vol-12 --confirm vol-12"}},
-		{name: "accept-loss", summary: "replace a lost volume with an empty one", args: "NAME", takes: one, needs: needsApp, changes: true, run: acceptVolumeLoss,
-			about: "A replica does not start while the data of its volume is missing. This command lets it start\n" +
+	return []*command.Verb{
+		{Name: "orphans", Summary: "list volumes that nodes have and no app does", Needs: command.NeedsServer, Run: listOrphans,
+			About:    "Most orphans were created after the backup that the cluster state was restored from.",
+			Examples: []string{"paas volumes orphans"}},
+		{Name: "adopt", Summary: "give an orphaned volume to an app", Args: "ID [NAME]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: adoptVolume,
+			About: "The volume keeps its data and its node. The app does not have to exist yet.",
+			Flags: []cli.Flag{node()}, Examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
+		{Name: "destroy-orphan", Summary: "delete an orphaned volume and its data", Args: "ID", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: destroyOrphan,
+			Flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "the volume's `ID` again"}},
+			Examples: []string{"paas volumes destroy-orphan vol-12 --confirm vol-12"}},
+		{Name: "accept-loss", Summary: "replace a lost volume with an empty one", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: acceptVolumeLoss,
+			About: "A replica does not start while the data of its volume is missing. This command lets it start\n" +
 				"empty. It deletes nothing: if the data returns, it is listed by paas volumes orphans.\nNAME may also be the volume's ID.",
-			flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
-			examples: []string{"paas volumes accept-loss data --confirm data"}},
+			Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
+			Examples: []string{"paas volumes accept-loss data --confirm data"}},
 	}
 }
 
@@ -39,12 +40,12 @@ func adviseOnLoss(o *display.Output, v *api.VolumeInfo) {
 	}
 }
 
-func listOrphans(ctx context.Context, in *invocation) error {
-	list, err := in.client.OrphanedVolumes(ctx)
+func listOrphans(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.OrphanedVolumes(ctx)
 	if err != nil {
 		return err
 	}
-	return in.print(list, func(o *display.Output) {
+	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No orphaned volumes.\n")
 			return
@@ -62,16 +63,16 @@ func listOrphans(ctx context.Context, in *invocation) error {
 	})
 }
 
-func adoptVolume(ctx context.Context, in *invocation) error {
-	wish := api.AdoptVolume{App: in.app, Node: in.String("node")}
-	if len(in.args) > 1 {
-		wish.Name = cluster.VolumeName(in.arg(1))
+func adoptVolume(ctx context.Context, in *command.Invocation) error {
+	wish := api.AdoptVolume{App: in.App, Node: in.String("node")}
+	if len(in.Args) > 1 {
+		wish.Name = cluster.VolumeName(in.Arg(1))
 	}
-	v, err := in.client.AdoptVolume(ctx, cluster.VolumeID(in.arg(0)), wish)
+	v, err := in.Client.AdoptVolume(ctx, cluster.VolumeID(in.Arg(0)), wish)
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *display.Output) {
+	return in.Print(v, func(o *display.Output) {
 		o.Done("%s on node %s is now volume %s of app %s", v.ID, v.NodeName, v.Name, v.App)
 		switch {
 		case v.AppGone:
@@ -82,33 +83,33 @@ func adoptVolume(ctx context.Context, in *invocation) error {
 	})
 }
 
-func destroyOrphan(ctx context.Context, in *invocation) error {
-	id := cluster.VolumeID(in.arg(0))
+func destroyOrphan(ctx context.Context, in *command.Invocation) error {
+	id := cluster.VolumeID(in.Arg(0))
 	if err := id.Validate(); err != nil {
 		return err
 	}
-	if err := in.confirmName(ctx, string(id), "this permanently deletes orphaned volume "+string(id)+" and its data"); err != nil {
+	if err := in.ConfirmName(ctx, string(id), "this permanently deletes orphaned volume "+string(id)+" and its data"); err != nil {
 		return err
 	}
-	if err := in.client.DestroyOrphanedVolume(ctx, id, in.String("node"), id); err != nil {
+	if err := in.Client.DestroyOrphanedVolume(ctx, id, in.String("node"), id); err != nil {
 		return err
 	}
-	return in.print(struct {
+	return in.Print(struct {
 		ID        cluster.VolumeID `json:"id"`
 		Destroyed bool             `json:"destroyed"`
 	}{id, true}, func(o *display.Output) { o.Done("orphaned volume %s is destroyed", id) })
 }
 
-func acceptVolumeLoss(ctx context.Context, in *invocation) error {
-	name := cluster.VolumeName(in.arg(0))
-	if err := in.confirmName(ctx, string(name), fmt.Sprintf("this replaces volume %s of app %s with an empty one", name, in.app)); err != nil {
+func acceptVolumeLoss(ctx context.Context, in *command.Invocation) error {
+	name := cluster.VolumeName(in.Arg(0))
+	if err := in.ConfirmName(ctx, string(name), fmt.Sprintf("this replaces volume %s of app %s with an empty one", name, in.App)); err != nil {
 		return err
 	}
-	v, err := in.client.AcceptVolumeLoss(ctx, in.app, name, api.AcceptVolumeLoss{Confirm: name})
+	v, err := in.Client.AcceptVolumeLoss(ctx, in.App, name, api.AcceptVolumeLoss{Confirm: name})
 	if err != nil {
 		return err
 	}
-	return in.print(v, func(o *display.Output) {
+	return in.Print(v, func(o *display.Output) {
 		o.Done("volume %s starts empty", v.Name)
 		o.Notef("  new backups are of the empty volume. For earlier data, restore with --to and a time from: paas volumes backups -a %s\n", v.App)
 		o.Next("paas ps -a " + string(v.App))

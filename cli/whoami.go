@@ -8,17 +8,18 @@ import (
 	"strings"
 
 	"paas/api"
+	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
 )
 
-func whoamiVerb() *verb {
-	return &verb{name: "whoami", group: groupSelf, summary: "who you are, what you may do, and where", needs: needsServer, run: whoami,
-		examples: []string{"paas whoami", "paas whoami -c staging --json"}}
+func whoamiVerb() *command.Verb {
+	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "who you are, what you may do, and where", Needs: command.NeedsServer, Run: whoami,
+		Examples: []string{"paas whoami", "paas whoami -c staging --json"}}
 }
 
-func whoami(ctx context.Context, in *invocation) error {
-	who, err := in.client.Whoami(ctx)
+func whoami(ctx context.Context, in *command.Invocation) error {
+	who, err := in.Client.Whoami(ctx)
 	if err != nil {
 		return err
 	}
@@ -27,8 +28,8 @@ func whoami(ctx context.Context, in *invocation) error {
 		Role    string `json:"role"`
 		Context string `json:"context,omitempty"`
 		Server  string `json:"server"`
-	}{who, roleText(who.Held()), in.target.name, in.target.server}
-	return in.print(found, func(o *display.Output) {
+	}{who, roleText(who.Held()), in.Target.Name, in.Target.Server}
+	return in.Print(found, func(o *display.Output) {
 		o.Fields([][2]string{{"User", cmp.Or(string(who.User), who.Name)}, {"Role", found.Role}, {"Context", cmp.Or(found.Context, "none (PAAS_SERVER)")}, {"Server", found.Server}})
 	})
 }

@@ -1,0 +1,148 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// People who come from other tools name the app without a flag: "ps blog".
+
+// takesApp reports whether --app names the one app that v is about.
+func (v *Verb) takesApp() bool {
+	f := FlagTable(v.AllFlags())["app"]
+	_, one := f.(*cli.StringFlag)
+	return one
+}
+
+// readApp takes an argument as the app where it can be nothing else: the only one of a command
+// that takes none, and the first of one too many for a command that only looks.
+func readApp(a ParsedLine) ParsedLine {
+	most := a.Verb.Takes.Max
+	if a.Verb.NumberFirst && len(a.Args) == most {
+		most--
+	}
+	if a.Verb.Run == nil || most < 0 || len(a.Args) != most+1 || !a.Verb.takesApp() || a.switchBefore(a.Args[0]) != "" || cluster.AppName(a.Args[0]).Validate() != nil {
+		return a
+	}
+	if most > 0 && (a.Verb.Changes || a.Verb.Needs < NeedsApp || a.names("app") || a.names("remote")) {
+		return a
+	}
+	if a.Stray != "" && a.Verb.nearestSub(a.Stray) != "" { // a command, mistyped
+		return a
+	}
+	a.appArg, a.Stray = a.Args[0], ""
+	a.Args, a.Flags = a.Args[1:], append(slices.Clone(a.Flags), "--app="+a.appArg)
+	return a
+}
+
+// names reports whether the line has the flag called name.
+func (a ParsedLine) names(name string) bool {
+	return slices.ContainsFunc(a.Flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") })
+}
+
+// onlyApp makes one --app of several: a list for commands that take one. All others are refused
+// two apps, since either could be meant.
+func onlyApp(a ParsedLine) (ParsedLine, error) {
+	if !a.Verb.takesApp() {
+		return a, nil
+	}
+	for _, name := range []string{"app", "remote"} {
+		prefix := "--" + name + "="
+		var values, flags []string
+		at := -1 // where the first of them stands
+		for _, f := range a.Flags {
+			value, ok := strings.CutPrefix(f, prefix)
+			if ok && !slices.Contains(values, value) {
+				values = append(values, value)
+			}
+			if ok && at < 0 {
+				at = len(flags)
+			}
+			if !ok || at == len(flags) {
+				flags = append(flags, f)
+			}
+		}
+		switch {
+		case at < 0:
+			continue
+		case len(values) > 1 && (name == "remote" || !a.Verb.SeveralApps):
+			return a, cluster.Invalid("app", "two apps are named: %s and %s", display.OneLine(values[0]), display.OneLine(values[1])).
+				Because("paas %s is about one", a.Verb.Path()).WithHint("name one of them: --" + name + " " + display.ShellWord(values[0]))
+		}
+		flags[at], a.Flags = prefix+strings.Join(values, ","), flags
+	}
+	return a, nil
+}
+
+// appLine is the line of a command whose first argument is meant as the app, as it has to be written.
+func appLine(v *Verb, args []string) string {
+	line := "paas " + v.Path() + " -a " + args[0]
+	if v.Belongs != NoHandover && len(args) > 1 {
+		line += " --"
+	}
+	for _, word := range args[1:] {
+		line += " " + display.ShellWord(word)
+	}
+	return line
+}
+
+// argumentApp is the app that the first argument names, "" if there is none of that name, or if the
+// command could not do without the argument.
+func (in *Invocation) argumentApp(ctx context.Context) cluster.AppName {
+	if len(in.Args) <= in.Verb.Takes.Min || in.Client == nil || !in.Verb.takesApp() {
+		return ""
+	}
+	app := cluster.AppName(in.Args[0])
+	if app.Validate() != nil || app == in.App {
+		return ""
+	}
+	if _, err := in.Client.App(ctx, app); err != nil {
+		return ""
+	}
+	return app
+}
+
+// ShiftApp takes the first argument as the app, if there is one of that name.
+func (in *Invocation) ShiftApp(ctx context.Context) bool {
+	app := in.argumentApp(ctx)
+	if app == "" {
+		return false
+	}
+	in.App, in.Source, in.Args = app, "argument", in.Args[1:]
+	return true
+}
+
+// hintApp adds to an error what an argument may have been meant as: an app, or a sub-command if it
+// was taken as an app that there is not.
+func (in *Invocation) hintApp(ctx context.Context, err error) error {
+	var e *cluster.Error
+	var told *display.CodedError // whose exit code has to stay
+	if errors.As(err, &told) || !errors.As(err, &e) || e.Kind != cluster.KindInvalid && e.Kind != cluster.KindNotFound {
+		return err
+	}
+	if e.Code == "app" && in.line.appArg != "" && len(in.Verb.Verbs) > 0 {
+		return display.AsError(in.notACommand(ParsedLine{Verb: in.Verb, Stray: in.line.appArg})).Because("no app has that name, either")
+	}
+	if in.Verb.Needs < NeedsApp || in.Source == "--app" || strings.Contains(e.Hint, "-a ") {
+		return err
+	}
+	app := in.argumentApp(ctx)
+	if app == "" {
+		return err
+	}
+	hint := "an app is named by a flag: -a " + string(app) // the rest of the line may hold secrets
+	if len(in.Args) == 1 {
+		hint = "if the app is meant: " + appLine(in.Verb, in.Args)
+	}
+	if e.Hint != "" {
+		hint = e.Hint + "\n" + hint
+	}
+	return e.WithHint(hint)
+}

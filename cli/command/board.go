@@ -1,0 +1,237 @@
+package command
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode/utf8"
+
+	"paas/api"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+const (
+	// boardRate is ten frames a second.
+	boardRate = 100 * time.Millisecond
+	// boardLines bounds the block that is painted over: a classic screen less the
+	// line of the cursor and one of context.
+	boardLines = 22
+	// tailLines is how much output of the current step is seen.
+	tailLines = 6
+	// explainAfter is how long a step may take unexplained.
+	explainAfter = 3 * time.Second
+	// singleInstances is how many replicas are shown one by one.
+	singleInstances = 12
+)
+
+// board shows news on a terminal: steps that ended scroll by, what goes on is
+// painted in place.
+type board struct {
+	style display.Style
+	size  func() (width, height int)
+	stop  chan struct{} // closed by close
+	ended chan struct{} // closed when the painter is gone
+
+	mu    sync.Mutex // guards everything below
+	w     io.Writer
+	step  string
+	since time.Time
+	tail  []string
+	why   []string // why the step takes its time
+	order []string // of instances, as they were first heard of
+	seen  map[string]api.InstanceNews
+	drawn int // lines of the block on the screen
+	frame int
+}
+
+func newBoard(w io.Writer, s display.Style, size func() (int, int)) *board {
+	b := &board{style: s, size: size, stop: make(chan struct{}), ended: make(chan struct{}), w: w,
+		since: time.Now(), seen: map[string]api.InstanceNews{}}
+	go b.paint()
+	return b
+}
+
+// paint repaints until close.
+func (b *board) paint() {
+	defer close(b.ended)
+	t := time.NewTicker(boardRate)
+	defer t.Stop()
+	for {
+		select {
+		case <-t.C:
+			b.mu.Lock()
+			b.frame++
+			b.redraw(nil)
+			b.mu.Unlock()
+		case <-b.stop:
+			return
+		}
+	}
+}
+
+func (b *board) show(p api.Progress) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	switch p.Kind {
+	case api.ProgressStep:
+		past := b.finished(display.Good)
+		b.step, b.since, b.tail, b.why = display.OneLine(p.Text), time.Now(), nil, nil
+		b.redraw(past)
+	case api.ProgressWaiting:
+		b.why = nil
+		if p.Text != "" {
+			b.why = strings.Split(display.PlainText(p.Text), "\n")
+		}
+	case api.ProgressWarning:
+		b.redraw([]string{b.style.Yellow("  ! " + display.OneLine(p.Text))})
+	case api.ProgressInstance:
+		if n := p.Instance; n != nil {
+			key := n.Name + " " + n.Release.String()
+			if _, known := b.seen[key]; !known {
+				b.order = append(b.order, key)
+			}
+			b.seen[key] = *n
+		}
+	case api.ProgressLine:
+		for line := range strings.SplitSeq(display.PlainText(p.Text), "\n") {
+			b.tail = append(b.tail, line)
+		}
+		b.tail = b.tail[max(0, len(b.tail)-tailLines):]
+	}
+}
+
+func (b *board) close(how display.Glyph) {
+	close(b.stop)
+	<-b.ended
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	past := b.finished(how)
+	b.step, b.tail, b.why, b.order = "", nil, nil, nil
+	b.redraw(past)
+}
+
+// finished is the current step as it stays on the screen.
+func (b *board) finished(how display.Glyph) []string {
+	if b.step == "" {
+		return nil
+	}
+	took := display.ShortDuration(time.Since(b.since))
+	return []string{"  " + b.style.Mark(how) + " " + b.step + "  " + b.style.Dim(took)}
+}
+
+// redraw replaces the block on the screen; past scrolls by above it.
+func (b *board) redraw(past []string) {
+	width, height := b.size()
+	block := b.block(height)
+	var out strings.Builder
+	if b.drawn > 0 {
+		fmt.Fprintf(&out, "\x1b[%dA", b.drawn)
+	}
+	out.WriteString("\r\x1b[J")
+	for _, line := range append(past, block...) {
+		out.WriteString(cut(b.style.Text(line), width) + "\n")
+	}
+	b.drawn = len(block)
+	_, _ = io.WriteString(b.w, out.String()) // the terminal is gone: so are we, soon
+}
+
+var spinner = []string{"⠋", "⠙", "⠹", "⠸", "⠼", "⠴", "⠦", "⠧", "⠇", "⠏"}
+
+// block is what goes on now.
+func (b *board) block(height int) []string {
+	if b.step == "" && len(b.order) == 0 {
+		return nil
+	}
+	text := b.step
+	if text == "" {
+		text = "Working"
+	}
+	lines := []string{"  " + b.style.Cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " + b.style.Dim(display.ShortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
+	for _, l := range b.tail {
+		lines = append(lines, b.style.Dim("      "+l))
+	}
+	lines = append(lines, b.instances()...)
+	if time.Since(b.since) >= explainAfter {
+		for _, why := range b.why {
+			lines = append(lines, "      "+b.style.Yellow(why))
+		}
+	}
+	return lines[:min(len(lines), boardLines, max(1, height-2))]
+}
+
+// instances shows replicas one by one, or counted by zone when there are many.
+func (b *board) instances() []string {
+	var shown []api.InstanceNews
+	for _, key := range b.order {
+		if n := b.seen[key]; n.State != cluster.AllocationStopped {
+			shown = append(shown, n)
+		}
+	}
+	slices.SortStableFunc(shown, func(x, y api.InstanceNews) int { return cluster.CompareNames(x.Name, y.Name) })
+	if len(shown) > singleInstances {
+		return b.zones(shown)
+	}
+	var lines []string
+	for _, n := range shown {
+		g, word := newsState(n)
+		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, display.OneLine(n.Node), b.style.Tint(string(g)+" "+word))
+		if n.Reason != "" {
+			line += "  " + b.style.Dim(display.OneLine(n.Reason))
+		}
+		lines = append(lines, line)
+	}
+	return lines
+}
+
+func (b *board) zones(shown []api.InstanceNews) []string {
+	counts := map[string]map[string]int{}
+	for _, n := range shown {
+		_, word := newsState(n)
+		if counts[n.Zone] == nil {
+			counts[n.Zone] = map[string]int{}
+		}
+		counts[n.Zone][n.Release.String()+" "+word]++
+	}
+	var lines []string
+	for _, zone := range slices.Sorted(maps.Keys(counts)) {
+		var parts []string
+		for _, state := range slices.Sorted(maps.Keys(counts[zone])) {
+			parts = append(parts, fmt.Sprintf("%d %s", counts[zone][state], state))
+		}
+		lines = append(lines, fmt.Sprintf("      zone %-10s %s", display.OneLine(zone), strings.Join(parts, " · ")))
+	}
+	return lines
+}
+
+// newsState is a replica's state in one word.
+func newsState(n api.InstanceNews) (display.Glyph, string) {
+	return display.ReplicaState(n.Desired, n.State)
+}
+
+// cut shortens a painted line to width columns; escape sequences take none.
+func cut(line string, width int) string {
+	var b strings.Builder
+	columns, escape := 0, false
+	for len(line) > 0 {
+		r, n := utf8.DecodeRuneInString(line)
+		switch {
+		case r == 0x1b:
+			escape = true
+		case escape:
+			escape = r != 'm'
+		default:
+			columns++
+			if columns >= width {
+				return b.String() + "\x1b[0m"
+			}
+		}
+		b.WriteString(line[:n])
+		line = line[n:]
+	}
+	return b.String()
+}

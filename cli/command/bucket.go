@@ -1,0 +1,40 @@
+package command
+
+import (
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// BucketFlags give access to a bucket.
+func BucketFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
+		&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
+		&cli.StringFlag{Name: "region", Usage: "the bucket's `REGION`, if the storage does not tell it"},
+		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the CA that signed the storage's certificate"},
+	}
+}
+
+// BucketAt reads bucketFlags.
+func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, error) {
+	bucket := &cluster.Bucket{URL: url, KeyID: in.String("key-id"), Region: in.String("region")}
+	if name := in.String("ca"); name != "" {
+		pem, err := os.ReadFile(name)
+		if err != nil {
+			return nil, "", cluster.Invalid("ca", "%s cannot be read", display.OneLine(name)).Because("%v", display.Innermost(err)).WithHint("name a PEM file")
+		}
+		bucket.CA = string(pem)
+	}
+	if _, _, _, err := bucket.Parts(); err != nil {
+		return nil, "", err
+	}
+	if secret := in.Env("PAAS_BUCKET_SECRET"); secret != "" && !in.IsSet("secret") {
+		return bucket, cluster.Redacted(secret), nil
+	}
+	secret, err := in.SecretFlag()
+	return bucket, secret, err
+}

@@ -1,0 +1,116 @@
+package command
+
+import "strings"
+
+// colonNames are Heroku's spellings whose place in the tree is another one.
+var colonNames = map[string]string{
+	"ps:scale": "scale", "ps:restart": "restart", "ps:exec": "exec", "dyno:restart": "restart", "dyno:scale": "scale",
+	"releases:rollback": "rollback", "config:add": "config set", "config:remove": "config unset",
+	"apps:open": "open", "apps:delete": "apps destroy", "builds:output": "builds log",
+	"authorizations:create": "token create", "authorizations": "token list", "authorizations:revoke": "token revoke",
+	"auth:login": "login", "git:from-image": "deploy",
+}
+
+// OtherNames lead from commands of other tools to ours, some with the flag that does it. They are hints only: a
+// name that works is a name that scripts depend on.
+var OtherNames = map[string]string{
+	"create": "apps create", "init": "apps create", "launch": "apps create", "destroy": "apps destroy", "delete": "apps destroy",
+	"info": "apps info", "list": "apps", "env": "config", "vars": "config", "secrets": "config", "set": "config set",
+	"ssh": "exec", "bash": "exec", "console": "exec", "shell": "exec", "enter": "exec", "push": "deploy", "ship": "deploy",
+	"ls": "apps", "rm": "apps destroy", "dashboard": "open --dashboard", "ui": "open --dashboard", "url": "open --print", "tail": "logs -f", "kill": "restart", "reload": "restart",
+	"collaborators": "access", "members": "access", "team": "access", "keys": "login", "ssh-keys": "login",
+	"start": "ps start", "stop": "ps stop", "resume": "ps start", "suspend": "ps stop", "logout": "context remove",
+	"release": "releases",
+	"history": "releases", "activity": "events", "audit": "events", "update": "apps update", "undo": "rollback",
+	"ssl": "certs", "tls": "certs", "https": "certs", "certificate": "certs", "certificates": "certs", "letsencrypt": "certs", "acme": "certs",
+	"dns": "domains", "hostname": "domains", "hostnames": "domains", "purge": "cache purge",
+	"password": "traffic set --basic-auth staging", "auth": "traffic set --basic-auth staging", "basic-auth": "traffic set --basic-auth staging",
+	"ratelimit": "traffic set --rate 20/s", "rate-limit": "traffic set --rate 20/s", "rate": "traffic set --rate 20/s",
+	"firewall": "traffic set --allow 192.0.2.0/24", "allow": "traffic set --allow 192.0.2.0/24", "deny": "traffic set --deny 192.0.2.0/24", "sticky": "traffic set --sticky",
+}
+
+// numbered are commands that take what a list of ours calls its rows, by the list's command: "releases v7".
+var numbered = map[string]struct{ first, command string }{
+	"releases": {"v", "releases info"}, "builds": {"b-", "builds log"}, "deployments": {"d-", "deployments watch"},
+}
+
+// otherCommand is the command of ours that a line of another tool's means, "" if none is known.
+func (p *Program) otherCommand(a ParsedLine) string {
+	if a.Verb != p.Root {
+		row := numbered[a.Verb.Path()]
+		if number, ok := strings.CutPrefix(a.Stray, row.first); ok && row.first != "" && number != "" && strings.Trim(number, "0123456789") == "" {
+			return row.command + " " + a.Stray
+		}
+		return colonNames[a.Verb.Path()+":"+a.Stray]
+	}
+	noun, sub, colon := strings.Cut(a.Stray, ":")
+	ours := OtherNames[noun]
+	if ours == "" {
+		return ""
+	}
+	if !colon {
+		sub = a.next()
+	}
+	if second := SecondNames[noun]; second != "" {
+		return ours + "\nor: paas " + second
+	}
+	return p.withSub(ours, sub)
+}
+
+// next is the word behind the one that is no command, "" if there is none.
+func (a ParsedLine) next() string {
+	if len(a.Args) < 2 {
+		return ""
+	}
+	return a.Args[1]
+}
+
+// withSub adds a word to a command if that has a sub-command of the name.
+func (p *Program) withSub(command, word string) string {
+	v, _, left, _ := Resolve(p.Root, strings.Fields(command))
+	if s := v.sub(word); s != nil && len(left) == 0 {
+		return command + " " + s.Name
+	}
+	return command
+}
+
+// SecondNames lead from words of otherNames to a second command that people may have meant.
+var SecondNames = map[string]string{"purge": "down --purge", "auth": "login", "password": "users"}
+
+// OtherFlags lead from flags of other tools to ours, by the path of our command.
+var OtherFlags = map[string]map[string]string{
+	"traffic set": {"--password": "--basic-auth", "--auth": "--basic-auth", "--user": "--basic-auth", "--ratelimit": "--rate", "--rate-limit": "--rate", "--limit": "--rate",
+		"--whitelist": "--allow", "--ip": "--allow", "--blacklist": "--deny", "--block": "--deny", "--session-affinity": "--sticky"},
+}
+
+// TopicNames are words for what paas leaves to others or does without a command, and the topic that says how.
+var TopicNames = map[string]string{
+	"cron": "cron", "schedule": "cron", "scheduler": "cron", "jobs": "cron",
+	"addons": "databases", "database": "databases", "databases": "databases", "db": "databases", "valkey": "databases",
+	"postgres": "databases", "postgresql": "databases", "pg": "databases", "mysql": "databases", "mariadb": "databases", "redis": "databases", "mongo": "databases",
+	"buildpacks": "paas.toml", "buildpack": "paas.toml", "storage": "volumes",
+}
+
+// WithoutColon rewrites the command of words from Heroku's spelling
+// ("config:set") into ours ("config set"). It returns ours for a hint, or "".
+func WithoutColon(root *Verb, words []string) (out []string, ours string) {
+	_, path, rest, _ := Resolve(root, words)
+	if len(path) > 0 {
+		return words, ""
+	}
+	for i, word := range rest {
+		if IsFlag(word) {
+			continue
+		}
+		ours = colonNames[word]
+		if ours == "" && strings.Contains(word, ":") {
+			ours = strings.ReplaceAll(word, ":", " ")
+		}
+		to := strings.Fields(ours)
+		if v, path, left, _ := Resolve(root, to); ours == "" || v == root || len(path) != len(to) || len(left) > 0 {
+			continue // not ours; it may be the value of an unknown flag, too
+		}
+		return append(append(append([]string{}, rest[:i]...), to...), rest[i+1:]...), ours
+	}
+	return words, ""
+}

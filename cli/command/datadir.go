@@ -1,0 +1,51 @@
+package command
+
+import (
+	"path/filepath"
+	"strings"
+
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// DevContext is the context that "up" writes.
+const DevContext = "dev"
+
+// ValidatePath refuses what no file system takes; the engine would say it in its way.
+func ValidatePath(flag, path string) error {
+	if strings.ContainsRune(path, 0) {
+		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", display.OneLine(path))
+	}
+	return nil
+}
+
+// DataDir is --data, or the default one.
+func (in *Invocation) DataDir() (string, error) {
+	if dir := in.String("data"); dir != "" {
+		if err := ValidatePath("data", dir); err != nil {
+			return "", err
+		}
+		return filepath.Abs(dir)
+	}
+	return in.usualData()
+}
+
+// usualData is the data directory of who names none.
+func (in *Invocation) usualData() (string, error) {
+	base := in.Env("XDG_DATA_HOME")
+	if !filepath.IsAbs(base) {
+		if in.Env("HOME") == "" {
+			return "", cluster.Invalid("data", "no data directory is named, and HOME is not set").WithHint("name one: --data DIR")
+		}
+		base = filepath.Join(in.Env("HOME"), ".local", "share")
+	}
+	return filepath.Join(base, "paas", DevContext), nil
+}
+
+// DataFlag returns the flag that names dir to other commands; "" for the usual one.
+func DataFlag(in *Invocation, dir string) string {
+	if usual, err := in.usualData(); err == nil && usual == dir {
+		return ""
+	}
+	return " --data " + display.ShellWord(dir)
+}

@@ -1,0 +1,191 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"paas/api"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// renderer shows news of long work. The last word, good or bad, is the
+// command's own: renderers leave it out.
+type renderer interface {
+	show(api.Progress)
+	// close ends the showing; nothing may be shown after it. glyph is how the step
+	// that was under way went: good, bad, or busy if it goes on.
+	close(display.Glyph)
+}
+
+// DetachNotice says what goes on when nobody waits for it any more.
+type DetachNotice struct {
+	Message string // "deployment d-91 continues"
+	Hint    string // how to see it again
+}
+
+// Follow runs work and shows its news until it ends, Ctrl-C detaches from it, or
+// --timeout is over. work gets a context that ends with the wait.
+func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice, work func(context.Context, func(api.Progress)) error) error {
+	r := in.renderer()
+	timeout := in.Duration("timeout")
+	waiting, cancel := ctx, context.CancelFunc(func() {})
+	if timeout > 0 {
+		waiting, cancel = context.WithTimeout(ctx, timeout)
+	}
+	defer cancel()
+	var log []string
+	err := work(waiting, func(p api.Progress) {
+		if p.Kind == api.ProgressFailed {
+			log = p.Log
+		}
+		r.show(p)
+	})
+	r.close(stepEnd(waiting, err))
+	switch {
+	case err == nil:
+		return nil
+	case ctx.Err() != nil && IsDone(ctx, err):
+		l := leave()
+		return display.Interrupted(l.Message, l.Hint)
+	case waiting.Err() != nil && IsDone(waiting, err):
+		l := leave()
+		return display.TimedOut(timeout, l.Message, l.Hint)
+	case len(log) > 0:
+		return &display.LogError{Err: err, Log: log}
+	}
+	return err
+}
+
+// stepEnd is how the step went that was under way when the wait was over.
+func stepEnd(waiting context.Context, err error) display.Glyph {
+	switch {
+	case err == nil:
+		return display.Good
+	case waiting.Err() != nil && IsDone(waiting, err):
+		return display.Busy
+	}
+	return display.Bad
+}
+
+// CheckWait refuses flags of waiting before anything is done that could be waited for.
+func (in *Invocation) CheckWait() error {
+	if t := in.Duration("timeout"); t < 0 {
+		return cluster.Invalid("timeout", "--timeout %s is out of range", t).WithHint("wait for some time: --timeout 5m; without the flag the wait ends with the work")
+	}
+	switch form := in.progressForm(); form {
+	case "", "auto", "tty", "plain", "json":
+		return nil
+	default:
+		return cluster.Invalid("progress", "--progress %s is not known", display.OneLine(form)).WithHint("use: auto, tty, plain or json")
+	}
+}
+
+// progressForm is --progress, or PAAS_PROGRESS; "" for commands that have neither.
+func (in *Invocation) progressForm() string {
+	form := in.String("progress")
+	if env := in.Env("PAAS_PROGRESS"); form == "auto" && env != "" {
+		return env
+	}
+	return form
+}
+
+// renderer chooses how progress is shown.
+func (in *Invocation) renderer() renderer {
+	o := in.Out
+	switch in.progressForm() {
+	case "tty":
+		return newBoard(o.Err, o.ErrStyle, display.TerminalSize(o.Err))
+	case "plain":
+		return plainNews{api.NewPlainNews(o.Err)}
+	case "json":
+		return jsonNews{o}
+	}
+	if o.Quiet {
+		return silent{}
+	}
+	if o.ErrTTY && in.Env("CI") == "" && in.Env("TERM") != "dumb" {
+		return newBoard(o.Err, o.ErrStyle, display.TerminalSize(o.Err))
+	}
+	return plainNews{api.NewPlainNews(o.Err)}
+}
+
+// JSONStream reports whether stdout is a stream of news, so that no object may
+// follow it.
+func (in *Invocation) JSONStream() bool {
+	return in.String("progress") == "json" || in.String("progress") == "auto" && in.Env("PAAS_PROGRESS") == "json"
+}
+
+type silent struct{}
+
+func (silent) show(api.Progress)   {}
+func (silent) close(display.Glyph) {}
+
+// jsonNews is NDJSON on stdout, the last word included.
+type jsonNews struct{ out *display.Output }
+
+func (j jsonNews) show(p api.Progress) {
+	_ = j.out.Line(p) // a closed pipe ends us by signal
+	j.out.Told = j.out.Told || p.Kind == api.ProgressFailed
+}
+
+func (jsonNews) close(display.Glyph) {}
+
+// plainNews appends one line per change.
+type plainNews struct{ *api.PlainNews }
+
+func (p plainNews) show(n api.Progress) {
+	if n.Kind != api.ProgressDone && n.Kind != api.ProgressFailed {
+		p.Show(n)
+	}
+}
+
+func (p plainNews) close(display.Glyph) { p.Close() }
+
+// Watch follows a deployment to its end and says how it went.
+func (in *Invocation) Watch(ctx context.Context, res *api.DeployResult) error {
+	return in.Follow(ctx, func() DetachNotice { return in.LeaveDeployment(res) }, func(ctx context.Context, report func(api.Progress)) error {
+		return in.Client.WatchDeployment(ctx, in.App, res.Deployment, report)
+	})
+}
+
+// LeaveDeployment is how a deployment is left that goes its way without us.
+func (in *Invocation) LeaveDeployment(res *api.DeployResult) DetachNotice {
+	return DetachNotice{Message: "deployment " + string(res.Deployment) + " of " + string(in.App) + " goes on",
+		Hint: "watch it: paas deployments watch " + string(res.Deployment) + " -a " + string(in.App) +
+			"\nend it: paas deployments cancel " + string(res.Deployment) + " -a " + string(in.App)}
+}
+
+// Finish waits for the deployment that a change made, unless it made none or
+// nobody wants to wait, and says what is live then.
+func (in *Invocation) Finish(ctx context.Context, res *api.DeployResult) error {
+	began := time.Now()
+	if res.Deployment != "" && !in.Bool("detach") {
+		if err := in.Watch(ctx, res); err != nil {
+			return err
+		}
+	}
+	return in.Report(res, time.Since(began))
+}
+
+// Report is the last word of a change that worked.
+func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
+	switch {
+	case in.JSONStream() || res == nil:
+		return nil
+	case in.Out.JSON:
+		return in.Out.Object(res)
+	case res.Deployment == "":
+		in.Out.Done("nothing changed")
+	case in.Bool("detach"):
+		in.Out.Done("%s is on its way (deployment %s)", res.Release, res.Deployment)
+		in.Out.Next("paas deployments watch " + string(res.Deployment) + " -a " + string(in.App))
+	default:
+		in.Out.Done("%s is live  %s  %s", res.Release, res.URL, in.Out.OutStyle.Dim(display.ShortDuration(took)))
+	}
+	return nil
+}
+
+// ErrWaited ends a wait that has seen enough.
+var ErrWaited = errors.New("seen enough")

@@ -1,0 +1,198 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cli/display"
+	"paas/cluster"
+	"paas/identity"
+)
+
+// Invocation is one command being run: its flags, its arguments, and what it
+// was found to be about.
+type Invocation struct {
+	*Program
+	*cli.Context
+	Verb *Verb
+	line ParsedLine // as it was typed
+	Args []string
+
+	Target *Target     // set when the verb needs a server
+	Client *api.Client // likewise
+	App    cluster.AppName
+	Others []cluster.AppName // named beside app, if the verb takes several
+	Source string            // where app comes from: "--app", "git remote \"paas\""
+	Old    error             // why what was shown is what one server knew last; nil: it is not
+}
+
+// Arg returns an argument, "" if it was not given.
+func (in *Invocation) Arg(n int) string {
+	if n < len(in.Args) {
+		return in.Args[n]
+	}
+	return ""
+}
+
+// prepare finds the context and the app that the verb needs.
+func (in *Invocation) prepare(ctx context.Context) error {
+	if in.Verb.Needs < NeedsServer {
+		return nil
+	}
+	var err error
+	if in.Target, err = in.FindTarget(); err != nil {
+		return err
+	}
+	if !in.Verb.Changes && !in.Out.JSON { // scripts and changes go by what is so
+		in.Target.lastKnown = func(why error) { in.Old = why }
+	}
+	if in.Client, err = in.Target.Client(in.Version); err != nil {
+		return err
+	}
+	if in.Verb.Needs < NeedsApp {
+		return nil
+	}
+	if in.Verb.AllApps && in.Bool("all") {
+		return nil
+	}
+	if err := in.checkHandover(ctx); err != nil {
+		return err
+	}
+	if err := in.FindApp(ctx); err != nil {
+		return err
+	}
+	if in.Verb.Changes {
+		in.Header()
+	}
+	return nil
+}
+
+// Header names what was inferred, before anything is changed.
+func (in *Invocation) Header() {
+	text := "context " + in.Target.Label()
+	if in.App != "" {
+		text = "app " + string(in.App) + " (" + in.Source + ") · " + text
+	}
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(text))
+}
+
+// FindTarget chooses the cluster: --context, then PAAS_SERVER, then
+// PAAS_CONTEXT, then the current context. PAAS_TOKEN and PAAS_CA_FILE replace
+// what the context holds.
+func (in *Invocation) FindTarget() (*Target, error) {
+	var t *Target
+	name := in.String("context")
+	if server := in.Env("PAAS_SERVER"); server != "" && name == "" {
+		t = &Target{Server: server}
+	} else {
+		if name == "" {
+			name = in.Env("PAAS_CONTEXT")
+		}
+		files, err := OpenSettings(in.Env)
+		if err != nil {
+			return nil, err
+		}
+		if t, err = files.Lookup(name); err != nil {
+			return nil, err
+		}
+	}
+	if token := in.Env("PAAS_TOKEN"); token != "" {
+		t.Token = cluster.Redacted(token)
+	}
+	if file := in.Env("PAAS_CA_FILE"); file != "" {
+		pem, err := os.ReadFile(file)
+		if err != nil {
+			return nil, cluster.Invalid("ca_file", "PAAS_CA_FILE cannot be read").Because("%v", err)
+		}
+		t.CAFile, t.CA = file, string(pem)
+	}
+	return t, nil
+}
+
+// Client connects to t, trusting only its own authority if it has one.
+func (t *Target) Client(version string) (*api.Client, error) {
+	if t.CA == "" {
+		return api.NewClient(api.ClientConfig{URL: t.Server, LastKnown: t.lastKnown, Token: t.Token, Version: version})
+	}
+	return api.NewClient(api.ClientConfig{URL: t.Server, Others: t.Others, Learned: t.learned, LastKnown: t.lastKnown, Token: t.Token,
+		TLS: identity.PinnedConfig(t.CA), Version: version})
+}
+
+// aged is the error of a command that showed what one server knew last.
+func (in *Invocation) aged() error {
+	if in.Old == nil {
+		return nil
+	}
+	return display.AsError(in.Old).Because("what is shown is what one server knew last; a majority of the servers has to be up")
+}
+
+// Explain adds what only this side knows: the command that starts a server that
+// nobody reaches, if it is one that "paas up" ran on this host, and that an app may
+// be on another cluster.
+func (in *Invocation) Explain(t *Target, err error) error {
+	var e *cluster.Error
+	switch {
+	case t == nil || !errors.As(err, &e):
+		return err
+	case e.Code == "unreachable" && t.Data != "":
+		return e.WithHint("is the server running? start it with: paas up --detach" + DataFlag(in, t.Data))
+	case e.Kind == cluster.KindUnauthenticated && strings.HasSuffix(e.Hint, ": paas login"):
+		return e.WithHint(in.loginHint(t))
+	case e.Code == "tls_pin":
+		return e.WithHint("if it was set up anew, log in again: paas login " + t.Server + " --ca-fingerprint sha256:… --token TOKEN\nboth are on the server's console")
+	case e.Code == "app" && e.Kind == cluster.KindNotFound && t.Name != "":
+		if others := in.otherContexts(t.Name); others != "" {
+			return e.WithHint(e.Hint + "\nthis is context " + t.Name + "; the others are " + others + ": paas apps -c NAME")
+		}
+	}
+	return err
+}
+
+// loginHint is how to get a token that t takes.
+func (in *Invocation) loginHint(t *Target) string {
+	switch {
+	case in.Env("PAAS_TOKEN") != "":
+		return "it is that of PAAS_TOKEN; to use the context's own: unset PAAS_TOKEN"
+	case t.Data != "":
+		return "log in to this host's own cluster again: paas up --detach" + DataFlag(in, t.Data)
+	}
+	line := "paas login " + display.ShellWord(t.Server)
+	if fingerprint, err := FingerprintOf(t.CA); err == nil {
+		line += " --ca-fingerprint " + fingerprint
+	}
+	if t.Name != "" {
+		line += " --name " + t.Name
+	}
+	return "log in with a new token: " + line + " --token TOKEN\nan admin makes one: paas token create NAME"
+}
+
+// otherContexts lists the contexts beside name, "" if there are none.
+func (in *Invocation) otherContexts(name string) string {
+	files, err := OpenSettings(in.Env)
+	if err != nil {
+		return ""
+	}
+	f, err := files.Contexts()
+	if err != nil {
+		return ""
+	}
+	delete(f.Context, name)
+	return strings.Join(slices.Sorted(maps.Keys(f.Context)), ", ")
+}
+
+// Print shows what a command found: the API's object with --json, else as show
+// writes it.
+func (in *Invocation) Print(v any, show func(o *display.Output)) error {
+	if in.Out.JSON {
+		return in.Out.Object(v)
+	}
+	show(in.Out)
+	return nil
+}

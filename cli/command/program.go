@@ -1,0 +1,220 @@
+package command
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// Program is the world that one invocation runs in.
+type Program struct {
+	Stdin io.Reader
+	Out   *display.Output
+	Env   func(string) string
+	Root  *Verb
+	// Version is the version of the running program.
+	Version string
+	// CompletionTimeout replaces completionTime in tests.
+	CompletionTimeout time.Duration
+}
+
+// Run finds the command in words and runs it.
+func (p *Program) Run(ctx context.Context, words []string) error {
+	// What goes wrong before the flags are read is told as the flags ask for.
+	head := words
+	if i := slices.Index(words, "--"); i >= 0 {
+		head = words[:i]
+	}
+	p.Out.JSON = slices.Contains(head, "--json") || p.Env("PAAS_OUTPUT") == "json"
+	words, ours := WithoutColon(p.Root, words)
+	a, err := Arrange(p.Root, words)
+	if err == nil {
+		a, err = onlyApp(readApp(a))
+	}
+	if a.Stray != "" {
+		return p.notACommand(a)
+	}
+	if AsksHelp(a, words) {
+		return p.Help(a)
+	}
+	if err != nil {
+		return err
+	}
+	if ours != "" && p.Out.ErrTTY {
+		p.Out.Notef("%s\n", p.Out.ErrStyle.Dim("read as: paas "+ours))
+	}
+	if a.Verb == p.Root && slices.Contains(a.Flags, "--version") {
+		a = ParsedLine{Verb: p.Root.sub("version"), Path: []string{"version"}}
+	}
+	if a.Verb.Run == nil {
+		return p.Help(a)
+	}
+	if err := CheckArity(a); err != nil {
+		return err
+	}
+	return p.dispatch(ctx, a)
+}
+
+// dispatch hands the line to urfave/cli, which reads the flags' values.
+func (p *Program) dispatch(ctx context.Context, a ParsedLine) error {
+	var failure error
+	run := func(ctx context.Context, _ *Verb, c *cli.Context) error {
+		failure = p.invoke(ctx, a, c)
+		return nil
+	}
+	app := &cli.App{Name: "paas", Writer: io.Discard, ErrWriter: io.Discard, HideHelp: true, HideVersion: true, DisableSliceFlagSeparator: true, // see StringSlice
+		ExitErrHandler: func(*cli.Context, error) {}}
+	if top := p.Root.sub(a.Path[0]); top != nil { // the only one that the line needs
+		app.Commands = []*cli.Command{top.Command(run)}
+	}
+	if err := app.RunContext(ctx, append([]string{"paas"}, a.Line()...)); err != nil {
+		return err
+	}
+	return failure
+}
+
+// invoke runs one command.
+func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) error {
+	v := a.Verb
+	if err := display.ParseColor(c.String("color")); err != nil {
+		return err
+	}
+	o := *p.Out
+	o.JSON = o.JSON || c.Bool("json")
+	o.Quiet = c.Bool("quiet")
+	o.Paint(p.Env, c.String("color"))
+	p.Out = &o // errors are told in the same way
+	if !v.OwnSignals {
+		var stop func()
+		ctx, stop = p.interruptible(ctx)
+		defer stop()
+	}
+	in := &Invocation{Program: p, Context: c, Verb: v, line: a, Args: c.Args().Slice()}
+	if err := in.CheckWait(); err != nil {
+		return err
+	}
+	if err := in.prepare(ctx); err != nil {
+		return in.Explain(in.Target, err)
+	}
+	err := v.Run(ctx, in)
+	if err == nil {
+		err = in.aged()
+	}
+	err = in.Explain(in.Target, in.hintApp(ctx, err))
+	var told *display.CodedError
+	var quiet display.ExitStatus
+	if IsDone(ctx, err) && err != nil && !errors.As(err, &told) && !errors.As(err, &quiet) {
+		return in.unanswered()
+	}
+	return err
+}
+
+// unanswered is Ctrl-C before a server said what became of a request.
+func (in *Invocation) unanswered() error {
+	hint := ""
+	if in.App != "" {
+		hint = "see what became of it: paas status -a " + string(in.App)
+	}
+	return display.Interrupted("interrupted before there was an answer", hint)
+}
+
+// CheckArity refuses too few and too many arguments.
+func CheckArity(a ParsedLine) error {
+	n, takes := len(a.Args), a.Verb.Takes
+	usage := strings.TrimSpace("paas " + a.Verb.Path() + " " + a.Verb.Args)
+	such := ""
+	if len(a.Verb.Examples) > 0 {
+		such = "\nsuch as: " + a.Verb.Examples[0]
+	}
+	own := a.Args
+	if a.Verb.Belongs != NoHandover { // another program may want empty ones
+		own = a.Args[:min(n, takes.Min)]
+	}
+	empty := slices.Index(own, "")
+	switch {
+	case n < takes.Min:
+		return cluster.Invalid("arguments", "paas %s: an argument is missing", a.Verb.Path()).WithHint("usage: " + usage + such)
+	case empty >= 0: // a script's empty variable, and not "the usual one"
+		return cluster.Invalid("arguments", "paas %s: %s is empty", a.Verb.Path(), a.Verb.argument(empty)).
+			Because("that is what a shell variable leaves that is not set").WithHint("usage: " + usage)
+	case takes.Max >= 0 && n > takes.Max:
+		if flag := a.switchBefore(a.Args[takes.Max]); flag != "" {
+			return cluster.Invalid("arguments", "paas %s: --%s takes its yes or no with a =", a.Verb.Path(), flag).WithHint("write it like: --" + flag + "=false")
+		}
+		return cluster.Invalid("arguments", "paas %s: too many arguments", a.Verb.Path()).
+			Because("%q is one more than it takes", a.Args[takes.Max]).WithHint("usage: " + usage + appFlagHint(a))
+	}
+	return nil
+}
+
+// switchBefore is the last flag of a line that is on or off, if word says which: "--sticky no".
+func (a ParsedLine) switchBefore(word string) string {
+	if !slices.Contains([]string{"yes", "no", "on", "off", "true", "false"}, strings.ToLower(word)) {
+		return ""
+	}
+	for _, flag := range slices.Backward(a.Flags) {
+		if !strings.Contains(flag, "=") {
+			return strings.TrimPrefix(flag, "--")
+		}
+	}
+	return ""
+}
+
+// appFlagHint is for those who give the app as an argument, as other tools want it.
+func appFlagHint(a ParsedLine) string {
+	if a.Verb.Needs < NeedsApp || a.Verb.Takes.Max == 0 || cluster.AppName(a.Args[0]).Validate() != nil {
+		return ""
+	}
+	if len(a.Args) > a.Verb.Takes.Max+1 || a.names("app") {
+		return "\nan app is named by a flag: -a APP"
+	}
+	return "\nan app is named by a flag: " + appLine(a.Verb, a.Args)
+}
+
+// notACommand says what the first word that is no command may have meant.
+func (p *Program) notACommand(a ParsedLine) error {
+	word, prefix := a.Stray, "paas"
+	if a.Verb != p.Root {
+		prefix += " " + a.Verb.Path()
+	}
+	e := cluster.Invalid("command", "no command %q", strings.TrimSpace(strings.TrimPrefix(prefix+" "+word, "paas ")))
+	if ours := p.otherCommand(a); ours != "" {
+		return e.WithHint("did you mean: paas " + ours)
+	}
+	noun, _, _ := strings.Cut(word, ":")
+	if topic := TopicNames[noun]; topic != "" && a.Verb == p.Root {
+		return e.WithHint("see: paas help " + topic)
+	}
+	if near := a.Verb.nearestSub(word); near != "" {
+		return e.WithHint("did you mean: paas " + p.withSub(strings.TrimPrefix(prefix+" "+near, "paas "), a.next()))
+	}
+	return e.WithHint("see: " + prefix + " --help")
+}
+
+// IsDone reports whether err is only ctx's end.
+func IsDone(ctx context.Context, err error) bool {
+	return ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded))
+}
+
+// InvocationOf is an invocation of another line, as far as it is typed.
+func (p *Program) InvocationOf(a ParsedLine) (*Invocation, error) {
+	set := flag.NewFlagSet("paas", flag.ContinueOnError)
+	for _, f := range a.Verb.AllFlags() {
+		if err := f.Apply(set); err != nil {
+			return nil, err
+		}
+	}
+	if err := set.Parse(a.Flags); err != nil {
+		return nil, err
+	}
+	return &Invocation{Program: p, Context: cli.NewContext(&cli.App{}, set, nil), Verb: a.Verb, line: a, Args: a.Args}, nil
+}

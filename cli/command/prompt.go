@@ -1,0 +1,106 @@
+package command
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// MayAsk reports whether there is a person to ask.
+func (in *Invocation) MayAsk() bool {
+	return display.IsTerminal(in.Stdin) && in.Out.ErrTTY && !in.Bool("no-input") && in.Env("CI") == ""
+}
+
+// Confirm asks a yes-or-no question; --yes answers it. Without a terminal it
+// fails and names the flag.
+func (in *Invocation) Confirm(ctx context.Context, question string) error {
+	if in.Bool("yes") {
+		return nil
+	}
+	if !in.MayAsk() {
+		return cluster.Invalid("yes", "paas %s needs a yes, and cannot ask for it", in.Verb.Path()).
+			Because("there is no terminal").WithHint("say it with: --yes")
+	}
+	_, _ = fmt.Fprint(in.Out.Err, in.Out.ErrStyle.Text("  "+question+"  [y/N] "))
+	answer, err := in.readLine(ctx)
+	if err != nil {
+		return err
+	}
+	if a := strings.ToLower(answer); a != "y" && a != "yes" {
+		return display.Interrupted("nothing was changed", "")
+	}
+	return nil
+}
+
+// ConfirmName demands a name, typed or with --confirm.
+func (in *Invocation) ConfirmName(ctx context.Context, name, warning string) error {
+	given := in.String("confirm")
+	if given == "" && in.MayAsk() {
+		in.Out.Warnf("%s", warning)
+		_, _ = fmt.Fprint(in.Out.Err, "  Type "+name+" to go on: ")
+		var err error
+		if given, err = in.readLine(ctx); err != nil {
+			return err
+		}
+	}
+	switch given {
+	case name:
+		return nil
+	case "":
+		return cluster.Invalid("confirm", "paas %s needs the name again", in.Verb.Path()).
+			Because("%s", warning).WithHint("repeat it: --confirm " + name)
+	}
+	return cluster.Invalid("confirm", "nothing was changed").Because("the confirmation is not %q", name).
+		WithHint("repeat it: --confirm " + name)
+}
+
+// readLine reads one line from the terminal, or ends with ctx.
+func (in *Invocation) readLine(ctx context.Context) (string, error) {
+	type answer struct {
+		line string
+		err  error
+	}
+	got := make(chan answer, 1) // sent once; the reader cannot be cancelled, the program ends with it
+	go func() {
+		line, err := bufio.NewReader(in.Stdin).ReadString('\n')
+		got <- answer{strings.TrimSpace(line), err}
+	}()
+	select {
+	case a := <-got:
+		if a.err == io.EOF {
+			_, _ = io.WriteString(in.Out.Err, "\n") // nobody typed the end of the line
+			a.err = nil
+		}
+		return a.line, a.err
+	case <-ctx.Done():
+		_, _ = io.WriteString(in.Out.Err, "\n")
+		return "", display.Interrupted("nothing was changed", "")
+	}
+}
+
+// ReadHidden asks for a secret, which the terminal does not show. Only if mayAsk.
+func (in *Invocation) ReadHidden(what string) (cluster.Redacted, error) {
+	_, _ = fmt.Fprintf(in.Out.Err, "  %s: ", what)
+	typed, err := term.ReadPassword(int(in.Stdin.(*os.File).Fd()))
+	_, _ = fmt.Fprintln(in.Out.Err)
+	return cluster.Redacted(typed), err
+}
+
+// SecretFlag returns the value of --secret. For - it asks, or reads a line of the input.
+func (in *Invocation) SecretFlag() (cluster.Redacted, error) {
+	switch text := in.String("secret"); {
+	case text != "-":
+		return cluster.Redacted(text), nil
+	case in.MayAsk():
+		return in.ReadHidden("Secret")
+	}
+	return FirstLine(in.Stdin)
+}

@@ -1,0 +1,224 @@
+package command
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cluster"
+)
+
+// ParsedLine is a command line in the one order that urfave/cli understands: the
+// command, its flags, "--", its arguments.
+type ParsedLine struct {
+	Verb *Verb
+	Path []string
+	// Flags are "--name=value", each under its first name.
+	Flags []string
+	Args  []string
+	// Stray is the word where a sub-command was expected and none has that name.
+	Stray string
+	// bare says that another program's command line began without a "--" before it.
+	bare bool
+	// appArg is the argument that was taken as the app.
+	appArg string
+}
+
+// Line is what urfave/cli parses, without the program's name.
+func (a ParsedLine) Line() []string {
+	return slices.Concat(a.Path, a.Flags, []string{"--"}, a.Args)
+}
+
+// Arrange finds the command in words and sorts the rest into flags and
+// arguments. Flags may stand anywhere, also before the command; "--" ends them.
+// For commands that carry another program's command line, flags end where that
+// begins.
+func Arrange(root *Verb, words []string) (ParsedLine, error) {
+	v, path, rest, stray := Resolve(root, words)
+	a := ParsedLine{Verb: v, Path: path, Stray: stray}
+	table := FlagTable(v.AllFlags())
+	for len(rest) > 0 {
+		word := rest[0]
+		switch {
+		case word == "--":
+			a.Args = append(a.Args, rest[1:]...)
+			return onlyApp(a)
+		case v.Belongs.begins(len(a.Args)) && !IsFlag(word):
+			a.Args, a.bare = append(a.Args, rest...), true
+			return onlyApp(a)
+		case !IsFlag(word):
+			a.Args = append(a.Args, word)
+			rest = rest[1:]
+		default:
+			flags, left, err := takeFlag(v, table, rest)
+			if err != nil {
+				return a, err
+			}
+			a.Flags, rest = append(a.Flags, flags...), left
+		}
+	}
+	return onlyApp(a)
+}
+
+// IsFlag tells flags from arguments: "-" alone is an argument, and so is a
+// negative number.
+func IsFlag(word string) bool {
+	return len(word) > 1 && word[0] == '-' && (word[1] < '0' || word[1] > '9')
+}
+
+// Resolve walks from root down to the command that words name, and returns words
+// without its name, and the word that no sub-command has as its name. Values of
+// flags in between are not mistaken for commands.
+func Resolve(root *Verb, words []string) (v *Verb, path, rest []string, stray string) {
+	v = root
+	shared := slices.Concat(AppFlags(), ServerFlags(), BaseFlags())
+	table := FlagTable(shared)
+	for i := 0; i < len(words); i++ {
+		word := words[i]
+		if word == "--" || len(v.Verbs) == 0 {
+			return v, path, append(rest, words[i:]...), ""
+		}
+		if !IsFlag(word) {
+			s := v.sub(word)
+			if s == nil {
+				return v, path, append(rest, words[i:]...), word
+			}
+			v, path, table = s, append(path, s.Name), FlagTable(slices.Concat(shared, s.Flags))
+			continue
+		}
+		rest = append(rest, word)
+		if f := table[strings.TrimLeft(word, "-")]; f != nil && TakesValue(f) && i+1 < len(words) {
+			i++
+			rest = append(rest, words[i])
+		}
+	}
+	return v, path, rest, ""
+}
+
+// takeFlag reads the flag at the start of words, with its value, or several
+// short ones written together ("-fn50").
+func takeFlag(v *Verb, table map[string]cli.Flag, words []string) (flags, rest []string, err error) {
+	word, rest := words[0], words[1:]
+	if long, ok := strings.CutPrefix(word, "--"); ok {
+		name, value, has := strings.Cut(long, "=")
+		f := table[name]
+		if f == nil || len(name) < 2 {
+			return nil, nil, unknownFlag(v, "--"+name)
+		}
+		return finishFlag(f, "--"+name, value, has, rest)
+	}
+	for cluster := word[1:]; cluster != ""; {
+		name := cluster[:1]
+		f := table[name]
+		if f == nil {
+			return nil, nil, unknownFlag(v, word)
+		}
+		cluster = cluster[1:]
+		value, has := strings.TrimPrefix(cluster, "="), cluster != "" && (TakesValue(f) || cluster[0] == '=')
+		if has {
+			cluster = ""
+		}
+		var one []string
+		if one, rest, err = finishFlag(f, "-"+name, value, has, rest); err != nil {
+			return nil, nil, err
+		}
+		flags = append(flags, one...)
+	}
+	return flags, rest, nil
+}
+
+// finishFlag writes a flag in its one form, taking its value from the next word
+// if it needs one.
+func finishFlag(f cli.Flag, shown, value string, has bool, rest []string) (flags, left []string, err error) {
+	name := "--" + f.Names()[0]
+	switch {
+	case !has && !TakesValue(f):
+		return []string{name}, rest, nil
+	case !has && (len(rest) == 0 || rest[0] == "--"):
+		return nil, nil, cluster.Invalid("flag", "flag %s needs a value", shown)
+	case !has:
+		value, rest = rest[0], rest[1:]
+	}
+	if value == "" && !MeansNone(f) {
+		return nil, nil, cluster.Invalid("flag", "the value of %s is empty", shown).Because("that is what a shell variable leaves that is not set").
+			WithHint("give a value, or leave the flag out")
+	}
+	return []string{name + "=" + value}, rest, nil
+}
+
+// MeansNone reports whether an empty value has a meaning: then the flag's usage says which.
+func MeansNone(f cli.Flag) bool {
+	d, ok := f.(cli.DocGenerationFlag)
+	return ok && (strings.Contains(d.GetUsage(), "''") || strings.Contains(d.GetUsage(), `""`))
+}
+
+func FlagTable(flags []cli.Flag) map[string]cli.Flag {
+	table := map[string]cli.Flag{}
+	for _, f := range flags {
+		for _, name := range f.Names() {
+			if table[name] == nil {
+				table[name] = f
+			}
+		}
+	}
+	return table
+}
+
+func TakesValue(f cli.Flag) bool {
+	d, ok := f.(cli.DocGenerationFlag)
+	return ok && d.TakesValue()
+}
+
+// unknownFlag says which flags v has that look like it.
+func unknownFlag(v *Verb, word string) error {
+	var names []string
+	for _, f := range v.AllFlags() {
+		for _, n := range f.Names() {
+			if len(n) > 1 {
+				names = append(names, n)
+			}
+		}
+	}
+	what := "paas " + v.Path()
+	if v.Parent == nil {
+		what = "paas"
+	}
+	e := cluster.Invalid("flag", "%s has no flag %s", what, word)
+	if (word == "--yes" || word == "-y") && slices.Contains(names, "confirm") {
+		return e.Because("a yes is not enough here: the name has to be given again").WithHint("give it: --confirm NAME")
+	}
+	if ours := OtherFlags[v.Path()][word]; ours != "" {
+		return e.WithHint("did you mean: " + ours)
+	}
+	// "-app" is meant as "--app".
+	if len(word) == 2 { // one letter is near to everything
+		return e.WithHint("see: " + what + " --help")
+	}
+	if near := Nearest(strings.TrimLeft(word, "-"), names); near != "" {
+		return e.WithHint("did you mean: --" + near)
+	}
+	return e.WithHint("see: " + what + " --help")
+}
+
+// DurationHint says how all flags want a time.
+const DurationHint = "write it as 5m or 300s"
+
+// badFlag is for values that urfave/cli could not read.
+func badFlag(v *Verb, err error) error {
+	e := cluster.Invalid("flag", "paas %s: a flag has a value that cannot be read", v.Path())
+	_, rest, _ := strings.Cut(err.Error(), " for flag -")
+	name, _, _ := strings.Cut(rest, ":")
+	for _, f := range v.AllFlags() {
+		if !slices.Contains(f.Names(), name) {
+			continue
+		}
+		switch f.(type) {
+		case *cli.DurationFlag:
+			return cluster.Invalid("flag", "--%s takes a number with its unit: s, m or h", name).WithHint(DurationHint)
+		case *cli.IntFlag:
+			return e.Because("--%s takes a whole number, without a unit", name).WithHint("write it like: --" + name + " 10")
+		}
+	}
+	return e.Because("%s", err).WithHint("see: paas " + v.Path() + " --help")
+}

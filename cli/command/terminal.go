@@ -1,0 +1,211 @@
+package command
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"sync/atomic"
+	"syscall"
+
+	"golang.org/x/term"
+
+	"paas/api/mesh"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// Terminal is this side of a remote command: what is typed, resized and
+// signalled goes there, what it prints comes here. It implements mesh.Terminal.
+type Terminal struct {
+	out, err   io.Writer
+	TTY        bool
+	Rows, Cols uint16
+
+	frames  chan mesh.Frame // sent by read, which closes it after the last
+	signals chan os.Signal  // sent by package signal
+	passed  chan os.Signal  // sent by heed: those for the command
+	over    chan struct{}   // closed by close
+	restore func()
+	fd      int         // of the terminal, when tty
+	heard   bool        // the command has printed something
+	begun   []byte      // what may become the init's words; nothing was shown of it
+	Missing string      // why the command could not be started: "No such file or directory"
+	joined  atomic.Bool // the command gets what is typed, Ctrl-C included
+	// interrupt ends the wait for a command that has not begun.
+	interrupt func()
+	note      func(format string, args ...any)
+}
+
+// OpenTerminal takes the terminal over, if stdin and stdout are one, so that
+// every key reaches the command. Before there is one, Ctrl-C calls interrupt.
+func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
+	t := &Terminal{out: in.Out.Out, err: in.Out.Err, frames: make(chan mesh.Frame), signals: make(chan os.Signal, 8),
+		passed: make(chan os.Signal, 8), over: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.Out.Notef}
+	t.TTY = display.IsTerminal(in.Stdin) && in.Out.OutTTY && !in.Bool("no-tty")
+	if t.TTY {
+		t.fd = int(in.Stdin.(*os.File).Fd())
+		before, err := term.MakeRaw(t.fd)
+		if err != nil {
+			return nil, fmt.Errorf("take the terminal over: %w", err)
+		}
+		t.restore = func() { _ = term.Restore(t.fd, before) } // there is nobody to tell
+		t.Rows, t.Cols = t.size()
+	}
+	signal.Notify(t.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
+	go t.read(in.Stdin)
+	go t.heed()
+	return t, nil
+}
+
+func (t *Terminal) Close() {
+	if len(t.begun) > 0 {
+		_, _ = t.err.Write(t.begun) // the command ended with it, so it was its own
+	}
+	signal.Stop(t.signals)
+	close(t.over)
+	t.restore()
+}
+
+// heed passes signals on to the command. One that has not begun is not waited for
+// after SIGINT or SIGTERM, and one that goes on after SIGINT not after another:
+// it may be deaf, and the server gone. Keys of a terminal are none of these.
+func (t *Terminal) heed() {
+	asked := false
+	for {
+		var s os.Signal
+		select {
+		case s = <-t.signals:
+		case <-t.over:
+			return
+		}
+		switch {
+		case s == syscall.SIGINT && asked:
+			t.restore()
+			os.Exit(display.ExitInterrupted)
+		case (s == syscall.SIGINT || s == syscall.SIGTERM) && !t.joined.Load():
+			asked = true
+			t.interrupt()
+			continue
+		case s == syscall.SIGINT:
+			asked = true
+			t.note("Ctrl-C was passed on to the command; once more ends the wait for it.\n")
+		}
+		select {
+		case t.passed <- s:
+		default: // nobody takes them
+		}
+	}
+}
+
+func (t *Terminal) size() (rows, cols uint16) {
+	w, h, err := term.GetSize(t.fd)
+	if err != nil {
+		return 0, 0
+	}
+	return uint16(h), uint16(w)
+}
+
+// keyCtrlC is what a raw terminal sends instead of a signal.
+const keyCtrlC = 3
+
+// read sends what is typed until its end. A read of a terminal cannot be
+// cancelled: the goroutine ends with the program.
+func (t *Terminal) read(stdin io.Reader) {
+	defer close(t.frames)
+	for {
+		buf := make([]byte, 32<<10)
+		n, err := stdin.Read(buf)
+		if t.TTY && !t.joined.Load() && bytes.IndexByte(buf[:n], keyCtrlC) >= 0 {
+			t.interrupt()
+		}
+		if n > 0 {
+			t.frames <- mesh.Frame{Kind: mesh.FrameStdin, Data: buf[:n]}
+		}
+		if err != nil {
+			t.frames <- mesh.Frame{Kind: mesh.FrameEOF}
+			return
+		}
+	}
+}
+
+// signalNames are the signals that a remote command can get.
+var signalNames = map[os.Signal]string{syscall.SIGINT: "INT", syscall.SIGTERM: "TERM", syscall.SIGHUP: "HUP", syscall.SIGQUIT: "QUIT"}
+
+// Recv implements mesh.Terminal: the next thing that happened here.
+func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
+	t.joined.Store(true)
+	frames := t.frames
+	for {
+		select {
+		case f, ok := <-frames:
+			if ok {
+				return f, nil
+			}
+			t.frames, frames = nil, nil // input ended; size and signals still come
+		case s := <-t.passed:
+			if name := signalNames[s]; name != "" {
+				return mesh.Frame{Kind: mesh.FrameSignal, Data: []byte(name)}, nil
+			}
+			if rows, cols := t.size(); t.TTY && rows > 0 {
+				return mesh.Frame{Kind: mesh.FrameResize, Rows: rows, Cols: cols}, nil
+			}
+		case <-ctx.Done():
+			return mesh.Frame{}, ctx.Err()
+		}
+	}
+}
+
+// initRE is what the engine's init says of a command that it cannot start: its
+// name and number mean nothing to who typed the command.
+var initRE = cluster.Pattern(`^\[FATAL tini \(\d+\)\] exec .* failed: ([A-Z][A-Za-z ]*)\r?\n$`)
+
+// refusedRE matches the agent's message about a command that a running replica does not have.
+var refusedRE = cluster.Pattern(`^paas: .*: command (not found in the image|not executable)\r?\n$`)
+
+// initHead begins the init's own message about it. The rest may come later.
+const initHead = "[FATAL tini ("
+
+// Send implements mesh.Terminal: what the command printed.
+func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
+	w := t.out
+	switch f.Kind {
+	case mesh.FrameStdout:
+	case mesh.FrameStderr:
+		w = t.err
+	default:
+		return nil
+	}
+	text := f.Data
+	if !t.heard {
+		t.begun = append(t.begun, text...)
+		if bytes.HasPrefix(t.begun, []byte(initHead)) && !bytes.HasSuffix(t.begun, []byte("\n")) && len(t.begun) < mostBegun {
+			return nil
+		}
+		t.heard, text, t.begun = true, t.begun, nil
+		if t.Missing = whyMissing(text); t.Missing != "" {
+			return nil
+		}
+	}
+	if _, err := w.Write(text); err != nil {
+		return errors.Join(errors.New("the output cannot be written"), err)
+	}
+	return nil
+}
+
+// mostBegun bounds what is held back: the init repeats the command.
+const mostBegun = 4096
+
+// whyMissing reads why a command could not be started; "" if said is the command's own.
+func whyMissing(said []byte) string {
+	if m := initRE().FindSubmatch(said); m != nil {
+		return string(m[1])
+	}
+	if m := refusedRE().FindSubmatch(said); m != nil {
+		return map[string]string{"not found in the image": "No such file or directory", "not executable": "Permission denied"}[string(m[1])]
+	}
+	return ""
+}

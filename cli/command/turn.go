@@ -1,0 +1,80 @@
+package command
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+const (
+	// turnFirst is how long a change may wait for its turn unexplained, turnAgain
+	// how often it is looked for another reason then.
+	turnFirst = 500 * time.Millisecond
+	turnAgain = 2 * time.Second
+)
+
+// InTurn makes a change of an app's releases. The server makes them one after the
+// other and answers when it is this one's turn, so what it waits for is asked
+// beside it, and said. From then on --timeout bounds the wait.
+func (in *Invocation) InTurn(ctx context.Context, change func(context.Context) (*api.DeployResult, error)) (*api.DeployResult, error) {
+	waiting, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	asking, answered := context.WithCancel(waiting)
+	var telling sync.WaitGroup
+	telling.Go(func() { in.tellTurn(asking, func() { cancel(ErrWaited) }) })
+	res, err := change(waiting)
+	answered()
+	telling.Wait()
+	if err != nil && context.Cause(waiting) == ErrWaited {
+		return nil, display.TimedOut(in.Duration("timeout"), "the change of "+string(in.App)+" was given up before its turn came",
+			"see what it waited for: paas status -a "+string(in.App))
+	}
+	return res, err
+}
+
+// tellTurn says what a change waits for, until ctx ends; giveUp is called when
+// --timeout is over meanwhile.
+func (in *Invocation) tellTurn(ctx context.Context, giveUp func()) {
+	limit := time.NewTimer(in.Duration("timeout"))
+	defer limit.Stop()
+	var over <-chan time.Time // limit's, once somebody is known to be ahead
+	told := ""
+	for pause := turnFirst; ; pause = turnAgain {
+		select {
+		case <-ctx.Done():
+			return
+		case <-over:
+			giveUp()
+			return
+		case <-time.After(pause):
+		}
+		id, ahead := in.ahead(ctx)
+		if id == "" || id == told || ctx.Err() != nil {
+			continue
+		}
+		if told = id; in.Duration("timeout") > 0 {
+			over = limit.C
+		}
+		in.Out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", display.OneLine(ahead.What), ahead.Cancel)
+	}
+}
+
+// ahead returns the deployment that the app's next change has to wait for; id is "" if the server
+// does not name one.
+func (in *Invocation) ahead(ctx context.Context) (id string, wait cluster.Ahead) {
+	if app, err := in.Client.App(ctx, in.App); err == nil && app.Deployment != nil {
+		rel, err := in.Client.Release(ctx, in.App, app.Deployment.Release)
+		if err != nil {
+			rel = nil // the rest is known all the same
+		}
+		return string(app.Deployment.ID), app.Deployment.Ahead(rel, time.Now())
+	}
+	if list, err := in.Client.Builds(ctx, in.App); err == nil && len(list) > 0 && list[0].State == cluster.BuildRunning {
+		return string(list[0].ID), list[0].Ahead(time.Now())
+	}
+	return "", cluster.Ahead{}
+}

@@ -1,0 +1,138 @@
+package command
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/display"
+)
+
+// AsksHelp reports whether a line asks for help: it does so wherever -h stands.
+func AsksHelp(a ParsedLine, words []string) bool {
+	return len(words) == 0 || slices.Contains(a.Flags, "--help") || a.Verb.Parent == nil && len(a.Args) == 0 && len(a.Flags) == 0
+}
+
+func (p *Program) Help(a ParsedLine) error {
+	if a.Verb == p.Root {
+		p.Out.Page(p.RootHelp())
+		return nil
+	}
+	p.Out.Page(p.VerbHelp(a.Verb, p.Out.Columns()))
+	return nil
+}
+
+// RootHelp fits one screen: what is used daily line by line, the rest by name.
+func (p *Program) RootHelp() string {
+	s := p.Out.OutStyle
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s — %s%s\n\n", s.Bold("paas"), p.Root.Summary, s.Dim("   "+p.Version))
+	for _, g := range groups {
+		head := g
+		var names []string
+		for _, v := range p.Root.Verbs {
+			if v.Group != g || v.Hidden {
+				continue
+			}
+			names = append(names, v.Name)
+			if g == GroupOperate || g == GroupSelf {
+				continue
+			}
+			fmt.Fprintf(&b, "  %s %-12s %s\n", s.Bold(fmt.Sprintf("%-10s", head)), v.Name, v.Summary)
+			head = ""
+		}
+		if head != "" {
+			fmt.Fprintf(&b, "  %s %s\n", s.Bold(fmt.Sprintf("%-10s", head)), strings.Join(names, "  "))
+		}
+	}
+	b.WriteString("\nExamples     paas apps create && git push paas main\n             paas logs -f -p web -n 50\n")
+	b.WriteString("More         paas help COMMAND · paas COMMAND -h · paas help exit-codes\n")
+	return b.String()
+}
+
+// VerbHelp is a command's manual page; its command lines fit width.
+func (p *Program) VerbHelp(v *Verb, width int) string {
+	s := p.Out.OutStyle
+	var b strings.Builder
+	fmt.Fprintf(&b, "paas %s — %s\n\n", v.Path(), v.Summary)
+	if v.Run != nil {
+		fmt.Fprintf(&b, "%s\n  %s\n", s.Bold("Usage"), strings.TrimSpace("paas "+v.Path()+" [FLAG]... "+v.Args))
+	}
+	if len(v.Verbs) > 0 {
+		fmt.Fprintf(&b, "%s\n", s.Bold("Commands"))
+		for _, c := range v.Verbs {
+			if !c.Hidden {
+				fmt.Fprintf(&b, "  %-34s %s\n", strings.TrimSpace("paas "+c.Path()+" "+c.Args), c.Summary)
+			}
+		}
+	}
+	if v.About != "" {
+		fmt.Fprintf(&b, "\n%s\n", v.About)
+	}
+	if len(v.Examples) > 0 {
+		fmt.Fprintf(&b, "\n%s\n", s.Bold("Examples"))
+		for _, e := range v.Examples {
+			fmt.Fprintf(&b, "%s\n", strings.Join(display.FitCommand(e, width), "\n"))
+		}
+	}
+	fmt.Fprintf(&b, "\n%s\n", s.Bold("Flags"))
+	for _, f := range v.AllFlags() {
+		if line := FlagHelp(f); line != "" {
+			fmt.Fprintf(&b, "  %s\n", line)
+		}
+	}
+	return b.String()
+}
+
+// FlagHelp is one flag's line; "" if it is hidden.
+func FlagHelp(f cli.Flag) string {
+	names, usage := FlagParts(f)
+	if names == "" {
+		return ""
+	}
+	return fmt.Sprintf("%-28s %s", names, usage)
+}
+
+// FlagParts are a flag's names with what it takes, and what it does; "" if it is hidden. The
+// word in back quotes of its usage names the value.
+func FlagParts(f cli.Flag) (names, usage string) {
+	d, ok := f.(cli.DocGenerationFlag)
+	if v, visible := f.(cli.VisibleFlag); !ok || visible && !v.IsVisible() {
+		return "", ""
+	}
+	long := ""
+	for _, n := range f.Names() {
+		if len(n) == 1 && names == "" {
+			names = "-" + n + ", "
+		} else if len(n) > 1 && long == "" {
+			long = "--" + n
+		}
+	}
+	if names == "" {
+		names = "    "
+	}
+	usage = d.GetUsage()
+	value := ""
+	if before, rest, ok := strings.Cut(usage, "`"); ok {
+		value, rest, _ = strings.Cut(rest, "`")
+		usage = before + value + rest
+	}
+	if d.TakesValue() {
+		if _, isTime := f.(*cli.DurationFlag); isTime && d.GetDefaultText() == "0s" {
+			usage += "; TIME: 5m or 300s"
+			value = cmp.Or(value, "TIME")
+		}
+		value = cmp.Or(value, "VALUE")
+		long += " " + value
+	}
+	if def := d.GetDefaultText(); d.TakesValue() && def != "" && def != `""` && def != "0s" && def != "0" {
+		usage += " (default " + strings.Trim(def, `"`) + ")"
+	}
+	if env := d.GetEnvVars(); len(env) > 0 {
+		usage += " (" + strings.Join(env, ", ") + ")"
+	}
+	return names + long, usage
+}

@@ -1,0 +1,232 @@
+package command
+
+import (
+	"context"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cluster"
+)
+
+// Verb is one command. It reads like its manual page.
+type Verb struct {
+	Name    string
+	Aliases []string
+	Group   string // heading in the root help; "" is listed nowhere
+	Args    string // "[NAME]", for the usage line
+	Summary string // one line
+	About   string // what a person must know before using it
+	// Examples are whole command lines.
+	Examples []string
+	Flags    []cli.Flag
+	Takes    Arity
+	Needs    needs
+	// Belongs says that everything after so many positional arguments is another
+	// program's command line.
+	Belongs handover
+	Hidden  bool
+	// SeveralApps lets --app name more than one: blog,shop.
+	SeveralApps bool
+	// AllApps lets --all stand for every app and the cluster.
+	AllApps bool
+	// NumberFirst says that the first argument begins with a digit, so a name before it is the app.
+	NumberFirst bool
+	// OwnSignals leaves Ctrl-C to run.
+	OwnSignals bool
+	// Changes prints which app and context were chosen before run begins.
+	Changes bool
+	Run     func(ctx context.Context, in *Invocation) error
+	Verbs   []*Verb // sub-commands
+	Parent  *Verb
+}
+
+// Arity is how many positional arguments a verb takes: none, unless it says so; max
+// -1 is no limit.
+type Arity struct{ Min, Max int }
+
+var (
+	One        = Arity{Min: 1, Max: 1}
+	UpToOne    = Arity{Min: 0, Max: 1}
+	OneOrMore  = Arity{Min: 1, Max: -1}
+	ZeroOrMore = Arity{Min: 0, Max: -1}
+)
+
+// handover says where another program's command line begins in a verb's own.
+type handover uint8
+
+const (
+	NoHandover handover = iota
+	AfterNone           // with the first positional argument
+	AfterFirst          // with the second
+)
+
+// begins reports whether the next positional argument, after n others, is the
+// other program's.
+func (h handover) begins(n int) bool { return h != NoHandover && n >= int(h-AfterNone) }
+
+// needs says what a verb must know before it runs.
+type needs uint8
+
+const (
+	NeedsNothing needs = iota // works without any server
+	NeedsServer               // a context
+	NeedsApp                  // a context and an app
+)
+
+// Path is the verb's whole name: "apps create".
+func (v *Verb) Path() string {
+	if v.Parent == nil || v.Parent.Parent == nil {
+		return v.Name
+	}
+	return v.Parent.Path() + " " + v.Name
+}
+
+// sub returns the sub-command called name, or nil.
+func (v *Verb) sub(name string) *Verb {
+	for _, s := range v.Verbs {
+		if s.Name == name {
+			return s
+		}
+		for _, a := range s.Aliases {
+			if a == name {
+				return s
+			}
+		}
+	}
+	return nil
+}
+
+// nearestSub is the sub-command that a mistyped word may mean; "" if none is near.
+func (v *Verb) nearestSub(word string) string {
+	var names []string
+	for _, s := range v.Verbs {
+		if !s.Hidden {
+			names = append(names, s.Name)
+		}
+	}
+	return Nearest(word, names)
+}
+
+// Nearest is the name that a mistyped word may mean; "" if none is near. Short names have to share
+// all letters but one with it: "docs" is not meant as "down". Of up to three letters all have to be in the
+// longer word: "foo" is not meant as "for".
+func Nearest(word string, names []string) string {
+	for _, name := range cluster.Nearest(word, names) {
+		longer, both := max(len(word), len(name)), shared(word, name)
+		if longer > 5 || strings.HasPrefix(name, word) || both >= longer-1 && (longer > 3 || both == min(len(word), len(name))) {
+			return name
+		}
+	}
+	return ""
+}
+
+// shared counts the letters that two words have in common.
+func shared(a, b string) (n int) {
+	for _, r := range a {
+		if i := strings.IndexRune(b, r); i >= 0 {
+			b, n = b[:i]+b[i+utf8.RuneLen(r):], n+1
+		}
+	}
+	return n
+}
+
+// argument returns the name of argument n in the usage line, from 0 on.
+func (v *Verb) argument(n int) string {
+	words := strings.FieldsFunc(v.Args, func(r rune) bool { return strings.ContainsRune(" []|.", r) })
+	if n < len(words) {
+		return words[n]
+	}
+	return "an argument"
+}
+
+// AllFlags are the verb's own flags and those that it shares with others.
+func (v *Verb) AllFlags() []cli.Flag {
+	flags := append([]cli.Flag{}, v.Flags...)
+	if v.Needs >= NeedsApp {
+		flags = append(flags, AppFlags()...)
+	}
+	if v.Needs >= NeedsServer {
+		flags = append(flags, ServerFlags()...)
+	}
+	return append(flags, BaseFlags()...)
+}
+
+// Command is the verb as urfave/cli wants it.
+func (v *Verb) Command(run func(context.Context, *Verb, *cli.Context) error) *cli.Command {
+	c := &cli.Command{Name: v.Name, Aliases: v.Aliases, Usage: v.Summary, ArgsUsage: v.Args, Description: v.About,
+		Category: v.Group, Hidden: v.Hidden, Flags: v.AllFlags(), HideHelp: true,
+		Action:       func(c *cli.Context) error { return run(c.Context, v, c) },
+		OnUsageError: func(_ *cli.Context, err error, _ bool) error { return badFlag(v, err) },
+	}
+	for _, s := range v.Verbs {
+		c.Subcommands = append(c.Subcommands, s.Command(run))
+	}
+	return c
+}
+
+// Adopt sets the parents of everything below v. A verb with others below it and nothing to do of
+// its own lists or shows what they are about.
+func (v *Verb) Adopt() *Verb {
+	for _, s := range v.Verbs {
+		s.Parent = v
+		s.Adopt()
+		if v.Run == nil && s.Takes.Min == 0 && (s.Name == "list" || s.Name == "show") {
+			v.Needs, v.Run = s.Needs, s.Run
+			if v.Flags == nil {
+				v.Flags = s.Flags
+			}
+		}
+	}
+	return v
+}
+
+func BaseFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.BoolFlag{Name: "json", Usage: "print the API's own object; NDJSON for streams", EnvVars: nil},
+		&cli.StringFlag{Name: "color", Usage: "`WHEN`: auto, always or never", Value: "auto"},
+		&cli.BoolFlag{Name: "quiet", Aliases: []string{"q"}, Usage: "no headers, hints or progress"},
+		&cli.BoolFlag{Name: "no-input", Usage: "never ask; fail and name the flag instead"},
+		&cli.BoolFlag{Name: "help", Aliases: []string{"h"}, Usage: "show this help"},
+	}
+}
+
+func ServerFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "context", Aliases: []string{"c"}, Usage: "`NAME` of the cluster and credentials (PAAS_CONTEXT)"},
+	}
+}
+
+func AppFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app (PAAS_APP, paas.toml, git remote)"},
+		&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "the app of that git remote `NAME`"},
+	}
+}
+
+// WaitFlags are those of commands that follow long work.
+func WaitFlags(own ...cli.Flag) []cli.Flag {
+	return append(own,
+		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not wait for the end"},
+		&cli.DurationFlag{Name: "timeout", Usage: "stop waiting after this long (exit 8); a rollout continues, a copy of data is rolled back"},
+		&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"},
+	)
+}
+
+func YesFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"}
+}
+
+// Headings of the root help.
+const (
+	GroupStart   = "Start"
+	GroupLook    = "Look"
+	GroupChange  = "Change"
+	GroupOperate = "Operate"
+	GroupRun     = "Servers"
+	GroupSelf    = "This tool"
+)
+
+// groups is the order of the headings.
+var groups = []string{GroupStart, GroupLook, GroupChange, GroupOperate, GroupRun, GroupSelf}
