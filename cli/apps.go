@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -121,7 +122,7 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(a, func(o *display.Output) {
 		g, word := appState(a)
-		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL}, {"Git", gitURL(in, a.GitURL)},
+		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL}, {"Git", deploy.GitURL(in, a.GitURL)},
 			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
 			{"Deploys", deployBranch(a.DeployBranch)}, {"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
@@ -144,11 +145,11 @@ func createApp(ctx context.Context, in *command.Invocation) error {
 		return fmt.Errorf("find the current folder: %w", err)
 	}
 	root := command.RepositoryRoot(dir)
-	remote, err := remoteName(in)
+	remote, err := deploy.RemoteName(in)
 	if err != nil {
 		return err
 	}
-	name, err := newName(in, dir, root)
+	name, err := deploy.NewName(in, dir, root)
 	if err != nil {
 		return err
 	}
@@ -168,7 +169,7 @@ func createApp(ctx context.Context, in *command.Invocation) error {
 		in.Out.Done("App %s created  %s", app.Name, app.URL)
 	}
 	if root != "" && !in.Bool("no-remote") {
-		if err := linkRemote(ctx, in, root, remote, app); err != nil {
+		if err := deploy.LinkRemote(ctx, in, root, remote, app); err != nil {
 			return err
 		}
 	} else if !in.Out.JSON {
@@ -194,7 +195,7 @@ func withLink(err error, name cluster.AppName, root string) error {
 
 // whyNot says why the app does not get the folder's name.
 func whyNot(dir, root string) string {
-	folder := folderName(dir, root)
+	folder := deploy.FolderName(dir, root)
 	name := command.Sanitised(folder)
 	e := display.AsError(name.Validate())
 	why := e.Message
@@ -261,7 +262,7 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 		}
 		return err
 	}
-	removed := unlinkRemote(ctx, in, app)
+	removed := deploy.UnlinkRemote(ctx, in, app)
 	return in.Print(struct {
 		App       cluster.AppName `json:"app"`
 		Destroyed bool            `json:"destroyed"`

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -41,7 +42,7 @@ func renameApp(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	app.GitURL = gitURL(in, app.GitURL)
+	app.GitURL = deploy.GitURL(in, app.GitURL)
 	led := leadRemotes(ctx, in, old, app)
 	return in.Print(app, func(o *display.Output) {
 		o.Done("App %s is called %s now  %s", in.App, app.Name, app.URL)
@@ -73,10 +74,10 @@ func leadRemotes(ctx context.Context, in *command.Invocation, old, app *api.AppI
 	}
 	remotes := command.GitRemotes(ctx, root)
 	for _, name := range slices.Sorted(maps.Keys(remotes)) {
-		if at := remotes[name]; at != gitURL(in, old.GitURL) && in.Target.RemoteApp(at) != old.Name {
+		if at := remotes[name]; at != deploy.GitURL(in, old.GitURL) && in.Target.RemoteApp(at) != old.Name {
 			continue
 		}
-		if err := setRemote(ctx, root, name, app.GitURL); err != nil {
+		if err := deploy.SetRemote(ctx, root, name, app.GitURL); err != nil {
 			in.Out.Warnf("git remote %q still leads to the old name: %s", name, display.AsError(err).Reason)
 			in.Out.Next("paas git remote -a " + string(app.Name) + " -r " + display.ShellWord(name))
 			continue

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cluster"
 )
 
@@ -30,7 +31,7 @@ func tellCrashing(ctx context.Context, in *command.Invocation, list *api.Process
 		in.Out.Warnf("%s", f)
 	}
 	way := []string{fmt.Sprintf("paas logs -a %s", list.App)}
-	if _, err := rollbackTarget(ctx, in, 0); err == nil {
+	if _, err := deploy.RollbackTarget(ctx, in, 0); err == nil {
 		way = append(way, fmt.Sprintf("paas rollback -a %s", list.App))
 	}
 	in.Out.Next(way...)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -23,11 +24,11 @@ func TestRollbackAsksAboutARelease(t *testing.T) {
 	}
 	in := &command.Invocation{Program: &command.Program{}, Client: c, App: "blog"}
 	for to, want := range map[cluster.ReleaseVersion]cluster.ReleaseVersion{0: 1, 2: 2} {
-		if rel, err := rollbackTarget(t.Context(), in, to); err != nil || rel.Version != want {
+		if rel, err := deploy.RollbackTarget(t.Context(), in, to); err != nil || rel.Version != want {
 			t.Errorf("rollback to %s is asked as %v, %v", to, rel, err)
 		}
 	}
-	if _, err := rollbackTarget(t.Context(), in, 9); cluster.KindOf(err) != cluster.KindNotFound {
+	if _, err := deploy.RollbackTarget(t.Context(), in, 9); cluster.KindOf(err) != cluster.KindNotFound {
 		t.Errorf("a version that there is not: %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
@@ -95,18 +96,18 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 	}
 	in.Header()
 	in.App = wish.Name
-	d, began := &rollout{Invocation: in}, time.Now()
+	d, began := &deploy.Rollout{Invocation: in}, time.Now()
 	leave := func() command.DetachNotice {
 		switch {
-		case d.begun != nil:
-			return d.leave()
+		case d.Begun != nil:
+			return d.Leave()
 		case wish.From != "":
 			return command.DetachNotice{Message: "the restore was rolled back", Hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
 		}
 		return command.DetachNotice{Message: "the service was not created", Hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
 	}
 	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
-		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 			return in.Client.CreateService(ctx, wish, report)
 		})
 	})
@@ -117,7 +118,7 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 		return err
 	}
 	if in.Out.JSON || in.JSONStream() || in.Bool("detach") {
-		return in.Report(d.result, time.Since(began))
+		return in.Report(d.Result, time.Since(began))
 	}
 	in.Out.Done("%s is ready  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 	in.Out.Next("paas link APP " + string(in.App))

@@ -10,6 +10,7 @@ import (
 
 	"paas/api"
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
 	"paas/services"
@@ -111,7 +112,7 @@ func upgradeService(ctx context.Context, in *command.Invocation, s service) erro
 		}
 	}
 	if wish.Action == "" {
-		return rebuild(ctx, in)
+		return deploy.Rebuild(ctx, in)
 	}
 	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.UpgradeService(ctx, s.Name, wish, report)

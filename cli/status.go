@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/builder/plain"
 	"paas/cli/command"
+	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -116,7 +117,7 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 		}
 		waits = cluster.Waits(all, x.Release, nil) // what has no place is told below
 	}
-	if tellCanary(in, app) {
+	if deploy.TellCanary(in, app) {
 		return
 	}
 	in.Out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))

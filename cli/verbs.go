@@ -4,6 +4,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/cli/command"
+	"paas/cli/deploy"
 )
 
 // verbs is the whole command line.
@@ -11,13 +12,13 @@ func verbs() *command.Verb {
 	root := &command.Verb{Name: "paas", Summary: "run apps on your own machines",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
 		Verbs: []*command.Verb{
-			sampleVerb(), appsVerb(), deployVerb(), buildVerb(), openVerb(),
-			statusVerb(), topVerb(), metricsVerb(), psVerb(), logsVerb(), releasesVerb(), buildsVerb(), deploymentsVerb(), eventsVerb(), linksVerb(),
-			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), rollbackVerb(), rebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), accessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
+			sampleVerb(), appsVerb(), deploy.Verb(), deploy.BuildVerb(), openVerb(),
+			statusVerb(), topVerb(), metricsVerb(), psVerb(), logsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), eventsVerb(), linksVerb(),
+			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), accessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
 			nodesVerb(), joinVerb(), usersVerb(), tokenVerb(), alertsVerb(), drainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
 			upVerb(), downVerb(), serverVerb(), agentVerb(), loginVerb(), whoamiVerb(), contextVerb(),
-			gitVerb(), completionVerb(), versionVerb(), helpVerb(),
-			completeVerb(), gitCredentialVerb(), gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb(), routesVerb(),
+			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
+			completeVerb(), deploy.GitCredentialVerb(), gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb(), routesVerb(),
 		}}
 	return root.Adopt()
 }

@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -12,9 +12,9 @@ import (
 	"paas/cluster"
 )
 
-func rebuildVerb() *command.Verb {
+func RebuildVerb() *command.Verb {
 	return &command.Verb{Name: "rebuild", Group: command.GroupChange, Summary: "build the current release again, to get security fixes without a push",
-		Needs: command.NeedsApp, Changes: true, AllApps: true, Run: rebuild,
+		Needs: command.NeedsApp, Changes: true, AllApps: true, Run: Rebuild,
 		About: "Base images are asked for anew, and every step of the build runs again, such as apt-get upgrade.\n" +
 			"The source is that of the current release, the config is that of now. If the same image comes out,\n" +
 			"nothing is released. A prebuilt image is pulled again. The source of a folder is not kept: send it\n" +
@@ -23,7 +23,7 @@ func rebuildVerb() *command.Verb {
 		Examples: []string{"paas rebuild", "paas rebuild -a blog", "paas rebuild --all"}}
 }
 
-func rebuild(ctx context.Context, in *command.Invocation) error {
+func Rebuild(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("all") {
 		return rebuildAll(ctx, in)
 	}
@@ -41,13 +41,13 @@ func rebuild(ctx context.Context, in *command.Invocation) error {
 
 // rebuildApp rebuilds the app on base images that were asked for since then.
 func rebuildApp(ctx context.Context, in *command.Invocation, since time.Time) (*api.DeployResult, error) {
-	d := &rollout{Invocation: in}
-	err := in.Follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error {
-		return d.run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
+	d := &Rollout{Invocation: in}
+	err := in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error {
+		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 			return in.Client.Rebuild(ctx, in.App, api.Rebuild{Since: since}, report)
 		})
 	})
-	return d.result, err
+	return d.Result, err
 }
 
 // rebuilt is the result for one of all apps.

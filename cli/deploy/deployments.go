@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-func deploymentsVerb() *command.Verb {
+func DeploymentsVerb() *command.Verb {
 	return &command.Verb{Name: "deployments", Aliases: []string{"deploys"}, Group: command.GroupLook, Summary: "rollouts: how they went, how one goes",
 		Examples: []string{"paas deployments", "paas deployments watch"},
 		Verbs: []*command.Verb{

@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"bufio"
@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-func gitCredentialVerb() *command.Verb {
+func GitCredentialVerb() *command.Verb {
 	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git", Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
 		About: "git runs it; paas apps create sets it up. It answers for its context's server alone.", Run: gitCredential}
 }

@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func gitCloneVerb() *command.Verb {
 }
 
 func gitClone(ctx context.Context, in *command.Invocation) error {
-	remote, err := remoteName(in)
+	remote, err := RemoteName(in)
 	if err != nil {
 		return err
 	}
@@ -93,7 +93,7 @@ func cloneRepository(ctx context.Context, in *command.Invocation, dir, remote st
 	if _, err := command.Git(ctx, dir, "init", "--quiet"); err != nil {
 		return "", err
 	}
-	if _, err := connectGit(ctx, in, dir, remote, gitURL(in, app.GitURL)); err != nil {
+	if _, err := connectGit(ctx, in, dir, remote, GitURL(in, app.GitURL)); err != nil {
 		return "", err
 	}
 	if said, err := command.GitShown(ctx, in.Out, dir, "fetch", remote); err != nil {

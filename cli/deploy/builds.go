@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-func buildsVerb() *command.Verb {
+func BuildsVerb() *command.Verb {
 	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "builds and their logs",
 		Examples: []string{"paas builds", "paas builds log"},
 		Verbs: []*command.Verb{

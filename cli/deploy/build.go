@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 	"paas/cluster"
 )
 
-func buildVerb() *command.Verb {
+func BuildVerb() *command.Verb {
 	return &command.Verb{Name: "build", Group: command.GroupStart, Summary: "show or save the Dockerfile that a folder gets, without building", Args: "[DIR]", Takes: command.UpToOne,
 		About: "A folder without a Dockerfile is built with one that paas writes. --explain prints it and says how\n" +
 			"it was chosen. --write saves it as DIR/Dockerfile: from then on it is yours to change.",

@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"fmt"
@@ -9,9 +9,9 @@ import (
 	"paas/cli/display"
 )
 
-// tellCanary says that the app's deployment is a canary, what follows, and how to end it either
+// TellCanary says that the app's deployment is a canary, what follows, and how to end it either
 // way. It reports whether it is one.
-func tellCanary(in *command.Invocation, app *api.AppInfo) bool {
+func TellCanary(in *command.Invocation, app *api.AppInfo) bool {
 	c, x := app.Canary, app.Deployment
 	if c == nil || x == nil || c.Release != x.Release {
 		return false

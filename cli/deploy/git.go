@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -65,7 +65,7 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 			return "", err
 		}
 	}
-	return "", setRemote(ctx, dir, remote, at)
+	return "", SetRemote(ctx, dir, remote, at)
 }
 
 // otherRemote returns a remote's URL if it leads neither to at nor to where the server of at was before: to another app,
@@ -100,8 +100,8 @@ func otherCluster(in *command.Invocation, at string) bool {
 	return false
 }
 
-// setRemote makes a remote lead to at.
-func setRemote(ctx context.Context, dir, remote, at string) error {
+// SetRemote makes a remote lead to at.
+func SetRemote(ctx context.Context, dir, remote, at string) error {
 	change := []string{"remote", "add", "--", remote, at}
 	if old, ok := command.GitRemotes(ctx, dir)[remote]; ok && old == at {
 		return nil
@@ -130,10 +130,10 @@ func helperCommand(in *command.Invocation) (string, error) {
 	return helper, nil
 }
 
-// gitURL is an app's git address at the server that the context names: the server that
+// GitURL is an app's git address at the server that the context names: the server that
 // answers says its own address, which may lead nowhere from here, and another one may
 // lead tomorrow. Any takes pushes.
-func gitURL(in *command.Invocation, at string) string {
+func GitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
 	base, baseErr := baseURL(in.Target.Server)
 	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // what is not TLS is for this program alone

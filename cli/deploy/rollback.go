@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-func rollbackVerb() *command.Verb {
+func RollbackVerb() *command.Verb {
 	return &command.Verb{Name: "rollback", Group: command.GroupChange, Summary: "return to an earlier release, config included", Args: "[VERSION]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Flags: append(command.WaitFlags(command.YesFlag()), &cli.BoolFlag{Name: "again", Usage: "start a release that failed once more: what it lacked may be there now"}), Run: rollback,
 		About:    "It makes a new release from an old one; without VERSION, from the one before. Releases\nthat failed are not eligible; --again tries one of them once more.",
@@ -30,7 +30,7 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("again") {
 		return tryAgain(ctx, in, to)
 	}
-	rel, err := rollbackTarget(ctx, in, to)
+	rel, err := RollbackTarget(ctx, in, to)
 	if err != nil {
 		return err
 	}
@@ -114,10 +114,10 @@ func tryAgain(ctx context.Context, in *command.Invocation, version cluster.Relea
 	return in.Finish(ctx, res)
 }
 
-// rollbackTarget is the release that a rollback returns to: to, or without one
+// RollbackTarget is the release that a rollback returns to: to, or without one
 // the newest before the current one that became healthy, which is the server's
 // rule as well.
-func rollbackTarget(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
+func RollbackTarget(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
 	if to > 0 {
 		r, err := in.Client.Release(ctx, in.App, to)
 		if err != nil {

@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 	"paas/cluster"
 )
 
-func gitVerb() *command.Verb {
+func GitVerb() *command.Verb {
 	return &command.Verb{Name: "git", Group: command.GroupStart, Summary: "connect a git work tree to an app, or get an app's repository", Examples: []string{"paas git remote -a blog", "paas git clone blog"},
 		Verbs: []*command.Verb{{Name: "remote", Summary: "add the remote of an app that exists already", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer,
 			Flags: []cli.Flag{
@@ -33,8 +33,8 @@ func gitVerb() *command.Verb {
 // shown in commands that people copy into a shell.
 var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
-// remoteName is --remote, checked before anything is made.
-func remoteName(in *command.Invocation) (string, error) {
+// RemoteName is --remote, checked before anything is made.
+func RemoteName(in *command.Invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
 		return "", cluster.Invalid("remote", "remote name %q is not valid", display.OneLine(name)).
@@ -44,7 +44,7 @@ func remoteName(in *command.Invocation) (string, error) {
 }
 
 func gitRemote(ctx context.Context, in *command.Invocation) error {
-	remote, err := remoteName(in)
+	remote, err := RemoteName(in)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	if root == "" {
 		return cluster.Invalid("git", "this folder is in no git work tree").WithHint("make it one: git init")
 	}
-	name, err := newName(in, dir, root)
+	name, err := NewName(in, dir, root)
 	if err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	if err := linkRemote(ctx, in, root, remote, app); err != nil {
+	if err := LinkRemote(ctx, in, root, remote, app); err != nil {
 		return err
 	}
 	if in.Out.JSON {
@@ -73,11 +73,11 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// linkRemote connects the work tree at root to app and says what to do next.
-func linkRemote(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
-	app.GitURL = gitURL(in, app.GitURL)
+// LinkRemote connects the work tree at root to app and says what to do next.
+func LinkRemote(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
+	app.GitURL = GitURL(in, app.GitURL)
 	if at := command.GitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
-		if err := setRemote(ctx, root, remote, presentURL(at, app)); err != nil {
+		if err := SetRemote(ctx, root, remote, presentURL(at, app)); err != nil {
 			return err
 		}
 	}
@@ -109,9 +109,9 @@ func linkRemote(ctx context.Context, in *command.Invocation, root, remote string
 	return nil
 }
 
-// unlinkRemote removes the remotes of the work tree here that lead to app, which is gone,
+// UnlinkRemote removes the remotes of the work tree here that lead to app, which is gone,
 // and to nothing else.
-func unlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo) (removed []string) {
+func UnlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo) (removed []string) {
 	dir, err := os.Getwd()
 	if err != nil {
 		return nil // nothing is linked where there is nothing
@@ -120,7 +120,7 @@ func unlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo)
 	if root == "" {
 		return nil
 	}
-	app.GitURL = gitURL(in, app.GitURL)
+	app.GitURL = GitURL(in, app.GitURL)
 	elsewhere := func(at string) bool { return at != app.GitURL && in.Target.RemoteApp(at) != app.Name }
 	remotes := command.OwnRemotes(ctx, root)
 	for _, name := range slices.Sorted(maps.Keys(remotes)) {
@@ -150,10 +150,10 @@ func currentBranch(ctx context.Context, root string) string {
 	return branch + ":main"
 }
 
-// newName is the argument, --app, paas.toml's name or the folder's: that of the
+// NewName is the argument, --app, paas.toml's name or the folder's: that of the
 // work tree, or the current one outside of git. The server makes one up for a folder
 // whose name no app can have.
-func newName(in *command.Invocation, dir, root string) (cluster.AppName, error) {
+func NewName(in *command.Invocation, dir, root string) (cluster.AppName, error) {
 	given, flag := in.Arg(0), in.String("app")
 	switch {
 	case given != "" && flag != "" && given != flag:
@@ -166,7 +166,7 @@ func newName(in *command.Invocation, dir, root string) (cluster.AppName, error) 
 	if name, _, err := command.AppOfManifest(dir); err != nil || name != "" {
 		return name, err
 	}
-	name := command.Sanitised(folderName(dir, root))
+	name := command.Sanitised(FolderName(dir, root))
 	if name.Validate() != nil {
 		return "", nil
 	}
@@ -188,8 +188,8 @@ func presentURL(remote string, app *api.AppInfo) string {
 	return u.String()
 }
 
-// folderName is that of the work tree, or of dir outside of git.
-func folderName(dir, root string) string {
+// FolderName is that of the work tree, or of dir outside of git.
+func FolderName(dir, root string) string {
 	if root == "" {
 		root = dir
 	}

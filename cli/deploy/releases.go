@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 )
 
-func releasesVerb() *command.Verb {
+func ReleasesVerb() *command.Verb {
 	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N` newest", Value: 15}
 	return &command.Verb{Name: "releases", Group: command.GroupLook, Summary: "versions of an app: code, config, who, when", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
 		Examples: []string{"paas releases", "paas releases info v7"}, Run: listReleases,

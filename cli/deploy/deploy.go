@@ -1,4 +1,4 @@
-package cli
+package deploy
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 )
 
-func deployVerb() *command.Verb {
+func Verb() *command.Verb {
 	return &command.Verb{Name: "deploy", Group: command.GroupStart, Summary: "build and roll out a folder or an image (git push does the same)", Args: "[DIR]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Run: deploy,
 		About: "DIR is sent as it lies there, committed or not, without .git and what .gitignore and .paasignore\n" +
@@ -45,7 +45,7 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	d := &rollout{Invocation: in}
+	d := &Rollout{Invocation: in}
 	send := func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.DeployImage(ctx, in.App, api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
 	}
@@ -66,48 +66,48 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	began := time.Now()
-	if err := in.Follow(ctx, d.leave, func(ctx context.Context, report func(api.Progress)) error { return d.run(ctx, report, send) }); err != nil {
+	if err := in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error { return d.Run(ctx, report, send) }); err != nil {
 		return err
 	}
-	return in.Report(d.result, time.Since(began))
+	return in.Report(d.Result, time.Since(began))
 }
 
-// rollout is one deploy and how far it came.
-type rollout struct {
+// Rollout is one deploy and how far it came.
+type Rollout struct {
 	*command.Invocation
-	result *api.DeployResult
-	begun  *api.DeployResult // the deployment, once there is one: it no longer depends on us
+	Result *api.DeployResult
+	Begun  *api.DeployResult // the deployment, once there is one: it no longer depends on us
 }
 
-// run deploys, or with --detach only until the rollout is under way.
-func (d *rollout) run(ctx context.Context, report func(api.Progress), send func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
+// Run deploys, or with --detach only until the rollout is under way.
+func (d *Rollout) Run(ctx context.Context, report func(api.Progress), send func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	res, err := send(ctx, func(p api.Progress) {
 		report(p)
 		if p.Result != nil && p.Result.Deployment != "" {
-			d.begun = p.Result
+			d.Begun = p.Result
 			if d.Bool("detach") {
 				cancel(command.ErrWaited)
 			}
 		}
 	})
-	d.result = res
+	d.Result = res
 	if context.Cause(ctx) == command.ErrWaited {
-		d.result, err = d.begun, nil
+		d.Result, err = d.Begun, nil
 	}
 	return err
 }
 
-func (d *rollout) leave() command.DetachNotice {
-	if d.begun == nil {
+func (d *Rollout) Leave() command.DetachNotice {
+	if d.Begun == nil {
 		return command.DetachNotice{Message: "the deploy was cancelled before anything was rolled out", Hint: "deploy again: paas " + d.Verb.Path() + " -a " + string(d.App)}
 	}
-	return d.LeaveDeployment(d.begun)
+	return d.LeaveDeployment(d.Begun)
 }
 
 // upload sends the tree while it is read.
-func (d *rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
+func (d *Rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
 	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder, Fresh: d.Bool("fresh")}
 	if hash, dirty := gitHead(ctx, tree.dir); hash != "" && !dirty {
 		request.Commit = hash
