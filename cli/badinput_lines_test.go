@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/auth"
 	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cluster"
@@ -171,10 +172,10 @@ var grammars = map[string]func(string) error{
 	"cache purge argument 0":    func(v string) error { return cluster.ValidateCachePaths([]string{v}) },
 	"deploy --canary":           func(v string) error { _, err := cluster.ParsePercent(v); return err },
 	"deploy argument 0":         isFolder,
-	"login argument 0":          func(v string) error { _, err := serverURL(v); return err },
+	"login argument 0":          func(v string) error { _, err := auth.ServerURL(v); return err },
 	"login --name":              command.ValidateContextName,
 	"context add argument 0":    command.ValidateContextName,
-	"context add --server":      func(v string) error { _, err := serverURL(v); return err },
+	"context add --server":      func(v string) error { _, err := auth.ServerURL(v); return err },
 	"up --domain":               isHost,
 	"server --domain":           isHost,
 	"server --zone":             func(v string) error { return cluster.ValidateLabel("zone", v) },

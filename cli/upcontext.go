@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 
+	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cluster"
 	"paas/identity"
@@ -166,7 +167,7 @@ func workingToken(ctx context.Context, s command.Settings, t *command.Target, ve
 func (h *host) writeContext(ctx context.Context, files command.Settings, r *command.UpRecord) error {
 	t := &command.Target{Server: "https://" + r.Listen, CA: h.server.CAPEM(), Data: r.Data}
 	if t.Token = workingToken(ctx, files, t, r.Version); t.Token == "" {
-		token, err := h.server.NewAdminToken(ctx, tokenName(os.Getenv))
+		token, err := h.server.NewAdminToken(ctx, auth.TokenName(os.Getenv))
 		if err != nil {
 			return err
 		}

@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cli/deploy"
 )
@@ -14,9 +15,9 @@ func verbs() *command.Verb {
 		Verbs: []*command.Verb{
 			sampleVerb(), appsVerb(), deploy.Verb(), deploy.BuildVerb(), openVerb(),
 			statusVerb(), topVerb(), metricsVerb(), psVerb(), logsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), eventsVerb(), linksVerb(),
-			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), accessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
-			nodesVerb(), joinVerb(), usersVerb(), tokenVerb(), alertsVerb(), drainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
-			upVerb(), downVerb(), serverVerb(), agentVerb(), loginVerb(), whoamiVerb(), contextVerb(),
+			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), auth.AccessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
+			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), alertsVerb(), drainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
+			upVerb(), downVerb(), serverVerb(), agentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
 			completeVerb(), deploy.GitCredentialVerb(), gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb(), routesVerb(),
 		}}

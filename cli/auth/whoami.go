@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"cmp"
@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-func whoamiVerb() *command.Verb {
+func WhoamiVerb() *command.Verb {
 	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "who you are, what you may do, and where", Needs: command.NeedsServer, Run: whoami,
 		Examples: []string{"paas whoami", "paas whoami -c staging --json"}}
 }

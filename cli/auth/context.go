@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 	"paas/identity"
 )
 
-func contextVerb() *command.Verb {
+func ContextVerb() *command.Verb {
 	return &command.Verb{Name: "context", Aliases: []string{"contexts"}, Group: command.GroupSelf, Summary: "clusters that this tool knows",
 		Examples: []string{"paas context", "paas context use prod"},
 		Verbs: []*command.Verb{

@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func askInBrowser(ctx context.Context, in *command.Invocation, t *command.Target
 	if err != nil {
 		return "", err
 	}
-	started, err := client.StartDevice(ctx, api.StartDevice{Name: tokenName(in.Env)})
+	started, err := client.StartDevice(ctx, api.StartDevice{Name: TokenName(in.Env)})
 	if err != nil {
 		return "", err
 	}

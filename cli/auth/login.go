@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ import (
 	"paas/cluster"
 )
 
-func loginVerb() *command.Verb {
+func LoginVerb() *command.Verb {
 	return &command.Verb{Name: "login", Group: command.GroupSelf, Summary: "log in to a cluster", Args: "URL", Takes: command.One, Run: login,
 		About: "Without a token it shows an address: a person who is logged in there in a browser agrees. A\n" +
 			"one-time token, as the server's console shows it, is exchanged for a lasting one. The server is\n" +
@@ -37,7 +37,7 @@ func loginVerb() *command.Verb {
 }
 
 func login(ctx context.Context, in *command.Invocation) error {
-	at, err := serverURL(in.Arg(0))
+	at, err := ServerURL(in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func login(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	who, err := exchangeToken(ctx, t, tokenName(in.Env), in.Version)
+	who, err := exchangeToken(ctx, t, TokenName(in.Env), in.Version)
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
 		return display.AsError(err).WithHint("the server's first token works once; ask an admin for another: paas token create")
 	}
@@ -84,8 +84,8 @@ func login(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// serverURL is an address as people type it: "paas.example.com" is enough.
-func serverURL(arg string) (*url.URL, error) {
+// ServerURL is an address as people type it: "paas.example.com" is enough.
+func ServerURL(arg string) (*url.URL, error) {
 	if !strings.Contains(arg, "://") {
 		arg = "https://" + arg
 	}

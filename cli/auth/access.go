@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"context"
@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-func accessVerb() *command.Verb {
+func AccessVerb() *command.Verb {
 	return &command.Verb{Name: "access", Group: command.GroupChange, Summary: "who may do what in an app",
 		About:    "A role in one app adds to what a person may do in the whole cluster: see paas users.",
 		Examples: []string{"paas access", "paas access add maria@example.com --role developer -a blog"},

@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"net/url"
@@ -11,12 +11,12 @@ import (
 func TestServerURL(t *testing.T) {
 	for in, want := range map[string]string{"paas.example.com": "https://paas.example.com:7443", "https://192.0.2.1": "https://192.0.2.1:7443",
 		"https://h:1/x?y": "https://h:1", "http://127.0.0.1:8": "http://127.0.0.1:8", "[::1]": "https://[::1]:7443"} {
-		if got, err := serverURL(in); err != nil || got.String() != want {
+		if got, err := ServerURL(in); err != nil || got.String() != want {
 			t.Errorf("%q became %v (%v)", in, got, err)
 		}
 	}
 	for _, bad := range []string{"", "ftp://x", "https://", "https://a b"} {
-		if got, err := serverURL(bad); err == nil {
+		if got, err := ServerURL(bad); err == nil {
 			t.Errorf("%q became %v", bad, got)
 		}
 	}
@@ -27,7 +27,7 @@ func FuzzServerURL(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		u, err := serverURL(text)
+		u, err := ServerURL(text)
 		if err != nil {
 			if display.ExitCode(err) != display.ExitUsage {
 				t.Fatalf("%q: %v", text, err)

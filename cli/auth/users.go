@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 )
 
-func usersVerb() *command.Verb {
+func UsersVerb() *command.Verb {
 	return &command.Verb{Name: "users", Aliases: []string{"user"}, Group: command.GroupOperate, Summary: "people, and what they may do in the whole cluster",
 		About: "ROLE is viewer (see), developer (deploy, scale, configure), operator (also hosts, certificates,\n" +
 			"alerts; destroy apps) or owner (everything). See paas access for roles in one app.",

@@ -1,4 +1,4 @@
-package cli
+package auth
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 )
 
-func tokenVerb() *command.Verb {
+func TokenVerb() *command.Verb {
 	return &command.Verb{Name: "token", Aliases: []string{"tokens"}, Group: command.GroupOperate, Summary: "credentials for people and machines",
 		Examples: []string{"paas token create --name ci --scope deploy --app blog", "paas token revoke 0123456789ab"},
 		Verbs: []*command.Verb{
@@ -52,7 +52,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 			WithHint("name who uses it: paas token create ci --app APP")
 	}
 	if t.Name == "" {
-		t.Name = tokenName(in.Env)
+		t.Name = TokenName(in.Env)
 	}
 	for _, a := range in.StringSlice("app") {
 		t.Apps = append(t.Apps, cluster.AppName(a))
@@ -70,8 +70,8 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	return err
 }
 
-// tokenName is who and where, for the events.
-func tokenName(env func(string) string) string {
+// TokenName is who and where, for the events.
+func TokenName(env func(string) string) string {
 	host, err := os.Hostname()
 	if err != nil || host == "" {
 		host = "somewhere"
