@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/observe"
 	"paas/cluster"
 )
 
@@ -169,5 +170,5 @@ func autoscaleHistory(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	all = slices.DeleteFunc(all, func(e cluster.Event) bool { return !strings.HasPrefix(e.Action, "autoscale.") })
-	return in.Print(all, func(o *display.Output) { printEvents(o, all) })
+	return in.Print(all, func(o *display.Output) { observe.PrintEvents(o, all) })
 }

@@ -14,6 +14,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
+	"paas/cli/observe"
 	"paas/cluster"
 	"paas/services"
 )
@@ -36,7 +37,7 @@ func servicesVerb() *command.Verb {
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}}, Examples: []string{"paas services info db"}},
 			consoleVerb(),
 			{Name: "logs", Summary: "output of a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: onService(serviceLogs),
-				Flags: logsVerb().Flags[:2], Examples: []string{"paas services logs db -f"}},
+				Flags: observe.LogsVerb().Flags[:2], Examples: []string{"paas services logs db -f"}},
 			{Name: "scale", Summary: "restart a service with another plan", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
 				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas services scale db --plan medium"}},
 			exportServiceVerb(), importServiceVerb(),
@@ -257,7 +258,7 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 
 func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {
 	in.Args = nil // logs would take the name for a process type
-	return logs(ctx, in)
+	return observe.Logs(ctx, in)
 }
 
 func scaleService(ctx context.Context, in *command.Invocation, s service) error {

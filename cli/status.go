@@ -12,6 +12,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
+	"paas/cli/observe"
 	"paas/cluster"
 )
 
@@ -54,7 +55,7 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 			}
 			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+low.String())})
 		}
-		o.Fields(append(fields, tellAlerts(o, s.Alerts)...))
+		o.Fields(append(fields, observe.TellAlerts(o, s.Alerts)...))
 		o.Next("paas apps", "paas nodes")
 	})
 }
@@ -99,7 +100,7 @@ func tellLoad(ctx context.Context, in *command.Invocation) {
 		return // an older server, or nothing runs
 	}
 	a := u.Apps[0]
-	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, latency(a.P95), processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, observe.Latency(a.P95), observe.Processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
 // tellDeployment says how long the app's deployment goes on, what it waits for, and how to

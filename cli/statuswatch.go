@@ -9,6 +9,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/observe"
 	"paas/cluster"
 )
 
@@ -87,7 +88,7 @@ func drawStatus(o *display.Output, s *glimpse, err error) {
 			o.Printf("%s\n", line.String())
 		}
 	case o.OutTTY:
-		o.Printf("%s%s%s", clearScreen, s.out.String(), s.err.String())
+		o.Printf("%s%s%s", observe.ClearScreen, s.out.String(), s.err.String())
 	default:
 		_, _ = io.Copy(o.Out, &s.out) // a closed pipe ends us by signal
 		_, _ = io.Copy(o.Err, &s.err)

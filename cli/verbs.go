@@ -6,6 +6,7 @@ import (
 	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cli/deploy"
+	"paas/cli/observe"
 )
 
 // verbs is the whole command line.
@@ -14,9 +15,9 @@ func verbs() *command.Verb {
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
 		Verbs: []*command.Verb{
 			sampleVerb(), appsVerb(), deploy.Verb(), deploy.BuildVerb(), openVerb(),
-			statusVerb(), topVerb(), metricsVerb(), psVerb(), logsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), eventsVerb(), linksVerb(),
+			statusVerb(), observe.TopVerb(), observe.MetricsVerb(), psVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), linksVerb(),
 			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), auth.AccessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
-			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), alertsVerb(), drainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
+			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
 			upVerb(), downVerb(), serverVerb(), agentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
 			completeVerb(), deploy.GitCredentialVerb(), gitHookVerb(), serveStaticVerb(), finishStaticVerb(), telemetryStoresVerb(), carryLinksVerb(), routesVerb(),

@@ -11,6 +11,7 @@ import (
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/observe"
 	"paas/cluster"
 )
 
@@ -29,7 +30,7 @@ func momentFlag() cli.Flag {
 
 // restoreMoment reads --to; zero without it.
 func restoreMoment(in *command.Invocation) (time.Time, error) {
-	to, err := moment("to", in.String("to"), time.Now())
+	to, err := observe.Moment("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
 		return to, cluster.Invalid("to", "nothing was restored").Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
 	}

@@ -1,4 +1,4 @@
-package cli
+package observe
 
 import (
 	"context"
@@ -63,10 +63,10 @@ func runSearch(in *command.Invocation, process cluster.ProcessType, instance str
 	}
 	var err error
 	now := time.Now()
-	if q.Since, err = moment("since", in.String("since"), now); err != nil {
+	if q.Since, err = Moment("since", in.String("since"), now); err != nil {
 		return q, err
 	}
-	if q.Until, err = moment("until", in.String("until"), now); err != nil {
+	if q.Until, err = Moment("until", in.String("until"), now); err != nil {
 		return q, err
 	}
 	if text := in.String("release"); text != "" {
@@ -83,8 +83,8 @@ func runSearch(in *command.Invocation, process cluster.ProcessType, instance str
 	return q, nil
 }
 
-// moment reads how long ago something was, or when.
-func moment(flag, text string, now time.Time) (time.Time, error) {
+// Moment reads how long ago something was, or when.
+func Moment(flag, text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}

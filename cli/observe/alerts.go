@@ -1,4 +1,4 @@
-package cli
+package observe
 
 import (
 	"cmp"
@@ -18,7 +18,7 @@ import (
 // queryWidth limits the characters of a query that a terminal shows.
 const queryWidth = 72
 
-func alertsVerb() *command.Verb {
+func AlertsVerb() *command.Verb {
 	return &command.Verb{Name: "alerts", Aliases: []string{"alert"}, Group: command.GroupOperate, Summary: "what is wrong, and who is told of it",
 		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook", "paas alerts test"},
 		Verbs: []*command.Verb{
@@ -228,8 +228,8 @@ func parseSilence(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// tellAlerts lists what fires, for the status of the cluster.
-func tellAlerts(o *display.Output, alerts []cluster.Alert) (fields [][2]string) {
+// TellAlerts lists what fires, for the status of the cluster.
+func TellAlerts(o *display.Output, alerts []cluster.Alert) (fields [][2]string) {
 	for i, a := range alerts {
 		if i == 5 {
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})

@@ -1,4 +1,4 @@
-package cli
+package observe
 
 import (
 	"cmp"
@@ -26,7 +26,7 @@ const (
 	maxSince = 366 * 24 * time.Hour
 )
 
-func metricsVerb() *command.Verb {
+func MetricsVerb() *command.Verb {
 	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "charts of what was measured", Args: "[QUERY]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: metrics,
 		About: "Without a query it shows an app's requests, errors, latency, CPU and memory, or with --all those\n" +
 			"of hosts and of every app. A query is in PromQL. A gap in a chart means that nothing was measured.",
@@ -75,7 +75,7 @@ func clusterCharts() []chart {
 
 func metrics(ctx context.Context, in *command.Invocation) error {
 	end := time.Now().Truncate(time.Second)
-	from, err := moment("since", in.String("since"), end)
+	from, err := Moment("since", in.String("since"), end)
 	if err != nil {
 		return err
 	}
@@ -235,6 +235,6 @@ func number(v float64) string {
 }
 
 func percent(v float64) string        { return fmt.Sprintf("%.1f%%", v) }
-func processorsUsed(v float64) string { return processors(int64(math.Round(1000 * v))) }
+func processorsUsed(v float64) string { return Processors(int64(math.Round(1000 * v))) }
 
-func latencySeconds(v float64) string { return latency(time.Duration(v * float64(time.Second))) }
+func latencySeconds(v float64) string { return Latency(time.Duration(v * float64(time.Second))) }

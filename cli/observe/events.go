@@ -1,4 +1,4 @@
-package cli
+package observe
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-func eventsVerb() *command.Verb {
+func EventsVerb() *command.Verb {
 	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "what changed, when, by whom", Needs: command.NeedsServer, Run: events,
 		Flags: append(command.AppFlags(),
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until Ctrl-C"},
@@ -37,7 +37,7 @@ func events(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if !in.Bool("follow") {
-		return in.Print(list, func(o *display.Output) { printEvents(o, list) })
+		return in.Print(list, func(o *display.Output) { PrintEvents(o, list) })
 	}
 	since := uint64(0)
 	for _, e := range list {
@@ -57,11 +57,11 @@ func printEvent(in *command.Invocation, e cluster.Event) error {
 	if in.Out.JSON {
 		return in.Out.Line(e)
 	}
-	printEvents(in.Out, []cluster.Event{e})
+	PrintEvents(in.Out, []cluster.Event{e})
 	return nil
 }
 
-func printEvents(o *display.Output, list []cluster.Event) {
+func PrintEvents(o *display.Output, list []cluster.Event) {
 	for _, e := range list {
 		at := e.At.UTC().Format(time.RFC3339)
 		if !o.OutTTY {

@@ -1,4 +1,4 @@
-package cli
+package observe
 
 import (
 	"context"
@@ -18,11 +18,11 @@ const (
 	topEvery = 2 * time.Second
 	// topReplicas limits how many replicas a terminal shows.
 	topReplicas = 20
-	// clearScreen moves the cursor to the corner and clears what is below it.
-	clearScreen = "\x1b[H\x1b[J"
+	// ClearScreen moves the cursor to the corner and clears what is below it.
+	ClearScreen = "\x1b[H\x1b[J"
 )
 
-func topVerb() *command.Verb {
+func TopVerb() *command.Verb {
 	return &command.Verb{Name: "top", Group: command.GroupLook, Summary: "what hosts, apps and replicas do, the busiest first", Needs: command.NeedsServer, Run: top,
 		Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"}, &cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
 		About:    "Figures are means of the last 5 s. CPU is in processors: 0.5 is half of one.",
@@ -47,7 +47,7 @@ func top(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 		if live {
-			in.Out.Printf("%s", clearScreen)
+			in.Out.Printf("%s", ClearScreen)
 		}
 		if err := in.Print(u, func(o *display.Output) { printUsage(o, u, live) }); err != nil || !live {
 			return err
@@ -67,13 +67,13 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 		hosts = append(hosts, []string{h.Name, h.Zone, fmt.Sprintf("%.0f%%", h.CPUPercent), fmt.Sprintf("%.0f%%", h.MemoryPercent), strconv.Itoa(h.Replicas)})
 	}
 	for _, a := range u.Apps {
-		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), processors(a.CPUMilli), plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), latency(a.P95)})
+		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), Processors(a.CPUMilli), plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
 	}
 	for i, r := range u.Replicas {
 		if live && i == topReplicas {
 			break
 		}
-		replicas = append(replicas, []string{string(r.App) + " " + r.Instance, r.Node, processors(r.CPUMilli), plain.Bytes(r.MemoryBytes), share(r.MemoryBytes, r.LimitBytes)})
+		replicas = append(replicas, []string{string(r.App) + " " + r.Instance, r.Node, Processors(r.CPUMilli), plain.Bytes(r.MemoryBytes), share(r.MemoryBytes, r.LimitBytes)})
 	}
 	for _, t := range []struct {
 		kind string
@@ -103,9 +103,9 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 	}
 }
 
-func processors(milli int64) string { return fmt.Sprintf("%.2f", float64(milli)/1000) }
+func Processors(milli int64) string { return fmt.Sprintf("%.2f", float64(milli)/1000) }
 
-func latency(d time.Duration) string {
+func Latency(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
