@@ -15,6 +15,7 @@ import (
 	"paas/cli/auth"
 	"paas/cli/clitest"
 	"paas/cli/command"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -212,7 +213,7 @@ func isShare(v string) error {
 }
 
 func isHost(v string) error {
-	h, err := parseHost(v)
+	h, err := routing.ParseHost(v)
 	if err != nil {
 		return err
 	}

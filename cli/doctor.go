@@ -14,6 +14,7 @@ import (
 	"paas/builder"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -147,7 +148,7 @@ func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
 
 // checkServer asks the chosen server who it is, and whether an app of it answers.
 // What it shows of its clock and of certificates is left to the judges of those.
-func checkServer(ctx context.Context, in *command.Invocation, t *command.Target, clock *clockFacts, certs *[]certFacts) (out []display.Finding, reached bool) {
+func checkServer(ctx context.Context, in *command.Invocation, t *command.Target, clock *clockFacts, certs *[]routing.CertFacts) (out []display.Finding, reached bool) {
 	c, err := t.Client(in.Version)
 	if err != nil {
 		return []display.Finding{display.Broken("server", err)}, false
@@ -179,7 +180,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	}
 	if list, err := c.Certificates(ctx); err == nil { // else the token may see none
 		for _, u := range list {
-			*certs = append(*certs, uploadedFacts(u))
+			*certs = append(*certs, routing.UploadedFacts(u))
 		}
 	}
 	hosts, found := checkDomains(ctx, c, s, t.Server)

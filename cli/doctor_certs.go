@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"paas/cli/display"
+	"paas/cli/routing"
 )
 
 // Who renews which certificate, by itself and long before its end.
@@ -28,11 +29,11 @@ const (
 )
 
 // judgeCertificates names those that are not, or not for long, to be trusted.
-func judgeCertificates(all []certFacts, now time.Time) []display.Finding {
+func judgeCertificates(all []routing.CertFacts, now time.Time) []display.Finding {
 	var out []display.Finding
 	var first time.Time
 	for _, c := range all {
-		if f := judgeCertificate(c, now); f.State != "ok" {
+		if f := routing.JudgeCertificate(c, now); f.State != "ok" {
 			out = append(out, f)
 		}
 		if first.IsZero() || c.NotAfter.Before(first) {
@@ -46,13 +47,13 @@ func judgeCertificates(all []certFacts, now time.Time) []display.Finding {
 }
 
 // certificateOf is what a parsed certificate says.
-func certificateOf(of, do string, c *x509.Certificate) certFacts {
-	return certFacts{Of: of, Do: do, NotBefore: c.NotBefore, NotAfter: c.NotAfter}
+func certificateOf(of, do string, c *x509.Certificate) routing.CertFacts {
+	return routing.CertFacts{Of: of, Do: do, NotBefore: c.NotBefore, NotAfter: c.NotAfter}
 }
 
 // readNodeCertificate reads the certificate of the server whose state lies in
 // dir. One that is not there, or not for us to read, is nothing to judge.
-func readNodeCertificate(dir string) []certFacts {
+func readNodeCertificate(dir string) []routing.CertFacts {
 	path := filepath.Join(dir, "node", "node.pem")
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
@@ -61,17 +62,17 @@ func readNodeCertificate(dir string) []certFacts {
 	if block, _ := pem.Decode(data); err == nil && block != nil {
 		var c *x509.Certificate
 		if c, err = x509.ParseCertificate(block.Bytes); err == nil {
-			return []certFacts{certificateOf("this node", renewsNode, c)}
+			return []routing.CertFacts{certificateOf("this node", renewsNode, c)}
 		}
 	} else if err == nil {
 		err = errors.New("it is no certificate")
 	}
-	return []certFacts{{Of: "this node (" + path + ")", Err: err, Do: "bring the file back from where it was copied to; or set the host up anew and restore a backup: paas backup restore --help"}}
+	return []routing.CertFacts{{Of: "this node (" + path + ")", Err: err, Do: "bring the file back from where it was copied to; or set the host up anew and restore a backup: paas backup restore --help"}}
 }
 
 // serverShown is what a server shows to everybody, before anybody trusts it.
 type serverShown struct {
-	cert  certFacts
+	cert  routing.CertFacts
 	clock time.Time
 	took  time.Duration
 }
@@ -111,14 +112,14 @@ func probeServer(ctx context.Context, url string) (*serverShown, error) {
 
 // probeHosts asks the routers for the certificates of hosts, all at once. Routers
 // that cannot be reached from here are passed over.
-func probeHosts(ctx context.Context, hosts []servedHost, port int) []certFacts {
-	found := make([]*certFacts, len(hosts))
+func probeHosts(ctx context.Context, hosts []servedHost, port int) []routing.CertFacts {
+	found := make([]*routing.CertFacts, len(hosts))
 	var wg sync.WaitGroup
 	for i, h := range hosts {
 		wg.Go(func() { found[i] = probeHost(ctx, h, port) })
 	}
 	wg.Wait()
-	var out []certFacts
+	var out []routing.CertFacts
 	for _, f := range found {
 		if f != nil {
 			out = append(out, *f)
@@ -127,7 +128,7 @@ func probeHosts(ctx context.Context, hosts []servedHost, port int) []certFacts {
 	return out
 }
 
-func probeHost(ctx context.Context, h servedHost, port int) *certFacts {
+func probeHost(ctx context.Context, h servedHost, port int) *routing.CertFacts {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	do := renewsEdge
@@ -135,7 +136,7 @@ func probeHost(ctx context.Context, h servedHost, port int) *certFacts {
 	case "acme":
 		do = renewsACME
 	case "uploaded":
-		do = renewsUploaded
+		do = routing.RenewsUploaded
 	}
 	for _, r := range h.routers {
 		conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", net.JoinHostPort(r.String(), strconv.Itoa(port)))
@@ -147,7 +148,7 @@ func probeHost(ctx context.Context, h servedHost, port int) *certFacts {
 		err = hello.HandshakeContext(ctx)
 		_ = conn.Close() // everything was said
 		if err != nil {
-			return &certFacts{Of: string(h.Hostname), Err: err, Do: do}
+			return &routing.CertFacts{Of: string(h.Hostname), Err: err, Do: do}
 		}
 		f := certificateOf(string(h.Hostname), do, hello.ConnectionState().PeerCertificates[0])
 		return &f

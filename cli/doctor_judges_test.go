@@ -24,6 +24,7 @@ import (
 	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -127,11 +128,11 @@ func TestDoctorFindsAClockThatIsWrongEitherWay(t *testing.T) {
 func TestDoctorFindsCertificatesThatEnd(t *testing.T) {
 	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	const day = 24 * time.Hour
-	of := func(before, after time.Duration, do string) certFacts {
-		return certFacts{Of: "x", NotBefore: now.Add(before), NotAfter: now.Add(after), Do: do}
+	of := func(before, after time.Duration, do string) routing.CertFacts {
+		return routing.CertFacts{Of: "x", NotBefore: now.Add(before), NotAfter: now.Add(after), Do: do}
 	}
 	for name, c := range map[string]struct {
-		f               certFacts
+		f               routing.CertFacts
 		state, says, do string
 	}{
 		"node":                {of(-10*day, 20*day, renewsNode), "ok", "good until 2026-03-21 12:00 UTC", ""},
@@ -141,13 +142,13 @@ func TestDoctorFindsCertificatesThatEnd(t *testing.T) {
 		"edge, not renewed":   {of(-80*day, 10*day, renewsEdge), "warning", "should have been renewed", "journalctl -u paas"},
 		"ACME, not renewed":   {of(-80*day, 10*day, renewsACME), "warning", "should have been renewed", "ports 80 and 443"},
 		"ACME, of six days":   {of(-3*day, 3*day, renewsACME), "ok", "", ""},
-		"none":                {certFacts{Of: "x", Err: errors.New("unrecognized name"), Do: renewsACME}, "broken", "unrecognized name", "ports 80 and 443"},
+		"none":                {routing.CertFacts{Of: "x", Err: errors.New("unrecognized name"), Do: renewsACME}, "broken", "unrecognized name", "ports 80 and 443"},
 		"not yet":             {of(day, 31*day, renewsNode), "broken", "begins at 2026-03-02 12:00 UTC, and this clock says 2026-03-01", "set-ntp"},
 		"authority":           {of(-3600*day, 50*day, renewsNode), "ok", "", ""},
 	} {
-		expect(t, name, judgeCertificate(c.f, now), c.state, c.says, c.do)
+		expect(t, name, routing.JudgeCertificate(c.f, now), c.state, c.says, c.do)
 	}
-	both := judgeCertificates([]certFacts{of(-day, 20*day, renewsNode), of(-day, 10*day, renewsNode)}, now)
+	both := judgeCertificates([]routing.CertFacts{of(-day, 20*day, renewsNode), of(-day, 10*day, renewsNode)}, now)
 	if len(both) != 1 || !strings.Contains(both[0].Text, "2026-03-11") {
 		t.Errorf("got %+v", both)
 	}
@@ -218,7 +219,7 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	if len(got) != 1 {
 		t.Fatalf("got %+v", got)
 	}
-	expect(t, "damaged", judgeCertificate(got[0], time.Now()), "broken", "it is no certificate", "paas backup restore --help")
+	expect(t, "damaged", routing.JudgeCertificate(got[0], time.Now()), "broken", "it is no certificate", "paas backup restore --help")
 }
 
 func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {

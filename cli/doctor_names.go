@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -62,7 +63,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 			hosts = append(hosts, servedHost{d.Host, d.TLS, routers})
 			if d.Missing != "" && !d.NextTry.IsZero() { // what DNS lacks is judged below
 				out = append(out, display.Warning("certificates", "visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
-					"%s has no public certificate yet: %s", d.Host, waitsFor(d, time.Now())))
+					"%s has no public certificate yet: %s", d.Host, routing.WaitsFor(d, time.Now())))
 			}
 			if localName(string(d.Host)) || d.Default && wild {
 				continue // one record is all apps'

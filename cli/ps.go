@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -34,7 +35,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(list, func(o *display.Output) {
-		tellMaintenance(in, list)
+		routing.TellMaintenance(in, list)
 		awaited := awaitedVolumes(ctx, in, list)
 		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
 			o.Notef("Nothing runs.\n")

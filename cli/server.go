@@ -17,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server"
@@ -230,7 +231,7 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 	if err != nil {
 		return fail(err)
 	}
-	domain, err := parseHost(in.String("domain"))
+	domain, err := routing.ParseHost(in.String("domain"))
 	if err != nil {
 		return fail(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"paas/cli/deploy"
 	"paas/cli/display"
 	"paas/cli/observe"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -81,7 +82,7 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	if o.OutTTY {
 		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", display.Join(app.Domains)}})
 	}
-	tellMaintenance(in, list)
+	routing.TellMaintenance(in, list)
 	tellStopped(in, list)
 	tellAsleep(in, list)
 	tellLoad(ctx, in)

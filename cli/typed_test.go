@@ -11,6 +11,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 )
 
@@ -187,12 +188,12 @@ func TestHostNamesAsTheyAreAtHand(t *testing.T) {
 		"shop.example.com/": "shop.example.com", "https://shop.example.com:443": "shop.example.com", "*.Shop.example.com": "*.shop.example.com", "müller.example": "xn--mller-kva.example",
 		"https://MÜLLER.example/": "xn--mller-kva.example", "*.müller.example": "*.xn--mller-kva.example", "xn--mller-kva.example": "xn--mller-kva.example",
 	} {
-		if got, err := parseHost(text); got != want || err != nil {
+		if got, err := routing.ParseHost(text); got != want || err != nil {
 			t.Errorf("%q is %q (%v), want %q", text, got, err, want)
 		}
 	}
 	for _, bad := range []string{"https://shop.example.com/blog", "https://shop.example.com:8443", "ftp://shop.example.com", "https://", "https://a:b@shop.example.com", "shop.example.com/?a=b", "blog\u202e.example", " ", "."} {
-		if got, err := parseHost(bad); display.ExitCode(err) != display.ExitUsage {
+		if got, err := routing.ParseHost(bad); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q was read as %q", bad, got)
 		}
 	}

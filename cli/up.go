@@ -18,6 +18,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/routing"
 	"paas/cluster"
 	"paas/server"
 )
@@ -81,7 +82,7 @@ func checkUp(in *command.Invocation, dir string) error {
 	if _, err := trustedProxies(in); err != nil {
 		return err
 	}
-	domain, err := parseHost(in.String("domain"))
+	domain, err := routing.ParseHost(in.String("domain"))
 	if err != nil {
 		return err
 	}
@@ -113,7 +114,7 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *telle
 			return err
 		}
 	}
-	domain, err := parseHost(in.String("domain"))
+	domain, err := routing.ParseHost(in.String("domain"))
 	if err != nil {
 		return err
 	}

@@ -7,6 +7,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/observe"
+	"paas/cli/routing"
 )
 
 // verbs is the whole command line.
@@ -15,8 +16,8 @@ func verbs() *command.Verb {
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
 		Verbs: []*command.Verb{
 			sampleVerb(), appsVerb(), deploy.Verb(), deploy.BuildVerb(), openVerb(),
-			statusVerb(), observe.TopVerb(), observe.MetricsVerb(), psVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), linksVerb(),
-			configVerb(), scaleVerb(), autoscaleVerb(), trafficVerb(), maintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), cacheVerb(), domainsVerb(), certsVerb(), volumesVerb(), servicesVerb(), linkVerb(), unlinkVerb(), auth.AccessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
+			statusVerb(), observe.TopVerb(), observe.MetricsVerb(), psVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
+			configVerb(), scaleVerb(), autoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), volumesVerb(), servicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
 			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
 			upVerb(), downVerb(), serverVerb(), agentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),

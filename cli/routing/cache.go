@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-func cacheVerb() *command.Verb {
+func CacheVerb() *command.Verb {
 	return &command.Verb{Name: "cache", Group: command.GroupChange, Summary: "show or purge the HTTP response cache", Flags: command.AppFlags(),
 		Examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},
 		Verbs: []*command.Verb{

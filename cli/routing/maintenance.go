@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-func maintenanceVerb() *command.Verb {
+func MaintenanceVerb() *command.Verb {
 	return &command.Verb{Name: "maintenance", Group: command.GroupChange, Summary: "show visitors a page while an app is worked on",
 		Examples: []string{"paas maintenance", "paas maintenance on", "paas maintenance off"},
 		Verbs: []*command.Verb{
@@ -53,8 +53,8 @@ func maintained(m *cluster.Maintenance) string {
 	return "Maintenance is on: visitors get " + page + " (" + m.By + ", " + display.Ago(m.Since) + ")"
 }
 
-// tellMaintenance is for who looks at an app that no visitor reaches.
-func tellMaintenance(in *command.Invocation, list *api.ProcessList) {
+// TellMaintenance is for who looks at an app that no visitor reaches.
+func TellMaintenance(in *command.Invocation, list *api.ProcessList) {
 	if list.Maintenance != nil {
 		in.Out.Warnf("%s", maintained(list.Maintenance))
 		in.Out.Next("paas maintenance off -a " + string(list.App))

@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
 	if in.String("redirect") == "" {
 		return "", nil
 	}
-	host, err := parseHost(in.String("redirect"))
+	host, err := ParseHost(in.String("redirect"))
 	return cmp.Or(host, cluster.Hostname(in.String("redirect"))), err
 }
 

@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"time"
@@ -7,19 +7,19 @@ import (
 	"paas/cluster"
 )
 
-// certFacts is one certificate, as it lies on disk or is shown to callers.
-type certFacts struct {
+// CertFacts is one certificate, as it lies on disk or is shown to callers.
+type CertFacts struct {
 	Of                  string // "the API at 127.0.0.1:7443", "shop.example.com"
 	NotBefore, NotAfter time.Time
 	Err                 error  // why there is none
 	Do                  string // what renews it, or says why it is not renewed
 }
 
-const renewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
+const RenewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
 
-// judgeCertificate warns when half of the time that a renewal has is over:
+// JudgeCertificate warns when half of the time that a renewal has is over:
 // certificates are renewed at two thirds of their life.
-func judgeCertificate(c certFacts, now time.Time) display.Finding {
+func JudgeCertificate(c CertFacts, now time.Time) display.Finding {
 	bad := func(why, do string, args ...any) display.Finding {
 		return display.Broken("certificates", cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).Because(why, args...).WithHint(do))
 	}

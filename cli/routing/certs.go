@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-func certsVerb() *command.Verb {
+func CertsVerb() *command.Verb {
 	return &command.Verb{Name: "certs", Group: command.GroupOperate, Summary: "certificates that you bring yourself",
 		Examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
 		Verbs: []*command.Verb{
@@ -43,7 +43,7 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Table([]string{"ID", "HOSTS", "ISSUER", "EXPIRES"}, rows)
 		for _, c := range list {
-			if f := judgeCertificate(uploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
+			if f := JudgeCertificate(UploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
 				o.Warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID, c.NotAfter.Local().Format(time.DateTime))
 			}
 		}
@@ -58,9 +58,9 @@ func coveredNames(c cluster.Certificate) string {
 	return strings.Join(names, " ")
 }
 
-// uploadedFacts is an uploaded certificate for doctor's judge.
-func uploadedFacts(c cluster.Certificate) certFacts {
-	return certFacts{Of: coveredNames(c), NotBefore: c.NotBefore, NotAfter: c.NotAfter, Do: renewsUploaded}
+// UploadedFacts is an uploaded certificate for doctor's judge.
+func UploadedFacts(c cluster.Certificate) CertFacts {
+	return CertFacts{Of: coveredNames(c), NotBefore: c.NotBefore, NotAfter: c.NotAfter, Do: RenewsUploaded}
 }
 
 func addCert(ctx context.Context, in *command.Invocation) error {

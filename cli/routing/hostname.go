@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"net/url"
@@ -11,10 +11,10 @@ import (
 	"paas/cluster"
 )
 
-// parseHost reads a host name as people have it at hand: copied from a browser, with capital letters, or
+// ParseHost reads a host name as people have it at hand: copied from a browser, with capital letters, or
 // with letters that DNS has only in their encoded form ("müller.example").
 // "" stays "": the flag was not given.
-func parseHost(text string) (cluster.Hostname, error) {
+func ParseHost(text string) (cluster.Hostname, error) {
 	name := strings.TrimSpace(text)
 	if strings.Contains(name, "/") {
 		if !strings.Contains(name, "://") {

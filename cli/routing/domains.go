@@ -1,4 +1,4 @@
-package cli
+package routing
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 	"paas/cli/display"
 )
 
-func domainsVerb() *command.Verb {
+func DomainsVerb() *command.Verb {
 	return &command.Verb{Name: "domains", Group: command.GroupChange, Summary: "host names and their certificates",
 		Examples: []string{"paas domains", "paas domains add shop.example.com", "paas domains add '*.shop.example.com'"},
 		Verbs: []*command.Verb{
@@ -51,7 +51,7 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 				o.Warnf("%s %s", d.Host, astray)
 			}
 			if d.Missing != "" {
-				o.Warnf("%s", waitsFor(d, time.Now()))
+				o.Warnf("%s", WaitsFor(d, time.Now()))
 				unseen = unseen || d.NextTry.IsZero()
 			} else if d.LastError != "" {
 				o.Warnf("%s", lastError(d, time.Now()))
@@ -88,8 +88,8 @@ func day(t time.Time) string {
 	return t.Local().Format(time.DateOnly)
 }
 
-// waitsFor says what a public certificate waits for, and until when.
-func waitsFor(d api.DomainInfo, now time.Time) string {
+// WaitsFor says what a public certificate waits for, and until when.
+func WaitsFor(d api.DomainInfo, now time.Time) string {
 	text := d.Missing
 	if !strings.Contains(text, string(d.Host)) {
 		text = string(d.Host) + ": " + text
@@ -117,7 +117,7 @@ func nextTry(at, now time.Time) string {
 }
 
 func addDomain(ctx context.Context, in *command.Invocation) error {
-	host, err := parseHost(in.Arg(0))
+	host, err := ParseHost(in.Arg(0))
 	if err != nil {
 		return err
 	}
@@ -187,7 +187,7 @@ func acmeNote(d *api.DomainInfo) string {
 }
 
 func removeDomain(ctx context.Context, in *command.Invocation) error {
-	host, err := parseHost(in.Arg(0))
+	host, err := ParseHost(in.Arg(0))
 	if err != nil {
 		return err
 	}
