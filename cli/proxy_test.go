@@ -9,6 +9,7 @@ import (
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/oneoff"
 )
 
 // The fake answers in capital letters.
@@ -30,7 +31,7 @@ func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() {
-		done <- forwardConnections(ctx, in, l, mesh.ConnectRequest{App: "blog", Instance: "web", Port: 80})
+		done <- oneoff.ForwardConnections(ctx, in, l, mesh.ConnectRequest{App: "blog", Instance: "web", Port: 80})
 	}()
 	for range 2 {
 		conn, err := net.Dial("tcp", l.Addr().String())

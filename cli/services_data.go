@@ -15,6 +15,7 @@ import (
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/oneoff"
 	"paas/cluster"
 	"paas/services"
 	"paas/services/dump"
@@ -47,7 +48,7 @@ func (s service) exec(script services.Script, args ...string) mesh.ExecRequest {
 
 func openConsole(ctx context.Context, in *command.Invocation, s service) error {
 	request := s.exec(services.Console, in.Args[1:]...)
-	return attachTerminal(ctx, in, request.Command, func(ctx context.Context, t *command.Terminal) (int, error) {
+	return oneoff.AttachTerminal(ctx, in, request.Command, func(ctx context.Context, t *command.Terminal) (int, error) {
 		request.TTY, request.Rows, request.Cols = t.TTY, t.Rows, t.Cols
 		return in.Client.Exec(ctx, request, t)
 	})

@@ -7,6 +7,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/observe"
+	"paas/cli/oneoff"
 	"paas/cli/routing"
 )
 
@@ -17,7 +18,7 @@ func verbs() *command.Verb {
 		Verbs: []*command.Verb{
 			sampleVerb(), appsVerb(), deploy.Verb(), deploy.BuildVerb(), openVerb(),
 			statusVerb(), observe.TopVerb(), observe.MetricsVerb(), psVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
-			configVerb(), scaleVerb(), autoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), volumesVerb(), servicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), runVerb(), runsVerb(), execVerb(), copyVerb(), proxyVerb(),
+			configVerb(), scaleVerb(), autoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), volumesVerb(), servicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
 			upVerb(), downVerb(), serverVerb(), agentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),

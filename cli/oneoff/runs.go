@@ -1,4 +1,4 @@
-package cli
+package oneoff
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-func runsVerb() *command.Verb {
+func RunsVerb() *command.Verb {
 	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "one-off commands that run now; stop them", Needs: command.NeedsApp,
 		Examples: []string{"paas runs", "paas runs stop run.4711"},
 		Verbs: []*command.Verb{

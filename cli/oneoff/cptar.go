@@ -1,4 +1,4 @@
-package cli
+package oneoff
 
 import (
 	"archive/tar"

@@ -1,4 +1,4 @@
-package cli
+package oneoff
 
 import (
 	"flag"
@@ -29,10 +29,10 @@ func TestNextStepsAfterACommandThatIsNotThere(t *testing.T) {
 		command int // where it begins in args
 		want    string
 	}{
-		{runVerb(), []string{"ls", "-l"}, 0, "paas cp -a blog web.1:/PATH ."},
-		{execVerb(), []string{"worker.2", "ls"}, 1, "paas cp -a blog worker.2:/PATH ."},
-		{runVerb(), []string{"ls | wc"}, 0, "paas run -a blog -- sh -c 'ls | wc'"},
-		{execVerb(), []string{"web.1", "A=1", "rake"}, 1, "paas exec -a blog web.1 -- sh -c 'A=1 rake'"},
+		{RunVerb(), []string{"ls", "-l"}, 0, "paas cp -a blog web.1:/PATH ."},
+		{ExecVerb(), []string{"worker.2", "ls"}, 1, "paas cp -a blog worker.2:/PATH ."},
+		{RunVerb(), []string{"ls | wc"}, 0, "paas run -a blog -- sh -c 'ls | wc'"},
+		{ExecVerb(), []string{"web.1", "A=1", "rake"}, 1, "paas exec -a blog web.1 -- sh -c 'A=1 rake'"},
 	} {
 		in := &command.Invocation{Verb: c.verb, App: "blog", Args: c.args}
 		e := notStarted(in, c.args[c.command:], "No such file or directory")

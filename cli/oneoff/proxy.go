@@ -1,4 +1,4 @@
-package cli
+package oneoff
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 )
 
-func proxyVerb() *command.Verb {
+func ProxyVerb() *command.Verb {
 	return &command.Verb{Name: "proxy", Group: command.GroupLook, Summary: "reach a port of a running replica from this machine", Args: "PORT | LOCAL:REMOTE [INSTANCE]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
 		About: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +
 			"replica's port; nothing is opened to others. INSTANCE is web.1, or a process type for any of its\n" +
@@ -77,7 +77,7 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 		in.Out.Done("%s leads to port %d of %s in %s", l.Addr(), remote, instance, in.App)
 		in.Out.Notef("  Ctrl-C ends it.\n")
 	}
-	return forwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.App, Instance: instance, Port: remote})
+	return ForwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.App, Instance: instance, Port: remote})
 }
 
 // hasReplica refuses the name of what does not run, before a port is opened for it.
@@ -104,9 +104,9 @@ func hasReplica(ctx context.Context, in *command.Invocation, name string) error 
 	return e
 }
 
-// forwardConnections carries the connections that l takes until ctx ends, which is how it is meant to
+// ForwardConnections carries the connections that l takes until ctx ends, which is how it is meant to
 // end.
-func forwardConnections(ctx context.Context, in *command.Invocation, l net.Listener, to mesh.ConnectRequest) error {
+func ForwardConnections(ctx context.Context, in *command.Invocation, l net.Listener, to mesh.ConnectRequest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() }) // wakes Accept
 	defer stop()

@@ -1,4 +1,4 @@
-package cli
+package oneoff
 
 import (
 	"fmt"
@@ -9,9 +9,9 @@ import (
 	"paas/cli/display"
 )
 
-// throughSSH is the command that brings loopback ports of this machine to the one that a person
+// ThroughSSH is the command that brings loopback ports of this machine to the one that a person
 // sits at; "" unless they are logged in here through SSH.
-func throughSSH(env func(string) string, ports ...int) string {
+func ThroughSSH(env func(string) string, ports ...int) string {
 	fields := strings.Fields(env("SSH_CONNECTION")) // address and port of the client, then ours
 	if len(fields) != 4 {
 		return ""

@@ -1,4 +1,4 @@
-package cli
+package oneoff
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-func runVerb() *command.Verb {
+func RunVerb() *command.Verb {
 	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container", Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsApp, Belongs: command.AfterNone, OwnSignals: true, Changes: true, Run: runCommand,
 		About: "The container has the current release's image and config, and goes when the command ends.\n" +
@@ -40,7 +40,7 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("detach") {
 		return startRun(ctx, in, env)
 	}
-	return attachTerminal(ctx, in, in.Args, func(ctx context.Context, t *command.Terminal) (int, error) {
+	return AttachTerminal(ctx, in, in.Args, func(ctx context.Context, t *command.Terminal) (int, error) {
 		return in.Client.Run(ctx, mesh.RunRequest{App: in.App, Command: in.Args, TTY: t.TTY, Rows: t.Rows, Cols: t.Cols, Env: env}, t)
 	})
 }
@@ -59,7 +59,7 @@ func parseEnv(text string) (assignment, error) {
 	return assignment{key, value}, cluster.ValidateConfigValue(key, value)
 }
 
-func execVerb() *command.Verb {
+func ExecVerb() *command.Verb {
 	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica", Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
 		Needs: command.NeedsApp, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: execCommand,
 		About: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
@@ -73,7 +73,7 @@ func execCommand(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return attachTerminal(ctx, in, in.Args[1:], func(ctx context.Context, t *command.Terminal) (int, error) {
+	return AttachTerminal(ctx, in, in.Args[1:], func(ctx context.Context, t *command.Terminal) (int, error) {
 		return in.Client.Exec(ctx, mesh.ExecRequest{App: in.App, Instance: instance, Command: in.Args[1:], TTY: t.TTY, Rows: t.Rows, Cols: t.Cols}, t)
 	})
 }
@@ -104,9 +104,9 @@ func chooseReplica(ctx context.Context, in *command.Invocation) (string, error) 
 		WithHint("name one of them: paas exec " + found[0] + " -a " + string(in.App) + " -- " + display.ShellWord(in.Args[1]))
 }
 
-// attachTerminal connects a remote command to this terminal or pipe; its exit code
+// AttachTerminal connects a remote command to this terminal or pipe; its exit code
 // becomes ours.
-func attachTerminal(ctx context.Context, in *command.Invocation, argv []string, run func(context.Context, *command.Terminal) (int, error)) error {
+func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string, run func(context.Context, *command.Terminal) (int, error)) error {
 	if err := wordsAreText(in); err != nil {
 		return err
 	}
