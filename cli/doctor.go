@@ -12,6 +12,7 @@ import (
 
 	"paas/api"
 	"paas/builder"
+	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cli/routing"
@@ -170,7 +171,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down", display.Counted(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
-		out = append(out, judgeVolumes(all)...)
+		out = append(out, apps.JudgeVolumes(all)...)
 	}
 	for _, low := range s.LowSpace {
 		out = append(out, checkLowSpace(low))

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -44,14 +45,14 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 // judgeReplicas tells of replicas that end by themselves.
 func judgeReplicas(list *api.ProcessList, now time.Time) (out []display.Finding) {
 	do := "see what it printed: paas logs -a " + string(list.App)
-	for _, text := range crashing(list, now) {
+	for _, text := range apps.Crashing(list, now) {
 		out = append(out, display.Finding{Check: "replicas", State: "broken", Text: string(list.App) + ": " + text, Do: do})
 	}
 	if len(out) > 0 {
 		return out
 	}
 	for _, a := range list.Allocations {
-		if how := lastEnd(&a.Observed, now); how != "" && a.Desired == cluster.DesiredRun {
+		if how := apps.LastEnd(&a.Observed, now); how != "" && a.Desired == cluster.DesiredRun {
 			out = append(out, display.Warning("replicas", do, "%s: %s %s", list.App, a.Instance, how))
 		}
 	}
@@ -59,8 +60,8 @@ func judgeReplicas(list *api.ProcessList, now time.Time) (out []display.Finding)
 }
 
 // checkAnswer goes the whole way of a request to the first of apps that should answer.
-func checkAnswer(ctx context.Context, apps []api.AppInfo, s *api.ClusterStatus) display.Finding {
-	for _, a := range apps {
+func checkAnswer(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) display.Finding {
+	for _, a := range infos {
 		if a.Current == 0 || a.Wanted == 0 || a.Service != nil {
 			continue
 		}
@@ -68,7 +69,7 @@ func checkAnswer(ctx context.Context, apps []api.AppInfo, s *api.ClusterStatus) 
 		if err != nil {
 			return display.Broken("apps", err)
 		}
-		res, err := edgeClient(s.EdgeCA).Do(req)
+		res, err := apps.EdgeClient(s.EdgeCA).Do(req)
 		if err != nil {
 			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).Because("%v", display.Innermost(err)).
 				WithHint("see: paas status -a "+string(a.Name)+"\nand whether its name leads to a router of the cluster"))
@@ -76,8 +77,8 @@ func checkAnswer(ctx context.Context, apps []api.AppInfo, s *api.ClusterStatus) 
 		_ = res.Body.Close() // HEAD has none
 		return display.Fine("apps", "%s answers (%s)", a.URL, res.Status)
 	}
-	if len(apps) == 1 && apps[0].Service == nil {
-		return display.Fine("apps", "%s is not meant to answer yet", apps[0].Name)
+	if len(infos) == 1 && infos[0].Service == nil {
+		return display.Fine("apps", "%s is not meant to answer yet", infos[0].Name)
 	}
 	return display.Fine("apps", "no app is meant to answer yet")
 }

@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"paas/cli/apps"
 	"paas/cli/display"
 	"paas/cli/routing"
 )
@@ -91,7 +92,7 @@ func probeServer(ctx context.Context, url string) (*serverShown, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &http.Client{Transport: &http.Transport{DialContext: dialLocal, DisableKeepAlives: true,
+	c := &http.Client{Transport: &http.Transport{DialContext: apps.DialLocal, DisableKeepAlives: true,
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}}} //see above
 	began := time.Now()
 	res, err := c.Do(req)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cli/display"
 	"paas/cli/routing"
 	"paas/cluster"
@@ -35,7 +36,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 	if err != nil {
 		return nil, []display.Finding{display.Broken("domains", err)}
 	}
-	apps, err := c.Apps(ctx)
+	infos, err := c.Apps(ctx)
 	if err != nil {
 		return nil, []display.Finding{display.Broken("domains", err)}
 	}
@@ -50,8 +51,8 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 		found, err := lookUp(ctx, string(host))
 		out = append(out, judgeDomain(host, record, found, err, routers, entries))
 	}
-	wild := localName(string(s.Domain))
-	for _, a := range apps {
+	wild := apps.LocalName(string(s.Domain))
+	for _, a := range infos {
 		list, err := c.Domains(ctx, a.Name)
 		if err != nil {
 			return hosts, append(out, display.Broken("domains", err))
@@ -65,7 +66,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 				out = append(out, display.Warning("certificates", "visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
 					"%s has no public certificate yet: %s", d.Host, routing.WaitsFor(d, time.Now())))
 			}
-			if localName(string(d.Host)) || d.Default && wild {
+			if apps.LocalName(string(d.Host)) || d.Default && wild {
 				continue // one record is all apps'
 			}
 			record := string(d.Host)
@@ -84,7 +85,7 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 // reachedAt lists the addresses of a server's URL.
 func reachedAt(ctx context.Context, server string) []netip.Addr {
 	u, err := url.Parse(server)
-	if err != nil || localName(u.Hostname()) {
+	if err != nil || apps.LocalName(u.Hostname()) {
 		return nil
 	}
 	if ip, err := netip.ParseAddr(u.Hostname()); err == nil {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -71,7 +72,7 @@ func removeNode(ctx context.Context, in *command.Invocation) error {
 		o.Done("%s is no member any more", gone.Name)
 		o.Notef("  Its certificate is refused from now on. To bring the host back let it join anew: paas join create\n")
 		for _, v := range left {
-			o.Warnf("%s", leftBehind(&v, gone.Name))
+			o.Warnf("%s", apps.LeftBehind(&v, gone.Name))
 		}
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/deploy"
 	"paas/cli/display"
@@ -127,11 +128,11 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 }
 
 func listServices(ctx context.Context, in *command.Invocation) error {
-	apps, err := in.Client.Apps(ctx)
+	infos, err := in.Client.Apps(ctx)
 	if err != nil {
 		return err
 	}
-	list := slices.DeleteFunc(slices.Clone(apps), func(a api.AppInfo) bool { return a.Service == nil })
+	list := slices.DeleteFunc(slices.Clone(infos), func(a api.AppInfo) bool { return a.Service == nil })
 	return in.Print(list, func(o *display.Output) {
 		if len(list) == 0 {
 			o.Notef("No services yet.\n")
@@ -140,7 +141,7 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, s := range list {
-			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(appState(&s)), cmp.Or(strings.Join(linkedTo(apps, s.Name), ", "), "-")})
+			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(apps.AppState(&s)), cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")})
 		}
 		o.Table([]string{"SERVICE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
 	})
@@ -172,7 +173,7 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 		}
 		return in.Print(url, func(o *display.Output) { o.Printf("%s\n", url.URL) })
 	}
-	apps, err := in.Client.Apps(ctx)
+	infos, err := in.Client.Apps(ctx)
 	if err != nil {
 		return err
 	}
@@ -189,12 +190,12 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 		Plan    string            `json:"plan"`
 		Linked  []string          `json:"linked_apps"`
 		Backups []api.ArchiveInfo `json:"backups"`
-	}{s.AppInfo, "", linkedTo(apps, s.Name), archives}
+	}{s.AppInfo, "", linkedTo(infos, s.Name), archives}
 	if s.Release != nil {
 		all.Plan = services.PlanOf(*s.Service, s.Release).Name
 	}
 	return in.Print(all, func(o *display.Output) {
-		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()}, {"State", o.State(appState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
+		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()}, {"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
 			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}}, s.dataFields(volumes, archives)...))
 	})
 }
@@ -237,7 +238,7 @@ func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo
 		}
 	}
 	for _, v := range volumes {
-		if text := volumeOperation(&v); text != "" {
+		if text := apps.VolumeOperation(&v); text != "" {
 			fields = append(fields, [2]string{"Operation", text})
 		}
 	}

@@ -3,6 +3,7 @@ package cli
 import (
 	"github.com/urfave/cli/v2"
 
+	"paas/cli/apps"
 	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cli/deploy"
@@ -16,9 +17,9 @@ func verbs() *command.Verb {
 	root := &command.Verb{Name: "paas", Summary: "run apps on your own machines",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
 		Verbs: []*command.Verb{
-			sampleVerb(), appsVerb(), deploy.Verb(), deploy.BuildVerb(), openVerb(),
-			statusVerb(), observe.TopVerb(), observe.MetricsVerb(), psVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
-			configVerb(), scaleVerb(), autoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), restartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), volumesVerb(), servicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
+			apps.SampleVerb(), apps.Verb(), deploy.Verb(), deploy.BuildVerb(), apps.OpenVerb(),
+			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
+			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), volumesVerb(), servicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
 			upVerb(), downVerb(), serverVerb(), agentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),

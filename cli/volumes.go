@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -77,7 +78,7 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 		for _, v := range list {
 			adviseOnLoss(o, &v)
 		}
-		tellOperations(o, list...)
+		apps.TellOperations(o, list...)
 	})
 }
 
@@ -138,7 +139,7 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
 			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
 		adviseOnLoss(o, v)
-		tellOperations(o, *v)
+		apps.TellOperations(o, *v)
 	})
 }
 
@@ -181,7 +182,7 @@ func detachVolume(ctx context.Context, in *command.Invocation) error {
 // remounted waits until the process type runs with what it has now.
 func remounted(ctx context.Context, in *command.Invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*display.Output)) error {
 	if !in.Bool("detach") && t != "" {
-		if err := awaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
+		if err := apps.AwaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
 			return err
 		}
 	}

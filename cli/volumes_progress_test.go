@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cluster"
 )
 
 func TestOperationsOnVolumesAreDescribed(t *testing.T) {
 	move := api.VolumeInfo{NodeName: "h2", Volume: cluster.Volume{App: "blog", Name: "data-old", Incomplete: true,
 		Copy: &cluster.VolumeCopy{Kind: cluster.CopyMove, Phase: cluster.CopyWriting, From: "data", Attempts: 2}}}
-	if got, want := volumeOperation(&move), "the move of volume data is in progress (copying to h2, attempt 2)"; got != want {
+	if got, want := apps.VolumeOperation(&move), "the move of volume data is in progress (copying to h2, attempt 2)"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if _, state := volumeState(&move); state != "its copy is not complete" {

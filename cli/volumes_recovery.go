@@ -8,6 +8,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/api"
+	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -36,7 +37,7 @@ func volumeRecoveryVerbs() []*command.Verb {
 // adviseOnLoss names the ways out for a volume whose data is missing.
 func adviseOnLoss(o *display.Output, v *api.VolumeInfo) {
 	if v.Missing && !v.Restoring {
-		o.Warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, waysOutOfLoss(v))
+		o.Warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, apps.WaysOutOfLoss(v))
 	}
 }
 

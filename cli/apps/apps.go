@@ -1,0 +1,279 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/deploy"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func Verb() *command.Verb {
+	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart, Summary: "list, create, show, rename and destroy apps",
+		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the apps that you may see", Needs: command.NeedsServer, Examples: []string{"paas apps list --json"}, Run: listApps},
+			appsCreateVerb(),
+			{Name: "info", Aliases: []string{"show"}, Summary: "show an app", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer, Flags: command.AppFlags(),
+				Examples: []string{"paas apps info -a blog"}, Run: showApp},
+			appsUpdateVerb(),
+			appsRenameVerb(),
+			appsDestroyVerb(),
+		}}
+}
+
+func appsCreateVerb() *command.Verb {
+	return &command.Verb{Name: "create", Aliases: []string{"new"}, Summary: "create an app, and connect this folder to it", Args: "[NAME]", Takes: command.UpToOne,
+		Needs: command.NeedsServer, Run: createApp,
+		About: "In a git work tree it also adds the remote \"paas\", so that git push deploys. Without NAME\n" +
+			"the name is paas.toml's, else the folder's; outside of git one is made up if that is taken.",
+		Flags: []cli.Flag{
+			&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app, instead of the argument"},
+			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"},
+			&cli.BoolFlag{Name: "no-remote", Usage: "leave git alone"},
+			&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy, instead of main and master"},
+		},
+		Examples: []string{"paas apps create", "paas apps create blog && git push paas main"}}
+}
+
+func appsUpdateVerb() *command.Verb {
+	return &command.Verb{Name: "update", Summary: "change an app's settings", Needs: command.NeedsApp, Changes: true, Run: updateApp,
+		About: "--folder is for repositories of several apps: the build gets that folder alone, with its own\n" +
+			"paas.toml, Procfile and .dockerignore. It counts from the next push or deploy on, and before\n" +
+			"[build] folder in the repository's paas.toml.",
+		Flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy; \"\" is main and master"},
+			&cli.StringFlag{Name: "folder", Usage: "`FOLDER` of the repository that the app lies in; \"\" is its root, or what paas.toml says"}},
+		Examples: []string{"paas apps update -a blog --deploy-branch release/2.0", "paas apps update -a blog --folder apps/blog"}}
+}
+
+func appsDestroyVerb() *command.Verb {
+	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy an app and everything of it", Args: "[NAME]", Takes: command.UpToOne,
+		Needs: command.NeedsServer, Run: destroyApp,
+		About: "Its containers, images, releases, config and git repository go for good. Its volumes\nstay: paas volumes list --all. The name has to be typed, or given with --confirm.",
+		Flags: append(command.AppFlags(), &cli.StringFlag{Name: "confirm", Usage: "the app's `NAME` again"}),
+
+		Examples: []string{"paas apps destroy -a blog --confirm blog"}}
+}
+
+func listApps(ctx context.Context, in *command.Invocation) error {
+	apps, err := in.Client.Apps(ctx)
+	if err != nil {
+		return err
+	}
+	apps = slices.DeleteFunc(apps, func(a api.AppInfo) bool { return a.Service != nil }) // paas services lists them
+	return in.Print(apps, func(o *display.Output) {
+		if len(apps) == 0 {
+			o.Notef("No apps yet.\n")
+			o.Next("paas apps create")
+			return
+		}
+		var rows [][]string
+		for _, a := range apps {
+			rows = append(rows, []string{string(a.Name), o.State(AppState(&a)), display.VersionText(a.Current), fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
+		}
+		o.Table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
+	})
+}
+
+// AppState is an app's health in one word.
+func AppState(a *api.AppInfo) (display.Glyph, string) {
+	switch {
+	case a.Destroying:
+		return display.Busy, "being destroyed"
+	case a.Deployment != nil:
+		return display.Busy, "deploying"
+	case a.Maintenance != nil:
+		return display.Warn, "maintenance"
+	case a.Current == 0:
+		return display.Idle, "not deployed"
+	case a.Wanted == 0 && a.Asleep():
+		return display.Idle, "asleep"
+	case a.Wanted == 0 && len(a.Stopped) > 0:
+		return display.Idle, "stopped"
+	case a.Wanted == 0:
+		return display.Idle, "scaled to zero"
+	case a.WriteError != "":
+		return display.Bad, "down"
+	case a.Healthy >= a.Wanted:
+		return display.Good, "healthy"
+	case a.Healthy+a.Starting >= a.Wanted:
+		return display.Busy, "starting"
+	case a.Healthy == 0:
+		return display.Bad, "down"
+	}
+	return display.Warn, "degraded"
+}
+
+func showApp(ctx context.Context, in *command.Invocation) error {
+	if err := in.ChooseApp(ctx); err != nil {
+		return err
+	}
+	a, err := in.Client.App(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	return in.Print(a, func(o *display.Output) {
+		g, word := AppState(a)
+		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL}, {"Git", deploy.GitURL(in, a.GitURL)},
+			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
+			{"Deploys", deployBranch(a.DeployBranch)}, {"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
+		if a.Folder != "" {
+			fields = append(fields, [2]string{"Folder", a.Folder})
+		}
+		o.Fields(fields)
+	})
+}
+
+func deployBranch(branch string) string {
+	if branch == "" {
+		return "pushes to main and master"
+	}
+	return "pushes to " + branch
+}
+
+func createApp(ctx context.Context, in *command.Invocation) error {
+	dir, err := os.Getwd()
+	if err != nil {
+		return fmt.Errorf("find the current folder: %w", err)
+	}
+	root := command.RepositoryRoot(dir)
+	remote, err := deploy.RemoteName(in)
+	if err != nil {
+		return err
+	}
+	name, err := deploy.NewName(in, dir, root)
+	if err != nil {
+		return err
+	}
+	in.Header()
+	if name == "" {
+		in.Out.Notef("%s\n", whyNot(dir, root))
+	}
+	app, err := in.Client.CreateApp(ctx, api.CreateApp{Name: name, DeployBranch: in.String("deploy-branch")})
+	if root == "" && name != "" && cluster.KindOf(err) == cluster.KindConflict && in.Arg(0)+in.String("app") == "" {
+		in.Out.Notef("The name %s is taken; another one is made up.\n", name)
+		app, err = in.Client.CreateApp(ctx, api.CreateApp{DeployBranch: in.String("deploy-branch")})
+	}
+	if err != nil {
+		return withLink(err, name, root)
+	}
+	if !in.Out.JSON {
+		in.Out.Done("App %s created  %s", app.Name, app.URL)
+	}
+	if root != "" && !in.Bool("no-remote") {
+		if err := deploy.LinkRemote(ctx, in, root, remote, app); err != nil {
+			return err
+		}
+	} else if !in.Out.JSON {
+		in.Out.Next("paas deploy -a " + string(app.Name))
+		if root == "" {
+			in.Out.Notef("  or with git: git init -b main && git add . && git commit -m First && paas git remote -a %s && git push paas main\n", app.Name)
+		}
+	}
+	if in.Out.JSON {
+		return in.Out.Object(app)
+	}
+	return nil
+}
+
+// withLink tells somebody whose app is there already how to push to it.
+func withLink(err error, name cluster.AppName, root string) error {
+	e := display.AsError(err)
+	if e.Kind != cluster.KindConflict || root == "" || name == "" {
+		return err
+	}
+	return e.WithHint("if it is yours, connect this folder to it: paas git remote -a " + string(name) + "\nelse choose another name: paas apps create NAME")
+}
+
+// whyNot says why the app does not get the folder's name.
+func whyNot(dir, root string) string {
+	folder := deploy.FolderName(dir, root)
+	name := command.Sanitised(folder)
+	e := display.AsError(name.Validate())
+	why := e.Message
+	if name == "" {
+		why = "an app's name begins with a letter from a to z"
+	}
+	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", display.OneLine(folder), why)
+}
+
+func updateApp(ctx context.Context, in *command.Invocation) error {
+	var change api.UpdateApp
+	if in.IsSet("deploy-branch") {
+		change.DeployBranch = new(in.String("deploy-branch"))
+	}
+	if in.IsSet("folder") {
+		folder, err := cluster.ParseFolder(in.String("folder"))
+		if err != nil {
+			return err
+		}
+		change.Folder = &folder
+	}
+	if change == (api.UpdateApp{}) {
+		return cluster.Invalid("arguments", "nothing is to be changed").WithHint("try: paas apps update --deploy-branch main")
+	}
+	a, err := in.Client.UpdateApp(ctx, in.App, change)
+	if err != nil {
+		return err
+	}
+	return in.Print(a, func(o *display.Output) {
+		if change.DeployBranch != nil {
+			o.Done("%s deploys %s", a.Name, deployBranch(a.DeployBranch))
+		}
+		if change.Folder != nil {
+			o.Done("%s is built from %s, from the next push or deploy on", a.Name, appFolder(a.Folder))
+		}
+	})
+}
+
+func appFolder(folder string) string {
+	if folder == "" {
+		return "the root of its repository, or the folder that paas.toml says"
+	}
+	return "folder " + folder
+}
+
+func destroyApp(ctx context.Context, in *command.Invocation) error {
+	if err := in.ChooseApp(ctx); err != nil {
+		return err
+	}
+	in.Header()
+	app, err := in.Client.App(ctx, in.App)
+	if err != nil {
+		return err // before anybody types a name
+	}
+	warning := "this destroys app " + string(in.App) + " and everything of it for good"
+	if err := in.ConfirmName(ctx, string(in.App), warning); err != nil {
+		return err
+	}
+	kept := adviceOnKeptData(ctx, in, app)
+	in.Out.Notef("Destroying %s …\n", in.App)
+	if err := in.Client.DestroyApp(ctx, in.App, in.App); err != nil {
+		if command.IsDone(ctx, err) {
+			return display.Interrupted("the end of "+string(in.App)+" was asked for and goes on", "see: paas apps")
+		}
+		return err
+	}
+	removed := deploy.UnlinkRemote(ctx, in, app)
+	return in.Print(struct {
+		App       cluster.AppName `json:"app"`
+		Destroyed bool            `json:"destroyed"`
+		Remotes   []string        `json:"git_remotes_removed,omitempty"`
+	}{in.App, true, removed}, func(o *display.Output) {
+		o.Done("App %s is gone", in.App)
+		for _, r := range removed {
+			o.Done("git remote %q is gone, too: it led to nothing else", r)
+		}
+		for _, line := range kept {
+			o.Notef("  %s\n", line)
+		}
+	})
+}

@@ -1,0 +1,88 @@
+package apps
+
+import (
+	"context"
+	"maps"
+	"os"
+	"slices"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/deploy"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func appsRenameVerb() *command.Verb {
+	return &command.Verb{Name: "rename", Aliases: []string{"mv"}, Summary: "give an app another name", Args: "[OLD] NEW", Takes: command.Arity{Min: 1, Max: 2},
+		Needs: command.NeedsServer, Flags: command.AppFlags(), Run: renameApp,
+		About: "Releases, config, domains, volumes, git history and access stay with the app, and its replicas run on.\n" +
+			"It answers at its new host name, and no more at the old one, which is free for another app. PAAS_APP has\n" +
+			"the new name in replicas that start from then on.",
+		Examples: []string{"paas apps rename blog weblog", "paas apps rename weblog -a blog"}}
+}
+
+func renameApp(ctx context.Context, in *command.Invocation) error {
+	for _, name := range in.Args {
+		if err := cluster.AppName(name).Validate(); err != nil {
+			return err
+		}
+	}
+	to := cluster.AppName(in.Args[len(in.Args)-1])
+	in.Args = in.Args[:len(in.Args)-1]
+	if err := in.ChooseApp(ctx); err != nil {
+		return err
+	}
+	in.Header()
+	old, err := in.Client.App(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	app, err := in.Client.RenameApp(ctx, in.App, api.RenameApp{Name: to})
+	if err != nil {
+		return err
+	}
+	app.GitURL = deploy.GitURL(in, app.GitURL)
+	led := leadRemotes(ctx, in, old, app)
+	return in.Print(app, func(o *display.Output) {
+		o.Done("App %s is called %s now  %s", in.App, app.Name, app.URL)
+		if app.Service != nil {
+			o.Notef("Apps that are linked to it keep the address that they have.\n")
+		} else {
+			o.Notef("%s answers no more.\n", old.URL)
+		}
+		for _, remote := range led {
+			o.Done("git remote %q → %s", remote, app.GitURL)
+		}
+		if dir, err := os.Getwd(); err == nil {
+			if name, file, _ := command.AppOfManifest(dir); name == in.App {
+				o.Warnf("%s still names the old app: write app = %q there", file, app.Name)
+			}
+		}
+	})
+}
+
+// leadRemotes has those remotes of the work tree here lead to app that led to it under its old name.
+func leadRemotes(ctx context.Context, in *command.Invocation, old, app *api.AppInfo) (led []string) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return nil // nothing is linked where there is nothing
+	}
+	root := command.RepositoryRoot(dir)
+	if root == "" {
+		return nil
+	}
+	remotes := command.GitRemotes(ctx, root)
+	for _, name := range slices.Sorted(maps.Keys(remotes)) {
+		if at := remotes[name]; at != deploy.GitURL(in, old.GitURL) && in.Target.RemoteApp(at) != old.Name {
+			continue
+		}
+		if err := deploy.SetRemote(ctx, root, name, app.GitURL); err != nil {
+			in.Out.Warnf("git remote %q still leads to the old name: %s", name, display.AsError(err).Reason)
+			in.Out.Next("paas git remote -a " + string(app.Name) + " -r " + display.ShellWord(name))
+			continue
+		}
+		led = append(led, name)
+	}
+	return led
+}

@@ -1,0 +1,245 @@
+package apps
+
+import (
+	"context"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/builder"
+	"paas/builder/plain"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func ConfigVerb() *command.Verb {
+	return &command.Verb{Name: "config", Group: command.GroupChange, Summary: "show and set environment variables",
+		About:    "Values are secrets: lists do not show them, and reading one leaves a line in the events.",
+		Examples: []string{"paas config", "paas config set LOG_LEVEL=debug", "paas config get DATABASE_URL"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list variables, without values", Needs: command.NeedsApp, Examples: []string{"paas config list"}, Run: listConfig},
+			{Name: "set", Summary: "set variables and roll them out", Args: "KEY=VALUE...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
+				Flags: command.WaitFlags(), Run: setConfig, About: "KEY=- takes the value from stdin, so that it stays out of the shell's history.",
+				Examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt"}},
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove variables and roll that out", Args: "KEY...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
+				Flags: command.WaitFlags(), Run: unsetConfig, Examples: []string{"paas config unset OLD_FLAG"}},
+			{Name: "get", Summary: "print one value, and nothing else", Args: "KEY", Takes: command.One, Needs: command.NeedsApp, Run: getConfig,
+				Examples: []string{"paas config get DATABASE_URL"}},
+			{Name: "export", Summary: "print all variables with their values, for a shell or a file", Needs: command.NeedsApp, Run: exportConfig,
+				About:    "A shell and paas config import read back exactly what is set. The events show that the values\nwere read.",
+				Examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"", "paas config export --json"}},
+			{Name: "import", Summary: "set variables from a .env file", Args: "FILE", Takes: command.One, Needs: command.NeedsApp, Run: importConfig,
+				About: "FILE - is stdin. Variables that are not in the file stay, and PORT and PAAS_… in it are left out: the\nplatform sets them. --diff reads the values that are set, which\nthe events show, and prints none.",
+				Flags: command.WaitFlags(&cli.BoolFlag{Name: "diff", Usage: "show what would change, without values, and change nothing"},
+					&cli.BoolFlag{Name: "exit-code", Usage: "with --diff: exit 10 when something would change"}),
+				Examples: []string{"paas config import .env", "paas config import .env --diff"}},
+		}}
+}
+
+func listConfig(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Config(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	return in.Print(list, func(o *display.Output) {
+		if len(list.Keys) == 0 {
+			o.Notef("No variables are set.\n")
+			o.Next("paas config set KEY=VALUE -a " + string(in.App))
+			return
+		}
+		var rows [][]string
+		for _, k := range list.Keys {
+			rows = append(rows, []string{k.Key, cluster.Redacted("").String(), display.VersionText(k.Since)})
+		}
+		o.Table([]string{"KEY", "VALUE", "SINCE"}, rows)
+		if o.OutTTY {
+			of := " -a " + string(in.App)
+			o.Next("paas config get "+list.Keys[0].Key+of, "paas config export"+of)
+		}
+	})
+}
+
+// parseAssignments reads KEY=VALUE words; the one value "-" is stdin's.
+func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redacted, error) {
+	set, piped := map[string]cluster.Redacted{}, ""
+	for i, w := range words {
+		key, value, ok := strings.Cut(w, "=")
+		if !ok {
+			if i > 0 && strings.Contains(words[i-1], "=") {
+				before, _, _ := strings.Cut(words[i-1], "=")
+				return nil, cluster.Invalid("config", "nothing was set").Because("the word after %s=… is no KEY=VALUE", display.OneLine(before)).
+					WithHint("put a value with blanks in quotes: paas config set " + display.OneLine(before) + "='…'")
+			}
+			if err := cluster.ValidateConfigKey(key); err != nil {
+				return nil, err // no value would mend it
+			}
+			hint := "try: paas config set " + key + "=VALUE"
+			if len(words) > 1 && cluster.AppName(key).Validate() == nil {
+				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
+			}
+			return nil, cluster.Invalid("config", "%s is invalid", display.OneLine(key)).Because("a variable has the form KEY=VALUE").WithHint(hint)
+		}
+		if err := cluster.ValidateConfigKey(key); err != nil {
+			return nil, err
+		}
+		if _, twice := set[key]; twice {
+			return nil, cluster.Invalid("config", "%s is given twice", key)
+		}
+		if value == "-" {
+			if piped != "" {
+				return nil, cluster.Invalid("config", "only one value can come from stdin").Because("%s and %s ask for it", piped, key)
+			}
+			piped = key
+			data, err := io.ReadAll(io.LimitReader(stdin, 2*cluster.MaxConfigValueBytes+8)) // UTF-16 has two bytes for one
+			if err != nil {
+				return nil, cluster.Invalid("config", "stdin cannot be read").Because("%v", err)
+			}
+			if value, err = plain.Decoded(data); err != nil {
+				value = string(data) // the judge of values says what to do
+			}
+			value = strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r")
+		}
+		if err := cluster.ValidateConfigValue(key, value); err != nil {
+			return nil, err
+		}
+		set[key] = cluster.Redacted(value)
+	}
+	return set, nil
+}
+
+func setConfig(ctx context.Context, in *command.Invocation) error {
+	set, err := parseAssignments(in.Args, in.Stdin)
+	if err != nil {
+		return err
+	}
+	return changeConfig(ctx, in, api.ChangeConfig{Set: set})
+}
+
+func unsetConfig(ctx context.Context, in *command.Invocation) error {
+	return changeConfig(ctx, in, api.ChangeConfig{Unset: in.Args})
+}
+
+func changeConfig(ctx context.Context, in *command.Invocation, change api.ChangeConfig) error {
+	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
+		return in.Client.ChangeConfig(ctx, in.App, change)
+	})
+	if err != nil {
+		return err
+	}
+	doing, done, keys := "Setting", "set", strings.Join(slices.Sorted(maps.Keys(change.Set)), ", ")
+	if len(change.Unset) > 0 {
+		doing, done, keys = "Unsetting", "unset", strings.Join(change.Unset, ", ")
+	}
+	if res.Deployment == "" && !in.Out.JSON && !in.JSONStream() {
+		// The values are the same as before, or the app has no release yet.
+		in.Out.Done("%s: %s; nothing has to be restarted", done, keys)
+		return nil
+	}
+	in.Out.Notef("%s %s and restarting %s … %s\n", doing, keys, in.App, display.VersionText(res.Release))
+	if err := in.Finish(ctx, res); err != nil {
+		return err
+	}
+	for _, key := range append(slices.Sorted(maps.Keys(change.Set)), change.Unset...) {
+		if builder.Public(key) {
+			in.Out.Notef("Pages into which the build wrote %s keep the old value until: paas rebuild -a %s\n", key, in.App)
+			break
+		}
+	}
+	return nil
+}
+
+func getConfig(ctx context.Context, in *command.Invocation) error {
+	v, err := in.Client.ConfigValue(ctx, in.App, in.Arg(0))
+	if err != nil {
+		return err
+	}
+	if in.Out.JSON {
+		return in.Out.Object(v)
+	}
+	_, err = io.WriteString(in.Out.Out, v.Value+"\n") // raw: no transliteration
+	return err
+}
+
+func importConfig(ctx context.Context, in *command.Invocation) error {
+	set, left, err := readDotenv(in.Arg(0), in.Stdin)
+	if err != nil {
+		return notSet(in.Arg(0), display.AsError(err))
+	}
+	for _, key := range left {
+		in.Out.Warnf("%s is left out: the platform sets it", key)
+	}
+	if in.Bool("diff") {
+		return diffConfig(ctx, in, set)
+	}
+	if len(set) == 0 {
+		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.Arg(0)).WithHint("put lines of the form KEY=VALUE into it")
+	}
+	in.Header()
+	return changeConfig(ctx, in, api.ChangeConfig{Set: set})
+}
+
+// configChange is one line of a diff. Values are never part of it.
+type configChange struct {
+	Key    string `json:"key"`
+	Change string `json:"change"` // "added", "changed", "same", "kept"
+}
+
+// diffConfig compares a file with what is set. It has to read the values, which
+// the events show; they stay in memory.
+func diffConfig(ctx context.Context, in *command.Invocation, set map[string]cluster.Redacted) error {
+	list, err := in.Client.Config(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	var diff []configChange
+	for _, k := range list.Keys {
+		value, there := set[k.Key]
+		if !there {
+			diff = append(diff, configChange{k.Key, "kept"})
+			continue
+		}
+		now, err := in.Client.ConfigValue(ctx, in.App, k.Key)
+		if err != nil {
+			return err
+		}
+		word := "changed"
+		if now.Value == value.Reveal() {
+			word = "same"
+		}
+		diff = append(diff, configChange{k.Key, word})
+		delete(set, k.Key)
+	}
+	for _, key := range slices.Sorted(maps.Keys(set)) {
+		diff = append(diff, configChange{key, "added"})
+	}
+	slices.SortFunc(diff, func(a, b configChange) int { return strings.Compare(a.Key, b.Key) })
+	if err := in.Print(diff, func(o *display.Output) { printDiff(o, diff) }); err != nil {
+		return err
+	}
+	changes := slices.ContainsFunc(diff, func(c configChange) bool { return c.Change == "added" || c.Change == "changed" })
+	if changes && in.Bool("exit-code") {
+		return display.ExitStatus(display.ExitChanges)
+	}
+	return nil
+}
+
+func printDiff(o *display.Output, diff []configChange) {
+	signs := map[string]string{"added": "+", "changed": "~", "same": "=", "kept": " "}
+	for _, c := range diff {
+		line := signs[c.Change] + " " + c.Key
+		switch c.Change {
+		case "added":
+			line = o.OutStyle.Green(line)
+		case "changed":
+			line = o.OutStyle.Yellow(line)
+		default:
+			line = o.OutStyle.Dim(line + "  (" + c.Change + ")")
+		}
+		o.Printf("%s\n", line)
+	}
+}

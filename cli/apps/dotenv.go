@@ -1,0 +1,80 @@
+package apps
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"strings"
+
+	"paas/builder/plain"
+	"paas/cli/command"
+	"paas/cluster"
+	"paas/cluster/dotenv"
+)
+
+// maxDotenvBytes bounds a .env file; all values of an app together are smaller.
+const maxDotenvBytes = 4 << 20
+
+// readDotenv reads a .env file; left are the keys in it that the platform sets itself.
+func readDotenv(name string, stdin io.Reader) (set map[string]cluster.Redacted, left []string, err error) {
+	r, err := command.OpenInput(name, stdin)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer func() { _ = r.Close() }()
+	data, err := io.ReadAll(io.LimitReader(r, maxDotenvBytes+1))
+	if err != nil || len(data) > maxDotenvBytes {
+		return nil, nil, cluster.Invalid("config", "%s cannot be read", name).Because("it is larger than %d bytes, or ended early", maxDotenvBytes)
+	}
+	return parseDotenv(data)
+}
+
+// parseDotenv reads what a .env file holds, in whichever form it was saved.
+func parseDotenv(data []byte) (set map[string]cluster.Redacted, left []string, err error) {
+	text, err := plain.Commented(data)
+	if err != nil {
+		return nil, nil, notText("dotenv", err)
+	}
+	parsed, left, err := dotenv.Parse(text)
+	if err != nil {
+		return nil, nil, err
+	}
+	set = map[string]cluster.Redacted{}
+	for key, value := range parsed {
+		if strings.ContainsRune(value, '\ufffd') { // a line that begins with # may belong to a value of several lines
+			if _, err := plain.Text(data); err != nil {
+				return nil, nil, notText("dotenv", err)
+			}
+		}
+		if err := cluster.ValidateConfigValue(key, value); err != nil {
+			return nil, nil, err
+		}
+		set[key] = cluster.Redacted(value)
+	}
+	return set, left, nil
+}
+
+// notText is the error of a file that package plain could not read; code names the field.
+func notText(code string, err error) error {
+	var e *plain.NotText
+	if !errors.As(err, &e) {
+		return err
+	}
+	if e.Line == 0 {
+		return cluster.Invalid(code, "it cannot be read").Because("%s", e.Why).WithHint(e.Do)
+	}
+	return cluster.Invalid(code, "line %d cannot be read", e.Line).Because("%s", e.Why).WithHint(e.Do)
+}
+
+// notSet names the file, and that nothing of it was set, not even what comes before
+// the mistake.
+func notSet(file string, e *cluster.Error) error {
+	why := e.Message
+	if file != "-" && !strings.Contains(why, file) {
+		why = file + ": " + why
+	}
+	if e.Reason != "" {
+		why += ": " + e.Reason
+	}
+	return cluster.Errorf(e.Kind, e.Code, "nothing was set").Because("%s", why).WithHint(cmp.Or(e.Hint, "name a file that is there: paas config import FILE"))
+}

@@ -1,0 +1,40 @@
+package apps
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// TestStatusSaysWhyTheNewestReleaseDoesNotServe, unless a newer one does or is on its way.
+func TestStatusSaysWhyTheNewestReleaseDoesNotServe(t *testing.T) {
+	relapsed := &cluster.Deployment{Release: 4, State: cluster.DeploymentFailed, FinishedAt: time.Now().Add(-time.Minute),
+		Failure: &cluster.Failure{Code: cluster.CodeRelapsed, Message: "web.1 on vm exited with code 3 after 3.0s"}}
+	for name, c := range map[string]struct {
+		app  api.AppInfo
+		want []string
+	}{
+		"it was taken back":  {api.AppInfo{App: cluster.App{Name: "blog", Current: 3}, Last: relapsed}, []string{"v4 did not stay up: web.1 on vm exited with code 3 after 3.0s (1m", "paas rollback v4 --again -a blog"}},
+		"a newer one serves": {api.AppInfo{App: cluster.App{Name: "blog", Current: 5}, Last: relapsed}, nil},
+		"the next one comes": {api.AppInfo{App: cluster.App{Name: "blog", Current: 3}, Last: relapsed, Deployment: &cluster.Deployment{Release: 5}}, nil},
+		"nothing was there":  {api.AppInfo{App: cluster.App{Name: "blog"}}, nil},
+	} {
+		var said bytes.Buffer
+		in := &command.Invocation{Program: &command.Program{Out: &display.Output{Out: &said, Err: &said}}}
+		tellFailed(in, &c.app)
+		for _, want := range c.want {
+			if !strings.Contains(said.String(), want) {
+				t.Errorf("%s: %q is missing in %q", name, want, said.String())
+			}
+		}
+		if c.want == nil && said.Len() > 0 {
+			t.Errorf("%s: said %q", name, said.String())
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// LeftBehind says what it means that a volume's node is no member any more.
+func LeftBehind(v *api.VolumeInfo, node string) string {
+	if !v.Attached() {
+		return fmt.Sprintf("volume %s of app %s is out of reach: its data is on the disk of %s", v.Name, v.App, node)
+	}
+	return fmt.Sprintf("%s of app %s is down: its volume %s is out of reach, on the disk of %s\n    to run it elsewhere, without that data: %s",
+		v.Process, v.App, v.Name, node, giveUpAdvice(v))
+}
+
+// giveUpAdvice is the command that continues without a volume whose node was removed. A service cannot detach one.
+func giveUpAdvice(v *api.VolumeInfo) string {
+	if v.Service {
+		return "paas services restore " + string(v.App) + " NEW"
+	}
+	return cluster.DetachAdvice(v.App, v.Name)
+}
+
+// lostVolumes are the commands that let go of volumes which nobody reaches any more.
+func lostVolumes(all []api.VolumeInfo) (commands []string) {
+	for _, v := range all {
+		if v.NodeGone && v.Attached() && !v.Restoring {
+			commands = append(commands, giveUpAdvice(&v))
+		}
+	}
+	return commands
+}
+
+// JudgeVolumes names the apps whose volume is out of reach, or has lost its data.
+func JudgeVolumes(all []api.VolumeInfo) (out []display.Finding) {
+	for _, v := range all {
+		if v.Restoring && (v.NodeGone || v.Missing) {
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: "wait for that; to watch it: paas events -f -a " + string(v.App),
+				Text: fmt.Sprintf("app %s: %s", v.App, VolumeOperation(&v))})
+			continue
+		}
+		if v.NodeGone && v.Attached() {
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
+				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})
+		}
+		if v.Missing {
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: WaysOutOfLoss(&v),
+				Text: fmt.Sprintf("volume %s of app %s is missing or empty on %s", v.Name, v.App, v.NodeName)})
+		}
+	}
+	return out
+}
+
+// VolumeOperation describes the operation that is in progress on a volume; "" if there is none.
+func VolumeOperation(v *api.VolumeInfo) string {
+	if v.Restoring {
+		return fmt.Sprintf("volume %s is restored from the bucket automatically, unless a host returns with its data", v.Name)
+	}
+	if v.Copy == nil {
+		return ""
+	}
+	phase := "preparing"
+	switch v.Copy.Phase {
+	case cluster.CopyWriting:
+		phase = "copying to " + v.NodeName
+	case cluster.CopyStarting:
+		phase = "starting the database"
+	}
+	if v.Copy.Attempts > 1 {
+		phase += fmt.Sprintf(", attempt %d", v.Copy.Attempts)
+	}
+	return fmt.Sprintf("%s is in progress (%s)", v.Operation(), phase)
+}
+
+// TellOperations notes the operations on volumes with their commands, and reports whether there is any.
+func TellOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) {
+	for _, v := range volumes {
+		text := VolumeOperation(&v)
+		if text == "" {
+			continue
+		}
+		found = true
+		o.Notef("Note: %s\n  To watch it:  paas events -f -a %s\n", text, v.App)
+		if v.Copy != nil {
+			o.Notef("  To cancel it: %s\n", v.CancelAdvice())
+		}
+	}
+	return found
+}
+
+// awaitedVolumes returns the volumes with an operation that may be why replicas of an app do not run.
+func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.ProcessList) []api.VolumeInfo {
+	unhealthy := func(a api.AllocationInfo) bool { return a.Observed.State != cluster.AllocationHealthy }
+	if len(list.Allocations) > 0 && len(list.Unplaced)+len(stopped(list)) == 0 && !slices.ContainsFunc(list.Allocations, unhealthy) {
+		return nil
+	}
+	all, _ := in.Client.Volumes(ctx, list.App) // the replicas are shown anyway
+	return slices.DeleteFunc(all, func(v api.VolumeInfo) bool {
+		return !v.Restoring && (v.Copy == nil || v.Copy.Kind != cluster.CopyMove && v.Copy.Kind != cluster.CopyService)
+	})
+}
+
+func WaysOutOfLoss(v *api.VolumeInfo) string {
+	restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, v.App)
+	if v.Service {
+		restore = fmt.Sprintf("paas services restore %s NEW", v.App)
+	}
+	return "mount its disk again, restore a backup (" + restore + "), or start empty: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+}

@@ -1,0 +1,65 @@
+package apps
+
+import (
+	"context"
+	"os/exec"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
+	"paas/cluster"
+)
+
+func OpenVerb() *command.Verb {
+	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app, or the dashboard, in a browser", Needs: command.NeedsServer, Run: openPage,
+		About: "The dashboard opens logged in, with the rights of this context: its address works once, within\nten minutes.",
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "dashboard", Usage: "the dashboard instead of an app"},
+			&cli.BoolFlag{Name: "print", Usage: "only print the address"}),
+		Examples: []string{"paas open", "curl $(paas open --print)", "paas open --dashboard"}}
+}
+
+func openPage(ctx context.Context, in *command.Invocation) error {
+	if in.Bool("dashboard") {
+		link, err := in.Client.CreateLoginLink(ctx)
+		if err != nil {
+			return err
+		}
+		if in.Out.JSON {
+			return in.Out.Object(link)
+		}
+		in.Out.Printf("%s\n", link.URL)
+		return browse(ctx, in, link.URL)
+	}
+	if err := in.FindApp(ctx); err != nil {
+		return err
+	}
+	app, err := in.Client.App(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	if app.Service != nil {
+		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).WithHint("open its client: paas services console " + string(app.Name))
+	}
+	if in.Out.JSON {
+		return in.Out.Object(app)
+	}
+	in.Out.Printf("%s\n", app.URL)
+	if app.Current == 0 {
+		in.Out.Warnf("%s has no release yet: nothing answers there", in.App)
+	}
+	return browse(ctx, in, app.URL)
+}
+
+// browse opens an address in a browser if there is one and the output is a terminal.
+func browse(ctx context.Context, in *command.Invocation, address string) error {
+	if in.Bool("print") || !in.Out.OutTTY || in.Env("DISPLAY") == "" && in.Env("WAYLAND_DISPLAY") == "" && in.Env("BROWSER") == "" {
+		return nil
+	}
+	for _, program := range []string{"xdg-open", "open", "sensible-browser"} {
+		if path, err := exec.LookPath(program); err == nil {
+			return exec.CommandContext(ctx, path, address).Start() // it lives on without us
+		}
+	}
+	in.Out.Notef("No program to open it with was found.\n")
+	return nil
+}

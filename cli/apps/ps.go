@@ -1,0 +1,146 @@
+package apps
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cli/routing"
+	"paas/cluster"
+)
+
+func PsVerb() *command.Verb {
+	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "what runs: replicas, where, how; stop and start it",
+		Examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "what runs: replicas, where, how", Needs: command.NeedsApp, Examples: []string{"paas ps list -a blog"}, Run: listProcesses},
+			{Name: "stop", Summary: "stop an app or some of its process types, and keep the number of replicas", Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
+				Changes: true, Flags: command.WaitFlags(), Run: stopProcesses, Examples: []string{"paas ps stop", "paas ps stop worker -a blog"},
+				About: "Visitors of a stopped app get a page that says so (503). A deploy, paas scale and paas config\nchange what starts later, but start nothing: paas ps start does."},
+			{Name: "start", Summary: "start again what was stopped", Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
+				Changes: true, Flags: command.WaitFlags(), Run: startProcesses, Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
+		}}
+}
+
+func listProcesses(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Processes(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	return in.Print(list, func(o *display.Output) {
+		routing.TellMaintenance(in, list)
+		awaited := awaitedVolumes(ctx, in, list)
+		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
+			o.Notef("Nothing runs.\n")
+			TellOperations(o, awaited...)
+			return
+		}
+		if len(list.Allocations) == 0 && list.Processes[cluster.ProcessWeb].Asleep {
+			o.Notef("Nothing runs: %s\n", webSleeps)
+			return
+		}
+		if len(list.Allocations) == 0 && len(stopped(list)) > 0 {
+			tellStopped(in, list)
+			return
+		}
+		if len(list.Allocations) == 0 {
+			o.Notef("Nothing runs.\n")
+			if len(list.Unplaced) > 0 {
+				tellUnplaced(ctx, in, list)
+				return
+			}
+			if list.Release == 0 {
+				o.Next("git push paas main")
+			} else {
+				o.Next("paas scale " + string(mainType(list)) + "=1 -a " + string(list.App))
+			}
+			return
+		}
+		o.Table(replicaHead, replicaRows(o, list, time.Now()))
+		if o.OutTTY {
+			o.Notef("%s\n", o.ErrStyle.Dim("  scale    "+formation(list)))
+		}
+		if !TellOperations(o, awaited...) {
+			tellStopped(in, list)
+		}
+		tellAsleep(in, list)
+		tellUnplaced(ctx, in, list)
+		tellCrashing(ctx, in, list)
+		tellSilent(in, list)
+	})
+}
+
+// mainType returns web, or else the first process type that replicas can have.
+func mainType(list *api.ProcessList) cluster.ProcessType {
+	if _, ok := list.Processes[cluster.ProcessWeb]; !ok {
+		for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
+			if t != cluster.ProcessRelease {
+				return t
+			}
+		}
+	}
+	return cluster.ProcessWeb
+}
+
+const webSleeps = "web sleeps until the next request."
+
+func tellAsleep(in *command.Invocation, list *api.ProcessList) {
+	if list.Processes[cluster.ProcessWeb].Asleep {
+		in.Out.Notef("%s\n", webSleeps)
+	}
+}
+
+var replicaHead = []string{"INSTANCE", "RELEASE", "NODE", "ZONE", "STATE", "UP", "RESTARTS", "WHY"}
+
+func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]string {
+	var rows [][]string
+	for _, a := range list.Allocations {
+		up := "-"
+		if !a.Observed.StartedAt.IsZero() && !a.Observed.State.Terminal() {
+			up = display.Age(now.Sub(a.Observed.StartedAt))
+		}
+		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
+			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts), display.OneLine(cmp.Or(a.Observed.Reason, LastEnd(&a.Observed, now)))})
+	}
+	return rows
+}
+
+// crashTold is how long a crash is told after the replica runs again.
+const crashTold = time.Hour
+
+// LastEnd says how a replica that runs ended the last time by itself, if that was lately.
+func LastEnd(o *cluster.Observation, now time.Time) string {
+	if o.Restarts == 0 || o.State.Terminal() || o.StartedAt.IsZero() || now.Sub(o.StartedAt) >= crashTold {
+		return ""
+	}
+	how := fmt.Sprintf("exited with code %d", o.ExitCode)
+	if o.OOM {
+		how = "ran out of memory"
+	}
+	return fmt.Sprintf("%s, started again %s ago", how, display.Age(now.Sub(o.StartedAt)))
+}
+
+// allocationState is a replica's state, and what routers know of it beyond that.
+func allocationState(a *api.AllocationInfo, now time.Time) (display.Glyph, string) {
+	g, word := display.ReplicaState(a.Desired, a.Observed.State)
+	if a.SilentSince.IsZero() {
+		return g, word
+	}
+	return display.Bad, word + ", not answering for " + display.Age(now.Sub(a.SilentSince))
+}
+
+// formation is the quantities as "scale" takes them: "web=3 worker=1".
+func formation(list *api.ProcessList) string {
+	var parts []string
+	for _, t := range slices.Sorted(maps.Keys(list.Formation)) {
+		parts = append(parts, fmt.Sprintf("%s=%d", t, list.Formation[t]))
+	}
+	return strings.Join(parts, " ")
+}

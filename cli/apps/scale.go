@@ -1,0 +1,116 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func ScaleVerb() *command.Verb {
+	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "number of replicas: web=3 worker+1", Args: "[TYPE=N | TYPE+N | TYPE-N]...",
+		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Flags: command.WaitFlags(), Run: scale,
+		About: "Without arguments it prints the quantities in a form that can be pasted back. What does not\n" +
+			"fit on the nodes is refused with numbers, and nothing is changed (exit 7).",
+		Examples: []string{"paas scale web=3", "paas scale web+1 worker-1", "paas scale -a blog"}}
+}
+
+// scaleRE is TYPE, an operator and a number.
+var scaleRE = cluster.Pattern(`^([A-Za-z0-9_-]*[A-Za-z0-9_])([=:+-])([0-9]{1,9})$`)
+
+// parseScale reads "web=3", which may be written "web:3", "worker+1" and "web-1".
+func parseScale(words []string) (api.Scale, error) {
+	var s api.Scale
+	for i, w := range words {
+		m := scaleRE().FindStringSubmatch(w)
+		if m == nil {
+			return s, noQuantity(w, words[i+1:])
+		}
+		n, err := strconv.Atoi(m[3])
+		if err != nil {
+			return s, cluster.Invalid("scale", "%q is no number of replicas", w).Because("%v", err)
+		}
+		if m[2] == "-" {
+			n = -n
+		}
+		s.Changes = append(s.Changes, api.ScaleChange{Type: cluster.ProcessType(m[1]), Quantity: n, Relative: m[2] == "+" || m[2] == "-"})
+	}
+	return s, nil
+}
+
+// noQuantity is for a word that is not TYPE=N; rest is what stands behind it.
+func noQuantity(word string, rest []string) error {
+	isNumber := func(w string) bool { return w != "" && len(w) < 10 && strings.Trim(w, "0123456789") == "" }
+	hint := "write TYPE=N, TYPE+N or TYPE-N: paas scale web=3 worker+1"
+	switch typed := cluster.ProcessType(word).Validate() == nil; {
+	case isNumber(word):
+		return cluster.Invalid("scale", "no process type is named").WithHint("name it: paas scale web=" + word)
+	case typed && len(rest) > 0 && isNumber(rest[0]):
+		hint = "did you mean: paas scale " + word + "=" + rest[0]
+	case typed && len(rest) > 0 && scaleRE().MatchString(rest[0]) && cluster.AppName(word).Validate() == nil:
+		hint += "\nan app is named by a flag: -a " + word
+	case !typed:
+		return cluster.Invalid("scale", "%q is no number of replicas", word).WithHint(hint)
+	}
+	return cluster.Invalid("scale", "no number is given for %s", word).WithHint(hint)
+}
+
+func scale(ctx context.Context, in *command.Invocation) error {
+	if len(in.Args) == 0 {
+		list, err := in.Client.Processes(ctx, in.App)
+		if err != nil {
+			return err
+		}
+		return in.Print(list.Formation, func(o *display.Output) { o.Printf("%s\n", formation(list)) })
+	}
+	change, err := parseScale(in.Args)
+	if err != nil {
+		return err
+	}
+	in.Header()
+	began := time.Now()
+	list, err := in.Client.Scale(ctx, in.App, change)
+	if err != nil {
+		return err
+	}
+	if !in.Bool("detach") {
+		if err := AwaitSettled(ctx, in, change.Types()); err != nil {
+			return err
+		}
+	}
+	if in.JSONStream() {
+		return nil
+	}
+	if in.Out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
+		if list, err = in.Client.Processes(ctx, in.App); err != nil {
+			return err
+		}
+	}
+	return in.Print(list, func(o *display.Output) {
+		var parts []string
+		for _, c := range change.Changes {
+			if part := fmt.Sprintf("%s is %d", c.Type, list.Formation[c.Type]); !slices.Contains(parts, part) {
+				parts = append(parts, part)
+			}
+		}
+		o.Done("%s  %s", strings.Join(parts, ", "), o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		tellStopped(in, list)
+	})
+}
+
+// AwaitSettled waits until what runs of the types is what is wanted; none means all.
+func AwaitSettled(ctx context.Context, in *command.Invocation, types []cluster.ProcessType) error {
+	leave := func() command.DetachNotice {
+		return command.DetachNotice{Message: "the change to " + string(in.App) + " goes on", Hint: "see: paas ps -a " + string(in.App)}
+	}
+	return in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
+		return in.Client.Settle(ctx, in.App, types, report)
+	})
+}

@@ -1,0 +1,154 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/builder/plain"
+	"paas/cli/command"
+	"paas/cli/deploy"
+	"paas/cli/display"
+	"paas/cli/observe"
+	"paas/cli/routing"
+	"paas/cluster"
+)
+
+func StatusVerb() *command.Verb {
+	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "health of an app, or of the cluster", Needs: command.NeedsServer, Run: statusOrWatch,
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "cluster", Usage: "the cluster, also in an app's folder"},
+			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "show it anew whenever it changes, until Ctrl-C"}),
+		About: "In an app's folder, or with -a, it shows the app; elsewhere the cluster.", Examples: []string{"paas status -a blog", "paas status --watch", "paas status --cluster --json"}}
+}
+
+func showStatus(ctx context.Context, in *command.Invocation) error {
+	if !in.Bool("cluster") {
+		found, err := in.InferApp(ctx)
+		if err != nil {
+			return err
+		}
+		if in.App = found.App; in.App != "" {
+			return appStatus(ctx, in)
+		}
+	}
+	s, err := in.Client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	return in.Print(s, func(o *display.Output) {
+		nodes, leader := o.State(display.Good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
+		switch {
+		case s.Leader == "": // it is the leader who hears them
+			nodes, leader = o.State(display.Idle, fmt.Sprintf("%d; which of them are up is not known", s.Nodes)), "none"
+		case s.NodesUp < s.Nodes:
+			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
+		}
+		fields := [][2]string{{"Cluster", string(s.ID)}, {"Server", in.Target.Server + "  " + s.Version}, {"Nodes", nodes},
+			{"Leader", fmt.Sprintf("%s  (%s, index %d)", leader, display.Counted(s.Servers, "server"), s.Index)},
+			{"Apps", fmt.Sprintf("%d  at %s", s.Apps, s.Ports().URL("APP."+s.Domain))}}
+		for _, low := range s.LowSpace {
+			g := display.Warn
+			if low.Level == cluster.SpaceFull {
+				g = display.Bad
+			}
+			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+low.String())})
+		}
+		o.Fields(append(fields, observe.TellAlerts(o, s.Alerts)...))
+		o.Next("paas apps", "paas nodes")
+	})
+}
+
+func appStatus(ctx context.Context, in *command.Invocation) error {
+	app, err := in.Client.App(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	if in.Out.JSON {
+		return in.Out.Object(app)
+	}
+	list, err := in.Client.Processes(ctx, in.App)
+	if err != nil {
+		return err
+	}
+	o := in.Out
+	g, word := AppState(app)
+	o.Printf("%s  %s  %s  %s\n", o.OutStyle.Bold(string(app.Name)), o.OutStyle.Tint(o.State(g, word)), releaseText(app), app.URL)
+	if len(list.Allocations) > 0 {
+		o.Table(replicaHead, replicaRows(o, list, time.Now()))
+	}
+	if o.OutTTY {
+		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", display.Join(app.Domains)}})
+	}
+	routing.TellMaintenance(in, list)
+	tellStopped(in, list)
+	tellAsleep(in, list)
+	tellLoad(ctx, in)
+	tellDeployment(in, app, list)
+	tellFailed(in, app)
+	tellUnplaced(ctx, in, list)
+	tellCrashing(ctx, in, list)
+	tellSilent(in, list)
+	return nil
+}
+
+// tellLoad says what the app does at the moment, if that is known.
+func tellLoad(ctx context.Context, in *command.Invocation) {
+	u, err := in.Client.Usage(ctx, in.App)
+	if err != nil || len(u.Apps) == 0 {
+		return // an older server, or nothing runs
+	}
+	a := u.Apps[0]
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, observe.Latency(a.P95), observe.Processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+}
+
+// tellDeployment says how long the app's deployment goes on, what it waits for, and how to
+// see more of it or to end it.
+func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessList) {
+	x := app.Deployment
+	if x == nil {
+		return
+	}
+	waits := []string{"its release command runs"}
+	if x.State != cluster.DeploymentReleasing {
+		var all []*cluster.Allocation
+		for i := range list.Allocations {
+			all = append(all, &list.Allocations[i].Allocation)
+		}
+		waits = cluster.Waits(all, x.Release, nil) // what has no place is told below
+	}
+	if deploy.TellCanary(in, app) {
+		return
+	}
+	in.Out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
+	for _, w := range waits {
+		in.Out.Notef("    %s\n", display.OneLine(w))
+	}
+	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
+}
+
+// tellFailed says why the newest release does not serve, and how it may after all.
+func tellFailed(in *command.Invocation, app *api.AppInfo) {
+	x := app.Last
+	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current {
+		return
+	}
+	why := ""
+	if x.Failure != nil {
+		why = ": " + display.OneLine(x.Failure.Message)
+	}
+	in.Out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
+	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
+}
+
+// releaseText is the current release: what, who, when.
+func releaseText(app *api.AppInfo) string {
+	if app.Release == nil {
+		return "no release yet"
+	}
+	r := app.Release
+	what := display.OneLine(r.Description)
+	return fmt.Sprintf("%s (%s, %s, %s)", r.Version, what, r.CreatedBy, display.Ago(r.CreatedAt))
+}

@@ -1,0 +1,94 @@
+package apps
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func stopProcesses(ctx context.Context, in *command.Invocation) error {
+	return switchProcesses(ctx, in, false)
+}
+
+func startProcesses(ctx context.Context, in *command.Invocation) error {
+	return switchProcesses(ctx, in, true)
+}
+
+// processTypes are the arguments as process types. One replica is none: it is refused by name, since
+// other tools stop and restart single ones.
+func processTypes(in *command.Invocation) (types []cluster.ProcessType, err error) {
+	for _, w := range in.Args {
+		t, slot, _ := strings.Cut(w, ".")
+		if _, err := strconv.Atoi(slot); err == nil && cluster.ProcessType(t).Validate() == nil {
+			command := "paas " + in.Verb.Path()
+			return nil, cluster.Invalid("process_type", "%s is one replica, and stays as it is", w).Because("%s is for all replicas of a process type", command).
+				WithHint(fmt.Sprintf("name the type: %s %s -a %s", command, t, in.App))
+		}
+		types = append(types, cluster.ProcessType(w))
+	}
+	return types, nil
+}
+
+func switchProcesses(ctx context.Context, in *command.Invocation, start bool) error {
+	types, err := processTypes(in)
+	if err != nil {
+		return err
+	}
+	began, change := time.Now(), api.Stop{Types: types, Start: start}
+	list, err := in.Client.Stop(ctx, in.App, change)
+	if err != nil {
+		return err
+	}
+	if !in.Bool("detach") {
+		if err := AwaitSettled(ctx, in, change.Types); err != nil {
+			return err
+		}
+	}
+	if in.JSONStream() {
+		return nil
+	}
+	if in.Out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
+		if list, err = in.Client.Processes(ctx, in.App); err != nil {
+			return err
+		}
+	}
+	return in.Print(list, func(o *display.Output) {
+		what, took := string(in.App), o.OutStyle.Dim(display.ShortDuration(time.Since(began)))
+		if len(in.Args) > 0 {
+			what = strings.Join(in.Args, ", ") + " of " + what
+		}
+		if change.Start {
+			o.Done("%s runs: %s  %s", what, formation(list), took)
+			return
+		}
+		o.Done("%s is stopped  %s", what, took)
+		o.Next("paas ps start -a " + string(in.App))
+	})
+}
+
+// stopped lists the stopped process types, each with the number of replicas that it will have.
+func stopped(list *api.ProcessList) (types []string) {
+	for _, t := range slices.Sorted(maps.Keys(list.Processes)) {
+		if p := list.Processes[t]; p.Stopped {
+			types = append(types, fmt.Sprintf("%s=%d", t, p.Quantity))
+		}
+	}
+	return types
+}
+
+// tellStopped says what was stopped, and how it starts.
+func tellStopped(in *command.Invocation, list *api.ProcessList) {
+	if types := stopped(list); len(types) > 0 {
+		in.Out.Notef("Stopped: %s\n", strings.Join(types, " "))
+		in.Out.Next("paas ps start -a " + string(list.App))
+	}
+}
