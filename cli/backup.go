@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/storage"
 	"paas/cluster"
 	"paas/server"
 )
@@ -39,7 +40,7 @@ func backupVerb() *command.Verb {
 					"it also restores databases and volumes; paas server --restore URL does both steps.",
 				Examples: []string{"paas backup restore state.backup --data /var/lib/paas",
 					"paas backup restore https://s3.example.com/backups --key-id AKIAEXAMPLE --data /var/lib/paas"}},
-			backupStorageVerb(),
+			storage.BackupStorageVerb(),
 		}}
 }
 

@@ -10,6 +10,7 @@ import (
 	"paas/cli/observe"
 	"paas/cli/oneoff"
 	"paas/cli/routing"
+	"paas/cli/storage"
 )
 
 // verbs is the whole command line.
@@ -19,7 +20,7 @@ func verbs() *command.Verb {
 		Verbs: []*command.Verb{
 			apps.SampleVerb(), apps.Verb(), deploy.Verb(), deploy.BuildVerb(), apps.OpenVerb(),
 			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
-			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), volumesVerb(), servicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
+			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
 			nodesVerb(), joinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), backupVerb(), clusterVerb(), doctorVerb(), trustVerb(),
 			upVerb(), downVerb(), serverVerb(), agentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),

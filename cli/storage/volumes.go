@@ -1,4 +1,4 @@
-package cli
+package storage
 
 import (
 	"context"
@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 )
 
-func volumesVerb() *command.Verb {
+func VolumesVerb() *command.Verb {
 	return &command.Verb{Name: "volumes", Aliases: []string{"volume"}, Group: command.GroupChange, Summary: "data that outlives an app's replicas",
 		About: "A volume is a directory on one node. It is attached to one process type, which then has one\n" +
 			"replica at most, on that node. More: paas help volumes",

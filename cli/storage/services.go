@@ -1,4 +1,4 @@
-package cli
+package storage
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 	"paas/services"
 )
 
-func servicesVerb() *command.Verb {
+func ServicesVerb() *command.Verb {
 	return &command.Verb{Name: "services", Aliases: []string{"service"}, Group: command.GroupChange, Summary: "databases: " + strings.Join(services.Kinds(), ", "),
 		About: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +
 			"work on it, too: paas ps db, paas metrics -a db, paas restart -a db, paas proxy db 5432.",

@@ -1,4 +1,4 @@
-package cli
+package storage
 
 import (
 	"context"
@@ -9,7 +9,7 @@ import (
 	"paas/cli/display"
 )
 
-func backupStorageVerb() *command.Verb {
+func BackupStorageVerb() *command.Verb {
 	return &command.Verb{Name: "storage", Summary: "the S3-compatible bucket for backups of the cluster, services and volumes",
 		About: "A bucket gets scheduled backups of the cluster state and images, and a copy of all backups of\n" +
 			"services and volumes. All are encrypted. The bucket and their key restore the whole cluster.",

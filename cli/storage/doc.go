@@ -1,0 +1,2 @@
+// Package storage holds the commands for database services, volumes and their backups.
+package storage
