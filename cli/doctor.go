@@ -15,6 +15,7 @@ import (
 	"paas/cli/apps"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/cli/routing"
 	"paas/cluster"
 )
@@ -70,7 +71,7 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 		root = engineRoot(ctx)
 		all = append(all, checkBuildLimits(ctx))
 	}
-	all = append(all, judgeMemory(readMemory("/")))
+	all = append(all, judgeMemory(host.ReadMemory("/")))
 	all = append(all, judgeDisks(readDisks(dir, root))...)
 	all = append(all, judgeKernel(readKernel("/"))...)
 	clock := readClock("/", time.Now())
@@ -111,7 +112,7 @@ func stateDir(in *command.Invocation) (string, error) {
 const serverDir = "/var/lib/paas"
 
 func checkDocker(ctx context.Context) display.Finding {
-	v, err := checkEngine(ctx)
+	v, err := host.CheckEngine(ctx)
 	if err != nil {
 		return display.Broken("docker", err)
 	}
@@ -129,7 +130,7 @@ func checkBuildLimits(ctx context.Context) display.Finding {
 }
 
 func checkGit(ctx context.Context) display.Finding {
-	v, err := gitVersion(ctx)
+	v, err := host.GitVersion(ctx)
 	if err != nil {
 		return display.Broken("git", err)
 	}

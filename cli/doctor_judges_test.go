@@ -24,6 +24,7 @@ import (
 	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/cli/routing"
 	"paas/cluster"
 )
@@ -40,28 +41,28 @@ func expect(t *testing.T, name string, got display.Finding, state, says, do stri
 func TestDoctorKnowsHowMuchMemoryIsLittle(t *testing.T) {
 	const total = 8 << 30
 	for _, c := range []struct {
-		f               memoryFacts
+		f               host.MemoryFacts
 		state, says, do string
 	}{
-		{memoryFacts{AvailableBytes: 2 << 30, TotalBytes: total}, "ok", "2.0 GiB of memory", ""},
-		{memoryFacts{AvailableBytes: 511 << 20, TotalBytes: total}, "warning", "511 of 8192 MiB of memory are available", "paas scale"},
-		{memoryFacts{AvailableBytes: 40 << 20, TotalBytes: total}, "broken", "the kernel will end processes", "ps aux --sort -rss"},
+		{host.MemoryFacts{AvailableBytes: 2 << 30, TotalBytes: total}, "ok", "2.0 GiB of memory", ""},
+		{host.MemoryFacts{AvailableBytes: 511 << 20, TotalBytes: total}, "warning", "511 of 8192 MiB of memory are available", "paas scale"},
+		{host.MemoryFacts{AvailableBytes: 40 << 20, TotalBytes: total}, "broken", "the kernel will end processes", "ps aux --sort -rss"},
 	} {
 		expect(t, "memory", judgeMemory(c.f), c.state, c.says, c.do)
 	}
-	if f := judgeMemory(memoryFacts{Err: errors.New("no proc")}); f.State != "warning" || !strings.Contains(f.Text, "no proc") {
+	if f := judgeMemory(host.MemoryFacts{Err: errors.New("no proc")}); f.State != "warning" || !strings.Contains(f.Text, "no proc") {
 		t.Errorf("got %+v", f)
 	}
 	root := t.TempDir()
-	if f := readMemory(root); f.Err == nil {
+	if f := host.ReadMemory(root); f.Err == nil {
 		t.Errorf("nothing to read: %+v", f)
 	}
 	clitest.WriteFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\n")
-	if f := readMemory(root); f.Err == nil {
+	if f := host.ReadMemory(root); f.Err == nil {
 		t.Errorf("an old kernel: %+v", f)
 	}
 	clitest.WriteFile(t, root, "proc/meminfo", "MemTotal:        2048 kB\nMemFree:  1 kB\nMemAvailable:    1024 kB\n")
-	if f := readMemory(root); f != (memoryFacts{AvailableBytes: 1 << 20, TotalBytes: 2 << 20}) {
+	if f := host.ReadMemory(root); f != (host.MemoryFacts{AvailableBytes: 1 << 20, TotalBytes: 2 << 20}) {
 		t.Errorf("got %+v", f)
 	}
 }

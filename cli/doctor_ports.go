@@ -11,6 +11,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 )
 
 // portFacts is a port that is taken.
@@ -36,8 +37,8 @@ func checkPorts(dir string) []display.Finding {
 		addr := cmp.Or(p[1], p[2])
 		_, port, _ := net.SplitHostPort(addr)
 		n, _ := strconv.Atoi(port) // 0 is nobody's
-		if err := checkFree(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
-			out = append(out, judgePort(portFacts{p[0], addr, portOwner("/", n), r.Context == ""}))
+		if err := host.CheckFree(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
+			out = append(out, judgePort(portFacts{p[0], addr, host.PortOwner("/", n), r.Context == ""}))
 		} else if err != nil && !errors.Is(err, os.ErrPermission) { // who may not listen there need not be who will
 			out = append(out, display.Broken("ports", err))
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/cluster"
 	"paas/docker"
 )
@@ -20,7 +21,7 @@ const (
 	badDisk   = 256 << 20
 )
 
-func judgeMemory(f memoryFacts) display.Finding {
+func judgeMemory(f host.MemoryFacts) display.Finding {
 	const do = "stop something, or scale apps down: paas scale\nwhat takes it: ps aux --sort -rss"
 	text := fmt.Sprintf("%d of %d MiB of memory are available", f.AvailableBytes>>20, f.TotalBytes>>20)
 	switch {

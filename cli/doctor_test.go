@@ -18,6 +18,7 @@ import (
 	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/cluster"
 )
 
@@ -70,10 +71,10 @@ func TestDoctorNamesWhoHasAPort(t *testing.T) {
 	if err := os.Symlink("socket:[4711]", filepath.Join(root, "proc/812/fd/3")); err != nil {
 		t.Fatal(err)
 	}
-	if got := portOwner(root, 8080); got != "nginx (pid 812)" {
+	if got := host.PortOwner(root, 8080); got != "nginx (pid 812)" {
 		t.Errorf("8080: %q", got)
 	}
-	if got := portOwner(root, 8443); got != "" { // a connection is no listener
+	if got := host.PortOwner(root, 8443); got != "" { // a connection is no listener
 		t.Errorf("8443: %q", got)
 	}
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -81,7 +82,7 @@ func TestDoctorNamesWhoHasAPort(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	if got := portOwner("/", l.Addr().(*net.TCPAddr).Port); !strings.Contains(got, "(pid ") {
+	if got := host.PortOwner("/", l.Addr().(*net.TCPAddr).Port); !strings.Contains(got, "(pid ") {
 		t.Errorf("our own port: %q", got)
 	}
 	if f := judgePort(portFacts{Flag: "http", Addr: "127.0.0.1:8080", Owner: "nginx (pid 812)"}); f.State != "warning" || !strings.Contains(f.Text+f.Do, "by nginx (pid 812)") {

@@ -13,6 +13,7 @@ import (
 	"paas/cli/clitest"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/cli/host"
 	"paas/scripts/heldport"
 )
 
@@ -158,18 +159,18 @@ func TestEngineErrorsSayWhatToDo(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for host, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "apt-get install docker.io", "unix://" + stopped: "systemctl start docker"} {
-		t.Setenv("DOCKER_HOST", host)
-		if _, err := checkEngine(t.Context()); err == nil || !strings.Contains(display.AsError(err).Hint, want) {
-			t.Errorf("%s: %v (%s)", host, err, display.AsError(err).Hint)
+	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "apt-get install docker.io", "unix://" + stopped: "systemctl start docker"} {
+		t.Setenv("DOCKER_HOST", socket)
+		if _, err := host.CheckEngine(t.Context()); err == nil || !strings.Contains(display.AsError(err).Hint, want) {
+			t.Errorf("%s: %v (%s)", socket, err, display.AsError(err).Hint)
 		}
 	}
 	t.Setenv("PAAS_HOME", t.TempDir())
 	if out, errs, code := paasIn(t, "up", "--data", filepath.Join(dir, "data")); code != display.ExitFailed || !strings.Contains(errs, "Do ") {
 		t.Errorf("up without an engine: exit %d\n%s%s", code, out, errs)
 	}
-	for host, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens", "unix://" + stopped: "✗ Docker Engine"} {
-		t.Setenv("DOCKER_HOST", host)
+	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens", "unix://" + stopped: "✗ Docker Engine"} {
+		t.Setenv("DOCKER_HOST", socket)
 		if out, _, code := paasIn(t, "doctor"); code != display.ExitFailed || !strings.Contains(out, want) {
 			t.Errorf("doctor without an engine: exit %d, want %q\n%s", code, want, out)
 		}

@@ -1,0 +1,165 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server"
+)
+
+func passphraseFlag() cli.Flag {
+	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
+}
+
+// sourceFlags select a backup in a bucket.
+func sourceFlags() []cli.Flag {
+	return append(command.BucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
+}
+
+// restoreFlags are those of a restore from a bucket.
+func restoreFlags() []cli.Flag {
+	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
+		Usage: "`DURATION` to wait for hosts that still have volumes, before restoring these from the bucket"})
+}
+
+func isBucket(source string) bool {
+	return strings.HasPrefix(source, "https://") || strings.HasPrefix(source, "http://")
+}
+
+// noBucketFlags refuses the flags that only a bucket takes.
+func noBucketFlags(in *command.Invocation, hint string) error {
+	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
+		if in.IsSet(name) {
+			return cluster.Invalid("bucket", "--%s needs the URL of a bucket", name).WithHint(hint)
+		}
+	}
+	return nil
+}
+
+// bucketSource reads restoreFlags, as far as the verb has them.
+func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {
+	from.Backup = in.String("backup")
+	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
+		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").WithHint("write it like this: --wait-for-hosts 10m")
+	}
+	if from.Bucket, from.Secret, err = in.BucketAt(url); err != nil {
+		return from, err
+	}
+	from.Passphrase, err = backupPassphrase(in)
+	return from, err
+}
+
+func listBucket(ctx context.Context, in *command.Invocation) error {
+	from, err := bucketSource(in, in.Arg(0))
+	if err != nil {
+		return err
+	}
+	all, err := server.ListBucket(ctx, from)
+	if err != nil {
+		return err
+	}
+	return in.Print(all, func(o *display.Output) {
+		var rows [][]string
+		for _, b := range all {
+			rows = append(rows, []string{b.ID, b.At.Local().Format(time.DateTime), b.Origin()})
+		}
+		o.Table([]string{"ID", "TIME", "MADE BY"}, rows)
+	})
+}
+
+func verifyBucket(ctx context.Context, in *command.Invocation) error {
+	from, err := bucketSource(in, in.Arg(0))
+	if err != nil {
+		return err
+	}
+	b, err := server.VerifyBucket(ctx, from)
+	if err != nil {
+		return err
+	}
+	return in.Print(b, func(o *display.Output) {
+		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, display.Counted(b.Apps, "app"), withImages(b.Verified))
+		printBucketContents(o, b)
+	})
+}
+
+// printBucketContents lists the volumes of a backup, and the apps that it cannot bring back.
+func printBucketContents(o *display.Output, b *server.BucketBackup) {
+	for _, v := range b.Volumes {
+		if v.Until.IsZero() {
+			o.Warnf("volume %s of %s has no backup: %s", v.Name, v.App, v.Advice)
+		} else {
+			o.Printf("  volume %s of %s: data until %s UTC\n", v.Name, v.App, v.Until.Format(time.DateTime))
+		}
+	}
+	if len(b.NeedPush) > 0 {
+		o.Warnf("the backup has no images of %s; deploy each one again: git push paas main", display.Join(b.NeedPush))
+	}
+}
+
+// restoreBucket fills dir from the bucket at url.
+func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string) error {
+	from, err := bucketSource(in, url)
+	if err != nil {
+		return err
+	}
+	in.Out.Notef("Reading the backup from %s …\n", url)
+	b, err := server.RestoreBucket(ctx, dir, from)
+	if err != nil {
+		return err
+	}
+	if err := identity.WriteFile(filepath.Join(dir, restoredMark), []byte(url)); err != nil {
+		return err
+	}
+	return in.Print(struct {
+		Data string `json:"data"`
+		*server.BucketBackup
+	}{dir, b}, func(o *display.Output) {
+		o.Done("%s holds backup %s, %s%s", dir, b.Backup.ID, display.Counted(b.Apps, "app"), withImages(b.Verified))
+		printBucketContents(o, b)
+		if len(b.Volumes) > 0 {
+			o.Notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)
+			o.Notef("Follow that with: paas events --all\n")
+		}
+	})
+}
+
+// restoredMark is the file in a data directory that names the bucket from which it was restored.
+const restoredMark = "restored-from"
+
+// checkRestore refuses restore flags of a server that cannot work, before anything starts.
+func checkRestore(in *command.Invocation, join *identity.JoinString) error {
+	url := in.String("restore")
+	switch {
+	case url == "" && in.IsSet("passphrase-file"):
+		return cluster.Invalid("bucket", "--passphrase-file needs the URL of a bucket").WithHint("add: --restore URL")
+	case url == "":
+		return noBucketFlags(in, "add: --restore URL")
+	case join != nil:
+		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").WithHint("leave out --restore or --join")
+	}
+	_, _, _, err := (&cluster.Bucket{URL: url, KeyID: in.String("key-id")}).Parts()
+	return err
+}
+
+// restoreAndLock locks a server's data directory. A restore comes first, because it needs the directory empty.
+func restoreAndLock(ctx context.Context, in *command.Invocation, dir string) (*command.DataLock, error) {
+	was, _ := os.ReadFile(filepath.Join(dir, restoredMark)) // most directories have none
+	if url := in.String("restore"); url != "" && string(was) == url {
+		in.Out.Notef("%s was restored already; --restore is no longer needed.\n", dir)
+	} else if url != "" {
+		if err := restoreBucket(ctx, in, dir, url); err != nil {
+			return nil, err
+		}
+	}
+	return command.LockData(dir)
+}

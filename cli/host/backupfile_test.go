@@ -1,0 +1,30 @@
+package host
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// A large backup says how far it is; a small one says nothing.
+func TestAGrowingBackupSaysItsSize(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var said []string
+		g := &growth{every: time.Second, say: func(text string) { said = append(said, text) }}
+		for range 5 {
+			_, _ = g.Write(make([]byte, 1<<20))
+			time.Sleep(600 * time.Millisecond)
+		}
+		g.end()
+		if want := []string{"3.0 MiB so far", "5.0 MiB so far", ""}; !slices.Equal(said, want) {
+			t.Errorf("it said %q, want %q", said, want)
+		}
+		said = nil
+		small := &growth{every: time.Second, say: g.say}
+		_, _ = small.Write(make([]byte, 1<<20))
+		if small.end(); said != nil {
+			t.Errorf("a small one said %q", said)
+		}
+	})
+}

@@ -1,0 +1,133 @@
+package host
+
+import (
+	"bytes"
+	"context"
+	"io"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/docker/docker/client"
+
+	"paas/cli/command"
+	"paas/cli/display"
+)
+
+// TestDockerHostIsNamed: who named another engine is not only told to install one.
+func TestDockerHostIsNamed(t *testing.T) {
+	host := "unix://" + filepath.Join(t.TempDir(), "nothing.sock")
+	t.Setenv(client.EnvOverrideHost, host)
+	_, err := CheckEngine(t.Context())
+	if err == nil || !strings.Contains(display.AsError(err).Hint, "DOCKER_HOST is "+host) {
+		t.Errorf("got %v, hint %q", err, display.AsError(err).Hint)
+	}
+}
+
+// TestServerStartsAgainWithoutItsEngine: with live-restore the replicas of a host
+// run on while the engine is away, and its router has to reach them.
+func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
+	t.Setenv(client.EnvOverrideHost, "unix://"+filepath.Join(t.TempDir(), "nothing.sock"))
+	var said bytes.Buffer
+	none := func(string) string { return "" }
+	in := &command.Invocation{Program: &command.Program{Env: none, Out: display.NewOutput(io.Discard, &said, none)}}
+	dir := t.TempDir()
+	if err := engineFor(t.Context(), in, dir); err == nil || said.Len() > 0 {
+		t.Errorf("the first start needs an engine: got %v, said %q", err, &said)
+	}
+	if err := (&command.UpRecord{}).Write(dir); err != nil {
+		t.Fatal(err)
+	}
+	if err := engineFor(t.Context(), in, dir); err != nil || !strings.Contains(said.String(), "served without it") {
+		t.Errorf("got %v, said %q", err, &said)
+	}
+}
+
+func TestDoctorTellsWhatIsWrongWithDocker(t *testing.T) {
+	good := engineFacts{Socket: "/var/run/docker.sock", Version: "24.0.1", API: "1.43", LeastAPI: "1.12"}
+	for name, c := range map[string]struct {
+		change    func(*engineFacts)
+		says, why string
+		do        string
+	}{
+		"missing": {func(f *engineFacts) { f.Dial = fs.ErrNotExist }, "is not installed", "no dockerd", "apt-get install docker.io"},
+		"stopped": {func(f *engineFacts) { f.Dial, f.Installed = fs.ErrNotExist, true }, "does not run", "/var/run/docker.sock", "systemctl start docker"},
+		"crashed": {func(f *engineFacts) { f.Dial = syscall.ECONNREFUSED }, "does not run", "refused", "journalctl -u docker"},
+		"hung":    {func(f *engineFacts) { f.Ask = context.DeadlineExceeded }, "does not answer", "deadline", "systemctl restart docker"},
+		"permission": {func(f *engineFacts) { f.Dial = fs.ErrPermission }, "may not use Docker Engine", "permission denied on /var/run/docker.sock",
+			"usermod -aG docker $USER"},
+		"joined":   {func(f *engineFacts) { f.Dial, f.Joined = fs.ErrPermission, true }, "may not use Docker Engine yet", "after this session began", "newgrp docker"},
+		"old":      {func(f *engineFacts) { f.Version, f.API = "18.09.1", "1.39" }, "18.09.1 is too old", "its API is 1.39; 1.40 is needed", "install a newer one"},
+		"new":      {func(f *engineFacts) { f.Version, f.LeastAPI = "99.0.0", "1.99" }, "99.0.0 is too new", "begins with 1.99", "newer paas"},
+		"rootless": {func(f *engineFacts) { f.Rootless = true }, "is rootless", "does not reach", "docker context use default"},
+		"another":  {func(f *engineFacts) { f.Host, f.Dial = "unix:///x.sock", fs.ErrNotExist }, "No", "", "DOCKER_HOST is unix:///x.sock"},
+		"context": {func(f *engineFacts) { f.Host, f.Context, f.Dial = "unix:///x.sock", "mine", fs.ErrNotExist }, "No", "",
+			"the docker context mine leads to unix:///x.sock"},
+	} {
+		f := good
+		c.change(&f)
+		err := judgeEngine(f)
+		if err == nil {
+			t.Errorf("%s: nothing is wrong", name)
+			continue
+		}
+		e := display.AsError(err)
+		if !strings.Contains(strings.ToUpper(e.Message), strings.ToUpper(c.says)) || !strings.Contains(e.Reason, c.why) || !strings.Contains(e.Hint, c.do) {
+			t.Errorf("%s: got %q, %q, %q", name, e.Message, e.Reason, e.Hint)
+		}
+	}
+	if err := judgeEngine(good); err != nil {
+		t.Error(err)
+	}
+	if err := judgeEngine(engineFacts{Version: "dev", API: "", LeastAPI: ""}); err != nil {
+		t.Errorf("an engine that does not say its API: %v", err)
+	}
+}
+
+// TestDoctorAsksTheEngineItself: the facts come from a socket and HTTP, here of
+// engines that are older than any.
+func TestDoctorAsksTheEngineItself(t *testing.T) {
+	at := filepath.Join(t.TempDir(), "d.sock")
+	l, err := net.Listen("unix", at)
+	if err != nil {
+		t.Fatal(err)
+	}
+	srv := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Api-Version", "1.30")
+		_, _ = io.WriteString(w, `{"Version":"17.06.0","ApiVersion":"1.30","MinAPIVersion":"1.12"}`)
+	}))
+	_ = srv.Listener.Close() // ours instead
+	srv.Listener = l
+	srv.Start()
+	defer srv.Close()
+	t.Setenv("DOCKER_HOST", "unix://"+at)
+	if version, err := CheckEngine(t.Context()); version != "17.06.0" || err == nil || !strings.Contains(err.Error(), "too old") {
+		t.Errorf("got %q, %v", version, err)
+	}
+	f := askEngine(t.Context())
+	if f.Socket != at || f.Dial != nil || f.Ask != nil || f.API != "1.30" || f.LeastAPI != "1.12" {
+		t.Errorf("got %+v", f)
+	}
+}
+
+// What a rootless engine says of itself is in its /info alone.
+func TestARootlessEngineIsRefused(t *testing.T) {
+	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Api-Version", "1.47")
+		if strings.HasSuffix(r.URL.Path, "/info") {
+			_, _ = io.WriteString(w, `{"SecurityOptions":["name=seccomp,profile=builtin","name=rootless","name=cgroupns"]}`)
+			return
+		}
+		_, _ = io.WriteString(w, `{"Version":"27.5.1","ApiVersion":"1.47","MinAPIVersion":"1.24"}`)
+	}))
+	defer srv.Close()
+	t.Setenv("DOCKER_HOST", "tcp://"+srv.Listener.Addr().String())
+	if _, err := CheckEngine(t.Context()); err == nil || !strings.Contains(err.Error(), "rootless") {
+		t.Errorf("got %v", err)
+	}
+}

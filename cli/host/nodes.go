@@ -1,0 +1,242 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func NodesVerb() *command.Verb {
+	return &command.Verb{Name: "nodes", Aliases: []string{"node"}, Group: command.GroupOperate, Summary: "hosts: zone, state, what is reserved; drain, label, remove",
+		About: "NODE is a node's name, its ID, or the first digits of its ID.", Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
+		Verbs: []*command.Verb{
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the hosts", Needs: command.NeedsServer, Examples: []string{"paas nodes list"}, Run: listNodes},
+			{Name: "info", Summary: "show a host and what is on it", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
+			{Name: "label", Summary: "set labels, or remove them: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...", Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
+				About:    "Constraints of process types ask for labels. What is set here goes before what the node's\nown agent reports.",
+				Examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
+			{Name: "cordon", Summary: "let no new replica come; what is there stays", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
+			{Name: "drain", Summary: "move everything elsewhere, starting before stopping", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: drainNode,
+				About: "It returns at once, unless --watch follows until nothing is left, or until what is left can go\n" +
+					"nowhere: then it says why, node by node (exit 7), and what is left serves on.",
+				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "follow until the node is empty"},
+					&cli.DurationFlag{Name: "timeout", Usage: "watch so long at most; the drain goes on (exit 8)"},
+					&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"}},
+				Examples: []string{"paas nodes drain web-3 --watch"}},
+			{Name: "uncordon", Aliases: []string{"undrain"}, Summary: "let new replicas come again; ends a drain", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: uncordonNode,
+				Examples: []string{"paas nodes uncordon web-3"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a host's membership for good", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeNode,
+				About:    "Its certificate is refused from then on: to come back it has to join anew. One that is up and\nruns replicas is refused: drain it first. With --force they are lost, and replaced elsewhere,\nbut not what has a volume there: it stays down until that is detached, and the data stays on\nthe host's disk, out of reach.",
+				Flags:    []cli.Flag{command.YesFlag(), &cli.BoolFlag{Name: "force", Usage: "although it runs replicas or has the data of volumes"}},
+				Examples: []string{"paas nodes remove web-3"}},
+		}}
+}
+
+func listNodes(ctx context.Context, in *command.Invocation) error {
+	list, err := in.Client.Nodes(ctx)
+	if err != nil {
+		return err
+	}
+	return in.Print(list, func(o *display.Output) {
+		var rows [][]string
+		for _, n := range list {
+			rows = append(rows, []string{n.Name, n.Zone, nodeRole(&n), o.State(nodeState(&n)), fmt.Sprint(n.Allocations),
+				fmt.Sprintf("%s/%s", gib(n.ReservedBytes), gib(n.MemoryBytes)), fmt.Sprintf("%.1f/%.1f", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000),
+				n.DockerVersion, n.Version, n.Address, diskUsed(o, n.Space)})
+		}
+		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GB", "CPU", "DOCKER", "VERSION", "ADDRESS", "DISK"}, rows)
+	})
+}
+
+func gib(bytes int64) string { return fmt.Sprintf("%.1f", float64(bytes)/(1<<30)) }
+
+// diskUsed is a node's fullest file system, in percent.
+func diskUsed(o *display.Output, all []cluster.Space) string {
+	if len(all) == 0 {
+		return "-"
+	}
+	worst := all[0]
+	for _, s := range all[1:] {
+		if s.Level > worst.Level || s.Level == worst.Level && s.Percent() > worst.Percent() {
+			worst = s
+		}
+	}
+	used := fmt.Sprintf("%d%%", worst.Percent())
+	switch worst.Level {
+	case cluster.SpaceFull:
+		return o.State(display.Bad, used)
+	case cluster.SpaceTight:
+		return o.State(display.Warn, used)
+	}
+	return used
+}
+
+func nodeRole(n *api.NodeInfo) string {
+	switch {
+	case n.Leader:
+		return "leader"
+	case n.Server:
+		return "server"
+	}
+	return "agent"
+}
+
+func nodeState(n *api.NodeInfo) (display.Glyph, string) {
+	switch {
+	case n.State == cluster.NodeDown:
+		return display.Bad, "down"
+	case n.State != cluster.NodeUp:
+		return display.Idle, n.State.String()
+	case n.Draining:
+		return display.Busy, "draining"
+	case n.Cordoned:
+		return display.Warn, "cordoned"
+	case !n.Apps:
+		return display.Good, "up, no apps"
+	}
+	return display.Good, "up"
+}
+
+func showNode(ctx context.Context, in *command.Invocation) error {
+	n, err := in.Client.Node(ctx, in.Arg(0))
+	if err != nil {
+		return err
+	}
+	return in.Print(n, func(o *display.Output) {
+		o.Fields(nodeFields(o, n, time.Now()))
+		if len(n.Replicas) > 0 {
+			o.Table([]string{"APP", "INSTANCE", "RELEASE", "STATE", "UP", "STAYS BECAUSE"}, nodeRows(o, n, time.Now()))
+		}
+		switch {
+		case n.Draining && len(n.Replicas) == 0:
+			o.Next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
+		case n.Draining:
+			o.Next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
+		case n.Cordoned:
+			o.Next("paas nodes uncordon " + n.Name)
+		}
+	})
+}
+
+func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string {
+	router := "none"
+	if n.Router {
+		router = "its table was not heard of yet"
+		if n.RouterIndex > 0 {
+			router = fmt.Sprintf("serves the table of index %d", n.RouterIndex)
+		}
+	}
+	heard := "not since this leader leads"
+	if !n.LastHeard.IsZero() {
+		heard = display.Age(now.Sub(n.LastHeard)) + " ago"
+	}
+	var labels []string
+	for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
+		text := k + "=" + n.AllLabels[k]
+		if _, own := n.OperatorLabels[k]; !own {
+			text += " (its agent's)"
+		}
+		labels = append(labels, text)
+	}
+	if labels == nil {
+		labels = []string{"none"}
+	}
+	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)}, {"State", o.State(nodeState(&n.NodeInfo)) + "  since " + display.Age(now.Sub(n.StateAt))},
+		{"Heard", heard}, {"Address", n.Address}, {"Router", router}, {"Labels", strings.Join(labels, ", ")},
+		{"Memory", fmt.Sprintf("%s of %s GB reserved", gib(n.ReservedBytes), gib(n.MemoryBytes))},
+		{"CPU", fmt.Sprintf("%.1f of %.1f reserved, %s", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000, n.Arch)},
+		{"Version", n.Version + ", Docker " + n.DockerVersion}}
+	for _, s := range n.Space {
+		fields = append(fields, [2]string{"Disk", s.Path + "  " + s.String()})
+	}
+	return fields
+}
+
+func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
+	var rows [][]string
+	for _, r := range n.Replicas {
+		up := "-"
+		if !r.Observed.StartedAt.IsZero() {
+			up = display.Age(now.Sub(r.Observed.StartedAt))
+		}
+		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(), o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, display.OneLine(strings.Join(r.Stays, "; "))})
+	}
+	return rows
+}
+
+// parseLabels reads "disk=ssd" and "rack-".
+func parseLabels(words []string) (set map[string]string, unset []string, err error) {
+	set = map[string]string{}
+	for _, w := range words {
+		key, value, is := strings.Cut(w, "=")
+		bare, minus := strings.CutSuffix(w, "-")
+		switch {
+		case is:
+			if err := cluster.ValidateLabels(map[string]string{key: value}); err != nil {
+				return nil, nil, err
+			}
+			set[key] = value
+		case minus:
+			if err := cluster.ValidateLabelKey(bare); err != nil {
+				return nil, nil, err
+			}
+			unset = append(unset, bare)
+		default:
+			return nil, nil, cluster.Invalid("label", "%.80q is no label", w).WithHint("set one with KEY=VALUE, remove it with KEY-")
+		}
+	}
+	return set, unset, nil
+}
+
+func labelNode(ctx context.Context, in *command.Invocation) error {
+	set, unset, err := parseLabels(in.Args[1:])
+	if err != nil {
+		return err
+	}
+	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{SetLabels: set, UnsetLabels: unset})
+	if err != nil {
+		return err
+	}
+	return in.Print(n, func(o *display.Output) {
+		var all []string
+		for _, k := range slices.Sorted(maps.Keys(n.AllLabels)) {
+			all = append(all, k+"="+n.AllLabels[k])
+		}
+		if all == nil {
+			all = []string{"no labels"}
+		}
+		o.Done("%s has %s", n.Name, strings.Join(all, ", "))
+	})
+}
+
+func cordonNode(ctx context.Context, in *command.Invocation) error {
+	return setNodeSchedule(ctx, in, cluster.ScheduleCordoned, func(o *display.Output, n *api.NodeDetail) {
+		o.Done("%s is cordoned  %s", n.Name, o.OutStyle.Dim("no new replica comes; its "+replicaCount(len(n.Replicas))+" stay"))
+		o.Next("paas nodes uncordon " + n.Name)
+	})
+}
+
+func uncordonNode(ctx context.Context, in *command.Invocation) error {
+	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) { o.Done("%s takes new replicas", n.Name) })
+}
+
+func replicaCount(n int) string { return display.Counted(n, "replica") }
+
+// setNodeSchedule changes what may run on a node and says what then is.
+func setNodeSchedule(ctx context.Context, in *command.Invocation, s cluster.NodeSchedule, say func(*display.Output, *api.NodeDetail)) error {
+	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{Schedule: s})
+	if err != nil {
+		return err
+	}
+	return in.Print(n, func(o *display.Output) { say(o, n) })
+}

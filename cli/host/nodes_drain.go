@@ -1,0 +1,84 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"paas/api"
+	"paas/cli/apps"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func drainNode(ctx context.Context, in *command.Invocation) error {
+	if !in.Bool("watch") {
+		return setNodeSchedule(ctx, in, cluster.ScheduleDraining, func(o *display.Output, n *api.NodeDetail) {
+			o.Done("%s drains  %s", n.Name, o.OutStyle.Dim(replicaCount(len(n.Replicas))+" to move"))
+			o.Next("paas nodes drain "+n.Name+" --watch", "paas nodes uncordon "+n.Name)
+		})
+	}
+	if err := in.CheckWait(); err != nil {
+		return err
+	}
+	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{Schedule: cluster.ScheduleDraining})
+	if err != nil {
+		return err
+	}
+	began := time.Now()
+	leave := func() command.DetachNotice {
+		return command.DetachNotice{Message: "the drain of " + n.Name + " goes on", Hint: "see: paas nodes info " + n.Name + "; end it: paas nodes uncordon " + n.Name}
+	}
+	if err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
+		return in.Client.WatchDrain(ctx, string(n.ID), report)
+	}); err != nil {
+		return err
+	}
+	if in.JSONStream() {
+		return nil
+	}
+	if n, err = in.Client.Node(ctx, string(n.ID)); err != nil {
+		return err
+	}
+	return in.Print(n, func(o *display.Output) {
+		o.Done("%s is empty  %s", n.Name, o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		o.Next("paas nodes remove "+n.Name, "paas nodes uncordon "+n.Name)
+	})
+}
+
+func removeNode(ctx context.Context, in *command.Invocation) error {
+	n, err := in.Client.Node(ctx, in.Arg(0))
+	if err != nil {
+		return err
+	}
+	question := fmt.Sprintf("Remove %s (zone %s) from the cluster?", n.Name, n.Zone)
+	if len(n.Replicas) > 0 && in.Bool("force") {
+		question = fmt.Sprintf("Remove %s (zone %s) from the cluster, with %s on it?", n.Name, n.Zone, replicaCount(len(n.Replicas)))
+	}
+	if err := in.Confirm(ctx, question); err != nil {
+		return err
+	}
+	left, err := volumesOn(ctx, in, n.ID)
+	if err != nil {
+		return err
+	}
+	gone, err := in.Client.RemoveNode(ctx, string(n.ID), api.RemoveNode{Force: in.Bool("force")})
+	if err != nil {
+		return err
+	}
+	return in.Print(gone, func(o *display.Output) {
+		o.Done("%s is no member any more", gone.Name)
+		o.Notef("  Its certificate is refused from now on. To bring the host back let it join anew: paas join create\n")
+		for _, v := range left {
+			o.Warnf("%s", apps.LeftBehind(&v, gone.Name))
+		}
+	})
+}
+
+// volumesOn lists the volumes that are bound to a node.
+func volumesOn(ctx context.Context, in *command.Invocation, node cluster.NodeID) ([]api.VolumeInfo, error) {
+	all, err := in.Client.Volumes(ctx, "")
+	return slices.DeleteFunc(all, func(v api.VolumeInfo) bool { return v.Node != node || !v.Written && !v.Attached() }), err
+}

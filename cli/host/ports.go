@@ -1,0 +1,126 @@
+package host
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// portTries is how many ports after a default one are tried.
+const portTries = 50
+
+// addressOwner is portOwner of an address, and "another program" if it may not be known.
+func addressOwner(addr string) string {
+	if ap, err := cluster.ParseAddress("address", addr); err == nil {
+		if owner := PortOwner("/", int(ap.Port())); owner != "" {
+			return owner
+		}
+	}
+	return "another program"
+}
+
+// choosePort returns an address that is free: an explicit one or none, a default
+// one or the next after it.
+func choosePort(c *cli.Context, flag, kept string) (addr string, moved bool, err error) {
+	addr = c.String(flag)
+	if _, err := cluster.ParseAddress(flag, addr); err != nil {
+		return "", false, err
+	}
+	if c.IsSet(flag) {
+		return addr, false, CheckFree(flag, addr)
+	}
+	if kept != "" && CheckFree(flag, kept) == nil {
+		return kept, kept != addr && errors.Is(CheckFree(flag, addr), syscall.EADDRINUSE), nil // what git remotes and bookmarks know already
+	}
+	host, first, err := net.SplitHostPort(addr)
+	if err != nil {
+		return "", false, err
+	}
+	port, err := strconv.Atoi(first)
+	if err != nil {
+		return "", false, err
+	}
+	for n := range portTries {
+		next := net.JoinHostPort(host, strconv.Itoa(port+n))
+		if err = CheckFree(flag, next); err == nil {
+			return next, n > 0, nil
+		}
+	}
+	return "", false, err
+}
+
+// CheckFree reports why addr cannot be listened on.
+func CheckFree(flag, addr string) error {
+	l, err := net.Listen("tcp", addr)
+	if err == nil {
+		return l.Close()
+	}
+	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", display.Innermost(err)).WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
+	switch {
+	case errors.Is(err, os.ErrPermission):
+		return e.Because("ports below 1024 need root")
+	case errors.Is(err, syscall.EADDRINUSE):
+		return e.Because("%s listens there", addressOwner(addr))
+	}
+	return e
+}
+
+// PortOwner names the process that listens on a port, as far as it may be known:
+// "nginx (pid 812)", or "".
+func PortOwner(root string, port int) string {
+	inodes := map[string]bool{}
+	for _, table := range []string{"proc/net/tcp", "proc/net/tcp6"} {
+		f, err := os.Open(filepath.Join(root, table))
+		if err != nil {
+			continue
+		}
+		listeners(f, port, inodes)
+		_ = f.Close()
+	}
+	fds, err := filepath.Glob(filepath.Join(root, "proc/[0-9]*/fd/*"))
+	if err != nil || len(inodes) == 0 {
+		return ""
+	}
+	for _, fd := range fds {
+		to, err := os.Readlink(fd)
+		inode, ok := strings.CutPrefix(to, "socket:[")
+		if err != nil || !ok || !inodes[strings.TrimSuffix(inode, "]")] {
+			continue
+		}
+		dir := filepath.Dir(filepath.Dir(fd))
+		name, err := os.ReadFile(filepath.Join(dir, "comm"))
+		if err != nil {
+			continue
+		}
+		return fmt.Sprintf("%s (pid %s)", display.OneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
+	}
+	return ""
+}
+
+// listeners collects the inodes of the sockets that listen on port, from a table
+// of proc_net_tcp(5): state 0A is LISTEN.
+func listeners(table io.Reader, port int, inodes map[string]bool) {
+	lines := bufio.NewScanner(table)
+	for lines.Scan() {
+		part := strings.Fields(lines.Text())
+		if len(part) < 10 || part[3] != "0A" {
+			continue
+		}
+		_, hex, _ := strings.Cut(part[1], ":")
+		if n, err := strconv.ParseUint(hex, 16, 16); err == nil && int(n) == port {
+			inodes[part[9]] = true
+		}
+	}
+}

@@ -1,0 +1,337 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/agent"
+	"paas/api/mesh"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cli/routing"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server"
+)
+
+// letsEncrypt is where certificates come from when an operator gave an address
+// for its mail and no other directory.
+const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
+
+func ServerVerb() *command.Verb {
+	return &command.Verb{Name: "server", Group: command.GroupRun, Summary: "run a server: control plane, router and apps of one host", Run: runServer,
+		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
+			"start adopts them. On first start it prints the one command that logs the first admin in.",
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart", EnvVars: []string{"PAAS_DATA"}},
+			&cli.StringFlag{Name: "advertise", Usage: "`IP` that others reach this host at", EnvVars: []string{"PAAS_ADVERTISE"}},
+			&cli.StringSliceFlag{Name: "tls-san", Usage: "`NAME` or IP beside it that people reach API and git at: a gateway's, a host name; may be repeated", EnvVars: []string{"PAAS_TLS_SAN"}},
+			&cli.StringFlag{Name: "domain", Usage: "apps are at APP.`DOMAIN`; it counts on first start only", EnvVars: []string{"PAAS_DOMAIN"}},
+			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone", Value: "default", EnvVars: []string{"PAAS_ZONE"}},
+			&cli.StringFlag{Name: "name", Usage: "`NAME` of the host, instead of its own"},
+			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API, git and agents", Value: ":7443"},
+			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP, which redirects", Value: ":80"},
+			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of HTTPS", Value: ":443"},
+			&cli.StringFlag{Name: "registry", Usage: "loopback `ADDRESS` of the registry, instead of one that is chosen once"},
+			&cli.StringFlag{Name: "acme-email", Usage: "`ADDRESS` for public certificates (Let's Encrypt)"},
+			&cli.StringFlag{Name: "acme-directory", Usage: "`URL` of another certificate authority"},
+			&cli.StringFlag{Name: "acme-ca", Usage: "`FILE` (PEM) that signs the directory's own TLS"},
+			&cli.StringFlag{Name: "acme-eab-kid", Usage: "`ID` of the account's key at an authority that asks for one (ZeroSSL, Google, SSL.com)"},
+			&cli.StringFlag{Name: "acme-eab-key", Usage: "`FILE` with that key, or set PAAS_ACME_EAB_KEY to the key itself"},
+			&cli.StringFlag{Name: "acme-profile", Usage: "`NAME` of the kind of certificate, as the authority calls it: shortlived"},
+			&cli.StringFlag{Name: "acme-second", Usage: "`URL` of a certificate authority for the time in which the first one takes no orders"},
+			&cli.StringFlag{Name: "acme-second-eab-kid", Usage: "`ID` of the account's key there"},
+			&cli.StringFlag{Name: "acme-second-eab-key", Usage: "`FILE` with that key, or set PAAS_ACME_SECOND_EAB_KEY to the key itself"},
+			&cli.StringFlag{Name: "acme-resolver", Usage: "`IP` of a DNS server that knows the public names, if this network's own answers otherwise (split DNS)"},
+			&cli.BoolFlag{Name: "no-apps", Usage: "run no replicas here: control plane and router only"},
+			telemetryFlag(),
+			joinFlag(),
+			&cli.StringFlag{Name: "restore", Usage: "`URL` of a bucket from which to restore the cluster before the first start"},
+			trustFlag(),
+			http3Flag(),
+		}, slices.Concat(restoreFlags(), buildFlags(), shareFlags(), logFlags("info"))...),
+		Examples: []string{"paas server --data /var/lib/paas --advertise 192.0.2.10 --domain apps.example.com --zone a --acme-email ops@example.com",
+			"paas server --data /var/lib/paas --advertise 192.0.2.11 --zone b --join 'paas://…'"}}
+}
+
+func runServer(ctx context.Context, in *command.Invocation) error {
+	logger, err := newLogger(in)
+	if err != nil {
+		return err
+	}
+	cfg, router, err := serverConfig(in, logger)
+	if err != nil {
+		return err
+	}
+	offered, err := offeredPorts(in)
+	if err != nil {
+		return err
+	}
+	join, err := joinString(in)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(cfg.Validate(), checkAdvertised(cfg.Advertise, join), checkRestore(in, join)); err != nil {
+		return err
+	}
+	if err := engineFor(ctx, in, cfg.Dir); err != nil {
+		return err // images are built here even without apps
+	}
+	share, err := checkedShare(ctx, in)
+	if err != nil {
+		return err
+	}
+	warnGit(ctx, in)
+	goFirst()
+	lock, err := restoreAndLock(ctx, in, cfg.Dir)
+	if err != nil {
+		return err
+	}
+	defer lock.Release()
+	if err := joinServer(ctx, in, cfg, join); err != nil {
+		return err
+	}
+	if cfg.Alone, err = alone(cfg); err != nil {
+		return err
+	}
+	h, err := newHost(cfg, router, readPlacing(in), offered, share)
+	if err != nil {
+		return err
+	}
+	r := &command.UpRecord{Cluster: h.server.ClusterID(), Version: in.Version, HTTP: router.HTTP, HTTPS: router.HTTPS, Listen: h.server.Addr().String(),
+		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
+	if err := r.Write(cfg.Dir); err != nil { // so that "down --purge" knows what to remove
+		return errors.Join(err, h.server.Close())
+	}
+	err = h.run(ctx, func(ctx context.Context) error {
+		if err := welcome(ctx, in, h); err != nil {
+			return err
+		}
+		return notify(in.Env, "READY=1")
+	})
+	_ = notify(in.Env, "STOPPING=1") // systemd sees the end itself
+	return err
+}
+
+// joinServer lets this host into a cluster, if --join says so and it is in none.
+func joinServer(ctx context.Context, in *command.Invocation, cfg server.Config, j *identity.JoinString) error {
+	joins, err := needsJoin(in, j, cfg.Dir, identity.RoleServer)
+	if err != nil || !joins {
+		return err
+	}
+	ip, err := cfg.PublicIP()
+	if err != nil {
+		return err
+	}
+	if err := checkJoin(j, ip); err != nil {
+		return err
+	}
+	if cfg.RegistryAddr != "" {
+		if err := CheckFree("registry", cfg.RegistryAddr); err != nil {
+			return err
+		}
+	}
+	warnElsewhere(in, ip)
+	in.Out.Notef("Joining the cluster of %s …\n", strings.Join(j.Addresses, ", "))
+	r, err := server.Join(ctx, cfg, *j)
+	if err != nil {
+		return err
+	}
+	return warnNamesake(in, r, cfg.Dir)
+}
+
+// checkAdvertised refuses an --advertise that is good for nothing. A server that is the
+// only one may be on loopback, as that of "paas up" is.
+func checkAdvertised(text string, j *identity.JoinString) error {
+	ip, err := netip.ParseAddr(text)
+	if text == "" || err != nil || j == nil && ip.IsLoopback() {
+		return nil //nolint:nilerr // server.Config.Validate says what is no address
+	}
+	return checkReachable(ip)
+}
+
+// alone reports whether the server was told to be where no other host reaches it. That
+// is an error where there are others.
+func alone(cfg server.Config) (bool, error) {
+	listen, err := cluster.ParseAddress("listen", cfg.Listen)
+	if err != nil {
+		return false, err
+	}
+	ip, err := cfg.PublicIP()
+	if err != nil || !ip.IsLoopback() || cfg.Advertise == "" && listen.Addr().IsUnspecified() {
+		return false, err // the last: the host's network is not there yet
+	}
+	n, err := loadNode(cfg.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return true, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	others, err := server.Others(cfg.Dir, n.ID)
+	if err == nil && len(others) > 0 {
+		err = checkReachable(ip)
+	}
+	return true, err
+}
+
+// serverConfig turns flags into what server and router are made of.
+func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
+	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
+	if in.String("data") == "" {
+		return fail(cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas server --data /var/lib/paas"))
+	}
+	if err := command.ValidatePath("data", in.String("data")); err != nil {
+		return fail(err)
+	}
+	dir, err := filepath.Abs(in.String("data"))
+	if err != nil {
+		return fail(err)
+	}
+	exe, err := executable()
+	if err != nil {
+		return fail(err)
+	}
+	acme, err := acmeSettings(in)
+	if err != nil {
+		return fail(err)
+	}
+	limits, err := buildLimits(in)
+	if err != nil {
+		return fail(err)
+	}
+	trusted, err := trustedProxies(in)
+	if err != nil {
+		return fail(err)
+	}
+	kept := inheritPorts(in.Env, everywhere(in.String("http")), everywhere(in.String("https")))
+	addrs := map[string]string{}
+	ports := map[string]int{}
+	for _, flag := range []string{"listen", "http", "https"} {
+		addrs[flag] = everywhere(in.String(flag))
+		ap, err := cluster.ParseAddress(flag, addrs[flag])
+		if err != nil {
+			return fail(err)
+		}
+		if err := kept.free(flag, addrs[flag]); err != nil {
+			return fail(err)
+		}
+		ports[flag] = int(ap.Port())
+	}
+	http3, err := useHTTP3(in, addrs["https"])
+	if err != nil {
+		return fail(err)
+	}
+	domain, err := routing.ParseHost(in.String("domain"))
+	if err != nil {
+		return fail(err)
+	}
+	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"), Names: lowered(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
+		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
+		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
+	addTelemetry(in, &cfg)
+	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted, Listen: kept.listen}, nil
+}
+
+// lowered is names as certificates have them.
+func lowered(names []string) (out []string) {
+	for _, n := range names {
+		out = append(out, strings.ToLower(n))
+	}
+	return out
+}
+
+// everywhere completes ":443" with every IPv4 address of the host; others write
+// "[::]:443".
+func everywhere(addr string) string {
+	if strings.HasPrefix(addr, ":") {
+		return "0.0.0.0" + addr
+	}
+	return addr
+}
+
+func acmeSettings(in *command.Invocation) (mesh.ACMESettings, error) {
+	a := mesh.ACMESettings{Directory: in.String("acme-directory"), Email: in.String("acme-email"), Resolver: in.String("acme-resolver")}
+	if ip, err := netip.ParseAddr(a.Resolver); err == nil {
+		a.Resolver = netip.AddrPortFrom(ip, 53).String()
+	}
+	if a.Directory == "" && a.Email != "" {
+		a.Directory = letsEncrypt
+	}
+	if file := in.String("acme-ca"); file != "" {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return a, cluster.Invalid("acme-ca", "%s cannot be read", file).Because("%v", err)
+		}
+		a.CA = command.DecodeText(data)
+	}
+	a.Profile, a.Second.Directory = in.String("acme-profile"), in.String("acme-second")
+	var err error
+	if a.Profile != "" {
+		if err = cluster.ValidateLabel("acme-profile", a.Profile); err != nil {
+			return a, err
+		}
+	}
+	if a.KeyID, a.MACKey, err = boundAccount(in, "acme-eab", "PAAS_ACME_EAB_KEY"); err == nil {
+		a.Second.KeyID, a.Second.MACKey, err = boundAccount(in, "acme-second-eab", "PAAS_ACME_SECOND_EAB_KEY")
+	}
+	return a, err
+}
+
+// boundAccount reads the key of an account at an authority that knows its customers, from the flags
+// that begin with name.
+func boundAccount(in *command.Invocation, name, variable string) (id string, key cluster.Redacted, _ error) {
+	if id = in.String(name + "-kid"); id != "" {
+		key = cluster.Redacted(in.Env(variable))
+	}
+	if file := in.String(name + "-key"); file != "" {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return "", "", cluster.Invalid(name+"-key", "the file of --%s-key cannot be read", name).
+				WithHint("the flag takes a file, so that other users do not see the key; or set " + variable + " to the key itself")
+		}
+		key = cluster.Redacted(command.DecodeText(data))
+	}
+	// Authorities print the key in either alphabet of base64, with or without padding.
+	return id, cluster.Redacted(strings.NewReplacer("+", "-", "/", "_", "=", "").Replace(strings.TrimSpace(key.Reveal()))), nil
+}
+
+// welcome shows the first admin's login on the console, until there is an admin.
+func welcome(ctx context.Context, in *command.Invocation, h *host) error {
+	token, err := h.server.OneTimeToken(ctx)
+	if err != nil || token == "" {
+		return err
+	}
+	fingerprint, err := command.FingerprintOf(h.server.CAPEM())
+	if err != nil {
+		return err
+	}
+	link, err := h.server.LoginLink(ctx)
+	if err != nil {
+		return err
+	}
+	in.Out.Printf("\n  Log in, once, within a day, from any machine that has paas:\n\n    paas login https://%s --ca-fingerprint %s --token %s\n\n",
+		h.server.Address(), fingerprint, token)
+	in.Out.Printf("  Or open the dashboard, once, within a day; the browser will not know the certificate:\n\n    %s\n\n", link)
+	return showJoins(ctx, in, h)
+}
+
+// showJoins shows how other hosts join, while this one is alone.
+func showJoins(ctx context.Context, in *command.Invocation, h *host) error {
+	forServer, forAgent, err := h.server.FirstJoins(ctx)
+	if err != nil || forServer == nil {
+		return err
+	}
+	in.Out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
+		joinCommand(&forServer.Join, display.ShellQuote(forServer.Text)), joinCommand(&forAgent.Join, display.ShellQuote(forAgent.Text)))
+	return nil
+}

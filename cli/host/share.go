@@ -1,0 +1,87 @@
+package host
+
+import (
+	"context"
+	"math"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/agent"
+	"paas/builder"
+	"paas/builder/cgroup"
+	"paas/builder/plain"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+// shareFlags are those of commands that run apps on their machine.
+func shareFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "host-memory", Usage: "plan as if this host had `SIZE` of memory, such as 2G: the rest is for other programs", DefaultText: "all", EnvVars: []string{"PAAS_HOST_MEMORY"}},
+		&cli.StringFlag{Name: "host-cpus", Usage: "plan as if this host had `N` processors, such as 1.5", DefaultText: "all", EnvVars: []string{"PAAS_HOST_CPUS"}},
+	}
+}
+
+// A smaller share has room for nothing.
+const (
+	leastHostMemory = 128 << 20
+	leastHostCPUs   = 0.1
+)
+
+// hostShare reads what shareFlags say.
+func hostShare(in *command.Invocation) (agent.Share, error) {
+	var s agent.Share
+	if text := in.String("host-memory"); text != "" {
+		n, ok := plain.ParseBytes(text)
+		if !ok || n < leastHostMemory {
+			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s", display.OneLine(text), plain.Bytes(leastHostMemory)).WithHint("write it as 2G or 512M")
+		}
+		s.MemoryBytes = n
+	}
+	if text := in.String("host-cpus"); text != "" {
+		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+		if err != nil || !(n >= leastHostCPUs && n < math.MaxInt32) { // nor NaN
+			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g", display.OneLine(text), leastHostCPUs).WithHint("write it as 2 or 1.5")
+		}
+		s.CPUMilli = int64(math.Round(n * 1000))
+	}
+	return s, nil
+}
+
+// checkedShare reads shareFlags and refuses more than the engine's machine has.
+// Without the engine's answer it is taken: the agent never plans with more than there is.
+func checkedShare(ctx context.Context, in *command.Invocation) (agent.Share, error) {
+	s, err := hostShare(in)
+	if err != nil || s == (agent.Share{}) {
+		return s, err
+	}
+	f := askEngine(ctx)
+	return s, judgeShare(s, f.Memory, f.CPUs)
+}
+
+// judgeShare refuses a share of a machine with so much memory, in bytes, and so many
+// processors; 0 is not known.
+func judgeShare(s agent.Share, memory int64, cpus int) error {
+	if memory > 0 && s.MemoryBytes > memory {
+		return cluster.Invalid("host-memory", "--host-memory %s is more than this host has", plain.Bytes(s.MemoryBytes)).
+			Because("it has %s", plain.Bytes(memory)).WithHint("name less, or leave the flag and PAAS_HOST_MEMORY out to plan with all of it")
+	}
+	if cpus > 0 && s.CPUMilli > int64(cpus)*1000 {
+		return cluster.Invalid("host-cpus", "--host-cpus %g is more than this host has", float64(s.CPUMilli)/1000).
+			Because("it has %d", cpus).WithHint("name less, or leave the flag and PAAS_HOST_CPUS out to plan with all of them")
+	}
+	return nil
+}
+
+// shareOfBuilds returns what the steps of all builds get on a machine with that share, unless
+// flags say more; zero fields are the builder's own defaults.
+func shareOfBuilds(s agent.Share) (l builder.Limits) {
+	if s.MemoryBytes > 0 {
+		l.MemoryBytes = max(cgroup.DefaultMemory(s.MemoryBytes), leastBuildMemory)
+	}
+	l.CPUMilli = s.CPUMilli * 3 / 4
+	return l
+}

@@ -1,0 +1,50 @@
+package host
+
+import (
+	"net"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// The test plays systemd: it takes the port of one process and gives it to the next.
+func TestAPortStaysOpenBetweenTwoProcesses(t *testing.T) {
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	path := filepath.Join(t.TempDir(), "notify")
+	systemd, err := net.ListenUnixgram("unixgram", &net.UnixAddr{Name: path})
+	must(err)
+	defer systemd.Close()
+	first, err := inheritPorts(func(name string) string { return map[string]string{"NOTIFY_SOCKET": path}[name] }).listen("tcp", "127.0.0.1:0")
+	must(err)
+	address := first.Addr().String()
+	must(first.Close())
+
+	text, rights := make([]byte, 200), make([]byte, unix.CmsgSpace(4))
+	n, m, _, _, err := systemd.ReadMsgUnix(text, rights)
+	must(err)
+	messages, err := unix.ParseSocketControlMessage(rights[:m])
+	if err != nil || len(messages) != 1 || string(text[:n]) != "FDSTORE=1\nFDNAME="+portName("127.0.0.1:0") {
+		t.Fatalf("systemd got %q with %v: %v", text[:n], messages, err)
+	}
+	files, err := unix.ParseUnixRights(&messages[0])
+	must(err)
+	visitor, err := net.Dial("tcp", address)
+	must(err)
+	defer visitor.Close()
+
+	kept := &keptPorts{inherited: map[string]*os.File{address: os.NewFile(uintptr(files[0]), "port")}}
+	must(kept.free("https", address))
+	next, err := kept.listen("tcp", address)
+	must(err)
+	defer next.Close()
+	waited, err := next.Accept()
+	must(err)
+	must(waited.Close())
+}

@@ -1,0 +1,79 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/signal"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
+	"paas/cluster"
+	"paas/server"
+	"paas/telemetry"
+	"paas/telemetry/stores"
+)
+
+const (
+	// telemetryCommand is the hidden command of the process that keeps measurements.
+	telemetryCommand = "telemetry-stores"
+	// The process gets a tenth of the host's memory, within these bounds.
+	telemetryMemoryMin = 60 << 20
+	telemetryMemoryMax = 400 << 20
+	// Metrics get a twentieth of the disk, within these bounds.
+	metricsDiskMin = 256 << 20
+	metricsDiskMax = 10 << 30
+	// Output gets a tenth of the disk, within these bounds; the last two days always stay.
+	outputDiskMin = 512 << 20
+	outputDiskMax = 50 << 30
+	// Measurements leave at least this part of the disk free, and at least reserveMin.
+	reservePart = 20
+	reserveMin  = 64 << 20
+	// Measurements are deleted after measurementsKeep, or earlier if the disk space runs out.
+	measurementsKeep = 30 * 24 * time.Hour
+	auditKeep        = 366 * 24 * time.Hour
+)
+
+func telemetryFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "no-telemetry", Usage: "keep no measurements on this host: they need some 50 MB of memory", EnvVars: []string{"PAAS_NO_TELEMETRY"}}
+}
+
+// addTelemetry has the server run the process that keeps measurements, unless it was told
+// not to.
+func addTelemetry(in *command.Invocation, c *server.Config) {
+	if in.Bool("no-telemetry") {
+		return
+	}
+	c.TelemetryMemory = min(max(ReadMemory("/").TotalBytes/10, telemetryMemoryMin), telemetryMemoryMax)
+	c.Telemetry = []string{c.Binary, telemetryCommand, "--memory", strconv.FormatInt(c.TelemetryMemory, 10)}
+}
+
+func TelemetryStoresVerb() *command.Verb {
+	return &command.Verb{Name: telemetryCommand, Hidden: true, Summary: "keeps the measurements of the server that started it, in the working directory",
+		Flags: []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},
+		Run: func(_ context.Context, in *command.Invocation) error {
+			if in.Int64("memory") < telemetryMemoryMin {
+				return cluster.Invalid("memory", "--memory %d is too little", in.Int64("memory")).Because("it is at least %d", telemetryMemoryMin)
+			}
+			signal.Ignore(os.Interrupt, syscall.SIGTERM) // the end of stdin is the sign to end, after the server
+			syscall.Umask(0o077)                         // the databases give their files wider modes, and output may hold secrets
+			dir, err := os.Getwd()
+			if err != nil {
+				return fmt.Errorf("find the working directory: %w", err)
+			}
+			var fs syscall.Statfs_t
+			if err := syscall.Statfs(dir, &fs); err != nil {
+				return cluster.Invalid("directory", "the disk of %s cannot be measured", dir).Because("%v", err)
+			}
+			disk := int64(fs.Blocks) * fs.Bsize
+			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
+				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax), ReserveBytes: max(disk/reservePart, reserveMin), Keep: measurementsKeep,
+				OutputBytes: min(max(disk/10, outputDiskMin), outputDiskMax), KeepAudit: auditKeep,
+				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.Stdin)
+		}}
+}

@@ -1,0 +1,56 @@
+package host
+
+import (
+	"context"
+	"io"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cluster"
+)
+
+func TrustVerb() *command.Verb {
+	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "make browsers trust private host names", Needs: command.NeedsServer, Run: trust,
+		About: "Hosts such as APP.localhost have certificates of the cluster's own authority. This writes its\n" +
+			"certificate and says how to trust it; it changes no trust store itself.",
+		Flags: []cli.Flag{&cli.BoolFlag{Name: "print", Usage: "only print the certificate (PEM)"},
+			&cli.StringFlag{Name: "out", Aliases: []string{"o"}, Usage: "write it to `FILE`"}},
+		Examples: []string{"paas trust", "paas trust --print > edge-ca.pem"}}
+}
+
+func trust(ctx context.Context, in *command.Invocation) error {
+	s, err := in.Client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	if in.Bool("print") {
+		_, err := io.WriteString(in.Out.Out, s.EdgeCA)
+		return err
+	}
+	name := in.String("out")
+	if name == "" {
+		files, err := command.OpenSettings(in.Env)
+		if err != nil {
+			return err
+		}
+		if err := os.MkdirAll(files.Dir, 0o700); err != nil {
+			return err
+		}
+		name = files.Dir + "/edge-ca-" + string(s.ID) + ".pem"
+	}
+	if err := os.WriteFile(name, []byte(s.EdgeCA), 0o644); err != nil {
+		return cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
+	}
+	return in.Print(struct {
+		File string `json:"file"`
+	}{name}, func(o *display.Output) {
+		file := display.ShellQuote(name)
+		o.Done("the authority of private host names is in %s", name)
+		o.Printf("  Debian, Ubuntu  sudo install -m 0644 %s /usr/local/share/ca-certificates/paas-%s.crt && sudo update-ca-certificates\n", file, s.ID)
+		o.Printf("  Firefox, Chrome certutil -d sql:$HOME/.pki/nssdb -A -t C,, -n paas-%s -i %s\n", s.ID, file)
+		o.Printf("  curl            curl --cacert %s %s\n", file, s.Ports().SecureURL("APP."+s.Domain))
+	})
+}

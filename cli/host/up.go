@@ -1,0 +1,312 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"paas/agent"
+	"paas/api"
+	"paas/cli/command"
+	"paas/cli/display"
+	"paas/cli/oneoff"
+	"paas/cli/routing"
+	"paas/cluster"
+	"paas/server"
+)
+
+func UpVerb() *command.Verb {
+	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "run everything here, on loopback, for yourself", Run: up,
+		About: "One process is server, agent, router, builder and git endpoint. It needs Docker and nothing\n" +
+			"else: no root, no domain, no account. Ctrl-C or paas down stops it with its containers and\n" +
+			"keeps the state; the next paas up brings the apps back.",
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP: apps answer there to browsers of this host", Value: "127.0.0.1:8080"},
+			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of HTTPS", Value: "127.0.0.1:8443"},
+			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API and git", Value: "127.0.0.1:7443"},
+			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state", DefaultText: "~/.local/share/paas/dev"},
+			&cli.StringFlag{Name: "domain", Usage: "apps are at APP.`DOMAIN`", Value: "localhost"},
+			&cli.BoolFlag{Name: "fresh", Usage: "begin anew: everything in the data directory goes first"},
+			&cli.StringFlag{Name: "registry", Usage: "loopback `ADDRESS` of the registry, instead of one that is chosen once"},
+			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "go to the background once it is ready"},
+			&cli.IntFlag{Name: "ready-fd", Hidden: true},
+			telemetryFlag(),
+			trustFlag(),
+			http3Flag(),
+		}, slices.Concat(buildFlags(), shareFlags(), logFlags("warn"))...),
+		Examples: []string{"paas up", "paas up --detach", "paas up --data /tmp/try --http 127.0.0.1:9080 --fresh"}}
+}
+
+func up(ctx context.Context, in *command.Invocation) error {
+	dir, err := in.DataDir()
+	if err != nil {
+		return err
+	}
+	if err := checkUp(in, dir); err != nil {
+		return err
+	}
+	warnGit(ctx, in)
+	if in.Bool("detach") {
+		return upDetached(ctx, in, dir)
+	}
+	news := &teller{Invocation: in}
+	err = upHere(ctx, in, dir, news)
+	news.tell(nil, err)
+	return err
+}
+
+// checkUp refuses flags before anything is made, or with --fresh removed.
+func checkUp(in *command.Invocation, dir string) error {
+	for _, flag := range []string{"http", "https", "listen"} {
+		if _, err := cluster.ParseAddress(flag, in.String(flag)); err != nil {
+			return err
+		}
+	}
+	if _, err := logLevel(in); err != nil {
+		return err
+	}
+	if _, err := buildLimits(in); err != nil {
+		return err
+	}
+	if _, err := offeredPorts(in); err != nil {
+		return err
+	}
+	if _, err := trustedProxies(in); err != nil {
+		return err
+	}
+	domain, err := routing.ParseHost(in.String("domain"))
+	if err != nil {
+		return err
+	}
+	return server.Config{Dir: dir, Listen: in.String("listen"), Domain: domain,
+		RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network")}.Validate()
+}
+
+// upHere runs everything in this process until ctx ends.
+func upHere(ctx context.Context, in *command.Invocation, dir string, news *teller) error {
+	began := time.Now()
+	files, err := command.OpenSettings(in.Env)
+	if err != nil {
+		return err
+	}
+	docker, err := CheckEngine(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := checkedShare(ctx, in); err != nil {
+		return err
+	}
+	lock, err := command.LockData(dir)
+	if err != nil {
+		return err
+	}
+	defer lock.Release()
+	if in.Bool("fresh") {
+		if err := wipeData(ctx, in, dir, keepDir); err != nil {
+			return err
+		}
+	}
+	domain, err := routing.ParseHost(in.String("domain"))
+	if err != nil {
+		return err
+	}
+	r := &command.UpRecord{Version: in.Version, Domain: domain, Context: command.DevContext, Data: dir, Docker: docker,
+		PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
+	h, err := openUp(in, dir, r)
+	if err != nil {
+		return err
+	}
+	if err := r.Write(dir); err != nil {
+		return errors.Join(err, h.server.Close())
+	}
+	err = h.run(ctx, func(ctx context.Context) error {
+		if err := h.writeContext(ctx, files, r); err != nil {
+			return err
+		}
+		r.Ready, r.Took = true, time.Since(began)
+		if err := r.Write(dir); err != nil {
+			return err
+		}
+		news.tell(r, nil)
+		return nil
+	})
+	if ctx.Err() == nil {
+		return err // not asked for: replicas go on serving, and the next start adopts them
+	}
+	in.Out.Notef("Stopping …\n")
+	return errors.Join(err, stopContainers(in, dir, r))
+}
+
+// openUp chooses the ports and opens server and agent on them.
+func openUp(in *command.Invocation, dir string, r *command.UpRecord) (*host, error) {
+	kept, err := command.ReadRecord(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	if kept == nil {
+		kept = &command.UpRecord{}
+	}
+	for _, p := range []struct {
+		flag, kept string
+		to         *string
+	}{{"http", kept.HTTP, &r.HTTP}, {"https", kept.HTTPS, &r.HTTPS}, {"listen", kept.Listen, &r.Listen}} {
+		addr, moved, err := choosePort(in.Context, p.flag, p.kept)
+		if err != nil {
+			return nil, err
+		}
+		if moved {
+			r.Notes = append(r.Notes, fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), portHolder(in, in.String(p.flag))))
+		}
+		*p.to = addr
+	}
+	logger, err := newLogger(in)
+	if err != nil {
+		return nil, err
+	}
+	cfg, err := upConfig(in, dir, r, logger)
+	if err != nil {
+		return nil, err
+	}
+	offered, err := offeredPorts(in)
+	if err != nil {
+		return nil, err
+	}
+	share, err := hostShare(in)
+	if err != nil {
+		return nil, err
+	}
+	trusted, err := trustedProxies(in)
+	if err != nil {
+		return nil, err
+	}
+	if r.HTTP3, err = useHTTP3(in, r.HTTPS); err != nil {
+		return nil, err
+	}
+	h, err := newHost(cfg, &agent.RouterConfig{HTTP: r.HTTP, HTTPS: r.HTTPS, HTTP3: r.HTTP3, Trusted: trusted, PlainLoopback: cfg.PlainLoopback}, withApps, offered, share)
+	if err != nil {
+		return nil, err
+	}
+	r.Cluster, r.Listen = h.server.ClusterID(), h.server.Addr().String()
+	return h, nil
+}
+
+func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *slog.Logger) (server.Config, error) {
+	exe, err := executable()
+	if err != nil {
+		return server.Config{}, err
+	}
+	web, err := r.Web()
+	if err != nil {
+		return server.Config{}, err
+	}
+	limits, err := buildLimits(in)
+	if err != nil {
+		return server.Config{}, err
+	}
+	cfg := server.Config{Dir: dir, Alone: true, Listen: r.Listen, Domain: r.Domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
+		Binary: exe, Version: in.Version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback, Logger: logger}
+	addTelemetry(in, &cfg)
+	return cfg, nil
+}
+
+// upNews is what a background process tells the one that started it.
+type upNews struct {
+	Ready *command.UpRecord `json:"ready,omitempty"`
+	Error *api.Problem      `json:"error,omitempty"`
+}
+
+// teller has one piece of news for who started us, and tells it once: with it the
+// parent's descriptor is closed, and its number may be another file's from then on.
+type teller struct {
+	*command.Invocation
+	once sync.Once
+}
+
+// tell says that the host is ready, or why it is not, to a person or to the
+// parent of a background process.
+func (t *teller) tell(r *command.UpRecord, err error) {
+	t.once.Do(func() {
+		if fd := t.Int("ready-fd"); fd > 2 {
+			tellParent(fd, r, err)
+		} else if r != nil {
+			upScreen(t.Invocation, r, "Ctrl-C")
+		}
+	})
+}
+
+// upScreen is what a person sees when everything runs.
+func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
+	o := in.Out
+	if o.JSON {
+		_ = o.Object(r) // a closed pipe ends us by signal
+		return
+	}
+	s := o.OutStyle
+	web, _ := r.Web() // the process that runs has read it already
+	o.Printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.Bold("paas "+r.Version), stop)
+	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker, s.Mark(display.Good), tilde(r.Data, in.Env("HOME")))
+	o.Printf("  %s ready in %s\n\n", s.Mark(display.Good), display.ShortDuration(r.Took))
+	app := "APP." + r.Domain
+	o.Printf("  Apps   %s\n", web.URL(app))
+	if web.URL(app) == web.SecureURL(app) {
+		o.Printf("         http on %s redirects there\n", r.HTTP)
+	} else {
+		o.Printf("         %s, too; paas trust makes browsers trust it\n", web.SecureURL(app))
+	}
+	if r.HTTP3 {
+		o.Printf("         over HTTP/3, too, on UDP port %d\n", web.HTTPS)
+	}
+	o.Printf("  API    https://%s\n", r.Listen)
+	if r.Before == "" {
+		o.Printf("  CLI    context %q is set; no login needed\n", r.Context)
+	} else {
+		o.Printf("  CLI    context %q is the current one now; no login needed\n", r.Context)
+		o.Printf("         before it was %q; back to it: paas context use %s\n", r.Before, r.Before)
+	}
+	if link := dashboardLink(in, r); link != "" {
+		o.Printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.Bold(link))
+	}
+	if tunnel := oneoff.ThroughSSH(in.Env, web.HTTP, web.HTTPS); tunnel != "" {
+		o.Printf("  You are here through SSH. For these addresses in a browser on your own machine, run there:\n    %s\n\n", tunnel)
+	}
+	for _, note := range r.Notes {
+		o.Warnf("%s", note)
+	}
+	firstSteps(in, r)
+}
+
+// tilde shortens a path below the home directory.
+func tilde(path, home string) string {
+	if rest, ok := strings.CutPrefix(path, home+"/"); ok && home != "" {
+		return "~/" + rest
+	}
+	return path
+}
+
+// stopContainers removes the cluster's containers, unless another process serves
+// them; the state says how to make them again.
+func stopContainers(in *command.Invocation, dir string, r *command.UpRecord) error {
+	ctx, cancel := context.WithTimeout(context.Background(), stopTime) // the program's own context has ended
+	defer cancel()
+	claim, err := engineClaim(in, dir, r.Cluster)
+	if err != nil {
+		return err
+	}
+	if claim != nil {
+		defer claim.Release()
+		if err := claim.Purge(ctx); err != nil {
+			return fmt.Errorf("stop containers: %w", err)
+		}
+	}
+	r.PID, r.Began, r.Ready = 0, "", false
+	return r.Write(dir)
+}
