@@ -7,6 +7,7 @@ import (
 	"paas/cli/auth"
 	"paas/cli/command"
 	"paas/cli/deploy"
+	"paas/cli/doctor"
 	"paas/cli/host"
 	"paas/cli/observe"
 	"paas/cli/oneoff"
@@ -22,7 +23,7 @@ func verbs() *command.Verb {
 			apps.SampleVerb(), apps.Verb(), deploy.Verb(), deploy.BuildVerb(), apps.OpenVerb(),
 			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
 			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
-			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), host.BackupVerb(), host.ClusterVerb(), doctorVerb(), host.TrustVerb(),
+			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
 			host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
 			completeVerb(), deploy.GitCredentialVerb(), host.GitHookVerb(), host.ServeStaticVerb(), host.FinishStaticVerb(), host.TelemetryStoresVerb(), host.CarryLinksVerb(), host.RoutesVerb(),

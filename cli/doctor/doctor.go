@@ -1,4 +1,4 @@
-package cli
+package doctor
 
 import (
 	"context"
@@ -20,7 +20,7 @@ import (
 	"paas/cluster"
 )
 
-func doctorVerb() *command.Verb {
+func Verb() *command.Verb {
 	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "find out why something does not work", Run: doctor, Needs: command.NeedsNothing,
 		Flags: append(command.ServerFlags(), &cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host", DefaultText: "where paas up or paas server keeps it"}),
 		About: "It looks at this host, the cluster, and the app whose folder this is, and changes nothing. Each line is\n" +

@@ -1,4 +1,4 @@
-package cli
+package doctor
 
 import (
 	"errors"
@@ -144,7 +144,7 @@ func TestDoctorUsesTheDataDirectoryOfTheContext(t *testing.T) {
 	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone}, command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	p := &command.Program{Root: (&command.Verb{Verbs: []*command.Verb{doctorVerb()}}).Adopt(), Env: os.Getenv, Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
+	p := &command.Program{Root: (&command.Verb{Verbs: []*command.Verb{Verb()}}).Adopt(), Env: os.Getenv, Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
 	a, err := command.Arrange(p.Root, []string{"doctor"})
 	if err != nil {
 		t.Fatal(err)
