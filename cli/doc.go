@@ -1,14 +1,13 @@
-// Package cli is the command line: one file per verb, and a handful of things
-// that every verb shares and that exist once.
+// Package cli is the command line. It lists the commands, and holds Main, the help topics, the help for error codes,
+// shell completion and the manual pages. The commands live in one package per subject, on top of the packages command
+// and display.
 //
-// It turns flags into API calls and API objects into text. It holds no business
-// rule: names, values and rights are judged by the server. Data goes to stdout;
-// progress, headers and hints go to stderr; --json prints the API's own object.
-// Errors have three parts (what, why, what to do) and every one of them has an
-// exit code from the one table in exit.go.
+// The CLI turns flags into API calls and API objects into text. It holds no business rule: the server validates names,
+// values and rights. Data goes to stdout; progress, headers and hints go to stderr; --json prints the API's own object.
+// An error has three parts (what, why, what to do) and an exit code from the table in display/exit.go.
 //
 // An invocation runs through:
 //
-//	Main → colon spellings → flags before arguments (reorder.go) → urfave/cli
-//	     → the verb's function → invocation (app, context, client, output)
+//	Main → command.Program.Run → colon spellings → flags before arguments → urfave/cli
+//	     → the verb's function, which gets a command.Invocation (app, context, client, output)
 package cli

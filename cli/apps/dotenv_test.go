@@ -1,12 +1,16 @@
 package apps
 
 import (
+	"context"
 	"maps"
+	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
 
 	"paas/cli/command"
 	"paas/cli/display"
@@ -156,5 +160,33 @@ func TestParseAssignments(t *testing.T) {
 		if _, err := parseAssignments(bad, strings.NewReader("")); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q: %v", bad, err)
 		}
+	}
+}
+
+// TestExportedValuesAreReadBack by config import, and by a shell.
+func TestExportedValuesAreReadBack(t *testing.T) {
+	sh, err := exec.LookPath("sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var all []string
+	rapid.Check(t, func(t *rapid.T) {
+		value := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"'", `"`, `\`, "$", "`", "$(id)", "!", "#", " ", "\n", "\t", "=", "é", "a", "n", "${HOME}", "\r"}), 0, 8).Draw(t, "parts"), "")
+		value = regexp.MustCompile(`\r+\n`).ReplaceAllString(value, "\n") // import reads Windows line ends as plain ones, and the command warns
+		got, _, err := dotenv.Parse("export KEY=" + exported(value) + "\n")
+		if err != nil || got["KEY"] != value {
+			t.Fatalf("%q is read as %q, %v", value, got["KEY"], err)
+		}
+		all = append(all, value)
+	})
+	var script strings.Builder
+	for _, value := range all {
+		script.WriteString("export KEY=" + exported(value) + "\nprintf '%s\\0' \"$KEY\"\n")
+	}
+	cmd := exec.CommandContext(context.Background(), sh)
+	cmd.Stdin = strings.NewReader(script.String())
+	out, err := cmd.Output()
+	if want := strings.Join(all, "\x00") + "\x00"; err != nil || string(out) != want {
+		t.Errorf("the shell read %q, %v, want %q", out, err, want)
 	}
 }

@@ -2,9 +2,11 @@ package auth
 
 import (
 	"context"
+	"slices"
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -55,4 +57,93 @@ func removeAccess(ctx context.Context, in *command.Invocation) error {
 		App  cluster.AppName  `json:"app"`
 		User cluster.UserName `json:"user"`
 	}{in.App, name}, func(o *display.Output) { o.Done("%s has no role in %s any more", name, in.App) })
+}
+
+// added is a person's role in an app and how they log in, with --json.
+type added struct {
+	*api.Access
+	// Login is a whole command line. It holds a token if the person has no login yet.
+	Login string `json:"login"`
+}
+
+func addAccess(ctx context.Context, in *command.Invocation) error {
+	role, err := roleFlag(in)
+	if err != nil {
+		return err
+	}
+	name := cluster.UserName(in.Arg(0))
+	a, err := in.Client.SetAccess(ctx, in.App, name, api.SetAccess{Role: role})
+	if cluster.KindOf(err) == cluster.KindNotFound && display.AsError(err).Code == "user" && name.Validate() == nil {
+		a, err = createWithAccess(ctx, in, name, role, err)
+	}
+	if err != nil {
+		return err
+	}
+	line, link, err := loginLine(ctx, in, name)
+	if err != nil {
+		return err
+	}
+	return in.Print(added{a, line}, func(o *display.Output) {
+		o.Done("%s is %s in %s", a.User, a.Role, in.App)
+		if link != nil {
+			o.Notef("  %s logs in with this line. It works once, until %s:\n", name, link.ExpiresAt.Local().Format("2006-01-02 15:04"))
+		} else {
+			o.Notef("  %s logs in with this line, and agrees in a browser:\n", name)
+		}
+		o.Printf("%s\n", line)
+		if link != nil {
+			o.Notef("  Or, to open the dashboard instead, with this link:\n%s\n", link.URL)
+		}
+		if (api.LoginLink{URL: in.Target.Server}).Local() {
+			o.Warnf("This works on this machine only, because its cluster listens on loopback. For people elsewhere start\n  it with paas server and --advertise IP (paas help cluster)")
+		}
+	})
+}
+
+// createWithAccess makes a person who has a role in the app alone. unknown is why the role
+// could not be given before. A name that is almost another person's is not taken for a new one.
+func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
+	if near := display.AsError(unknown); near.Reason != "" {
+		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
+	}
+	u, err := in.Client.CreateUser(ctx, api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{in.App: role}})
+	if cluster.KindOf(err) == cluster.KindForbidden {
+		return nil, display.AsError(unknown).WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &api.Access{User: u.Name, Name: string(u.Name), Role: role}, nil
+}
+
+// loginLine is the command with which a person logs in. Those who have a login need no
+// token, and only an owner of the cluster can make one; link is nil then.
+func loginLine(ctx context.Context, in *command.Invocation, name cluster.UserName) (line string, link *api.LoginLink, err error) {
+	people, err := in.Client.Users(ctx)
+	known, invited := false, false
+	if i := slices.IndexFunc(people, func(u api.UserInfo) bool { return u.Name == name }); i >= 0 {
+		known, invited = people[i].LogsInWith() != "", !people[i].InvitedUntil.IsZero()
+	}
+	switch {
+	case cluster.KindOf(err) == cluster.KindForbidden:
+		known = true // as far as it can be known
+	case err != nil:
+		return "", nil, err
+	}
+	if !known {
+		if link, err = in.Client.InviteUser(ctx, name); err != nil {
+			return "", nil, err
+		}
+		if invited {
+			in.Out.Warnf("The invitation that %s got before counts no more", name)
+		}
+		if link.Command != "" {
+			return link.Command, link, nil
+		}
+	}
+	line = "paas login " + display.ShellWord(in.Target.Server)
+	if fingerprint, err := command.FingerprintOf(in.Target.CA); err == nil {
+		line += " --ca-fingerprint " + fingerprint
+	}
+	return line, nil, nil
 }

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -141,4 +142,14 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed], display.Ago(r.At), display.ShortDuration(r.Took), r.Result)
 	}
 	return append(fields, [2]string{"Rehearsal", rehearsal})
+}
+
+// afterLostConnection explains what becomes of a move, clone or restore in app if err is a broken connection.
+func afterLostConnection(err error, app cluster.AppName) error {
+	e, ok := errors.AsType[*cluster.Error](err)
+	if !ok || e.Code != "broken" {
+		return err
+	}
+	return e.Because("if the leader was lost, the operation continues and the next leader finishes it; otherwise it is rolled back").
+		WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", app))
 }
