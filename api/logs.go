@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
+	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -51,4 +52,185 @@ func (c *Client) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.L
 		q.Set("follow", "true")
 	}
 	return ndjson(ctx, c, request{path: appPath(in.App, "logs"), query: q}, send)
+}
+
+// OutputService searches what is kept of apps, routers, builds and the platform, also after
+// replicas and hosts are gone.
+type OutputService interface {
+	// SearchOutput sends the chosen lines, the oldest first. It covers the apps that the
+	// caller may see. A query with a pipe ("* | stats count()") sends rows that have only
+	// Fields.
+	SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error
+}
+
+type outputInput struct {
+	App      []cluster.AppName      `query:"app,explode" doc:"These apps only"`
+	Source   []cluster.OutputSource `query:"source,explode" enum:"app,router,build,platform,audit" doc:"These sources only"`
+	Type     cluster.ProcessType    `query:"type" doc:"One process type only"`
+	Instance string                 `query:"instance" doc:"One replica only: web.3"`
+	Release  int                    `query:"release" minimum:"0" doc:"One release only"`
+	Level    string                 `query:"level" enum:"debug,info,warn,error" doc:"This level and worse ones"`
+	Since    time.Time              `query:"since" doc:"From this time on"`
+	Until    time.Time              `query:"until" doc:"Before this time"`
+	Grep     string                 `query:"grep" maxLength:"1000" doc:"A regular expression"`
+	Query    string                 `query:"query" maxLength:"10000" doc:"In LogsQL"`
+	Last     int                    `query:"last" minimum:"0" maximum:"10000" doc:"The newest lines only; 0 means all"`
+}
+
+func addOutputRoutes(t *table, s OutputService) {
+	stream(t, spec{method: http.MethodGet, path: "/v1/logs", name: "search-logs", summary: "Search what is kept of the output of apps, routers, builds and the platform",
+		rule: filtered(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *outputInput, w *streamWriter) error {
+		return s.SearchOutput(ctx, cluster.OutputSearch{Apps: in.App, Sources: in.Source, Process: in.Type, Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
+			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.encode(l) })
+	})
+}
+
+// SearchOutput implements OutputService.
+func (c *Client) SearchOutput(ctx context.Context, in cluster.OutputSearch, send func(mesh.LogLine) error) error {
+	q := url.Values{}
+	for _, app := range in.Apps {
+		q.Add("app", string(app))
+	}
+	for _, source := range in.Sources {
+		q.Add("source", string(source))
+	}
+	for name, value := range map[string]string{"type": string(in.Process), "instance": in.Instance, "level": in.Level, "grep": in.Grep, "query": in.Query} {
+		if value != "" {
+			q.Set(name, value)
+		}
+	}
+	for name, value := range map[string]int{"release": int(in.Release), "last": in.Last} {
+		if value != 0 {
+			q.Set(name, strconv.Itoa(value))
+		}
+	}
+	for name, at := range map[string]time.Time{"since": in.Since, "until": in.Until} {
+		if !at.IsZero() {
+			q.Set(name, at.UTC().Format(time.RFC3339Nano))
+		}
+	}
+	return ndjson(ctx, c, request{path: "/v1/logs", query: q}, send)
+}
+
+// DrainService sends lines of output to servers outside of the cluster.
+type DrainService interface {
+	// Drains lists those that the caller may see.
+	Drains(ctx context.Context) ([]DrainInfo, error)
+	// AddDrain makes one. Drains of the whole cluster are for operators.
+	AddDrain(ctx context.Context, in AddDrain) (*NewDrain, error)
+	// TestDrain sends one line. It is an error of KindConflict if the target does not take it.
+	TestDrain(ctx context.Context, name cluster.DrainName) (*DrainTest, error)
+	RemoveDrain(ctx context.Context, name cluster.DrainName) error
+}
+
+// DrainRole is the least role for handling the drains of an app; "" means the whole cluster.
+func DrainRole(app cluster.AppName) cluster.Role {
+	if app == "" {
+		return cluster.RoleOperator
+	}
+	return cluster.RoleDeveloper
+}
+
+// NeedDrain refuses drains that are not a's business.
+func (a Actor) NeedDrain(app cluster.AppName) error {
+	switch role := DrainRole(app); {
+	case app != "":
+		return a.Need(role, app)
+	case !a.May(role, ""):
+		return cluster.Errorf(cluster.KindForbidden, "scope", "the token may not do this").Because("a drain of the whole cluster is for operators and admins").
+			WithHint("make one for an app: paas drains add URL -a APP")
+	}
+	return nil
+}
+
+// DrainState says what became of a drain's lines since the servers were started.
+type DrainState struct {
+	Sent    uint64 `json:"sent"`
+	Waiting uint64 `json:"waiting"`
+	// Lost are lines that found no room while the target did not answer, or that it refused.
+	Lost uint64 `json:"lost"`
+	// Failing says that the last try did not succeed; Error says why, or belongs to an earlier try.
+	Failing bool      `json:"failing"`
+	Error   string    `json:"error,omitempty"`
+	ErrorAt time.Time `json:"error_at,omitzero"`
+}
+
+// With adds what another server says of the same drain.
+func (s DrainState) With(o DrainState) DrainState {
+	s.Sent, s.Waiting, s.Lost, s.Failing = s.Sent+o.Sent, s.Waiting+o.Waiting, s.Lost+o.Lost, s.Failing || o.Failing
+	if o.ErrorAt.After(s.ErrorAt) {
+		s.Error, s.ErrorAt = o.Error, o.ErrorAt
+	}
+	return s
+}
+
+// DrainInfo is a drain and what became of its lines.
+type DrainInfo struct {
+	cluster.Drain
+	DrainState
+}
+
+// AddDrain describes a drain.
+type AddDrain struct {
+	// Name "" lets the server choose one.
+	Name cluster.DrainName `json:"name,omitempty"`
+	// App "" means the whole cluster.
+	App     cluster.AppName        `json:"app,omitempty"`
+	Sources []cluster.OutputSource `json:"sources,omitempty"` // none means all
+	URL     cluster.Redacted       `json:"url"`
+	// Headers are sent with every request.
+	Headers map[string]cluster.Redacted `json:"headers,omitempty"`
+	// CA is the PEM text of the only authorities to trust; "" means the host's.
+	CA string `json:"ca,omitempty"`
+}
+
+// NewDrain is a drain that was made.
+type NewDrain struct {
+	cluster.Drain
+	// Key checks the signatures of an NDJSON drain's requests; it is shown only here.
+	Key string `json:"key,omitempty"`
+}
+
+// DrainTest holds the answer of a target that took a line.
+type DrainTest struct {
+	Name   cluster.DrainName `json:"name"`
+	Answer string            `json:"answer"`
+	Took   time.Duration     `json:"took_ns"`
+}
+
+type addDrainInput struct{ Body AddDrain }
+
+type drainInput struct {
+	Name cluster.DrainName `path:"name" doc:"The drain's name"`
+}
+
+func addDrainRoutes(t *table, s DrainService) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/drains", name: "list-drains", summary: "List drains, without their secrets",
+		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]DrainInfo, error) { return list(s.Drains(ctx)) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/drains", name: "add-drain", summary: "Send lines of output to another server",
+		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/drains/{name}/test", name: "test-drain", summary: "Send one line, and say what the target answers",
+		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/drains/{name}", name: "remove-drain", summary: "Send no more lines",
+		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
+}
+
+// Drains implements DrainService.
+func (c *Client) Drains(ctx context.Context) ([]DrainInfo, error) {
+	return call[[]DrainInfo](ctx, c, request{path: "/v1/drains"})
+}
+
+// AddDrain implements DrainService.
+func (c *Client) AddDrain(ctx context.Context, in AddDrain) (*NewDrain, error) {
+	return call[*NewDrain](ctx, c, request{method: http.MethodPost, path: "/v1/drains", in: in})
+}
+
+// TestDrain implements DrainService.
+func (c *Client) TestDrain(ctx context.Context, name cluster.DrainName) (*DrainTest, error) {
+	return call[*DrainTest](ctx, c, request{method: http.MethodPost, path: escapedPath("/v1/drains", string(name), "test")})
+}
+
+// RemoveDrain implements DrainService.
+func (c *Client) RemoveDrain(ctx context.Context, name cluster.DrainName) error {
+	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/drains", string(name))})
 }

@@ -2,6 +2,9 @@ package api
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -9,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/identity"
 )
 
 // SessionService is for the caller's own token and password.
@@ -152,4 +156,201 @@ func (c *Client) Whoami(ctx context.Context) (*Actor, error) {
 // Logout implements SessionService.
 func (c *Client) Logout(ctx context.Context) error {
 	return c.send(ctx, request{method: http.MethodPost, path: "/v1/logout"})
+}
+
+// DeviceService logs a command line in with the help of a browser that is logged in already:
+// the command line shows an address with a code, a person opens it and agrees.
+type DeviceService interface {
+	// StartDevice begins a login.
+	StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error)
+	// Device shows who asks with a code. KindNotFound if it is unknown, used or too old.
+	Device(ctx context.Context, code string) (*Device, error)
+	// AllowDevice lets the command line act for the caller.
+	AllowDevice(ctx context.Context, code string) error
+	// DeviceToken returns the one-time token of a login that a person agreed to, once.
+	// KindConflict and CodeNotAllowedYet before that.
+	DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken, error)
+}
+
+// CodeNotAllowedYet is the code of the error for a login that waits for a person.
+const CodeNotAllowedYet = "not_allowed_yet"
+
+// StartDevice says for people who asks.
+type StartDevice struct {
+	Name string `json:"name"`
+}
+
+// StartedDevice is a login that waits for a person.
+type StartedDevice struct {
+	// Secret is the command line's own, Code is for the person.
+	Secret    cluster.Redacted `json:"secret"`
+	Code      string           `json:"code"`
+	URL       string           `json:"url"`
+	ExpiresAt time.Time        `json:"expires_at"`
+}
+
+// Device is a command line that wants to log in.
+type Device struct {
+	Name string `json:"name"`
+	// Source is the address that it asked from.
+	Source  string    `json:"source"`
+	StartAt time.Time `json:"started_at"`
+}
+
+// DeviceSecret names a login that waits. Only the command line that began it has the secret.
+type DeviceSecret struct {
+	Secret cluster.Redacted `json:"secret"`
+}
+
+// DeviceToken is to be exchanged for a lasting token.
+type DeviceToken struct {
+	Token cluster.Redacted `json:"token"`
+}
+
+type startDeviceInput struct{ Body StartDevice }
+
+type deviceSecretInput struct{ Body DeviceSecret }
+
+type deviceInput struct {
+	Code string `path:"code" maxLength:"20" doc:"The code that the command line shows"`
+}
+
+type allowDeviceInput struct {
+	Code string `path:"code" maxLength:"20" doc:"The code that the command line shows"`
+	Body struct{}
+}
+
+func addDeviceRoutes(t *table, s DeviceService) {
+	strangers := public("a command line that logs in has no token yet")
+	handle(t, spec{method: http.MethodPost, path: "/v1/devices", name: "start-device", summary: "Begin a login that a person agrees to in a browser",
+		rule: strangers}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
+		return s.StartDevice(ctx, in.Body)
+	})
+	handle(t, spec{method: http.MethodPost, path: "/v1/device-token", name: "get-device-token", summary: "Take the one-time token of a login that a person agreed to",
+		rule: strangers}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
+		return s.DeviceToken(ctx, in.Body)
+	})
+	handle(t, spec{method: http.MethodGet, path: "/v1/devices/{code}", name: "show-device", summary: "Show which command line wants to log in",
+		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) { return s.Device(ctx, in.Code) })
+	perform(t, spec{method: http.MethodPost, path: "/v1/devices/{code}", name: "allow-device", summary: "Let a command line act for the caller",
+		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error { return s.AllowDevice(ctx, in.Code) })
+}
+
+// StartDevice implements DeviceService.
+func (c *Client) StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error) {
+	return call[*StartedDevice](ctx, c, request{method: http.MethodPost, path: "/v1/devices", in: in})
+}
+
+// Device implements DeviceService.
+func (c *Client) Device(ctx context.Context, code string) (*Device, error) {
+	return call[*Device](ctx, c, request{path: escapedPath("/v1/devices", code)})
+}
+
+// AllowDevice implements DeviceService.
+func (c *Client) AllowDevice(ctx context.Context, code string) error {
+	return c.send(ctx, request{method: http.MethodPost, path: escapedPath("/v1/devices", code)})
+}
+
+// DeviceToken implements DeviceService.
+func (c *Client) DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken, error) {
+	return call[*DeviceToken](ctx, c, request{method: http.MethodPost, path: "/v1/device-token", in: in})
+}
+
+const (
+	// enterRounds is how often all servers of a join string are asked: one that has
+	// just started, or that looks for a leader, answers a second later.
+	enterRounds = 3
+	enterPause  = time.Second
+)
+
+// Enter asks the servers that j names, one after the other, to let the host with
+// key in, and returns who it is now. It may be repeated with the same key: whoever
+// joined already gets the same identity. Errors are *cluster.Error for people.
+func Enter(ctx context.Context, j identity.JoinString, key *identity.Key, in JoinRequest) (*identity.Node, *Joined, error) {
+	csr, err := key.Request()
+	if err != nil {
+		return nil, nil, err
+	}
+	in.ID, in.Secret, in.CSR = j.ID, j.Secret, csr
+	for round := 1; ; round++ {
+		joined, err := enterAny(ctx, j, in)
+		if err == nil {
+			n, err := entered(j, key, in, joined)
+			return n, joined, err
+		}
+		if cluster.KindOf(err) != cluster.KindUnavailable || round == enterRounds {
+			return nil, nil, err
+		}
+		select {
+		case <-time.After(enterPause):
+		case <-ctx.Done():
+			return nil, nil, err
+		}
+	}
+}
+
+// enterAny returns the first answer of a server of the cluster, or why there is none.
+func enterAny(ctx context.Context, j identity.JoinString, in JoinRequest) (*Joined, error) {
+	var last error
+	for _, address := range j.Addresses {
+		joined, err := enterAt(ctx, address, j, in)
+		if err == nil {
+			return joined, nil
+		}
+		if last = err; !elsewhere(err) {
+			return nil, err
+		}
+	}
+	return nil, last
+}
+
+// elsewhere reports whether another server may say something else.
+func elsewhere(err error) bool {
+	var e *cluster.Error
+	return errors.As(err, &e) && (e.Kind == cluster.KindUnavailable || e.Code == identity.CodeStranger)
+}
+
+func enterAt(ctx context.Context, address string, j identity.JoinString, in JoinRequest) (*Joined, error) {
+	c, err := NewClient(ClientConfig{URL: "https://" + address, TLS: j.ClientConfig()})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	joined, err := c.Join(ctx, in)
+	var e *cluster.Error
+	if !errors.As(err, &e) {
+		return joined, err
+	}
+	var op *net.OpError
+	if errors.As(e.Err, &op) && op.Op == "remote error" { // TLS, but none that knows us
+		e.Code = "tls"
+	}
+	switch e.Code {
+	case "unreachable", "no_answer":
+		return nil, cluster.Errorf(e.Kind, e.Code, "cannot reach the server at %s", address).Because("%s", e.Reason).Wrap(e.Err).
+			WithHint("see whether it runs, and whether this host may connect to that port: a firewall may be between them\nif its address has changed, make another string on it: paas join create")
+	case "tls":
+		return nil, cluster.Errorf(e.Kind, e.Code, "no server of the cluster answers at %s", address).Because("what answers there is something else").Wrap(e.Err).WithHint("the address in the join string leads to something else than paas; make another string on a server: paas join create")
+	case identity.CodeStranger:
+		return nil, e.Because("at %s: %s", address, e.Reason)
+	}
+	return nil, e
+}
+
+// entered checks the answer against what was asked for. The connection was the
+// cluster's: what does not fit is a defect of the server, and nothing to go on with.
+func entered(j identity.JoinString, key *identity.Key, in JoinRequest, joined *Joined) (*identity.Node, error) {
+	n, err := key.Node([]byte(joined.Chain))
+	if err != nil {
+		return nil, err
+	}
+	if n.ID != joined.Node || n.Role != in.Role || n.AuthorityFingerprint() != j.Fingerprint {
+		return nil, fmt.Errorf("join the cluster: asked to be a node of role %s, and became %s of authority %s", in.Role, n, n.AuthorityFingerprint())
+	}
+	if now := time.Now(); now.After(n.NotAfter()) {
+		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "the certificate of this host is not good now").
+			Because("it ends at %s, and the clock of this host says %s", minute(n.NotAfter()), minute(now)).
+			WithHint("set this host's clock: sudo timedatectl set-ntp true")
+	}
+	return n, joined.Cluster.Validate()
 }

@@ -150,3 +150,126 @@ func (c *Client) InviteUser(ctx context.Context, name cluster.UserName) (*LoginL
 func (c *Client) ResetLogin(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
 	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: userPath(name, "reset")})
 }
+
+// AccessService says who may do what in one app. Its owners decide that, among the people
+// whom the cluster's owners let in.
+type AccessService interface {
+	// Access lists people, then tokens that belong to none, by name.
+	Access(ctx context.Context, app cluster.AppName) ([]Access, error)
+	// SetAccess gives a person a role in the app. KindConflict if they have it in the whole
+	// cluster.
+	SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error)
+	// RemoveAccess takes it away. KindConflict if they have another in the whole cluster.
+	RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error
+}
+
+// Access gives a person, or a token that belongs to no person, a role in an app.
+type Access struct {
+	// User is "" for a token: Name is the token's then.
+	User cluster.UserName `json:"user,omitempty"`
+	Name string           `json:"name"`
+	Role cluster.Role     `json:"role"`
+	// Everywhere says that it is so in the whole cluster.
+	Everywhere bool `json:"everywhere,omitempty"`
+}
+
+// SetAccess is a person's role in an app.
+type SetAccess struct {
+	Role cluster.Role `json:"role"`
+}
+
+type accessInput struct {
+	App  cluster.AppName  `path:"app" doc:"The app's name"`
+	User cluster.UserName `path:"user" doc:"The person's name"`
+}
+
+type setAccessInput struct {
+	App  cluster.AppName  `path:"app" doc:"The app's name"`
+	User cluster.UserName `path:"user" doc:"The person's name"`
+	Body SetAccess
+}
+
+func addAccessRoutes(t *table, s AccessService) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/access", name: "list-access", summary: "List who may do what in an app",
+		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
+	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/access/{user}", name: "set-access", summary: "Give a person a role in an app",
+		rule: onApp(cluster.RoleOwner)}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
+		return s.SetAccess(ctx, in.App, in.User, in.Body)
+	})
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/access/{user}", name: "remove-access", summary: "Take a person's role in an app away",
+		rule: onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error { return s.RemoveAccess(ctx, in.App, in.User) })
+}
+
+// Access implements AccessService.
+func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
+	return call[[]Access](ctx, c, request{path: appPath(app, "access")})
+}
+
+// SetAccess implements AccessService.
+func (c *Client) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error) {
+	return call[*Access](ctx, c, request{method: http.MethodPut, path: appPath(app, "access", string(name)), in: in})
+}
+
+// RemoveAccess implements AccessService.
+func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
+	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "access", string(name))})
+}
+
+// TokenService makes and revokes API tokens. People who own the cluster have to do with all
+// of them, others with their own.
+type TokenService interface {
+	// CreateToken returns the token's text, which is never shown again. A caller can
+	// give no more than it has itself. What a person makes belongs to that person.
+	CreateToken(ctx context.Context, in CreateToken) (*NewToken, error)
+	Tokens(ctx context.Context) ([]cluster.Token, error)
+	RevokeToken(ctx context.Context, id cluster.TokenID) error
+}
+
+// CreateToken describes a token.
+type CreateToken struct {
+	Name  string        `json:"name"`
+	Scope cluster.Scope `json:"scope"`
+	// Apps are the only ones that it is for; nil means all. An empty list is refused:
+	// whoever sends one does not mean all.
+	Apps []cluster.AppName `json:"apps,omitempty" minItems:"1"`
+	// TTL 0 means 90 days; at most 366 days.
+	TTL time.Duration `json:"ttl_ns,omitempty"`
+}
+
+// NewToken is a token with its text: "paas_ID_SECRET".
+type NewToken struct {
+	cluster.Token
+	Text string `json:"text"`
+}
+
+type createTokenInput struct{ Body CreateToken }
+
+type tokenInput struct {
+	ID cluster.TokenID `path:"id" doc:"The token's public half"`
+}
+
+func addTokenRoutes(t *table, s TokenService) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens", summary: "List tokens, without their text: all, or for people who are no owners their own",
+		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) { return list(s.Tokens(ctx)) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token", summary: "Create a token; its text is shown once",
+		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
+		return s.CreateToken(ctx, in.Body)
+	})
+	perform(t, spec{method: http.MethodDelete, path: "/v1/tokens/{id}", name: "revoke-token", summary: "Revoke a token",
+		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *tokenInput) error { return s.RevokeToken(ctx, in.ID) })
+}
+
+// CreateToken implements TokenService.
+func (c *Client) CreateToken(ctx context.Context, in CreateToken) (*NewToken, error) {
+	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/tokens", in: in})
+}
+
+// Tokens implements TokenService.
+func (c *Client) Tokens(ctx context.Context) ([]cluster.Token, error) {
+	return call[[]cluster.Token](ctx, c, request{path: "/v1/tokens"})
+}
+
+// RevokeToken implements TokenService.
+func (c *Client) RevokeToken(ctx context.Context, id cluster.TokenID) error {
+	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/tokens", string(id))})
+}

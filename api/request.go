@@ -1,0 +1,115 @@
+package api
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+)
+
+type requestIDKey struct{}
+
+// RequestID returns the ID of the request that ctx belongs to; "" outside of one.
+func RequestID(ctx context.Context) string {
+	id, _ := ctx.Value(requestIDKey{}).(string)
+	return id
+}
+
+func withRequestID(ctx context.Context, id string) context.Context {
+	return context.WithValue(ctx, requestIDKey{}, id)
+}
+
+type addressKey struct{}
+
+// Address returns the address, without its port, that the request of ctx came from; ""
+// outside of one.
+func Address(ctx context.Context) string {
+	address, _ := ctx.Value(addressKey{}).(string)
+	return address
+}
+
+// withAddress takes a host and its port.
+func withAddress(ctx context.Context, hostport string) context.Context {
+	host, _, err := net.SplitHostPort(hostport)
+	if err != nil {
+		host = hostport
+	}
+	return context.WithValue(ctx, addressKey{}, host)
+}
+
+// newRequestID is 16 random hex digits. A caller's own X-Request-ID is not
+// taken over: the log must not hold what strangers wrote.
+func newRequestID() string {
+	var b [8]byte
+	_, _ = rand.Read(b[:]) // never fails
+	return hex.EncodeToString(b[:])
+}
+
+type staleKey struct{}
+
+// Stale reports whether the caller is content with this server's own, possibly
+// old copy of the state (?stale=true).
+func Stale(ctx context.Context) bool {
+	stale, _ := ctx.Value(staleKey{}).(bool)
+	return stale
+}
+
+// HeaderSource tells the address that a request came from, when a server or its dashboard
+// passes it on. The server ignores it from all others.
+const HeaderSource = "Paas-Source"
+
+// Beside serves the dashboard's pages beside the API's paths.
+func Beside(pages, paths http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if isPath(r.URL.Path) {
+			paths.ServeHTTP(w, r)
+			return
+		}
+		pages.ServeHTTP(w, r)
+	})
+}
+
+// isPath reports whether a path belongs to the API.
+func isPath(path string) bool {
+	for _, root := range []string{"/v1", "/git", prometheusRoot, "/metrics", "/healthz"} {
+		if rest, ok := strings.CutPrefix(path, root); ok && (rest == "" || rest[0] == '/') {
+			return true
+		}
+	}
+	return false
+}
+
+// IsLocal reports whether the server that a request came to answers it also when another
+// server leads: whether its process serves, and reads that may be old.
+func IsLocal(r *http.Request) bool {
+	return r.URL.Path == "/healthz" || safeMethod(r.Method) && r.URL.Query().Get("stale") == "true"
+}
+
+func safeMethod(m string) bool { return m == http.MethodGet || m == http.MethodHead }
+
+const (
+	// maxPublicBody bounds what strangers may send, in bytes, and publicBodyTime how long they may take.
+	maxPublicBody  = 64 << 10
+	publicBodyTime = 5 * time.Second
+)
+
+// open prepares a request that needs no token. Only those that post something
+// have a body, and a secret of their own in it.
+func (e *entry) open(c echo.Context) error {
+	r := c.Request()
+	limit := int64(0)
+	if e.Method != http.MethodGet {
+		if err := e.accept(r); err != nil {
+			return err
+		}
+		limit = maxPublicBody
+	}
+	r.Body = http.MaxBytesReader(c.Response(), r.Body, limit)
+	c.SetRequest(takeStale(r))
+	return nil
+}
