@@ -10,6 +10,13 @@ import (
 	"paas/cluster"
 )
 
+func TestADatabaseThatRefusesWritesSaysWhy(t *testing.T) {
+	got := judge(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"}, traffic{})
+	if got.Condition != broken || got.Note != "writes fail" || !strings.Contains(got.Sentence, "disk is full") {
+		t.Errorf("the verdict is %+v", got)
+	}
+}
+
 func TestJudgeNamesTheWorstFirst(t *testing.T) {
 	app := func(change func(*api.AppInfo)) *api.AppInfo {
 		a := &api.AppInfo{App: cluster.App{Name: "blog", Current: 7, Latest: 7}, Healthy: 3, Wanted: 3}
