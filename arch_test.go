@@ -506,9 +506,9 @@ var programs = map[string]string{
 	"server/git/program.go":              "git, on repositories of ours",
 	"builder/cgroup/slice.go":            "systemctl, for the slice of build steps",
 	"telemetry/process.go":               "paas itself, as the process that keeps measurements",
-	"cli/git.go":                         "git, in the caller's work tree",
-	"cli/detach.go":                      "paas itself, in the background",
-	"cli/open.go":                        "the browser",
+	"cli/command/git.go":                 "git, in the caller's work tree",
+	"cli/host/detach.go":                 "paas itself, in the background",
+	"cli/apps/open.go":                   "the browser",
 	"scripts/peers/load.go":              "h2load, on the proxies that are measured",
 	"scripts/peers/proxies.go":           "other proxies, to be measured",
 }
