@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -70,7 +71,7 @@ func newBench(t *testing.T) *bench {
 		t.Fatal(err)
 	}
 	t.Chdir(tree)
-	clitest.Run(t, tree, "git", "init", "-q", "--template=")
+	run(t, tree, "git", "init", "-q", "--template=")
 	clitest.WriteFile(t, tree, ".env", "LEVEL=info\n")
 	for _, line := range []string{"apps create blog", "apps create shop --no-remote", "config set SECRET=hunter2", "domains add shop.example.com",
 		"volumes create data", "volumes attach data /data", "volumes create spare"} {
@@ -363,4 +364,13 @@ func valuesFor(v *command.Verb, f cli.Flag) []string {
 		values = slices.Concat(values, []string{"-1s", "-0.5h", "9999999h", "1d", "5"})
 	}
 	return values
+}
+
+func run(t *testing.T, dir string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", args, err, out)
+	}
 }

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 )
 
+// Verb returns the command "paas apps".
 func Verb() *command.Verb {
 	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart, Summary: "list, create, show, rename and destroy apps",
 		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},

@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 )
 
+// AutoscaleVerb returns the command "paas autoscale".
 func AutoscaleVerb() *command.Verb {
 	return &command.Verb{Name: "autoscale", Group: command.GroupChange, Summary: "let load decide how many replicas there are",
 		Examples: []string{"paas autoscale set web --min 2 --max 20 --cpu 70", "paas autoscale explain"},

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 )
 
+// ConfigVerb returns the command "paas config".
 func ConfigVerb() *command.Verb {
 	return &command.Verb{Name: "config", Group: command.GroupChange, Summary: "show and set environment variables",
 		About:    "Values are secrets: lists do not show them, and reading one leaves a line in the events.",

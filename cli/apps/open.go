@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 )
 
+// OpenVerb returns the command "paas open".
 func OpenVerb() *command.Verb {
 	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app, or the dashboard, in a browser", Needs: command.NeedsServer, Run: openPage,
 		About: "The dashboard opens logged in, with the rights of this context: its address works once, within\nten minutes.",

@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 )
 
+// PsVerb returns the command "paas ps".
 func PsVerb() *command.Verb {
 	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "what runs: replicas, where, how; stop and start it",
 		Examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},

@@ -17,6 +17,7 @@ import (
 //go:embed sample
 var sampleFiles embed.FS
 
+// SampleVerb returns the command "paas sample".
 func SampleVerb() *command.Verb {
 	return &command.Verb{Name: "sample", Group: command.GroupStart, Summary: "write a tiny site to deploy first", Args: "NAME", Takes: command.One, Run: writeSample,
 		About:    "It makes the folder NAME with a git work tree in it. Building it needs no image and no network.",

@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 )
 
+// ScaleVerb returns the command "paas scale".
 func ScaleVerb() *command.Verb {
 	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "number of replicas: web=3 worker+1", Args: "[TYPE=N | TYPE+N | TYPE-N]...",
 		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Flags: command.WaitFlags(), Run: scale,

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 )
 
+// StatusVerb returns the command "paas status".
 func StatusVerb() *command.Verb {
 	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "health of an app, or of the cluster", Needs: command.NeedsServer, Run: statusOrWatch,
 		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "cluster", Usage: "the cluster, also in an app's folder"},

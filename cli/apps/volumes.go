@@ -107,6 +107,7 @@ func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.Proce
 	})
 }
 
+// WaysOutOfLoss returns the ways to recover from the loss of v's data, with their commands.
 func WaysOutOfLoss(v *api.VolumeInfo) string {
 	restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, v.App)
 	if v.Service {

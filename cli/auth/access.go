@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// AccessVerb returns the command "paas access".
 func AccessVerb() *command.Verb {
 	return &command.Verb{Name: "access", Group: command.GroupChange, Summary: "who may do what in an app",
 		About:    "A role in one app adds to what a person may do in the whole cluster: see paas users.",

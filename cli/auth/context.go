@@ -16,6 +16,7 @@ import (
 	"paas/identity"
 )
 
+// ContextVerb returns the command "paas context".
 func ContextVerb() *command.Verb {
 	return &command.Verb{Name: "context", Aliases: []string{"contexts"}, Group: command.GroupSelf, Summary: "clusters that this tool knows",
 		Examples: []string{"paas context", "paas context use prod"},

@@ -22,6 +22,7 @@ import (
 	"paas/cluster"
 )
 
+// LoginVerb returns the command "paas login".
 func LoginVerb() *command.Verb {
 	return &command.Verb{Name: "login", Group: command.GroupSelf, Summary: "log in to a cluster", Args: "URL", Takes: command.One, Run: login,
 		About: "Without a token it shows an address: a person who is logged in there in a browser agrees. A\n" +

@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 )
 
+// TokenVerb returns the command "paas token".
 func TokenVerb() *command.Verb {
 	return &command.Verb{Name: "token", Aliases: []string{"tokens"}, Group: command.GroupOperate, Summary: "credentials for people and machines",
 		Examples: []string{"paas token create --name ci --scope deploy --app blog", "paas token revoke 0123456789ab"},

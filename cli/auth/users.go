@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 )
 
+// UsersVerb returns the command "paas users".
 func UsersVerb() *command.Verb {
 	return &command.Verb{Name: "users", Aliases: []string{"user"}, Group: command.GroupOperate, Summary: "people, and what they may do in the whole cluster",
 		About: "ROLE is viewer (see), developer (deploy, scale, configure), operator (also hosts, certificates,\n" +

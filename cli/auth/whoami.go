@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 )
 
+// WhoamiVerb returns the command "paas whoami".
 func WhoamiVerb() *command.Verb {
 	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "who you are, what you may do, and where", Needs: command.NeedsServer, Run: whoami,
 		Examples: []string{"paas whoami", "paas whoami -c staging --json"}}

@@ -2,7 +2,6 @@ package clitest
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -44,16 +43,6 @@ func Authority(t *testing.T) *identity.Authority {
 func JoinString(a *identity.Authority) *identity.JoinString {
 	id, secret, _ := identity.NewJoinSecret()
 	return &identity.JoinString{Addresses: []string{"192.0.2.1:7443"}, Fingerprint: a.Fingerprint(), ID: id, Secret: secret}
-}
-
-// Run runs a program in dir and fails the test if it fails.
-func Run(t *testing.T, dir string, args ...string) {
-	t.Helper()
-	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %v\n%s", args, err, out)
-	}
 }
 
 // BadInputs returns values that only a free-text field should accept.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -33,10 +34,10 @@ func TestAppIsFoundInOrder(t *testing.T) {
 	if err := os.MkdirAll(sub, 0o755); err != nil {
 		t.Fatal(err)
 	}
-	clitest.Run(t, repo, "git", "init", "-q")
-	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/from-remote.git")
-	clitest.Run(t, repo, "git", "remote", "add", "origin", "git@github.com:x/y.git")
-	clitest.Run(t, repo, "git", "remote", "add", "staging", "https://192.0.2.1:7443/git/elsewhere.git")
+	run(t, repo, "git", "init", "-q")
+	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/from-remote.git")
+	run(t, repo, "git", "remote", "add", "origin", "git@github.com:x/y.git")
+	run(t, repo, "git", "remote", "add", "staging", "https://192.0.2.1:7443/git/elsewhere.git")
 	none := map[string]string{}
 	steps := []struct {
 		name   string
@@ -68,13 +69,13 @@ func TestAppIsFoundInOrder(t *testing.T) {
 
 func TestTwoAppsAreNamedBoth(t *testing.T) {
 	repo := t.TempDir()
-	clitest.Run(t, repo, "git", "init", "-q")
-	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/blog.git")
-	clitest.Run(t, repo, "git", "remote", "add", "copy", "https://127.0.0.1:7443/git/blog.git")
+	run(t, repo, "git", "init", "-q")
+	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/blog.git")
+	run(t, repo, "git", "remote", "add", "copy", "https://127.0.0.1:7443/git/blog.git")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "blog" {
 		t.Fatalf("two remotes of one app: %+v, %v", got, err)
 	}
-	clitest.Run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
+	run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
 	_, err := inferIn(t, repo, nil, nil)
 	if display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Hint, "-a blog\n") || !strings.Contains(display.AsError(err).Hint, "-a blog-staging") {
 		t.Fatalf("got %v (%s)", err, display.AsError(err).Hint)
@@ -83,11 +84,11 @@ func TestTwoAppsAreNamedBoth(t *testing.T) {
 
 func TestAppInferenceErrors(t *testing.T) {
 	repo := t.TempDir()
-	clitest.Run(t, repo, "git", "init", "-q")
+	run(t, repo, "git", "init", "-q")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "" {
 		t.Fatalf("nothing to find: %+v, %v", got, err)
 	}
-	clitest.Run(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
+	run(t, repo, "git", "remote", "add", "origin", "https://user:secret@example.com/x.git")
 	if _, err := inferIn(t, repo, []string{"-r", "nosuch"}, nil); display.ExitCode(err) != display.ExitNotFound {
 		t.Fatalf("unknown remote: %v", err)
 	}
@@ -131,13 +132,13 @@ func TestManifestIsFoundAsTheBuilderFindsIt(t *testing.T) {
 func TestABrokenManifestStopsNobodyWhomARemoteLeads(t *testing.T) {
 	repo := t.TempDir()
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
-	clitest.Run(t, repo, "git", "init", "-q", "--template=")
+	run(t, repo, "git", "init", "-q", "--template=")
 	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
 	_, err := inferIn(t, repo, nil, nil)
 	if e := display.AsError(err); e.Message != "the app's name was not read from paas.toml" || !strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
 		t.Fatalf("without a remote: %+v", e)
 	}
-	clitest.Run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
+	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
 	if got, err := inferIn(t, repo, nil, nil); err != nil || got.App != "shop" {
 		t.Fatalf("with one: %+v, %v", got, err)
 	}
@@ -162,5 +163,14 @@ func TestRemoteApp(t *testing.T) {
 		if got := remoteApp(at, server); got != want {
 			t.Errorf("%q is %q, want %q", at, got, want)
 		}
+	}
+}
+
+func run(t *testing.T, dir string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(args[0], args[1:]...)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %v\n%s", args, err, out)
 	}
 }

@@ -48,6 +48,7 @@ type CredentialFile struct {
 	Context map[string]Credential `toml:"context"`
 }
 
+// Credential holds the token of one context.
 type Credential struct {
 	Token string `toml:"token"`
 }
@@ -102,6 +103,7 @@ func OpenSettings(env func(string) string) (Settings, error) {
 
 var contextNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
+// ValidateContextName returns an error unless name is safe to use as a file name.
 func ValidateContextName(name string) error {
 	if !contextNameRE().MatchString(name) {
 		return cluster.Invalid("context", "context name %q is not valid", name).
@@ -110,6 +112,7 @@ func ValidateContextName(name string) error {
 	return nil
 }
 
+// CAFile returns the path of the CA certificate of the named context.
 func (s Settings) CAFile(name string) string { return filepath.Join(s.Dir, "ca", name+".pem") }
 func (s Settings) contextsFile() string      { return filepath.Join(s.Dir, "contexts.toml") }
 func (s Settings) credentialsFile() string   { return filepath.Join(s.Dir, "credentials.toml") }
@@ -312,6 +315,7 @@ func fallback(f *ContextFile) string {
 	return running
 }
 
+// ContextNames returns the names of all contexts, sorted, or nil if they cannot be read.
 func (in *Invocation) ContextNames() []string {
 	files, err := OpenSettings(in.Env)
 	if err != nil {

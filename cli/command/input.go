@@ -85,6 +85,7 @@ func CheckText(what string, secret cluster.Redacted) error {
 // maxCertificateFile is far more than a chain with its key has.
 const maxCertificateFile = 256 << 10
 
+// ReadCertificateFile reads a certificate or key file of at most 256 KiB.
 func ReadCertificateFile(name string) ([]byte, error) {
 	bad := cluster.Invalid("certificate_file", "%s cannot be read", display.OneLine(name))
 	f, err := os.Open(name)

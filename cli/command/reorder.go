@@ -153,6 +153,7 @@ func MeansNone(f cli.Flag) bool {
 	return ok && (strings.Contains(d.GetUsage(), "''") || strings.Contains(d.GetUsage(), `""`))
 }
 
+// FlagTable indexes flags by all their names. The first flag with a name wins.
 func FlagTable(flags []cli.Flag) map[string]cli.Flag {
 	table := map[string]cli.Flag{}
 	for _, f := range flags {
@@ -165,6 +166,7 @@ func FlagTable(flags []cli.Flag) map[string]cli.Flag {
 	return table
 }
 
+// TakesValue reports whether f needs a value.
 func TakesValue(f cli.Flag) bool {
 	d, ok := f.(cli.DocGenerationFlag)
 	return ok && d.TakesValue()

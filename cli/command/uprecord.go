@@ -56,6 +56,7 @@ func (r *UpRecord) Web() (cluster.WebPorts, error) {
 
 func recordFile(dir string) string { return filepath.Join(dir, "up.json") }
 
+// ReadRecord reads the record in the data directory dir.
 func ReadRecord(dir string) (*UpRecord, error) {
 	data, err := os.ReadFile(recordFile(dir))
 	if err != nil {

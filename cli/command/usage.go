@@ -16,6 +16,7 @@ func AsksHelp(a ParsedLine, words []string) bool {
 	return len(words) == 0 || slices.Contains(a.Flags, "--help") || a.Verb.Parent == nil && len(a.Args) == 0 && len(a.Flags) == 0
 }
 
+// Help prints the help page of the command that a names.
 func (p *Program) Help(a ParsedLine) error {
 	if a.Verb == p.Root {
 		p.Out.Page(p.RootHelp())

@@ -182,6 +182,7 @@ func (v *Verb) Adopt() *Verb {
 	return v
 }
 
+// BaseFlags returns the flags of every command.
 func BaseFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.BoolFlag{Name: "json", Usage: "print the API's own object; NDJSON for streams", EnvVars: nil},
@@ -192,12 +193,14 @@ func BaseFlags() []cli.Flag {
 	}
 }
 
+// ServerFlags returns the flags of commands that need a server.
 func ServerFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "context", Aliases: []string{"c"}, Usage: "`NAME` of the cluster and credentials (PAAS_CONTEXT)"},
 	}
 }
 
+// AppFlags returns the flags that select an app.
 func AppFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app (PAAS_APP, paas.toml, git remote)"},
@@ -214,6 +217,7 @@ func WaitFlags(own ...cli.Flag) []cli.Flag {
 	)
 }
 
+// YesFlag returns the flag that skips a confirmation.
 func YesFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"}
 }

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 )
 
+// BuildsVerb returns the command "paas builds".
 func BuildsVerb() *command.Verb {
 	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "builds and their logs",
 		Examples: []string{"paas builds", "paas builds log"},

@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 )
 
+// Verb returns the command "paas deploy".
 func Verb() *command.Verb {
 	return &command.Verb{Name: "deploy", Group: command.GroupStart, Summary: "build and roll out a folder or an image (git push does the same)", Args: "[DIR]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Run: deploy,
@@ -99,6 +100,7 @@ func (d *Rollout) Run(ctx context.Context, report func(api.Progress), send func(
 	return err
 }
 
+// Leave describes the state of the rollout for a user that stops waiting.
 func (d *Rollout) Leave() command.DetachNotice {
 	if d.Begun == nil {
 		return command.DetachNotice{Message: "the deploy was cancelled before anything was rolled out", Hint: "deploy again: paas " + d.Verb.Path() + " -a " + string(d.App)}

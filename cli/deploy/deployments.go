@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 )
 
+// DeploymentsVerb returns the command "paas deployments".
 func DeploymentsVerb() *command.Verb {
 	return &command.Verb{Name: "deployments", Aliases: []string{"deploys"}, Group: command.GroupLook, Summary: "rollouts: how they went, how one goes",
 		Examples: []string{"paas deployments", "paas deployments watch"},

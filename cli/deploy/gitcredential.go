@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 )
 
+// GitCredentialVerb returns the command "paas git-credential".
 func GitCredentialVerb() *command.Verb {
 	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git", Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
 		About: "git runs it; paas apps create sets it up. It answers for its context's server alone.", Run: gitCredential}

@@ -19,6 +19,7 @@ import (
 	"paas/cluster"
 )
 
+// GitVerb returns the command "paas git".
 func GitVerb() *command.Verb {
 	return &command.Verb{Name: "git", Group: command.GroupStart, Summary: "connect a git work tree to an app, or get an app's repository", Examples: []string{"paas git remote -a blog", "paas git clone blog"},
 		Verbs: []*command.Verb{{Name: "remote", Summary: "add the remote of an app that exists already", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer,

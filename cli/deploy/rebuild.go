@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// RebuildVerb returns the command "paas rebuild".
 func RebuildVerb() *command.Verb {
 	return &command.Verb{Name: "rebuild", Group: command.GroupChange, Summary: "build the current release again, to get security fixes without a push",
 		Needs: command.NeedsApp, Changes: true, AllApps: true, Run: Rebuild,
@@ -23,6 +24,7 @@ func RebuildVerb() *command.Verb {
 		Examples: []string{"paas rebuild", "paas rebuild -a blog", "paas rebuild --all"}}
 }
 
+// Rebuild runs "paas rebuild".
 func Rebuild(ctx context.Context, in *command.Invocation) error {
 	if in.Bool("all") {
 		return rebuildAll(ctx, in)

@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 )
 
+// ReleasesVerb returns the command "paas num".
 func ReleasesVerb() *command.Verb {
 	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N` newest", Value: 15}
 	return &command.Verb{Name: "releases", Group: command.GroupLook, Summary: "versions of an app: code, config, who, when", Needs: command.NeedsApp, Flags: []cli.Flag{limit},

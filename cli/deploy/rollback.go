@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// RollbackVerb returns the command "paas rollback".
 func RollbackVerb() *command.Verb {
 	return &command.Verb{Name: "rollback", Group: command.GroupChange, Summary: "return to an earlier release, config included", Args: "[VERSION]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Flags: append(command.WaitFlags(command.YesFlag()), &cli.BoolFlag{Name: "again", Usage: "start a release that failed once more: what it lacked may be there now"}), Run: rollback,

@@ -210,4 +210,5 @@ func Problem(e *cluster.Error) *api.Problem {
 	return p
 }
 
+// PlainText removes control characters from untrusted text.
 func PlainText(s string) string { return api.PlainText(s) }

@@ -10,14 +10,17 @@ type Finding struct {
 	Do    string `json:"do,omitempty"`
 }
 
+// Fine returns the finding of a check that passed.
 func Fine(check, format string, args ...any) Finding {
 	return Finding{Check: check, State: "ok", Text: fmt.Sprintf(format, args...)}
 }
 
+// Warning returns a finding that deserves attention; do is the advice.
 func Warning(check, do, format string, args ...any) Finding {
 	return Finding{Check: check, State: "warning", Text: fmt.Sprintf(format, args...), Do: do}
 }
 
+// Broken returns the finding of a check that failed with err.
 func Broken(check string, err error) Finding {
 	e := AsError(err)
 	text := e.Message

@@ -22,6 +22,7 @@ type Output struct {
 	Told               bool // a stream of news on stdout ended with the error already
 }
 
+// NewOutput returns an Output whose colours follow the terminals and the environment.
 func NewOutput(out, err io.Writer, env func(string) string) *Output {
 	o := &Output{Out: out, Err: err, OutTTY: IsTerminal(out), ErrTTY: IsTerminal(err)}
 	o.Paint(env, "auto")
@@ -58,6 +59,7 @@ func utf8Locale(env func(string) string) bool {
 	return true
 }
 
+// IsTerminal reports whether stream is a file that is a terminal.
 func IsTerminal(stream any) bool {
 	f, ok := stream.(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))

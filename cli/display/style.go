@@ -34,6 +34,7 @@ func (s Style) Text(t string) string {
 	return t
 }
 
+// Sgr wraps t in an SGR escape sequence if colours are on.
 func (s Style) Sgr(code, t string) string {
 	if !s.Color || t == "" {
 		return t
@@ -41,12 +42,21 @@ func (s Style) Sgr(code, t string) string {
 	return "\x1b[" + code + "m" + t + "\x1b[0m"
 }
 
-func (s Style) Bold(t string) string   { return s.Sgr("1", t) }
-func (s Style) Dim(t string) string    { return s.Sgr("2", t) }
-func (s Style) red(t string) string    { return s.Sgr("31", t) }
-func (s Style) Green(t string) string  { return s.Sgr("32", t) }
+// Bold returns t in bold.
+func (s Style) Bold(t string) string { return s.Sgr("1", t) }
+
+// Dim returns t dimmed.
+func (s Style) Dim(t string) string { return s.Sgr("2", t) }
+func (s Style) red(t string) string { return s.Sgr("31", t) }
+
+// Green returns t in green.
+func (s Style) Green(t string) string { return s.Sgr("32", t) }
+
+// Yellow returns t in yellow.
 func (s Style) Yellow(t string) string { return s.Sgr("33", t) }
-func (s Style) Cyan(t string) string   { return s.Sgr("36", t) }
+
+// Cyan returns t in cyan.
+func (s Style) Cyan(t string) string { return s.Sgr("36", t) }
 
 // glyph is g without colour.
 func (s Style) glyph(g Glyph) string { return s.Text(string(g)) }

@@ -36,6 +36,7 @@ func Ago(t time.Time) string {
 	return Age(time.Since(t)) + " ago"
 }
 
+// VersionText formats a release version, or "-" for none.
 func VersionText(v cluster.ReleaseVersion) string {
 	if v == 0 {
 		return "-"
@@ -43,6 +44,7 @@ func VersionText(v cluster.ReleaseVersion) string {
 	return v.String()
 }
 
+// Join joins items with commas.
 func Join[T ~string](items []T) string {
 	var out []string
 	for _, i := range items {
@@ -100,6 +102,7 @@ func Counted(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
+// IsAre returns the verb that agrees with a count of n.
 func IsAre(n int) string {
 	if n == 1 {
 		return "is"
@@ -107,4 +110,5 @@ func IsAre(n int) string {
 	return "are"
 }
 
+// BytesUsed formats a metric's value as a size.
 func BytesUsed(v float64) string { return plain.Bytes(int64(v)) }

@@ -20,6 +20,7 @@ import (
 	"paas/cluster"
 )
 
+// Verb returns the command "paas doctor".
 func Verb() *command.Verb {
 	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "find out why something does not work", Run: doctor, Needs: command.NeedsNothing,
 		Flags: append(command.ServerFlags(), &cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host", DefaultText: "where paas up or paas server keeps it"}),

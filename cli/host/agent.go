@@ -22,6 +22,7 @@ import (
 	"paas/identity"
 )
 
+// AgentVerb returns the command "paas agent".
 func AgentVerb() *command.Verb {
 	return &command.Verb{Name: "agent", Group: command.GroupRun, Summary: "run an agent: apps of one host, and a router if you like", Run: runAgent,
 		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +

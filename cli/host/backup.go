@@ -17,6 +17,7 @@ import (
 	"paas/server"
 )
 
+// BackupVerb returns the command "paas backup".
 func BackupVerb() *command.Verb {
 	return &command.Verb{Name: "backup", Group: command.GroupOperate, Summary: "save the cluster's state, encrypted, and bring it back",
 		Examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},

@@ -17,6 +17,7 @@ import (
 	"paas/server"
 )
 
+// ClusterVerb returns the command "paas cluster".
 func ClusterVerb() *command.Verb {
 	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "the servers and the whole state",
 		Examples: []string{"paas cluster status", "paas cluster export > state.json"},

@@ -19,6 +19,7 @@ import (
 	"paas/cluster"
 )
 
+// DownVerb returns the command "paas down".
 func DownVerb() *command.Verb {
 	return &command.Verb{Name: "down", Group: command.GroupRun, Summary: "stop what paas up started; the state stays", Run: down,
 		Flags: []cli.Flag{

@@ -16,6 +16,7 @@ import (
 	"paas/server"
 )
 
+// GitHookVerb returns the command "paas git-hook".
 func GitHookVerb() *command.Verb {
 	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "hook of the server's repositories", Args: "NAME", Takes: command.OneOrMore,
 		Run: func(_ context.Context, in *command.Invocation) error {
@@ -26,6 +27,7 @@ func GitHookVerb() *command.Verb {
 		}}
 }
 
+// ServeStaticVerb returns the command "paas serve-static".
 func ServeStaticVerb() *command.Verb {
 	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "file server of static sites", Args: "[DIR]", Takes: command.UpToOne,
 		Flags: []cli.Flag{&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`; else every address, on $PORT or 8080"}},
@@ -46,6 +48,7 @@ func ServeStaticVerb() *command.Verb {
 		}}
 }
 
+// FinishStaticVerb returns the command "paas finish-static".
 func FinishStaticVerb() *command.Verb {
 	return &command.Verb{Name: "finish-static", Hidden: true, Summary: "compress the static site in " + site.Folder + ", while its image is built",
 		Run: func(_ context.Context, in *command.Invocation) error {
@@ -59,6 +62,7 @@ func FinishStaticVerb() *command.Verb {
 // carrierCommand runs this very program, also when a newer one has replaced its file.
 func carrierCommand() []string { return []string{"/proc/self/exe", "carry-links"} }
 
+// CarryLinksVerb returns the command "paas carry-links".
 func CarryLinksVerb() *command.Verb {
 	return &command.Verb{Name: "carry-links", Hidden: true, OwnSignals: true, Summary: "copy the bytes of links; an agent starts it",
 		Run: func(_ context.Context, in *command.Invocation) error {
@@ -71,6 +75,7 @@ func CarryLinksVerb() *command.Verb {
 		}}
 }
 
+// RoutesVerb returns the command "paas routes".
 func RoutesVerb() *command.Verb {
 	return &command.Verb{Name: "routes", Hidden: true, Summary: "the server's live route table, with the right that each route demands", Needs: command.NeedsServer,
 		Run: func(ctx context.Context, in *command.Invocation) error {

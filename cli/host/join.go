@@ -22,6 +22,7 @@ import (
 	"paas/identity"
 )
 
+// JoinVerb returns the command "paas join".
 func JoinVerb() *command.Verb {
 	return &command.Verb{Name: "join", Aliases: []string{"joins"}, Group: command.GroupOperate, Summary: "strings that let hosts join the cluster",
 		Examples: []string{"paas join create --role agent", "paas join revoke 0123456789ab"},

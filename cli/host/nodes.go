@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 )
 
+// NodesVerb returns the command "paas nodes".
 func NodesVerb() *command.Verb {
 	return &command.Verb{Name: "nodes", Aliases: []string{"node"}, Group: command.GroupOperate, Summary: "hosts: zone, state, what is reserved; drain, label, remove",
 		About: "NODE is a node's name, its ID, or the first digits of its ID.", Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},

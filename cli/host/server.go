@@ -27,6 +27,7 @@ import (
 // for its mail and no other directory.
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 
+// ServerVerb returns the command "paas server".
 func ServerVerb() *command.Verb {
 	return &command.Verb{Name: "server", Group: command.GroupRun, Summary: "run a server: control plane, router and apps of one host", Run: runServer,
 		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +

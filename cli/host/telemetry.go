@@ -53,6 +53,7 @@ func addTelemetry(in *command.Invocation, c *server.Config) {
 	c.Telemetry = []string{c.Binary, telemetryCommand, "--memory", strconv.FormatInt(c.TelemetryMemory, 10)}
 }
 
+// TelemetryStoresVerb returns the command "paas telemetry-stores".
 func TelemetryStoresVerb() *command.Verb {
 	return &command.Verb{Name: telemetryCommand, Hidden: true, Summary: "keeps the measurements of the server that started it, in the working directory",
 		Flags: []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},

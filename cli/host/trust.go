@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// TrustVerb returns the command "paas trust".
 func TrustVerb() *command.Verb {
 	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "make browsers trust private host names", Needs: command.NeedsServer, Run: trust,
 		About: "Hosts such as APP.localhost have certificates of the cluster's own authority. This writes its\n" +

@@ -24,6 +24,7 @@ import (
 	"paas/server"
 )
 
+// UpVerb returns the command "paas up".
 func UpVerb() *command.Verb {
 	return &command.Verb{Name: "up", Group: command.GroupRun, Summary: "run everything here, on loopback, for yourself", Run: up,
 		About: "One process is server, agent, router, builder and git endpoint. It needs Docker and nothing\n" +

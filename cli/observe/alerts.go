@@ -18,6 +18,7 @@ import (
 // queryWidth limits the characters of a query that a terminal shows.
 const queryWidth = 72
 
+// AlertsVerb returns the command "paas alerts".
 func AlertsVerb() *command.Verb {
 	return &command.Verb{Name: "alerts", Aliases: []string{"alert"}, Group: command.GroupOperate, Summary: "what is wrong, and who is told of it",
 		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook", "paas alerts test"},

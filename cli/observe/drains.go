@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 )
 
+// DrainsVerb returns the command "paas drains".
 func DrainsVerb() *command.Verb {
 	return &command.Verb{Name: "drains", Aliases: []string{"drain"}, Group: command.GroupOperate, Summary: "send lines of output to other log servers",
 		Examples: []string{"paas drains", "paas drains add syslog+tls://logs.example.com:6514 -a blog"},

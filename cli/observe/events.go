@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// EventsVerb returns the command "paas events".
 func EventsVerb() *command.Verb {
 	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "what changed, when, by whom", Needs: command.NeedsServer, Run: events,
 		Flags: append(command.AppFlags(),
@@ -61,6 +62,7 @@ func printEvent(in *command.Invocation, e cluster.Event) error {
 	return nil
 }
 
+// PrintEvents prints one line per event.
 func PrintEvents(o *display.Output, list []cluster.Event) {
 	for _, e := range list {
 		at := e.At.UTC().Format(time.RFC3339)

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 )
 
+// LogsVerb returns the command "paas logs".
 func LogsVerb() *command.Verb {
 	return &command.Verb{Name: "logs", Aliases: []string{"log"}, Group: command.GroupLook, Summary: "output of an app's replicas", Args: "[TYPE | INSTANCE]", Takes: command.UpToOne, Needs: command.NeedsApp, SeveralApps: true, AllApps: true, Run: Logs,
 		About: "Without an argument it is the output of all replicas; web is one process type's, web.1 one replica's.\n" +
@@ -32,6 +33,7 @@ func LogsVerb() *command.Verb {
 		Examples: []string{"paas logs -f", "paas logs -n 20 -p worker", "paas logs web.1 --json", "paas logs --since 2h --grep timeout", "paas logs --level error -a blog,shop"}}
 }
 
+// Logs runs "paas logs".
 func Logs(ctx context.Context, in *command.Invocation) error {
 	if n := in.Int("lines"); n < 0 || n > 10000 {
 		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it is 0 to 10000")

@@ -26,6 +26,7 @@ const (
 	maxSince = 366 * 24 * time.Hour
 )
 
+// MetricsVerb returns the command "paas metrics".
 func MetricsVerb() *command.Verb {
 	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "charts of what was measured", Args: "[QUERY]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: metrics,
 		About: "Without a query it shows an app's requests, errors, latency, CPU and memory, or with --all those\n" +

@@ -22,6 +22,7 @@ const (
 	ClearScreen = "\x1b[H\x1b[J"
 )
 
+// TopVerb returns the command "paas top".
 func TopVerb() *command.Verb {
 	return &command.Verb{Name: "top", Group: command.GroupLook, Summary: "what hosts, apps and replicas do, the busiest first", Needs: command.NeedsServer, Run: top,
 		Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"}, &cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
@@ -103,8 +104,10 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 	}
 }
 
+// Processors formats milli-CPU as a number of CPUs.
 func Processors(milli int64) string { return fmt.Sprintf("%.2f", float64(milli)/1000) }
 
+// Latency formats a response time.
 func Latency(d time.Duration) string {
 	if d == 0 {
 		return "-"

@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 )
 
+// CopyVerb returns the command "paas cp".
 func CopyVerb() *command.Verb {
 	return &command.Verb{Name: "cp", Group: command.GroupChange, Summary: "copy files to a running replica, or from it", Args: "SOURCE TARGET", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Run: runCopy,
 		About: "One of the two is a replica's: web.1:/path. Folders are copied whole. A copy goes into TARGET if\n" +

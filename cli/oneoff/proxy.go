@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 )
 
+// ProxyVerb returns the command "paas proxy".
 func ProxyVerb() *command.Verb {
 	return &command.Verb{Name: "proxy", Group: command.GroupLook, Summary: "reach a port of a running replica from this machine", Args: "PORT | LOCAL:REMOTE [INSTANCE]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
 		About: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +

@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 )
 
+// RunVerb returns the command "paas run".
 func RunVerb() *command.Verb {
 	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container", Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsApp, Belongs: command.AfterNone, OwnSignals: true, Changes: true, Run: runCommand,
@@ -59,6 +60,7 @@ func parseEnv(text string) (assignment, error) {
 	return assignment{key, value}, cluster.ValidateConfigValue(key, value)
 }
 
+// ExecVerb returns the command "paas exec".
 func ExecVerb() *command.Verb {
 	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica", Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
 		Needs: command.NeedsApp, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: execCommand,

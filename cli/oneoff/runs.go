@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 )
 
+// RunsVerb returns the command "paas runs".
 func RunsVerb() *command.Verb {
 	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "one-off commands that run now; stop them", Needs: command.NeedsApp,
 		Examples: []string{"paas runs", "paas runs stop run.4711"},

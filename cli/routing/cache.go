@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 )
 
+// CacheVerb returns the command "paas cache".
 func CacheVerb() *command.Verb {
 	return &command.Verb{Name: "cache", Group: command.GroupChange, Summary: "show or purge the HTTP response cache", Flags: command.AppFlags(),
 		Examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},

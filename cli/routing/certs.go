@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// CertsVerb returns the command "paas certs".
 func CertsVerb() *command.Verb {
 	return &command.Verb{Name: "certs", Group: command.GroupOperate, Summary: "certificates that you bring yourself",
 		Examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
@@ -123,6 +124,7 @@ type CertFacts struct {
 	Do                  string // what renews it, or says why it is not renewed
 }
 
+// RenewsUploaded is the advice for an uploaded certificate that expires.
 const RenewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
 
 // JudgeCertificate warns when half of the time that a renewal has is over:

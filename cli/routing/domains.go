@@ -18,6 +18,7 @@ import (
 	"paas/cluster"
 )
 
+// DomainsVerb returns the command "paas domains".
 func DomainsVerb() *command.Verb {
 	return &command.Verb{Name: "domains", Group: command.GroupChange, Summary: "host names and their certificates",
 		Examples: []string{"paas domains", "paas domains add shop.example.com", "paas domains add '*.shop.example.com'"},

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// LinkVerb returns the command "paas link".
 func LinkVerb() *command.Verb {
 	return &command.Verb{Name: "link", Group: command.GroupChange, Summary: "let an app connect to a service or to another app", Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
 		About: "APP's containers reach OTHER at OTHER.internal, and get its URL in a config variable: DATABASE_URL\n" +
@@ -22,6 +23,7 @@ func LinkVerb() *command.Verb {
 		Examples: []string{"paas link blog db", "paas link blog api", "paas link blog archive --as ARCHIVE_URL"}}
 }
 
+// UnlinkVerb returns the command "paas unlink".
 func UnlinkVerb() *command.Verb {
 	return &command.Verb{Name: "unlink", Group: command.GroupChange, Summary: "take a link and its config variable away", Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: unlinkApp,
 		About: "The app is released without the variable first; if that fails, the link stays. With --now or --detach\n" +
@@ -29,6 +31,7 @@ func UnlinkVerb() *command.Verb {
 		Flags: command.WaitFlags(append(command.AppFlags(), &cli.BoolFlag{Name: "now", Usage: "do not wait until the app runs without the variable"})...), Examples: []string{"paas unlink blog db"}}
 }
 
+// LinksVerb returns the command "paas links".
 func LinksVerb() *command.Verb {
 	return &command.Verb{Name: "links", Group: command.GroupLook, Summary: "the services and apps that an app may connect to", Needs: command.NeedsApp, Run: listLinks, Examples: []string{"paas links -a blog"}}
 }

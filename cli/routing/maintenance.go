@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 )
 
+// MaintenanceVerb returns the command "paas maintenance".
 func MaintenanceVerb() *command.Verb {
 	return &command.Verb{Name: "maintenance", Group: command.GroupChange, Summary: "show visitors a page while an app is worked on",
 		Examples: []string{"paas maintenance", "paas maintenance on", "paas maintenance off"},

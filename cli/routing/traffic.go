@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 )
 
+// TrafficVerb returns the command "paas traffic".
 func TrafficVerb() *command.Verb {
 	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "say which requests reach an app",
 		Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24 --rate 20/s"},

@@ -9,6 +9,7 @@ import (
 	"paas/cli/display"
 )
 
+// BackupStorageVerb returns the command "paas backup storage".
 func BackupStorageVerb() *command.Verb {
 	return &command.Verb{Name: "storage", Summary: "the S3-compatible bucket for backups of the cluster, services and volumes",
 		About: "A bucket gets scheduled backups of the cluster state and images, and a copy of all backups of\n" +

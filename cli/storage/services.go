@@ -20,6 +20,7 @@ import (
 	"paas/services"
 )
 
+// ServicesVerb returns the command "paas services".
 func ServicesVerb() *command.Verb {
 	return &command.Verb{Name: "services", Aliases: []string{"service"}, Group: command.GroupChange, Summary: "databases: " + strings.Join(services.Kinds(), ", "),
 		About: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +

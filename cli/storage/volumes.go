@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 )
 
+// VolumesVerb returns the command "paas volumes".
 func VolumesVerb() *command.Verb {
 	return &command.Verb{Name: "volumes", Aliases: []string{"volume"}, Group: command.GroupChange, Summary: "data that outlives an app's replicas",
 		About: "A volume is a directory on one node. It is attached to one process type, which then has one\n" +
