@@ -8,40 +8,37 @@ import (
 	"paas/cluster"
 )
 
-// AlertService says which conditions people are told of.
+// AlertService manages alert rules and silences.
 type AlertService interface {
-	// Alerts lists what fires, and the rules.
+	// Alerts lists the firing alerts, the rules and the silences.
 	Alerts(ctx context.Context) (*AlertList, error)
-	// SetAlertRule adds a rule, or replaces the one of that name. KindInvalid says why the
-	// query has no answer.
+	// SetAlertRule adds or replaces a rule. It returns KindInvalid if the query cannot be evaluated.
 	SetAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*cluster.AlertRule, error)
 	// SwitchAlertRule turns a rule on or off.
 	SwitchAlertRule(ctx context.Context, name cluster.AlertName, in SwitchAlertRule) (*cluster.AlertRule, error)
-	// RemoveAlertRule drops an operator's rule; one that every cluster has can only be turned
-	// off (KindConflict).
+	// RemoveAlertRule deletes an operator's rule. A built-in rule can only be turned off (KindConflict).
 	RemoveAlertRule(ctx context.Context, name cluster.AlertName) error
-	// SilenceAlerts keeps new alerts of a rule from targets for a while.
+	// SilenceAlerts suppresses notifications for a rule's new alerts for a limited time.
 	SilenceAlerts(ctx context.Context, name cluster.AlertName, in SilenceAlerts) (*cluster.Silence, error)
-	// CheckAlertRule says what a rule would find now, and changes nothing. KindInvalid is as
-	// for SetAlertRule.
+	// CheckAlertRule evaluates a rule without saving it. It returns KindInvalid as SetAlertRule does.
 	CheckAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*AlertCheck, error)
 }
 
-// AlertList is all that there is about alerts.
+// AlertList holds the alerts, rules and silences of the cluster.
 type AlertList struct {
-	// Alerts are those that fire, the worst first.
+	// Alerts are the firing alerts, most severe first.
 	Alerts []cluster.Alert `json:"alerts"`
 	Rules  []AlertRuleInfo `json:"rules"`
-	// Silences are those that are not over.
+	// Silences are the active silences.
 	Silences []cluster.Silence `json:"silences"`
 }
 
-// AlertRuleInfo is a rule and how it does.
+// AlertRuleInfo is a rule with its status.
 type AlertRuleInfo struct {
 	cluster.AlertRule
-	// Own says that an operator wrote it.
+	// Own is set for an operator's rule, as opposed to a built-in one.
 	Own bool `json:"own,omitempty"`
-	// Problem says why the query had no answer the last time; "" is none.
+	// Problem is the error of the last evaluation, if any.
 	Problem string `json:"problem,omitempty"`
 }
 
@@ -53,18 +50,18 @@ type SetAlertRule struct {
 	Summary  string           `json:"summary" doc:"One line for people; {{label}} and {{value}} are filled in"`
 }
 
-// AlertCheck says what a rule would find now.
+// AlertCheck is the result of evaluating a rule once.
 type AlertCheck struct {
-	// Total is the number of series in the query's answer. Found are the first of them.
+	// Total is the number of series in the query's result. Found holds the first of them.
 	Total int          `json:"total"`
 	Found []FoundAlert `json:"found"`
-	// Unmeasured are metrics that the query names and that were never measured.
+	// Unmeasured lists the metrics in the query that have never had data.
 	Unmeasured []cluster.UnknownMetric `json:"unmeasured,omitempty"`
-	// Problem says why the query has no answer at the moment; "" is none.
+	// Problem is the error that prevented the evaluation, if any.
 	Problem string `json:"problem,omitempty"`
 }
 
-// FoundAlert is an alert that would begin if its condition lasts.
+// FoundAlert is an alert that would fire if its condition lasts.
 type FoundAlert struct {
 	Labels  map[string]string `json:"labels"`
 	Summary string            `json:"summary"`
@@ -75,7 +72,7 @@ type SwitchAlertRule struct {
 	Off bool `json:"off"`
 }
 
-// SilenceAlerts says for how long, and for which alerts of a rule.
+// SilenceAlerts selects alerts of a rule and the duration of their silence.
 type SilenceAlerts struct {
 	// For limits the silence; 0 ends it.
 	For    time.Duration     `json:"for_ns"`
@@ -129,56 +126,49 @@ func alertRulePath(name cluster.AlertName, more ...string) string {
 	return escapedPath("/v1/alerts/rules", append([]string{string(name)}, more...)...)
 }
 
-// Alerts implements AlertService.
 func (c *Client) Alerts(ctx context.Context) (*AlertList, error) {
 	return call[*AlertList](ctx, c, request{path: "/v1/alerts"})
 }
 
-// SetAlertRule implements AlertService.
 func (c *Client) SetAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*cluster.AlertRule, error) {
 	return call[*cluster.AlertRule](ctx, c, request{method: http.MethodPut, path: alertRulePath(name), in: in})
 }
 
-// SwitchAlertRule implements AlertService.
 func (c *Client) SwitchAlertRule(ctx context.Context, name cluster.AlertName, in SwitchAlertRule) (*cluster.AlertRule, error) {
 	return call[*cluster.AlertRule](ctx, c, request{method: http.MethodPatch, path: alertRulePath(name), in: in})
 }
 
-// RemoveAlertRule implements AlertService.
 func (c *Client) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: alertRulePath(name)})
 }
 
-// SilenceAlerts implements AlertService.
 func (c *Client) SilenceAlerts(ctx context.Context, name cluster.AlertName, in SilenceAlerts) (*cluster.Silence, error) {
 	return call[*cluster.Silence](ctx, c, request{method: http.MethodPost, path: alertRulePath(name, "silence"), in: in})
 }
 
-// CheckAlertRule implements AlertService.
 func (c *Client) CheckAlertRule(ctx context.Context, name cluster.AlertName, in SetAlertRule) (*AlertCheck, error) {
 	return call[*AlertCheck](ctx, c, request{method: http.MethodPost, path: alertRulePath(name, "check"), in: in})
 }
 
-// AlertTargetService says who is told of alerts.
+// AlertTargetService manages the channels that are notified of alerts.
 type AlertTargetService interface {
-	// AlertTargets lists them, without their secrets.
+	// AlertTargets lists the targets, without their secrets.
 	AlertTargets(ctx context.Context) ([]AlertTargetInfo, error)
-	// SetAlertTarget adds a target, or replaces the one of that name.
+	// SetAlertTarget adds or replaces a target.
 	SetAlertTarget(ctx context.Context, name cluster.TargetName, in SetAlertTarget) (*SavedAlertTarget, error)
 	RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error
-	// TestAlertTargets sends a test message to one target, or to all of them if name is "",
-	// and returns what they answered.
+	// TestAlertTargets sends a test message to one target, or to all if name is "", and returns their responses.
 	TestAlertTargets(ctx context.Context, name cluster.TargetName) ([]TargetAnswer, error)
 }
 
-// AlertTargetInfo is a target and how it does.
+// AlertTargetInfo is a target with its status.
 type AlertTargetInfo struct {
 	cluster.AlertTarget
-	// Problem says why the target did not take the last message; "" is none.
+	// Problem is the error of the last delivery, if any.
 	Problem string `json:"problem,omitempty"`
 }
 
-// SetAlertTarget says how the servers reach a target: a mailbox by To and what follows, others by URL.
+// SetAlertTarget configures a target. Email uses To and the fields after it; other kinds use URL.
 type SetAlertTarget struct {
 	Kind cluster.TargetKind `json:"kind" doc:"webhook, slack, alertmanager or email"`
 	URL  cluster.Redacted   `json:"url,omitempty" doc:"http or https"`
@@ -186,25 +176,25 @@ type SetAlertTarget struct {
 	From string             `json:"from,omitempty" doc:"The sender; without one the mailbox itself"`
 	SMTP string             `json:"smtp,omitempty" doc:"HOST:PORT that takes the mail"`
 	User string             `json:"user,omitempty" doc:"Who logs in there"`
-	// Password is kept sealed, as the URL is.
+	// Password is encrypted at rest, as is the URL.
 	Password cluster.Redacted `json:"password,omitempty"`
 }
 
 // SavedAlertTarget is a target as it was saved.
 type SavedAlertTarget struct {
 	cluster.AlertTarget
-	// Key lets a webhook check signatures. Only this answer shows it.
+	// Key lets a webhook verify signatures. It is returned only once.
 	Key string `json:"key,omitempty"`
-	// Replaced is the kind and the address of the target that had this name; "" is none.
+	// Replaced is the kind and address of the previous target of this name, if any.
 	Replaced string `json:"replaced,omitempty"`
 }
 
-// TargetAnswer says whether a target took a test message.
+// TargetAnswer is the result of sending a test message to a target.
 type TargetAnswer struct {
 	Target cluster.TargetName `json:"target"`
 	Kind   cluster.TargetKind `json:"kind"`
 	OK     bool               `json:"ok"`
-	// Answer is the target's, or why there is none.
+	// Answer is the target's response, or the error if there was none.
 	Answer string        `json:"answer"`
 	Took   time.Duration `json:"took_ns"`
 }
@@ -239,22 +229,18 @@ func addAlertTargetRoutes(t *table, s AlertTargetService) {
 	})
 }
 
-// AlertTargets implements AlertTargetService.
 func (c *Client) AlertTargets(ctx context.Context) ([]AlertTargetInfo, error) {
 	return call[[]AlertTargetInfo](ctx, c, request{path: "/v1/alerts/targets"})
 }
 
-// SetAlertTarget implements AlertTargetService.
 func (c *Client) SetAlertTarget(ctx context.Context, name cluster.TargetName, in SetAlertTarget) (*SavedAlertTarget, error) {
 	return call[*SavedAlertTarget](ctx, c, request{method: http.MethodPut, path: escapedPath("/v1/alerts/targets", string(name)), in: in})
 }
 
-// RemoveAlertTarget implements AlertTargetService.
 func (c *Client) RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/alerts/targets", string(name))})
 }
 
-// TestAlertTargets implements AlertTargetService.
 func (c *Client) TestAlertTargets(ctx context.Context, name cluster.TargetName) ([]TargetAnswer, error) {
 	in := testAlertTargetsInput{}.Body
 	in.Target = name

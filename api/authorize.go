@@ -62,8 +62,8 @@ func ActorFrom(ctx context.Context) Actor {
 	return a
 }
 
-// Allow refuses an actor who may not call the route, and says who may. app is the one in the
-// route's path; routes about the whole cluster ignore it.
+// Allow returns an error that names the required right if a may not call the route. app is the app in the route's path;
+// cluster-wide routes ignore it.
 func (r *Route) Allow(a Actor, app cluster.AppName) error {
 	once := cluster.Errorf(cluster.KindForbidden, "one_time_token", "the token may not do this")
 	switch {
@@ -81,8 +81,7 @@ func (r *Route) Allow(a Actor, app cluster.AppName) error {
 	return a.Need(r.Role, app)
 }
 
-// Need refuses an actor without a role in app, and says how to get it; app "" means the
-// whole cluster.
+// Need returns an error with a hint unless a has role in app. An empty app means the whole cluster.
 func (a Actor) Need(role cluster.Role, app cluster.AppName) error {
 	switch {
 	case a.May(role, app):
@@ -104,7 +103,7 @@ func (a Actor) personNeeds(role cluster.Role, app cluster.AppName) error {
 		WithHint(fmt.Sprintf("ask an owner for it: paas access add %s --role %s -a %s", a.User, role, app))
 }
 
-// tokenNeeds speaks of scopes: a token without a person has one.
+// tokenNeeds is Need for a token without a user. Its errors name scopes instead of roles.
 func (a Actor) tokenNeeds(role cluster.Role, app cluster.AppName) error {
 	deny := func(code, format string, args ...any) *cluster.Error {
 		return cluster.Errorf(cluster.KindForbidden, code, "the token may not do this").Because(format, args...)

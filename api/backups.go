@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// BackupService saves and copies the data of volumes and services. A service's volume stands for the service.
+// BackupService backs up and copies the data of volumes and services. A service is addressed by its volume.
 type BackupService interface {
 	// Archives describes the backups of an app's volumes, also when the app is gone.
 	Archives(ctx context.Context, app cluster.AppName) ([]ArchiveInfo, error)
@@ -18,9 +18,9 @@ type BackupService interface {
 	CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume, report func(Progress)) (*DeployResult, error)
 	// BackupStorage never returns the secret.
 	BackupStorage(ctx context.Context) (*BackupStorageInfo, error)
-	// SetBackupStorage tries the bucket first; one that does not work is of KindInvalid.
+	// SetBackupStorage tests the bucket first, and returns KindInvalid if it does not work.
 	SetBackupStorage(ctx context.Context, in BackupStorage) error
-	// BackupKey returns the key that decrypts all backups, and leaves an event.
+	// BackupKey returns the key that decrypts all backups, and records an audit event.
 	BackupKey(ctx context.Context) (*BackupKey, error)
 }
 
@@ -30,19 +30,19 @@ type ArchiveInfo struct {
 	// Spans lists the times that can be restored, the oldest first.
 	Spans  []BackupSpan `json:"spans"`
 	Copies []BackupCopy `json:"copies"`
-	// OneHost says that the only copy lies on the host of the data itself.
+	// OneHost is set if the only copy is on the same host as the data.
 	OneHost bool `json:"one_host,omitempty"`
-	// Failure says why the last backup was not made.
+	// Failure is the error of the last backup, if any.
 	Failure string `json:"failure,omitempty"`
 }
 
-// BackupSpan is a time to each second of which a restore is possible, or a single moment.
+// BackupSpan is a period that can be restored to any second, or a single moment.
 type BackupSpan struct {
 	From time.Time `json:"from"`
 	To   time.Time `json:"to"`
 }
 
-// BackupCopy describes what a server or the bucket has of an archive.
+// BackupCopy describes the copy of an archive on a server or in the bucket.
 type BackupCopy struct {
 	Place   string `json:"place"`
 	Bytes   int64  `json:"bytes"`
@@ -60,7 +60,7 @@ const (
 	CopyMove     = "move"
 )
 
-// BackUp makes a backup, rehearses a restore, or switches the schedule on or off.
+// BackUp makes a backup, tests a restore, or switches the schedule on or off.
 type BackUp struct {
 	Action string `json:"action" enum:"now,verify,on,off"`
 }
@@ -82,20 +82,20 @@ type BackupStorage struct {
 // BackupStorageInfo describes the bucket; nil means none.
 type BackupStorageInfo struct {
 	Bucket *cluster.Bucket `json:"bucket,omitempty"`
-	// State is nil until the leader has looked into the bucket.
+	// State is nil until the leader has listed the bucket.
 	State *StateBackup `json:"state,omitempty"`
 }
 
 // StateBackup describes the scheduled backups of the cluster state.
 type StateBackup struct {
-	// ID and At are those of the newest one; empty if there is none.
+	// ID and At identify the newest backup; they are empty if there is none.
 	ID string    `json:"id,omitempty"`
 	At time.Time `json:"at,omitzero" required:"false"`
 	// Failure is the cause if the last attempt failed.
 	Failure string `json:"failure,omitempty"`
 }
 
-// BackupKey holds an identity for the program age.
+// BackupKey holds an age identity, the private key of the backups.
 type BackupKey struct {
 	Key string `json:"key"`
 }
@@ -153,27 +153,22 @@ func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 	})
 }
 
-// Archives implements BackupService.
 func (c *Client) Archives(ctx context.Context, app cluster.AppName) ([]ArchiveInfo, error) {
 	return call[[]ArchiveInfo](ctx, c, request{path: appPath(app, "backups")})
 }
 
-// BackUp implements BackupService.
 func (c *Client) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp, report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "backups"), in: in}, report)
 }
 
-// CopyVolume implements BackupService.
 func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume, report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "copies"), in: in}, report)
 }
 
-// BackupStorage implements BackupService.
 func (c *Client) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {
 	return call[*BackupStorageInfo](ctx, c, request{path: "/v1/backup-storage"})
 }
 
-// SetBackupStorage implements BackupService.
 func (c *Client) SetBackupStorage(ctx context.Context, in BackupStorage) error {
 	if in.Bucket == nil {
 		return c.send(ctx, request{method: http.MethodDelete, path: "/v1/backup-storage"})
@@ -181,7 +176,6 @@ func (c *Client) SetBackupStorage(ctx context.Context, in BackupStorage) error {
 	return c.send(ctx, request{method: http.MethodPut, path: "/v1/backup-storage", in: in})
 }
 
-// BackupKey implements BackupService.
 func (c *Client) BackupKey(ctx context.Context) (*BackupKey, error) {
 	return call[*BackupKey](ctx, c, request{path: "/v1/backup-key"})
 }

@@ -88,37 +88,37 @@ func (c *Client) Rebuild(ctx context.Context, app cluster.AppName, in Rebuild, r
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "rebuild"), in: in}, report)
 }
 
-// CacheService is about answers that routers keep.
+// CacheService inspects and purges the routers' response caches.
 type CacheService interface {
-	// Caches says what the caches do for the apps that the caller may see and that have answers for all clients.
+	// Caches returns cache statistics for the apps that the caller may see and that have shared responses.
 	Caches(ctx context.Context) (*CacheReport, error)
-	// PurgeCache makes all routers forget answers of an app.
+	// PurgeCache removes an app's responses from the caches of all routers.
 	PurgeCache(ctx context.Context, app cluster.AppName, in PurgeCache) (*CachePurge, error)
 }
 
-// CacheReport sums up what routers say.
+// CacheReport sums up the statistics of all routers.
 type CacheReport struct {
 	Apps    []cluster.CacheUse `json:"apps"` // by name
 	Routers int                `json:"routers"`
-	// Silent are the names of nodes whose router did not answer.
+	// Silent names the nodes whose router did not respond.
 	Silent []string `json:"silent,omitempty"`
 }
 
-// PurgeCache names what to forget.
+// PurgeCache selects the responses to remove.
 type PurgeCache struct {
-	// Paths are those of addresses, with any query; one that ends in * stands for all that begin so. None means all.
+	// Paths match URLs with any query. A path that ends in * is a prefix. An empty list selects all.
 	Paths []string `json:"paths,omitempty"`
 }
 
-// CachePurge says which routers have forgotten.
+// CachePurge is the result of a purge.
 type CachePurge struct {
 	App     cluster.AppName `json:"app"`
 	Routers int             `json:"routers"`
-	// Answers counts those that were removed from memory, and Copies all of the app's answers that were removed from disk,
-	// where a purge removes all paths.
+	// Answers counts the responses removed from memory. Copies counts the responses removed from disk, where a purge
+	// removes all paths of the app.
 	Answers int `json:"answers"`
 	Copies  int `json:"copies"`
-	// Silent are the names of nodes whose router did not answer: it may go on giving old answers.
+	// Silent names the nodes whose router did not respond, and may still serve stale responses.
 	Silent []string `json:"silent,omitempty"`
 }
 
@@ -136,12 +136,10 @@ func addCacheRoutes(t *table, s CacheService) {
 	})
 }
 
-// Caches implements CacheService.
 func (c *Client) Caches(ctx context.Context) (*CacheReport, error) {
 	return call[*CacheReport](ctx, c, request{path: "/v1/cache"})
 }
 
-// PurgeCache implements CacheService.
 func (c *Client) PurgeCache(ctx context.Context, app cluster.AppName, in PurgeCache) (*CachePurge, error) {
 	return call[*CachePurge](ctx, c, request{method: http.MethodPost, path: appPath(app, "cache", "purge"), in: in})
 }

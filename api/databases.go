@@ -8,20 +8,21 @@ import (
 	"paas/cluster"
 )
 
-// DatabaseService makes and changes services. A service is an app with AppInfo.Service: the routes of apps
+// DatabaseService creates and changes database services. A service is an app with AppInfo.Service: the routes of apps
 // list it, show its logs, rebuild it on a newer image and destroy it.
 type DatabaseService interface {
-	// CreateService returns when the database takes connections. If it never ran, nothing is left.
+	// CreateService returns when the database accepts connections. If it never starts, nothing is left behind.
 	CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error)
 	// ScaleService restarts a service with another plan. The result has no release if it has that plan.
 	ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error)
-	// ServiceURL returns the URL with the password, and leaves an event.
+	// ServiceURL returns the URL with the password, and records an audit event.
 	ServiceURL(ctx context.Context, name cluster.AppName) (*ServiceURL, error)
-	// RotatePassword adds a password, releases the linked apps with it, and ends the old one. Another call finishes one that broke off.
+	// RotatePassword adds a password, releases the linked apps with it, and revokes the old one. A second call
+	// completes an interrupted rotation.
 	RotatePassword(ctx context.Context, name cluster.AppName, report func(Progress)) (*DeployResult, error)
-	// ChangeStandby returns when the standby is in step, is removed, or has taken over.
+	// ChangeStandby returns when the standby is in sync, is removed, or has taken over.
 	ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby, report func(Progress)) (*DeployResult, error)
-	// UpgradeService takes one step of a major upgrade.
+	// UpgradeService performs one step of a major version upgrade.
 	UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService, report func(Progress)) (*DeployResult, error)
 }
 
@@ -66,7 +67,7 @@ type ChangeStandby struct {
 	AcceptLoss bool   `json:"accept_loss,omitempty" doc:"Fail over to a standby that is not in step, or remove one that may have the newest data"`
 }
 
-// UpgradeService copies a service to a new one that follows it, swaps which of the two serves, or parts them.
+// UpgradeService copies a service to a new one that replicates it, switches which of the two serves, or separates them.
 type UpgradeService struct {
 	Action  string          `json:"action" enum:"begin,switch,finish"`
 	Version string          `json:"version,omitempty"`
@@ -134,47 +135,42 @@ func addDatabaseRoutes(t *table, s DatabaseService) {
 	})
 }
 
-// CreateService implements DatabaseService.
 func (c *Client) CreateService(ctx context.Context, in CreateService, report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: "/v1/services", in: in}, report)
 }
 
-// ScaleService implements DatabaseService.
 func (c *Client) ScaleService(ctx context.Context, name cluster.AppName, in ScaleService) (*DeployResult, error) {
 	return call[*DeployResult](ctx, c, request{method: http.MethodPost, path: appPath(name, "plan"), in: in})
 }
 
-// ServiceURL implements DatabaseService.
 func (c *Client) ServiceURL(ctx context.Context, name cluster.AppName) (*ServiceURL, error) {
 	return call[*ServiceURL](ctx, c, request{path: appPath(name, "service-url")})
 }
 
-// RotatePassword implements DatabaseService.
 func (c *Client) RotatePassword(ctx context.Context, name cluster.AppName, report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "password"), in: RotatePassword{}}, report)
 }
 
-// ChangeStandby implements DatabaseService.
 func (c *Client) ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby, report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "standby"), in: in}, report)
 }
 
-// UpgradeService implements DatabaseService.
 func (c *Client) UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService, report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "upgrade"), in: in}, report)
 }
 
 // LinkService lets apps connect to other apps and to services. An app's links are part of AppInfo.
 type LinkService interface {
-	// Link sets a config variable to the other's private URL, in a release. The caller has to be a
-	// developer of both. It is KindConflict if the app uses the variable for something else.
+	// Link creates a release that sets a config variable to the other app's private URL. The caller must be a developer
+	// of both. It returns KindConflict if the app uses the variable for something else.
 	Link(ctx context.Context, app cluster.AppName, in CreateLink) (*DeployResult, error)
-	// Unlink ends new connections as soon as the hosts learn of it, and removes the variable in a release.
+	// Unlink blocks new connections as soon as the hosts learn of it, and removes the variable in a release.
 	Unlink(ctx context.Context, app, to cluster.AppName) (*DeployResult, error)
 }
 
-// CreateLink names an app or a service. Variable "" is the link's present one, else that of the
-// service's kind, else NAME_URL. Replace overwrites the variable if the app uses it for something else.
+// CreateLink names the app or service to link to. An empty Variable defaults to the link's current variable, then to
+// the variable of the service's kind, then to NAME_URL. Replace overwrites the variable if the app uses it for
+// something else.
 type CreateLink struct {
 	To       cluster.AppName `json:"to"`
 	Variable string          `json:"variable,omitempty"`
@@ -202,12 +198,10 @@ func addLinkRoutes(t *table, s LinkService) {
 	})
 }
 
-// Link implements LinkService.
 func (c *Client) Link(ctx context.Context, app cluster.AppName, in CreateLink) (*DeployResult, error) {
 	return call[*DeployResult](ctx, c, request{method: http.MethodPost, path: appPath(app, "links"), in: in})
 }
 
-// Unlink implements LinkService.
 func (c *Client) Unlink(ctx context.Context, app, to cluster.AppName) (*DeployResult, error) {
 	return call[*DeployResult](ctx, c, request{method: http.MethodDelete, path: appPath(app, "links", string(to))})
 }

@@ -139,20 +139,20 @@ func (c *Client) RemoveDomain(ctx context.Context, app cluster.AppName, host clu
 	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "domains", string(host))})
 }
 
-// CertificateService keeps the certificates that operators upload.
+// CertificateService manages uploaded certificates and the DNS provider account.
 type CertificateService interface {
-	// Certificates lists them, without their keys.
+	// Certificates lists the uploaded certificates, without their keys.
 	Certificates(ctx context.Context) ([]cluster.Certificate, error)
-	// AddCertificate replaces one for the same names. KindInvalid says what clients would
-	// not accept.
+	// AddCertificate stores a certificate and replaces any with the same names. It returns KindInvalid if clients would
+	// reject it.
 	AddCertificate(ctx context.Context, in AddCertificate) (*AddedCertificate, error)
 	// RemoveCertificate is refused (KindConflict) while a wildcard domain needs it.
 	RemoveCertificate(ctx context.Context, id cluster.CertificateID) error
 	// DNSAccount shows the account at a DNS provider, without its secret. Provider is "" if there is none.
 	DNSAccount(ctx context.Context) (*DNSAccountInfo, error)
-	// SetDNSAccount replaces it, once the provider has taken a record and removed it again.
+	// SetDNSAccount replaces the account after it has created and deleted a test record.
 	SetDNSAccount(ctx context.Context, in SetDNSAccount) (*DNSAccountInfo, error)
-	// RemoveDNSAccount forgets it. Its certificate is served until its renewal would be due.
+	// RemoveDNSAccount deletes the account. Its certificate is served until its renewal would be due.
 	RemoveDNSAccount(ctx context.Context) error
 }
 
@@ -164,13 +164,12 @@ type SetDNSAccount struct {
 	Secret   cluster.Redacted `json:"secret"`
 }
 
-// DNSAccountInfo is the account, and what becomes of the certificate that is ordered through it.
+// DNSAccountInfo is the account with the status of the certificate that is ordered through it.
 type DNSAccountInfo struct {
 	cluster.DNSAccount
-	// Host is the name that the certificate is for: all names directly under the apps' domain. It is
-	// "" if no public authority signs these.
+	// Host is the wildcard for all names directly under the apps' domain. It is "" if no public CA signs these.
 	Host cluster.Hostname `json:"host,omitempty"`
-	// Certificate is the one that is served, until Expires; "" if there is none yet.
+	// Certificate is the certificate in use, valid until Expires; "" if there is none yet.
 	Certificate cluster.CertificateID `json:"certificate,omitempty"`
 	Expires     time.Time             `json:"expires,omitzero"`
 	LastError   string                `json:"last_error,omitempty"`
@@ -188,7 +187,7 @@ type AddCertificate struct {
 // AddedCertificate describes an uploaded certificate.
 type AddedCertificate struct {
 	cluster.Certificate
-	// Alone says that no intermediate certificate came with it, which some clients need.
+	// Alone is set if the upload had no intermediate certificate, which some clients need.
 	Alone bool `json:"alone,omitempty"`
 }
 
@@ -219,32 +218,26 @@ func addCertificateRoutes(t *table, s CertificateService) {
 		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
 }
 
-// Certificates implements CertificateService.
 func (c *Client) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
 	return call[[]cluster.Certificate](ctx, c, request{path: "/v1/certificates"})
 }
 
-// AddCertificate implements CertificateService.
 func (c *Client) AddCertificate(ctx context.Context, in AddCertificate) (*AddedCertificate, error) {
 	return call[*AddedCertificate](ctx, c, request{method: http.MethodPost, path: "/v1/certificates", in: in})
 }
 
-// RemoveCertificate implements CertificateService.
 func (c *Client) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/certificates", string(id))})
 }
 
-// DNSAccount implements CertificateService.
 func (c *Client) DNSAccount(ctx context.Context) (*DNSAccountInfo, error) {
 	return call[*DNSAccountInfo](ctx, c, request{path: "/v1/dns-account"})
 }
 
-// SetDNSAccount implements CertificateService.
 func (c *Client) SetDNSAccount(ctx context.Context, in SetDNSAccount) (*DNSAccountInfo, error) {
 	return call[*DNSAccountInfo](ctx, c, request{method: http.MethodPut, path: "/v1/dns-account", in: in})
 }
 
-// RemoveDNSAccount implements CertificateService.
 func (c *Client) RemoveDNSAccount(ctx context.Context) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: "/v1/dns-account"})
 }

@@ -193,10 +193,10 @@ func (f *follower) take(e cluster.Event) error {
 	return nil
 }
 
-// ChangeService tells when to look again.
+// ChangeService notifies clients of changes to the cluster state.
 type ChangeService interface {
-	// FollowChanges says at once whether anything changed after the Raft index since, then
-	// what does, each time, until ctx ends. Changes in quick succession come as one.
+	// FollowChanges first reports whether anything changed after the Raft index since, then each further change until
+	// ctx ends. Changes in quick succession are merged.
 	FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error
 }
 
@@ -220,7 +220,7 @@ func addChangeRoutes(t *table, s ChangeService) {
 	})
 }
 
-// FollowChanges implements ChangeService over one connection: it returns when that ends.
+// FollowChanges uses one connection, and returns when it closes.
 func (c *Client) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
 	q := url.Values{"since": {strconv.FormatUint(since, 10)}}
 	return c.lines(ctx, request{path: "/v1/changes", query: q, header: http.Header{"Accept": {"text/event-stream"}}}, func(line []byte) error {

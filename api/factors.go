@@ -8,49 +8,47 @@ import (
 	"paas/cluster"
 )
 
-// FactorService is for the second factor of people: codes of an app, which are asked for
-// beside the password.
+// FactorService manages two-factor authentication with TOTP codes from an authenticator app.
 type FactorService interface {
-	// Factors shows what the caller logs in with.
+	// Factors returns the caller's login methods.
 	Factors(ctx context.Context) (*Factors, error)
-	// StartCodes draws a key for an app. Nothing is asked for before TurnOnCodes.
+	// StartCodes generates a TOTP key. Codes are not required until TurnOnCodes.
 	StartCodes(ctx context.Context) (*StartedCodes, error)
-	// TurnOnCodes makes the codes of an app the caller's second factor. KindForbidden and
-	// CodeWrongCode if the app shows other ones.
+	// TurnOnCodes enables TOTP for the caller. It returns KindForbidden with CodeWrongCode if the code is wrong.
 	TurnOnCodes(ctx context.Context, in TurnOnCodes) (*RecoveryCodes, error)
-	// RenewRecoveryCodes voids the recovery codes there are.
+	// RenewRecoveryCodes replaces all recovery codes.
 	RenewRecoveryCodes(ctx context.Context, in Code) (*RecoveryCodes, error)
-	// TurnOffCodes ends the second factor.
+	// TurnOffCodes disables TOTP.
 	TurnOffCodes(ctx context.Context, in Code) error
-	// FinishSession logs a person in whose password was right. KindUnauthenticated and
-	// CodeWrongCode for a wrong code, and CodeTicket if the password has to be repeated.
+	// FinishSession completes a login whose password was correct. It returns KindUnauthenticated with CodeWrongCode for
+	// a wrong code, or with CodeTicket if the password must be entered again.
 	FinishSession(ctx context.Context, in FinishSession) (*NewToken, error)
 }
 
 const (
-	// CodeWrongCode is the code of errors of a second factor that was not right.
+	// CodeWrongCode is the error code for a wrong second factor.
 	CodeWrongCode = "wrong_code"
-	// CodeTicket is the code of errors of a ticket that is too old.
+	// CodeTicket is the error code for an expired ticket.
 	CodeTicket = "ticket"
 )
 
-// Factors lists all that a person logs in with.
+// Factors lists a user's login methods.
 type Factors struct {
 	Password bool `json:"password"`
-	// ProviderOnly says that the person signs in through the identity provider and has no password.
-	// They may choose one, or add a passkey, only after an owner's invitation.
+	// ProviderOnly is set if the user signs in through the identity provider and has no password. Such a user needs an
+	// owner's invitation to set a password or add a passkey.
 	ProviderOnly bool `json:"provider_only,omitempty"`
-	// CodesSince dates the moment at which codes became the second factor; zero if they are not.
+	// CodesSince is the time at which TOTP was enabled; zero if it is off.
 	CodesSince time.Time `json:"codes_since,omitzero"`
-	// RecoveryCodes counts the unused ones.
+	// RecoveryCodes is the number of unused recovery codes.
 	RecoveryCodes int `json:"recovery_codes"`
 	// Passkeys are in the order in which they were added.
 	Passkeys []PasskeyInfo `json:"passkeys,omitempty"`
 }
 
-// StartedCodes is a key that an app is to make codes with.
+// StartedCodes is a new TOTP key.
 type StartedCodes struct {
-	// Key is for people to type, URL for a picture that apps read.
+	// Key is the form to type in, and URL the form to show as a QR code.
 	Key cluster.Redacted `json:"key"`
 	URL cluster.Redacted `json:"url"`
 	// Ticket is sent back with the first code.
@@ -58,27 +56,27 @@ type StartedCodes struct {
 	ExpiresAt time.Time        `json:"expires_at"`
 }
 
-// TurnOnCodes shows that an app has the key.
+// TurnOnCodes proves that the authenticator app has the key.
 type TurnOnCodes struct {
 	Ticket cluster.Redacted `json:"ticket"`
 	Code   cluster.Redacted `json:"code"`
 }
 
-// Code is one of the app's, or a recovery code.
+// Code is a TOTP code or a recovery code.
 type Code struct {
 	Code cluster.Redacted `json:"code"`
 }
 
-// RecoveryCodes replace the app when it is lost. Each works once, and they are shown once.
+// RecoveryCodes substitute for a lost authenticator app. Each works once, and they are shown once.
 type RecoveryCodes struct {
 	Codes []cluster.Redacted `json:"codes"`
 }
 
-// FinishSession answers a SecondFactor.
+// FinishSession is the reply to a SecondFactor challenge.
 type FinishSession struct {
 	User   cluster.UserName `json:"user"`
 	Ticket cluster.Redacted `json:"ticket"`
-	// Code is one of the app's, or a recovery code.
+	// Code is a TOTP code or a recovery code.
 	Code cluster.Redacted `json:"code"`
 	// Name labels the session in lists, such as the browser's name.
 	Name string `json:"name"`
@@ -115,54 +113,47 @@ func addFactorRoutes(t *table, s FactorService) {
 	})
 }
 
-// Factors implements FactorService.
 func (c *Client) Factors(ctx context.Context) (*Factors, error) {
 	return call[*Factors](ctx, c, request{path: "/v1/factors"})
 }
 
-// StartCodes implements FactorService.
 func (c *Client) StartCodes(ctx context.Context) (*StartedCodes, error) {
 	return call[*StartedCodes](ctx, c, request{method: http.MethodPost, path: "/v1/factors/codes"})
 }
 
-// TurnOnCodes implements FactorService.
 func (c *Client) TurnOnCodes(ctx context.Context, in TurnOnCodes) (*RecoveryCodes, error) {
 	return call[*RecoveryCodes](ctx, c, request{method: http.MethodPut, path: "/v1/factors/codes", in: in})
 }
 
-// RenewRecoveryCodes implements FactorService.
 func (c *Client) RenewRecoveryCodes(ctx context.Context, in Code) (*RecoveryCodes, error) {
 	return call[*RecoveryCodes](ctx, c, request{method: http.MethodPost, path: "/v1/factors/recovery-codes", in: in})
 }
 
-// TurnOffCodes implements FactorService.
 func (c *Client) TurnOffCodes(ctx context.Context, in Code) error {
 	return c.send(ctx, request{method: http.MethodPost, path: "/v1/factors/codes/off", in: in})
 }
 
-// FinishSession implements FactorService.
 func (c *Client) FinishSession(ctx context.Context, in FinishSession) (*NewToken, error) {
 	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/sessions/second-factor", in: in})
 }
 
-// PasskeyService is for keys that a person's devices hold. A browser answers a question with one,
-// and whichever server gets the answer can check it.
+// PasskeyService manages WebAuthn passkeys. Any server can verify the browser's response to a challenge.
 type PasskeyService interface {
-	// AskPasskey asks for any passkey of any person. KindInvalid for an origin at which browsers
-	// have none: an IP address, or plain HTTP.
+	// AskPasskey creates a challenge for any passkey of any user. It returns KindInvalid for an origin at which
+	// browsers offer no passkeys: an IP address, or plain HTTP.
 	AskPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error)
-	// UsePasskey logs the person in whose passkey answered. KindUnauthenticated and
-	// CodeWrongPasskey if it is unknown or wrong.
+	// UsePasskey logs in the owner of the passkey. It returns KindUnauthenticated with CodeWrongPasskey if the passkey
+	// is unknown or wrong.
 	UsePasskey(ctx context.Context, in UsePasskey) (*NewToken, error)
-	// StartPasskey asks for a new passkey of the caller.
+	// StartPasskey creates a challenge for registering a passkey of the caller.
 	StartPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error)
-	// AddPasskey keeps the new one. KindForbidden and CodeWrongPassword if the password is wrong.
+	// AddPasskey stores the new passkey. It returns KindForbidden with CodeWrongPassword if the password is wrong.
 	AddPasskey(ctx context.Context, in AddPasskey) error
-	// RemovePasskey forgets one of the caller's.
+	// RemovePasskey deletes one of the caller's passkeys.
 	RemovePasskey(ctx context.Context, id string) error
 }
 
-// CodeWrongPasskey is the code of errors of a passkey that is not the right one.
+// CodeWrongPasskey is the error code for an unknown or invalid passkey.
 const CodeWrongPasskey = "wrong_passkey"
 
 // PasskeyOrigin names the dashboard's address in the browser: "https://apps.example.com".
@@ -170,26 +161,26 @@ type PasskeyOrigin struct {
 	Origin string `json:"origin"`
 }
 
-// PasskeyQuestion is for the browser to answer.
+// PasskeyQuestion is a WebAuthn challenge for the browser.
 type PasskeyQuestion struct {
 	// Options are JSON, as parseCreationOptionsFromJSON and parseRequestOptionsFromJSON of
 	// WebAuthn take it.
 	Options string `json:"options"`
-	// Ticket is sent back with the answer.
+	// Ticket is sent back with the response.
 	Ticket cluster.Redacted `json:"ticket"`
 }
 
-// PasskeyAnswer is a browser's answer to a PasskeyQuestion.
+// PasskeyAnswer is a browser's response to a PasskeyQuestion.
 type PasskeyAnswer struct {
 	Ticket cluster.Redacted `json:"ticket"`
 	// Answer is the JSON of WebAuthn's PublicKeyCredential.
 	Answer cluster.Redacted `json:"answer"`
 }
 
-// UsePasskey logs a person in.
+// UsePasskey is a login with a passkey.
 type UsePasskey struct {
 	PasskeyAnswer
-	// User is the only one whose passkey will do; "" is anybody.
+	// User restricts the login to this user's passkeys; "" accepts any user.
 	User cluster.UserName `json:"user,omitempty"`
 	// Name labels the session in lists, such as the browser's name.
 	Name string `json:"name"`
@@ -198,14 +189,13 @@ type UsePasskey struct {
 // AddPasskey is a new passkey.
 type AddPasskey struct {
 	PasskeyAnswer
-	// Name is for lists, such as the device's.
+	// Name labels the passkey in lists, such as the device's name.
 	Name string `json:"name"`
-	// Password is the caller's. It is not looked at if there is none yet, or if the caller came
-	// with an invitation.
+	// Password is the caller's password. It is ignored if the caller has none yet or used an invitation.
 	Password cluster.Redacted `json:"password,omitempty"`
 }
 
-// PasskeyInfo is a passkey for lists.
+// PasskeyInfo describes a registered passkey.
 type PasskeyInfo struct {
 	ID        string    `json:"id"`
 	Name      string    `json:"name"`
@@ -248,27 +238,22 @@ func addPasskeyRoutes(t *table, s PasskeyService) {
 		func(ctx context.Context, in *passkeyInput) error { return s.RemovePasskey(ctx, in.ID) })
 }
 
-// AskPasskey implements PasskeyService.
 func (c *Client) AskPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error) {
 	return call[*PasskeyQuestion](ctx, c, request{method: http.MethodPost, path: "/v1/passkey-questions", in: in})
 }
 
-// UsePasskey implements PasskeyService.
 func (c *Client) UsePasskey(ctx context.Context, in UsePasskey) (*NewToken, error) {
 	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/sessions/passkey", in: in})
 }
 
-// StartPasskey implements PasskeyService.
 func (c *Client) StartPasskey(ctx context.Context, in PasskeyOrigin) (*PasskeyQuestion, error) {
 	return call[*PasskeyQuestion](ctx, c, request{method: http.MethodPost, path: "/v1/factors/passkeys/start", in: in})
 }
 
-// AddPasskey implements PasskeyService.
 func (c *Client) AddPasskey(ctx context.Context, in AddPasskey) error {
 	return c.send(ctx, request{method: http.MethodPost, path: "/v1/factors/passkeys", in: in})
 }
 
-// RemovePasskey implements PasskeyService.
 func (c *Client) RemovePasskey(ctx context.Context, id string) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/factors/passkeys", id)})
 }

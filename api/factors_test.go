@@ -37,7 +37,7 @@ func TestClientReachesTheSecondFactor(t *testing.T) {
 	}
 }
 
-// Codes are short: a person's are tried three times in a row, from all sources together.
+// Codes are short, so a user gets three attempts in a row from all sources together.
 func TestCodesAreHardToGuess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		th, tries := newThrottle(), 0

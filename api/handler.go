@@ -76,7 +76,7 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	addEventRoutes(t, cfg.Services.Events)
 	addChangeRoutes(t, cfg.Services.Changes)
 	addNodeRoutes(t, cfg.Services.Nodes)
-	addPeopleRoutes(t, &cfg.Services)
+	addAuthRoutes(t, &cfg.Services)
 	addJoinRoutes(t, cfg.Services.Joins)
 	addClusterRoutes(t, cfg.Services.Cluster)
 	if cfg.Git != nil {
@@ -101,8 +101,8 @@ func NewHandler(cfg HandlerConfig) (http.Handler, []Route, error) {
 	return e, t.routes(), nil
 }
 
-// addPeopleRoutes adds all that is about who may do what, and how they get in.
-func addPeopleRoutes(t *table, s *Services) {
+// addAuthRoutes adds all that is about who may do what, and how they get in.
+func addAuthRoutes(t *table, s *Services) {
 	addTokenRoutes(t, s.Tokens)
 	addSessionRoutes(t, s.Sessions)
 	addDeviceRoutes(t, s.Devices)

@@ -54,12 +54,10 @@ func (c *Client) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.L
 	return ndjson(ctx, c, request{path: appPath(in.App, "logs"), query: q}, send)
 }
 
-// OutputService searches what is kept of apps, routers, builds and the platform, also after
-// replicas and hosts are gone.
+// OutputService searches the stored logs of apps, routers, builds and the platform. They outlive replicas and hosts.
 type OutputService interface {
-	// SearchOutput sends the chosen lines, the oldest first. It covers the apps that the
-	// caller may see. A query with a pipe ("* | stats count()") sends rows that have only
-	// Fields.
+	// SearchOutput sends the matching lines, oldest first. It covers the apps that the caller may see. A query with a
+	// pipe ("* | stats count()") sends rows that have only Fields.
 	SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error
 }
 
@@ -85,7 +83,6 @@ func addOutputRoutes(t *table, s OutputService) {
 	})
 }
 
-// SearchOutput implements OutputService.
 func (c *Client) SearchOutput(ctx context.Context, in cluster.OutputSearch, send func(mesh.LogLine) error) error {
 	q := url.Values{}
 	for _, app := range in.Apps {
@@ -112,18 +109,18 @@ func (c *Client) SearchOutput(ctx context.Context, in cluster.OutputSearch, send
 	return ndjson(ctx, c, request{path: "/v1/logs", query: q}, send)
 }
 
-// DrainService sends lines of output to servers outside of the cluster.
+// DrainService manages log drains, which forward logs to servers outside the cluster.
 type DrainService interface {
-	// Drains lists those that the caller may see.
+	// Drains lists the drains that the caller may see.
 	Drains(ctx context.Context) ([]DrainInfo, error)
-	// AddDrain makes one. Drains of the whole cluster are for operators.
+	// AddDrain creates a drain. Cluster-wide drains need the operator role.
 	AddDrain(ctx context.Context, in AddDrain) (*NewDrain, error)
-	// TestDrain sends one line. It is an error of KindConflict if the target does not take it.
+	// TestDrain sends one line. It returns KindConflict if the destination rejects it.
 	TestDrain(ctx context.Context, name cluster.DrainName) (*DrainTest, error)
 	RemoveDrain(ctx context.Context, name cluster.DrainName) error
 }
 
-// DrainRole is the least role for handling the drains of an app; "" means the whole cluster.
+// DrainRole returns the minimum role for managing the drains of an app; "" means the whole cluster.
 func DrainRole(app cluster.AppName) cluster.Role {
 	if app == "" {
 		return cluster.RoleOperator
@@ -131,7 +128,7 @@ func DrainRole(app cluster.AppName) cluster.Role {
 	return cluster.RoleDeveloper
 }
 
-// NeedDrain refuses drains that are not a's business.
+// NeedDrain returns an error unless a may manage the drains of app.
 func (a Actor) NeedDrain(app cluster.AppName) error {
 	switch role := DrainRole(app); {
 	case app != "":
@@ -143,19 +140,19 @@ func (a Actor) NeedDrain(app cluster.AppName) error {
 	return nil
 }
 
-// DrainState says what became of a drain's lines since the servers were started.
+// DrainState holds a drain's counters since the servers were started.
 type DrainState struct {
 	Sent    uint64 `json:"sent"`
 	Waiting uint64 `json:"waiting"`
-	// Lost are lines that found no room while the target did not answer, or that it refused.
+	// Lost counts lines that the destination rejected, or that overflowed the queue while it was unavailable.
 	Lost uint64 `json:"lost"`
-	// Failing says that the last try did not succeed; Error says why, or belongs to an earlier try.
+	// Failing is set if the last attempt failed. Error is the most recent error, which may be older.
 	Failing bool      `json:"failing"`
 	Error   string    `json:"error,omitempty"`
 	ErrorAt time.Time `json:"error_at,omitzero"`
 }
 
-// With adds what another server says of the same drain.
+// With merges the state that another server reports for the same drain.
 func (s DrainState) With(o DrainState) DrainState {
 	s.Sent, s.Waiting, s.Lost, s.Failing = s.Sent+o.Sent, s.Waiting+o.Waiting, s.Lost+o.Lost, s.Failing || o.Failing
 	if o.ErrorAt.After(s.ErrorAt) {
@@ -164,7 +161,7 @@ func (s DrainState) With(o DrainState) DrainState {
 	return s
 }
 
-// DrainInfo is a drain and what became of its lines.
+// DrainInfo is a drain with its state.
 type DrainInfo struct {
 	cluster.Drain
 	DrainState
@@ -180,18 +177,18 @@ type AddDrain struct {
 	URL     cluster.Redacted       `json:"url"`
 	// Headers are sent with every request.
 	Headers map[string]cluster.Redacted `json:"headers,omitempty"`
-	// CA is the PEM text of the only authorities to trust; "" means the host's.
+	// CA is the PEM text of the only CAs to trust; "" means the host's.
 	CA string `json:"ca,omitempty"`
 }
 
-// NewDrain is a drain that was made.
+// NewDrain is a drain that was just created.
 type NewDrain struct {
 	cluster.Drain
 	// Key checks the signatures of an NDJSON drain's requests; it is shown only here.
 	Key string `json:"key,omitempty"`
 }
 
-// DrainTest holds the answer of a target that took a line.
+// DrainTest holds the response of a destination that accepted a test line.
 type DrainTest struct {
 	Name   cluster.DrainName `json:"name"`
 	Answer string            `json:"answer"`
@@ -215,22 +212,18 @@ func addDrainRoutes(t *table, s DrainService) {
 		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
 }
 
-// Drains implements DrainService.
 func (c *Client) Drains(ctx context.Context) ([]DrainInfo, error) {
 	return call[[]DrainInfo](ctx, c, request{path: "/v1/drains"})
 }
 
-// AddDrain implements DrainService.
 func (c *Client) AddDrain(ctx context.Context, in AddDrain) (*NewDrain, error) {
 	return call[*NewDrain](ctx, c, request{method: http.MethodPost, path: "/v1/drains", in: in})
 }
 
-// TestDrain implements DrainService.
 func (c *Client) TestDrain(ctx context.Context, name cluster.DrainName) (*DrainTest, error) {
 	return call[*DrainTest](ctx, c, request{method: http.MethodPost, path: escapedPath("/v1/drains", string(name), "test")})
 }
 
-// RemoveDrain implements DrainService.
 func (c *Client) RemoveDrain(ctx context.Context, name cluster.DrainName) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/drains", string(name))})
 }

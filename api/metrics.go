@@ -12,16 +12,16 @@ import (
 	"paas/cluster"
 )
 
-// MetricsService answers questions about what was measured.
+// MetricsService queries the stored metrics.
 type MetricsService interface {
-	// Metrics evaluates a query over a time. It covers what the caller may see.
+	// Metrics evaluates a range query over the series that the caller may see.
 	Metrics(ctx context.Context, q MetricsQuery) ([]Series, error)
 }
 
-// MetricsQuery is one in PromQL, evaluated every Step from Start to End.
+// MetricsQuery is a PromQL query, evaluated every Step from Start to End.
 type MetricsQuery struct {
 	Query      string
-	App        cluster.AppName // only what belongs to it; "" is everything
+	App        cluster.AppName // restricts the query to this app; "" means all
 	Start, End time.Time
 	Step       time.Duration // whole seconds
 }
@@ -29,7 +29,7 @@ type MetricsQuery struct {
 // Series is one line of a chart.
 type Series struct {
 	Labels map[string]string `json:"labels"`
-	// Points are sorted by time. Where nothing was measured there is none.
+	// Points are sorted by time. Steps without data have no point.
 	Points []Point `json:"points"`
 }
 
@@ -54,7 +54,6 @@ func addMetricsRoutes(t *table, s MetricsService) {
 	})
 }
 
-// Metrics implements MetricsService.
 func (c *Client) Metrics(ctx context.Context, q MetricsQuery) ([]Series, error) {
 	form := url.Values{"query": {q.Query}, "start": {q.Start.UTC().Format(time.RFC3339Nano)}, "end": {q.End.UTC().Format(time.RFC3339Nano)},
 		"step": {strconv.Itoa(int(q.Step / time.Second))}}
@@ -95,14 +94,14 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 		rule: filtered(cluster.RoleViewer)}, serve)
 }
 
-// UsageService says what hosts and apps do at the moment.
+// UsageService reports the current load of hosts and apps.
 type UsageService interface {
-	// Usage holds the apps that the caller may see, or only app if it is not "". Hosts
-	// are for those who may see the whole cluster.
+	// Usage returns the apps that the caller may see, or only app if it is not "". Hosts are included if the caller may
+	// see the whole cluster.
 	Usage(ctx context.Context, app cluster.AppName) (*Usage, error)
 }
 
-// Usage is the mean of the last seconds. Whatever was not measured is missing.
+// Usage holds averages over the last few seconds. Items without metrics are omitted.
 type Usage struct {
 	Hosts    []HostUsage       `json:"hosts,omitempty"`    // the busiest first
 	Apps     []AppUsage        `json:"apps,omitempty"`     // likewise
@@ -118,7 +117,7 @@ type HostUsage struct {
 	Replicas      int     `json:"replicas"`
 }
 
-// AppUsage sums up what all replicas of an app use, and what routers send them.
+// AppUsage sums up the resource use and the requests of an app's replicas.
 type AppUsage struct {
 	App         cluster.AppName `json:"app"`
 	Replicas    int             `json:"replicas"`
@@ -126,10 +125,10 @@ type AppUsage struct {
 	MemoryBytes int64           `json:"memory_bytes"`
 	Requests    float64         `json:"rps"`
 	InFlight    float64         `json:"in_flight"`
-	P95         time.Duration   `json:"p95_ns"` // until an answer begins; 0: there was none
+	P95         time.Duration   `json:"p95_ns"` // time to the start of a response; 0 without requests
 }
 
-// ReplicaUsageNow describes what one replica uses.
+// ReplicaUsageNow is the resource use of one replica.
 type ReplicaUsageNow struct {
 	App         cluster.AppName `json:"app"`
 	Instance    string          `json:"instance"`
@@ -148,7 +147,6 @@ func addUsageRoutes(t *table, s UsageService) {
 		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) { return s.Usage(ctx, in.App) })
 }
 
-// Usage implements UsageService.
 func (c *Client) Usage(ctx context.Context, app cluster.AppName) (*Usage, error) {
 	q := request{path: "/v1/usage"}
 	if app != "" {

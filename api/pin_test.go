@@ -52,9 +52,8 @@ func TestClientPinsTheClusterAuthority(t *testing.T) {
 	}
 }
 
-// TestClientTellsAnExpiredCertificateFromAForeignOne: to log in again would not
-// help, and to look at the clock might.
-func TestClientTellsAnExpiredCertificateFromAForeignOne(t *testing.T) {
+// Logging in again does not fix an expired certificate, but correcting the clock might.
+func TestClientDistinguishesExpiredAndForeignCertificates(t *testing.T) {
 	node := certificate(t, time.Now().Add(-60*24*time.Hour))
 	s := newServer(t)
 	s.TLS.Certificates = node.ServerConfig("h2", "http/1.1").Certificates

@@ -163,17 +163,17 @@ func (c *Client) Settle(ctx context.Context, app cluster.AppName, types []cluste
 	return err
 }
 
-// AutoscaleService lets load decide how many replicas there are.
+// AutoscaleService manages autoscaling policies.
 type AutoscaleService interface {
-	// Autoscales lists the process types of an app whose load decides.
+	// Autoscales lists the autoscaled process types of an app.
 	Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error)
 	// SetAutoscale replaces the policy of a process type.
 	SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*AutoscaleInfo, error)
-	// EndAutoscale keeps the number of replicas as it is, to be scaled by hand.
+	// EndAutoscale removes the policy and keeps the current number of replicas.
 	EndAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType) error
 }
 
-// AutoscaleInfo is a process type that is scaled by its load.
+// AutoscaleInfo is the policy and status of an autoscaled process type.
 type AutoscaleInfo struct {
 	Type cluster.ProcessType `json:"type"`
 	cluster.Autoscale
@@ -204,17 +204,14 @@ func addAutoscaleRoutes(t *table, s AutoscaleService) {
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
 }
 
-// Autoscales implements AutoscaleService.
 func (c *Client) Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error) {
 	return call[[]AutoscaleInfo](ctx, c, request{path: appPath(app, "autoscale")})
 }
 
-// SetAutoscale implements AutoscaleService.
 func (c *Client) SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*AutoscaleInfo, error) {
 	return call[*AutoscaleInfo](ctx, c, request{method: http.MethodPut, path: appPath(app, "autoscale", string(t)), in: policy})
 }
 
-// EndAutoscale implements AutoscaleService.
 func (c *Client) EndAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "autoscale", string(t))})
 }

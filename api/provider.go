@@ -8,39 +8,38 @@ import (
 	"paas/cluster"
 )
 
-// ProviderService handles the identity provider through which people sign in.
+// ProviderService configures the OpenID Connect provider through which users sign in.
 type ProviderService interface {
-	// Provider shows it, without its secret. Issuer is "" if there is none: the addresses to
-	// allow at one are known before.
+	// Provider returns the provider without its secret. If there is none, Issuer is "" but the redirect URLs are set.
 	Provider(ctx context.Context) (*ProviderInfo, error)
-	// SetProvider replaces it, once it has answered.
+	// SetProvider replaces the provider after checking that it responds.
 	SetProvider(ctx context.Context, in SetProvider) (*ProviderInfo, error)
 	// RemoveProvider ends sign-in through the provider. Browsers stay logged in until
 	// their session ends.
 	RemoveProvider(ctx context.Context) error
 }
 
-// SignInService logs people in whom the identity provider knows. The caller is their browser's
-// server: it sends them to the provider, and gets them back with an answer.
+// SignInService signs users in through the identity provider. Its caller is the dashboard, which redirects the browser
+// to the provider and receives the callback.
 type SignInService interface {
-	// SignInWays says how people can sign in beside a password.
+	// SignInWays returns the sign-in methods other than passwords.
 	SignInWays(ctx context.Context) (*SignInWays, error)
-	// BeginSignIn starts a sign-in at the provider. KindUnavailable if it does not answer.
+	// BeginSignIn starts a sign-in at the provider. It returns KindUnavailable if the provider does not respond.
 	BeginSignIn(ctx context.Context, in BeginSignIn) (*BegunSignIn, error)
-	// FinishSignIn checks the provider's answer. CodeNoRole if the person may do nothing here.
+	// FinishSignIn verifies the provider's callback. It returns CodeNoRole if the user has no role in this cluster.
 	FinishSignIn(ctx context.Context, in FinishSignIn) (*NewToken, error)
 }
 
-// CodeNoRole is the code of the error for who is known to the provider and has no role here.
+// CodeNoRole is the error code for a user that the provider authenticated but that has no role in this cluster.
 const CodeNoRole = "no_role"
 
-// SignInPath receives the browsers that the provider sends back, on every address of the dashboard.
+// SignInPath is the path of the provider's callback, on every address of the dashboard.
 const SignInPath = "/login/provider/answer"
 
 // SetProvider describes an identity provider; see cluster.Provider.
 type SetProvider struct {
 	Issuer string `json:"issuer"`
-	// Name is for people; the host's name if it is left out.
+	// Name is the display name. It defaults to the issuer's host name.
 	Name     string `json:"name,omitempty"`
 	ClientID string `json:"client_id"`
 	// ClientSecret stays as it is if it is left out and issuer and client ID are the same.
@@ -60,31 +59,31 @@ type SetProvider struct {
 type ProviderInfo struct {
 	cluster.Provider
 	HasSecret bool `json:"has_secret"`
-	// Redirects are the addresses to allow at the provider: one for each way to the dashboard.
+	// Redirects are the redirect URLs to register at the provider, one for each address of the dashboard.
 	Redirects []string `json:"redirects"`
 }
 
-// SignInWays are the ways to sign in beside a password.
+// SignInWays lists the sign-in methods other than passwords.
 type SignInWays struct {
 	// Provider is the identity provider's name; "" without one.
 	Provider string `json:"provider,omitempty"`
 }
 
-// BeginSignIn says where the provider sends the browser back to.
+// BeginSignIn holds the URL to which the provider redirects the browser.
 type BeginSignIn struct {
 	Redirect string `json:"redirect"`
 }
 
-// BegunSignIn is a question to the provider.
+// BegunSignIn is a pending authorization request.
 type BegunSignIn struct {
-	// URL leads the browser to the provider.
+	// URL is the provider's page to redirect the browser to.
 	URL string `json:"url"`
-	// Question comes back with the answer. Only the servers can read it.
+	// Question is the encrypted state of the request, to be passed to FinishSignIn. Only the servers can read it.
 	Question  cluster.Redacted `json:"question"`
 	ExpiresAt time.Time        `json:"expires_at"`
 }
 
-// FinishSignIn is the provider's answer with the question that it belongs to.
+// FinishSignIn holds the provider's callback parameters and the state of the request.
 type FinishSignIn struct {
 	Question cluster.Redacted `json:"question"`
 	Code     cluster.Redacted `json:"code"`
@@ -125,32 +124,26 @@ func addSignInRoutes(t *table, s SignInService) {
 	})
 }
 
-// Provider implements ProviderService.
 func (c *Client) Provider(ctx context.Context) (*ProviderInfo, error) {
 	return call[*ProviderInfo](ctx, c, request{path: "/v1/provider"})
 }
 
-// SetProvider implements ProviderService.
 func (c *Client) SetProvider(ctx context.Context, in SetProvider) (*ProviderInfo, error) {
 	return call[*ProviderInfo](ctx, c, request{method: http.MethodPut, path: "/v1/provider", in: in})
 }
 
-// RemoveProvider implements ProviderService.
 func (c *Client) RemoveProvider(ctx context.Context) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: "/v1/provider"})
 }
 
-// SignInWays implements SignInService.
 func (c *Client) SignInWays(ctx context.Context) (*SignInWays, error) {
 	return call[*SignInWays](ctx, c, request{path: "/v1/sign-in"})
 }
 
-// BeginSignIn implements SignInService.
 func (c *Client) BeginSignIn(ctx context.Context, in BeginSignIn) (*BegunSignIn, error) {
 	return call[*BegunSignIn](ctx, c, request{method: http.MethodPost, path: "/v1/sign-in", in: in})
 }
 
-// FinishSignIn implements SignInService.
 func (c *Client) FinishSignIn(ctx context.Context, in FinishSignIn) (*NewToken, error) {
 	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/sign-in/answer", in: in})
 }

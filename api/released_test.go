@@ -14,21 +14,20 @@ import (
 // schema is a part of an OpenAPI document.
 type schema map[string]any
 
-// contract compares the API that was released with today's: a client that was written
-// for the first works with the second.
+// contract checks that a client written for the released API works with the current one.
 type contract struct {
 	old, now schema                        // the documents
-	broken   func(format string, a ...any) // is told each broken promise
-	compared map[comparison]bool           // of named schemas; they may hold themselves
+	broken   func(format string, a ...any) // reports an incompatible change
+	compared map[comparison]bool           // named schemas, which may be recursive
 }
 
-// comparison is of two named schemas.
+// comparison identifies a pair of named schemas.
 type comparison struct {
 	old, now string
 	by       party
 }
 
-// party says who writes a value: what it may leave out, the other side must not need.
+// party is the side that writes a value. The other side must not require a field that the writer may omit.
 type party int
 
 const (
@@ -36,7 +35,7 @@ const (
 	byServer
 )
 
-// at is the part of s below keys; nil if there is none.
+// at returns the part of s below keys, or nil.
 func (s schema) at(keys ...string) schema {
 	for _, k := range keys {
 		s, _ = s[k].(map[string]any)
@@ -44,7 +43,7 @@ func (s schema) at(keys ...string) schema {
 	return s
 }
 
-// texts is a list of strings, or one string.
+// texts returns the value of key, a string or a list of strings, as a list.
 func (s schema) texts(key string) []string {
 	if one, ok := s[key].(string); ok {
 		return []string{one}
@@ -80,7 +79,7 @@ func (c *contract) routes() {
 	}
 }
 
-// parameters compares those of one operation.
+// parameters compares the parameters of one operation.
 func (c *contract) parameters(name string, old, now schema) {
 	released := map[string]schema{}
 	for _, p := range old.list("parameters") {
@@ -104,7 +103,7 @@ func (c *contract) parameters(name string, old, now schema) {
 	}
 }
 
-// bodies compares what is sent in each media type.
+// bodies compares the schemas of each media type.
 func (c *contract) bodies(name string, old, now schema, by party) {
 	for media := range old {
 		if _, ok := now[media]; !ok {
@@ -115,7 +114,7 @@ func (c *contract) bodies(name string, old, now schema, by party) {
 	}
 }
 
-// values compares what by may write.
+// values compares the values that by may write.
 func (c *contract) values(name string, old, now schema, by party) {
 	if old == nil {
 		return // anything was possible
@@ -164,8 +163,8 @@ func (c *contract) limits(name string, old, now schema) {
 	}
 }
 
-// missing returns what one side may write and the other does not know: by clients,
-// what only the old list has; by servers, what only the new one has.
+// missing returns the values that one side may write and the other does not know. For clients these are only in the old
+// list; for servers, only in the new one.
 func missing(old, now schema, key string, by party) []string {
 	writes, knows := old.texts(key), now.texts(key)
 	if by == byServer {
@@ -217,7 +216,7 @@ func TestReleasedAPIStaysValid(t *testing.T) {
 }
 
 // Every kind of change that breaks a client is found.
-func TestBrokenPromisesAreFound(t *testing.T) {
+func TestIncompatibleChangesAreDetected(t *testing.T) {
 	const document = `{"paths":{"/x":{"post":{"parameters":[{"in":"query","name":"q","schema":{"type":"integer","maximum":9}}],
 		"requestBody":{"content":{"application/json":{"schema":{"type":"object","required":["a"],"properties":{"a":{"type":"string"},"b":{"type":"string","enum":["u","v"]}}}}}},
 		"responses":{"200":{"content":{"application/json":{"schema":{"type":"object","required":["c"],"properties":{"c":{"type":"array","items":{"type":"string"}}}}}}}}}}}}`

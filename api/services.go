@@ -49,10 +49,9 @@ type Services struct {
 	Cluster      ClusterService
 }
 
-// As returns a client that acts with another token and shares c's connections. source is the
-// address of the person it acts for; only a server in the same process believes it. lastKnown is
-// for its ClientConfig. The client is for one visit: after a question that met no leader, the later
-// ones wait for none.
+// As returns a client that uses another token and shares c's connections. source is the address of the user it acts
+// for; only a server in the same process trusts it. lastKnown replaces ClientConfig.LastKnown. The client is meant for
+// one page view: once a request has found no leader, later requests do not wait for one.
 func (c *Client) As(token cluster.Redacted, source string, lastKnown func(why error)) *Client {
 	other := *c
 	other.config.Token, other.config.LastKnown, other.source, other.outage = token, lastKnown, source, &outage{}
@@ -64,7 +63,7 @@ func (c *Client) Services() Services {
 	return Services{c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c, c}
 }
 
-// Close gives idle connections back.
+// Close closes idle connections.
 func (c *Client) Close() {
 	c.http.CloseIdleConnections()
 	c.upgrade.CloseIdleConnections()

@@ -15,30 +15,29 @@ import (
 	"paas/identity"
 )
 
-// SessionService is for the caller's own token and password.
+// SessionService manages the caller's own token and password.
 type SessionService interface {
-	// CreateSession logs a person in who knows their password, or asks for their second factor.
-	// KindUnauthenticated and CodeWrongPassword for every way to be wrong, in the same time.
+	// CreateSession logs a user in with a password, or requests the second factor. Every wrong input returns
+	// KindUnauthenticated with CodeWrongPassword, and takes the same time.
 	CreateSession(ctx context.Context, in CreateSession) (*NewSession, error)
 	// Login exchanges a one-time token, sent as the request's bearer, for a lasting
 	// one of the same scope.
 	Login(ctx context.Context, in Login) (*NewToken, error)
-	// CreateLoginLink makes an address that opens the dashboard once, with the caller's own
-	// rights.
+	// CreateLoginLink returns a single-use URL that opens the dashboard with the caller's rights.
 	CreateLoginLink(ctx context.Context) (*LoginLink, error)
-	// Whoami shows the caller.
+	// Whoami returns the caller.
 	Whoami(ctx context.Context) (*Actor, error)
 	// Logout revokes the caller's token.
 	Logout(ctx context.Context) error
-	// ChangePassword gives the caller another password, and logs all other browsers of
-	// theirs out. KindForbidden and CodeWrongPassword if Old is wrong.
+	// ChangePassword sets the caller's password and ends their other browser sessions. It returns KindForbidden with
+	// CodeWrongPassword if Old is wrong.
 	ChangePassword(ctx context.Context, in ChangePassword) error
 }
 
-// CodeWrongPassword is the code of errors of who does not know a password.
+// CodeWrongPassword is the error code for a wrong password.
 const CodeWrongPassword = "wrong_password"
 
-// CreateSession logs a person in with a password.
+// CreateSession is a login with a password.
 type CreateSession struct {
 	User     cluster.UserName `json:"user"`
 	Password cluster.Redacted `json:"password"`
@@ -46,14 +45,14 @@ type CreateSession struct {
 	Name string `json:"name"`
 }
 
-// NewSession is the token of a person who logged in, or what is missing for one.
+// NewSession holds either the token of a completed login or a challenge for the second factor.
 type NewSession struct {
 	// NewToken is nil while a second factor is missing.
 	*NewToken
 	SecondFactor *SecondFactor `json:"second_factor,omitempty"`
 }
 
-// SecondFactor says that a password was right, and is to be completed with FinishSession.
+// SecondFactor means that the password was correct and the login must be completed with FinishSession.
 type SecondFactor struct {
 	// Ticket proves the password for a few minutes.
 	Ticket    cluster.Redacted `json:"ticket"`
@@ -61,10 +60,9 @@ type SecondFactor struct {
 	ExpiresAt time.Time        `json:"expires_at"`
 }
 
-// ChangePassword is a person's next password.
+// ChangePassword holds a user's old and new password.
 type ChangePassword struct {
-	// Old is the last one. It is not looked at if there is none yet, or if the caller came
-	// with an invitation.
+	// Old is ignored if the user has no password yet or used an invitation.
 	Old cluster.Redacted `json:"old,omitempty"`
 	New cluster.Redacted `json:"new"`
 }
@@ -72,14 +70,14 @@ type ChangePassword struct {
 // Login names the lasting token.
 type Login struct {
 	Name string `json:"name"`
-	// Session says that the token is for a browser: it lasts 30 days instead of 366.
+	// Session requests a token for a browser, which lasts 30 days instead of 366.
 	Session bool `json:"session,omitempty"`
 }
 
 // LoginLink opens the dashboard in a browser, logged in. It works once.
 type LoginLink struct {
 	URL string `json:"url"`
-	// Command logs in a command line instead, on any machine. URL works no more after it.
+	// Command logs in the CLI instead, on any machine. Using it invalidates URL.
 	Command   string    `json:"command,omitempty"`
 	ExpiresAt time.Time `json:"expires_at"`
 }
@@ -128,76 +126,70 @@ func addSessionRoutes(t *table, s SessionService) {
 	})
 }
 
-// Login implements SessionService.
 func (c *Client) Login(ctx context.Context, in Login) (*NewToken, error) {
 	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/login", in: in})
 }
 
-// CreateSession implements SessionService.
 func (c *Client) CreateSession(ctx context.Context, in CreateSession) (*NewSession, error) {
 	return call[*NewSession](ctx, c, request{method: http.MethodPost, path: "/v1/sessions", in: in})
 }
 
-// ChangePassword implements SessionService.
 func (c *Client) ChangePassword(ctx context.Context, in ChangePassword) error {
 	return c.send(ctx, request{method: http.MethodPut, path: "/v1/password", in: in})
 }
 
-// CreateLoginLink implements SessionService.
 func (c *Client) CreateLoginLink(ctx context.Context) (*LoginLink, error) {
 	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: "/v1/login-links"})
 }
 
-// Whoami implements SessionService.
 func (c *Client) Whoami(ctx context.Context) (*Actor, error) {
 	return call[*Actor](ctx, c, request{path: "/v1/whoami"})
 }
 
-// Logout implements SessionService.
 func (c *Client) Logout(ctx context.Context) error {
 	return c.send(ctx, request{method: http.MethodPost, path: "/v1/logout"})
 }
 
-// DeviceService logs a command line in with the help of a browser that is logged in already:
-// the command line shows an address with a code, a person opens it and agrees.
+// DeviceService logs the CLI in through a browser that is signed in. The CLI prints a URL with a code, and the user
+// opens it and approves.
 type DeviceService interface {
 	// StartDevice begins a login.
 	StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error)
-	// Device shows who asks with a code. KindNotFound if it is unknown, used or too old.
+	// Device returns the pending login with this code. It returns KindNotFound if the code is unknown, used or expired.
 	Device(ctx context.Context, code string) (*Device, error)
-	// AllowDevice lets the command line act for the caller.
+	// AllowDevice approves the login, so that the CLI acts as the caller.
 	AllowDevice(ctx context.Context, code string) error
-	// DeviceToken returns the one-time token of a login that a person agreed to, once.
-	// KindConflict and CodeNotAllowedYet before that.
+	// DeviceToken returns the one-time token of an approved login, once. Before the approval it returns KindConflict
+	// with CodeNotAllowedYet.
 	DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken, error)
 }
 
-// CodeNotAllowedYet is the code of the error for a login that waits for a person.
+// CodeNotAllowedYet is the error code for a login that awaits approval.
 const CodeNotAllowedYet = "not_allowed_yet"
 
-// StartDevice says for people who asks.
+// StartDevice names the client for the approval page.
 type StartDevice struct {
 	Name string `json:"name"`
 }
 
-// StartedDevice is a login that waits for a person.
+// StartedDevice is a login that awaits approval.
 type StartedDevice struct {
-	// Secret is the command line's own, Code is for the person.
+	// Secret stays with the CLI. Code is shown to the user.
 	Secret    cluster.Redacted `json:"secret"`
 	Code      string           `json:"code"`
 	URL       string           `json:"url"`
 	ExpiresAt time.Time        `json:"expires_at"`
 }
 
-// Device is a command line that wants to log in.
+// Device describes a CLI that requests a login.
 type Device struct {
 	Name string `json:"name"`
-	// Source is the address that it asked from.
+	// Source is the client's address.
 	Source  string    `json:"source"`
 	StartAt time.Time `json:"started_at"`
 }
 
-// DeviceSecret names a login that waits. Only the command line that began it has the secret.
+// DeviceSecret identifies a pending login. Only the CLI that started it has the secret.
 type DeviceSecret struct {
 	Secret cluster.Redacted `json:"secret"`
 }
@@ -236,22 +228,18 @@ func addDeviceRoutes(t *table, s DeviceService) {
 		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error { return s.AllowDevice(ctx, in.Code) })
 }
 
-// StartDevice implements DeviceService.
 func (c *Client) StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error) {
 	return call[*StartedDevice](ctx, c, request{method: http.MethodPost, path: "/v1/devices", in: in})
 }
 
-// Device implements DeviceService.
 func (c *Client) Device(ctx context.Context, code string) (*Device, error) {
 	return call[*Device](ctx, c, request{path: escapedPath("/v1/devices", code)})
 }
 
-// AllowDevice implements DeviceService.
 func (c *Client) AllowDevice(ctx context.Context, code string) error {
 	return c.send(ctx, request{method: http.MethodPost, path: escapedPath("/v1/devices", code)})
 }
 
-// DeviceToken implements DeviceService.
 func (c *Client) DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken, error) {
 	return call[*DeviceToken](ctx, c, request{method: http.MethodPost, path: "/v1/device-token", in: in})
 }

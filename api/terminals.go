@@ -192,11 +192,11 @@ func (c *Client) attachOnce(ctx context.Context, path string, in any, t mesh.Ter
 	return code, err
 }
 
-// RunService starts one-off commands that go on without their caller, and lists and
-// stops all one-off commands. They end when another server takes the lead.
+// RunService starts detached one-off commands, and lists and stops all one-off commands. They end when the leader
+// changes.
 type RunService interface {
-	// StartRun returns when the command is about to begin. Its output is kept with the
-	// app's, as that of the process type run.
+	// StartRun returns when the command is about to start. Its logs are stored with the app's, under the process type
+	// run.
 	StartRun(ctx context.Context, app cluster.AppName, in StartRun) (*OneOffRun, error)
 	// Runs lists the one-off commands that run now, oldest first.
 	Runs(ctx context.Context, app cluster.AppName) ([]OneOffRun, error)
@@ -206,11 +206,10 @@ type RunService interface {
 // StartRun is a command for a new container.
 type StartRun struct {
 	Command []string                    `json:"command"`       // argument vector
-	Env     map[string]cluster.Redacted `json:"env,omitempty"` // beside the release's config
+	Env     map[string]cluster.Redacted `json:"env,omitempty"` // in addition to the release's config
 }
 
-// OneOffRun is a one-off command that runs. The command itself may hold secrets and is
-// not shown.
+// OneOffRun is a running one-off command. The command line is omitted, because it may hold secrets.
 type OneOffRun struct {
 	Instance  string                 `json:"instance"` // "run.4711"
 	App       cluster.AppName        `json:"app"`
@@ -218,7 +217,7 @@ type OneOffRun struct {
 	NodeName  string                 `json:"node_name"`
 	StartedAt time.Time              `json:"started_at"`
 	StartedBy string                 `json:"started_by"`
-	// Detached says that it goes on without its caller.
+	// Detached is set if the command keeps running without its caller.
 	Detached bool `json:"detached"`
 }
 
@@ -243,17 +242,14 @@ func addRunRoutes(t *table, s RunService) {
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *runInput) error { return s.StopRun(ctx, in.App, in.Instance) })
 }
 
-// StartRun implements RunService.
 func (c *Client) StartRun(ctx context.Context, app cluster.AppName, in StartRun) (*OneOffRun, error) {
 	return call[*OneOffRun](ctx, c, request{method: http.MethodPost, path: appPath(app, "runs"), in: in})
 }
 
-// Runs implements RunService.
 func (c *Client) Runs(ctx context.Context, app cluster.AppName) ([]OneOffRun, error) {
 	return call[[]OneOffRun](ctx, c, request{path: appPath(app, "runs")})
 }
 
-// StopRun implements RunService.
 func (c *Client) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "runs", instance)})
 }

@@ -127,21 +127,21 @@ func sourceOf(ctx context.Context) string {
 	return netip.PrefixFrom(ip.WithZone(""), 64).Masked().String()
 }
 
-// nameShare limits wrong passwords for one name from all sources together, as a multiple of
-// what one source may try. Beyond it, passwords do not open that name for a while.
+// nameShare limits wrong passwords for one user name from all sources together, as a multiple of the limit of one
+// source. Beyond it, password logins of that user are blocked for a while.
 const nameShare = 5
 
-// These rates limit wrong codes of a person's second factor, from all sources together. Six digits
-// could be guessed otherwise, by a person who knows the password: at codesLater one in ten thousand
-// such attacks succeeds in a day. Without the password the codes are out of reach, and stay free.
+// These rates limit wrong second-factor codes for one user from all sources together. Otherwise an attacker with the
+// password could guess six digits; at codesLater, one in ten thousand such attacks succeeds in a day. Without the
+// password no code can be tried, so these limits cannot lock a user out.
 var (
 	codesFirst = rate{burst: 3, refill: 10 * time.Second}
 	codesLater = rate{burst: 20, refill: time.Hour}
 )
 
-// guess runs try, which compares a person's password, unless too many wrong ones came from
-// the same source or for the same name. Unlike a token a password can be guessed, so a right
-// one is refused too then, and what many try at once is counted before it is looked at.
+// guess runs try, which checks a password, unless too many wrong ones came from the same source or for the same user.
+// Unlike a token, a password can be guessed, so even a correct one is rejected then. Attempts are charged before they
+// run, so that concurrent ones count too.
 func (t *throttle) guess(ctx context.Context, user cluster.UserName, try func() error) error {
 	if err := user.Validate(); err != nil && user != "" {
 		return err
@@ -149,7 +149,7 @@ func (t *throttle) guess(ctx context.Context, user cluster.UserName, try func() 
 	return t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill}, "user " + string(user): {nameShare * throttleBurst, throttleRefill / nameShare}}, try)
 }
 
-// guessCode is guess for codes of a person's second factor.
+// guessCode is guess for second-factor codes.
 func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, try func() (T, error)) (out T, err error) {
 	if err := user.Validate(); err != nil && user != "" {
 		return out, err
@@ -161,7 +161,7 @@ func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, t
 	return out, err
 }
 
-// limit runs try, unless a bucket lacks what it costs. What was no wrong guess costs nothing.
+// limit runs try unless one of the buckets is empty. Only wrong guesses are charged.
 func (t *throttle) limit(costs map[string]rate, try func() error) error {
 	if wait := t.takeAll(costs, time.Now()); wait > 0 {
 		err := refuse(http.StatusTooManyRequests, cluster.Errorf(cluster.KindUnavailable, "throttled", "too many wrong passwords or codes").
@@ -177,8 +177,7 @@ func (t *throttle) limit(costs map[string]rate, try func() error) error {
 	return err
 }
 
-// takeAll takes what a try costs out of each bucket, or out of none if one is empty: then it
-// returns how long that lasts.
+// takeAll charges one attempt to every bucket. If a bucket is empty, it charges none and returns the time to wait.
 func (t *throttle) takeAll(costs map[string]rate, now time.Time) (wait time.Duration) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

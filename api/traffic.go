@@ -9,13 +9,13 @@ import (
 	"paas/cluster"
 )
 
-// TrafficService says which requests reach an app.
+// TrafficService controls which requests reach an app.
 type TrafficService interface {
 	// Traffic returns an app's rules. The zero value passes all requests on.
 	Traffic(ctx context.Context, app cluster.AppName) (*TrafficInfo, error)
 	// ChangeTraffic changes the rules that in names, and leaves the others.
 	ChangeTraffic(ctx context.Context, app cluster.AppName, in ChangeTraffic) (*TrafficInfo, error)
-	// SetMaintenance shows visitors a page in place of the app, or lets them in again.
+	// SetMaintenance turns maintenance mode on or off. While it is on, visitors get a page instead of the app.
 	SetMaintenance(ctx context.Context, app cluster.AppName, in SetMaintenance) (*AppInfo, error)
 }
 
@@ -33,16 +33,16 @@ type setMaintenanceInput struct {
 // TrafficInfo is an app's rules.
 type TrafficInfo struct {
 	cluster.TrafficRules
-	// Password is the one that was made for User just now. Only this answer shows it.
+	// Password is the password just generated for User. It is returned only once.
 	Password cluster.Redacted `json:"password,omitempty"`
-	// Notes say what else to know of the change that this answers, a sentence each.
+	// Notes are remarks on the change, one sentence each.
 	Notes []string `json:"notes,omitempty"`
 }
 
-// ChangeTraffic has the rules to change; nil leaves one as it is, and its zero value takes it away.
+// ChangeTraffic holds the rules to change. A nil field keeps a rule, and a pointer to the zero value removes it.
 type ChangeTraffic struct {
 	User *string `json:"user,omitempty" doc:"Who may see the app, with a password"`
-	// Password goes with User; without one the server makes one.
+	// Password belongs to User. If it is empty, the server generates one.
 	Password cluster.Redacted `json:"password,omitempty" doc:"8 to 200 characters; without one the server makes one"`
 	Allow    *[]string        `json:"allow,omitempty" doc:"The only addresses that may ask, such as 192.0.2.0/24"`
 	Deny     *[]string        `json:"deny,omitempty" doc:"Addresses that may not ask"`
@@ -74,22 +74,18 @@ func addTrafficRoutes(t *table, s TrafficService) {
 // rateSchema stands for cluster.Rate in the API's description: it is sent as text.
 type rateSchema struct{}
 
-// Schema implements huma.SchemaProvider.
 func (rateSchema) Schema(huma.Registry) *huma.Schema {
 	return &huma.Schema{Type: huma.TypeString, Description: "Such as 20/s, 100/m or 1000/h"}
 }
 
-// Traffic implements TrafficService.
 func (c *Client) Traffic(ctx context.Context, app cluster.AppName) (*TrafficInfo, error) {
 	return call[*TrafficInfo](ctx, c, request{path: appPath(app, "traffic")})
 }
 
-// ChangeTraffic implements TrafficService.
 func (c *Client) ChangeTraffic(ctx context.Context, app cluster.AppName, in ChangeTraffic) (*TrafficInfo, error) {
 	return call[*TrafficInfo](ctx, c, request{method: http.MethodPatch, path: appPath(app, "traffic"), in: in})
 }
 
-// SetMaintenance implements TrafficService.
 func (c *Client) SetMaintenance(ctx context.Context, app cluster.AppName, in SetMaintenance) (*AppInfo, error) {
 	return call[*AppInfo](ctx, c, request{method: http.MethodPut, path: appPath(app, "maintenance"), in: in})
 }

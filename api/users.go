@@ -10,62 +10,61 @@ import (
 	"paas/cluster"
 )
 
-// UserService handles the people of the cluster.
+// UserService manages the users of the cluster.
 type UserService interface {
 	Users(ctx context.Context) ([]UserInfo, error)
-	// CreateUser lets a person in, who then needs an invitation.
+	// CreateUser adds a user, which then needs an invitation to log in.
 	CreateUser(ctx context.Context, in CreateUser) (*UserInfo, error)
-	// UpdateUser changes what a person may do, at once. KindConflict for the last owner.
+	// UpdateUser changes a user's roles with immediate effect. It returns KindConflict for the last owner.
 	UpdateUser(ctx context.Context, name cluster.UserName, in UpdateUser) (*UserInfo, error)
-	// RemoveUser ends all tokens of a person. KindConflict for the last owner.
+	// RemoveUser deletes a user and revokes their tokens. It returns KindConflict for the last owner.
 	RemoveUser(ctx context.Context, name cluster.UserName) error
-	// InviteUser makes an address that opens the dashboard once, within a week, as that
-	// person, who may then choose a password. The invitation before it is void.
+	// InviteUser returns a single-use URL, valid for a week, that signs the user in and lets them choose a password. It
+	// invalidates the previous invitation.
 	InviteUser(ctx context.Context, name cluster.UserName) (*LoginLink, error)
-	// ResetLogin makes a person forget password, second factor and passkeys, logs their browsers out, and
-	// invites them again.
+	// ResetLogin deletes a user's password, second factor and passkeys, ends their browser sessions, and invites them
+	// again.
 	ResetLogin(ctx context.Context, name cluster.UserName) (*LoginLink, error)
 }
 
-// CreateUser describes a person.
+// CreateUser describes a new user.
 type CreateUser struct {
 	Name     cluster.UserName `json:"name"`
 	FullName string           `json:"full_name,omitempty"`
-	// Role is for the whole cluster, Apps are higher ones in single apps.
+	// Role applies to the whole cluster. Apps holds higher roles in single apps.
 	Role cluster.Role                     `json:"role,omitempty"`
 	Apps map[cluster.AppName]cluster.Role `json:"apps,omitempty"`
 }
 
-// UpdateUser changes a person; what is left out stays.
+// UpdateUser changes a user. Omitted fields keep their values.
 type UpdateUser struct {
 	FullName *string       `json:"full_name,omitempty"`
 	Role     *cluster.Role `json:"role,omitempty"`
-	// Apps are roles in single apps; "none" takes one away.
+	// Apps are roles in single apps; "none" removes one.
 	Apps map[cluster.AppName]cluster.Role `json:"apps,omitempty"`
-	// Unlink forgets the person's account at the identity provider: the next one with their
-	// email address is theirs.
+	// Unlink detaches the user's account at the identity provider. The next account with their email address is linked
+	// instead.
 	Unlink bool `json:"unlink,omitempty"`
 }
 
-// UserInfo is a person with how they get in.
+// UserInfo is a user with their login methods.
 type UserInfo struct {
 	cluster.User
 	HasPassword bool `json:"has_password"`
-	// SecondFactor says that codes are asked for beside the password.
+	// SecondFactor is set if logins with a password also need a TOTP code.
 	SecondFactor bool `json:"second_factor,omitempty"`
-	// Passkeys counts those of the person.
+	// Passkeys is the number of the user's passkeys.
 	Passkeys int `json:"passkeys,omitempty"`
-	// Provider is the name of the identity provider through which the person signs in; "" if
-	// they never did.
+	// Provider names the identity provider through which the user signs in; "" if they never did.
 	Provider string `json:"provider,omitempty"`
 	// InvitedUntil is the end of the last unused invitation; zero without one.
 	InvitedUntil time.Time `json:"invited_until,omitzero"`
-	// Browsers counts the person's logged-in browsers, Tokens the other tokens.
+	// Browsers counts the user's browser sessions, and Tokens their other tokens.
 	Browsers int `json:"browsers"`
 	Tokens   int `json:"tokens"`
 }
 
-// LogsInWith says in words what the person logs in with; "" if it is nothing yet.
+// LogsInWith describes the user's login methods, or returns "" if there are none yet.
 func (u *UserInfo) LogsInWith() string {
 	var all []string
 	if u.Provider != "" {
@@ -121,59 +120,51 @@ func userPath(name cluster.UserName, rest ...string) string {
 	return escapedPath("/v1/users", append([]string{string(name)}, rest...)...)
 }
 
-// Users implements UserService.
 func (c *Client) Users(ctx context.Context) ([]UserInfo, error) {
 	return call[[]UserInfo](ctx, c, request{path: "/v1/users"})
 }
 
-// CreateUser implements UserService.
 func (c *Client) CreateUser(ctx context.Context, in CreateUser) (*UserInfo, error) {
 	return call[*UserInfo](ctx, c, request{method: http.MethodPost, path: "/v1/users", in: in})
 }
 
-// UpdateUser implements UserService.
 func (c *Client) UpdateUser(ctx context.Context, name cluster.UserName, in UpdateUser) (*UserInfo, error) {
 	return call[*UserInfo](ctx, c, request{method: http.MethodPatch, path: userPath(name), in: in})
 }
 
-// RemoveUser implements UserService.
 func (c *Client) RemoveUser(ctx context.Context, name cluster.UserName) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: userPath(name)})
 }
 
-// InviteUser implements UserService.
 func (c *Client) InviteUser(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
 	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: userPath(name, "invitation")})
 }
 
-// ResetLogin implements UserService.
 func (c *Client) ResetLogin(ctx context.Context, name cluster.UserName) (*LoginLink, error) {
 	return call[*LoginLink](ctx, c, request{method: http.MethodPost, path: userPath(name, "reset")})
 }
 
-// AccessService says who may do what in one app. Its owners decide that, among the people
-// whom the cluster's owners let in.
+// AccessService manages the roles in one app. The app's owners grant them to existing users of the cluster.
 type AccessService interface {
-	// Access lists people, then tokens that belong to none, by name.
+	// Access lists users, then tokens without a user, each sorted by name.
 	Access(ctx context.Context, app cluster.AppName) ([]Access, error)
-	// SetAccess gives a person a role in the app. KindConflict if they have it in the whole
-	// cluster.
+	// SetAccess grants a user a role in the app. It returns KindConflict if they have the role in the whole cluster.
 	SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error)
-	// RemoveAccess takes it away. KindConflict if they have another in the whole cluster.
+	// RemoveAccess revokes a user's role in the app. It returns KindConflict if they have a role in the whole cluster.
 	RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error
 }
 
-// Access gives a person, or a token that belongs to no person, a role in an app.
+// Access is the role of a user, or of a token without a user, in an app.
 type Access struct {
-	// User is "" for a token: Name is the token's then.
+	// User is "" for a token, whose name is then in Name.
 	User cluster.UserName `json:"user,omitempty"`
 	Name string           `json:"name"`
 	Role cluster.Role     `json:"role"`
-	// Everywhere says that it is so in the whole cluster.
+	// Everywhere is set if the role applies to the whole cluster.
 	Everywhere bool `json:"everywhere,omitempty"`
 }
 
-// SetAccess is a person's role in an app.
+// SetAccess holds the role to grant.
 type SetAccess struct {
 	Role cluster.Role `json:"role"`
 }
@@ -200,17 +191,14 @@ func addAccessRoutes(t *table, s AccessService) {
 		rule: onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error { return s.RemoveAccess(ctx, in.App, in.User) })
 }
 
-// Access implements AccessService.
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
 	return call[[]Access](ctx, c, request{path: appPath(app, "access")})
 }
 
-// SetAccess implements AccessService.
 func (c *Client) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in SetAccess) (*Access, error) {
 	return call[*Access](ctx, c, request{method: http.MethodPut, path: appPath(app, "access", string(name)), in: in})
 }
 
-// RemoveAccess implements AccessService.
 func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "access", string(name))})
 }

@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 )
 
-// Every method about people reaches the service of the same name.
-func TestClientReachesThePeople(t *testing.T) {
+// Every client method for users reaches the service method of the same name.
+func TestClientReachesUserServices(t *testing.T) {
 	s := newServer(t)
 	c, ctx := s.client(t, "admin"), t.Context()
 	second := func(_ any, err error) error { return err }
@@ -66,7 +66,7 @@ func TestWrongPasswordsAreThrottled(t *testing.T) {
 	}
 }
 
-// One source cannot keep a person out, many together can be slowed down.
+// A single source cannot lock a user out, but many sources together are slowed down.
 func TestGuessesAreCountedForTheNameToo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		th := newThrottle()

@@ -217,12 +217,10 @@ func (c *Client) OrphanedVolumes(ctx context.Context) ([]OrphanedVolume, error) 
 	return call[[]OrphanedVolume](ctx, c, request{path: orphansPath})
 }
 
-// AdoptVolume gives an orphaned volume to an app.
 func (c *Client) AdoptVolume(ctx context.Context, id cluster.VolumeID, in AdoptVolume) (*VolumeInfo, error) {
 	return call[*VolumeInfo](ctx, c, request{method: http.MethodPost, path: orphansPath + "/" + url.PathEscape(string(id)) + "/adoption", in: in})
 }
 
-// DestroyOrphanedVolume deletes the data of an orphaned volume.
 func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string, confirm cluster.VolumeID) error {
 	query := url.Values{"confirm": {string(confirm)}}
 	if node != "" {
@@ -231,7 +229,6 @@ func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID,
 	return c.send(ctx, request{method: http.MethodDelete, path: orphansPath + "/" + url.PathEscape(string(id)), query: query})
 }
 
-// AcceptVolumeLoss replaces a lost volume with an empty one.
 func (c *Client) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in AcceptVolumeLoss) (*VolumeInfo, error) {
 	return call[*VolumeInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "loss"), in: in})
 }

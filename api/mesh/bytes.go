@@ -7,19 +7,19 @@ import (
 	"sync"
 )
 
-// Bytes is the caller's end of a terminal that carries plain bytes: a file, or a network
-// connection. A Read of In that waits goes on until its owner closes In.
+// Bytes is the caller's end of a terminal that carries plain bytes, such as a file or a network connection. A blocked
+// Read of In continues until its owner closes In.
 type Bytes struct {
 	In  io.Reader
 	Out io.Writer
-	Err io.Writer // takes a command's standard error; nil drops it
+	Err io.Writer // receives a command's standard error; nil discards it
 
 	begin  sync.Once
 	frames chan Frame // written and closed by read
 	broken error      // why In ended early; written by read before it closes frames
 }
 
-// Recv implements Terminal: the next bytes of In.
+// Recv returns the next bytes of In.
 func (b *Bytes) Recv(ctx context.Context) (Frame, error) {
 	b.begin.Do(func() {
 		b.frames = make(chan Frame)
@@ -31,9 +31,9 @@ func (b *Bytes) Recv(ctx context.Context) (Frame, error) {
 			return f, nil
 		}
 		if b.broken != nil {
-			return Frame{}, b.broken // the other side must not take what came for all
+			return Frame{}, b.broken // the peer must not mistake partial input for complete
 		}
-		<-ctx.Done() // all is said; what comes back still does
+		<-ctx.Done() // input is complete; output may still arrive
 		return Frame{}, ctx.Err()
 	case <-ctx.Done():
 		return Frame{}, ctx.Err()
@@ -64,7 +64,6 @@ func (b *Bytes) read(ctx context.Context) {
 	}
 }
 
-// Send implements Terminal.
 func (b *Bytes) Send(_ context.Context, f Frame) error {
 	if f.Kind == FrameStderr && b.Err != nil {
 		_, err := b.Err.Write(f.Data)
@@ -77,8 +76,8 @@ func (b *Bytes) Send(_ context.Context, f Frame) error {
 	return err
 }
 
-// Input reads what the caller of a command sends; io.ErrUnexpectedEOF if it leaves before
-// it said that this was all. It is not safe for concurrent use.
+// Input returns a reader of the caller's input. It returns io.ErrUnexpectedEOF if the caller disconnects before
+// FrameEOF. It is not safe for concurrent use.
 func Input(ctx context.Context, t Terminal) io.Reader { return &input{ctx: ctx, t: t} }
 
 type input struct {

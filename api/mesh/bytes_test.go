@@ -38,13 +38,13 @@ func TestBytesArriveWhole(t *testing.T) {
 	}
 }
 
-// gone is a caller that left.
-type gone struct{ Terminal }
+// disconnectedTerminal is a caller that has left.
+type disconnectedTerminal struct{ Terminal }
 
-func (gone) Recv(context.Context) (Frame, error) { return Frame{}, io.EOF }
+func (disconnectedTerminal) Recv(context.Context) (Frame, error) { return Frame{}, io.EOF }
 
-func TestInputThatBreaksOffIsNoEnd(t *testing.T) {
-	if _, err := io.ReadAll(Input(t.Context(), gone{})); !errors.Is(err, io.ErrUnexpectedEOF) {
+func TestInterruptedInputIsNotEOF(t *testing.T) {
+	if _, err := io.ReadAll(Input(t.Context(), disconnectedTerminal{})); !errors.Is(err, io.ErrUnexpectedEOF) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -58,7 +58,7 @@ func echoCommand(ctx context.Context, t Terminal) (int, error) {
 	}
 }
 
-// deafWire is a wire whose other side reads no pings.
+// deafWire is a wire whose peer does not respond to pings.
 type deafWire struct{ *streamWire }
 
 func (deafWire) Ping(ctx context.Context) error {
@@ -66,7 +66,7 @@ func (deafWire) Ping(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// pagedConsole is a caller who has yet to read the first page.
+// pagedConsole is a caller that blocks on output, as a pager does.
 type pagedConsole struct{ console }
 
 func (c *pagedConsole) Send(context.Context, Frame) error {

@@ -5,9 +5,8 @@ import (
 	"sync"
 )
 
-// Handover is a net.Listener of connections that a Port took, for servers of the standard
-// library. The router has one like it: thirty lines of the library's interface are no reason for
-// the data plane to know this package. It is safe for concurrent use.
+// Handover is a net.Listener for connections that a Port has accepted, for servers of the standard library. The router
+// has its own copy, so that the data plane need not import this package. It is safe for concurrent use.
 type Handover struct {
 	addr  net.Addr
 	conns chan net.Conn
@@ -15,7 +14,7 @@ type Handover struct {
 	gone  chan struct{} // closed by Close
 }
 
-// NewHandover makes a Handover that says it listens at addr.
+// NewHandover returns a Handover that reports addr as its address.
 func NewHandover(addr net.Addr) *Handover {
 	return &Handover{addr: addr, conns: make(chan net.Conn), gone: make(chan struct{})}
 }
@@ -29,7 +28,7 @@ func (h *Handover) Give(conn net.Conn) {
 	}
 }
 
-// Accept implements net.Listener.
+// Accept waits for a connection from Give. It returns net.ErrClosed after Close.
 func (h *Handover) Accept() (net.Conn, error) {
 	select {
 	case conn := <-h.conns:
@@ -39,11 +38,10 @@ func (h *Handover) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener.
 func (h *Handover) Close() error {
 	h.once.Do(func() { close(h.gone) })
 	return nil
 }
 
-// Addr implements net.Listener.
+// Addr returns the address that NewHandover was given.
 func (h *Handover) Addr() net.Addr { return h.addr }

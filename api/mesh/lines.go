@@ -7,14 +7,12 @@ import (
 	"paas/cluster"
 )
 
-// Lines cuts what is written to it into lines of output. It belongs to one goroutine at a
-// time. Its writes never fail.
+// Lines splits the bytes written to it into log lines. It is not safe for concurrent use. Its writes never fail.
 type Lines struct {
 	Take func(text string)
-	part []byte // the beginning of a line
+	part []byte // an incomplete line
 }
 
-// Write implements io.Writer.
 func (l *Lines) Write(p []byte) (int, error) {
 	n := len(p)
 	for {
@@ -28,7 +26,7 @@ func (l *Lines) Write(p []byte) (int, error) {
 	}
 }
 
-// Flush takes a line that does not end. Empty lines are left out.
+// Flush emits an unterminated line. Empty lines are skipped.
 func (l *Lines) Flush() {
 	if text := strings.ToValidUTF8(string(bytes.TrimRight(l.part, "\r")), "\uFFFD"); text != "" {
 		l.Take(text)

@@ -2,16 +2,16 @@ package mesh
 
 import "paas/cluster"
 
-// Link is a link of an app as its hosts' gateways know it.
+// Link is an app's link as the gateways of its hosts see it.
 type Link struct {
 	cluster.Link
 	// Hosts run replicas of the linked app. Each of them chooses among its own.
 	Hosts []LinkHost
-	// Service says that it leads to one database, on at most one host. Connections to any other host are stale.
+	// Service is set if the link points to one database, on at most one host. Connections to any other host are stale.
 	Service bool `cbor:",omitempty"`
 }
 
-// LinkHost is a host that a link may lead to.
+// LinkHost is a possible destination of a link.
 type LinkHost struct {
 	Node cluster.NodeID
 	Zone string

@@ -6,27 +6,27 @@ import (
 	"paas/cluster"
 )
 
-// LogsRequest chooses lines.
+// LogsRequest selects log lines.
 type LogsRequest struct {
 	App      cluster.AppName     `json:"app"`
 	Type     cluster.ProcessType `json:"type,omitempty"`     // "" means all
 	Instance string              `json:"instance,omitempty"` // "web.3"
 	Lines    int                 `json:"lines,omitempty"`    // last N of each replica; 0 means 100, -1 none
 	Follow   bool                `json:"follow,omitempty"`
-	// Allocations is filled by the server for the agents it asks.
+	// Allocations is set by the server when it forwards the request to an agent.
 	Allocations []cluster.AllocationID `json:"allocations,omitempty"`
 }
 
-// LogLine is one line of output, at most 16 KiB of it.
+// LogLine is one log line, truncated to 16 KiB.
 type LogLine struct {
 	At       time.Time `json:"at"`
 	Instance string    `json:"instance"` // "web.3"
-	// Source is "app" or "paas", and of kept lines any cluster.OutputSource.
+	// Source is "app" or "paas", or for stored lines any cluster.OutputSource.
 	Source string `json:"source"`
 	Stderr bool   `json:"stderr,omitempty"`
 	Text   string `json:"text"`
 
-	// The rest is known of kept lines only.
+	// The remaining fields are set for stored lines only.
 	App     cluster.AppName   `json:"app,omitempty"`
 	Release string            `json:"release,omitempty"` // "v7"
 	Level   string            `json:"level,omitempty"`

@@ -14,8 +14,8 @@ type RunRequest struct {
 	TTY     bool                        `json:"tty,omitempty"`
 	Rows    uint16                      `json:"rows,omitempty"`
 	Cols    uint16                      `json:"cols,omitempty"`
-	Env     map[string]cluster.Redacted `json:"env,omitempty"` // beside the release's config
-	// Assignment is filled by the server for the agent that it asks.
+	Env     map[string]cluster.Redacted `json:"env,omitempty"` // in addition to the release's config
+	// Assignment is set by the server when it forwards the request to an agent.
 	Assignment *Assignment `json:"assignment,omitempty"`
 }
 
@@ -27,20 +27,19 @@ type ExecRequest struct {
 	TTY      bool            `json:"tty,omitempty"`
 	Rows     uint16          `json:"rows,omitempty"`
 	Cols     uint16          `json:"cols,omitempty"`
-	// Allocation is filled by the server for the agent that it asks.
+	// Allocation is set by the server when it forwards the request to an agent.
 	Allocation cluster.AllocationID `json:"allocation,omitempty"`
 }
 
-// CopyRequest copies files into a replica, or out of it. They travel as a tar without
-// compression, whose entries lie in one file or folder.
+// CopyRequest copies files into or out of a replica, as an uncompressed tar archive of one file or directory.
 type CopyRequest struct {
 	App      cluster.AppName `json:"app"`
 	Instance string          `json:"instance"` // "web.1"
-	// Path names the source of the copy, or its target: into it if it is a folder, else under
-	// that name.
+	// Path is the source or the target of the copy. A target that is a directory receives the files; any other is the
+	// new name.
 	Path string `json:"path"`
 	In   bool   `json:"in"` // into the replica
-	// Allocation is filled by the server for the agent that it asks.
+	// Allocation is set by the server when it forwards the request to an agent.
 	Allocation cluster.AllocationID `json:"allocation,omitempty"`
 }
 
@@ -50,11 +49,11 @@ type ConnectRequest struct {
 	// Instance is a replica, "web.1", or a process type: any of its replicas.
 	Instance string `json:"instance"`
 	Port     int    `json:"port"`
-	// Allocation is filled by the server for the agent that it asks.
+	// Allocation is set by the server when it forwards the request to an agent.
 	Allocation cluster.AllocationID `json:"allocation,omitempty"`
 }
 
-// FrameKind says what a Frame carries.
+// FrameKind is the type of a Frame.
 type FrameKind uint8
 
 const (
@@ -79,21 +78,19 @@ type Frame struct {
 	Error *cluster.Error `cbor:",omitempty"`
 }
 
-// Terminal is one end of an attached command. Recv and Send may be called from
-// different goroutines; each is called by one at a time. Both return soon after
-// ctx ended. What ends a command, FrameExit and FrameError, is for the wire: Run
-// and Exec return it, and neither send nor receive it here.
+// Terminal is one end of an attached command. Recv and Send may run concurrently with each other, but neither with
+// itself. Both return soon after ctx ends. FrameExit and FrameError exist only on the wire: Run and Exec return their
+// content, and never pass them through a Terminal.
 type Terminal interface {
-	// Recv returns the other side's next frame; io.EOF when it went away.
+	// Recv returns the peer's next frame, or io.EOF when the peer has disconnected.
 	Recv(ctx context.Context) (Frame, error)
 	Send(ctx context.Context, f Frame) error
 }
 
 const (
-	// terminalPing sets how often a caller is asked whether it is still there, and
-	// terminalPong how long it may take to say so.
+	// terminalPing is the interval between pings to a caller, and terminalPong the timeout for the reply.
 	terminalPing = 15 * time.Second
 	terminalPong = 10 * time.Second
-	// terminalBeat sets how often a caller says so unasked.
+	// terminalBeat is the interval between a caller's own heartbeats.
 	terminalBeat = 5 * time.Second
 )

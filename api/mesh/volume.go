@@ -16,7 +16,7 @@ type VolumeReport struct {
 // VolumeRequest reads or fills a volume, whether or not a replica has it. The data travels as a tar (agent/snapshot).
 type VolumeRequest struct {
 	App cluster.AppName
-	// Volume is made and filled if it is Fresh, and read otherwise.
+	// Volume is created and filled if it is Fresh, and read otherwise.
 	Volume cluster.Mount
 }
 
