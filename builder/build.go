@@ -33,7 +33,7 @@ func (b *Builder) Build(ctx context.Context, req Request) (*Result, error) {
 	if err := req.Key.Validate(); err != nil {
 		return nil, err
 	}
-	j := &job{b: b, req: req, out: newOutput(req.Log, b.config.Limits.LogBytes, buildConfig(req.Config).hider()), phases: map[string]time.Duration{}}
+	j := &job{b: b, req: req, out: newOutput(req.Log, b.config.Limits.LogBytes, buildConfig(req.Config).masker()), phases: map[string]time.Duration{}}
 	release, err := j.slot(ctx)
 	if err != nil {
 		return nil, err
@@ -174,7 +174,7 @@ func (j *job) prebuilt(ctx context.Context, ref string) (*Result, error) {
 	}
 	began := time.Now()
 	e := j.b.engine
-	if _, err := e.agree(ctx); err != nil {
+	if _, err := e.negotiate(ctx); err != nil {
 		return nil, err
 	}
 	facts, ok, err := e.facts(ctx, ref)
@@ -216,7 +216,7 @@ func (j *job) ownDockerfile(ctx context.Context, root *os.Root) (*Result, error)
 	if err != nil {
 		return nil, err
 	}
-	j.warnOfArgs(use)
+	j.warnAboutArgs(use)
 	spec := buildSpec{dockerfile: j.found.Dockerfile, target: b.Target, args: j.config().args(b.Args, use.Args)}
 	if spec.context, spec.apart, err = j.contextOf(ctx, root, text); err != nil {
 		return nil, err

@@ -15,27 +15,29 @@ import (
 	"paas/cluster"
 )
 
-// buildConfig is an app's config while the app is built.
+// buildConfig holds an app's config variables during a build.
 type buildConfig map[string]cluster.Redacted
 
 const (
-	// configSecret is the secret with all of the config, for a shell.
+	// configSecret names the build secret that holds the whole config as a shell script.
 	configSecret = "config"
-	// configVersionArg is the build argument that changes with the config: BuildKit does
-	// not run a step again because a secret changed.
+	// configVersionArg is the build argument that changes with the config. BuildKit does not rerun a step when only a
+	// secret changed.
 	configVersionArg = "CONFIG_VERSION"
-	// hiddenLength is the length from which values are hidden in the build's log. Shorter
-	// ones, such as "production", are words that logs hold anyway.
-	hiddenLength = 12
+	// minMaskedLength is the minimum length of values that are masked in the build log. Shorter values, such as
+	// "production", appear in logs anyway.
+	minMaskedLength = 12
 )
 
-// publicPrefixes begin the names of variables that bundlers write into pages.
-var publicPrefixes = []string{"NEXT_PUBLIC_", "VITE_", "REACT_APP_", "NUXT_PUBLIC_", "PUBLIC_", "GATSBY_", "VUE_APP_", "EXPO_PUBLIC_"}
+// publicPrefixes are the name prefixes of variables that bundlers embed in pages.
+var publicPrefixes = []string{"NEXT_PUBLIC_", "VITE_", "REACT_APP_", "NUXT_PUBLIC_", "PUBLIC_", "GATSBY_", "VUE_APP_",
+	"EXPO_PUBLIC_"}
 
-// registryNames begin the names of variables with which package managers reach registries.
-var registryNames = []string{"NPM_", "NODE_AUTH_TOKEN", "YARN_", "PIP_", "UV_", "POETRY_", "PDM_", "BUNDLE_", "COMPOSER_AUTH", "GOPRIVATE", "GOPROXY", "GOAUTH", "GIT_CONFIG_", "CARGO_REGISTR", "NUGET_", "MAVEN_"}
+// registryNames are the name prefixes of variables that give package managers access to registries.
+var registryNames = []string{"NPM_", "NODE_AUTH_TOKEN", "YARN_", "PIP_", "UV_", "POETRY_", "PDM_", "BUNDLE_",
+	"COMPOSER_AUTH", "GOPRIVATE", "GOPROXY", "GOAUTH", "GIT_CONFIG_", "CARGO_REGISTR", "NUGET_", "MAVEN_"}
 
-// registries reports whether the config gives access to registries of packages.
+// registries reports whether the config gives access to package registries.
 func (c buildConfig) registries() bool {
 	for name := range c {
 		if slices.ContainsFunc(registryNames, func(p string) bool { return strings.HasPrefix(name, p) }) {
@@ -45,12 +47,12 @@ func (c buildConfig) registries() bool {
 	return false
 }
 
-// Public reports whether the value of a variable ends up in pages, which all visitors can read.
+// Public reports whether the value of a variable is embedded in pages, where every visitor can read it.
 func Public(name string) bool {
 	return slices.ContainsFunc(publicPrefixes, func(p string) bool { return strings.HasPrefix(name, p) })
 }
 
-// secrets returns what a build's steps may mount: the whole config, and each value by name.
+// secrets returns the secrets that build steps may mount: the whole config, and each value by name.
 func (c buildConfig) secrets() session.Attachable {
 	all := map[string][]byte{}
 	for name, value := range c {
@@ -60,7 +62,7 @@ func (c buildConfig) secrets() session.Attachable {
 	return secretsprovider.FromMap(all)
 }
 
-// script returns the config as assignments for a shell.
+// script returns the config as shell assignments.
 func (c buildConfig) script() string {
 	var lines strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(c)) {
@@ -69,8 +71,7 @@ func (c buildConfig) script() string {
 	return lines.String()
 }
 
-// version returns a text that changes with the config and tells nothing of it to those who
-// do not know key.
+// version returns a keyed hash of the config. It reveals nothing about the config without key.
 func (c buildConfig) version(key cluster.Redacted) string {
 	m := hmac.New(sha256.New, []byte(key.Reveal()))
 	for _, name := range slices.Sorted(maps.Keys(c)) {
@@ -79,8 +80,8 @@ func (c buildConfig) version(key cluster.Redacted) string {
 	return hex.EncodeToString(m.Sum(nil)[:8])
 }
 
-// args returns the build arguments of a Dockerfile that declares some: those of paas.toml,
-// and values of the config.
+// args returns the build arguments for a Dockerfile: the config values that it declares with ARG, overridden by the
+// arguments from paas.toml.
 func (c buildConfig) args(own map[string]string, declared map[string]bool) map[string]string {
 	args := map[string]string{}
 	for name := range declared {
@@ -92,15 +93,15 @@ func (c buildConfig) args(own map[string]string, declared map[string]bool) map[s
 	return args
 }
 
-// hider replaces secret values in the build's log.
-func (c buildConfig) hider() *strings.Replacer {
+// masker returns a replacer that masks secret values in the build log.
+func (c buildConfig) masker() *strings.Replacer {
 	var pairs []string
 	for name, value := range c {
 		if Public(name) {
 			continue
 		}
 		for line := range strings.Lines(value.Reveal()) {
-			if line = strings.TrimSpace(line); len(line) >= hiddenLength {
+			if line = strings.TrimSpace(line); len(line) >= minMaskedLength {
 				pairs = append(pairs, line, value.String())
 			}
 		}
@@ -108,14 +109,13 @@ func (c buildConfig) hider() *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// config returns the app's config.
 func (j *job) config() buildConfig { return j.req.Config }
 
-// warnOfArgs names values of the config that the image's history will show.
-func (j *job) warnOfArgs(use detect.DockerfileUse) {
+// warnAboutArgs warns about config values that will be visible in the image's history.
+func (j *job) warnAboutArgs(use detect.DockerfileUse) {
 	for _, name := range slices.Sorted(maps.Keys(use.Args)) {
 		value, ok := j.req.Config[name]
-		if ok && use.Args[name] && len(value.Reveal()) >= hiddenLength && !Public(name) {
+		if ok && use.Args[name] && len(value.Reveal()) >= minMaskedLength && !Public(name) {
 			j.warn(name + " is an ARG of the last stage, so its value can be read in the image: mount it instead, RUN --mount=type=secret,id=" + name)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-func TestConfigOfABuildIsAScriptForAnyShell(t *testing.T) {
+func TestConfigScriptIsPortable(t *testing.T) {
 	want := map[string]string{"A": "it's", "B": "two\nlines", "C": "$HOME `id` \\ \"q\"", "D": ""}
 	config := buildConfig{}
 	for name, value := range want {
@@ -36,7 +36,7 @@ func TestBuildLogsHideSecrets(t *testing.T) {
 	var log strings.Builder
 	out := newOutput(&log, 1<<20, buildConfig{
 		"DATABASE_URL": "postgres://u:geheim@db/x", "KEY": "-----BEGIN-----\nMIIEvQIBADANBg\n", "ENVIRONMENT": "production", "VITE_API": "https://api.example.com",
-	}.hider())
+	}.masker())
 	out.line("url=postgres://u:geheim@db/x in production, MIIEvQIBADANBg, https://api.example.com")
 	if want := "url=•••••• in production, ••••••, https://api.example.com\n"; log.String() != want {
 		t.Errorf("%q, want %q", log.String(), want)

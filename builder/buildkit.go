@@ -69,7 +69,7 @@ func (e *engine) buildKit(ctx context.Context, s buildSpec, out *output) (string
 	if s.apart != nil {
 		sess.Allow(s.context.SyncProvider(s.apart, s.sent))
 	}
-	a := e.agreed.Load()
+	a := e.negotiated.Load()
 	dial, closeDialer, err := a.sessionDialer()
 	if err != nil {
 		return "", fmt.Errorf("open build session: %w", err)

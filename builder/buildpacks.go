@@ -22,10 +22,10 @@ import (
 // buildpacks builds with the builder image that paas.toml names.
 func (j *job) buildpacks(ctx context.Context, root *os.Root) (*Result, error) {
 	settings := j.settings.Manifest.Build
-	if _, err := j.b.engine.agree(ctx); err != nil {
+	if _, err := j.b.engine.negotiate(ctx); err != nil {
 		return nil, err
 	}
-	builder, err := j.vetBase(ctx, settings.Builder)
+	builder, err := j.fetchCheckedBase(ctx, settings.Builder)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (j *job) buildpacks(ctx context.Context, root *os.Root) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	run, err := j.vetBase(ctx, packs.Run)
+	run, err := j.fetchCheckedBase(ctx, packs.Run)
 	if err != nil {
 		return nil, err
 	}
@@ -60,11 +60,11 @@ func (j *job) buildpacks(ctx context.Context, root *os.Root) (*Result, error) {
 	return result, err
 }
 
-// undetectedRE matches the exit codes with which the lifecycle says that no group of buildpacks fits.
+// undetectedRE matches the lifecycle's exit codes for "no buildpack group passed detection".
 var undetectedRE = cluster.Pattern(`code: 2[01]\s*$`)
 
-// vetBase fetches an image on the terms of a Dockerfile that begins with it.
-func (j *job) vetBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
+// fetchCheckedBase fetches an image, with the same checks as for the base image of a Dockerfile.
+func (j *job) fetchCheckedBase(ctx context.Context, ref string) (detect.ImageFacts, error) {
 	if j.b.ours(ref) {
 		return detect.ImageFacts{}, detect.NotYours(ref)
 	}
@@ -75,7 +75,7 @@ func (j *job) vetBase(ctx context.Context, ref string) (detect.ImageFacts, error
 	return facts, err
 }
 
-// buildpacksWeb returns the command that the buildpacks of an image chose for the web process; nil if none.
+// buildpacksWeb returns the command that an image's buildpacks chose for the web process, or nil.
 func (j *job) buildpacksWeb(ctx context.Context, image string) ([]string, error) {
 	metadata, err := j.b.engine.file(ctx, image, recipe.BuildpacksMetadata)
 	if err != nil {
@@ -89,7 +89,8 @@ const maxImageFileBytes = 1 << 20
 
 // file reads a file of an image through a container that never starts.
 func (e *engine) file(ctx context.Context, image, path string) ([]byte, error) {
-	c, err := e.client().ContainerCreate(ctx, &container.Config{Image: image}, &container.HostConfig{NetworkMode: "none"}, nil, nil, "")
+	c, err := e.client().ContainerCreate(ctx, &container.Config{Image: image}, &container.HostConfig{NetworkMode: "none"},
+		nil, nil, "")
 	if err != nil {
 		return nil, unreachable("read "+path, err)
 	}

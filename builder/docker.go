@@ -57,7 +57,7 @@ const buildKitAPI = "1.39"
 // best says which builder of the engine to use for a network. Only the classic
 // one joins named networks.
 func (e *engine) best(ctx context.Context, want Engine, on string) (Engine, error) {
-	a, err := e.agree(ctx)
+	a, err := e.negotiate(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -9,15 +9,16 @@ import (
 	"paas/docker"
 )
 
-// engine is the host's Docker Engine, seen from here. This file, docker.go,
-// buildkit.go, session.go and classic.go are all that talks to it. It is safe for
-// concurrent use.
-type engine struct{ agreed atomic.Pointer[agreement] }
+// engine is the builder's client of the host's Docker Engine. Only this file, docker.go, buildkit.go, session.go and
+// classic.go talk to the engine. It is safe for concurrent use.
+type engine struct {
+	negotiated atomic.Pointer[negotiatedClient]
+}
 
-// agreement is a client and what the engine said when both agreed on a version.
-type agreement struct {
+// negotiatedClient is a client together with the result of its API version negotiation.
+type negotiatedClient struct {
 	client *client.Client
-	api    string // the newest that the engine speaks; "" before it was asked
+	api    string // the engine's newest API version; "" before the first ping
 	system string // "linux", "windows"
 }
 
@@ -27,18 +28,17 @@ func newEngine() (*engine, error) {
 		return nil, err
 	}
 	e := &engine{}
-	e.agreed.Store(&agreement{client: c})
+	e.negotiated.Store(&negotiatedClient{client: c})
 	return e, nil
 }
 
-// client speaks to the engine in the API version that both know now.
-func (e *engine) client() *client.Client { return e.agreed.Load().client }
+// client returns the client for the API version that was negotiated last.
+func (e *engine) client() *client.Client { return e.negotiated.Load().client }
 
-// agree asks the engine for its version. An engine may be upgraded or downgraded
-// while paas runs, and a client only ever lowers the version that it speaks: another
-// engine gets a new client.
-func (e *engine) agree(ctx context.Context) (*agreement, error) {
-	before := e.agreed.Load()
+// negotiate negotiates the API version. The engine may be upgraded or downgraded while paas runs, and a client can only
+// lower its version, so agree makes a new client when the engine's version changes.
+func (e *engine) negotiate(ctx context.Context) (*negotiatedClient, error) {
+	before := e.negotiated.Load()
 	ping, err := before.client.Ping(ctx)
 	if err != nil {
 		return nil, unreachable("ask the engine for its version", err)
@@ -51,9 +51,9 @@ func (e *engine) agree(ctx context.Context) (*agreement, error) {
 		return nil, err
 	}
 	c.NegotiateAPIVersionPing(ping)
-	now := &agreement{client: c, api: ping.APIVersion, system: ping.OSType}
-	if e.agreed.CompareAndSwap(before, now) {
-		_ = before.client.Close() // idle connections only: requests under way go on
+	now := &negotiatedClient{client: c, api: ping.APIVersion, system: ping.OSType}
+	if e.negotiated.CompareAndSwap(before, now) {
+		_ = before.client.Close() // closes idle connections only; requests in flight continue
 	}
 	return now, nil
 }

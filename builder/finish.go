@@ -12,14 +12,15 @@ import (
 	"paas/cluster"
 )
 
-// repositoryOf is the name of an app's images in the registry.
+// repositoryOf returns the registry repository of an app's images.
 func repositoryOf(app cluster.AppKey) string { return path.Join("apps", string(app)) }
 
-// finish makes the process table, pushes the image, and sums up.
+// finish builds the process table, pushes the image, and returns the result.
 func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, error) {
 	s := j.settings
 	res := &Result{
-		Method: string(j.found.Method), Reason: j.found.Reason, Rollout: s.Manifest.Rollout, Canary: s.Manifest.Canary(), Formation: s.Formation(),
+		Method: string(j.found.Method), Reason: j.found.Reason, Rollout: s.Manifest.Rollout, Canary: s.Manifest.Canary(),
+		Formation:    s.Formation(),
 		DeployBranch: s.Manifest.DeployBranch, Bases: j.bases, Phases: j.phases,
 	}
 	var err error
@@ -57,7 +58,7 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 	if res.Image, err = j.store(ctx, facts); err != nil {
 		return nil, err
 	}
-	res.Image = j.orBefore(ctx, res.Image)
+	res.Image = j.reuseEquivalentImage(ctx, res.Image)
 	j.phases["push"] = time.Since(began)
 	j.out.linef("       context %s, build %s, push %s", short(j.phases["context"]), short(j.phases["build"]), short(j.phases["push"]))
 	return res, nil
@@ -65,7 +66,7 @@ func (j *job) finish(ctx context.Context, facts detect.ImageFacts) (*Result, err
 
 func short(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
 
-// store puts the image into the registry, unless it is there, and pins its digest.
+// store pushes the image unless the registry has it, and pins its digest.
 func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image, error) {
 	b := j.b
 	image := cluster.Image{Repository: repositoryOf(j.req.Key), SizeBytes: facts.SizeBytes, Arch: facts.Arch}
@@ -79,8 +80,8 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 	if err := b.engine.tag(ctx, facts.ID, local+":"+tag); err != nil {
 		return image, err
 	}
-	// The registry alone knows the digest: engines report another one, or none, of
-	// images for several platforms, of which they push what they have.
+	// Only the registry knows the digest. For a multi-platform image, engines push only their own platform, and report
+	// another digest or none.
 	if image.Digest, err = b.registry.Tagged(ctx, image.Repository, tag); err != nil {
 		return image, err
 	}
@@ -100,8 +101,8 @@ func (j *job) store(ctx context.Context, facts detect.ImageFacts) (cluster.Image
 	return image, nil
 }
 
-// orBefore returns the request's image of before if the new one holds the same.
-func (j *job) orBefore(ctx context.Context, image cluster.Image) cluster.Image {
+// reuseEquivalentImage returns Request.Before if the new image has the same content, and the new image otherwise.
+func (j *job) reuseEquivalentImage(ctx context.Context, image cluster.Image) cluster.Image {
 	before := j.req.Before
 	if before.Digest == "" || before.Digest == image.Digest {
 		return image
@@ -112,7 +113,8 @@ func (j *job) orBefore(ctx context.Context, image cluster.Image) cluster.Image {
 		same, err = j.b.registry.Equivalent(ctx, before, image)
 	}
 	if err != nil && ctx.Err() == nil {
-		j.b.logger.Warn("an image cannot be compared with the one before, it counts as another", "app", string(j.req.App), "err", err)
+		j.b.logger.Warn("an image cannot be compared with the one before, it counts as another", "app",
+			string(j.req.App), "err", err)
 	}
 	if same {
 		return before

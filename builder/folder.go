@@ -9,8 +9,8 @@ import (
 	"paas/builder/source"
 )
 
-// openFolder opens the folder of the source tree that the app lies in. Nothing outside
-// of it can be read through what it returns.
+// openFolder opens the folder of the source tree that contains the app. Nothing outside it can be read through the
+// returned root.
 func (j *job) openFolder(ctx context.Context) (*os.Root, error) {
 	tree, err := os.OpenRoot(j.req.Dir)
 	if err != nil {

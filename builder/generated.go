@@ -16,7 +16,7 @@ import (
 // generatedName is the generated Dockerfile's name in the context.
 const generatedName = ".paas.Dockerfile"
 
-// generated writes the Dockerfile itself and shows it.
+// generated builds the app with a generated Dockerfile, which it shows in the log.
 func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	r, err := recipe.For(root.FS(), j.settings, j.req.App, j.found.Method)
 	if err != nil {
@@ -71,7 +71,8 @@ func (j *job) generated(ctx context.Context, root *os.Root) (*Result, error) {
 	return result, err
 }
 
-// baseOf chooses a recipe's images, and names the line that asks for a version without an image.
+// baseOf chooses a recipe's base images. If the requested version has no image, the error names the line that requests
+// it.
 func (j *job) baseOf(ctx context.Context, r *recipe.Recipe) (recipe.Base, error) {
 	base, err := j.base(ctx, r.Bases)
 	unknown := r.Release.Unknown
@@ -87,7 +88,7 @@ func (j *job) baseOf(ctx context.Context, r *recipe.Recipe) (recipe.Base, error)
 	return base, unknown.Because("the image %s is neither here nor can it be pulled", base.Name())
 }
 
-// showDockerfile prints what was written, unless the app's last build here printed the same.
+// showDockerfile logs the generated Dockerfile, unless the app's last build on this server logged the same text.
 func (j *job) showDockerfile(text string) {
 	j.b.mu.Lock()
 	same := j.b.shown[j.req.App] == text
@@ -101,8 +102,8 @@ func (j *job) showDockerfile(text string) {
 	j.out.indented(text)
 }
 
-// base chooses the images to begin with: the best, else one that is here. If there is none,
-// the build fails and names the best.
+// base chooses among candidates, best first. If the best cannot be pulled, it falls back to an image that the engine
+// has. If there is none, it returns the best, so that the build's error names it.
 func (j *job) base(ctx context.Context, candidates []recipe.Base) (recipe.Base, error) {
 	best := candidates[0]
 	if ok, err := j.available(ctx, best.Name()); err != nil || ok {
@@ -127,7 +128,7 @@ func (j *job) present(ctx context.Context, ref string) (bool, error) {
 	return ok, err
 }
 
-// available reports whether the engine has an image, or has it now because a registry did.
+// available reports whether the engine has an image, after pulling it if necessary.
 func (j *job) available(ctx context.Context, ref string) (bool, error) {
 	ok, err := j.present(ctx, ref)
 	if err != nil || !ok && j.b.missed(ref, time.Now(), j.req.Renew) {
@@ -140,8 +141,8 @@ func (j *job) available(ctx context.Context, ref string) (bool, error) {
 	return err == nil, err
 }
 
-// withCompilers makes sure of the build stage's image. Without it the slim one has to do,
-// which builds all that needs no compiler.
+// withCompilers checks that the build stage's image is available. If it is not, the slim image is used instead, which
+// can build anything that needs no compiler.
 func (j *job) withCompilers(ctx context.Context, c recipe.Base, err error) (recipe.Base, error) {
 	if err != nil || c.Build == "" || c.Run == "" {
 		return c, err

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOutOfMemoryIsCertainOnlyOfTheKilled(t *testing.T) {
+func TestOutOfMemoryIsReportedOnlyForKilledSteps(t *testing.T) {
 	const limit = 512 << 20
 	killed := outOfMemory("executor failed running [/bin/sh -c x]: exit code: 137", limit)
 	if !strings.HasPrefix(killed, "the build ran out of memory: 512 MiB") {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// A base image is renewed only if it came from the registry that its name means.
+// A base image is renewed only if it came from the registry in its name.
 func TestOnlyPulledImagesCountAsPulled(t *testing.T) {
 	const digest = "@sha256:1111111111111111111111111111111111111111111111111111111111111111"
 	for name, c := range map[string]struct {
@@ -27,7 +27,7 @@ func TestOnlyPulledImagesCountAsPulled(t *testing.T) {
 		if err := json.Unmarshal([]byte(c.said), &o); err != nil {
 			t.Fatal(err)
 		}
-		if got := o.is(c.ref, c.told); got != c.want {
+		if got := o.matches(c.ref, c.told); got != c.want {
 			t.Errorf("%s: %v, want %v", name, got, c.want)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"paas/identity"
 )
 
-// TestDockerRenewedBaseReachesTheImage: an unchanged source gets what its base image got.
+// Rebuilding an unchanged source picks up changes to its base image.
 func TestDockerRenewedBaseReachesTheImage(t *testing.T) {
 	for _, engine := range []Engine{EngineBuildKit, EngineClassic} {
 		t.Run(string(engine), func(t *testing.T) {

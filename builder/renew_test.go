@@ -5,13 +5,13 @@ import (
 	"time"
 )
 
-func TestRegistriesAreAskedOncePerDayOrWish(t *testing.T) {
+func TestBasesArePulledDailyOrOnRenew(t *testing.T) {
 	b := &Builder{asked: map[string]time.Time{}, misses: map[string]time.Time{}}
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	for _, c := range []struct {
 		what  string
 		after time.Duration
-		since time.Duration // of the wish, after now; 0 is none
+		since time.Duration // of Request.Renew, after now; 0 is none
 		due   bool
 	}{
 		{"the first time", 0, 0, true},

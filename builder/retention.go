@@ -61,7 +61,7 @@ func (b *Builder) pass(ctx context.Context, drop func(context.Context, map[regis
 // removeImages drops this cluster's images from the engine, but for what is kept
 // and the static sites' base. It returns how many went and how many are in use.
 func (b *Builder) removeImages(ctx context.Context, keep map[registry.Key]bool) (removed, used int, err error) {
-	if _, err := b.engine.agree(ctx); err != nil {
+	if _, err := b.engine.negotiate(ctx); err != nil {
 		return 0, 0, err
 	}
 	busy := b.active.Load() > 0

@@ -16,12 +16,12 @@ import (
 	"paas/cluster"
 )
 
-// directAPI is the first API version whose engines offer BuildKit's own service on
-// their socket. It replaces the endpoint /session, which a later engine will lack.
+// directAPI is the first API version whose engines serve BuildKit's gRPC service on their socket. It replaces the
+// /session endpoint, which later engines will drop.
 const directAPI = "1.53"
 
-// sessionDialer connects a build session with the engine. close ends what it keeps.
-func (a *agreement) sessionDialer() (dial session.Dialer, close func() error, err error) {
+// sessionDialer returns the dialer that connects a build session to the engine. close releases its resources.
+func (a *negotiatedClient) sessionDialer() (dial session.Dialer, close func() error, err error) {
 	if versions.LessThan(a.api, directAPI) || !strings.HasPrefix(a.client.DaemonHost(), "unix://") {
 		return func(ctx context.Context, proto string, meta map[string][]string) (net.Conn, error) {
 			return a.client.DialHijack(ctx, "/session", proto, meta)
@@ -35,9 +35,9 @@ func (a *agreement) sessionDialer() (dial session.Dialer, close func() error, er
 	return grpchijack.Dialer(control.NewControlClient(conn)), conn.Close, nil
 }
 
-// noSession says that an engine took no build session. It is named, as the classic
-// builder that every engine has would understand another Dockerfile.
-func (a *agreement) noSession(ctx context.Context, err error) error {
+// noSession returns the error for an engine that refused a build session. There is no fallback to the classic builder,
+// because that would interpret the Dockerfile differently.
+func (a *negotiatedClient) noSession(ctx context.Context, err error) error {
 	if ctx.Err() != nil || client.IsErrConnectionFailed(err) {
 		return unreachable("open a build session", err)
 	}
@@ -45,6 +45,7 @@ func (a *agreement) noSession(ctx context.Context, err error) error {
 	if v, asked := a.client.ServerVersion(ctx); asked == nil {
 		name = v.Version + " " + name
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot build with Docker Engine %s", name).Because("it takes no build session: %v", err).
+	return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot build with Docker Engine %s", name).
+		Because("it takes no build session: %v", err).
 		WithHint("install Docker Engine 29 on this host, or a newer paas").Wrap(err)
 }

@@ -47,7 +47,7 @@ func stagesRepository(id cluster.ClusterID) string { return namesOf(id) + "stage
 
 // static builds a site: a COPY on the base image.
 func (j *job) static(ctx context.Context, root *os.Root) (*Result, error) {
-	if _, err := j.b.engine.agree(ctx); err != nil {
+	if _, err := j.b.engine.negotiate(ctx); err != nil {
 		return nil, err
 	}
 	base, err := j.ensureBase(ctx)

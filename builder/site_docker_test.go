@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestDockerSitesAreFinished: text is compressed in the image, rules hold, and lines that have
-// no effect are in the push's output, whichever builder the engine has.
+// Text is compressed in the image, rules apply, and ineffective lines are reported.
 func TestDockerSitesAreFinished(t *testing.T) {
 	for _, engine := range []Engine{EngineBuildKit, EngineClassic} {
 		t.Run(string(engine), func(t *testing.T) {

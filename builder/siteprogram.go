@@ -14,8 +14,8 @@ import (
 //go:embed siteprogram
 var siteProgram embed.FS
 
-// sitePath is the file server of static sites as a file: the small program that was built
-// for it, or the paas binary if this one was built without.
+// sitePath returns the path of the file server for static sites. That is the embedded small program, or the paas binary
+// if it was built without that program.
 func (b *Builder) sitePath() (string, error) {
 	zipped, err := siteProgram.ReadFile("siteprogram/server.gz")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -39,7 +39,7 @@ func (b *Builder) sitePath() (string, error) {
 	if was, err := os.ReadFile(path); err == nil && bytes.Equal(was, program) {
 		return path, nil
 	}
-	f, err := os.CreateTemp(b.config.Dir, "site-server-*") // two builds may do it at once
+	f, err := os.CreateTemp(b.config.Dir, "site-server-*") // two builds may get here concurrently
 	if err != nil {
 		return "", err
 	}

@@ -9,8 +9,7 @@ import (
 	"testing"
 )
 
-// TestDockerIgnoredDockerfileStaysOut copies a whole context, whose links lead out of it,
-// and looks at what came.
+// The test copies a whole context, with links that point outside it, and checks the files in the image.
 func TestDockerIgnoredDockerfileStaysOut(t *testing.T) {
 	for _, engine := range []Engine{EngineBuildKit, EngineClassic} {
 		t.Run(string(engine), func(t *testing.T) {

@@ -1,9 +1,7 @@
-// Package cgroup limits the steps of image builds: memory, processors, processes
-// and devices of all steps of a host together. It owns the control group in which
-// they run, and knows neither builds nor images.
+// Package cgroup limits the memory, CPU, processes and devices of all build steps on a host together. It owns the
+// cgroup in which they run, and knows neither builds nor images.
 //
-// The engine's API has no limits for BuildKit. GroupOf finds the group for what an
-// engine says about itself, Limit writes its limits before a build, Catch brings
-// the steps into it where the engine starts them elsewhere, and WatchMemory tells
-// whether one was killed for want of memory.
+// The engine's API has no limits for BuildKit. GroupOf finds the cgroup from the engine's info, Limit writes its limits
+// before a build, Catch moves the steps into it if the engine starts them elsewhere, and WatchMemory reports whether a
+// step was OOM-killed.
 package cgroup

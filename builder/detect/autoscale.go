@@ -14,8 +14,9 @@ func readAutoscale(process tomlTable, of cluster.ProcessType) *cluster.Autoscale
 		"schedule", "query", "target")
 	a := cluster.Autoscale{
 		Min: t.integer("min", 0, cluster.MaxReplicas), Max: t.integer("max", 1, cluster.MaxReplicas),
-		CPUPercent: t.integer("cpu", 1, 100), MemoryPercent: t.integer("memory", 1, 100), HostCPUPercent: t.integer("host_cpu", 1, 100),
-		Requests: t.integer("rps", 1, 1e6), InFlight: t.integer("in_flight", 1, 1e6),
+		CPUPercent: t.integer("cpu", 1, 100), MemoryPercent: t.integer("memory", 1, 100),
+		HostCPUPercent: t.integer("host_cpu", 1, 100),
+		Requests:       t.integer("rps", 1, 1e6), InFlight: t.integer("in_flight", 1, 1e6),
 		P95: t.duration("p95", time.Minute), DownWindow: t.duration("down_window", time.Hour),
 		Idle: t.duration("idle", 7*24*time.Hour), Schedule: t.lines("schedule", "0 8 * * mon-fri=5"),
 		Query: t.text("query"), Target: t.number("target"),
@@ -38,8 +39,8 @@ func readAutoscale(process tomlTable, of cluster.ProcessType) *cluster.Autoscale
 	return &a
 }
 
-// lines returns a list of texts that look like example; nil when absent. What they mean is
-// checked later.
+// lines returns a list of strings, or nil if the key is absent. example is used in the hint of an error. The caller
+// validates the strings.
 func (t tomlTable) lines(key, example string) (lines []string) {
 	v, there := t.values[key]
 	if !there {
@@ -57,7 +58,7 @@ func (t tomlTable) lines(key, example string) (lines []string) {
 	return lines
 }
 
-// number returns a number above 0; 0 when absent.
+// number returns a positive number, or 0 if the key is absent.
 func (t tomlTable) number(key string) float64 {
 	n := 0.0
 	switch v := t.values[key].(type) {

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// readBuild reads the table [build] of paas.toml.
+// readBuild reads the [build] table of paas.toml.
 func readBuild(t tomlTable) BuildSettings {
 	t.only("folder", "method", "dockerfile", "target", "args", "static_dir", "spa", "image", "builder")
 	b := BuildSettings{
@@ -30,7 +30,7 @@ func readBuild(t tomlTable) BuildSettings {
 	}
 	b.Dockerfile, b.StaticDir = t.local("dockerfile", b.Dockerfile), t.local("static_dir", b.StaticDir)
 	if _, there := t.values["spa"]; there {
-		spa := t.truth("spa")
+		spa := t.boolean("spa")
 		b.SPA = &spa
 	}
 	if b.Image != "" {
@@ -71,35 +71,38 @@ func readBuild(t tomlTable) BuildSettings {
 // argRE matches the names that a Dockerfile can refer to.
 var argRE = cluster.Pattern(`^[A-Za-z_][A-Za-z0-9_]{0,127}$`)
 
-// buildKitArgs begins the names of arguments that direct the builder itself:
-// another frontend, another name space of caches.
+// buildKitArgs is the prefix of arguments that control BuildKit itself, such as its frontend or cache namespace.
 const buildKitArgs = "BUILDKIT_"
 
-// maxArgBytes bounds one argument's value: it becomes a variable of each step's
-// environment, where Linux takes 128 KiB.
+// maxArgBytes limits the value of one argument. It becomes an environment variable of each step, and Linux allows 128
+// KiB.
 const maxArgBytes = 32 << 10
 
 // targetRE matches the names and numbers of stages.
 var targetRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$`)
 
-// readArgs reads build.args. Every build gets them, with a Dockerfile or without.
+// readArgs reads build.args. They apply to every build, with or without a Dockerfile.
 func readArgs(build tomlTable) map[string]string {
 	args := build.texts("args")
 	t := build.table("args")
 	for _, name := range slices.Sorted(maps.Keys(args)) {
 		switch {
 		case !argRE().MatchString(name):
-			t.failHint(name, "a name is letters, digits and _, and starts with no digit", "build argument %s is not a name", plain.Quote(name))
+			t.failHint(name, "a name is letters, digits and _, and starts with no digit", "build argument %s is not a name",
+				plain.Quote(name))
 		case strings.HasPrefix(strings.ToUpper(name), buildKitArgs):
-			t.failHint(name, "remove it from [build] args", "build argument %s is not an app's to set: names with %s direct the builder itself", plain.Quote(name), buildKitArgs)
+			t.failHint(name, "remove it from [build] args",
+				"build argument %s is not an app's to set: names with %s direct the builder itself", plain.Quote(name),
+				buildKitArgs)
 		case len(args[name]) > maxArgBytes || strings.ContainsRune(args[name], 0):
-			t.failHint(name, "put long texts into a file of the source", "the value of build argument %s holds a NUL byte or more than %d bytes", plain.Quote(name), maxArgBytes)
+			t.failHint(name, "put long texts into a file of the source",
+				"the value of build argument %s holds a NUL byte or more than %d bytes", plain.Quote(name), maxArgBytes)
 		}
 	}
 	return args
 }
 
-// local cleans a path and refuses one that leaves the tree.
+// local cleans a path, and rejects it if it leaves the tree.
 func (t tomlTable) local(key, name string) string {
 	if name == "" {
 		return ""

@@ -6,7 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// Canary is the wish for a canary; nil if the file has none.
+// Canary returns the canary that the file requests, or nil.
 func (m *Manifest) Canary() *cluster.Canary {
 	if m.CanaryPercent == 0 {
 		return nil
@@ -14,7 +14,7 @@ func (m *Manifest) Canary() *cluster.Canary {
 	return &cluster.Canary{Percent: m.CanaryPercent, Time: m.CanaryTime}
 }
 
-// readCanary reads what [deploy] says of a canary.
+// readCanary reads the canary settings of the [deploy] table.
 func readCanary(t tomlTable, m *Manifest) {
 	m.CanaryTime = t.duration("canary_time", cluster.MostCanaryTime)
 	switch v := t.values["canary"].(type) {

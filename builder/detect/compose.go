@@ -15,19 +15,19 @@ import (
 // composeFiles are the names that Docker Compose looks for, in its order.
 var composeFiles = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
 
-// composeService has the fields of a service that say how to deploy it as an app.
+// composeService holds the fields of a Compose service that are needed to deploy it as an app.
 type composeService struct {
 	Build composeBuild `yaml:"build"`
 	Image string       `yaml:"image"`
 }
 
-// composeBuild is a folder, or a table that names one.
+// composeBuild is the build key of a service: a folder, or a mapping that names a folder.
 type composeBuild struct {
 	Context    string `yaml:"context"`
 	Dockerfile string `yaml:"dockerfile"`
 }
 
-// UnmarshalYAML implements yaml.Unmarshaler.
+// UnmarshalYAML accepts both forms.
 func (b *composeBuild) UnmarshalYAML(n *yaml.Node) error {
 	if n.Kind == yaml.ScalarNode {
 		return n.Decode(&b.Context)
@@ -36,14 +36,15 @@ func (b *composeBuild) UnmarshalYAML(n *yaml.Node) error {
 	return n.Decode((*table)(b))
 }
 
-// composed says what to do with a tree that Docker Compose runs; nil when it has no
-// file of Compose.
-func composed(fsys fs.FS) error {
+// composeError returns an error that explains how to deploy the services of a Docker Compose project. It returns nil if the
+// tree has no Compose file.
+func composeError(fsys fs.FS) error {
 	i := slices.IndexFunc(composeFiles, func(name string) bool { return Exists(fsys, name) })
 	if i < 0 {
 		return nil
 	}
-	e := Failed("compose", "%s does not say which app this is", composeFiles[i]).Because("each of its services is an app of its own here")
+	e := Failed("compose", "%s does not say which app this is", composeFiles[i]).
+		Because("each of its services is an app of its own here")
 	var file struct {
 		Services map[string]composeService `yaml:"services"`
 	}
@@ -62,7 +63,7 @@ func composed(fsys fs.FS) error {
 	return e.WithHint(strings.Join(ways, "\n"))
 }
 
-// deploy is the command that makes an app of a service.
+// deploy returns the command that deploys the service as an app.
 func (s composeService) deploy(service string) string {
 	app := strings.ReplaceAll(strings.ToLower(service), "_", "-")
 	if cluster.AppName(app).Validate() != nil {
@@ -77,11 +78,11 @@ func (s composeService) deploy(service string) string {
 		return create + "--image " + image + " -a " + app
 	}
 	dir := path.Clean(s.Build.Context)
-	if !fs.ValidPath(dir) || !sayable(path.Base("/"+dir)) && dir != "." {
+	if !fs.ValidPath(dir) || !isPlainName(path.Base("/"+dir)) && dir != "." {
 		dir = "FOLDER"
 	}
-	way := create + appFolder{dir: dir}.word() + " -a " + app
-	if s.Build.Dockerfile != "" && s.Build.Dockerfile != "Dockerfile" && sayable(s.Build.Dockerfile) {
+	way := create + appFolder{dir: dir}.quoted() + " -a " + app
+	if s.Build.Dockerfile != "" && s.Build.Dockerfile != "Dockerfile" && isPlainName(s.Build.Dockerfile) {
 		way += "  # " + path.Join(dir, ManifestFile) + " needs: [build] dockerfile = \"" + s.Build.Dockerfile + "\""
 	}
 	return way

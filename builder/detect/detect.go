@@ -11,22 +11,21 @@ import (
 	"paas/cluster"
 )
 
-// Detection is what a source tree was taken for.
+// Detection is the build method that was detected for a source tree.
 type Detection struct {
 	Method Method
 	Reason string // "go.mod", "paas.toml"
 	// Dir is the folder of a static site, "." for the root.
 	Dir string
-	// Dockerfile is the path of the tree's own, for MethodDockerfile.
+	// Dockerfile is the path of the tree's Dockerfile, for MethodDockerfile.
 	Dockerfile string
 }
 
-// siteDirs are where a static site's index.html is looked for.
+// siteDirs are the folders that are searched for a static site's index.html.
 var siteDirs = []string{".", "public", "dist", "_site"}
 
-// Detect says how a source tree becomes an image: paas.toml [build], then a
-// Dockerfile, then what the files look like. A tree that fits nothing, and one
-// whose own description is broken, are errors of KindBuildFailed.
+// Detect chooses how to build a source tree: by [build] in paas.toml, then by a Dockerfile, then by its other files. It
+// returns an error of KindBuildFailed if nothing matches or the tree's settings are invalid.
 func Detect(fsys fs.FS) (Detection, error) {
 	s, err := Read(fsys)
 	if err != nil {
@@ -35,12 +34,12 @@ func Detect(fsys fs.FS) (Detection, error) {
 	return s.Detect(fsys)
 }
 
-// Detect says how the tree of these settings becomes an image, as the function Detect.
+// Detect is like the function Detect, for settings that were already read.
 func (s Settings) Detect(fsys fs.FS) (Detection, error) {
 	b := s.Manifest.Build
 	switch {
 	case b.Folder != "":
-		return Detection{}, nested()
+		return Detection{}, nestedFolderError()
 	case b.Method == MethodImage:
 		return Detection{Method: MethodImage, Reason: ManifestFile + " names " + b.Image}, nil
 	case b.Method == MethodBuildpacks:
@@ -63,7 +62,7 @@ func (s Settings) Detect(fsys fs.FS) (Detection, error) {
 	if dir, ok := siteDir(fsys); ok {
 		return Detection{Method: MethodStatic, Reason: indexIn(dir), Dir: dir}, nil
 	}
-	return Detection{}, undetected(fsys)
+	return Detection{}, undetectedError(fsys)
 }
 
 var pythonCommandRE = cluster.Pattern(`^(exec\s+)?(python[0-9.]*|gunicorn|uvicorn|hypercorn|flask)\s`)
@@ -99,8 +98,8 @@ func (s Settings) staticSite(fsys fs.FS) (Detection, error) {
 	return d, nil
 }
 
-// SinglePage reports whether unknown paths of a site get its first page. usual is for apps
-// that do not say it.
+// SinglePage reports whether a site serves its index page for unknown paths. It returns usual if paas.toml does not set
+// spa.
 func (b BuildSettings) SinglePage(usual bool) bool {
 	if b.SPA != nil {
 		return *b.SPA
@@ -120,32 +119,32 @@ func siteDir(fsys fs.FS) (string, bool) {
 
 func indexIn(dir string) string { return strings.TrimPrefix(dir+"/index.html", "./") }
 
-// lookedFor names the files that tell what an app is, the most common ones of many.
+// lookedFor lists the most common of the files that identify an app.
 const lookedFor = "Dockerfile, index.html, package.json, requirements.txt, go.mod, or such a file of another language"
 
-// undetected says what was looked for and what is there.
-func undetected(fsys fs.FS) error {
+// undetectedError returns the error for a tree of no known kind. It lists the expected and the actual files.
+func undetectedError(fsys fs.FS) error {
 	e := Failed("detect", "cannot tell what kind of app this is")
 	names := topNames(fsys)
 	if len(names) == 0 {
 		return e.Because("the source tree is empty").WithHint("add files; a push sends what is committed: git add . && git commit")
 	}
-	if err := composed(fsys); err != nil {
+	if err := composeError(fsys); err != nil {
 		return err
 	}
 	e = e.Because("there is no %s; there is %s", lookedFor, strings.Join(names, ", "))
-	add := missingFor(names)
+	add := missingFileHint(names)
 	apps := appFolders(fsys)
 	if len(apps) == 0 {
 		return e.WithHint(cmp.Or(add, "add a Dockerfile, or for files that are served as they are, in paas.toml: [build] method = \""+string(MethodStatic)+"\""))
 	}
-	e = e.Because("its root has no %s; %s", lookedFor, looksLike(apps))
-	return e.WithHint(strings.TrimPrefix(add+"\n"+waysToChoose(apps), "\n"))
+	e = e.Because("its root has no %s; %s", lookedFor, describeAppFolders(apps))
+	return e.WithHint(strings.TrimPrefix(add+"\n"+chooseFolderHint(apps), "\n"))
 }
 
-// missingFor says what makes an app of files with these names; "" if they are of no
-// language that is known.
-func missingFor(names []string) string {
+// missingFileHint returns a hint on which file to add to a tree with the given files, or "" if they are in no known
+// language.
+func missingFileHint(names []string) string {
 	for _, kind := range []struct{ ending, add string }{
 		{".py", "for a Python app add requirements.txt; without dependencies it is empty"},
 		{".js", "for a Node app add package.json: npm init -y"},
@@ -176,14 +175,12 @@ func topNames(fsys fs.FS) []string {
 	return names
 }
 
-// SaysWeb reports whether the settings themselves say what web runs, or that there is
-// none.
-func (s Settings) SaysWeb() bool {
+// DefinesWeb reports whether the settings define the web process, or define that there is none.
+func (s Settings) DefinesWeb() bool {
 	return s.procfile.services() || s.Manifest.Processes[cluster.ProcessWeb].Command != ""
 }
 
-// Commands returns the command lines of all processes that the settings name, in the order
-// of their names.
+// Commands returns the command lines of all processes in the settings, sorted by process name.
 func (s Settings) Commands() []string {
 	var lines []string
 	for _, t := range slices.Sorted(maps.Keys(s.procfile)) {
@@ -195,7 +192,7 @@ func (s Settings) Commands() []string {
 	return lines
 }
 
-// Headline announces a method to the pusher.
+// Headline returns the line that announces the method in the build log.
 func (d Detection) Headline() string {
 	switch d.Method {
 	case MethodDockerfile:

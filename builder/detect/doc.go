@@ -1,6 +1,6 @@
-// Package detect reads a source tree: what kind of app it is, what a Dockerfile of its
-// own may ask for, and how its processes run. It owns the files that describe an app: paas.toml, Procfile and app.json. It
-// reads files only, and decides the same for the same tree and image.
+// Package detect inspects a source tree. It detects the kind of app, checks the app's own Dockerfile, and derives its
+// processes. It owns the files that describe an app: paas.toml, Procfile and app.json. It only reads files, and gives
+// the same result for the same tree and image.
 //
 // # paas.toml
 //
@@ -56,7 +56,7 @@
 // where the line is a single command. Images from a Dockerfile and prebuilt ones
 // keep their ENTRYPOINT, which then gets the command as its arguments.
 //
-// # What a web process gets
+// # Defaults of a web process
 //
 // Its port is paas.toml's, else the only TCP port that the image exposes, else
 // 8080; its check is a TCP connection unless paas.toml or app.json say otherwise.

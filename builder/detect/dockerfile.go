@@ -70,7 +70,7 @@ func ReadDockerfile(fsys fs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, Failed("dockerfile", "cannot read %s", name).Wrap(err)
 	}
-	if _, err := otherReaders[dockerfileName].read(dockerfileName, name, text); err != nil {
+	if _, err := buildTools[dockerfileName].read(dockerfileName, name, text); err != nil {
 		return nil, err
 	}
 	return text, nil

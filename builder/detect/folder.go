@@ -12,13 +12,13 @@ import (
 	"paas/cluster"
 )
 
-// Folder returns the folder of a source tree that the app lies in: chosen, which is the
-// app's setting, else what [build] folder in the tree's paas.toml says, else ".". The
-// setting comes first because one tree may hold several apps. A folder that is not there
-// is an error of KindBuildFailed that names those that look like apps.
+// Folder returns the folder of a source tree that contains the app. It is chosen, the app's setting, if that is set;
+// else [build] folder in the tree's paas.toml; else ".". The app's setting comes first because one tree may hold
+// several apps. If the folder does not exist, the error has KindBuildFailed and lists the folders that look like apps.
 func Folder(fsys fs.FS, chosen string) (string, error) {
 	if chosen != "" {
-		return chosen, folderThere(fsys, chosen, "the app's setting asks for it", func(dir string) string { return "paas apps update --folder " + dir })
+		return chosen, checkFolder(fsys, chosen,
+			"the app's setting asks for it", func(dir string) string { return "paas apps update --folder " + dir })
 	}
 	data, ok, err := ReadSmall(fsys, ManifestFile)
 	if err != nil || !ok {
@@ -28,7 +28,7 @@ func Folder(fsys fs.FS, chosen string) (string, error) {
 	if err != nil || m.Build.Folder == "" {
 		return ".", err
 	}
-	return m.Build.Folder, folderThere(fsys, m.Build.Folder, "paas.toml asks for it", inManifest)
+	return m.Build.Folder, checkFolder(fsys, m.Build.Folder, "paas.toml asks for it", inManifest)
 }
 
 // inManifest returns the line with which paas.toml chooses a folder.
@@ -36,8 +36,8 @@ func inManifest(dir string) string {
 	return fmt.Sprintf("[build] folder = %q in paas.toml", strings.Trim(dir, "'"))
 }
 
-// folderThere refuses a folder that is missing; choose says how another one is chosen.
-func folderThere(fsys fs.FS, dir, why string, choose func(dir string) string) error {
+// checkFolder returns an error if dir is not a folder. choose formats the hint for selecting another folder.
+func checkFolder(fsys fs.FS, dir, why string, choose func(dir string) string) error {
 	if IsDir(fsys, dir) {
 		return nil
 	}
@@ -48,19 +48,20 @@ func folderThere(fsys fs.FS, dir, why string, choose func(dir string) string) er
 	e := Failed("folder", what, dir)
 	apps := appFolders(fsys)
 	if len(apps) == 0 {
-		return e.Because("%s, and no other folder looks like an app", why).WithHint(`for the root of the tree: paas apps update --folder ""`)
+		return e.Because("%s, and no other folder looks like an app", why).
+			WithHint(`for the root of the tree: paas apps update --folder ""`)
 	}
-	return e.Because("%s; %s", why, looksLike(apps)).WithHint("choose another one: " + choose(apps[0].word()))
+	return e.Because("%s; %s", why, describeAppFolders(apps)).WithHint("choose another one: " + choose(apps[0].quoted()))
 }
 
-// appFolder is a folder that could be deployed by itself.
+// appFolder is a folder that could be deployed as an app.
 type appFolder struct {
 	dir  string
 	mark string // the file that makes it look like an app
 }
 
-// word is the folder as a shell takes it.
-func (a appFolder) word() string {
+// quoted returns the folder quoted for a shell.
+func (a appFolder) quoted() string {
 	if strings.ContainsFunc(a.dir, func(r rune) bool {
 		return r < 0x80 && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("/._-+@", r)
 	}) {
@@ -72,17 +73,16 @@ func (a appFolder) word() string {
 const (
 	// listedApps limits the folders that a message names.
 	listedApps = 8
-	// searchedFolders bounds the search: a tree may have 100,000.
+	// searchedFolders limits the search, because a tree may have 100,000 folders.
 	searchedFolders = 2000
-	// searchedDepth limits the search: workspaces put their apps one level higher at most.
+	// searchedDepth limits the depth of the search. It is one level deeper than workspaces put their apps.
 	searchedDepth = 4
 )
 
-// foreign are folders whose packages belong to others.
-var foreign = []string{"node_modules", "vendor", "testdata", "site-packages", "__pycache__"}
+// dependencyFolders lists folders that hold dependencies or test data, not apps.
+var dependencyFolders = []string{"node_modules", "vendor", "testdata", "site-packages", "__pycache__"}
 
-// appFolders finds folders below the root that look like apps, those near the root
-// first. It does not look into them for more.
+// appFolders finds the folders below the root that look like apps, breadth first. It does not descend into them.
 func appFolders(fsys fs.FS) []appFolder {
 	var found []appFolder
 	queue := []string{"."}
@@ -93,13 +93,14 @@ func appFolders(fsys fs.FS) []appFolder {
 		if err != nil {
 			continue // the build does not need it
 		}
-		if mark := markOf(fsys, dir); dir != "." && mark != "" {
+		if mark := markerFile(fsys, dir); dir != "." && mark != "" {
 			found = append(found, appFolder{dir, mark})
 			continue
 		}
 		for _, e := range entries {
 			name := path.Join(dir, e.Name())
-			if e.IsDir() && strings.Count(name, "/") < searchedDepth && sayable(e.Name()) && !slices.Contains(foreign, e.Name()) {
+			if e.IsDir() && strings.Count(name, "/") < searchedDepth && isPlainName(e.Name()) &&
+				!slices.Contains(dependencyFolders, e.Name()) {
 				queue = append(queue, name)
 			}
 		}
@@ -107,19 +108,18 @@ func appFolders(fsys fs.FS) []appFolder {
 	return found
 }
 
-// sayable reports whether a folder can be named in a command as it is. Hidden ones hold
-// no apps.
-func sayable(name string) bool {
+// isPlainName reports whether a folder's name can be used in a suggested command. It excludes hidden folders, which hold no
+// apps.
+func isPlainName(name string) bool {
 	return !strings.HasPrefix(name, ".") && !strings.HasPrefix(name, "-") && !strings.ContainsAny(name, `'"\`) &&
 		!strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
-// IsApp reports whether a tree looks like an app: something that is built, or says
-// itself how it runs.
-func IsApp(fsys fs.FS) bool { return markOf(fsys, ".") != "" || Exists(fsys, ProcFile) }
+// IsApp reports whether a tree looks like an app: it can be built, or it has a Procfile.
+func IsApp(fsys fs.FS) bool { return markerFile(fsys, ".") != "" || Exists(fsys, ProcFile) }
 
-// markOf is the file that makes a folder look like an app; "" if there is none.
-func markOf(fsys fs.FS, dir string) string {
+// markerFile returns the file that makes a folder look like an app, or "".
+func markerFile(fsys fs.FS, dir string) string {
 	if Exists(fsys, path.Join(dir, dockerfileName)) {
 		return dockerfileName
 	}
@@ -140,8 +140,8 @@ func markOf(fsys fs.FS, dir string) string {
 	return ""
 }
 
-// looksLike names folders for people.
-func looksLike(apps []appFolder) string {
+// describeAppFolders lists the folders for an error message.
+func describeAppFolders(apps []appFolder) string {
 	var names []string
 	for _, a := range apps[:min(listedApps, len(apps))] {
 		names = append(names, a.dir+" ("+a.mark+")")
@@ -155,24 +155,23 @@ func looksLike(apps []appFolder) string {
 	return "these folders look like apps: " + strings.Join(names, ", ")
 }
 
-// waysToChoose are the ways to deploy one folder of a tree.
-func waysToChoose(apps []appFolder) string {
-	dir := apps[0].word()
+// chooseFolderHint returns a hint on how to deploy one folder of a tree.
+func chooseFolderHint(apps []appFolder) string {
+	dir := apps[0].quoted()
 	return "choose the app's folder: paas apps update --folder " + dir +
 		"\nor say it in the tree: " + inManifest(dir) +
 		"\nor send that folder alone: paas deploy " + dir
 }
 
-// folder returns the folder that key names; "" when absent, and for the root.
+// folder returns the folder that key names. It returns "" for the root, and if the key is absent.
 func (t tomlTable) folder(key string) string {
 	dir, err := cluster.ParseFolder(t.text(key))
 	t.check(key, err)
 	return dir
 }
 
-// alone refuses what a paas.toml says beside the folder of its app: the folder's own
-// paas.toml says it.
-func (t tomlTable) alone(folder string) {
+// rejectOtherKeys rejects other settings in a paas.toml that sets [build] folder. They belong in that folder's paas.toml.
+func (t tomlTable) rejectOtherKeys(folder string) {
 	build := t.table("build")
 	for _, table := range []struct {
 		tomlTable
@@ -180,14 +179,16 @@ func (t tomlTable) alone(folder string) {
 	}{{build, []string{"folder"}}, {t, []string{"app", "build"}}} {
 		for _, key := range slices.Sorted(maps.Keys(table.values)) {
 			if !slices.Contains(table.may, key) {
-				table.failHint(key, "move it to "+path.Join(folder, ManifestFile), "%s does not count beside [build] folder", join(table.path, key))
+				table.failHint(key, "move it to "+path.Join(folder, ManifestFile),
+					"%s does not count beside [build] folder", join(table.path, key))
 			}
 		}
 	}
 }
 
-// nested refuses a folder within the app's folder.
-func nested() error {
+// nestedFolderError returns the error for a folder setting inside the app's folder.
+func nestedFolderError() error {
 	return FailedAt(ManifestFile, 0, "[build] folder counts at the root of the source tree only").
-		Because("this paas.toml lies in the app's folder already").WithHint("remove the line, or choose the folder itself: paas apps update --folder FOLDER")
+		Because("this paas.toml lies in the app's folder already").
+		WithHint("remove the line, or choose the folder itself: paas apps update --folder FOLDER")
 }

@@ -65,8 +65,8 @@ func TestAFolderWithinTheAppsFolderIsRefused(t *testing.T) {
 	refusal(t, err, "root of the source tree only")
 }
 
-// TestATreeOfAppsNamesThem: a root that is no app is most often a repository of several.
-func TestATreeOfAppsNamesThem(t *testing.T) {
+// A root that is not an app is usually a repository with several apps.
+func TestMonorepoErrorListsApps(t *testing.T) {
 	_, err := Detect(mapFS(map[string]string{
 		"README.md": "", "apps/api/Dockerfile": "", "apps/api/web/package.json": "", "apps/my site/index.html": "", "node_modules/x/package.json": "", ".hidden/go.mod": "", "docs/a.md": "",
 	}))
@@ -87,15 +87,15 @@ func TestTheSearchForAppsIsBounded(t *testing.T) {
 		files[fmt.Sprintf("app%02d/go.mod", i)] = ""
 	}
 	found := appFolders(mapFS(files))
-	if len(found) != listedApps+1 || found[0].dir != "app00" || !strings.HasSuffix(looksLike(found), "app07 (go.mod), …") {
-		t.Errorf("found %v: %s", found, looksLike(found))
+	if len(found) != listedApps+1 || found[0].dir != "app00" || !strings.HasSuffix(describeAppFolders(found), "app07 (go.mod), …") {
+		t.Errorf("found %v: %s", found, describeAppFolders(found))
 	}
 	if deep := appFolders(mapFS(map[string]string{"a/b/c/d/e/Dockerfile": ""})); len(deep) != 0 {
 		t.Errorf("found %v", deep)
 	}
 }
 
-func TestComposeFileSaysHowToDeployItsServices(t *testing.T) {
+func TestComposeErrorHasDeployCommands(t *testing.T) {
 	for name, c := range map[string]struct {
 		file, text string
 		want       []string

@@ -7,12 +7,11 @@ import (
 	"paas/cluster"
 )
 
-// healthURL finds the path that an image's HEALTHCHECK asks its own web server for.
+// healthURL captures the path that an image's HEALTHCHECK requests.
 var healthURL = cluster.Pattern(`https?://[^/\s'"]+(/[^\s'"|;&?#]*)`)
 
-// HealthHint says what to set if the image has a HEALTHCHECK and web no check of its own:
-// the HEALTHCHECK is not run, and web counts as healthy when its port answers. "" if
-// there is nothing to say.
+// HealthHint suggests a check for paas.toml if the image has a HEALTHCHECK and the web process has no check. The
+// HEALTHCHECK is not run, so web would be healthy as soon as its port accepts connections. Otherwise it returns "".
 func (s Settings) HealthHint(img ImageFacts) string {
 	if len(img.Health) == 0 || img.Health[0] == "NONE" || s.Manifest.Processes[cluster.ProcessWeb].Check != nil {
 		return ""

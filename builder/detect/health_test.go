@@ -6,7 +6,7 @@ import (
 	"testing/fstest"
 )
 
-func TestAHealthcheckThatIsNotUsedIsTold(t *testing.T) {
+func TestUnusedHealthcheckHint(t *testing.T) {
 	for name, c := range map[string]struct {
 		health   []string
 		manifest string

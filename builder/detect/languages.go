@@ -11,32 +11,31 @@ import (
 // language is a kind of app that paas writes a Dockerfile for.
 type language struct {
 	method Method
-	name   string // for people
-	// marks are files at the root of a tree, or patterns of their names, any of which tells
-	// the language.
-	marks []string
-	// unless reports that a tree with such a file is of another kind; nil means never.
+	name   string // for display
+	// markers are names or glob patterns of files at the root of a tree. Any of them identifies the language.
+	markers []string
+	// unless reports whether a tree is of another kind despite a mark. It may be nil.
 	unless func(fs.FS) bool
 }
 
-// languages are in the order in which they are looked for. Trees of most languages hold a
-// package.json for the assets of their pages, so Node comes last.
+// languages are listed in the order of detection. Node comes last, because apps in most languages have a package.json
+// for their assets.
 var languages = []language{
 	{MethodRuby, "Ruby", []string{"Gemfile"}, nil},
 	{MethodPHP, "PHP", []string{"composer.json", "index.php"}, nil},
 	{MethodElixir, "Elixir", []string{"mix.exs"}, nil},
 	{MethodJava, "Java", []string{"pom.xml", "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts"}, nil},
 	{MethodDotnet, ".NET", []string{"*.sln", "*.slnx", "*.csproj", "*.fsproj", "*.vbproj"}, nil},
-	{MethodRust, "Rust", []string{"Cargo.toml"}, hasDesktopShell},
+	{MethodRust, "Rust", []string{"Cargo.toml"}, isTauriApp},
 	{MethodGo, "Go", []string{"go.mod", "go.work"}, nil},
 	{MethodPython, "Python", slices.Concat(pythonAppFiles, pythonToolFiles), hasPythonTools},
 	{MethodDeno, "Deno", []string{"deno.json", "deno.jsonc"}, func(fsys fs.FS) bool { return Exists(fsys, "package.json") }},
 	{MethodNode, "Node", []string{"package.json"}, isPlainSite},
 }
 
-// find returns the file that tells the language of a tree below dir; "" if it has none.
+// find returns the file in dir that identifies the language, or "".
 func (l language) find(fsys fs.FS, dir string) string {
-	for _, mark := range l.marks {
+	for _, mark := range l.markers {
 		if Exists(fsys, path.Join(dir, mark)) {
 			return mark
 		}
@@ -47,7 +46,7 @@ func (l language) find(fsys fs.FS, dir string) string {
 	return ""
 }
 
-// languageOf finds the language of a tree and the file that tells it.
+// languageOf returns the language of a tree and the file that identifies it.
 func languageOf(fsys fs.FS) (l language, mark string, ok bool) {
 	for _, l := range languages {
 		if mark := l.find(fsys, "."); mark != "" && (l.unless == nil || !l.unless(fsys)) {
@@ -57,7 +56,7 @@ func languageOf(fsys fs.FS) (l language, mark string, ok bool) {
 	return language{}, "", false
 }
 
-// Language returns the name of a method's language for people; "" if it has none.
+// Language returns the display name of the method's language, or "" if it has none.
 func (m Method) Language() string {
 	for _, l := range languages {
 		if l.method == m {
@@ -67,24 +66,23 @@ func (m Method) Language() string {
 	return ""
 }
 
-// hasDesktopShell reports whether the Rust in a tree is that of a Tauri app, whose pages
-// are what can be served.
-func hasDesktopShell(fsys fs.FS) bool { return IsDir(fsys, "src-tauri") }
+// isTauriApp reports whether the tree is a Tauri app. Only its pages can be served, not its Rust code.
+func isTauriApp(fsys fs.FS) bool { return IsDir(fsys, "src-tauri") }
 
-// isPlainSite reports whether package.json only lists tools for the work on a site whose
-// files are served as they are.
+// isPlainSite reports whether the tree is a static site whose package.json lists only development tools.
 func isPlainSite(fsys fs.FS) bool {
 	if _, ok := siteDir(fsys); !ok {
 		return false
 	}
-	data, ok, err := ReadRaw(fsys, spelled(fsys, "package.json"))
-	programs := slices.ContainsFunc([]string{"server.js", "index.js", "app.js", "server.mjs", "index.mjs"}, func(name string) bool { return Exists(fsys, name) })
+	data, ok, err := ReadRaw(fsys, resolveName(fsys, "package.json"))
+	programs := slices.ContainsFunc([]string{"server.js", "index.js", "app.js", "server.mjs",
+		"index.mjs"}, func(name string) bool { return Exists(fsys, name) })
 	return err == nil && ok && !nodeProgramsRE().Match(data) && !programs
 }
 
 var (
-	// pythonAppFiles lie in apps, while pythonToolFiles may list tools for the work on an app
-	// of another language, too.
+	// pythonAppFiles occur only in Python apps. pythonToolFiles may also list development tools for an app in another
+	// language.
 	pythonAppFiles  = []string{"manage.py", "uv.lock", "poetry.lock", "pdm.lock", "Pipfile"}
 	pythonToolFiles = []string{"requirements.txt", "pyproject.toml"}
 
@@ -92,19 +90,18 @@ var (
 	nodeProgramsRE = cluster.Pattern(`"(start|build)"\s*:`)
 )
 
-// hasPythonTools reports whether a tree's Python packages are tools beside an app for Node:
-// no framework is among them, and package.json says how that app is built or started, or
-// there is no program in Python.
+// hasPythonTools reports whether a tree's Python packages are only tools of a Node app. That is the case if they
+// include no web framework, and either package.json has a build or start script or there is no Python program.
 func hasPythonTools(fsys fs.FS) bool {
 	if slices.ContainsFunc(pythonAppFiles, func(name string) bool { return Exists(fsys, name) }) {
 		return false
 	}
 	for _, name := range pythonToolFiles {
-		if data, ok, err := ReadRaw(fsys, spelled(fsys, name)); err == nil && ok && pythonWebRE().Match(data) {
+		if data, ok, err := ReadRaw(fsys, resolveName(fsys, name)); err == nil && ok && pythonWebRE().Match(data) {
 			return false
 		}
 	}
-	data, ok, err := ReadRaw(fsys, spelled(fsys, "package.json"))
+	data, ok, err := ReadRaw(fsys, resolveName(fsys, "package.json"))
 	if err != nil || !ok {
 		return false
 	}

@@ -119,7 +119,7 @@ func ParseManifest(data []byte) (*Manifest, error) {
 	m.Processes = readProcesses(root)
 	readDeploy(root.table("deploy"), m)
 	if m.Build.Folder != "" {
-		root.alone(m.Build.Folder)
+		root.rejectOtherKeys(m.Build.Folder)
 	}
 	if root.r.err != nil {
 		return nil, root.r.err

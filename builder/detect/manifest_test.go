@@ -62,7 +62,7 @@ func TestManifestExampleIsDocumented(t *testing.T) {
 	}
 }
 
-// refusal is a *cluster.Error of KindBuildFailed whose texts hold all of want.
+// refusal checks that err is a *cluster.Error of KindBuildFailed whose texts contain all of want.
 func refusal(t *testing.T, err error, want ...string) {
 	t.Helper()
 	var e *cluster.Error
@@ -140,7 +140,7 @@ func TestManifestRefuses(t *testing.T) {
 	}
 }
 
-func TestManifestAppIsReadOfWhatDoesNotBuild(t *testing.T) {
+func TestManifestAppIsReadFromInvalidManifest(t *testing.T) {
 	for text, want := range map[string]cluster.AppName{"": "", "app = \"blog\"\n[buid]\nx = 1\n": "blog", "[process.web]\nport = -1\n": ""} {
 		if got, err := ManifestApp([]byte(text)); got != want || err != nil {
 			t.Errorf("%q: got %q, %v, want %q", text, got, err, want)

@@ -121,7 +121,7 @@ func TestAReleaseCommandAloneLeavesTheWebProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	processes, err := s.Processes(MethodRuby, ImageFacts{Command: []string{"puma"}})
-	if err != nil || len(processes) != 2 || s.SaysWeb() {
+	if err != nil || len(processes) != 2 || s.DefinesWeb() {
 		t.Errorf("%v, %v", processes, err)
 	}
 }

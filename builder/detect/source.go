@@ -18,18 +18,18 @@ const (
 	AppJSONFile  = "app.json"
 )
 
-// maxSettingsBytes bounds each of those files; real ones have a few hundred bytes.
+// maxSettingsBytes limits each of these files. Real files have a few hundred bytes.
 const maxSettingsBytes = 256 << 10
 
 // maxCommandBytes bounds one process type's command line.
 const maxCommandBytes = 8 << 10
 
-// Failed is an Error that the author of the source can repair.
+// Failed returns an Error of KindBuildFailed, for a problem that the author of the source can fix.
 func Failed(code, format string, args ...any) *cluster.Error {
 	return cluster.Errorf(cluster.KindBuildFailed, code, format, args...)
 }
 
-// FailedAt names the file and, where it is known, the line.
+// FailedAt is like Failed, with the file and the line as a prefix. A line of 0 is omitted.
 func FailedAt(file string, line int, format string, args ...any) *cluster.Error {
 	where := file
 	if line > 0 {
@@ -37,13 +37,13 @@ func FailedAt(file string, line int, format string, args ...any) *cluster.Error 
 	}
 	e := Failed(file, "%s: %s", where, fmt.Sprintf(format, args...))
 	switch file {
-	case ManifestFile, ProcFile, AppJSONFile: // until there is a better one
+	case ManifestFile, ProcFile, AppJSONFile: // a default hint, which callers may replace
 		return e.WithHint("what the file may hold: paas help " + strings.ToLower(file))
 	}
 	return e
 }
 
-// Settings is what a tree says about itself. Absent files leave nil fields.
+// Settings holds the parsed files that describe an app. Absent files leave nil fields.
 type Settings struct {
 	Manifest *Manifest
 	procfile Procfile
@@ -62,7 +62,7 @@ func Read(fsys fs.FS) (Settings, error) {
 		}
 	}
 	if s.Manifest.Build.Dockerfile == "" {
-		s.Manifest.Build.Dockerfile = ownSpelling(fsys)
+		s.Manifest.Build.Dockerfile = dockerfileSpelling(fsys)
 	}
 	if data, ok, e := ReadSmall(fsys, ProcFile); e != nil {
 		return s, e
@@ -81,22 +81,22 @@ func Read(fsys fs.FS) (Settings, error) {
 	return s, nil
 }
 
-// ReadManifest returns the paas.toml of a tree as it is, in any spelling of its name; ok is false when
-// there is none. ParseManifest and ManifestApp decode it.
+// ReadManifest returns the raw paas.toml of a tree, in any spelling of its name. ok is false if there is none.
+// ParseManifest and ManifestApp decode it.
 func ReadManifest(fsys fs.FS) (data []byte, ok bool, err error) {
-	return ReadRaw(fsys, spelled(fsys, ManifestFile))
+	return ReadRaw(fsys, resolveName(fsys, ManifestFile))
 }
 
-// ReadSmall reads a text file of bounded size in any form that plain.Commented knows, and in
-// any spelling of its name; ok is false when there is none. The data are UTF-8 with \n line
-// ends. A file that another program reads after us is an error if that one could not read it.
+// ReadSmall reads a text file of limited size, in any encoding that plain.Commented accepts and any spelling of its
+// name. It returns UTF-8 with LF line ends; ok is false if there is no such file. If a build tool reads the file
+// later and would fail on it, ReadSmall returns an error.
 func ReadSmall(fsys fs.FS, name string) (data []byte, ok bool, err error) {
-	at := spelled(fsys, name)
+	at := resolveName(fsys, name)
 	data, ok, err = ReadRaw(fsys, at)
 	if err != nil || !ok {
 		return nil, ok, err
 	}
-	if p, theirs := otherReaders[name]; theirs {
+	if p, theirs := buildTools[name]; theirs {
 		data, err = p.read(name, at, data)
 		return data, true, err
 	}
@@ -107,7 +107,7 @@ func ReadSmall(fsys fs.FS, name string) (data []byte, ok bool, err error) {
 	return []byte(text), true, nil
 }
 
-// notText names the file that plain could not read.
+// notText adds the file's name to an error from package plain.
 func notText(name string, err error) error {
 	var e *plain.NotText
 	if !errors.As(err, &e) {
@@ -116,8 +116,8 @@ func notText(name string, err error) error {
 	return FailedAt(name, e.Line, "%s", e.Why).WithHint(e.Do)
 }
 
-// ReadRaw reads a regular file of bounded size as it is, programs for one: they may name
-// their code page themselves. ok is false when there is none.
+// ReadRaw reads a regular file of limited size without decoding it. It suits source files, which may declare their own
+// encoding. ok is false if there is no such file.
 func ReadRaw(fsys fs.FS, name string) (data []byte, ok bool, err error) {
 	f, err := fsys.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -140,12 +140,12 @@ func ReadRaw(fsys fs.FS, name string) (data []byte, ok bool, err error) {
 	return data, true, nil
 }
 
-// Exists reports whether name is a regular file of fsys, in any spelling that is read.
+// Exists reports whether name is a regular file of fsys, in any accepted spelling.
 func Exists(fsys fs.FS, name string) bool {
-	return IsFile(fsys, spelled(fsys, name))
+	return IsFile(fsys, resolveName(fsys, name))
 }
 
-// IsFile reports whether name is a regular file of fsys in just this spelling.
+// IsFile reports whether name is a regular file of fsys in exactly this spelling.
 func IsFile(fsys fs.FS, name string) bool {
 	info, err := fs.Stat(fsys, name)
 	return err == nil && info.Mode().IsRegular()
@@ -157,7 +157,7 @@ func IsDir(fsys fs.FS, name string) bool {
 	return err == nil && info.IsDir()
 }
 
-// FirstWord returns the value of a file that holds one, such as .nvmrc: comments, blanks and quotes around it are left out.
+// FirstWord returns the value in a one-value file such as .nvmrc, without comments, spaces and quotes.
 func FirstWord(data []byte) string {
 	for line := range strings.Lines(string(data)) {
 		line, _, _ = strings.Cut(line, "#")

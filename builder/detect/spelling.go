@@ -10,16 +10,16 @@ import (
 	"paas/builder/plain"
 )
 
-// anySpelling are the files that count in any letter case, since Windows and macOS know no other
-// one, and with the .txt that Windows' editor adds. An index.htm counts, too.
-var anySpelling = []string{ManifestFile, ProcFile, AppJSONFile, dockerfileName, ".dockerignore", "index.html", ".nvmrc", ".python-version", "runtime.txt",
+// anySpelling lists the files that are accepted in any letter case, because Windows and macOS ignore case, and with the
+// .txt suffix that Notepad adds. index.htm is also accepted for index.html.
+var anySpelling = []string{ManifestFile, ProcFile, AppJSONFile, dockerfileName, ".dockerignore", "index.html", ".nvmrc",
+	".python-version", "runtime.txt",
 	"go.mod", "package.json", "requirements.txt", "pyproject.toml", "Pipfile"}
 
 const dockerfileName = "Dockerfile"
 
-// spelled returns the name that a file has in a tree: name itself if there is one, else
-// another spelling of it, else name.
-func spelled(fsys fs.FS, name string) string {
+// resolveName returns the actual name of a file in a tree. That is name, unless only another spelling of it exists.
+func resolveName(fsys fs.FS, name string) string {
 	dir, base := path.Split(name)
 	if !slices.Contains(anySpelling, base) {
 		return name
@@ -41,34 +41,36 @@ func spelled(fsys fs.FS, name string) string {
 	return name
 }
 
-// ownSpelling is the name of a tree's Dockerfile where that is another one, else "".
-func ownSpelling(fsys fs.FS) string {
-	if name := spelled(fsys, dockerfileName); name != dockerfileName {
+// dockerfileSpelling returns the name of the tree's Dockerfile if it is spelled differently, and "" otherwise.
+func dockerfileSpelling(fsys fs.FS) string {
+	if name := resolveName(fsys, dockerfileName); name != dockerfileName {
 		return name
 	}
 	return ""
 }
 
-// otherReader is a program that reads a file during the build, and what it takes beside
-// UTF-8 with the line ends LF or CRLF.
-type otherReader struct {
+// buildTool is a tool that reads a file during the build. Its flags list the encodings that it accepts in addition to
+// UTF-8 with LF or CRLF line ends.
+type buildTool struct {
 	name   string
-	mark   bool // the byte-order mark of UTF-8
-	wide   bool // UTF-16 with a mark
+	mark   bool // a UTF-8 byte-order mark
+	wide   bool // UTF-16 with a byte-order mark
 	ends   bool // lines that end with CR alone
-	legacy bool // bytes of other code pages, in texts that mean nothing to it
+	legacy bool // bytes of other code pages, in text that it does not interpret
 }
 
-var otherReaders = map[string]otherReader{
-	"go.mod": {name: "go", legacy: true}, "package.json": {name: "npm", mark: true, ends: true, legacy: true}, "requirements.txt": {name: "pip", mark: true, wide: true, ends: true},
-	"pyproject.toml": {name: "pip"}, "Pipfile": {name: "pipenv"}, dockerfileName: {name: "Docker", mark: true, legacy: true},
+var buildTools = map[string]buildTool{
+	"go.mod": {name: "go", legacy: true}, "package.json": {name: "npm", mark: true, ends: true, legacy: true},
+	"requirements.txt": {name: "pip", mark: true, wide: true, ends: true},
+	"pyproject.toml":   {name: "pip"}, "Pipfile": {name: "pipenv"}, dockerfileName: {name: "Docker", mark: true, legacy: true},
 }
 
-// read returns the text of the file that has the name at in the tree, and refuses what the program would
-// stumble over: its own message would not say why.
-func (p otherReader) read(name, at string, data []byte) ([]byte, error) {
+// read decodes the file name, whose actual name in the tree is at. It rejects files that the tool would fail on,
+// because the tool's own error would not explain why.
+func (p buildTool) read(name, at string, data []byte) ([]byte, error) {
 	if at != name && name != dockerfileName {
-		return nil, Failed(name, "%s reads %s, and here the file is named %s", p.name, name, at).WithHint("rename it: git mv -f " + plain.Quote(at) + " " + name)
+		return nil, Failed(name, "%s reads %s, and here the file is named %s", p.name, name, at).
+			WithHint("rename it: git mv -f " + plain.Quote(at) + " " + name)
 	}
 	unread := func(what, do string) error {
 		return FailedAt(name, 0, "%s, which %s does not read", what, p.name).WithHint(do)

@@ -4,17 +4,18 @@ import (
 	"paas/cluster"
 )
 
-// readTraffic reads the same keys as the flags of "paas traffic set", but for the password: files in
-// git hold none.
+// readTraffic reads the same keys as the flags of "paas traffic set", except the password, which does not belong in
+// git.
 func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRules {
 	t := process.table("traffic")
 	if _, there := t.values["basic_auth"]; there {
-		t.failHint("basic_auth", "set it once for the app: paas traffic set --basic-auth NAME", "a password has no place in a file that is in git")
+		t.failHint("basic_auth", "set it once for the app: paas traffic set --basic-auth NAME",
+			"a password has no place in a file that is in git")
 	}
 	t.only("allow", "deny", "rate", "sticky", "cache")
-	rules := &cluster.TrafficRules{Allow: t.prefixes("allow"), Deny: t.prefixes("deny"), Sticky: t.truth("sticky")}
+	rules := &cluster.TrafficRules{Allow: t.prefixes("allow"), Deny: t.prefixes("deny"), Sticky: t.boolean("sticky")}
 	if _, there := t.values["cache"]; there {
-		rules.Cached = t.truth("cache")
+		rules.Cached = t.boolean("cache")
 		rules.Uncached = !rules.Cached
 	}
 	if text := t.text("rate"); text != "" {
@@ -28,15 +29,15 @@ func readTraffic(process tomlTable, of cluster.ProcessType) *cluster.TrafficRule
 	return rules
 }
 
-// prefixes returns a list of addresses; nil when absent.
+// prefixes returns a list of address ranges, or nil if the key is absent.
 func (t tomlTable) prefixes(key string) []string {
 	all, err := cluster.ParsePrefixes(key, t.lines(key, "192.0.2.0/24"))
 	t.check(key, err)
 	return all
 }
 
-// truth returns true or false; false when absent.
-func (t tomlTable) truth(key string) bool {
+// boolean returns a boolean, or false if the key is absent.
+func (t tomlTable) boolean(key string) bool {
 	v, there := t.values[key]
 	is, ok := v.(bool)
 	if there && !ok {

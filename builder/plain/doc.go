@@ -1,4 +1,3 @@
-// Package plain writes for people's terminals: lines and names that strangers
-// chose, amounts and durations. It also reads text files in the forms in which
-// people's editors and shells save them.
+// Package plain formats untrusted lines and names, sizes and durations for terminals. It also decodes text files in the
+// encodings that editors and shells produce.
 package plain

@@ -10,14 +10,13 @@ import (
 	"paas/cluster"
 )
 
-// MaxLineBytes cuts lines that no person reads.
+// MaxLineBytes is the length at which Line truncates.
 const MaxLineBytes = 8 << 10
 
 var escapeRE = cluster.Pattern("\x1b(\\[[0-9;?]*[A-Za-z]|\\][^\x07\x1b]*(\x07|\x1b\\\\)|[()][0-9A-B]|[=>78cDEHMNOZ])")
 
-// Line makes a line safe for any terminal and log: no escape sequences, no
-// control characters, valid UTF-8, and of a line that was overwritten in place
-// only its last state.
+// Line makes a line safe for any terminal or log. The result is valid UTF-8 without escape sequences or control
+// characters. If the line overwrites itself with carriage returns, only its final text is kept.
 func Line(s string) string {
 	s = strings.TrimRight(s, "\r\n")
 	if i := strings.LastIndexByte(s, '\r'); i >= 0 {
@@ -35,20 +34,20 @@ func Line(s string) string {
 	}, strings.ToValidUTF8(s, "\ufffd"))
 }
 
-// Quote quotes s for people, at most 60 bytes of it.
+// Quote quotes s for a message, truncated to 60 bytes.
 func Quote(s string) string {
 	if len(s) > 60 {
 		s = strings.ToValidUTF8(s[:57], "") + "…"
 	}
 	return `"` + strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) { // terminals obey some of the others, and readers are misled
+		if !unicode.IsPrint(r) { // other characters can control terminals or mislead readers
 			return '?'
 		}
 		return r
 	}, s) + `"`
 }
 
-// Bytes writes an amount for people.
+// Bytes formats a size in binary units.
 func Bytes(n int64) string {
 	switch {
 	case n >= 10<<30:
@@ -63,7 +62,7 @@ func Bytes(n int64) string {
 	return fmt.Sprintf("%d KiB", (n+1023)>>10)
 }
 
-// Duration writes a duration without zeros at its end: 20m, not 20m0s.
+// Duration formats a duration without trailing zero units: 20m, not 20m0s.
 func Duration(d time.Duration) string {
 	text := d.String()
 	if strings.HasSuffix(text, "m0s") {
@@ -77,7 +76,7 @@ func Duration(d time.Duration) string {
 
 var bytesRE = cluster.Pattern(`(?i)^([0-9]{1,7}(?:\.[0-9]{1,3})?)([KMGT])(?:i?B)?$`)
 
-// ParseBytes reads "256M", "256MiB", "1.5G"; units are powers of 1024.
+// ParseBytes parses sizes such as "256M", "256MiB" and "1.5G". Units are powers of 1024.
 func ParseBytes(s string) (int64, bool) {
 	m := bytesRE().FindStringSubmatch(s)
 	if m == nil {

@@ -11,14 +11,14 @@ import (
 	"paas/cluster"
 )
 
-// NotText says why a file is no text that can be read, and the way out.
+// NotText is the error for a file that cannot be decoded. Why is the reason, and Do the remedy.
 type NotText struct {
 	Line int // 0 for the file as a whole
 	Why  string
 	Do   string
 }
 
-// Error names the line and the reason, and never the content: it may be a secret.
+// Error names the line and the reason. It never includes the content, which may be a secret.
 func (e *NotText) Error() string {
 	if e.Line == 0 {
 		return e.Why
@@ -26,33 +26,33 @@ func (e *NotText) Error() string {
 	return fmt.Sprintf("line %d: %s", e.Line, e.Why)
 }
 
-// SaveAsUTF8 is the way out of every encoding that cannot be told for certain.
+// SaveAsUTF8 is the remedy for every encoding that cannot be detected with certainty.
 const SaveAsUTF8 = "save the file as UTF-8"
 
-// lineEnds are those of Windows, of what transfers made of them, and of old Macs.
+// lineEnds normalizes the line ends of Windows, of botched file transfers, and of classic Mac OS.
 var lineEnds = strings.NewReplacer("\r\r\n", "\n", "\r\n", "\n", "\r", "\n")
 
-// Text reads a file as editors and shells save one: in UTF-8 or UTF-16, with or without
-// a byte-order mark, with any line ends. The text that it returns has neither marks nor
-// carriage returns. A legacy code page is an error of type *NotText, since nothing in a
-// file says which one it is.
+// Text decodes a file in UTF-8 or UTF-16, with or without a byte-order mark, and with any line ends. The result has no
+// byte-order marks or carriage returns. A legacy code page is an error of type *NotText, because it cannot be
+// identified from the file.
 func Text(data []byte) (string, error) {
 	text, err := Decoded(data)
 	if err != nil {
 		return "", err
 	}
 	text = lineEnds.Replace(text)
-	return strings.ReplaceAll(text, "\n\ufeff", "\n"), nil // files that were joined have a mark in their middle
+	return strings.ReplaceAll(text, "\n\ufeff", "\n"), nil // concatenated files have a mark in the middle
 }
 
-// Decoded is Text that leaves line ends as they are, for values that are kept.
+// Decoded is like Text but preserves line ends, for values that are stored verbatim.
 func Decoded(data []byte) (string, error) {
 	text, err := decode(data)
 	if err != nil {
 		return "", err
 	}
 	if text != "" && strings.Trim(text, "\x00") == "" {
-		return "", &NotText{0, "the file holds nothing but NUL bytes, as one does whose saving was interrupted", "save the file again"}
+		return "", &NotText{0, "the file holds nothing but NUL bytes, as one does whose saving was interrupted",
+			"save the file again"}
 	}
 	text = strings.TrimRight(text, "\x00\x1a") // some programs end a file with them
 	if i := firstLine(text, func(line string) bool { return !utf8.ValidString(line) }); i > 0 {
@@ -64,8 +64,8 @@ func Decoded(data []byte) (string, error) {
 	return text, nil
 }
 
-// Commented is Text for files in which # begins a comment: such lines may be of any code
-// page. What cannot be read in them becomes U+FFFD.
+// Commented is like Text, for files in which # begins a comment. Comment lines may be in any code page; their invalid
+// bytes become U+FFFD.
 func Commented(data []byte) (string, error) {
 	text, err := Text(data)
 	if err == nil || byteOrder(data) != nil {
@@ -94,11 +94,11 @@ func firstLine(text string, is func(string) bool) int {
 	return n
 }
 
-// appendedRE finds a line of ASCII in text that was read as UTF-16: two letters make one of
-// Chinese, and a line end with what is before it one of Gurmukhi, or U+0A0D, which is none.
+// appendedRE finds an ASCII line in text that was decoded as UTF-16. Two letters decode to a Chinese character. A line
+// end and the byte before it decode to a Gurmukhi character, or to the unassigned U+0A0D.
 var appendedRE = cluster.Pattern(`\x{0a0d}|[\x{2020}-\x{7e7e}][\x{0a20}-\x{0a7e}]`)
 
-// decode makes UTF-8 of what is certainly UTF-16, and leaves the rest alone.
+// decode converts data to UTF-8 if it is certainly UTF-16, and leaves other data unchanged.
 func decode(data []byte) (string, error) {
 	order := byteOrder(data)
 	if order == nil {
@@ -119,8 +119,8 @@ func decode(data []byte) (string, error) {
 	return text, nil
 }
 
-// byteOrder is that of a file in UTF-16, nil for all others. Without a mark it takes a
-// file of which most characters are ASCII, with a NUL byte on the same side of each.
+// byteOrder returns the byte order of a UTF-16 file, or nil for other files. Without a byte-order mark, it recognizes
+// files that are mostly ASCII with a NUL byte on the same side of each character.
 func byteOrder(data []byte) binary.ByteOrder {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xff\xfe")):
@@ -136,7 +136,7 @@ func byteOrder(data []byte) binary.ByteOrder {
 			zeros[i%2]++
 		}
 		if beside := i ^ 1; c == '\n' && beside < len(data) && data[beside] != 0 {
-			return nil // a line of one byte for each character
+			return nil // a line with one byte per character
 		}
 	}
 	switch most := len(data) * 3 / 8; { // three of four characters

@@ -18,7 +18,7 @@ func in16(order binary.AppendByteOrder, text string) string {
 	return string(out)
 }
 
-func TestTextInEveryForm(t *testing.T) {
+func TestTextEncodings(t *testing.T) {
 	const text = "web: caf\u00e9 \u20ac \U0001f680\nworker: b\n"
 	windows := strings.ReplaceAll(text, "\n", "\r\n")
 	little, big := binary.LittleEndian, binary.BigEndian
@@ -42,7 +42,7 @@ func TestTextInEveryForm(t *testing.T) {
 	}
 }
 
-func TestTextRefusesWhatItWouldHaveToGuess(t *testing.T) {
+func TestTextRejectsAmbiguousEncodings(t *testing.T) {
 	little := binary.LittleEndian
 	for form, c := range map[string]struct {
 		file string

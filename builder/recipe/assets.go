@@ -6,13 +6,13 @@ import (
 	"paas/builder/detect"
 )
 
-// assets are the scripts and styles that an app of another language builds with Node. Node goes
-// into that language's build stage, since many of these builds call the app itself.
+// assets are the scripts and styles that an app in another language builds with Node. Node is added to that language's
+// build stage, because many of these builds call the app itself.
 type assets struct {
-	dir   string // where package.json lies
+	dir   string // the folder with package.json
 	image string
 	tool  nodeTool
-	files []string // COPY lines for the install; nil if that reads the app
+	files []string // COPY lines for the install; nil if the install needs the whole app
 	build string   // "" if package.json has no build script
 }
 
@@ -22,7 +22,7 @@ func planAssets(src source, dir string) (*assets, error) {
 		return nil, nil
 	}
 	if dir != "." {
-		sub, err := src.below(dir)
+		sub, err := src.subtree(dir)
 		if err != nil {
 			return nil, err
 		}
@@ -34,7 +34,8 @@ func planAssets(src source, dir string) (*assets, error) {
 	}
 	a := &assets{dir: dir, tool: toolOf(src, p)}
 	if m := packageManagerRE().FindStringSubmatch(p.PackageManager); m != nil && m[1] != a.tool.name {
-		return nil, detect.FailedAt("package.json", src.line("package.json", `"packageManager"`), "there is no lock file of %s", m[1]).
+		return nil, detect.FailedAt("package.json", src.line("package.json", `"packageManager"`),
+			"there is no lock file of %s", m[1]).
 			WithHint("write it and commit it: " + m[1] + " install")
 	}
 	bases, _, err := nodeBases(src, p, false)
@@ -51,7 +52,7 @@ func planAssets(src source, dir string) (*assets, error) {
 	return a, nil
 }
 
-// node puts Node and the app's package manager into a stage.
+// node adds Node and the app's package manager to a stage.
 func (a *assets) node(d *dockerfile) {
 	d.line("COPY --from=%s /usr/local/bin/node /usr/local/bin/", a.image)
 	d.line("COPY --from=%s /usr/local/lib/node_modules /usr/local/lib/node_modules", a.image)
@@ -64,7 +65,7 @@ func (a *assets) node(d *dockerfile) {
 	}
 }
 
-// installEarly installs the packages before the rest of the app is copied, where that is possible.
+// installEarly installs the packages before the rest of the app is copied, if that is possible.
 func (a *assets) installEarly(d *dockerfile) {
 	if a.files == nil {
 		return
@@ -75,7 +76,7 @@ func (a *assets) installEarly(d *dockerfile) {
 	d.install(a.tool.install, false, a.tool.cache)
 }
 
-// installLate installs them where they read the app.
+// installLate installs the packages if installEarly could not.
 func (a *assets) installLate(d *dockerfile) {
 	switch {
 	case a.files != nil:
@@ -86,8 +87,8 @@ func (a *assets) installLate(d *dockerfile) {
 	}
 }
 
-// buildWithAssets copies the app, unless copied says that it is there, and runs the commands
-// that build it, with Node's packages if its pages need them; a may be nil.
+// buildWithAssets copies the app unless copied is set, and runs its build commands. If a is not nil, Node's packages
+// are installed for the commands and removed afterwards.
 func (d *dockerfile) buildWithAssets(a *assets, copied bool, commands []string) {
 	if a != nil {
 		a.installEarly(d)

@@ -1,8 +1,7 @@
 package recipe
 
-// bases returns the official images of a release, then those of the language's other releases:
-// a host that reaches no registry builds with what it has. Build images are full ones if
-// something may have to be compiled.
+// bases returns the official images of the chosen release, followed by the language's other releases as fallbacks for a
+// host that cannot reach a registry. With compilers, the build images are full images instead of slim.
 func (r releases) bases(chosen Release, image string, compilers bool) []Base {
 	versions := []string{chosen.Version}
 	for _, l := range r.lines {

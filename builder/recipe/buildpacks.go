@@ -14,10 +14,9 @@ import (
 	"paas/cluster"
 )
 
-// Buildpacks describes a builder of Cloud Native Buildpacks. Its lifecycle runs as one step of a
-// Dockerfile, so it has the limits and the firewall of every build, and reaches neither the engine
-// nor a registry of ours. It exports into a folder, on top of an empty stand-in for the run image.
-// The last stage copies those layers onto the real run image.
+// Buildpacks describes a Cloud Native Buildpacks builder. Its lifecycle runs as one step of a Dockerfile, so it has the
+// same limits and firewall as every build, and reaches neither the engine nor the cluster's registry. It exports into a
+// folder, on top of an empty stand-in for the run image. The last stage copies those layers onto the real run image.
 type Buildpacks struct {
 	Builder string // image with the buildpacks and the lifecycle
 	Run     string // image that the app runs on
@@ -33,7 +32,7 @@ const (
 	builderLabel = "io.buildpacks.builder.metadata"
 )
 
-// platformAPIs are the versions of the platform specification that can export into a folder, the newest first.
+// platformAPIs are the versions of the platform specification that can export into a folder, newest first.
 var platformAPIs = []string{"0.15", "0.14", "0.13", "0.12"}
 
 // ReadBuilder reads the labels of the builder image ref.
@@ -60,7 +59,8 @@ func ReadBuilder(ref string, labels map[string]string) (Buildpacks, error) {
 	}
 	i := slices.IndexFunc(platformAPIs, func(v string) bool { return slices.Contains(m.Lifecycle.APIs.Platform.Supported, v) })
 	if i < 0 {
-		return Buildpacks{}, unfit.Because("its lifecycle supports none of the platform APIs %s", strings.Join(platformAPIs, ", "))
+		return Buildpacks{}, unfit.Because("its lifecycle supports none of the platform APIs %s",
+			strings.Join(platformAPIs, ", "))
 	}
 	b.api = platformAPIs[i]
 	return b, nil
@@ -87,12 +87,12 @@ rm -rf $at/last
 mv $at/next $at/last
 `
 
-// Dockerfile returns the text. Buildpacks see the config variables and build arguments with the
-// given names; of two with one name, the argument counts.
+// Dockerfile returns the Dockerfile's text. Buildpacks see the config variables and build arguments with the given
+// names. An argument overrides a variable of the same name.
 func (b Buildpacks) Dockerfile(o Options, config, args []string) string {
 	d := &dockerfile{Options: o}
 	d.from(b.Builder, "build")
-	d.line("USER 0:0") // the lifecycle becomes the builder's user by itself
+	d.line("USER 0:0") // the lifecycle switches to the builder's user
 	d.line("ENV CNB_PLATFORM_API=%s", b.api)
 	d.line("COPY paas /paas")
 	d.line("COPY --chown=${CNB_USER_ID}:${CNB_GROUP_ID} %s /workspace", BuildpacksSource)
@@ -106,7 +106,8 @@ func (b Buildpacks) Dockerfile(o Options, config, args []string) string {
 		}
 	}
 	d.line("ARG " + configArg)
-	d.step(strings.Join(append([]string{"sh /paas/lifecycle"}, args...), " "), strings.Join(mounts, " \\\n    "), []string{"/cache,sharing=locked"})
+	d.step(strings.Join(append([]string{"sh /paas/lifecycle"}, args...), " "), strings.Join(mounts, " \\\n    "),
+		[]string{"/cache,sharing=locked"})
 	d.from(b.Run, "")
 	d.line("ENV CNB_PLATFORM_API=%s CNB_LAYERS_DIR=/layers CNB_APP_DIR=/workspace CNB_DEPRECATION_MODE=quiet PATH=/cnb/process:/cnb/lifecycle:$PATH", b.api)
 	d.line("COPY --from=build /export/cnb /cnb")
@@ -118,13 +119,14 @@ func (b Buildpacks) Dockerfile(o Options, config, args []string) string {
 	return d.text.String()
 }
 
-// BuildpacksFiles returns files for the context: the script, and an image in OCI's layout with the
-// run image's architecture and labels, from which buildpacks learn their target, and no file.
+// BuildpacksFiles returns extra files for the context: the lifecycle script, and an empty image in OCI layout. That
+// image has the run image's architecture and labels, from which buildpacks learn their target.
 func BuildpacksFiles(run detect.ImageFacts) map[string][]byte {
 	type object = map[string]any
-	files := map[string][]byte{"paas/lifecycle": []byte(lifecycle), "paas/run-image/oci-layout": []byte(`{"imageLayoutVersion":"1.0.0"}`)}
+	files := map[string][]byte{"paas/lifecycle": []byte(lifecycle),
+		"paas/run-image/oci-layout": []byte(`{"imageLayoutVersion":"1.0.0"}`)}
 	encode := func(o object) []byte {
-		data, _ := json.Marshal(o) // texts, numbers and maps cannot fail
+		data, _ := json.Marshal(o) // strings, numbers and maps cannot fail
 		return data
 	}
 	blob := func(kind string, o object) object {
@@ -133,7 +135,7 @@ func BuildpacksFiles(run detect.ImageFacts) map[string][]byte {
 		files["paas/run-image/blobs/sha256/"+sum] = data
 		return object{"mediaType": "application/vnd.oci.image." + kind + ".v1+json", "digest": "sha256:" + sum, "size": len(data)}
 	}
-	// The lifecycle asks for the run image's top layer, so there is one: an archive without files.
+	// The lifecycle needs the run image's top layer, so add an empty archive as a layer.
 	empty := make([]byte, 1024)
 	sum := fmt.Sprintf("%x", sha256.Sum256(empty))
 	files["paas/run-image/blobs/sha256/"+sum] = empty
@@ -145,15 +147,16 @@ func BuildpacksFiles(run detect.ImageFacts) map[string][]byte {
 	return files
 }
 
-// BuildpacksWeb reads BuildpacksMetadata and returns the command of the process "web", else that of
-// the buildpacks' default process; nil if there is neither.
+// BuildpacksWeb parses BuildpacksMetadata and returns the command of the "web" process, or else of the default process.
+// It returns nil if there is neither.
 func BuildpacksWeb(metadata []byte) ([]string, error) {
 	var m struct {
 		Default   string `toml:"buildpack-default-process-type"`
 		Processes []struct{ Type string }
 	}
 	if err := toml.Unmarshal(metadata, &m); err != nil {
-		return nil, detect.Failed("buildpacks", "cannot read which processes the buildpacks made").Because("%s: %s", BuildpacksMetadata, plain.Line(err.Error()))
+		return nil, detect.Failed("buildpacks", "cannot read which processes the buildpacks made").
+			Because("%s: %s", BuildpacksMetadata, plain.Line(err.Error()))
 	}
 	for _, name := range []string{string(cluster.ProcessWeb), m.Default} {
 		if name != "" && slices.Contains(m.Processes, struct{ Type string }{name}) {

@@ -23,7 +23,7 @@ func TestReadBuilder(t *testing.T) {
 	}
 }
 
-func TestBuildpacksWebGoesBeforeTheDefault(t *testing.T) {
+func TestBuildpacksPreferWebOverDefault(t *testing.T) {
 	const usual, serve = "buildpack-default-process-type = \"serve\"\n", "[[processes]]\ntype = \"serve\"\n"
 	for metadata, want := range map[string]string{
 		usual + serve + "[[processes]]\ntype = \"web\"\n": "/cnb/process/web", usual + serve: "/cnb/process/serve", serve: "", usual: "",

@@ -10,14 +10,14 @@ import (
 	"paas/cluster"
 )
 
-// Choose detects a tree, and decides between several kinds of app in it: for the language of the
-// web process, else for the first kind that has a program. The warning says how to choose another
-// one; it is "" if there is no other.
+// Choose detects the kind of app in a tree. If several kinds match, it prefers the language of the web command, and
+// then the first kind that has a program. The warning explains how to choose another kind; it is "" if there is no
+// other.
 func Choose(fsys fs.FS, s detect.Settings, app cluster.AppName) (found detect.Detection, warning string, err error) {
 	if found, err = s.Detect(fsys); err != nil {
 		return found, "", err
 	}
-	kinds := append([]detect.Detection{found}, s.Rivals(fsys, found)...)
+	kinds := append([]detect.Detection{found}, s.Alternatives(fsys, found)...)
 	if len(kinds) == 1 {
 		return found, "", nil
 	}
@@ -25,11 +25,11 @@ func Choose(fsys fs.FS, s detect.Settings, app cluster.AppName) (found detect.De
 		return func(d detect.Detection) bool {
 			_, err := For(fsys, s, app, d.Method)
 			e, refused := errors.AsType[*cluster.Error](err)
-			return !refused || e.Code != string(d.Method) // other codes name a file that its author has to mend
+			return !refused || e.Code != string(d.Method) // other codes name a file that the author has to fix
 		}
 	}
 	i := slices.IndexFunc(kinds, func(d detect.Detection) bool { return d.Method == s.WebLanguage() })
-	if i < 0 && s.SaysWeb() && kinds[1].Method == detect.MethodGo {
+	if i < 0 && s.DefinesWeb() && kinds[1].Method == detect.MethodGo {
 		// A Go program may have any name, and with a command every kind seems to have a program.
 		i = slices.IndexFunc(kinds[:2], hasProgram(detect.Settings{Manifest: &detect.Manifest{}}))
 	}

@@ -9,12 +9,12 @@ import (
 	"paas/cluster"
 )
 
-// denoApp is a Deno app's way to an image.
+// denoApp is the build plan for a Deno app.
 type denoApp struct {
-	tree    bool // packages are named in a file beside deno.json
+	tree    bool // dependencies are listed outside deno.json
 	install bool
-	build   bool   // there is a task for it
-	entry   string // the program whose modules are fetched, "" if the tasks say
+	build   bool   // there is a build task
+	entry   string // the program whose modules are cached; "" if unknown
 	start   []string
 }
 
@@ -39,7 +39,8 @@ func planDeno(src source) (*Recipe, error) {
 	for _, m := range denoTaskRE().FindAllSubmatch(data, -1) {
 		var command string
 		if err := json.Unmarshal(m[2], &command); err != nil {
-			return nil, detect.FailedAt(name, lineOf(data, string(m[2])), "the command of the task %s is not valid: %s", m[1], err).
+			return nil, detect.FailedAt(name, lineOf(data, string(m[2])),
+				"the command of the task %s is not valid: %s", m[1], err).
 				WithHint("see where: deno task\nmend it, commit, and push again")
 		}
 		tasks[string(m[1])] = command
@@ -57,7 +58,7 @@ func planDeno(src source) (*Recipe, error) {
 			a.entry = "" // the build makes it
 		}
 	}
-	if !src.settings.SaysWeb() {
+	if !src.settings.DefinesWeb() {
 		if a.start = a.web(tasks["start"]); a.start == nil {
 			return nil, detect.Failed("deno", "nothing says how the app is started").
 				Because("%s has no task start, and there is none of %s", name, strings.Join(denoEntries, ", ")).
@@ -67,7 +68,7 @@ func planDeno(src source) (*Recipe, error) {
 	return &Recipe{Bases: []Base{{Run: "denoland/deno:2"}}, write: a.write}, nil
 }
 
-// web returns the command that serves. Deno.serve takes its address from the environment.
+// web returns the web command. Deno.serve takes its address from the environment.
 func (a *denoApp) web(task string) []string {
 	const address = "env DENO_SERVE_ADDRESS=tcp:0.0.0.0:$PORT "
 	switch {
@@ -101,7 +102,7 @@ func (a *denoApp) write(d *dockerfile) {
 		d.run("deno cache " + a.entry)
 	}
 	d.from(d.Base.Run, "")
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app DENO_DIR=/deno DENO_NO_UPDATE_CHECK=1")
 	d.line("COPY --from=build --chown=1000:1000 /deno /deno")

@@ -1,23 +1,22 @@
-// Package recipe writes Dockerfiles for apps that have none: one file per language, each
-// with the function that reads the source and the one that writes the stages. It reads
-// files only, and writes the same for the same source.
+// Package recipe generates Dockerfiles for apps that have none. Each language has one file, with a function that reads
+// the source and a function that writes the stages. The package only reads files, and the same source gives the same
+// Dockerfile.
 //
 // # Rules for every language
 //
-// The build stage begins with the language's full image, which has compilers and headers.
-// The last stage begins with the slim one of the same release, so that compiled modules run
-// there. Dependencies are installed before the rest of the source is copied, unless their
-// installation reads it: then a change of the app alone installs nothing.
+// The build stage uses the language's full image, which has compilers and headers. The last stage uses the slim image
+// of the same release, so that compiled modules run there. Dependencies are installed before the rest of the source is
+// copied, unless their installation reads it, so a change to the app alone reinstalls nothing.
 //
-// Cache mounts hold downloads, and build results only of tools that compare contents. Tools
-// that compare times, such as cargo and make, would take an older commit for built.
+// Cache mounts hold downloads. They hold build results only for tools that compare contents: tools that compare times,
+// such as cargo and make, would consider an older commit up to date.
 //
-// Every instruction is one that Docker 20.10 knows without a syntax line. Optional files are
-// copied by a pattern such as .npmr[c], which may match nothing.
+// Every instruction works in Docker 20.10 without a syntax line. Optional files are copied with a pattern such as
+// .npmr[c], which may match nothing.
 //
 // # Config
 //
-// Steps that build the app see its config, as the secret "config": lines NAME='value' for a
-// shell. It is in no layer. BuildKit does not run a step again because a secret changed, so
-// the argument CONFIG_VERSION before the step changes with the values.
+// Steps that build the app see its config as the secret "config", in shell lines NAME='value'. It is stored in no
+// layer. BuildKit does not rerun a step when only a secret changed, so the argument CONFIG_VERSION before the step
+// changes with the values.
 package recipe

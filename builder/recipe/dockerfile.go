@@ -7,19 +7,19 @@ import (
 	"paas/cluster"
 )
 
-// dockerfile writes instructions.
+// dockerfile accumulates the instructions of a Dockerfile.
 type dockerfile struct {
 	Options
 	text      strings.Builder
 	versioned bool // the stage has CONFIG_VERSION
 }
 
-// line writes an instruction; an empty one separates stages.
+// line writes an instruction. An empty line separates stages.
 func (d *dockerfile) line(format string, args ...any) {
 	fmt.Fprintf(&d.text, format+"\n", args...)
 }
 
-// from begins a stage; name is "" for the last one.
+// from begins a stage. name is "" for the last stage.
 func (d *dockerfile) from(image, name string) {
 	if d.text.Len() > 0 {
 		d.line("")
@@ -38,8 +38,8 @@ func (d *dockerfile) run(command string, caches ...string) { d.step(command, "",
 const (
 	// configArg is the build argument that changes with the app's config.
 	configArg = "CONFIG_VERSION"
-	// LoadConfig begins the commands of steps that see the app's config: it makes variables of
-	// that, if the build has any.
+	// LoadConfig is the prefix of commands that see the app's config. It exports the config as environment variables,
+	// if the build has any.
 	LoadConfig = "set -a; [ ! -e /run/secrets/config ] || . /run/secrets/config; set +a; "
 )
 
@@ -56,9 +56,9 @@ func (d *dockerfile) runWithConfig(command string, caches ...string) {
 	d.step(LoadConfig+command, "--mount=type=secret,id=config", caches)
 }
 
-// install writes a step that fetches packages. It sees the config only if that is needed to
-// reach them, since packages may bring programs that run in this step: the config gives access
-// to registries, or the app's files name its variables.
+// install writes a step that fetches packages. Packages may run their own scripts in this step, so it sees the config
+// only if that is needed: the config gives access to registries, or named is set because the app's files refer to its
+// variables.
 func (d *dockerfile) install(command string, named bool, caches ...string) {
 	if d.Registries || named {
 		d.runWithConfig(command, caches...)
@@ -81,9 +81,8 @@ func (d *dockerfile) step(command, mount string, caches []string) {
 	d.line("RUN %s", strings.Join(append(mounts, command), " \\\n    "))
 }
 
-// ownFolder lets the app's user write into the app's folder; WORKDIR alone would
-// make it root's.
-const ownFolder = "install -d -o 1000 -g 1000 /app"
+// createAppFolder makes the app's folder writable by the app's user. WORKDIR alone would create it as root.
+const createAppFolder = "install -d -o 1000 -g 1000 /app"
 
 // start writes the end of every image that runs a program of the app.
 func (d *dockerfile) start(command []string) {
@@ -94,8 +93,8 @@ func (d *dockerfile) start(command []string) {
 	}
 }
 
-// site writes the last stage of an app that is a folder of files, which the stage "build"
-// made. Without a site server of ours, Caddy serves them.
+// site writes the last stage of a static site from a folder of the stage "build". Without Options.SiteServer, Caddy
+// serves the files.
 func (d *dockerfile) site(folder string, fallback bool) {
 	if d.SiteServer != "" {
 		d.files("--from=build "+folder, fallback)
@@ -111,8 +110,8 @@ func (d *dockerfile) site(folder string, fallback bool) {
 	d.start(nil)
 }
 
-// files writes the stage of our own site server. It finishes the files itself: it compresses
-// them for browsers, and names lines of _redirects and _headers that have no effect.
+// files writes the stage of the built-in site server. The server prepares the files itself: it compresses them, and
+// reports lines of _redirects and _headers that have no effect.
 func (d *dockerfile) files(source string, fallback bool) {
 	d.from(d.SiteServer, "")
 	d.line("COPY %s/ /site/", source)
@@ -126,7 +125,7 @@ func (d *dockerfile) files(source string, fallback bool) {
 	}
 }
 
-// jsonArray writes a vector as Dockerfiles want it.
+// jsonArray formats words in the exec form of a Dockerfile.
 func jsonArray(words []string) string {
 	quoted := make([]string, len(words))
 	for i, w := range words {

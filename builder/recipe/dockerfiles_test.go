@@ -2,7 +2,7 @@ package recipe
 
 import "testing"
 
-// dockerfiles compares what a language's trees get with their golden files.
+// dockerfiles compares the Dockerfiles generated for trees with their golden files.
 func dockerfiles(t *testing.T, trees map[string]map[string]string) {
 	t.Helper()
 	for name, files := range trees {
@@ -13,7 +13,7 @@ func dockerfiles(t *testing.T, trees map[string]map[string]string) {
 	}
 }
 
-// refused is a tree that gets no Dockerfile, and what its author learns.
+// refused is a tree that gets no Dockerfile, with the expected error texts.
 type refused struct {
 	files map[string]string
 	want  []string

@@ -10,10 +10,10 @@ import (
 	"paas/cluster"
 )
 
-// dotnetApp is a .NET solution's way to an image.
+// dotnetApp is the build plan for a .NET solution.
 type dotnetApp struct {
-	sdk      string   // tag of the image that builds
-	files    []string // what the restore reads; nil if there are too many to copy them one by one
+	sdk      string   // tag of the SDK image
+	files    []string // the files that the restore reads; nil if there are too many to copy individually
 	programs []dotnetProject
 	node     *assets
 	site     bool
@@ -42,7 +42,7 @@ var (
 	dotnetPublishedRE = cluster.Pattern(`([\w.-]+/)*bin/publish\b`)
 )
 
-// dotnetFiles end the names of those that a restore reads, projects first.
+// dotnetFiles are the name suffixes of the files that a restore reads, projects first.
 var dotnetFiles = []string{".csproj", ".fsproj", ".vbproj", "global.json", "nuget.config", "NuGet.config", "NuGet.Config",
 	"Directory.Build.props", "Directory.Build.targets", "Directory.Packages.props", "packages.lock.json"}
 
@@ -54,12 +54,12 @@ const (
 )
 
 func planDotnet(src source) (*Recipe, error) {
-	a := &dotnetApp{files: src.find(4, dotnetFiles...), called: src.calls(dotnetPublishedRE())}
+	a := &dotnetApp{files: src.find(4, dotnetFiles...), called: src.commandFolder(dotnetPublishedRE())}
 	if err := a.choose(src); err != nil {
 		return nil, err
 	}
 	main := a.programs[0]
-	release, err := dotnetReleases.choose(src.wish(main.framework, main.file, "<TargetFramework"))
+	release, err := dotnetReleases.choose(src.constraint(main.framework, main.file, "<TargetFramework"))
 	if err != nil {
 		return nil, err
 	}
@@ -74,7 +74,7 @@ func planDotnet(src source) (*Recipe, error) {
 	base := Base{Build: dotnetRegistry + "sdk:" + a.sdk, Run: dotnetRegistry + "aspnet:" + release.Version}
 	if a.site = main.sdk == siteSDK; a.site {
 		base.Run = ""
-	} else if !src.settings.SaysWeb() {
+	} else if !src.settings.DefinesWeb() {
 		port := "ASPNETCORE_HTTP_PORTS=$PORT "
 		if inRange(release.Version+".0", "< 8") {
 			port = "ASPNETCORE_URLS=http://+:$PORT "
@@ -87,8 +87,8 @@ func planDotnet(src source) (*Recipe, error) {
 	return &Recipe{Bases: []Base{base}, Release: release, Site: a.site, write: a.write}, nil
 }
 
-// choose finds the projects to publish: those that the app's own commands start, else the one
-// web server, else the one site, else the one program.
+// choose selects the projects to publish: the projects that the app's commands start, or else the only web server, site
+// or program, in that order.
 func (a *dotnetApp) choose(src source) error {
 	var all []dotnetProject
 	for _, file := range a.files {
@@ -125,15 +125,17 @@ func (a *dotnetApp) choose(src source) error {
 			for _, p := range fit {
 				names = append(names, p.assembly)
 			}
-			return detect.Failed("dotnet", "there are several programs and nothing says which one serves").Because("programs: %s", strings.Join(names, ", ")).
+			return detect.Failed("dotnet", "there are several programs and nothing says which one serves").
+				Because("programs: %s", strings.Join(names, ", ")).
 				WithHint(`add a Procfile with the line "web: dotnet ` + names[0] + `.dll --urls http://+:$PORT"`)
 		}
 	}
-	return detect.Failed("dotnet", "there is no program").Because(`no project file has the SDK %s or <OutputType>Exe</OutputType>`, webSDK).
+	return detect.Failed("dotnet", "there is no program").
+		Because(`no project file has the SDK %s or <OutputType>Exe</OutputType>`, webSDK).
 		WithHint("make one: dotnet new web")
 }
 
-// readDotnet reads a project file; ok is false for tests and for what is no project.
+// readDotnet reads a project file. ok is false for test projects and for other files.
 func readDotnet(src source, file string) (p dotnetProject, ok bool) {
 	text := src.text(file)
 	if !strings.HasSuffix(file, "proj") || text == "" || dotnetTestRE().MatchString(text) {
@@ -159,7 +161,7 @@ func readDotnet(src source, file string) (p dotnetProject, ok bool) {
 	return p, shellWordRE().MatchString(p.assembly)
 }
 
-// dotnetSDK returns the SDK's version: global.json may ask for one to the last digit.
+// dotnetSDK returns the SDK's version. global.json may pin an exact version.
 func dotnetSDK(src source, release Release) (string, error) {
 	const name = "global.json"
 	text := src.text(name)
@@ -173,11 +175,13 @@ func dotnetSDK(src source, release Release) (string, error) {
 		} `json:"sdk"`
 	}
 	if err := json.Unmarshal([]byte(dotnetCommentRE().ReplaceAllString(text, "")), &global); err != nil {
-		return "", detect.FailedAt(name, jsonLine([]byte(text), err), "not valid: %s", err).Wrap(err).WithHint("make it anew: dotnet new globaljson --force")
+		return "", detect.FailedAt(name, jsonLine([]byte(text), err), "not valid: %s", err).Wrap(err).
+			WithHint("make it anew: dotnet new globaljson --force")
 	}
 	version := global.SDK.Version
 	if version != "" && !dotnetTagRE().MatchString(version) {
-		return "", detect.FailedAt(name, lineOf([]byte(text), `"version"`), "%q is no version of an SDK", version).WithHint("see those that there are: dotnet --list-sdks")
+		return "", detect.FailedAt(name, lineOf([]byte(text), `"version"`), "%q is no version of an SDK", version).
+			WithHint("see those that there are: dotnet --list-sdks")
 	}
 	switch strings.ToLower(global.SDK.RollForward) {
 	case "", "disable", "patch", "latestpatch":
@@ -226,7 +230,7 @@ func (a *dotnetApp) write(d *dockerfile) {
 		return
 	}
 	d.from(d.Base.Run, "")
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app")
 	d.line("COPY --from=build --chown=1000:1000 /out ./%s", a.called)
@@ -234,7 +238,7 @@ func (a *dotnetApp) write(d *dockerfile) {
 	d.start(a.start)
 }
 
-// copyProjects copies what the restore reads, each file to its place.
+// copyProjects copies the files that the restore reads, keeping their paths.
 func (a *dotnetApp) copyProjects(d *dockerfile) {
 	for i := 0; i < len(a.files); {
 		dir, first := path.Dir(a.files[i]), i
@@ -249,7 +253,7 @@ func (a *dotnetApp) copyProjects(d *dockerfile) {
 	}
 }
 
-// copyArgs writes the arguments of COPY, as a list if a name has blanks or the like.
+// copyArgs formats the arguments of COPY, as a JSON array if a name has spaces or other special characters.
 func copyArgs(names []string) string {
 	if slices.ContainsFunc(names, func(n string) bool { return !plainPathRE().MatchString(n) }) {
 		return jsonArray(names)
@@ -259,7 +263,7 @@ func copyArgs(names []string) string {
 
 var plainPathRE = cluster.Pattern(`^[\w./@+-]+$`)
 
-// shellPath writes a path as a shell reads it.
+// shellPath quotes a path for a shell if necessary.
 func shellPath(name string) string {
 	if plainPathRE().MatchString(name) {
 		return name

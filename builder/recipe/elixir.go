@@ -9,22 +9,23 @@ import (
 	"paas/identity"
 )
 
-// elixirApp is a Mix project's way to an image: a release, which holds its own Erlang.
+// elixirApp is the build plan for a Mix project. The result is a Mix release, which bundles Erlang.
 type elixirApp struct {
 	release string // the name of the release
-	named   bool   // mix.exs describes it; else Mix takes the app's name, and knows no other
+	named   bool   // mix.exs defines the release; otherwise Mix uses the app's name and accepts no other
 	install bool   // it has dependencies
-	tree    bool   // they are read from the tree
+	tree    bool   // some dependencies are in the source tree
 	mix     bool   // the app's own commands call Mix, which releases do not have
 	configs bool   // there is a config/config.exs, which dependencies are compiled with
 	deploy  bool   // mix.exs has assets.deploy
 	assets  *assets
 	files   []string // the mix.exs of an umbrella's apps
 	start   []string
-	remarks []string
+	notes   []string
 }
 
-var elixirReleases = releases{"Elixir", []line{{"1.20", ""}, {"1.19", ""}, {"1.18", ""}, {"1.17", ""}, {"1.16", ""}, {"1.15", ""}, {"1.14", ""}, {"1.13", ""}}}
+var elixirReleases = releases{"Elixir", []line{{"1.20", ""}, {"1.19", ""}, {"1.18", ""}, {"1.17", ""}, {"1.16", ""},
+	{"1.15", ""}, {"1.14", ""}, {"1.13", ""}}}
 
 var (
 	mixAppRE      = cluster.Pattern(`(?m)^\s*app:\s*:(\w+)`)
@@ -44,8 +45,9 @@ func planElixir(src source) (*Recipe, error) {
 		return nil, detect.Failed("elixir", "there is no mix.exs").WithHint("make one: mix new .")
 	}
 	mix := string(data)
-	e := &elixirApp{release: firstMatch(mixReleaseRE(), mix), tree: mixTreeRE().MatchString(mix), configs: detect.Exists(src, "config/config.exs"),
-		deploy: strings.Contains(mix, `"assets.deploy"`), install: mixDepRE().MatchString(mix)}
+	e := &elixirApp{release: firstMatch(mixReleaseRE(), mix), tree: mixTreeRE().MatchString(mix),
+		configs: detect.Exists(src, "config/config.exs"),
+		deploy:  strings.Contains(mix, `"assets.deploy"`), install: mixDepRE().MatchString(mix)}
 	for _, command := range src.settings.Commands() {
 		e.mix = e.mix || strings.HasPrefix(command, "mix ") || strings.Contains(command, " mix ")
 	}
@@ -62,36 +64,36 @@ func planElixir(src source) (*Recipe, error) {
 			e.deploy = e.deploy || strings.Contains(src.text(file), `"assets.deploy"`)
 		}
 	}
-	release, err := elixirReleases.choose(elixirWish(src, mix))
+	release, err := elixirReleases.choose(elixirConstraint(src, mix))
 	if err != nil {
 		return nil, err
 	}
 	if e.install && !detect.Exists(src, "mix.lock") {
-		e.remarks = append(e.remarks, "there is no mix.lock: versions may differ from one build to the next")
+		e.notes = append(e.notes, "there is no mix.lock: versions may differ from one build to the next")
 	}
 	if e.assets, err = planAssets(src, "assets"); err != nil {
 		return nil, err
 	}
-	if !src.settings.SaysWeb() {
+	if !src.settings.DefinesWeb() {
 		e.start = []string{"bin/" + e.release, "start"}
 	}
-	recipe := &Recipe{Bases: []Base{{Build: "elixir:" + release.Version}}, Notes: e.remarks, Release: release, write: e.write}
+	recipe := &Recipe{Bases: []Base{{Build: "elixir:" + release.Version}}, Notes: e.notes, Release: release, write: e.write}
 	if strings.Contains(mix, "{:phoenix,") {
 		recipe.Secrets = map[string]func() cluster.Redacted{"SECRET_KEY_BASE": identity.NewSecret}
 	}
 	return recipe, nil
 }
 
-// elixirWish is the version that the app's authors use, else the range of mix.exs.
-func elixirWish(src source, mix string) wish {
+// elixirConstraint returns the version from a version manager's file, or else the range in mix.exs.
+func elixirConstraint(src source, mix string) constraint {
 	exact := src.toolVersion("elixir")
 	if exact.text == "" {
-		exact = wish{text: detect.FirstWord([]byte(src.text(".elixir-version"))), file: ".elixir-version"}
+		exact = constraint{text: detect.FirstWord([]byte(src.text(".elixir-version"))), file: ".elixir-version"}
 	}
 	if exact.text = firstMatch(elixirExactRE(), exact.text); exact.text != "" { // 1.18.1-otp-27 is 1.18
 		return exact
 	}
-	return wish{firstMatch(mixElixirRE(), mix), "mix.exs", lineOf([]byte(mix), "elixir:")}
+	return constraint{firstMatch(mixElixirRE(), mix), "mix.exs", lineOf([]byte(mix), "elixir:")}
 }
 
 func (e *elixirApp) write(d *dockerfile) {
@@ -130,7 +132,7 @@ func (e *elixirApp) write(d *dockerfile) {
 	d.runWithConfig(command + " --path /out")
 	d.from("debian:trixie-slim", "")
 	d.run(packagesStep([]string{"ca-certificates", "libncurses6", "libstdc++6", "openssl"}))
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app LANG=C.UTF-8 PHX_SERVER=true")
 	d.line("COPY --from=build --chown=1000:1000 /out ./")
@@ -138,7 +140,7 @@ func (e *elixirApp) write(d *dockerfile) {
 	d.start(e.start)
 }
 
-// installSteps compile the dependencies before the app is there, with its config.
+// installSteps compiles the dependencies with the app's config files, before the app is copied.
 func (e *elixirApp) installSteps(d *dockerfile) {
 	d.run("mix local.hex --force && mix local.rebar --force")
 	if e.tree {

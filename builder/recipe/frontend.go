@@ -11,33 +11,34 @@ import (
 	"paas/cluster"
 )
 
-// framework describes how apps with a certain dependency are built. The zero output means
-// that a server runs.
+// framework describes how apps with a certain dependency are built. An empty output means that the app runs a server.
 type framework struct {
 	dependency string
 	name       string
 	build      string // if there is no build script
 	output     string // folder of the files that are served; "?" is looked for after the build
-	// fallback says that unknown paths get the first page: the app reads the path itself.
+	// fallback is set if unknown paths get the index page, because the app routes on the client.
 	fallback  bool
 	start     string // of a server, if there is no start script
-	adapter   string // a package that the build needs to make a server, and does not have
+	adapter   string // a missing package that the build needs to produce a server
 	env       string // of the build, such as "A=1 "
-	finish    string // completes what the build made for the server
+	finish    string // a command that completes the build's output for the server
 	serverEnv string // variables that the server needs, whichever command starts it
 	manual    bool   // apps of other frameworks use it for their documentation
-	bundler   bool   // servers use it, too, for the files of their pages
+	bundler   bool   // servers also use it, for their assets
 }
 
-// frameworks are in the order in which they are looked for: those that others are built on
-// come last. Output folders and commands are those of the versions of December 2026.
+// frameworks are listed in the order of detection: frameworks that others build on come last. Output folders and
+// commands match the versions of December 2026.
 var frameworks = []framework{
 	{dependency: "next", name: "Next.js", build: "next build", start: "next start"},
 	{dependency: "nuxt", name: "Nuxt", build: "nuxt build", start: "node .output/server/index.mjs"},
-	{dependency: "@react-router/dev", name: "React Router", build: "react-router build", start: "react-router-serve ./build/server/index.js"},
+	{dependency: "@react-router/dev", name: "React Router", build: "react-router build",
+		start: "react-router-serve ./build/server/index.js"},
 	{dependency: "@remix-run/dev", name: "Remix", build: "remix vite:build", start: "remix-serve ./build/server/index.js"},
 	{dependency: "@sveltejs/kit", name: "SvelteKit", build: "vite build", start: "node build", serverEnv: svelteHeaders},
-	{dependency: "@astrojs/node", name: "Astro", build: "astro build", start: "node dist/server/entry.mjs", serverEnv: "HOST=0.0.0.0"},
+	{dependency: "@astrojs/node", name: "Astro", build: "astro build", start: "node dist/server/entry.mjs",
+		serverEnv: "HOST=0.0.0.0"},
 	{dependency: "@tanstack/react-start", name: "TanStack Start", build: "vite build", start: "node .output/server/index.mjs"},
 	{dependency: "@nestjs/core", name: "NestJS", build: "nest build", start: "node dist/main.js"},
 	{dependency: "astro", name: "Astro", build: "astro build", output: "dist"},
@@ -55,14 +56,14 @@ var frameworks = []framework{
 	{dependency: "webpack", name: "webpack", build: "webpack --mode production", output: "dist", fallback: true, bundler: true},
 }
 
-// serverPackages answer requests: an app with one of them is a server.
+// serverPackages are HTTP server libraries. An app that depends on any of them is a server.
 var serverPackages = []string{"express", "koa", "fastify", "hono", "@hapi/hapi", "restify", "polka", "h3", "elysia", "socket.io"}
 
 var (
-	// developmentRE matches start scripts that run a development server, which builds pages on
-	// demand, needs much memory and trusts its visitors.
+	// developmentRE matches start scripts that run a development server. Such a server builds pages on demand, needs
+	// much memory and trusts its visitors.
 	developmentRE = cluster.Pattern(`^(npx )?(react-scripts start|ng serve|vite( dev| serve)?( -.*)?$|next dev|nuxt dev|nuxi dev|astro dev|gatsby develop|expo start|remix dev|react-router dev|vue-cli-service serve|webpack(-dev-server| serve)|parcel( serve)? |docusaurus start|vitepress dev|eleventy --serve|nest start)`)
-	// fileServerRE matches start scripts that only serve what the build made.
+	// fileServerRE matches start scripts that only serve the build's output.
 	fileServerRE = cluster.Pattern(`^(npx )?(serve|http-server|vite preview|astro preview|gatsby serve|docusaurus serve|vitepress preview)\b`)
 	// outDirRE finds the output folder in the settings of vite, astro and next.
 	outDirRE       = cluster.Pattern(`\b(?:outDir|distDir|buildDirectory)\s*:\s*['"]([^'"]+)['"]`)
@@ -76,11 +77,11 @@ var (
 	svelteSpaRE    = cluster.Pattern(`\bfallback\s*:\s*['"]`)
 )
 
-// frameworkOf finds the framework of an app, and what its settings change.
+// frameworkOf returns an app's framework, adjusted by the app's settings.
 func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
 	server := slices.ContainsFunc(serverPackages, func(name string) bool { return p.Dependencies[name] != nil })
-	build := p.called(p.Scripts["build"])
-	another := build != "" || server || detect.Exists(src, "index.html") // there may be an app beside the manual
+	build := p.resolveScript(p.Scripts["build"])
+	another := build != "" || server || detect.Exists(src, "index.html") // the documentation may accompany an app
 	for _, c := range frameworks {
 		switch {
 		case !p.has(c.dependency) || c.bundler && server:
@@ -93,7 +94,7 @@ func frameworkOf(src source, p packageJSON) (f framework, ok bool) {
 	return f, ok
 }
 
-// configured returns f with what the app's own settings say.
+// configured returns f adjusted by the framework's config files.
 func (f framework) configured(src source, p packageJSON) framework {
 	config := func(name string) string {
 		for _, ending := range []string{".js", ".mjs", ".ts", ".mts", ".cjs", ".cts"} {
@@ -111,7 +112,7 @@ func (f framework) configured(src source, p packageJSON) framework {
 		}
 		if standaloneRE().MatchString(text) {
 			f.start, f.finish = nextStandalone, nextFiles
-			f.serverEnv = "HOSTNAME=0.0.0.0" // else the server listens on the address of the container's name only
+			f.serverEnv = "HOSTNAME=0.0.0.0" // otherwise the server listens only on the address of the container's name
 		}
 	case "nuxt":
 		if strings.Contains(p.Scripts["build"], "generate") {
@@ -128,8 +129,9 @@ func (f framework) configured(src source, p packageJSON) framework {
 			f.env = "GCP_BUILDPACKS=1 " // with it the adapter makes a server for Node
 			if !p.has(svelteAdapter) {
 				f.adapter = svelteAdapter
-				if kit := fmt.Sprint(p.Dependencies["@sveltejs/kit"], p.DevDependencies["@sveltejs/kit"]); kitTwoRE().MatchString(kit) {
-					f.adapter += "@5" // the last one for that version
+				if kit := fmt.Sprint(p.Dependencies["@sveltejs/kit"],
+					p.DevDependencies["@sveltejs/kit"]); kitTwoRE().MatchString(kit) {
+					f.adapter += "@5" // the last adapter for SvelteKit 2
 				}
 			}
 		}
@@ -148,15 +150,15 @@ func (f framework) configured(src source, p packageJSON) framework {
 
 const (
 	svelteAdapter = "@sveltejs/adapter-node"
-	// svelteHeaders tell a SvelteKit app the address that visitors use. It refuses forms otherwise.
+	// svelteHeaders give a SvelteKit app its public origin. Without them it rejects forms.
 	svelteHeaders = "PROTOCOL_HEADER=x-forwarded-proto HOST_HEADER=x-forwarded-host"
 	// nextStandalone starts a Next.js app that was built with output: 'standalone'.
 	nextStandalone = "node .next/standalone/server.js"
-	// nextFiles gives that server the scripts and pictures of its pages, which the build leaves out.
+	// nextFiles copies the static assets for that server, because the build leaves them out.
 	nextFiles = `for d in public .next/static; do if [ -d $d ] && [ -d .next/standalone ]; then mkdir -p .next/standalone/$d && cp -Ru $d/. .next/standalone/$d; fi; done`
 )
 
-// outputIn returns the folder that settings name, else the usual one.
+// outputIn returns the output folder that a config file names, or usual.
 func outputIn(text, usual string) string {
 	m := outDirRE().FindStringSubmatch(text)
 	if m == nil {
@@ -165,7 +167,7 @@ func outputIn(text, usual string) string {
 	if dir := path.Clean(m[1]); !strings.HasPrefix(dir, "..") && !strings.HasPrefix(dir, "/") {
 		return dir
 	}
-	return unknownOutput // vite's root lies elsewhere: the folder is looked for
+	return unknownOutput // vite's root is elsewhere, so search for the folder after the build
 }
 
 // angularOutput reads the output folder of the first project of angular.json.
@@ -186,7 +188,8 @@ func angularOutput(text string) string {
 	for name, project := range workspace.Projects {
 		build := project.Architect["build"]
 		dir, paths := "dist/"+name, struct{ Base, Browser *string }{}
-		if json.Unmarshal(build.Options.OutputPath, &dir) != nil && json.Unmarshal(build.Options.OutputPath, &paths) == nil && paths.Base != nil {
+		if json.Unmarshal(build.Options.OutputPath, &dir) != nil &&
+			json.Unmarshal(build.Options.OutputPath, &paths) == nil && paths.Base != nil {
 			dir = *paths.Base
 		}
 		switch {

@@ -7,8 +7,7 @@ import (
 	"paas/cluster"
 )
 
-// FuzzPlan reads files that people and their tools wrote: any text is a plan or a refusal that
-// its author understands.
+// FuzzPlan checks that any content of a source file gives a plan, or an error that explains the problem.
 func FuzzPlan(f *testing.F) {
 	names := []string{"Gemfile", "Gemfile.lock", "composer.json", "composer.lock", "pom.xml", "build.gradle", "Cargo.toml", "Shop.csproj", "global.json", "mix.exs", "deno.json", "package.json", "go.mod"}
 	for i, text := range []string{sinatraLock, railsLock, laravelLock, springPom, cargoLock, webProject, phoenixMix, `{"tasks": {"start": "deno run main.ts"}}`} {

@@ -12,17 +12,17 @@ import (
 	"paas/cluster"
 )
 
-// goApp is a Go module's way to an image: static binaries in FROM scratch.
+// goApp is the build plan for a Go module: static binaries in a scratch image.
 type goApp struct {
 	name     string   // of the module, or of the app in a workspace
 	modules  []string // folders with a go.mod that the build reads; "." is the root
 	work     bool     // a go.work joins them
 	download bool     // it needs modules that are not in the tree
 	c        bool     // a module is written in C
-	mains    []goMain // what is built, by folder
-	web      string   // name of the binary that serves; "" when settings say
-	folders  []string // files that programs expect beside them
-	remarks  []string
+	mains    []goMain // the main packages to build
+	web      string   // the binary of the web process; "" if the settings define web
+	folders  []string // data folders that are copied with the binaries
+	notes    []string
 }
 
 // goMain is one main package.
@@ -39,8 +39,9 @@ var (
 var goDataDirs = []string{"assets", "config", "configs", "data", "db", "dist", "i18n", "locales", "migrations",
 	"public", "static", "templates", "ui", "views", "web", "www"}
 
-// goModulesInC are popular modules that need a C compiler, and C's libraries when they run.
-var goModulesInC = []string{"github.com/mattn/go-sqlite3", "github.com/confluentinc/confluent-kafka-go", "github.com/h2non/bimg", "github.com/davidbyttow/govips", "gopkg.in/gographics/imagick"}
+// goModulesInC are popular modules that need a C compiler, and C libraries at run time.
+var goModulesInC = []string{"github.com/mattn/go-sqlite3", "github.com/confluentinc/confluent-kafka-go",
+	"github.com/h2non/bimg", "github.com/davidbyttow/govips", "gopkg.in/gographics/imagick"}
 
 func planGo(src source) (*Recipe, error) {
 	g, err := readGoModules(src)
@@ -50,7 +51,7 @@ func planGo(src source) (*Recipe, error) {
 	if g.mains, err = g.findMains(src); err != nil {
 		return nil, err
 	}
-	if !src.settings.SaysWeb() {
+	if !src.settings.DefinesWeb() {
 		if g.web, err = g.webBinary(src.app); err != nil {
 			return nil, err
 		}
@@ -61,9 +62,9 @@ func planGo(src source) (*Recipe, error) {
 		}
 	}
 	if len(g.folders) > 0 {
-		g.remarks = append(g.remarks, "copied beside the binary: "+strings.Join(g.folders, ", "))
+		g.notes = append(g.notes, "copied beside the binary: "+strings.Join(g.folders, ", "))
 	}
-	return &Recipe{Bases: []Base{{Build: "golang:1-bookworm"}}, Notes: g.remarks, write: g.write}, nil
+	return &Recipe{Bases: []Base{{Build: "golang:1-bookworm"}}, Notes: g.notes, write: g.write}, nil
 }
 
 // readGoModules reads go.mod and go.work, and finds the modules of the tree that they use.
@@ -74,7 +75,7 @@ func readGoModules(src source) (*goApp, error) {
 	} else if ok {
 		work, err := modfile.ParseWork("go.work", data, nil)
 		if err != nil {
-			return nil, notGo("go.work", err)
+			return nil, invalidGoFile("go.work", err)
 		}
 		g.work, g.modules = true, nil
 		for _, use := range work.Use {
@@ -97,11 +98,11 @@ func (g *goApp) readModule(src source, dir string) error {
 		return err
 	}
 	mod, err := modfile.Parse(name, data, nil)
-	if err != nil { // a directive of a newer Go is no fault
+	if err != nil { // tolerate directives of a newer Go
 		mod, err = modfile.ParseLax(name, data, nil)
 	}
 	if err != nil {
-		return notGo(name, err)
+		return invalidGoFile(name, err)
 	}
 	if !ok || mod.Module == nil {
 		return detect.Failed("go", "there is no %s that names a module", name).WithHint("run: go mod init example.com/app")
@@ -119,7 +120,8 @@ func (g *goApp) readModule(src source, dir string) error {
 		}
 		local := path.Join(dir, r.New.Path)
 		if !fs.ValidPath(local) || !detect.Exists(src, path.Join(local, "go.mod")) {
-			return detect.FailedAt(name, r.Syntax.Start.Line, "%s is replaced by %s, which is not in the source tree", r.Old.Path, r.New.Path).
+			return detect.FailedAt(name, r.Syntax.Start.Line, "%s is replaced by %s, which is not in the source tree",
+				r.Old.Path, r.New.Path).
 				WithHint("put that module into the repository, or remove the line")
 		}
 		if !slices.Contains(g.modules, local) {
@@ -129,11 +131,11 @@ func (g *goApp) readModule(src source, dir string) error {
 	return nil
 }
 
-func notGo(name string, err error) error {
+func invalidGoFile(name string, err error) error {
 	return detect.Failed("go", "%s is not valid", name).Because("%s", err).Wrap(err)
 }
 
-// moduleName returns the last part of a module's path that is no version.
+// moduleName returns the last element of a module's path that is not a major version.
 func moduleName(module string) string {
 	name := path.Base(module)
 	if goMajorRE().MatchString(name) {
@@ -145,8 +147,8 @@ func moduleName(module string) string {
 	return name
 }
 
-// findMains finds main packages: in the root of each module and in its cmd/*, and only if
-// there is none of those, in any folder of the root.
+// findMains finds the main packages in the root and in cmd/* of each module. Only if there are none does it search the
+// other top-level folders.
 func (g *goApp) findMains(src source) ([]goMain, error) {
 	var mains []goMain
 	add := func(dir, name string) {
@@ -182,7 +184,8 @@ func (g *goApp) findMains(src source) ([]goMain, error) {
 	if len(mains) > 0 {
 		return mains, nil
 	}
-	return nil, detect.Failed("go", "there is no main package").Because("looked in the root, in cmd/* and in the folders of the root").
+	return nil, detect.Failed("go", "there is no main package").
+		Because("looked in the root, in cmd/* and in the folders of the root").
 		WithHint("put the program into the root or into cmd/NAME, or add a Dockerfile")
 }
 
@@ -203,8 +206,8 @@ func isGoMain(fsys fs.FS, dir string) bool {
 	return false
 }
 
-// webBinary chooses the program that serves: the only one, the root's, the one
-// named like the app or the module, web or server.
+// webBinary chooses the binary of the web process. In order of preference, it is the only binary, the root package, or
+// the binary named after the app, after the module, "web" or "server".
 func (g *goApp) webBinary(app cluster.AppName) (string, error) {
 	if len(g.mains) == 1 || g.mains[0].dir == "." {
 		return g.mains[0].name, nil
@@ -229,7 +232,7 @@ func hasData(fsys fs.FS, dir string) bool {
 		return false
 	}
 	found := false
-	_ = fs.WalkDir(fsys, dir, func(_ string, d fs.DirEntry, err error) error { // what cannot be read has no data
+	_ = fs.WalkDir(fsys, dir, func(_ string, d fs.DirEntry, err error) error { // an unreadable folder has no data
 		if err == nil && !d.IsDir() && path.Ext(d.Name()) != ".go" {
 			found = true
 			return fs.SkipAll
@@ -254,9 +257,9 @@ func (g *goApp) write(d *dockerfile) {
 		d.install("go mod download", false, "/go/pkg/mod")
 	}
 	d.line("COPY . .")
-	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // it fetches what the cache has lost
+	d.install(g.build(), false, "/go/pkg/mod", "/root/.cache/go-build") // downloads modules that were evicted from the cache
 	if g.c {
-		d.from("debian:bookworm-slim", "") // the release that golang:1-bookworm is made of
+		d.from("debian:bookworm-slim", "") // the release that golang:1-bookworm is based on
 		d.line("COPY --from=build /etc/ssl/certs/ /etc/ssl/certs/")
 	} else {
 		d.from("scratch", "")
@@ -279,7 +282,7 @@ func (g *goApp) write(d *dockerfile) {
 	d.start(command)
 }
 
-// copies returns the COPY lines for what the download of modules reads.
+// copies returns the COPY lines for the files that "go mod download" reads.
 func (g *goApp) copies() []string {
 	var lines []string
 	if g.work {

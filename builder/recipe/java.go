@@ -11,26 +11,26 @@ import (
 	"paas/cluster"
 )
 
-// javaApp is the way to an image of an app in Java or Kotlin.
+// javaApp is the build plan for a Java or Kotlin app.
 type javaApp struct {
 	release  Release
 	gradle   bool
-	wrapper  bool   // the tree brings the build tool
-	settings bool   // Maven's own are in the tree
+	wrapper  bool   // the tree has a wrapper for the build tool
+	settings bool   // the tree has Maven's settings.xml
 	module   string // the folder with the program, "." for the root
 	pack     javaPackaging
-	layers   bool   // Spring Boot can take its jar apart
-	called   string // the folder with results from which the app's own commands start programs
+	layers   bool   // Spring Boot can split its jar into layers
+	called   string // the output folder from which the app's own commands start programs
 	start    []string
 }
 
-// javaPackaging is a way to make a program that starts by itself.
+// javaPackaging is a way to build a self-contained program.
 type javaPackaging struct {
 	name string
-	// mark finds it in a build file.
+	// mark detects it in a build file.
 	mark func() *regexp.Regexp
-	task string // Gradle's, "" if only Maven has it
-	// folder holds all that the build leaves; "" if that is a jar.
+	task string // the Gradle task; "" if only Maven supports it
+	// folder holds the build's output. It is "" if the output is a jar.
 	folder string
 	start  string
 }
@@ -39,9 +39,11 @@ var javaPackagings = []javaPackaging{
 	{"Quarkus", cluster.Pattern(`io\.quarkus`), "build -x test", "quarkus-app", "java -jar quarkus-run.jar"},
 	{"Spring Boot", cluster.Pattern(`spring-boot-maven-plugin|org\.springframework\.boot["']\s*\)?(?:\s*version\s*\S+)?\s*(?:\n|$)|libs\.plugins\.spring\.?boot\)\s*(?:\n|$)`), "bootJar", "", "java -jar app.jar"},
 	{"Ktor", cluster.Pattern(`io\.ktor\.plugin|libs\.plugins\.ktor`), "buildFatJar", "", "java -jar app.jar -port=$PORT"},
-	{"shadow", cluster.Pattern(`com\.gradleup\.shadow|johnrengelman\.shadow|libs\.plugins\.shadow`), "shadowJar", "", "java -jar app.jar"},
+	{"shadow", cluster.Pattern(`com\.gradleup\.shadow|johnrengelman\.shadow|libs\.plugins\.shadow`), "shadowJar", "",
+		"java -jar app.jar"},
 	{"a jar with its main class", cluster.Pattern(`maven-shade-plugin|maven-assembly-plugin|<mainClass>|micronaut-maven-plugin`), "", "", "java -jar app.jar"},
-	{"application", cluster.Pattern(`(?m)["']application["']|^\s*application\s*$|io\.micronaut\.application`), "installDist", "install", "bin/start"},
+	{"application", cluster.Pattern(`(?m)["']application["']|^\s*application\s*$|io\.micronaut\.application`),
+		"installDist", "install", "bin/start"},
 }
 
 // javaPorts are the variables from which frameworks take their port.
@@ -54,13 +56,14 @@ var (
 	builtJavaRE  = cluster.Pattern(`([\w.-]+/)*(target|build)/`)
 	springRE     = cluster.Pattern(`spring-boot-starter-parent</artifactId>\s*<version>(\d+\.\d+)|org\.springframework\.boot["']\s*\)?\s*version\s*\(?["'](\d+\.\d+)`)
 	gradleToolRE = cluster.Pattern(`gradle-(\d+\.\d+)`)
-	// javaLevelRE finds the version in what apps, Maven and Gradle say about it.
+	// javaLevelRE finds the Java version in Maven and Gradle build files.
 	javaLevelRE = cluster.Pattern(`(?:<(?:maven\.compiler\.release|java\.version|jdk\.version|release|maven\.compiler\.target|maven\.compiler\.source)>|JavaLanguageVersion\.of\(|jvmToolchain\(|(?:source|target)Compatibility\s*=\s*(?:JavaVersion\.VERSION_)?["']?)\s*(?:1[._])?(\d+)`)
 	javaFileRE  = cluster.Pattern(`(?m)^\s*(?:java\.runtime\.version\s*=|java\s*=)?\s*(?:[a-z]+-)?(?:1\.)?(\d+)`)
 )
 
 func planJava(src source) (*Recipe, error) {
-	j := &javaApp{gradle: !detect.Exists(src, "pom.xml"), settings: detect.Exists(src, "settings.xml"), called: src.calls(builtJavaRE())}
+	j := &javaApp{gradle: !detect.Exists(src, "pom.xml"), settings: detect.Exists(src, "settings.xml"),
+		called: src.commandFolder(builtJavaRE())}
 	j.wrapper = detect.Exists(src, "mvnw") && detect.Exists(src, ".mvn/wrapper/maven-wrapper.properties")
 	if j.gradle {
 		j.wrapper = detect.Exists(src, "gradlew") && detect.Exists(src, "gradle/wrapper/gradle-wrapper.properties")
@@ -73,7 +76,7 @@ func planJava(src source) (*Recipe, error) {
 	if m := springRE().FindStringSubmatch(text); m != nil {
 		j.layers = j.pack.name == "Spring Boot" && inRange(m[1]+m[2]+".0", ">= 3.3")
 	}
-	if !src.settings.SaysWeb() {
+	if !src.settings.DefinesWeb() {
 		command := j.pack.start
 		for _, p := range javaPorts {
 			if strings.Contains(text, p.mark) {
@@ -87,10 +90,11 @@ func planJava(src source) (*Recipe, error) {
 	if j.module != "." {
 		notes = append(notes, "the program is the one of "+j.module)
 	}
-	return &Recipe{Bases: []Base{{Build: j.buildImage(), Run: "eclipse-temurin:" + j.release.Version + "-jre"}}, Notes: notes, Release: j.release, write: j.write}, nil
+	return &Recipe{Bases: []Base{{Build: j.buildImage(), Run: "eclipse-temurin:" + j.release.Version + "-jre"}},
+		Notes: notes, Release: j.release, write: j.write}, nil
 }
 
-// findProgram finds the module that makes a program, and returns what its build files say.
+// findProgram finds the module that builds a program, and returns the text of its build files.
 func (j *javaApp) findProgram(src source) (text string, err error) {
 	names := []string{"pom.xml"}
 	if j.gradle {
@@ -102,7 +106,8 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 	}
 	for _, file := range src.find(2, names...) {
 		text := src.text(file)
-		if !slices.Contains(names, path.Base(file)) || !plainPathRE().MatchString(file) || strings.Contains(text, "<packaging>pom</packaging>") {
+		if !slices.Contains(names, path.Base(file)) || !plainPathRE().MatchString(file) ||
+			strings.Contains(text, "<packaging>pom</packaging>") {
 			continue
 		}
 		for _, p := range javaPackagings {
@@ -112,7 +117,7 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 			}
 		}
 	}
-	if j.module = "."; src.settings.SaysWeb() && j.called != "" {
+	if j.module = "."; src.settings.DefinesWeb() && j.called != "" {
 		j.pack = javaPackaging{task: "build -x test"}
 		return root, nil
 	}
@@ -129,9 +134,9 @@ func (j *javaApp) findProgram(src source) (text string, err error) {
 		WithHint("add maven-shade-plugin with the mainClass to pom.xml, or add a Dockerfile")
 }
 
-// javaRelease returns the release with long support that is as new as the app asks for.
+// javaRelease returns the oldest LTS release that is at least the requested version.
 func javaRelease(src source, build string) Release {
-	asked := javaWish(src, build)
+	asked := javaConstraint(src, build)
 	wanted := asked.text
 	level, err := strconv.Atoi(wanted)
 	if err != nil {
@@ -145,11 +150,11 @@ func javaRelease(src source, build string) Release {
 	return Release{Language: javaReleases.language, Version: wanted, Unknown: javaReleases.unknown(asked)}
 }
 
-// javaWish finds the version in the files of version managers, else in the text of the build files.
-func javaWish(src source, build string) wish {
+// javaConstraint finds the requested version in the files of version managers, or else in the build files.
+func javaConstraint(src source, build string) constraint {
 	for _, name := range []string{"system.properties", ".java-version", ".sdkmanrc"} {
 		if text := firstMatch(javaFileRE(), src.text(name)); text != "" {
-			return src.wish(text, name, text)
+			return src.constraint(text, name, text)
 		}
 	}
 	w := src.toolVersion("java")
@@ -158,14 +163,14 @@ func javaWish(src source, build string) wish {
 	}
 	text := firstMatch(javaLevelRE(), build)
 	for _, name := range append([]string{"pom.xml"}, gradleFiles...) {
-		if w = src.wish(text, name, javaLevelRE().FindString(build)); w.line > 0 {
+		if w = src.constraint(text, name, javaLevelRE().FindString(build)); w.line > 0 {
 			return w
 		}
 	}
-	return wish{text: text, file: "the build file of the module"}
+	return constraint{text: text, file: "the build file of the module"}
 }
 
-// defaultJava is the newest release on which the app's Gradle runs, as an index.
+// defaultJava returns the index of the newest release on which the app's Gradle runs.
 func defaultJava(src source) int {
 	version := firstMatch(gradleToolRE(), src.text("gradle/wrapper/gradle-wrapper.properties"))
 	switch {
@@ -177,7 +182,7 @@ func defaultJava(src source) int {
 	return 0
 }
 
-// buildImage has the compiler, and the build tool unless the tree brings it.
+// buildImage returns an image with the compiler, and with the build tool unless the tree has a wrapper.
 func (j *javaApp) buildImage() string {
 	version := j.release.Version
 	switch {
@@ -207,7 +212,7 @@ func (j *javaApp) write(d *dockerfile) {
 		d.run("java -Djarmode=tools -jar /out/app.jar extract --destination /layers")
 	}
 	d.from(d.Base.Run, "")
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line(`ENV HOME=/app JAVA_TOOL_OPTIONS="-XX:MaxRAMPercentage=75 -XX:+ExitOnOutOfMemoryError"`)
 	switch {
@@ -248,8 +253,8 @@ func (j *javaApp) build() string {
 	return command + " package"
 }
 
-// result puts into /out what the last stage needs: the folder that the app's own commands name,
-// the one that is complete, or the largest jar, which is the one with all dependencies.
+// result returns the command that copies the build's output to /out. That is the folder that the app's commands name,
+// the packaging's folder, or else the largest jar, which has all dependencies.
 func (j *javaApp) result() string {
 	built := path.Join(j.module, "target")
 	if j.gradle {
@@ -266,5 +271,6 @@ func (j *javaApp) result() string {
 	if j.gradle {
 		built += "/libs"
 	}
-	return "mkdir /out && cp \"$(ls -S " + built + "/*.[jw]ar | grep -Ev -- '-(sources|javadoc|tests)\\.jar$' | head -n 1)\" /out/app.jar"
+	return "mkdir /out && cp \"$(ls -S " + built +
+		"/*.[jw]ar | grep -Ev -- '-(sources|javadoc|tests)\\.jar$' | head -n 1)\" /out/app.jar"
 }

@@ -18,25 +18,28 @@ import (
 type lockKind struct {
 	lock, manifest string
 	fix            string
-	// complaint matches the words with which the package manager refuses an outdated lock.
-	complaint func() *regexp.Regexp
+	// outdatedRE matches the package manager's error for an outdated lock file.
+	outdatedRE func() *regexp.Regexp
 }
 
 var (
-	npmComplaintRE = cluster.Pattern(`can only install packages when your package\.json and`)
-	bunComplaintRE = cluster.Pattern(`lockfile had changes, but lockfile is frozen`)
+	npmOutdatedRE = cluster.Pattern(`can only install packages when your package\.json and`)
+	bunOutdatedRE = cluster.Pattern(`lockfile had changes, but lockfile is frozen`)
 
 	lockKinds = []lockKind{
-		{"npm-shrinkwrap.json", "package.json", "npm install", npmComplaintRE},
-		{"package-lock.json", "package.json", "npm install", npmComplaintRE},
-		{"pnpm-lock.yaml", "package.json", "pnpm install", cluster.Pattern(`ERR_PNPM_(OUTDATED_LOCKFILE|LOCKFILE_CONFIG_MISMATCH)`)},
-		{"yarn.lock", "package.json", "yarn install", cluster.Pattern(`lockfile needs to be updated|lockfile would have been modified`)},
-		{"bun.lock", "package.json", "bun install", bunComplaintRE},
-		{"bun.lockb", "package.json", "bun install", bunComplaintRE},
+		{"npm-shrinkwrap.json", "package.json", "npm install", npmOutdatedRE},
+		{"package-lock.json", "package.json", "npm install", npmOutdatedRE},
+		{"pnpm-lock.yaml", "package.json", "pnpm install",
+			cluster.Pattern(`ERR_PNPM_(OUTDATED_LOCKFILE|LOCKFILE_CONFIG_MISMATCH)`)},
+		{"yarn.lock", "package.json", "yarn install",
+			cluster.Pattern(`lockfile needs to be updated|lockfile would have been modified`)},
+		{"bun.lock", "package.json", "bun install", bunOutdatedRE},
+		{"bun.lockb", "package.json", "bun install", bunOutdatedRE},
 		{"uv.lock", "pyproject.toml", "uv lock", cluster.Pattern(`uv\.lock. needs to be updated`)},
 		{"poetry.lock", "pyproject.toml", "poetry lock", cluster.Pattern(`changed significantly since poetry\.lock`)},
 		{"Gemfile.lock", "Gemfile", "bundle install", cluster.Pattern(`You have (added to|deleted from|changed in) the Gemfile`)},
-		{"composer.lock", "composer.json", "composer update --minimal-changes", cluster.Pattern(`is not present in the lock file|is in the lock file as`)},
+		{"composer.lock", "composer.json", "composer update --minimal-changes",
+			cluster.Pattern(`is not present in the lock file|is in the lock file as`)},
 		{"Cargo.lock", "Cargo.toml", "cargo update --workspace", cluster.Pattern(`lock file .* --locked was passed`)},
 		{"go.sum", "go.mod", "go mod tidy", cluster.Pattern(`missing go\.sum entry|updates to go\.(mod|sum) needed`)},
 		{"vendor/modules.txt", "go.mod", "go mod vendor", cluster.Pattern(`inconsistent vendoring`)},
@@ -48,25 +51,27 @@ var (
 	dependenciesRE    = cluster.Pattern(`(?m)[dD]ependencies|^require|"require"|^gem\b`)
 )
 
-// OutdatedLock explains a failed build whose output says that a lock file is outdated; nil for any
-// other output. The package manager judges the lock, so a wrong guess of ours refuses no build.
+// OutdatedLock explains a failed build whose output reports an outdated lock file. It returns nil for any other output.
+// Only the package manager judges the lock file, so a wrong guess here never fails a build.
 func OutdatedLock(fsys fs.FS, output string) error {
 	src := source{FS: fsys}
 	for _, k := range lockKinds {
-		if !k.complaint().MatchString(output) || k.manifest == "package.json" && !detect.Exists(src, k.lock) {
+		if !k.outdatedRE().MatchString(output) || k.manifest == "package.json" && !detect.Exists(src, k.lock) {
 			continue
 		}
 		hint := "run " + k.fix + ", commit " + k.lock + ", and push again"
 		if file, line, name := k.unlocked(src); name != "" {
-			return detect.Failed("lock_file", "%s line %d: %s does not have %s as this line asks for it", file, line, k.lock, name).WithHint(hint)
+			return detect.Failed("lock_file", "%s line %d: %s does not have %s as this line asks for it", file, line,
+				k.lock, name).WithHint(hint)
 		}
 		line := max(1, src.line(k.manifest, dependenciesRE().FindString(src.text(k.manifest))))
-		return detect.Failed("lock_file", "%s line %d: the dependencies differ from those in %s", k.manifest, line, k.lock).WithHint(hint)
+		return detect.Failed("lock_file", "%s line %d: the dependencies differ from those in %s", k.manifest, line, k.lock).
+			WithHint(hint)
 	}
 	return nil
 }
 
-// unlocked finds a dependency whose name or version the lock lacks; name is "" if there is none.
+// unlocked finds a dependency whose name or version is missing from the lock file. name is "" if there is none.
 func (k lockKind) unlocked(src source) (file string, line int, name string) {
 	lock, err := src.lockFile(k.lock)
 	if err != nil || k.lock == "bun.lockb" {
@@ -74,15 +79,17 @@ func (k lockKind) unlocked(src source) (file string, line int, name string) {
 	}
 	dirs := []string{"."}
 	if k.manifest == "package.json" && src.isWorkspace() {
-		members, _ := src.packages() // the first ones are enough for a message
+		members, _ := src.packages() // a partial list is enough for a message
 		dirs = append(dirs, members...)
 	}
 	for _, dir := range dirs {
 		file = path.Join(dir, k.manifest)
 		text, wanted := src.text(file), src.dependencies(file)
 		for _, name := range slices.Sorted(maps.Keys(wanted)) {
-			word := `(?im)(^|["' \t/])` + strings.NewReplacer("-", "[-_.]", "_", "[-_.]", `\.`, "[-_.]").Replace(regexp.QuoteMeta(name))
-			if found, err := regexp.MatchString(word+`["'@: ](?s:.{0,30})`+regexp.QuoteMeta(wanted[name]), lock); found || err != nil {
+			word := `(?im)(^|["' \t/])` + strings.NewReplacer("-", "[-_.]", "_", "[-_.]", `\.`,
+				"[-_.]").Replace(regexp.QuoteMeta(name))
+			if found, err := regexp.MatchString(word+`["'@: ](?s:.{0,30})`+regexp.QuoteMeta(wanted[name]), lock); found ||
+				err != nil {
 				continue
 			}
 			from := max(0, strings.Index(text, dependenciesRE().FindString(text))) // scripts above name packages, too
@@ -95,8 +102,8 @@ func (k lockKind) unlocked(src source) (file string, line int, name string) {
 	return "", 0, ""
 }
 
-// dependencies returns the packages that a file asks for, each with its version where the lock
-// file repeats that word for word. A file that cannot be read asks for none.
+// dependencies returns the packages that a manifest requires. A version is included only if the lock file repeats it
+// verbatim. An unreadable manifest has no dependencies.
 func (s source) dependencies(file string) map[string]string {
 	found := map[string]string{}
 	matches := func(re *regexp.Regexp) [][]string { return re.FindAllStringSubmatch(s.text(file), -1) }
@@ -137,8 +144,7 @@ func (s source) dependencies(file string) map[string]string {
 	return found
 }
 
-// warnings names a package that the lock lacks, for tools that install from an outdated lock
-// without a complaint.
+// warnings names a package that is missing from the lock file, for tools that silently install from an outdated lock.
 func (k lockKind) warnings(src source) []string {
 	if k.lock == "" {
 		return nil
@@ -147,5 +153,6 @@ func (k lockKind) warnings(src source) []string {
 	if name == "" {
 		return nil
 	}
-	return []string{detect.FailedAt(file, line, "%s is not installed, because %s lacks it: run %s, and commit %[2]s", name, k.lock, k.fix).Message}
+	return []string{detect.FailedAt(file, line, "%s is not installed, because %s lacks it: run %s, and commit %[2]s", name,
+		k.lock, k.fix).Message}
 }

@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// nodeApp is a Node app's way to an image.
+// nodeApp is the build plan for a Node app.
 type nodeApp struct {
 	src        source
 	tool       nodeTool
@@ -20,17 +20,17 @@ type nodeApp struct {
 	wholeTree  bool     // the install reads files of the app
 	workspaces []string // folders of packages below the root
 	registries bool     // the package manager's settings use variables of the app's config
-	develop    bool     // packages for development are needed by the build alone
+	develop    bool     // there are devDependencies, which only the build needs
 	build      []string // commands that build the app
-	start      []string // nil when the settings say, and for sites
+	start      []string // nil if the settings define web, and for sites
 	site       framework
 	serverEnv  string
-	remarks    []string
-	// keepsPackages says that the build writes nothing into node_modules that the app needs.
+	notes      []string
+	// keepsPackages is set if the build writes nothing into node_modules that the app needs.
 	keepsPackages bool
 }
 
-// packageJSON holds those parts of a package.json that decide something.
+// packageJSON holds the fields of a package.json that affect the build.
 type packageJSON struct {
 	Main            string            `json:"main"`
 	PackageManager  string            `json:"packageManager"`
@@ -49,10 +49,10 @@ func (p packageJSON) has(name string) bool {
 	return p.Dependencies[name] != nil || p.DevDependencies[name] != nil
 }
 
-// called returns the program that a script starts in the end: without variables in front of
-// it, and with the script that it calls in place of "npm run dev".
-func (p packageJSON) called(script string) string {
-	for range 3 { // scripts may call each other in a circle
+// resolveScript returns the command that a script finally runs. It strips leading variable assignments, and resolves calls
+// such as "npm run dev".
+func (p packageJSON) resolveScript(script string) string {
+	for range 3 { // scripts may call each other in a cycle
 		script = assignedRE().ReplaceAllString(script, "")
 		m := callsScriptRE().FindStringSubmatch(script)
 		if m == nil || p.Scripts[m[1]] == "" {
@@ -63,8 +63,8 @@ func (p packageJSON) called(script string) string {
 	return script
 }
 
-// readsTree reports whether the install of these dependencies reads more of the app than its
-// package.json and lock files. Husky only wants to write into .git.
+// readsTree reports whether the install needs more of the app than package.json and the lock files. Husky is ignored,
+// because it only writes into .git.
 func (p packageJSON) readsTree() bool {
 	for _, script := range []string{"preinstall", "install", "postinstall", "prepare"} {
 		if line := p.Scripts[script]; line != "" && !strings.HasPrefix(line, "husky") {
@@ -87,10 +87,11 @@ var (
 	callsScriptRE  = cluster.Pattern(`^(?:npm run|pnpm(?: run)?|yarn(?: run)?|bun run)\s+([\w:.-]+)$`)
 	nodeFileRE     = cluster.Pattern(`^node\s+(\S+)$`)
 	nodemonRE      = cluster.Pattern(`^(npx )?nodemon\s+(--?[a-z-]+\s+)*([^\s-]\S*)$`)
-	nodeEntries    = []string{"server.js", "index.js", "app.js", "server.mjs", "index.mjs", "app.mjs", "server.ts", "index.ts", "app.ts"}
-	// compilersRE matches build scripts that call only programs which leave the packages as they are.
+	nodeEntries    = []string{"server.js", "index.js", "app.js", "server.mjs", "index.mjs", "app.mjs", "server.ts",
+		"index.ts", "app.ts"}
+	// compilersRE matches build scripts that call only programs which do not modify node_modules.
 	compilersRE = cluster.Pattern(`^((tsc|tsc-alias|tsup|esbuild|(next|nest|vite|astro|react-router) build|remix vite:build)( [\w ./=:-]*)?(&& *|$))+$`)
-	// barePathRE matches paths that a line of a Dockerfile can hold as they are.
+	// barePathRE matches paths that need no quoting in a Dockerfile.
 	barePathRE = cluster.Pattern(`^[\pL\pN_./@+-]+$`)
 )
 
@@ -110,7 +111,8 @@ func planNode(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Recipe{Bases: bases, Release: release, Notes: n.remarks, Warnings: n.tool.warnings(src, p), Site: n.site.output != "", write: n.write}, nil
+	return &Recipe{Bases: bases, Release: release, Notes: n.notes, Warnings: n.tool.warnings(src, p),
+		Site: n.site.output != "", write: n.write}, nil
 }
 
 func readPackage(src source, name string) (p packageJSON, err error) {
@@ -147,7 +149,7 @@ func (s source) isWorkspace() bool {
 	return detect.Exists(s, "pnpm-workspace.yaml") || strings.Contains(s.text("package.json"), `"workspaces"`)
 }
 
-// planInstall decides which packages are installed, and what the install has to see.
+// planInstall decides which packages are installed, and which files the install needs.
 func (n *nodeApp) planInstall(p packageJSON) error {
 	all, few := n.src.packages()
 	isWorkspace := n.src.isWorkspace()
@@ -173,11 +175,11 @@ func (n *nodeApp) planInstall(p packageJSON) error {
 	}
 	switch {
 	case vendored:
-		n.remarks = append(n.remarks, "node_modules is in the source tree and is used as it is")
+		n.notes = append(n.notes, "node_modules is in the source tree and is used as it is")
 	case !n.install:
-		n.remarks = append(n.remarks, "no dependencies: nothing is installed")
+		n.notes = append(n.notes, "no dependencies: nothing is installed")
 	case n.tool.lock == "":
-		n.remarks = append(n.remarks, "there is no lock file: versions may differ from one build to the next")
+		n.notes = append(n.notes, "there is no lock file: versions may differ from one build to the next")
 	}
 	return nil
 }
@@ -187,12 +189,12 @@ func (n *nodeApp) planStart(p packageJSON) error {
 	f, known := frameworkOf(n.src, p)
 	n.build = n.buildCommands(p)
 	script := strings.TrimSpace(p.Scripts["start"])
-	called := p.called(script)
+	called := p.resolveScript(script)
 	development, files := developmentRE().MatchString(called), fileServerRE().MatchString(called)
 	folder := n.src.settings.Manifest.Build.StaticDir
 	entry := slices.IndexFunc(nodeEntries, func(name string) bool { return detect.Exists(n.src, name) })
 	switch {
-	case n.src.settings.SaysWeb():
+	case n.src.settings.DefinesWeb():
 		f.output, f.build = "", ""
 	case folder != "":
 		if len(n.build) == 0 && !known && !detect.IsDir(n.src, folder) {
@@ -224,20 +226,21 @@ func (n *nodeApp) planStart(p packageJSON) error {
 		return nil
 	}
 	if f.output != unknownOutput && !barePathRE().MatchString(f.output) {
-		return detect.Failed("static", "cannot serve the output folder %q", f.output).WithHint("name it with letters, digits, dots, dashes and underscores")
+		return detect.Failed("static", "cannot serve the output folder %q", f.output).
+			WithHint("name it with letters, digits, dots, dashes and underscores")
 	}
 	n.site = f
-	n.remarks = append(n.remarks, n.explainSite(f, script, development))
+	n.notes = append(n.notes, n.explainSite(f, script, development))
 	return nil
 }
 
-// planBuild adds what the framework needs to the app's own build scripts.
+// planBuild adds the framework's own steps to the app's build scripts.
 func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	n.keepsPackages = f.adapter == "" && compilersRE().MatchString(p.Scripts["build"]) &&
 		p.Scripts["prebuild"]+p.Scripts["postbuild"]+p.Scripts["heroku-prebuild"]+p.Scripts["heroku-postbuild"] == ""
 	if len(n.build) == 0 && f.build != "" {
 		n.build = []string{"PATH=/app/node_modules/.bin:$PATH " + f.build}
-		if n.tool.name == "yarn" { // it may make no node_modules
+		if n.tool.name == "yarn" { // yarn may create no node_modules
 			n.build[0] = n.tool.run + f.build
 		}
 	}
@@ -255,17 +258,19 @@ func (n *nodeApp) planBuild(p packageJSON, f framework) {
 	}
 }
 
-// noStart refuses an app that can neither be started nor served.
+// noStart returns the error for an app that can be neither started nor served.
 func (n *nodeApp) noStart() error {
 	e := detect.FailedAt("package.json", max(1, n.src.line("package.json", `"scripts"`)), "nothing says how the app is started").
 		Because("it has no start script, no build script and no main file, and there is no server.js, index.js or app.js")
 	if len(n.workspaces) > 0 {
-		return e.WithHint("choose the app's folder: paas apps update --folder " + n.workspaces[0] + "\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) + "\" to the scripts of package.json")
+		return e.WithHint("choose the app's folder: paas apps update --folder " + n.workspaces[0] +
+			"\nor start it from the root: add \"start\": \"npm start -w " + path.Base(n.workspaces[0]) +
+			"\" to the scripts of package.json")
 	}
 	return e.WithHint(`add "start" to the scripts of package.json, or a Procfile with the line "web: node server.js"`)
 }
 
-// explainSite says why files are served and no program runs.
+// explainSite returns the note that explains why the app is served as a static site.
 func (n *nodeApp) explainSite(f framework, script string, development bool) string {
 	where := "the folder " + f.output
 	if f.output == unknownOutput {
@@ -278,8 +283,8 @@ func (n *nodeApp) explainSite(f framework, script string, development bool) stri
 	return what
 }
 
-// buildCommands returns what the scripts of package.json do between install and start.
-// Heroku runs heroku-postbuild in place of build.
+// buildCommands returns the commands for the package.json scripts that run between install and start. As on Heroku,
+// heroku-postbuild replaces build.
 func (n *nodeApp) buildCommands(p packageJSON) []string {
 	var commands []string
 	for _, script := range []string{"heroku-prebuild", cmp.Or(existing(p, "heroku-postbuild"), existing(p, "build"))} {
@@ -297,8 +302,8 @@ func existing(p packageJSON, script string) string {
 	return script
 }
 
-// nodeScript returns the command of the start script, without npm in between where that is
-// possible: npm does not pass SIGTERM on reliably.
+// nodeScript returns the command of the start script. It bypasses npm where possible, because npm does not forward
+// SIGTERM reliably.
 func nodeScript(p packageJSON, script string) []string {
 	if m := nodemonRE().FindStringSubmatch(script); m != nil {
 		return []string{"node", m[3]}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestNodeFrameworksGetWhatTheyNeed(t *testing.T) {
+func TestNodeFrameworks(t *testing.T) {
 	type files = map[string]string
 	const (
 		named = "[build]\nstatic_dir = \"web/dist\"\n"

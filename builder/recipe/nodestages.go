@@ -4,10 +4,10 @@ import (
 	"strings"
 )
 
-// unknownOutput stands for an output folder that is looked for after the build.
+// unknownOutput marks an output folder that is searched for after the build.
 const unknownOutput = "?"
 
-// moveModules sets the packages apart. An app that needs none to run may have no such folder.
+// moveModules moves the packages to /modules. An app without runtime dependencies may have no node_modules.
 const moveModules = "mkdir -p node_modules && mv node_modules /modules"
 
 // findOutput copies the folder that the build made to /site.
@@ -32,7 +32,7 @@ func (n *nodeApp) write(d *dockerfile) {
 	if n.needsTool() && n.tool.setup != "" {
 		d.run(n.tool.setup)
 	}
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV NODE_ENV=production HOME=/app PATH=/app/node_modules/.bin:$PATH")
 	if n.serverEnv != "" {
@@ -72,8 +72,8 @@ func (n *nodeApp) toolStage(d *dockerfile, name string) {
 	d.line("WORKDIR /app")
 }
 
-// splitStages prunes the packages in a stage that does not see the app's code, so a change of
-// code neither prunes nor copies them again. The built app is left in /out.
+// splitStages prunes the packages in a stage that does not see the app's code, so a code change neither prunes nor
+// copies them again. The built app is left in /out.
 func (n *nodeApp) splitStages(d *dockerfile) {
 	n.toolStage(d, "packages")
 	n.installStep(d, true, false)
@@ -90,8 +90,8 @@ func (n *nodeApp) splitStages(d *dockerfile) {
 	d.runWithConfig(strings.Join(n.build, " && ")+" \\\n    && "+collect, n.buildCaches()...)
 }
 
-// buildStage installs, builds, and leaves in the packages only what runs. If apart, they are
-// moved to /modules, so that a change of the app renews none of the image's layers with them.
+// buildStage installs, builds, and prunes the development packages. With apart, the packages are moved to /modules, so
+// that a change to the app does not invalidate their layer.
 func (n *nodeApp) buildStage(d *dockerfile, apart, onlyModules bool) {
 	n.toolStage(d, "build")
 	all := len(n.build) > 0 || n.site.output != "" || n.wholeTree // development packages are needed
@@ -117,7 +117,7 @@ func (n *nodeApp) buildStage(d *dockerfile, apart, onlyModules bool) {
 	}
 }
 
-// installStep copies what the install reads, and installs.
+// installStep copies the files that the install reads, and runs it.
 func (n *nodeApp) installStep(d *dockerfile, all, onlyModules bool) {
 	if n.wholeTree {
 		d.line("COPY . .")
@@ -126,7 +126,7 @@ func (n *nodeApp) installStep(d *dockerfile, all, onlyModules bool) {
 			d.line("%s", line)
 		}
 	}
-	command := n.tool.running
+	command := n.tool.installProd
 	if all {
 		command = n.tool.install
 	}
@@ -136,7 +136,7 @@ func (n *nodeApp) installStep(d *dockerfile, all, onlyModules bool) {
 	d.install(command, n.registries, n.tool.cache)
 }
 
-// buildCaches are folders in which builds keep what they compare by content.
+// buildCaches returns the cache folders of build tools that compare by content.
 func (n *nodeApp) buildCaches() []string {
 	if !n.install {
 		return nil
@@ -147,7 +147,7 @@ func (n *nodeApp) buildCaches() []string {
 	return []string{"/app/node_modules/.cache"}
 }
 
-// siteStage serves what the build made.
+// siteStage writes the stage that serves the build's output.
 func (n *nodeApp) siteStage(d *dockerfile) {
 	folder := "/app/" + n.site.output
 	if n.site.output == unknownOutput {

@@ -7,20 +7,21 @@ import (
 	"paas/builder/detect"
 )
 
-// nodeCodenames are the names of releases with long support, as "lts/iron" in .nvmrc.
-var nodeCodenames = map[string]string{"erbium": "12", "fermium": "14", "gallium": "16", "hydrogen": "18", "iron": "20", "jod": "22", "krypton": "24"}
+// nodeCodenames are the names of LTS releases, as in "lts/iron" in .nvmrc.
+var nodeCodenames = map[string]string{"erbium": "12", "fermium": "14", "gallium": "16", "hydrogen": "18", "iron": "20",
+	"jod": "22", "krypton": "24"}
 
-// nodeBases chooses the images by the version that the app asks for: the newest with long
-// support in the range of engines.node and of the files that version managers read.
+// nodeBases chooses the images for the requested version: the newest LTS release that satisfies both engines.node and
+// the files of version managers.
 func nodeBases(src source, p packageJSON, compilers bool) ([]Base, Release, error) {
 	var engines struct {
 		Node string `json:"node"`
 	}
-	_ = json.Unmarshal(p.Engines, &engines) // a list, as old apps have it, asks for nothing
-	wanted := src.wish(nodeRange(engines.Node), "package.json", `"node":`)
+	_ = json.Unmarshal(p.Engines, &engines) // old apps have a list here, which is ignored
+	wanted := src.constraint(nodeRange(engines.Node), "package.json", `"node":`)
 	chosen, err := nodeReleases.choose(wanted, nodeFile(src, p))
 	if err != nil && wanted.text != "" {
-		chosen, err = nodeReleases.choose(wanted) // what an app says for its users goes over what its authors use
+		chosen, err = nodeReleases.choose(wanted) // engines.node overrides the version that the developers use
 	}
 	if err != nil {
 		return nil, Release{}, err
@@ -29,21 +30,21 @@ func nodeBases(src source, p packageJSON, compilers bool) ([]Base, Release, erro
 }
 
 // nodeFile returns the version that the files of version managers name.
-func nodeFile(src source, p packageJSON) wish {
+func nodeFile(src source, p packageJSON) constraint {
 	for _, name := range []string{".nvmrc", ".node-version"} {
 		if text := detect.FirstWord([]byte(src.text(name))); text != "" {
-			return src.wish(nodeRange(text), name, text)
+			return src.constraint(nodeRange(text), name, text)
 		}
 	}
 	for line := range strings.Lines(src.text(".tool-versions")) {
 		if f := strings.Fields(line); len(f) > 1 && (f[0] == "nodejs" || f[0] == "node") {
-			return src.wish(nodeRange(f[1]), ".tool-versions", line)
+			return src.constraint(nodeRange(f[1]), ".tool-versions", line)
 		}
 	}
-	return src.wish(nodeRange(p.Volta.Node), "package.json", `"volta"`)
+	return src.constraint(nodeRange(p.Volta.Node), "package.json", `"volta"`)
 }
 
-// nodeRange returns the range that a text means; "" if any version will do.
+// nodeRange converts a version or an alias to a range. It returns "" if any version will do.
 func nodeRange(text string) string {
 	text = strings.TrimSpace(text)
 	if name, ok := strings.CutPrefix(strings.ToLower(text), "lts/"); ok {

@@ -13,23 +13,22 @@ import (
 	"paas/identity"
 )
 
-// phpApp is a PHP app's way to an image: Apache serves it.
+// phpApp is the build plan for a PHP app, which Apache serves.
 type phpApp struct {
 	composer   bool
 	install    bool // packages are needed
 	wholeTree  bool // the install reads the app
 	extensions []phpExtension
 	root       string // the folder that is served, "" for the whole tree
-	heroku     string // the program of Heroku's that the Procfile starts for Apache
+	heroku     string // Heroku's Apache launcher, if the Procfile starts it
 	symfony    bool
 	laravel    bool
 	assets     *assets
 	build      []string
-	remarks    []string
+	notes      []string
 }
 
-// composerPackage holds those parts of a composer.json, or of a package in composer.lock, that
-// decide something.
+// composerPackage holds the fields of a composer.json, or of a package in composer.lock, that affect the build.
 type composerPackage struct {
 	Name         string            `json:"name"`
 	Require      map[string]string `json:"require"`
@@ -66,13 +65,14 @@ func planPHP(src source) (*Recipe, error) {
 		return nil, err
 	}
 	if p.assets != nil && p.assets.build == "" {
-		p.assets = nil // tools for the work on the app
+		p.assets = nil // package.json has only development tools
 	}
 	p.planBuild(main, lock)
-	return &Recipe{Bases: []Base{{Run: "php:" + release.Version + "-apache"}}, Notes: p.remarks, Release: release, Secrets: p.secrets(), write: p.write}, nil
+	return &Recipe{Bases: []Base{{Run: "php:" + release.Version + "-apache"}}, Notes: p.notes, Release: release,
+		Secrets: p.secrets(), write: p.write}, nil
 }
 
-// readComposer reads what the app asks for, and the packages that it gets.
+// readComposer reads composer.json and composer.lock.
 func readComposer(src source) (main composerPackage, lock composerLock, err error) {
 	for _, f := range []struct {
 		name string
@@ -93,25 +93,24 @@ func readComposer(src source) (main composerPackage, lock composerLock, err erro
 	return main, lock, nil
 }
 
-// phpVersion chooses the release that the app and all of its packages accept: Composer
-// refuses any other.
+// phpVersion chooses a release that the app and all of its packages accept. Composer rejects any other.
 func phpVersion(src source, main composerPackage, lock composerLock) (Release, error) {
 	text := src.text("composer.json")
-	wishes := []wish{{composerRange(main.Require["php"]), "composer.json", lineOf([]byte(text), `"php"`)}}
+	constraints := []constraint{{composerRange(main.Require["php"]), "composer.json", lineOf([]byte(text), `"php"`)}}
 	if fixed, ok := main.Config.Platform["php"].(string); ok {
-		wishes = append(wishes, wish{minorOf(fixed), "composer.json", lineOf([]byte(text), `"platform"`)})
+		constraints = append(constraints, constraint{minorOf(fixed), "composer.json", lineOf([]byte(text), `"platform"`)})
 	}
 	for _, p := range lock.Packages {
 		if p.Require["php"] != "" {
-			wishes = append(wishes, wish{text: composerRange(p.Require["php"]), file: "composer.lock, package " + p.Name})
+			constraints = append(constraints, constraint{text: composerRange(p.Require["php"]), file: "composer.lock, package " + p.Name})
 		}
 	}
-	return phpReleases.choose(wishes...)
+	return phpReleases.choose(constraints...)
 }
 
-// composerRange writes a range of Composer's as the others do: "~8.2" may grow to 8.9 there.
+// composerRange converts a Composer range to the common syntax. In Composer, "~8.2" allows 8.9.
 func composerRange(text string) string {
-	text, _, _ = strings.Cut(text, "@") // of a stability
+	text, _, _ = strings.Cut(text, "@") // drop the stability flag
 	return tildeRE().ReplaceAllString(text, "~>")
 }
 
@@ -124,7 +123,7 @@ func minorOf(version string) string {
 }
 
 var (
-	// herokuPHPRE finds Heroku's program and the folder that it serves.
+	// herokuPHPRE finds Heroku's launcher and the folder that it serves.
 	herokuPHPRE = cluster.Pattern(`((?:vendor/bin/)?heroku-php-(?:apache2|nginx))(?:\s+-[A-Za-z]\s+\S+)*(?:\s+([\w./-]+))?`)
 	tildeRE     = cluster.Pattern(`~>?`)
 	pathRepoRE  = cluster.Pattern(`"type"\s*:\s*"path"`)
@@ -136,11 +135,11 @@ func (p *phpApp) planInstall(main composerPackage, lock composerLock) {
 	}
 	p.wholeTree = pathRepoRE().Match(main.Repositories)
 	if p.install && len(lock.Packages) == 0 {
-		p.remarks = append(p.remarks, "there is no composer.lock: versions may differ from one build to the next")
+		p.notes = append(p.notes, "there is no composer.lock: versions may differ from one build to the next")
 	}
 }
 
-// planRoot finds the folder whose index.php answers.
+// planRoot finds the document root, the folder with index.php.
 func (p *phpApp) planRoot(src source) error {
 	p.laravel, p.symfony = detect.Exists(src, "artisan"), detect.Exists(src, "bin/console")
 	for _, command := range src.settings.Commands() {
@@ -165,8 +164,8 @@ func (p *phpApp) planRoot(src source) error {
 		WithHint("put the first page into public/index.php, or add a Dockerfile")
 }
 
-// planBuild lists the commands after the install. Laravel's config:cache is not among them: it
-// would keep the config of this build for good.
+// planBuild lists the commands that follow the install. It omits Laravel's config:cache, which would freeze the config
+// at build time.
 func (p *phpApp) planBuild(main composerPackage, lock composerLock) {
 	if p.composer {
 		p.build = append(p.build, "composer dump-autoload --no-dev --optimize")
@@ -202,22 +201,23 @@ func (p *phpApp) secrets() map[string]func() cluster.Redacted {
 	return nil
 }
 
-// laravelKey returns what "php artisan key:generate" writes: 32 bytes.
+// laravelKey returns a 32-byte key in the format of "php artisan key:generate".
 func laravelKey() cluster.Redacted {
 	key := make([]byte, 32)
 	_, _ = rand.Read(key) // never fails: crypto/rand aborts the process instead
 	return cluster.Redacted("base64:" + base64.StdEncoding.EncodeToString(key))
 }
 
-// apacheSite serves the app's folder at $PORT, but no hidden files such as .env. Behind a router
-// that ends TLS, the app sees by HTTPS that its address begins with https.
+// apacheSite returns the command that configures Apache to serve the app's folder on $PORT, except hidden files such as
+// .env. The router terminates TLS, so HTTPS is set from X-Forwarded-Proto.
 func (p *phpApp) apacheSite() string {
-	lines := []string{"<VirtualHost *:${PORT}>", "DocumentRoot /app" + p.root, `SetEnvIf X-Forwarded-Proto "^https$" HTTPS=on`, `RedirectMatch 404 "/\.(?!well-known/)"`,
+	lines := []string{"<VirtualHost *:${PORT}>", "DocumentRoot /app" + p.root,
+		`SetEnvIf X-Forwarded-Proto "^https$" HTTPS=on`, `RedirectMatch 404 "/\.(?!well-known/)"`,
 		"php_value variables_order EGPCS", // Symfony reads the config from $_ENV, which php.ini-production leaves empty
 		"<Directory /app" + p.root + ">", "Options FollowSymLinks", "AllowOverride All", "Require all granted"}
 	if p.root != "" {
 		lines = append(lines, "FallbackResource /index.php")
-	} else { // the app's settings and packages lie among its pages
+	} else { // the app's settings and packages are inside the document root
 		lines = append(lines, `RedirectMatch 404 "(?i)^/(auth\.json|composer\.(json|lock)|paas\.toml|app\.json|Procfile|vendor/.*\.php)(/|$)"`)
 	}
 	lines = append(lines, "</Directory>", "</VirtualHost>")
@@ -253,7 +253,8 @@ func (p *phpApp) write(d *dockerfile) {
 		if p.heroku != path.Base(p.heroku) {
 			name = "/app/" + p.heroku
 		}
-		d.run("mkdir -p " + path.Dir(name) + " && printf '#!/bin/sh\\nexec apache2-foreground\\n' >" + name + " && chmod 755 " + name)
+		d.run("mkdir -p " + path.Dir(name) + " && printf '#!/bin/sh\\nexec apache2-foreground\\n' >" + name +
+			" && chmod 755 " + name)
 	}
 	d.line("USER 33:33")
 	d.start(nil) // Apache is the image's own command

@@ -8,7 +8,7 @@ import (
 	"paas/builder/detect"
 )
 
-// phpExtension is a part of PHP that official images do not have.
+// phpExtension is a PHP extension that the official images lack.
 type phpExtension struct {
 	name      string
 	libraries []string // Debian packages to compile it
@@ -16,16 +16,18 @@ type phpExtension struct {
 	pecl      bool     // it does not come with PHP's source
 }
 
-// builtinExtensions are in every official image, each between blanks.
+// builtinExtensions lists the extensions in every official image, each between spaces.
 const builtinExtensions = " core ctype curl date dom fileinfo filter ftp hash iconv json libxml mbstring mysqlnd openssl pcre pdo pdo_sqlite phar posix " +
 	"random readline reflection session simplexml sodium spl sqlite3 standard tokenizer xml xmlreader xmlwriter zlib "
 
 var phpExtensions = []phpExtension{
-	{name: "bcmath"}, {name: "calendar"}, {name: "exif"}, {name: "gettext"}, {name: "mysqli"}, {name: "opcache"}, {name: "pcntl"}, {name: "pdo_mysql"}, {name: "shmop"},
+	{name: "bcmath"}, {name: "calendar"}, {name: "exif"}, {name: "gettext"}, {name: "mysqli"}, {name: "opcache"},
+	{name: "pcntl"}, {name: "pdo_mysql"}, {name: "shmop"},
 	{name: "sockets"}, {name: "sysvmsg"}, {name: "sysvsem"}, {name: "sysvshm"},
 	{name: "bz2", libraries: []string{"libbz2-dev"}},
 	{name: "ffi", libraries: []string{"libffi-dev"}},
-	{name: "gd", libraries: []string{"libfreetype-dev", "libjpeg-dev", "libpng-dev", "libwebp-dev"}, configure: "--with-freetype --with-jpeg --with-webp"},
+	{name: "gd", libraries: []string{"libfreetype-dev", "libjpeg-dev", "libpng-dev", "libwebp-dev"},
+		configure: "--with-freetype --with-jpeg --with-webp"},
 	{name: "gmp", libraries: []string{"libgmp-dev"}},
 	{name: "intl", libraries: []string{"libicu-dev"}},
 	{name: "ldap", libraries: []string{"libldap2-dev"}},
@@ -42,10 +44,10 @@ var phpExtensions = []phpExtension{
 	{name: "mongodb", pecl: true, libraries: []string{"libssl-dev"}},
 }
 
-// planExtensions gathers those that the app and its packages require, and the drivers of
-// databases that frameworks load without requiring them.
+// planExtensions collects the extensions that the app and its packages require, and the database drivers that
+// frameworks load without requiring them.
 func (p *phpApp) planExtensions(main composerPackage, lock composerLock, version string) error {
-	wanted := map[string]string{} // by which package
+	wanted := map[string]string{} // the package that requires each extension
 	for _, pkg := range append(lock.Packages, main) {
 		for name := range pkg.Require {
 			if ext, ok := strings.CutPrefix(strings.ToLower(name), "ext-"); ok {
@@ -66,7 +68,7 @@ func (p *phpApp) planExtensions(main composerPackage, lock composerLock, version
 		wanted[name] = ""
 	}
 	if !inRange(version+".0", "< 8.5") {
-		delete(wanted, "opcache") // it is a part of PHP since
+		delete(wanted, "opcache") // built in since PHP 8.5
 	}
 	for _, name := range slices.Sorted(maps.Keys(wanted)) {
 		if strings.Contains(builtinExtensions, " "+name+" ") {
@@ -82,7 +84,7 @@ func (p *phpApp) planExtensions(main composerPackage, lock composerLock, version
 	return nil
 }
 
-// extensionsStep compiles extensions with the official images' own programs.
+// extensionsStep returns the command that compiles extensions with the official images' helper scripts.
 func extensionsStep(extensions []phpExtension) string {
 	var libraries, bundled, pecl, commands []string
 	for _, e := range extensions {

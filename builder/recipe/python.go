@@ -8,14 +8,14 @@ import (
 	"paas/builder/detect"
 )
 
-// pythonApp is a Python app's way to an image.
+// pythonApp is the build plan for a Python app.
 type pythonApp struct {
 	project   pyproject
 	tool      pythonTool
-	libraries []string // of the system, that the app needs when it runs
-	static    bool     // Django collects the files of its pages
-	web       []string // nil when the settings say
-	remarks   []string
+	libraries []string // system libraries that the app needs at run time
+	static    bool     // run Django's collectstatic
+	web       []string // nil if the settings define web
+	notes     []string
 }
 
 func planPython(src source) (*Recipe, error) {
@@ -25,17 +25,17 @@ func planPython(src source) (*Recipe, error) {
 		return nil, err
 	}
 	if p.tool.install == "" {
-		p.remarks = append(p.remarks, "no dependencies: nothing is installed")
+		p.notes = append(p.notes, "no dependencies: nothing is installed")
 	}
 	p.libraries, p.tool.registries = librariesFor(packages), registriesRE().MatchString(packages)
-	if !src.settings.SaysWeb() {
+	if !src.settings.DefinesWeb() {
 		if p.web = pythonWeb(src, packages); p.web == nil {
 			return nil, detect.Failed("python", "nothing says how the app is started").
 				Because("there is no Procfile, no manage.py and none of %s", strings.Join(pythonEntryPoints[:5], ", ")).
 				WithHint(`add a Procfile with the line "web: gunicorn app:app --bind 0.0.0.0:$PORT"`)
 		}
 		if strings.Contains(strings.Join(p.web, " "), "runserver") {
-			p.remarks = append(p.remarks, "Django's development server answers: add gunicorn to the dependencies for one that is made for visitors")
+			p.notes = append(p.notes, "Django's development server answers: add gunicorn to the dependencies for one that is made for visitors")
 		}
 	}
 	chosen, err := pythonVersion(src, p.project)
@@ -43,10 +43,10 @@ func planPython(src source) (*Recipe, error) {
 		return nil, err
 	}
 	return &Recipe{Bases: append(pythonReleases.bases(chosen, "python", p.tool.install != ""), pythonAny(p.tool.install != "")),
-		Release: chosen, Notes: p.remarks, Warnings: p.tool.unchecked.warnings(src), write: p.write}, nil
+		Release: chosen, Notes: p.notes, Warnings: p.tool.unchecked.warnings(src), write: p.write}, nil
 }
 
-// pythonAny is the newest image that a host may have under the short name.
+// pythonAny returns the images tagged "3", a last fallback that a host may have.
 func pythonAny(compilers bool) Base {
 	if compilers {
 		return Base{Build: "python:3", Run: "python:3-slim"}
@@ -54,8 +54,8 @@ func pythonAny(compilers bool) Base {
 	return Base{Build: "python:3-slim", Run: "python:3-slim"}
 }
 
-// pythonVersion chooses the release by the files that version managers and Heroku read, else
-// by the range of pyproject.toml or Pipfile.
+// pythonVersion chooses the release from the files that version managers and Heroku read, or else from the range in
+// pyproject.toml or Pipfile.
 func pythonVersion(src source, project pyproject) (Release, error) {
 	for _, name := range []string{".python-version", "runtime.txt"} {
 		data, _, err := detect.ReadSmall(src, name)
@@ -63,14 +63,15 @@ func pythonVersion(src source, project pyproject) (Release, error) {
 			return Release{}, err
 		}
 		if text := strings.Trim(strings.TrimPrefix(strings.ToLower(detect.FirstWord(data)), "c"), " -"); text != "" {
-			return pythonReleases.choose(src.wish(strings.Trim(strings.TrimPrefix(text, "python"), " -"), name, detect.FirstWord(data)))
+			return pythonReleases.choose(src.constraint(strings.Trim(strings.TrimPrefix(text, "python"), " -"), name,
+				detect.FirstWord(data)))
 		}
 	}
 	if project.Project.RequiresPython != "" {
-		return pythonReleases.choose(src.wish(project.Project.RequiresPython, "pyproject.toml", "requires-python"))
+		return pythonReleases.choose(src.constraint(project.Project.RequiresPython, "pyproject.toml", "requires-python"))
 	}
 	if text, ok := project.Tool.Poetry.Dependencies["python"].(string); ok {
-		return pythonReleases.choose(src.wish(text, "pyproject.toml", text))
+		return pythonReleases.choose(src.constraint(text, "pyproject.toml", text))
 	}
 	var pipfile struct {
 		Requires struct {
@@ -81,7 +82,8 @@ func pythonVersion(src source, project pyproject) (Release, error) {
 	if _, err := toml.Decode(src.text("Pipfile"), &pipfile); err != nil {
 		return Release{}, detect.Failed("python", "Pipfile is not valid").Because("%s", err).Wrap(err)
 	}
-	return pythonReleases.choose(src.wish(pipfile.Requires.Full, "Pipfile", "python_full_version"), src.wish(pipfile.Requires.Short, "Pipfile", "python_version"))
+	return pythonReleases.choose(src.constraint(pipfile.Requires.Full, "Pipfile", "python_full_version"),
+		src.constraint(pipfile.Requires.Short, "Pipfile", "python_version"))
 }
 
 func (p *pythonApp) write(d *dockerfile) {
@@ -90,9 +92,10 @@ func (p *pythonApp) write(d *dockerfile) {
 	}
 	d.from(d.Base.Run, "")
 	if len(p.libraries) > 0 {
-		d.run("apt-get update && apt-get install -y --no-install-recommends " + strings.Join(p.libraries, " ") + " && rm -rf /var/lib/apt/lists/*")
+		d.run("apt-get update && apt-get install -y --no-install-recommends " + strings.Join(p.libraries, " ") +
+			" && rm -rf /var/lib/apt/lists/*")
 	}
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	if p.tool.install != "" {
 		d.line("COPY --from=build /venv /venv")
@@ -136,7 +139,7 @@ func (p *pythonApp) buildStage(d *dockerfile) {
 		d.run(t.project, t.cache)
 	}
 	if p.static {
-		// Settings that are read need a key, and the real one may not be set yet.
+		// Loading the settings needs a secret key, and the real key may not be set yet.
 		d.runWithConfig(`test -n "$DISABLE_COLLECTSTATIC" || SECRET_KEY="${SECRET_KEY:-only-for-the-build}" python manage.py collectstatic --noinput`)
 	}
 }

@@ -17,10 +17,11 @@ var (
 	streamlitRE       = cluster.Pattern(`(?m)^(?:import|from)\s+streamlit\b`)
 	gradioRE          = cluster.Pattern(`(?m)^(?:import|from)\s+gradio\b`)
 	staticRootRE      = cluster.Pattern(`(?m)^\s*STATIC_ROOT\s*=`)
-	pythonEntryPoints = []string{"app.py", "main.py", "server.py", "wsgi.py", "asgi.py", "streamlit_app.py", "app/main.py", "app/__init__.py", "src/main.py", "api/main.py"}
+	pythonEntryPoints = []string{"app.py", "main.py", "server.py", "wsgi.py", "asgi.py", "streamlit_app.py", "app/main.py",
+		"app/__init__.py", "src/main.py", "api/main.py"}
 )
 
-// pythonWeb guesses the command that serves.
+// pythonWeb guesses the web command.
 func pythonWeb(src source, packages string) []string {
 	has := func(name string) bool { return strings.Contains(strings.ToLower(packages), name) }
 	if manage, ok, err := detect.ReadRaw(src, "manage.py"); err == nil && ok {
@@ -59,7 +60,7 @@ func djangoWeb(manage []byte, has func(string) bool) []string {
 	return detect.Argv("python manage.py runserver 0.0.0.0:$PORT")
 }
 
-// pythonServer returns the command for the framework that a module uses; "" if it is none.
+// pythonServer returns the web command for the framework that a module uses, or "" if it uses none.
 func pythonServer(data []byte, module, file string, has func(string) bool) string {
 	if m := fastAPIAppRE().FindSubmatch(data); m != nil && (has("uvicorn") || has("fastapi[standard]")) {
 		return "uvicorn " + module + ":" + string(m[1]) + " --host 0.0.0.0 --port $PORT --proxy-headers"
@@ -85,8 +86,7 @@ func pythonServer(data []byte, module, file string, has func(string) bool) strin
 	return ""
 }
 
-// collectsStatic reports whether a Django app has a folder for the files of its pages, which
-// a command fills.
+// collectsStatic reports whether the app is a Django app that sets STATIC_ROOT.
 func collectsStatic(src source) bool {
 	if !detect.Exists(src, "manage.py") {
 		return false

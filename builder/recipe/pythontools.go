@@ -12,24 +12,24 @@ import (
 
 // pythonTool installs the packages of a Python app into /venv.
 type pythonTool struct {
-	files   []string // that it reads; nil means the whole tree
+	files   []string // the files that it reads; nil means the whole tree
 	setup   string   // installs the tool itself; "" for pip
 	env     string
 	install string
 	project string // installs the app itself, after the tree was copied; "" if it is no package
 	cache   string
-	// registries says that the files name registries, whose passwords are in the app's config.
+	// registries is set if the files name registries, whose passwords are in the app's config.
 	registries bool
 	// unchecked is a lock file that the tool does not compare with the dependencies.
 	unchecked lockKind
 }
 
-// registriesRE finds places of packages for which variables hold a password.
+// registriesRE finds package indexes that may take a password from a variable.
 var registriesRE = cluster.Pattern(`\$\{|--(extra-)?index-url|\[\[tool\.(uv\.index|poetry\.source|pdm\.source)\]\]`)
 
 const pipCache = "/root/.cache/pip"
 
-// pyproject holds those parts of a pyproject.toml that decide something.
+// pyproject holds the fields of a pyproject.toml that affect the build.
 type pyproject struct {
 	BuildSystem map[string]any `toml:"build-system"`
 	Project     struct {
@@ -55,7 +55,7 @@ var (
 	localPathRE    = cluster.Pattern(`(?m)\bpath\s*=\s*["']|\bworkspace\s*=\s*true`)
 )
 
-// planInstall decides how dependencies get in. packages is the text that names them.
+// planInstall decides how dependencies are installed. It returns the text of the files that list them.
 func (p *pythonApp) planInstall(src source) (packages string, err error) {
 	project, text, err := readPyproject(src)
 	if err != nil {
@@ -77,7 +77,7 @@ func (p *pythonApp) planInstall(src source) (packages string, err error) {
 				p.tool.files = nil
 			}
 			if requirementRE().Match(requirements) {
-				p.remarks = append(p.remarks, lock.name+" says what is installed; requirements.txt is not used")
+				p.notes = append(p.notes, lock.name+" says what is installed; requirements.txt is not used")
 			}
 			return packages, nil
 		}
@@ -85,7 +85,7 @@ func (p *pythonApp) planInstall(src source) (packages string, err error) {
 	if requirementRE().Match(requirements) {
 		p.tool = pythonTool{files: []string{"requirements.txt"}, install: "pip install -r requirements.txt", cache: pipCache}
 		if localRequireRE().Match(requirements) {
-			p.tool.files = nil // it reaches for other files of the tree
+			p.tool.files = nil // it refers to other files of the tree
 		}
 		return packages, nil
 	}
@@ -114,7 +114,8 @@ func (p pyproject) isPackage() bool {
 }
 
 func (p pyproject) uv() pythonTool {
-	t := pythonTool{files: []string{"pyproject.toml", "uv.lock"}, setup: "python3 -m venv /uv && /uv/bin/pip install uv", cache: "/root/.cache/uv",
+	t := pythonTool{files: []string{"pyproject.toml", "uv.lock"}, setup: "python3 -m venv /uv && /uv/bin/pip install uv",
+		cache:   "/root/.cache/uv",
 		env:     "UV_PROJECT_ENVIRONMENT=/venv UV_LINK_MODE=copy UV_COMPILE_BYTECODE=1 UV_PYTHON_DOWNLOADS=never",
 		install: "/uv/bin/uv sync --locked --no-default-groups --no-install-project"}
 	if p.isPackage() {
@@ -124,7 +125,8 @@ func (p pyproject) uv() pythonTool {
 }
 
 func (p pyproject) poetry() pythonTool {
-	t := pythonTool{files: []string{"pyproject.toml", "poetry.lock"}, setup: "python3 -m venv /poetry && /poetry/bin/pip install poetry", cache: "/root/.cache/pypoetry",
+	t := pythonTool{files: []string{"pyproject.toml", "poetry.lock"},
+		setup: "python3 -m venv /poetry && /poetry/bin/pip install poetry", cache: "/root/.cache/pypoetry",
 		env: "VIRTUAL_ENV=/venv", install: "/poetry/bin/poetry install --only main --no-root --no-interaction"}
 	if p.isPackage() {
 		// "poetry init" writes a build system for apps that are no packages, too.
@@ -134,21 +136,24 @@ func (p pyproject) poetry() pythonTool {
 }
 
 func (p pyproject) pdm() pythonTool {
-	return pythonTool{files: []string{"pyproject.toml", "pdm.lock"}, setup: "python3 -m venv /pdm && /pdm/bin/pip install pdm", cache: "/root/.cache/pdm",
+	return pythonTool{files: []string{"pyproject.toml", "pdm.lock"},
+		setup: "python3 -m venv /pdm && /pdm/bin/pip install pdm", cache: "/root/.cache/pdm",
 		env: "VIRTUAL_ENV=/venv PDM_CHECK_UPDATE=0", install: "/pdm/bin/pdm sync --prod --no-self --no-editable",
 		unchecked: lockKind{lock: "pdm.lock", manifest: "pyproject.toml", fix: "pdm lock"}}
 }
 
-// unlocked installs what pyproject.toml lists. An app is rarely a package that pip could
-// install, and pip refuses its folders then.
+// unlocked installs the dependencies in pyproject.toml, but not the app itself. An app is rarely an installable
+// package, and pip would reject its layout.
 func (p pyproject) unlocked() pythonTool {
 	switch {
 	case slices.Contains(p.Project.Dynamic, "dependencies"): // only the build system knows them
 		return pythonTool{install: "pip install .", cache: pipCache}
 	case len(p.Project.Dependencies) > 0:
 		const list = `import tomllib; print(*tomllib.load(open("pyproject.toml", "rb"))["project"]["dependencies"], sep="\n")`
-		return pythonTool{files: []string{"pyproject.toml"}, install: "python -c '" + list + "' >/tmp/requirements.txt && pip install -r /tmp/requirements.txt", cache: pipCache}
-	case len(p.Tool.Poetry.Dependencies) > 1 || len(p.Tool.Poetry.Dependencies) == 1 && p.Tool.Poetry.Dependencies["python"] == nil:
+		return pythonTool{files: []string{"pyproject.toml"},
+			install: "python -c '" + list + "' >/tmp/requirements.txt && pip install -r /tmp/requirements.txt", cache: pipCache}
+	case len(p.Tool.Poetry.Dependencies) > 1 ||
+		len(p.Tool.Poetry.Dependencies) == 1 && p.Tool.Poetry.Dependencies["python"] == nil:
 		t := p.poetry()
 		t.files = []string{"pyproject.toml"}
 		return t
@@ -163,7 +168,8 @@ func pipenv(src source) (pythonTool, error) {
 	if _, err := toml.Decode(src.text("Pipfile"), &file); err != nil {
 		return pythonTool{}, detect.Failed("python", "Pipfile is not valid").Because("%s", err).Wrap(err)
 	}
-	t := pythonTool{files: []string{"Pipfile"}, setup: "python3 -m venv /pipenv && /pipenv/bin/pip install pipenv", cache: pipCache, env: "VIRTUAL_ENV=/venv"}
+	t := pythonTool{files: []string{"Pipfile"}, setup: "python3 -m venv /pipenv && /pipenv/bin/pip install pipenv",
+		cache: pipCache, env: "VIRTUAL_ENV=/venv"}
 	switch {
 	case len(file.Packages) == 0:
 		return pythonTool{}, nil
@@ -177,18 +183,19 @@ func pipenv(src source) (pythonTool, error) {
 	return t, nil
 }
 
-// pythonLibraries are Debian's packages that programs of a Python package need when they
-// run, if no wheel brings them along. The names hold in Debian 12 and 13.
+// pythonLibraries lists the Debian packages that Python packages need at run time, unless a wheel bundles them. The
+// names are valid in Debian 12 and 13.
 var pythonLibraries = []struct {
 	name, packages string
 }{
 	{"psycopg2", "libpq5"}, {"psycopg", "libpq5"}, {"mysqlclient", "libmariadb3"}, {"opencv-python", "libgl1 libglib2.0-0"},
-	{"weasyprint", "libpango-1.0-0 libpangoft2-1.0-0"}, {"pdf2image", "poppler-utils"}, {"pydub", "ffmpeg"}, {"python-magic", "libmagic1"}, {"pycairo", "libcairo2"},
+	{"weasyprint", "libpango-1.0-0 libpangoft2-1.0-0"}, {"pdf2image", "poppler-utils"}, {"pydub", "ffmpeg"},
+	{"python-magic", "libmagic1"}, {"pycairo", "libcairo2"},
 }
 
 var pythonNameRE = cluster.Pattern(`(?im)(?:^|["'\s])([a-z0-9][a-z0-9._-]*[a-z0-9])\s*(?:[\[<>=~!;"'\s]|$)`)
 
-// librariesFor returns what the last stage installs for the packages that a text names.
+// librariesFor returns the Debian packages that the last stage needs for the Python packages named in the text.
 func librariesFor(packages string) []string {
 	var found []string
 	for _, m := range pythonNameRE().FindAllStringSubmatch(packages, -1) {

@@ -10,19 +10,18 @@ import (
 
 // Recipe turns the source of one app into an image.
 type Recipe struct {
-	// Bases are the images that the Dockerfile may begin with, the best first.
+	// Bases are the candidate base images, best first.
 	Bases []Base
-	// Notes tell people what was decided or ignored.
+	// Notes explain decisions of the plan in the build log.
 	Notes []string
-	// Warnings name what people should mend, though the build goes on.
+	// Warnings describe problems that the user should fix. They do not stop the build.
 	Warnings []string
-	// Release is the line of the language that the app runs on; its zero value says nothing.
+	// Release is the language release that the app runs on, or zero if the recipe does not choose one.
 	Release Release
-	// Secrets make values of config variables that the app's framework does not start without,
-	// and that may be anything random.
+	// Secrets generate random values for config variables that the app's framework needs to start.
 	Secrets map[string]func() cluster.Redacted
-	// Site reports that the image serves the files that the build made, and runs no program
-	// of the app: its last stage begins with Options.SiteServer.
+	// Site is set if the image serves the build's output and runs no program of the app. Its last stage is based on
+	// Options.SiteServer.
 	Site bool
 
 	write func(*dockerfile)
@@ -31,25 +30,24 @@ type Recipe struct {
 // Base names the language's images.
 type Base struct {
 	Build string // with compilers and headers; "" if nothing is built or installed
-	Run   string // what the app runs on; "" if that is no image of the language
+	Run   string // the runtime image; "" if the app runs on no image of the language
 }
 
-// Name returns the image that stands for the pair.
+// Name returns the runtime image, or the build image if there is none.
 func (b Base) Name() string { return cmp.Or(b.Run, b.Build) }
 
-// Options say what a Dockerfile depends on beside the source.
+// Options are the inputs of a Dockerfile other than the source.
 type Options struct {
 	Base Base
-	// Classic asks for what the engine's old builder reads: it knows no mounts.
+	// Classic restricts the output to the engine's classic builder, which has no mounts.
 	Classic bool
-	// Config says that the app has config, which the build gets as a secret.
+	// Config is set if the app has config, which the build gets as a secret.
 	Config bool
-	// Registries says that the config holds access to registries of packages.
+	// Registries is set if the config gives access to package registries.
 	Registries bool
-	// SiteServer is an image that serves the files in /site; "" makes a Dockerfile that needs
-	// nothing of ours.
+	// SiteServer is an image that serves the files in /site. If it is empty, the Dockerfile does not depend on paas.
 	SiteServer string
-	// Finished says that there is nothing to compress in a site, nor a file of rules.
+	// Finished is set if a site has nothing to compress and no rule files.
 	Finished bool
 }
 
@@ -60,10 +58,12 @@ type source struct {
 	app      cluster.AppName
 }
 
-// plans read a source tree and say how it becomes an image, by language.
+// plans holds the function that plans a build, for each language.
 var plans = map[detect.Method]func(source) (*Recipe, error){
-	detect.MethodDeno: planDeno, detect.MethodDotnet: planDotnet, detect.MethodElixir: planElixir, detect.MethodGo: planGo, detect.MethodJava: planJava,
-	detect.MethodNode: planNode, detect.MethodPHP: planPHP, detect.MethodPython: planPython, detect.MethodRuby: planRuby, detect.MethodRust: planRust,
+	detect.MethodDeno: planDeno, detect.MethodDotnet: planDotnet, detect.MethodElixir: planElixir, detect.MethodGo: planGo,
+	detect.MethodJava: planJava,
+	detect.MethodNode: planNode, detect.MethodPHP: planPHP, detect.MethodPython: planPython, detect.MethodRuby: planRuby,
+	detect.MethodRust: planRust,
 }
 
 // For plans a tree that has no Dockerfile of its own.
@@ -75,14 +75,14 @@ func For(fsys fs.FS, s detect.Settings, app cluster.AppName, method detect.Metho
 	return plan(source{fsys, s, app})
 }
 
-// Site returns the Dockerfile of a site that lies in a folder of the context.
+// Site returns the Dockerfile for a static site in a folder of the context.
 func Site(folder string, b detect.BuildSettings, o Options) string {
 	d := &dockerfile{Options: o}
 	d.files(folder, b.SinglePage(false))
 	return d.text.String()
 }
 
-// Dockerfile returns the text.
+// Dockerfile returns the Dockerfile's text.
 func (r *Recipe) Dockerfile(o Options) string {
 	d := &dockerfile{Options: o}
 	r.write(d)

@@ -122,7 +122,7 @@ func mapFS(files map[string]string) fs.FS {
 	return m
 }
 
-// refusal checks that the author of the source learns each of want.
+// refusal checks that the error contains each of want.
 func refusal(t *testing.T, err error, want ...string) {
 	t.Helper()
 	var e *cluster.Error

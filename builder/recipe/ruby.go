@@ -11,24 +11,24 @@ import (
 	"paas/identity"
 )
 
-// rubyApp is a Ruby app's way to an image.
+// rubyApp is the build plan for a Ruby app.
 type rubyApp struct {
 	release   Release
-	version   string // of the image: the release's, or the exact one that the Gemfile demands
+	version   string // the image's tag: the release, or the exact version that the Gemfile requires
 	gems      gems
 	locked    bool
 	wholeTree bool // the install reads more than Gemfile and lock
 	vendored  bool // the gems are in the tree
 	rails     bool
 	assets    *assets
-	node      string   // the image of the Node that gems call, also when the app runs
+	node      string   // the Node image, if gems call Node at run time too
 	site      string   // the folder that Jekyll makes, "" if a program serves
 	build     []string // commands after the install
 	start     []string
-	remarks   []string
+	notes     []string
 }
 
-// gems are the names of an app's gems with their versions; without a lock these are "".
+// gems maps the names of an app's gems to their versions. Without a lock file the versions are "".
 type gems map[string]string
 
 func (g gems) any(names ...string) bool {
@@ -50,7 +50,8 @@ var (
 
 // gemLibraries are the Debian packages that gems load when the app runs.
 var gemLibraries = []struct{ gem, library string }{
-	{"pg", "libpq5"}, {"mysql2", "libmariadb3"}, {"ruby-vips", "libvips42"}, {"mini_magick", "imagemagick"}, {"rmagick", "libmagickwand-6.q16-6"},
+	{"pg", "libpq5"}, {"mysql2", "libmariadb3"}, {"ruby-vips", "libvips42"}, {"mini_magick", "imagemagick"},
+	{"rmagick", "libmagickwand-6.q16-6"},
 }
 
 func planRuby(src source) (*Recipe, error) {
@@ -71,16 +72,17 @@ func planRuby(src source) (*Recipe, error) {
 	}
 	r.planNode()
 	r.planBuild(src)
-	if !src.settings.SaysWeb() && r.site == "" {
+	if !src.settings.DefinesWeb() && r.site == "" {
 		if r.start = r.web(src); r.start == nil {
 			return nil, detect.Failed("ruby", "nothing says how the app is started").
 				Because("there is no config.ru, no config/application.rb, and no %s that requires sinatra", rubyEntryPoints[0]).
 				WithHint(`add a Procfile with the line "web: bundle exec ruby server.rb"`)
 		}
 	}
-	recipe := &Recipe{Bases: []Base{{Build: "ruby:" + r.version, Run: "ruby:" + r.version + "-slim"}}, Notes: r.remarks, Release: r.release, Site: r.site != "", write: r.write}
+	recipe := &Recipe{Bases: []Base{{Build: "ruby:" + r.version, Run: "ruby:" + r.version + "-slim"}}, Notes: r.notes,
+		Release: r.release, Site: r.site != "", write: r.write}
 	if r.site != "" {
-		recipe.Bases[0].Run = "" // the site server has none
+		recipe.Bases[0].Run = "" // the site server needs no Ruby
 	}
 	if r.rails {
 		recipe.Secrets = map[string]func() cluster.Redacted{"SECRET_KEY_BASE": identity.NewSecret}
@@ -88,7 +90,7 @@ func planRuby(src source) (*Recipe, error) {
 	return recipe, nil
 }
 
-// readGems reads the lock, which has to fit Linux, else the Gemfile.
+// readGems reads the lock file, which must support Linux, or else the Gemfile.
 func (r *rubyApp) readGems(src source, gemfile string) error {
 	r.gems = gems{}
 	lock, err := src.lockFile("Gemfile.lock")
@@ -99,7 +101,7 @@ func (r *rubyApp) readGems(src source, gemfile string) error {
 		for _, m := range gemLineRE().FindAllStringSubmatch(gemfile, -1) {
 			r.gems[m[1]] = ""
 		}
-		r.remarks = append(r.remarks, "there is no Gemfile.lock: versions may differ from one build to the next")
+		r.notes = append(r.notes, "there is no Gemfile.lock: versions may differ from one build to the next")
 		return nil
 	}
 	for _, m := range gemLockRE().FindAllStringSubmatch(lock, -1) {
@@ -107,23 +109,23 @@ func (r *rubyApp) readGems(src source, gemfile string) error {
 	}
 	platforms := firstMatch(gemPlatformRE(), lock)
 	if platforms != "" && !strings.Contains(platforms, "linux") && !strings.Contains(platforms, "  ruby\n") {
-		return detect.FailedAt("Gemfile.lock", lineOf([]byte(lock), "PLATFORMS"), "the gems are not locked for Linux, only for %s", strings.Join(strings.Fields(platforms), ", ")).
+		return detect.FailedAt("Gemfile.lock", lineOf([]byte(lock), "PLATFORMS"),
+			"the gems are not locked for Linux, only for %s", strings.Join(strings.Fields(platforms), ", ")).
 			WithHint("bundle lock --add-platform x86_64-linux aarch64-linux\ncommit Gemfile.lock, and push again")
 	}
 	return nil
 }
 
-// chooseVersion finds the Ruby. Bundler refuses any other than the one that a Gemfile names,
-// to the last digit.
+// chooseVersion chooses the Ruby version. Bundler requires exactly the version that the Gemfile names.
 func (r *rubyApp) chooseVersion(src source, gemfile string) (err error) {
-	var demand wish
+	var demand constraint
 	if m := rubyDemandRE().FindStringSubmatch(gemfile); m != nil {
-		demand = wish{strings.TrimSuffix(m[1]+", "+m[2], ", "), "Gemfile", lineOf([]byte(gemfile), m[0])}
+		demand = constraint{strings.TrimSuffix(m[1]+", "+m[2], ", "), "Gemfile", lineOf([]byte(gemfile), m[0])}
 	} else if file := firstMatch(rubyFileRE(), gemfile); file != "" {
 		demand = src.rubyFile(path.Clean(file))
 	}
 	usual := demand
-	for _, w := range []wish{src.rubyFile(".ruby-version"), src.toolVersion("ruby")} {
+	for _, w := range []constraint{src.rubyFile(".ruby-version"), src.toolVersion("ruby")} {
 		if usual.text == "" {
 			usual = w
 		}
@@ -135,26 +137,27 @@ func (r *rubyApp) chooseVersion(src source, gemfile string) (err error) {
 	if m := exactVersionRE().FindStringSubmatch(demand.text); m != nil {
 		r.version = m[1] + m[2]
 		if m[2] == "" {
-			r.version += ".0" // that is what Bundler takes "3.4" for
+			r.version += ".0" // Bundler reads "3.4" as 3.4.0
 		}
 	}
 	return nil
 }
 
 // rubyFile returns the version in a file such as .ruby-version: 3.4.2 or ruby-3.4.2.
-func (s source) rubyFile(name string) wish {
+func (s source) rubyFile(name string) constraint {
 	if path.Base(name) == ".tool-versions" {
 		return s.toolVersion("ruby")
 	}
 	text := detect.FirstWord([]byte(s.text(name)))
-	return s.wish(strings.TrimPrefix(text, "ruby-"), name, text)
+	return s.constraint(strings.TrimPrefix(text, "ruby-"), name, text)
 }
 
 // assetGems call the build script of package.json when Rails compiles the assets.
-var assetGems = []string{"jsbundling-rails", "cssbundling-rails", "vite_ruby", "vite_rails", "webpacker", "shakapacker", "hanami-assets"}
+var assetGems = []string{"jsbundling-rails", "cssbundling-rails", "vite_ruby", "vite_rails", "webpacker", "shakapacker",
+	"hanami-assets"}
 
-// planNode decides what Node is for: to build the assets, to run the scripts that gems such as
-// uglifier hold, or only for the work on the app.
+// planNode decides whether Node is needed: to build the assets, or to run scripts in gems such as uglifier. It is not
+// needed if package.json lists only development tools.
 func (r *rubyApp) planNode() {
 	if r.gems.any("execjs") && !r.gems.any("mini_racer") {
 		r.node = nodeReleases.bases(nodeReleases.release(0), "node", false)[0].Run
@@ -168,7 +171,7 @@ func (r *rubyApp) planNode() {
 }
 
 func (r *rubyApp) planBuild(src source) {
-	if r.gems.any("jekyll", "github-pages") && detect.Exists(src, "_config.yml") && !src.settings.SaysWeb() {
+	if r.gems.any("jekyll", "github-pages") && detect.Exists(src, "_config.yml") && !src.settings.DefinesWeb() {
 		if r.site = firstMatch(jekyllFolderRE(), src.text("_config.yml")); r.site == "" {
 			r.site = "_site"
 		}
@@ -199,7 +202,7 @@ func (r *rubyApp) planBuild(src source) {
 	}
 }
 
-// web returns the command that serves.
+// web returns the web command.
 func (r *rubyApp) web(src source) []string {
 	switch {
 	case (r.rails || detect.Exists(src, "config.ru")) && r.gems.any("puma"):
@@ -235,7 +238,7 @@ func (r *rubyApp) write(d *dockerfile) {
 	}
 	d.run(packagesStep(libraries))
 	r.copyNode(d)
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	r.environment(d)
 	d.line("ENV HOME=/app LD_PRELOAD=libjemalloc.so.2 MALLOC_ARENA_MAX=2")
@@ -254,7 +257,7 @@ func (r *rubyApp) copyNode(d *dockerfile) {
 	}
 }
 
-// environment is the same in both stages: the app finds its gems by it.
+// environment writes the variables that both stages need to find the gems.
 func (r *rubyApp) environment(d *dockerfile) {
 	vars := "RACK_ENV=production"
 	if r.rails {

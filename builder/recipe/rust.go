@@ -13,25 +13,24 @@ import (
 	"paas/cluster"
 )
 
-// rustApp is a Cargo package's way to an image.
+// rustApp is the build plan for a Cargo package.
 type rustApp struct {
 	programs []rustProgram
 	locked   bool
-	chain    bool   // the tree names the compiler that it wants
-	offline  bool   // sqlx checks queries by what is in the tree
+	chain    bool   // the tree has a rust-toolchain file
+	offline  bool   // sqlx checks queries against the metadata in the tree
 	called   string // the folder from which the app's own commands start programs
 	headers  []string
 	libs     []string
 	folders  []string
 	start    []string
-	remarks  []string
+	notes    []string
 }
 
-// rustProgram is one that Cargo builds; pack is the member of the workspace that has it, ""
-// for the root's own package.
+// rustProgram is a binary that Cargo builds. pack is its workspace member, or "" for the root package.
 type rustProgram struct{ name, pack string }
 
-// cargoManifest holds those parts of a Cargo.toml that decide something.
+// cargoManifest holds the fields of a Cargo.toml that affect the build.
 type cargoManifest struct {
 	Package struct {
 		Name       string `toml:"name"`
@@ -47,14 +46,14 @@ type cargoManifest struct {
 	} `toml:"workspace"`
 }
 
-// rustLibraries are the packages of Debian that crates need: headers or programs to build,
-// libraries to run.
+// rustLibraries lists the Debian packages that crates need at build time and at run time.
 var rustLibraries = []struct{ crate, build, run string }{
-	{"openssl-sys", "", "libssl3"}, {"pq-sys", "", "libpq5"}, {"mysqlclient-sys", "", "libmariadb3"}, {"libsqlite3-sys", "", "libsqlite3-0"},
+	{"openssl-sys", "", "libssl3"}, {"pq-sys", "", "libpq5"}, {"mysqlclient-sys", "", "libmariadb3"},
+	{"libsqlite3-sys", "", "libsqlite3-0"},
 	{"prost-build", "protobuf-compiler", ""}, {"bindgen", "libclang-dev", ""},
 }
 
-// rustFolders are those that web frameworks read at run time.
+// rustFolders are folders that web frameworks read at run time.
 var rustFolders = []string{"assets", "config", "dist", "migrations", "public", "static", "templates"}
 
 var builtRustRE = cluster.Pattern(`(\./)?target/release/`)
@@ -68,10 +67,10 @@ func planRust(src source) (*Recipe, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &rustApp{locked: lock != "", offline: detect.IsDir(src, ".sqlx"), called: src.calls(builtRustRE()),
+	r := &rustApp{locked: lock != "", offline: detect.IsDir(src, ".sqlx"), called: src.commandFolder(builtRustRE()),
 		chain: detect.Exists(src, "rust-toolchain.toml") || detect.Exists(src, "rust-toolchain")}
 	if !r.locked {
-		r.remarks = append(r.remarks, "there is no Cargo.lock: versions may differ from one build to the next")
+		r.notes = append(r.notes, "there is no Cargo.lock: versions may differ from one build to the next")
 	}
 	if err := r.findPrograms(src, m); err != nil {
 		return nil, err
@@ -88,7 +87,7 @@ func planRust(src source) (*Recipe, error) {
 			r.folders = append(r.folders, dir)
 		}
 	}
-	if !src.settings.SaysWeb() {
+	if !src.settings.DefinesWeb() {
 		name, err := r.web(src, m)
 		if err != nil {
 			return nil, err
@@ -98,7 +97,7 @@ func planRust(src source) (*Recipe, error) {
 			r.start = detect.Argv("env ROCKET_ADDRESS=0.0.0.0 ROCKET_PORT=$PORT " + name)
 		}
 	}
-	return &Recipe{Bases: []Base{{Build: "rust:1-trixie"}}, Notes: r.remarks, write: r.write}, nil
+	return &Recipe{Bases: []Base{{Build: "rust:1-trixie"}}, Notes: r.notes, write: r.write}, nil
 }
 
 func empty(s string) bool { return s == "" }
@@ -114,12 +113,13 @@ func readCargo(src source, dir string) (m cargoManifest, err error) {
 		if syntax := (toml.ParseError{}); errors.As(err, &syntax) {
 			line = syntax.Position.Line
 		}
-		return m, detect.FailedAt(name, line, "not valid: %s", err).Wrap(err).WithHint("see where: cargo metadata\nmend it, commit, and push again")
+		return m, detect.FailedAt(name, line, "not valid: %s", err).Wrap(err).
+			WithHint("see where: cargo metadata\nmend it, commit, and push again")
 	}
 	return m, nil
 }
 
-// findPrograms lists the root's programs, else those of the workspace.
+// findPrograms lists the binaries of the root package, or else of the workspace members.
 func (r *rustApp) findPrograms(src source, m cargoManifest) error {
 	for _, name := range m.programs(src, ".") {
 		r.programs = append(r.programs, rustProgram{name: name})
@@ -153,13 +153,14 @@ func (r *rustApp) findPrograms(src source, m cargoManifest) error {
 		}
 	}
 	if len(r.programs) == 0 {
-		return detect.Failed("rust", "there is no program").Because("there is neither src/main.rs nor a [[bin]] in Cargo.toml, nor in the members of the workspace").
+		return detect.Failed("rust", "there is no program").
+			Because("there is neither src/main.rs nor a [[bin]] in Cargo.toml, nor in the members of the workspace").
 			WithHint("put the program into src/main.rs, or add a Dockerfile")
 	}
 	return nil
 }
 
-// programs lists what Cargo builds of a package, by its rules.
+// programs lists the binaries of a package, following Cargo's rules.
 func (m cargoManifest) programs(src source, dir string) []string {
 	var names []string
 	add := func(name string) {
@@ -187,7 +188,7 @@ func (m cargoManifest) programs(src source, dir string) []string {
 	return names
 }
 
-// web chooses the program that serves.
+// web chooses the binary of the web process.
 func (r *rustApp) web(src source, m cargoManifest) (string, error) {
 	var names []string
 	for _, p := range r.programs {
@@ -222,7 +223,7 @@ func (r *rustApp) write(d *dockerfile) {
 	d.runWithConfig(r.build(), "/usr/local/cargo/registry", "/usr/local/cargo/git", "/src/target")
 	d.from("debian:trixie-slim", "")
 	d.run(packagesStep(r.libs))
-	d.run(ownFolder)
+	d.run(createAppFolder)
 	d.line("WORKDIR /app")
 	d.line("ENV HOME=/app")
 	if r.called != "" {
@@ -237,8 +238,8 @@ func (r *rustApp) write(d *dockerfile) {
 	d.start(r.start)
 }
 
-// build compiles what changed. Cargo compares times, and files of a push may be older than the
-// last build: without the touch it would take the old program for the new one.
+// build returns the build command. Cargo compares modification times, and pushed files may be older than the last
+// build. Without the touch it would keep the old binary.
 func (r *rustApp) build() string {
 	command := "cargo build --release"
 	if r.locked {

@@ -12,21 +12,21 @@ import (
 	"paas/cluster"
 )
 
-// Release is a line of a language's versions that get fixes together.
+// Release is a series of a language's versions that receive fixes together.
 type Release struct {
-	Language string // for people
-	Version  string // as tags of images have it, "24" or "3.14"
+	Language string // for display
+	Version  string // as in image tags: "24" or "3.14"
 	// Ends is the last month with security fixes, as 2006-01; "" if it is not known.
 	Ends string
-	// Next is the version that people should change to.
+	// Next is the recommended version to upgrade to.
 	Next string
-	// Unknown is set for a version that is newer than all known ones. It is the refusal for the case
-	// that no image has that version.
+	// Unknown is set for a version that is newer than all known releases. It is the error to return if no image has
+	// that version.
 	Unknown *cluster.Error
 }
 
-// Ended says that the release gets no security fixes any more; "" if it does, or if that is
-// not known.
+// Ended returns a warning if the release no longer gets security fixes. It returns "" if it still does, or if that is
+// unknown.
 func (r Release) Ended(now time.Time) string {
 	if r.Ends == "" || now.UTC().Format(monthForm) <= r.Ends {
 		return ""
@@ -35,14 +35,15 @@ func (r Release) Ended(now time.Time) string {
 	if err != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s %s got its last security fixes in %s: change to %s", r.Language, r.Version, last.Format("January 2006"), r.Next)
+	return fmt.Sprintf("%s %s got its last security fixes in %s: change to %s", r.Language, r.Version,
+		last.Format("January 2006"), r.Next)
 }
 
 const monthForm = "2006-01"
 
-// releases are those of one language. The first is the one that apps get if they do not say
-// any; of a range they get the first that lies in it. So those with long support come before
-// others, and a new one follows the last one until most packages know it.
+// releases lists the releases of one language in order of preference. The first is the default, and a range gets the
+// first release that satisfies it. LTS releases therefore come first, and a new release comes second until most
+// packages support it.
 type releases struct {
 	language string
 	lines    []line
@@ -50,24 +51,28 @@ type releases struct {
 
 type line struct{ version, ends string }
 
-// The months are those of github.com/nodejs/Release, devguide.python.org/versions,
-// ruby-lang.org/en/downloads/branches, php.net/supported-versions, adoptium.net/support and
-// github.com/dotnet/core/blob/main/releases.md.
+// The dates are from github.com/nodejs/Release, devguide.python.org/versions, ruby-lang.org/en/downloads/branches,
+// php.net/supported-versions, adoptium.net/support and github.com/dotnet/core/blob/main/releases.md.
 var (
 	nodeReleases = releases{"Node", []line{
-		{"26", "2029-04"}, {"24", "2028-04"}, {"22", "2027-04"}, {"20", "2026-04"}, {"18", "2025-04"}, {"16", "2023-09"}, {"14", "2023-04"},
-		{"12", "2022-04"}, {"10", "2021-04"}, {"25", "2026-05"}, {"23", "2025-05"}, {"21", "2024-05"}, {"19", "2023-05"}, {"17", "2022-05"},
+		{"26", "2029-04"}, {"24", "2028-04"}, {"22", "2027-04"}, {"20", "2026-04"}, {"18", "2025-04"}, {"16", "2023-09"},
+		{"14", "2023-04"},
+		{"12", "2022-04"}, {"10", "2021-04"}, {"25", "2026-05"}, {"23", "2025-05"}, {"21", "2024-05"}, {"19", "2023-05"},
+		{"17", "2022-05"},
 		{"15", "2021-05"}, {"13", "2020-05"}, {"11", "2019-05"}, {"8", "2019-12"}, {"6", "2019-04"},
 	}}
 	pythonReleases = releases{"Python", []line{
-		{"3.14", "2030-10"}, {"3.15", "2031-10"}, {"3.13", "2029-10"}, {"3.12", "2028-10"}, {"3.11", "2027-10"}, {"3.10", "2026-10"},
+		{"3.14", "2030-10"}, {"3.15", "2031-10"}, {"3.13", "2029-10"}, {"3.12", "2028-10"}, {"3.11", "2027-10"},
+		{"3.10", "2026-10"},
 		{"3.9", "2025-10"}, {"3.8", "2024-10"}, {"3.7", "2023-06"}, {"3.6", "2021-12"}, {"3.5", "2020-09"}, {"2.7", "2020-01"},
 	}}
 	rubyReleases = releases{"Ruby", []line{
-		{"3.4", "2028-03"}, {"4.0", "2029-03"}, {"3.3", "2027-03"}, {"3.2", "2026-03"}, {"3.1", "2025-03"}, {"3.0", "2024-04"}, {"2.7", "2023-03"},
+		{"3.4", "2028-03"}, {"4.0", "2029-03"}, {"3.3", "2027-03"}, {"3.2", "2026-03"}, {"3.1", "2025-03"},
+		{"3.0", "2024-04"}, {"2.7", "2023-03"},
 	}}
 	phpReleases = releases{"PHP", []line{
-		{"8.5", "2029-12"}, {"8.6", "2030-12"}, {"8.4", "2028-12"}, {"8.3", "2027-12"}, {"8.2", "2026-12"}, {"8.1", "2025-12"}, {"8.0", "2023-11"}, {"7.4", "2022-11"},
+		{"8.5", "2029-12"}, {"8.6", "2030-12"}, {"8.4", "2028-12"}, {"8.3", "2027-12"}, {"8.2", "2026-12"},
+		{"8.1", "2025-12"}, {"8.0", "2023-11"}, {"7.4", "2022-11"},
 	}}
 	javaReleases = releases{"Java", []line{
 		{"25", "2031-09"}, {"21", "2029-12"}, {"17", "2027-10"}, {"11", "2027-10"}, {"8", "2030-12"},
@@ -77,20 +82,20 @@ var (
 	}}
 )
 
-// wish holds the version of the language that a file of the source asks for: a version or a
-// range, as npm, Bundler, Composer, Mix and Python's tools write them. Composer's ~ is ~> here.
-type wish struct {
-	text string // "" asks for nothing
+// constraint is a language version that a source file requires: a version or a range in the syntax of npm, Bundler, Composer,
+// Mix or Python's tools. Composer's ~ is written ~> here.
+type constraint struct {
+	text string // "" allows any version
 	file string
 	line int // 0 if it is not known
 }
 
-// choose returns the best release that fits all wishes. A version that is newer than all of
-// them is taken as it is: it may have come out after this program.
-func (r releases) choose(wishes ...wish) (Release, error) {
+// choose returns the best release that satisfies all constraints. A version newer than all known releases is accepted
+// as it is, because it may be newer than this program.
+func (r releases) choose(constraints ...constraint) (Release, error) {
 	var all []*semver.Constraints
 	var ends []*semver.Version
-	for _, w := range wishes {
+	for _, w := range constraints {
 		if w.text = strings.TrimSpace(w.text); w.text == "" {
 			continue
 		}
@@ -118,8 +123,8 @@ func (r releases) any(all []*semver.Constraints, ends []*semver.Version) bool {
 	return slices.ContainsFunc(r.lines, func(l line) bool { return l.fits(all, ends) })
 }
 
-// newer returns a version that fits and is newer than all releases, in their form; "" if
-// there is none.
+// newer returns a version that satisfies the ranges and is newer than all releases, in the releases' format. It returns
+// "" if there is none.
 func (r releases) newer(all []*semver.Constraints, ends []*semver.Version) string {
 	newest := slices.MaxFunc(r.lines, func(a, b line) int { return a.first().Compare(b.first()) })
 	for _, v := range ends {
@@ -133,8 +138,8 @@ func (r releases) newer(all []*semver.Constraints, ends []*semver.Version) strin
 	return ""
 }
 
-// unknown refuses a wish that no release fits.
-func (r releases) unknown(w wish) *cluster.Error {
+// unknown returns the error for a constraint that no release satisfies.
+func (r releases) unknown(w constraint) *cluster.Error {
 	var names []string
 	for _, l := range r.lines[:min(4, len(r.lines))] {
 		names = append(names, l.version)
@@ -145,8 +150,8 @@ func (r releases) unknown(w wish) *cluster.Error {
 
 func (l line) first() *semver.Version { return semver.MustParse(l.version) }
 
-// fits reports whether all ranges have a version of the line in common. A common part begins
-// or ends where one of the ranges or the line does, so that only these versions are tried.
+// fits reports whether some version of the line satisfies all ranges. An intersection begins or ends where a range or
+// the line does, so only those versions are tried.
 func (l line) fits(all []*semver.Constraints, ends []*semver.Version) bool {
 	const last = 1 << 20 // no version has a larger part
 	first := l.first()
@@ -166,7 +171,7 @@ func fit(all []*semver.Constraints, v *semver.Version) bool {
 	return !slices.ContainsFunc(all, func(c *semver.Constraints) bool { return !c.Check(v) })
 }
 
-// inRange reports whether a version lies in a range.
+// inRange reports whether a version is in a range.
 func inRange(version, text string) bool {
 	v, err := semver.NewVersion(versionRE().FindString(version))
 	if err != nil {
@@ -184,7 +189,7 @@ var (
 	orRE          = cluster.Pattern(`\|+`)
 )
 
-// rangeOf writes a range as the semver library reads it.
+// rangeOf converts a range to the syntax of the semver library.
 func rangeOf(text string) string {
 	text = pessimisticRE().ReplaceAllStringFunc(text, func(s string) string {
 		version := versionRE().FindString(s)
@@ -196,7 +201,7 @@ func rangeOf(text string) string {
 	return orRE().ReplaceAllString(equalsRE().ReplaceAllString(text, "="), "||")
 }
 
-// versionsIn returns the versions that a range names, each with the one after it.
+// versionsIn returns the versions that a range names, each followed by its next patch version.
 func versionsIn(text string) []*semver.Version {
 	var found []*semver.Version
 	for _, s := range versionRE().FindAllString(text, -1) {

@@ -46,32 +46,32 @@ func TestChooseTheBestReleaseInTheRange(t *testing.T) {
 		{javaReleases, "21", []string{"21"}},
 		{dotnetReleases, "9.0", []string{"9.0"}},
 	} {
-		var wishes []wish
+		var constraints []constraint
 		for _, text := range c.ranges {
-			wishes = append(wishes, wish{text: text, file: "f"})
+			constraints = append(constraints, constraint{text: text, file: "f"})
 		}
-		if got, err := c.releases.choose(wishes...); err != nil || got.Version != c.want {
+		if got, err := c.releases.choose(constraints...); err != nil || got.Version != c.want {
 			t.Errorf("%s %q: got %q, error %v, want %q", c.releases.language, c.ranges, got.Version, err, c.want)
 		}
 	}
 }
 
-func TestChooseRefusesWhatNoReleaseIs(t *testing.T) {
+func TestChooseRejectsUnknownReleases(t *testing.T) {
 	for text, want := range map[string]string{
 		"<0.9":       `.ruby-version line 2: no release of Ruby is "<0.9"`,
 		"none":       `.ruby-version line 2: no release of Ruby is "none"`,
 		">3.2 <3.1":  `no release of Ruby is ">3.2 <3.1"`,
 		"3.4, < 3.3": "ask for one of these: 3.4, 4.0, 3.3, 3.2",
 	} {
-		_, err := rubyReleases.choose(wish{text, ".ruby-version", 2})
+		_, err := rubyReleases.choose(constraint{text, ".ruby-version", 2})
 		refusal(t, err, want)
 	}
-	_, err := phpReleases.choose(wish{"^8.4", "composer.json", 3}, wish{"<8.4", "composer.lock", 70})
+	_, err := phpReleases.choose(constraint{"^8.4", "composer.json", 3}, constraint{"<8.4", "composer.lock", 70})
 	refusal(t, err, "composer.lock line 70")
 }
 
 func TestReleasesEndAfterTheirLastMonth(t *testing.T) {
-	release, err := nodeReleases.choose(wish{text: "20"})
+	release, err := nodeReleases.choose(constraint{text: "20"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,18 +16,17 @@ import (
 	"paas/wait"
 )
 
-// GracePeriod is how long an image stays although nobody names it: the time between
-// a push to the registry and the release made of it, with room to spare.
+// GracePeriod is the time for which a new image is kept without being held. It amply covers the time between a push and
+// the creation of its release.
 const GracePeriod = 15 * time.Minute
 
-// Key is what identifies an image; size and platform are remarks.
+// Key identifies an image, regardless of the size and platform in a cluster.Image.
 type Key struct{ Repository, Digest string }
 
 // KeyOf returns the key of an image.
 func KeyOf(i cluster.Image) Key { return Key{i.Repository, i.Digest} }
 
-// Hold says which images to keep. Those that are missing are copied from other servers
-// by Run.
+// Hold sets the images to keep. Run copies the missing images from other servers.
 func (r *Registry) Hold(keep map[cluster.Image]bool) {
 	wanted := map[Key]bool{}
 	for i, yes := range keep {
@@ -42,7 +41,8 @@ func (r *Registry) Hold(keep map[cluster.Image]bool) {
 	wait.Notify(r.wanting)
 }
 
-// Kept returns what to keep now; nil when nobody has said it yet.
+// Kept returns the images to keep at now: the held images and the images within their GracePeriod. It returns nil
+// before the first Hold.
 func (r *Registry) Kept(now time.Time) map[Key]bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -63,8 +63,8 @@ func (r *Registry) Kept(now time.Time) map[Key]bool {
 	return all
 }
 
-// Drop deletes manifests that are not kept, then the blobs that nothing names; it
-// looks for those only if a manifest went. The caller holds the gate.
+// Drop deletes the manifests that are not in keep, and returns their number. If it deleted any, it also removes the
+// unreferenced blobs. The caller must have called BeginCollection.
 func (r *Registry) Drop(ctx context.Context, keep map[Key]bool) (int, error) {
 	dropped, err := r.dropManifests(ctx, keep)
 	if err != nil || dropped == 0 {
@@ -107,10 +107,10 @@ func (r *Registry) dropManifests(ctx context.Context, keep map[Key]bool) (int, e
 	return dropped, nil
 }
 
-// sweep removes the blobs that no manifest names.
+// sweep removes the blobs that no manifest references.
 func (r *Registry) sweep(ctx context.Context) error {
-	// A registry that never took an image lacks one of them, which MarkAndSweep hides
-	// behind an error of no type.
+	// A registry that never received an image lacks one of these folders, and MarkAndSweep reports that with an untyped
+	// error.
 	for _, path := range []string{"/docker/registry/v2/repositories", "/docker/registry/v2/blobs"} {
 		if _, err := r.driver.Stat(ctx, path); absent(err) {
 			return nil

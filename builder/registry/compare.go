@@ -26,8 +26,8 @@ type imageParts struct {
 	layers   []cluster.Content
 }
 
-// Equivalent reports whether two images hold the same: how their containers run, and their files.
-// Times do not count, and neither do notes of installing: each build has its own.
+// Equivalent reports whether two images have the same container settings and the same files. It ignores timestamps and
+// package managers' logs, which differ in every build.
 func (r *Registry) Equivalent(ctx context.Context, a, b cluster.Image) (bool, error) {
 	s := r.contents
 	x, err := s.parts(a.Manifest())
@@ -57,7 +57,7 @@ func (r *Registry) Equivalent(ctx context.Context, a, b cluster.Image) (bool, er
 	return true, nil
 }
 
-// parts reads a manifest, or of a list of them the one that is here.
+// parts reads a manifest. For a manifest list, it reads the platform that the registry has.
 func (s *contents) parts(c cluster.Content) (*imageParts, error) {
 	type piece struct{ Digest string }
 	var m struct {
@@ -76,7 +76,7 @@ func (s *contents) parts(c cluster.Content) (*imageParts, error) {
 		return nil, fmt.Errorf("read manifest %s: %w", c, err)
 	}
 	for _, one := range m.Manifests {
-		if one.Platform.OS == "unknown" { // it says how the image was made
+		if one.Platform.OS == "unknown" { // an attestation, not an image
 			continue
 		}
 		p, err := s.parts(cluster.Content{Repository: c.Repository, Kind: cluster.ContentManifest, Digest: one.Digest})
@@ -95,7 +95,7 @@ func (s *contents) parts(c cluster.Content) (*imageParts, error) {
 	return p, err
 }
 
-// settings reads what an image's configuration says about containers.
+// settings reads the container settings from an image's configuration.
 func (s *contents) settings(c cluster.Content) (map[string]any, error) {
 	data, err := s.read(c)
 	if err != nil {
@@ -118,7 +118,7 @@ func (s *contents) settings(c cluster.Content) (map[string]any, error) {
 	return all.Config, nil
 }
 
-// files returns a sum for each file of a layer, sorted.
+// files returns a checksum for each file of a layer, sorted.
 func (s *contents) files(ctx context.Context, layer cluster.Content) ([]string, error) {
 	f, size, err := s.open(layer)
 	if err != nil {
@@ -136,8 +136,8 @@ func (s *contents) files(ctx context.Context, layer cluster.Content) ([]string, 
 	return sums, nil
 }
 
-// installNotes are folders in which package managers note when they did what.
-var installNotes = [...]string{"var/log/", "var/cache/ldconfig/"}
+// installLogDirs are the folders in which package managers keep logs and timestamps.
+var installLogDirs = [...]string{"var/log/", "var/cache/ldconfig/"}
 
 func fileSums(ctx context.Context, layer io.Reader) ([]string, error) {
 	var sums []string
@@ -154,12 +154,13 @@ func fileSums(ctx context.Context, layer io.Reader) ([]string, error) {
 			return nil, err
 		}
 		name := strings.TrimPrefix(path.Clean("/"+h.Name), "/")
-		if slices.ContainsFunc(installNotes[:], func(dir string) bool { return strings.HasPrefix(name, dir) }) {
+		if slices.ContainsFunc(installLogDirs[:], func(dir string) bool { return strings.HasPrefix(name, dir) }) {
 			continue
 		}
-		maps.DeleteFunc(h.PAXRecords, func(key, _ string) bool { return !strings.HasPrefix(key, "SCHILY.xattr.") }) // times, and what the fields say
+		maps.DeleteFunc(h.PAXRecords, func(key, _ string) bool { return !strings.HasPrefix(key, "SCHILY.xattr.") }) // the other records hold times, or repeat header fields
 		sum := sha256.New()
-		_, _ = fmt.Fprintf(sum, "%q %d %o %d:%d %q %d:%d %q\n", name, h.Typeflag, h.Mode, h.Uid, h.Gid, h.Linkname, h.Devmajor, h.Devminor, h.PAXRecords) // never fails
+		_, _ = fmt.Fprintf(sum, "%q %d %o %d:%d %q %d:%d %q\n", name, h.Typeflag, h.Mode, h.Uid, h.Gid, h.Linkname,
+			h.Devmajor, h.Devminor, h.PAXRecords) // never fails
 		if _, err := io.Copy(sum, t); err != nil {
 			return nil, err
 		}

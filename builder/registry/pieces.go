@@ -15,17 +15,16 @@ import (
 	"paas/identity"
 )
 
-// Piece is one piece of an image on its way out of a registry, or into one.
+// Piece is a blob or a manifest of an image that is being exported or imported.
 type Piece struct {
 	cluster.Content
 	Size int64 // bytes
-	// Body is true once it ends with io.EOF. A nil one says that the registry has the bytes
-	// already, from another image.
+	// Body is verified only once it returns io.EOF. It is nil if the registry already has the bytes from another image.
 	Body io.Reader
 }
 
-// Read gives take all pieces of an image, its manifest last. What is missing here comes from
-// other servers first: an error of KindNotFound says that none of them has it.
+// Read calls take for each piece of an image, the manifest last. It first copies missing pieces from other servers, and
+// returns an error of KindNotFound if none of them has the image.
 func (r *Registry) Read(ctx context.Context, image cluster.Image, take func(Piece) error) error {
 	if err := r.Ensure(ctx, image); err != nil {
 		return err
@@ -34,7 +33,7 @@ func (r *Registry) Read(ctx context.Context, image cluster.Image, take func(Piec
 	files, err := s.openImage(image.Manifest()) // open files outlive a collection
 	defer func() {
 		for _, f := range files {
-			_ = f.Close() // was read only
+			_ = f.Close() // read-only
 		}
 	}()
 	if err != nil {
@@ -58,8 +57,8 @@ type openContent struct {
 	size    int64
 }
 
-// openImage opens what a manifest names, and the manifest last. The caller closes what it
-// returns, also after an error.
+// openImage opens the contents that a manifest references, and then the manifest. The caller closes the returned files,
+// even after an error.
 func (s *contents) openImage(c cluster.Content) (files []openContent, err error) {
 	data, err := s.read(c)
 	if err != nil {
@@ -87,15 +86,14 @@ func (s *contents) openImage(c cluster.Content) (files []openContent, err error)
 		part.Kind = cluster.ContentManifest
 		inner, err := s.openImage(part)
 		files = append(files, inner...)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // of a list a registry holds one platform's
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a registry holds only one platform of a list
 			return files, err
 		}
 	}
 	return files, open(c)
 }
 
-// Put adds a piece to the registry in dir, which must not be running. Pieces come
-// in the order of Read.
+// Put adds a piece to the registry in dir, which must not be running. Pieces must come in the order of Read.
 func Put(dir string, p Piece) error {
 	if _, ok := cluster.ParseContent(p.Path()); !ok {
 		return fmt.Errorf("store a piece of an image: %.80q is no digest", p.Digest)
@@ -120,7 +118,7 @@ func Put(dir string, p Piece) error {
 	return identity.WriteFile(link, []byte(p.Digest))
 }
 
-// writeContent makes a file durable that holds all of r.
+// writeContent copies r to a file and syncs it.
 func writeContent(file string, r io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err

@@ -5,11 +5,11 @@ import (
 	"unicode/utf8"
 )
 
-// inUTF8 is what types of text say of their encoding.
+// inUTF8 is the charset parameter of text content types.
 const inUTF8 = "; charset=utf-8"
 
-// textType is the type of a file whose encoding is known. What a header says outranks what a
-// page says of itself, so the header says nothing about a page of a legacy code page, or in UTF-16.
+// textType returns the content type of a file whose encoding is known. The header overrides a page's own declaration,
+// so the charset is omitted for legacy code pages and UTF-16.
 func textType(kind string, isUTF8 bool) string {
 	if isUTF8 {
 		return kind
@@ -17,14 +17,14 @@ func textType(kind string, isUTF8 bool) string {
 	return strings.TrimSuffix(kind, inUTF8)
 }
 
-// utf8Judge finds out whether what is written to it is UTF-8.
-type utf8Judge struct {
-	rest   []byte // the beginning of a character
+// utf8Validator is a writer that checks whether its input is valid UTF-8.
+type utf8Validator struct {
+	rest   []byte // an incomplete character
 	broken bool
 }
 
 // Write never fails.
-func (j *utf8Judge) Write(p []byte) (int, error) {
+func (j *utf8Validator) Write(p []byte) (int, error) {
 	n := len(p)
 	if j.broken {
 		return n, nil
@@ -46,5 +46,5 @@ func (j *utf8Judge) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// ok reports whether all of it was UTF-8.
-func (j *utf8Judge) ok() bool { return !j.broken && len(j.rest) == 0 }
+// ok reports whether all input was valid UTF-8.
+func (j *utf8Validator) ok() bool { return !j.broken && len(j.rest) == 0 }

@@ -7,10 +7,10 @@ import (
 	"strings"
 )
 
-// encoding is a compressed form of files; suffix ends its files' names.
+// encoding is a content encoding, with the suffix of its precompressed files.
 type encoding struct{ name, suffix string }
 
-// encodings are the forms that a build may have left beside a file, best first.
+// encodings are the precompressed forms that a file may have, best first.
 var encodings = []encoding{{"br", ".br"}, {"gzip", ".gz"}}
 
 // variant is the form of a file that one request gets.
@@ -20,8 +20,8 @@ type variant struct {
 	several  bool // other requests may get another form
 }
 
-// variant chooses the compressed file that the client takes, or name itself. A
-// range is always one of the plain file.
+// variant chooses a compressed file that the client accepts, or name itself. Range requests always get the uncompressed
+// file.
 func (h *staticHandler) variant(r *http.Request, name string) variant {
 	v := variant{file: name}
 	for _, e := range encodings {
@@ -37,7 +37,7 @@ func (h *staticHandler) variant(r *http.Request, name string) variant {
 	return v
 }
 
-// accepts reads an Accept-Encoding header; a weight of zero refuses.
+// accepts reports whether an Accept-Encoding header allows encoding. A weight of zero forbids it.
 func accepts(header, encoding string) bool {
 	for part := range strings.SplitSeq(header, ",") {
 		name, weight, _ := strings.Cut(strings.TrimSpace(part), ";")

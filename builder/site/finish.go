@@ -18,25 +18,25 @@ import (
 )
 
 const (
-	// minCompressed is the size of files that are worth it: less fits into one packet or two.
+	// minCompressed is the size of the smallest file to compress. Smaller files fit into a packet or two anyway.
 	minCompressed = 1 << 10
-	// bestBytes limits the text that gets the best of brotli, which is 12 % smaller than
-	// quickBrotli and takes 25 times as long: 2 s of one processor at most.
+	// bestBytes limits the total size for which brotli's best level is used. That level is 12 % smaller than
+	// quickBrotli and 25 times slower: at most 2 s on one core.
 	bestBytes   = 1 << 20
 	quickBrotli = 5
 )
 
-// compressibleTypes are types other than text that become smaller. Pictures, films, archives
-// and WOFF fonts are compressed already.
-var compressibleTypes = []string{"application/json", "application/xml", "application/wasm", "application/yaml", "application/manifest+json", "application/atom+xml",
+// compressibleTypes are the types other than text that compress well. Images, videos, archives and WOFF fonts are
+// already compressed.
+var compressibleTypes = []string{"application/json", "application/xml", "application/wasm", "application/yaml",
+	"application/manifest+json", "application/atom+xml",
 	"application/rss+xml", "image/svg+xml", "image/vnd.microsoft.icon", "image/bmp", "font/ttf", "font/otf"}
 
-// Folder is the place of a site in its image.
+// Folder is the location of a site in its image.
 const Folder = "/site"
 
-// Finish prepares a site while its image is built. Beside each file that becomes smaller by
-// it, it puts compressed forms, but for those that are there. It writes to out what it did,
-// and which lines of _redirects and _headers have no effect.
+// Finish prepares a site while its image is built. It adds the missing compressed variants of each file that compresses
+// well. It writes a summary to out, and the lines of _redirects and _headers that have no effect.
 func Finish(dir string, out io.Writer) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -55,8 +55,8 @@ func Finishes(name string, sizeBytes int64) bool {
 	return name == redirectsFile || name == headersFile || compressible(name, sizeBytes)
 }
 
-// compressible leaves out what no visitor gets, and maps of source code: only developers'
-// tools ask for those, and they are larger than the rest of a site.
+// compressible excludes files that are never served, and source maps. Only developer tools request source maps, and
+// they are larger than the rest of a site.
 func compressible(name string, sizeBytes int64) bool {
 	if _, ok := fileName(name); !ok || sizeBytes < minCompressed || withheld(name) || path.Ext(name) == ".map" {
 		return false
@@ -90,7 +90,7 @@ func compressAll(root *os.Root, out io.Writer) error {
 	for range runtime.GOMAXPROCS(0) {
 		g.Go(func() error {
 			c, err := newCompressor(root, level)
-			for name := range queue { // to its end, also after an error
+			for name := range queue { // drain the queue, even after an error
 				var smaller int64
 				if err == nil {
 					smaller, err = c.compress(name, files[name])
@@ -116,7 +116,7 @@ func compressAll(root *os.Root, out io.Writer) error {
 	return nil
 }
 
-// compressor makes the forms of one file after the other.
+// compressor compresses files one at a time, reusing its writers.
 type compressor struct {
 	root    *os.Root
 	writers map[string]resetter // by the encoding's name
@@ -132,8 +132,7 @@ func newCompressor(root *os.Root, level int) (*compressor, error) {
 	return &compressor{root, map[string]resetter{"br": brotli.NewWriterLevel(nil, level), "gzip": zip}}, err
 }
 
-// compress makes the forms that a file lacks and returns the size of the smallest new one; 0
-// if there is none.
+// compress creates the missing variants of a file. It returns the size of the smallest new variant, or 0.
 func (c *compressor) compress(name string, info fs.FileInfo) (smallest int64, err error) {
 	for _, e := range encodings {
 		size, err := c.write(name, e, info)
@@ -147,7 +146,7 @@ func (c *compressor) compress(name string, info fs.FileInfo) (smallest int64, er
 	return smallest, nil
 }
 
-// write makes one form and returns its size; 0 if it was there, or saves less than a twentieth.
+// write creates one variant and returns its size. It returns 0 if the variant existed or would save less than 5 %.
 func (c *compressor) write(name string, e encoding, info fs.FileInfo) (size int64, err error) {
 	from, err := c.root.Open(name)
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestFinishCompressesWhatBecomesSmaller(t *testing.T) {
+func TestFinishCompressesFiles(t *testing.T) {
 	long := strings.Repeat("<p>the same again and again</p>\n", 100)
-	random := func() string { // text that cannot be compressed by a twentieth
+	random := func() string { // text that compresses by less than 5 %
 		var b strings.Builder
 		for i, x := 0, uint32(1); i < 4096; i++ {
 			x = x*1664525 + 1013904223

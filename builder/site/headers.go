@@ -13,17 +13,17 @@ type headerBlock struct {
 	fills bool // a line has placeholders
 }
 
-// headerLine sets a field of the answer, or removes it if it has no values.
+// headerLine sets a response header, or removes it if there are no values.
 type headerLine struct {
 	name   string // in its canonical form
 	values []template
 }
 
-// ownHeaders are the server's to set: they say how an answer is sent.
-var ownHeaders = []string{"Connection", "Content-Length", "Content-Encoding", "Content-Range", "Transfer-Encoding", "Trailer", "Upgrade", "Date", "Location", "Server"}
+// reservedHeaders control how a response is sent, so only the server may set them.
+var reservedHeaders = []string{"Connection", "Content-Length", "Content-Encoding", "Content-Range", "Transfer-Encoding",
+	"Trailer", "Upgrade", "Date", "Location", "Server"}
 
-// parseHeaders returns the blocks in their order. Indentation means nothing: a line that
-// begins with a path opens a block.
+// parseHeaders returns the blocks in order. Indentation is ignored: a line that begins with a path opens a block.
 func parseHeaders(l *ruleLines) []headerBlock {
 	var out []headerBlock
 	const none, unusable, usable = 0, 1, 2
@@ -68,7 +68,7 @@ func (b *headerBlock) add(line string) (reason string) {
 		return "the value of " + name + " has characters that cannot be sent"
 	case name == "Basic-Auth":
 		return "it protects nothing here; to ask visitors for a password: paas traffic set --basic-auth USER"
-	case slices.Contains(ownHeaders, name):
+	case slices.Contains(reservedHeaders, name):
 		return "the server sets " + name + " itself"
 	}
 	at := slices.IndexFunc(b.lines, func(l headerLine) bool { return l.name == name })
@@ -85,7 +85,7 @@ func (b *headerBlock) add(line string) (reason string) {
 	return ""
 }
 
-// add joins the values of one name, but for cookies, whose values have commas.
+// add appends a value to the header. Values are joined with commas, except cookies, which contain commas.
 func (l *headerLine) add(v template) {
 	if n := len(l.values) - 1; n >= 0 && l.name != "Set-Cookie" {
 		last := &l.values[n]
@@ -97,14 +97,14 @@ func (l *headerLine) add(v template) {
 	l.values = append(l.values, v)
 }
 
-// isToken reports whether a text can name a field.
+// isToken reports whether name is a valid header name.
 func isToken(name string) bool {
 	return name != "" && !strings.ContainsFunc(name, func(c rune) bool {
 		return c <= ' ' || c >= 0x7f || strings.ContainsRune("\"(),/:;<=>?@[\\]{}", c)
 	})
 }
 
-// setHeaders does what every block that fits says, in their order.
+// setHeaders applies every block that matches urlPath, in order.
 func (rs *rules) setHeaders(header http.Header, urlPath string) {
 	if len(rs.headers) == 0 {
 		return
@@ -115,7 +115,7 @@ func (rs *rules) setHeaders(header http.Header, urlPath string) {
 		if !b.path.match(path) {
 			continue
 		}
-		var values []captured
+		var values []capture
 		if b.fills {
 			values = b.path.capture(path, false)
 		}

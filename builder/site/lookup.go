@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// fileName is the file that a URL path names; ok is false for hidden ones.
+// fileName returns the file that a URL path names. ok is false for hidden files.
 func fileName(urlPath string) (string, bool) {
 	name := strings.TrimPrefix(path.Clean("/"+urlPath), "/")
 	if name == "" {
@@ -22,22 +22,21 @@ func fileName(urlPath string) (string, bool) {
 	return name, fs.ValidPath(name) && !strings.ContainsRune(name, 0)
 }
 
-// explain says once of each file that is there why visitors do not get it.
-func (h *staticHandler) explain(name string) {
+// logWithheld logs why an existing file is withheld, once per file.
+func (h *staticHandler) logWithheld(name string) {
 	if info, err := fs.Stat(h.fsys, name); err != nil || !info.Mode().IsRegular() || !withheld(name) {
 		return
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if !h.kept[name] {
-		h.kept[name] = true
+	if !h.logged[name] {
+		h.logged[name] = true
 		h.logger.Info("a file is not served: it is a program or the settings of a server", "file", name)
 	}
 }
 
-// find returns the file that a URL path leads to, "" if there is none. A path names a file,
-// a folder with a page in it, or a page without its .html. moved is the relative address at
-// which the file's own links work, "" if that is the path.
+// find returns the file for a URL path, or "". A path may name a file, a folder with an index page, or a page without
+// its .html. If the file's relative links would break at this path, moved is the relative URL to redirect to.
 func (h *staticHandler) find(urlPath string) (name, moved string) {
 	name, ok := fileName(urlPath)
 	if !ok {
@@ -54,7 +53,7 @@ func (h *staticHandler) find(urlPath string) (name, moved string) {
 			return page, ""
 		}
 	} else if withheld(name) {
-		h.explain(name)
+		h.logWithheld(name)
 		return "", ""
 	} else if !slash && (err == nil && info.Mode().IsRegular() || h.compressedOnly(name)) {
 		return name, ""
@@ -69,7 +68,7 @@ func (h *staticHandler) find(urlPath string) (name, moved string) {
 	return page, ""
 }
 
-// pageEnding may be left out of addresses.
+// pageEnding may be omitted from URLs.
 const pageEnding = ".html"
 
 func (h *staticHandler) isFile(name string) bool {
@@ -77,12 +76,12 @@ func (h *staticHandler) isFile(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// compressedOnly reports whether a build left a file in a compressed form alone.
+// compressedOnly reports whether a file exists only in compressed form.
 func (h *staticHandler) compressedOnly(name string) bool {
 	return slices.ContainsFunc(encodings, func(e encoding) bool { return h.isFile(name + e.suffix) })
 }
 
-// index is the page of a folder: its index.html, in the spelling that it has; "" if it has none.
+// index returns a folder's index page in its actual spelling, or "".
 func (h *staticHandler) index(dir string) string {
 	if name := path.Join(dir, "index.html"); h.isFile(name) {
 		return name
@@ -128,9 +127,9 @@ func (h *staticHandler) missingPage(urlPath string) string {
 	return page
 }
 
-// singlePage reports whether an unknown path may be one that the site's script knows. Paths
-// with an ending name files: a browser that gets a page for a script reports a wrong type,
-// and hides that the file is missing. Other programs ask for what is in .well-known.
+// singlePage reports whether an unknown path may be a client-side route. Paths with an extension are not: a browser
+// that gets a page instead of a script reports a wrong type, which hides that the file is missing. Paths in .well-known
+// are requested by other programs.
 func singlePage(urlPath string) bool {
 	name, ok := fileName(urlPath)
 	return ok && path.Ext(name) == "" && !withheld(name) && !strings.HasPrefix(name, ".well-known")

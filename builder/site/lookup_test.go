@@ -21,20 +21,20 @@ func TestAddressesWithoutHTML(t *testing.T) {
 		"/blog/first": "200 first", "/shop": "301 ./shop/", "/shop/": "200 shop", "/a%20b": "200 space", "/a%20b/": "301 ../a%20b", "/raw": "200 file",
 		"/index": "200 home", "/old": "404 404 page not found", "/config.php": "404 404 page not found", "/about.html/": "404 404 page not found",
 	} {
-		if got := shown(ask(h, http.MethodGet, target)); got != want {
+		if got := shown(request(h, http.MethodGet, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
 		}
 	}
 }
 
-func TestTheNearestMissingPageAnswers(t *testing.T) {
+func TestNearest404PageIsServed(t *testing.T) {
 	h := newStaticHandler(folder(t, map[string]string{
 		"index.html": "home", "404.html": "root", "shop/404.html": "shop", "shop/a/b/x": "", "shop/a/b/404.html": "b", "news/x": "",
 	}).FS(), slog.New(slog.DiscardHandler))
 	for target, want := range map[string]string{
 		"/x": "404 root", "/news/y": "404 root", "/shop/x": "404 shop", "/shop": "404 shop", "/shop/": "404 shop", "/shop/a/x": "404 shop", "/shop/a/b/x/y": "404 b", "/shop/../x": "404 root", "/.git/x": "404 root",
 	} {
-		if got := shown(ask(h, http.MethodGet, target)); got != want {
+		if got := shown(request(h, http.MethodGet, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
 		}
 	}
@@ -49,16 +49,16 @@ func TestSinglePageApps(t *testing.T) {
 		"/": "200 app", "/users/1": "200 app", "/users/1/": "200 app", "/about": "200 about", "/assets/x.js": "200 js", "/assets/gone.js": missing, "/users/jane.doe": missing,
 		"/.git/HEAD": missing, "/Procfile": missing, "/.well-known/assetlinks": missing, "/docs/x": "404 docs", "/assets/": "200 app",
 	} {
-		if got := shown(ask(h, http.MethodGet, target)); got != want {
+		if got := shown(request(h, http.MethodGet, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
 		}
 	}
-	if c := ask(h, http.MethodGet, "/users/1").Header.Get("Cache-Control"); c != "no-cache" {
+	if c := request(h, http.MethodGet, "/users/1").Header.Get("Cache-Control"); c != "no-cache" {
 		t.Errorf("the page of another address may be kept: %s", c)
 	}
 	h = newStaticHandler(folder(t, withFiles(files, "404.html", "none")).FS(), slog.New(slog.DiscardHandler))
 	h.fallback = "index.html"
-	if got := shown(ask(h, http.MethodGet, "/users/1")); got != "404 none" {
+	if got := shown(request(h, http.MethodGet, "/users/1")); got != "404 none" {
 		t.Errorf("with a 404.html: %s", got)
 	}
 }
@@ -79,14 +79,14 @@ func BenchmarkServe(b *testing.B) {
 	}
 }
 
-// ask requests a URL with its query.
-func ask(h http.Handler, method, target string) *http.Response {
+// request requests a URL with its query.
+func request(h http.Handler, method, target string) *http.Response {
 	w := httptest.NewRecorder()
 	h.ServeHTTP(w, httptest.NewRequest(method, target, nil))
 	return w.Result()
 }
 
-// shown returns the answer as a visitor sees it: status, and the page or the address it leads to.
+// shown returns the response as a visitor sees it: the status, and the page or the redirect target.
 func shown(resp *http.Response) string {
 	body, _ := io.ReadAll(resp.Body)
 	return strings.TrimSpace(fmt.Sprintf("%d %s%s", resp.StatusCode, resp.Header.Get("Location"), body))

@@ -12,19 +12,19 @@ import (
 // pattern is a path of _redirects or _headers: /blog/:year/*.
 type pattern struct {
 	segments []segment
-	rest     bool // it ends in *, which takes what is left, even nothing
+	rest     bool // it ends in *, which matches the rest of the path, even if empty
 }
 
-// segment is a text, or the name of a placeholder, which takes one segment of any text.
+// segment is literal text, or the name of a placeholder that matches any one segment.
 type segment struct {
 	text string
 	name bool
 }
 
-// captured is the part of a path that a placeholder took.
-type captured struct{ name, value string }
+// capture is the part of a path that a placeholder matched.
+type capture struct{ name, value string }
 
-// splat is the placeholder for what * took.
+// splat is the placeholder for the text that * matched.
 const splat = "splat"
 
 var (
@@ -32,7 +32,7 @@ var (
 	placeholderRE = cluster.Pattern(`:[A-Za-z][A-Za-z0-9_]*`)
 )
 
-// parsePattern reads a path; reason says why it cannot be used.
+// parsePattern parses a path. If it is invalid, reason explains why.
 func parsePattern(text string) (p pattern, reason string) {
 	if strings.Contains(text, "://") {
 		return p, "it has to begin with a path: rules hold for every domain of the app"
@@ -60,7 +60,7 @@ func parsePattern(text string) (p pattern, reason string) {
 	return p, ""
 }
 
-// segmentsOf splits a path; slashes at its end and double ones do not count.
+// segmentsOf splits a path, ignoring trailing and repeated slashes.
 func segmentsOf(urlPath string) []string {
 	clean := strings.TrimPrefix(path.Clean("/"+urlPath), "/")
 	if clean == "" {
@@ -69,7 +69,7 @@ func segmentsOf(urlPath string) []string {
 	return strings.Split(clean, "/")
 }
 
-// match compares a request's path, in segments.
+// match reports whether the segments of a request's path match p.
 func (p *pattern) match(path []string) bool {
 	if len(path) < len(p.segments) || len(path) > len(p.segments) && !p.rest {
 		return false
@@ -82,13 +82,12 @@ func (p *pattern) match(path []string) bool {
 	return true
 }
 
-// capture returns what the placeholders take of a path that matches. A slash at the end of
-// the path stays with what * takes.
-func (p *pattern) capture(path []string, slash bool) []captured {
-	var out []captured
+// capture returns the values of the placeholders for a matching path. A trailing slash is kept in the value of *.
+func (p *pattern) capture(path []string, slash bool) []capture {
+	var out []capture
 	for i, s := range p.segments {
 		if s.name {
-			out = append(out, captured{s.text, path[i]})
+			out = append(out, capture{s.text, path[i]})
 		}
 	}
 	if p.rest {
@@ -96,7 +95,7 @@ func (p *pattern) capture(path []string, slash bool) []captured {
 		if slash && rest != "" {
 			rest += "/"
 		}
-		out = append(out, captured{splat, rest})
+		out = append(out, capture{splat, rest})
 	}
 	return out
 }
@@ -118,7 +117,7 @@ func (p *pattern) names() []string {
 // template is a text with placeholders: texts[0], names[0], texts[1] and so on.
 type template struct{ texts, names []string }
 
-// parseTemplate splits text at those placeholders that are known; others are text.
+// parseTemplate splits text at the known placeholders. Other placeholders remain literal text.
 func parseTemplate(text string, known []string) template {
 	var t template
 	from := 0
@@ -134,15 +133,15 @@ func parseTemplate(text string, known []string) template {
 	return t
 }
 
-// fill puts escaped values in the place of their names.
-func (t *template) fill(values []captured, escape func(string) string) string {
+// fill replaces the placeholders with their escaped values.
+func (t *template) fill(values []capture, escape func(string) string) string {
 	if len(t.names) == 0 {
 		return t.texts[0]
 	}
 	var b strings.Builder
 	for i, name := range t.names {
 		b.WriteString(t.texts[i])
-		if at := slices.IndexFunc(values, func(c captured) bool { return c.name == name }); at >= 0 {
+		if at := slices.IndexFunc(values, func(c capture) bool { return c.name == name }); at >= 0 {
 			b.WriteString(escape(values[at].value))
 		}
 	}
@@ -150,7 +149,7 @@ func (t *template) fill(values []captured, escape func(string) string) string {
 	return b.String()
 }
 
-// escapePath escapes all of a path but its slashes.
+// escapePath escapes each segment of a path.
 func escapePath(text string) string {
 	parts := strings.Split(text, "/")
 	for i, part := range parts {

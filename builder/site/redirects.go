@@ -11,16 +11,16 @@ import (
 // redirect is a line of _redirects: FROM [KEY=VALUE…] [TO] [STATUS[!]].
 type redirect struct {
 	from   pattern
-	query  []parameter // exactly these have to be there; none: any query fits
+	query  []parameter // the exact parameters that a request must have; if empty, any query matches
 	target target
 	status int
-	forced bool // it holds although there is a file at the path
+	forced bool // it applies even if a file exists at the path
 }
 
-// parameter is one of a query; a placeholder takes any value.
+// parameter is a query parameter. If name is set, it is a placeholder that matches any value.
 type parameter struct{ key, value, name string }
 
-// target is the address that a rule leads to. Of a file the path is plain, of a redirect it is escaped.
+// target is the destination of a rule. The path is escaped for a redirect, and unescaped for a file.
 type target struct {
 	site  string // scheme and host; "" for the site itself
 	path  template
@@ -28,7 +28,7 @@ type target struct {
 	self  bool     // the line names no target: the request's own path
 }
 
-// statuses may stand at the end of a line.
+// statuses are the status codes that a rule may have.
 var statuses = []int{http.StatusOK, http.StatusMovedPermanently, http.StatusFound, http.StatusSeeOther,
 	http.StatusTemporaryRedirect, http.StatusPermanentRedirect, http.StatusNotFound}
 
@@ -86,7 +86,7 @@ func isStatus(word string) bool {
 	return err == nil
 }
 
-// parseStatus reads what stands after the target.
+// parseStatus parses the words after the target.
 func (r *redirect) parseStatus(words []string) (reason string) {
 	r.status = http.StatusMovedPermanently
 	if len(words) == 0 {
@@ -145,10 +145,10 @@ func (r *redirect) parseTarget(to string, names []string) (reason string) {
 	return ""
 }
 
-// redirects reports whether the browser goes elsewhere.
+// redirects reports whether the rule's status is 3xx.
 func (r *redirect) redirects() bool { return r.status >= 300 && r.status < 400 }
 
-// escapeText escapes what cannot stand in an address, and leaves escapes as they are.
+// escapeText escapes the characters that are invalid in a URL, and leaves existing escapes unchanged.
 func escapeText(text string) string {
 	var b strings.Builder
 	for _, c := range []byte(text) {
@@ -161,7 +161,7 @@ func escapeText(text string) string {
 	return b.String()
 }
 
-// quoted shows a word of a file on one line, and not all of a long one.
+// quoted quotes a word for a message, and truncates a long word.
 func quoted(word string) string {
 	const most = 60
 	if len(word) > most {

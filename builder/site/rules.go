@@ -7,19 +7,18 @@ import (
 	"strings"
 )
 
-// The files at a site's root that say how it is served, in the format of Netlify and
-// Cloudflare Pages. They are never served.
+// The rule files at a site's root, in the format of Netlify and Cloudflare Pages. They are never served.
 const (
 	redirectsFile = "_redirects"
 	headersFile   = "_headers"
 )
 
 const (
-	// maxRulesBytes bounds what is read of each of the files: their rules stay in memory.
+	// maxRulesBytes limits the size of each file, because the rules stay in memory.
 	maxRulesBytes = 256 << 10
 	// maxRuleBytes bounds a line, as Cloudflare does.
 	maxRuleBytes = 2000
-	// maxUnused bounds what is said about one file.
+	// maxUnused limits the ineffective lines that are reported for one file.
 	maxUnused = 20
 )
 
@@ -36,7 +35,7 @@ type rules struct {
 	headers   []headerBlock
 }
 
-// readRules reads the files, if they are there.
+// readRules reads both files, if they exist.
 func readRules(fsys fs.FS) (rules, []Unused) {
 	var r rules
 	redirects := ruleLines{file: redirectsFile}
@@ -48,7 +47,7 @@ func readRules(fsys fs.FS) (rules, []Unused) {
 	return r, append(redirects.unused, headers.unused...)
 }
 
-// ruleLines are the lines of one file, and what is wrong with them.
+// ruleLines holds the lines of one file and the problems found in them.
 type ruleLines struct {
 	file, text string
 	line       int // number of the current line, from 1
@@ -79,7 +78,7 @@ func (l *ruleLines) read(fsys fs.FS) {
 	}
 }
 
-// skip says why the current line has no effect.
+// skip records why the current line has no effect.
 func (l *ruleLines) skip(reason string) {
 	switch n := len(l.unused); {
 	case n < maxUnused:
@@ -89,7 +88,7 @@ func (l *ruleLines) skip(reason string) {
 	}
 }
 
-// each calls use with every line that says something, trimmed.
+// each calls use with every trimmed line that is neither empty nor a comment.
 func (l *ruleLines) each(use func(line string)) {
 	for line := range strings.Lines(l.text) {
 		l.line++

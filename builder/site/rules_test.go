@@ -57,17 +57,17 @@ func TestRedirects(t *testing.T) {
 	} {
 		h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects", c.rules, ".env", "secret", "paas.toml", "x", "secret/x", "secret")).FS(), slog.New(slog.DiscardHandler))
 		for target, want := range c.want {
-			if got := shown(ask(h, http.MethodGet, target)); got != want {
+			if got := shown(request(h, http.MethodGet, target)); got != want {
 				t.Errorf("%s: %s, want %s", target, got, want)
 			}
 		}
 	}
 }
 
-func TestRedirectsHoldForEveryMethod(t *testing.T) {
+func TestRedirectsApplyToEveryMethod(t *testing.T) {
 	h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects", "/api/* https://api.example/:splat 307\n/* /index.html 200")).FS(), slog.New(slog.DiscardHandler))
 	for target, want := range map[string]string{"/api/x": "307 https://api.example/x", "/about": "405 method not allowed", "/x": "405 method not allowed"} {
-		if got := shown(ask(h, http.MethodPost, target)); got != want {
+		if got := shown(request(h, http.MethodPost, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
 		}
 	}
@@ -100,11 +100,11 @@ Cache-Control: max-age=31536000
 		{"/assets/gone.js", "Cache-Control", []string{"no-cache"}}, {"/gone", "X-A", []string{"1"}}, {"/_headers", "X-A", []string{"1"}},
 		{"/de/x", "Content-Language", []string{"de"}}, {"/de/x", "Content-Security-Policy", []string{"default-src 'self'; img-src https: data:"}},
 	} {
-		if diff := cmp.Diff(c.want, ask(h, http.MethodGet, c.path).Header[c.name]); diff != "" {
+		if diff := cmp.Diff(c.want, request(h, http.MethodGet, c.path).Header[c.name]); diff != "" {
 			t.Errorf("%s of %s: %s", c.name, c.path, diff)
 		}
 	}
-	if got := shown(ask(h, http.MethodGet, "/_headers")); got != "404 none" {
+	if got := shown(request(h, http.MethodGet, "/_headers")); got != "404 none" {
 		t.Errorf("_headers: %s", got)
 	}
 }
@@ -164,7 +164,7 @@ func FuzzRedirects(f *testing.F) {
 		if err != nil {
 			return
 		}
-		a, ok := rs.answer(r, false)
+		a, ok := rs.matchRedirect(r, false)
 		if !ok || !a.redirects() {
 			return
 		}

@@ -22,26 +22,26 @@ import (
 	"paas/cluster"
 )
 
-// stopGrace is how long requests may last once a static site is asked to stop:
-// less than the agent's grace, so that it ends by itself.
+// stopGrace is the time that requests get to finish at shutdown. It is shorter than the agent's grace period, so that
+// the server exits before it is killed.
 const stopGrace = cluster.DefaultStopGrace - 5*time.Second
 
-// A static site is one of many on its host, and idle: the heap may grow by a fifth
-// before it is collected, and stays well below the memory that the site may use.
+// A host runs many static sites, mostly idle. The heap may grow by 20 % between collections, and stays well below the
+// site's memory limit.
 const (
 	staticGCPercent   = 20
 	staticMemoryLimit = 48 << 20
 )
 
-// Fallback is the variable that names the page of a single-page app, such as index.html. It
-// answers for paths that no file has, unless they have an ending or there is a 404.html.
+// Fallback is the environment variable that names the page of a single-page app, such as index.html. The page is served
+// for paths without a file, unless the path has an extension or there is a 404.html.
 const Fallback = "SITE_FALLBACK"
 
-// Serve serves the files below dir over HTTP until ctx ends, then finishes
-// the requests under way. An empty addr means every address on $PORT, or 8080.
-// Names that start with a dot do not exist (but .well-known does), nor do programs and
-// settings of servers; folders answer with their index.html or not at all, addresses may leave
-// .html out, and the nearest 404.html is the page for the rest. It tunes the whole process for little memory.
+// Serve serves the files below dir over HTTP until ctx ends, and then finishes the requests in flight. An empty addr
+// means all addresses on $PORT, or 8080. It tunes the whole process for low memory use.
+//
+// Names that start with a dot (except .well-known) are not served, nor are server-side programs and settings. A folder
+// serves its index.html and is never listed. URLs may omit .html. Other paths get the nearest 404.html.
 func Serve(ctx context.Context, dir, addr string, logger *slog.Logger) error {
 	debug.SetGCPercent(staticGCPercent)
 	debug.SetMemoryLimit(staticMemoryLimit)
@@ -67,7 +67,7 @@ func serveStatic(ctx context.Context, dir string, ln net.Listener, logger *slog.
 	defer root.Close()
 	handler := newStaticHandler(root.FS(), logger)
 	handler.fallback = os.Getenv(Fallback)
-	debug.FreeOSMemory() // what the start of the program left
+	debug.FreeOSMemory() // release the garbage of startup
 	srv := &http.Server{
 		Handler: handler, ReadHeaderTimeout: 30 * time.Second, IdleTimeout: 2 * time.Minute,
 		ErrorLog: slog.NewLogLogger(logger.Handler(), slog.LevelDebug),
@@ -96,13 +96,13 @@ type staticHandler struct {
 	rules    rules
 	fallback string // the page for unknown paths without an ending; "" if they are not found
 
-	mu    sync.Mutex
-	known map[string]facts // by name
-	kept  map[string]bool  // what was asked for and is withheld
+	mu     sync.Mutex
+	known  map[string]fileMeta // by name
+	logged map[string]bool     // withheld files that were already logged
 }
 
-// facts are of a file's content: a hash, and whether it is UTF-8; and what the file looked like then.
-type facts struct {
+// fileMeta caches a file's ETag and whether it is UTF-8, with the size and time for which they are valid.
+type fileMeta struct {
 	etag  string
 	utf8  bool
 	size  int64
@@ -110,7 +110,7 @@ type facts struct {
 }
 
 func newStaticHandler(fsys fs.FS, logger *slog.Logger) *staticHandler {
-	h := &staticHandler{fsys: fsys, logger: logger, known: map[string]facts{}, kept: map[string]bool{}}
+	h := &staticHandler{fsys: fsys, logger: logger, known: map[string]fileMeta{}, logged: map[string]bool{}}
 	var unused []Unused
 	h.rules, unused = readRules(fsys)
 	for _, u := range unused {
@@ -119,11 +119,10 @@ func newStaticHandler(fsys fs.FS, logger *slog.Logger) *staticHandler {
 	return h
 }
 
-// ServeHTTP answers GET and HEAD with the file that the path leads to, unless _redirects
-// says something else.
+// ServeHTTP serves the file at the path for GET and HEAD, unless a rule in _redirects applies.
 func (h *staticHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	name, moved := h.find(r.URL.Path)
-	rule, ruled := h.rules.answer(r, name != "")
+	rule, ruled := h.rules.matchRedirect(r, name != "")
 	if r.Method != http.MethodGet && r.Method != http.MethodHead && !(ruled && rule.redirects()) {
 		w.Header().Set("Allow", "GET, HEAD")
 		http.Error(w, "method not allowed", http.StatusMethodNotAllowed)
@@ -132,7 +131,7 @@ func (h *staticHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	switch {
 	case ruled:
-		h.follow(w, r, rule)
+		h.applyRule(w, r, rule)
 	case moved != "":
 		if r.URL.RawQuery != "" {
 			moved += "?" + r.URL.RawQuery
@@ -148,8 +147,8 @@ func (h *staticHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// notFound answers with a page that says so, if there is one. It is sent whole: conditions
-// and ranges are about the file that is missing.
+// notFound responds with 404 and the given page, if any. The page is sent whole, because conditions and ranges refer to
+// the missing file.
 func (h *staticHandler) notFound(w http.ResponseWriter, r *http.Request, page string) {
 	plain := r.Clone(r.Context())
 	for _, k := range []string{"Range", "If-None-Match", "If-Modified-Since", "If-Match", "If-Unmodified-Since", "If-Range"} {
@@ -161,7 +160,7 @@ func (h *staticHandler) notFound(w http.ResponseWriter, r *http.Request, page st
 	}
 }
 
-// serve answers with a file; false when there is none.
+// serve responds with a file. It returns false if the file does not exist.
 func (h *staticHandler) serve(w http.ResponseWriter, r *http.Request, name string, status int) bool {
 	v := h.variant(r, name)
 	f, err := h.fsys.Open(v.file)
@@ -174,7 +173,7 @@ func (h *staticHandler) serve(w http.ResponseWriter, r *http.Request, name strin
 	if err != nil || !info.Mode().IsRegular() || !seekable {
 		return false
 	}
-	sent, err := h.learn(v.file, info, content)
+	sent, err := h.metadata(v.file, info, content)
 	if err != nil {
 		http.Error(w, "internal server error", http.StatusInternalServerError)
 		return true
@@ -188,7 +187,7 @@ func (h *staticHandler) serve(w http.ResponseWriter, r *http.Request, name strin
 	}
 	if v.encoding != "" {
 		header.Set("Content-Encoding", v.encoding)
-		if r.Header.Get("If-Match") == "" && r.Header.Get("If-Unmodified-Since") == "" { // what these refuse has no body
+		if r.Header.Get("If-Match") == "" && r.Header.Get("If-Unmodified-Since") == "" { // a failed precondition has no body
 			header.Set("Content-Length", strconv.FormatInt(info.Size(), 10))
 		}
 	}
@@ -197,20 +196,20 @@ func (h *staticHandler) serve(w http.ResponseWriter, r *http.Request, name strin
 		header.Set("Cache-Control", "no-cache") // a file may come with the next release
 		w = &statusWriter{w, status}
 	} else {
-		header.Set("Paas-Cache-Control", whileServed)
+		header.Set("Paas-Cache-Control", routerCacheControl)
 	}
 	http.ServeContent(w, r, name, info.ModTime(), content)
 	return true
 }
 
-// isUTF8 reports whether a text is, whichever of its forms is sent.
-func (h *staticHandler) isUTF8(name string, v variant, sent facts) bool {
+// isUTF8 reports whether the uncompressed file is UTF-8, whichever variant is sent.
+func (h *staticHandler) isUTF8(name string, v variant, sent fileMeta) bool {
 	if v.encoding == "" {
 		return sent.utf8
 	}
 	f, err := h.fsys.Open(name)
 	if err != nil {
-		return true // there is the compressed form alone
+		return true // only the compressed file exists
 	}
 	defer f.Close()
 	info, err := f.Stat()
@@ -218,27 +217,27 @@ func (h *staticHandler) isUTF8(name string, v variant, sent facts) bool {
 	if err != nil || !seekable {
 		return true
 	}
-	known, err := h.learn(name, info, content)
+	known, err := h.metadata(name, info, content)
 	return err != nil || known.utf8
 }
 
-// learn returns the facts of a file. Its ETag is made of the content: times mean little in
-// images, where an unchanged time does not prove an unchanged file.
-func (h *staticHandler) learn(name string, info fs.FileInfo, content io.ReadSeeker) (facts, error) {
+// metadata returns the facts of a file. The ETag is a hash of the content, because in an image an unchanged time does not
+// prove an unchanged file.
+func (h *staticHandler) metadata(name string, info fs.FileInfo, content io.ReadSeeker) (fileMeta, error) {
 	h.mu.Lock()
 	known, ok := h.known[name]
 	h.mu.Unlock()
 	if ok && known.size == info.Size() && known.mtime.Equal(info.ModTime()) {
 		return known, nil
 	}
-	sum, judge := sha256.New(), &utf8Judge{}
+	sum, judge := sha256.New(), &utf8Validator{}
 	if _, err := io.Copy(io.MultiWriter(sum, judge), content); err != nil {
-		return facts{}, err
+		return fileMeta{}, err
 	}
 	if _, err := content.Seek(0, io.SeekStart); err != nil {
-		return facts{}, err
+		return fileMeta{}, err
 	}
-	known = facts{`"` + hex.EncodeToString(sum.Sum(nil)[:12]) + `"`, judge.ok(), info.Size(), info.ModTime()}
+	known = fileMeta{`"` + hex.EncodeToString(sum.Sum(nil)[:12]) + `"`, judge.ok(), info.Size(), info.ModTime()}
 	h.mu.Lock()
 	h.known[name] = known
 	h.mu.Unlock()

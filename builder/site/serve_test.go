@@ -100,7 +100,7 @@ func TestStaticConditions(t *testing.T) {
 	if tag == "" || first.Header.Get("Last-Modified") == "" || first.Header.Get("Cache-Control") != "no-cache" {
 		t.Errorf("header %v", first.Header)
 	}
-	if first.Header.Get("Paas-Cache-Control") != whileServed || get(h, "/nothing").Header.Get("Paas-Cache-Control") != "" {
+	if first.Header.Get("Paas-Cache-Control") != routerCacheControl || get(h, "/nothing").Header.Get("Paas-Cache-Control") != "" {
 		t.Error("routers have to keep files, and no missing ones")
 	}
 	if resp := get(h, "/docs/a.txt", "If-None-Match", tag); resp.StatusCode != http.StatusNotModified {

@@ -6,27 +6,31 @@ import (
 	"strings"
 )
 
-// A site is often a folder of source code with an index.html in it. What a browser can use is
-// content, .js, .json, .md, .sh and source code of compiled languages, too: pages link to such
-// files. What only a server can use is not, and it is where passwords stand.
+// A site is often a folder of source code with an index.html in it. Files that a browser can use are served, including
+// .js, .json, .md, .sh and the source of compiled languages, because pages link to them. Files that only a server can
+// use are withheld, because they may contain passwords.
 var (
-	// serverPrograms run on a server: a visitor gets what they print, never their text.
-	serverPrograms = []string{".php", ".php3", ".php4", ".php5", ".php7", ".php8", ".phtml", ".phps", ".inc", ".asp", ".aspx", ".ashx", ".asmx", ".asax",
+	// serverPrograms are the extensions of server-side programs, whose source visitors must never see.
+	serverPrograms = []string{".php", ".php3", ".php4", ".php5", ".php7", ".php8", ".phtml", ".phps", ".inc", ".asp",
+		".aspx", ".ashx", ".asmx", ".asax",
 		".cshtml", ".jsp", ".jspx", ".cfm", ".cgi", ".erb"}
-	// scripts are programs of servers, too, but documentation offers them as downloads, and
-	// PyScript runs them in the browser: they are served from downloadFolders alone.
+	// scripts may be server-side programs too, but documentation offers them as downloads, and PyScript runs them in
+	// the browser. They are served only from downloadFolders.
 	scripts         = []string{".py", ".pyc", ".rb", ".pl"}
 	downloadFolders = []string{"_downloads", "downloads", "assets", "static"}
-	// settings say how something is built and run. Hidden files, .env and .git among them, have a rule of their own.
-	settings = []string{"paas.toml", "procfile", "dockerfile", "containerfile", "compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml",
-		"package.json", "package-lock.json", "npm-shrinkwrap.json", "yarn.lock", "pnpm-lock.yaml", "composer.json", "composer.lock", "gemfile", "gemfile.lock",
-		"requirements.txt", "pipfile", "pipfile.lock", "pyproject.toml", "go.mod", "go.sum", "web.config", redirectsFile, headersFile}
-	// copies lists the endings that editors, people and builds add to the name of a file that they copy.
+	// settings are build and deployment files. Hidden files, such as .env and .git, have their own rule.
+	settings = []string{"paas.toml", "procfile", "dockerfile", "containerfile", "compose.yaml", "compose.yml",
+		"docker-compose.yml", "docker-compose.yaml",
+		"package.json", "package-lock.json", "npm-shrinkwrap.json", "yarn.lock", "pnpm-lock.yaml", "composer.json",
+		"composer.lock", "gemfile", "gemfile.lock",
+		"requirements.txt", "pipfile", "pipfile.lock", "pyproject.toml", "go.mod", "go.sum", "web.config", redirectsFile,
+		headersFile}
+	// copies lists the suffixes that editors, users and builds add to a copy of a file.
 	copies = []string{"~", ".bak", ".old", ".orig", ".save", ".tmp", ".gz", ".br"}
 )
 
-// withheld reports whether a file is a program of a server or its settings, in any letter case
-// and as a copy, too. Hidden files are judged by fileName.
+// withheld reports whether a file is a server-side program or a settings file, or a copy of one, in any letter case.
+// fileName handles hidden files.
 func withheld(name string) bool {
 	dir, base := path.Split(strings.ToLower(name))
 	for again := true; again; {
@@ -39,7 +43,9 @@ func withheld(name string) bool {
 	}
 	ext := path.Ext(base)
 	if slices.Contains(scripts, ext) {
-		return !slices.ContainsFunc(strings.Split(dir, "/"), func(folder string) bool { return slices.Contains(downloadFolders, folder) })
+		return !slices.ContainsFunc(strings.Split(dir,
+			"/"), func(folder string) bool { return slices.Contains(downloadFolders, folder) })
 	}
-	return slices.Contains(serverPrograms, ext) || slices.Contains(settings, base) || slices.Contains(settings, strings.TrimSuffix(base, ".txt")) // as Windows' editor names them
+	return slices.Contains(serverPrograms, ext) || slices.Contains(settings, base) ||
+		slices.Contains(settings, strings.TrimSuffix(base, ".txt")) // Notepad adds .txt
 }

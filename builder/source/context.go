@@ -20,9 +20,8 @@ import (
 	"paas/builder/plain"
 )
 
-// Context is a build context: what of a source tree the engine gets. Names are
-// slash-separated and sorted. Links are sent as they are, wherever they point; nothing
-// is read through one that leaves root.
+// Context is a build context: the part of a source tree that the engine receives. Names are slash-separated and sorted.
+// Symbolic links are sent unchanged, wherever they point; nothing is read through a link that leaves root.
 type Context struct {
 	root  *os.Root
 	dir   string // folder of root that is sent, "." for all
@@ -34,7 +33,7 @@ type Context struct {
 
 type entry struct {
 	name string // in root
-	as   string // in the context, where that is not the same
+	as   string // in the context, if that differs
 	info fs.FileInfo
 	link string
 }
@@ -49,7 +48,7 @@ type Spec struct {
 	Extra      map[string][]byte      // generated files to add, by name
 }
 
-// List walks a source tree. The caller closes root after the tree was sent.
+// List walks a source tree and returns the files that spec selects. root must stay open until the context was sent.
 func List(ctx context.Context, root *os.Root, spec Spec, l Limits) (*Context, error) {
 	l = l.withDefaults()
 	fsys := root.FS()
@@ -128,9 +127,8 @@ func skip(d fs.DirEntry) error {
 // DockerIgnoreFile lists the files to leave out of a build context.
 const DockerIgnoreFile = ".dockerignore"
 
-// dockerIgnore reads what a tree's own Dockerfile or all builds of it leave out, and
-// returns the file that says it. Patterns that leave out the folder that is sent do not
-// count: paas.toml asks for it.
+// dockerIgnore reads the ignore patterns that apply to a build, and returns them with the name of their file. It drops
+// patterns that exclude spec.Dir itself, because paas.toml asks for that folder.
 func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file string, err error) {
 	file, text, err := ignoreText(fsys, spec.Dockerfile)
 	if err != nil {
@@ -154,11 +152,11 @@ func dockerIgnore(fsys fs.FS, spec Spec) (m *patternmatcher.PatternMatcher, file
 	return m, file, nil
 }
 
-// leavesOut reports whether a pattern takes all of dir away.
+// leavesOut reports whether a pattern excludes all of dir.
 func leavesOut(pattern, dir string) bool {
 	m, err := patternmatcher.New([]string{pattern})
 	if err != nil {
-		return false // the whole list is refused for it
+		return false // the caller rejects the whole list
 	}
 	out, err := m.MatchesOrParentMatches(dir)
 	return err == nil && out
@@ -176,7 +174,7 @@ func ignoreText(fsys fs.FS, dockerfile string) (file, text string, err error) {
 	return DockerIgnoreFile, string(data), err
 }
 
-// excluded asks the matcher, remembering the answer for the folder of name.
+// excluded reports whether m excludes name. parents caches the results for folders.
 func excluded(m *patternmatcher.PatternMatcher, parents map[string]patternmatcher.MatchInfo, name string) (bool, error) {
 	if len(m.Patterns()) == 0 {
 		return false, nil
@@ -186,7 +184,7 @@ func excluded(m *patternmatcher.PatternMatcher, parents map[string]patternmatche
 	return out, err
 }
 
-// add takes one entry in. Folders whose files are all left out are harmless.
+// add adds one entry and checks the limits. Folders whose files are all excluded are harmless.
 func (t *Context) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
 	info, err := d.Info()
 	if err != nil {
@@ -216,13 +214,13 @@ func (t *Context) add(fsys fs.FS, name string, d fs.DirEntry, l Limits) error {
 	return nil
 }
 
-// WriteTar writes the tree as tar. Owners are dropped, so equal trees give equal
-// bytes whoever pushed them.
+// WriteTar writes the context as a tar archive. Owners are dropped, so equal trees give equal bytes regardless of the
+// user that pushed them.
 func (t *Context) WriteTar(ctx context.Context, w io.Writer) error {
 	tw := tar.NewWriter(w)
-	// BuildKit looks at the first kilobyte to see whether it gets a tar or a lone
-	// Dockerfile, and misjudges one that begins with a PAX header, as any name beyond
-	// ASCII or 100 bytes has. The root folder never has one.
+	// BuildKit inspects the first kilobyte to distinguish a tar archive from a lone Dockerfile. It misjudges an archive
+	// that begins with a PAX header, which any name with non-ASCII characters or over 100 bytes needs. The root folder
+	// never needs one.
 	if err := tw.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: "./", Mode: 0o755, ModTime: time.Unix(0, 0)}); err != nil {
 		return fmt.Errorf("send the root folder: %w", err)
 	}
@@ -273,7 +271,7 @@ func (t *Context) write(tw *tar.Writer, f entry) error {
 	return nil
 }
 
-// nameOf is where a file goes in the context.
+// nameOf returns a file's path in the context.
 func (t *Context) nameOf(f entry) string {
 	switch {
 	case f.as != "":
@@ -284,14 +282,13 @@ func (t *Context) nameOf(f entry) string {
 	return path.Join(t.under, strings.TrimPrefix(f.name, t.dir+"/"))
 }
 
-// plainInfo hides the owner from the tar header, and every mode bit but those
-// that Git keeps.
+// plainInfo hides the owner from the tar header, and all mode bits that Git does not track.
 type plainInfo struct{ fs.FileInfo }
 
 // Sys hides the owner.
 func (plainInfo) Sys() any { return nil }
 
-// Mode is 0644, or 0755 for folders and what can be executed.
+// Mode returns 0755 for folders and executables, and 0644 otherwise.
 func (p plainInfo) Mode() fs.FileMode {
 	m := p.FileInfo.Mode()
 	if m.IsRegular() && m&0o111 == 0 {
@@ -300,11 +297,10 @@ func (p plainInfo) Mode() fs.FileMode {
 	return m.Type() | 0o755
 }
 
-// siteHidden are files at the root of a tree that describe the app and are no
-// part of the site.
+// siteHidden are the files at the root of a tree that describe the app and are not part of the site.
 var siteHidden = []string{detect.ManifestFile, detect.ProcFile, detect.AppJSONFile, "node_modules", "Dockerfile"}
 
-// InSite reports whether a file of the site's folder is to be served.
+// InSite reports whether the file name belongs in the image of the static site in dir.
 func InSite(dir, name string) bool {
 	rel := strings.TrimPrefix(name, dir+"/")
 	if base := path.Base(name); strings.HasPrefix(base, ".") && base != ".well-known" {

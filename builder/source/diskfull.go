@@ -8,13 +8,14 @@ import (
 	"paas/cluster"
 )
 
-// DiskFull is an error of the host's: nothing in the source could mend it.
+// DiskFull returns the error for a full disk. It blames the host, because no change to the source could fix it.
 func DiskFull(what string, err error) error {
-	return cluster.Errorf(cluster.KindUnplaceable, "disk", "%s: the disk of this host is full", what).Because("%s", plain.Line(err.Error())).
+	return cluster.Errorf(cluster.KindUnplaceable, "disk", "%s: the disk of this host is full", what).
+		Because("%s", plain.Line(err.Error())).
 		WithHint("see what is large: docker system df; drop build caches: docker builder prune; then deploy again").Wrap(err)
 }
 
-// OutOfSpace reports whether err is about a disk without room.
+// OutOfSpace reports whether err means that a disk or quota is full.
 func OutOfSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// ignoreForms are the ways in which an ignore file with the one line secret.txt is saved.
+// ignoreForms returns an ignore file with the one line secret.txt, in several encodings.
 func ignoreForms() map[string]string {
 	const text = "secret.txt\r\n"
 	var wide strings.Builder // in UTF-16
@@ -22,7 +22,7 @@ func ignoreForms() map[string]string {
 		"no final newline": "secret.txt", "blanks": "\n  \nsecret.txt  \n", "comment of a legacy code page": "# d\xe9j\xe0\n" + text, "NUL at the end": "secret.txt\x00"}
 }
 
-func TestIgnoreFilesInEveryFormThatEditorsSave(t *testing.T) {
+func TestIgnoreFileEncodings(t *testing.T) {
 	for form, text := range ignoreForms() {
 		for _, name := range []string{".dockerignore", ".DockerIgnore"} {
 			root := folder(t, map[string]string{name: text, "index.html": "", "secret.txt": ""})
@@ -49,7 +49,7 @@ func TestIgnoreFilesInEveryFormThatEditorsSave(t *testing.T) {
 	}
 }
 
-// PowerShell's >> appends UTF-16 to a file of ASCII: what it names must not be sent unseen.
+// PowerShell's >> appends UTF-16 to an ASCII file. The files that it lists must not be sent silently.
 func TestIgnoreFileThatCannotBeReadStopsTheDeploy(t *testing.T) {
 	root := folder(t, map[string]string{"a/.gitignore": "x\ns\x00e\x00c\x00\r\x00\n\x00", "a/sec": ""})
 	err := Archive(t.Context(), root.Name(), &bytes.Buffer{})

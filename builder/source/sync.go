@@ -18,19 +18,20 @@ import (
 	"github.com/tonistiigi/fsutil/types"
 )
 
-// BuildKit reads a Dockerfile out of the context that is uploaded, so that COPY . . takes
-// it along. One that .dockerignore names has to stay out of the image: then BuildKit
-// fetches the context and the Dockerfile apart, file by file, as from docker build.
+// BuildKit reads the Dockerfile from the uploaded context, so COPY . . would include it. A Dockerfile that
+// .dockerignore lists must stay out of the image. In that case BuildKit fetches the context and the Dockerfile
+// separately, file by file, as it does from docker build.
 
 const (
-	// SyncedDockerfile is the Dockerfile's name in the folder of its own.
+	// SyncedDockerfile is the Dockerfile's name in its separate folder.
 	SyncedDockerfile = "Dockerfile"
-	// ignoredAlready is that Dockerfile's ignore file: BuildKit would apply the context's
-	// once more, which may be another one.
-	ignoredAlready = "# the context holds what the build may see\n"
+	// emptyIgnoreFile is that Dockerfile's ignore file. Without it BuildKit would apply the context's .dockerignore
+	// again, which may be the wrong file.
+	emptyIgnoreFile = "# the context holds what the build may see\n"
 )
 
-// syncedFiles are files that BuildKit asks for by name: sorted, after their folders.
+// syncedFiles is an fsutil.FS from which BuildKit requests files by name. It is sorted, with each folder before its
+// files.
 type syncedFiles []syncedFile
 
 type syncedFile struct {
@@ -48,7 +49,7 @@ func (t *Context) Lacks(name string) bool {
 	return true
 }
 
-// Syncable reports whether BuildKit's protocol can say all names.
+// Syncable reports whether all names are valid UTF-8, as BuildKit's protocol requires.
 func (t *Context) Syncable() bool {
 	for _, f := range t.files {
 		if !utf8.ValidString(f.name) || !utf8.ValidString(f.link) {
@@ -66,13 +67,13 @@ func (t *Context) SyncProvider(dockerfile []byte, sent func()) session.Attachabl
 		}}
 	}
 	return filesync.NewFSSyncProvider(filesync.StaticDirSource{
-		"context":    t.synced(sent),
-		"dockerfile": syncedFiles{text(SyncedDockerfile, dockerfile), text(SyncedDockerfile+DockerIgnoreFile, []byte(ignoredAlready))},
+		"context": t.synced(sent),
+		"dockerfile": syncedFiles{text(SyncedDockerfile, dockerfile),
+			text(SyncedDockerfile+DockerIgnoreFile, []byte(emptyIgnoreFile))},
 	})
 }
 
-// synced lists a whole tree. The folder of a file that an exception brought back may have
-// been left out: it is made up.
+// synced lists the whole context. If a ! pattern includes a file whose folder is excluded, the folder is synthesized.
 func (t *Context) synced(sent func()) syncedFiles {
 	var out syncedFiles
 	folders := map[string]bool{".": true}
@@ -105,19 +106,18 @@ func (t *Context) synced(sent func()) syncedFiles {
 	return out
 }
 
-// sentFile says when it was sent.
+// sentFile calls sent when it is closed.
 type sentFile struct {
 	fs.File
 	sent func()
 }
 
-// Close implements io.Closer.
 func (f *sentFile) Close() error {
 	f.sent()
 	return f.File.Close()
 }
 
-// Walk implements fsutil.FS: it visits target and what lies below.
+// Walk visits target and everything below it.
 func (s syncedFiles) Walk(ctx context.Context, target string, visit fs.WalkDirFunc) error {
 	target = cmp.Or(strings.Trim(target, "/"), ".")
 	skipped := ""
@@ -143,25 +143,23 @@ func (s syncedFiles) Walk(ctx context.Context, target string, visit fs.WalkDirFu
 	return nil
 }
 
-// Open implements fsutil.FS. What cannot be opened fails when it is read: BuildKit would
-// take the error for an empty file.
+// Open never fails. It returns a file whose Read fails instead, because BuildKit would treat an error from Open as an
+// empty file.
 func (s syncedFiles) Open(name string) (io.ReadCloser, error) {
 	i, ok := slices.BinarySearchFunc(s, name, func(f syncedFile, name string) int { return fsutil.ComparePath(f.Path, name) })
 	if !ok || s[i].open == nil {
-		return unreadable{&fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}}, nil
+		return errorFile{&fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}}, nil
 	}
 	r, err := s[i].open()
 	if err != nil {
-		return unreadable{err}, nil
+		return errorFile{err}, nil
 	}
 	return r, nil
 }
 
-// unreadable is a file that cannot be read.
-type unreadable struct{ err error }
+// errorFile is a file that cannot be read.
+type errorFile struct{ err error }
 
-// Read implements io.Reader.
-func (u unreadable) Read([]byte) (int, error) { return 0, u.err }
+func (u errorFile) Read([]byte) (int, error) { return 0, u.err }
 
-// Close implements io.Closer.
-func (unreadable) Close() error { return nil }
+func (errorFile) Close() error { return nil }

@@ -12,7 +12,7 @@ import (
 	"github.com/tonistiigi/fsutil"
 )
 
-// synchronised lists a tree as BuildKit is offered it.
+// synchronised lists a tree as it is offered to BuildKit.
 func synchronised(t *testing.T, files map[string]string) (syncedFiles, *int) {
 	t.Helper()
 	tr, err := List(t.Context(), folder(t, files), Spec{Dir: ".", Dockerfile: "Dockerfile"}, Limits{})
@@ -26,7 +26,7 @@ func synchronised(t *testing.T, files map[string]string) (syncedFiles, *int) {
 	return tr.synced(func() { *sent++ }), sent
 }
 
-// TestSyncedFilesComeInOrderAfterTheirFolders asks the rules that BuildKit itself has.
+// The order is checked with BuildKit's own validator.
 func TestSyncedFilesComeInOrderAfterTheirFolders(t *testing.T) {
 	s, sent := synchronised(t, map[string]string{"Dockerfile": "", "a/b": "1", "a-b": "2", "a.b/c": "3", "x/y/keep": "4", "x/y/z": "", "x/w": "", ".dockerignore": "Dockerfile\n.dockerignore\nx\n!x/y/keep\n"})
 	var rules fsutil.Validator
@@ -70,7 +70,7 @@ func sortedByPath(names []string) []string {
 	return slices.SortedFunc(slices.Values(names), fsutil.ComparePath)
 }
 
-func TestSyncedFilesWalkWhatIsAskedFor(t *testing.T) {
+func TestSyncedFilesWalk(t *testing.T) {
 	s, _ := synchronised(t, map[string]string{"Dockerfile": "", ".dockerignore": "Dockerfile\n.dockerignore", "a/b": "", "a/c/d": "", "a/e": "", "f": ""})
 	for name, c := range map[string]struct {
 		target, at string

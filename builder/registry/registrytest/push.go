@@ -55,7 +55,8 @@ func Push(t testing.TB, to cluster.RegistryEndpoint, repository, tag, layer stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	if resp := Request(t, to, http.MethodPut, "/v2/"+repository+"/manifests/"+tag, kind, manifest); resp.StatusCode != http.StatusCreated {
+	if resp := Request(t, to, http.MethodPut, "/v2/"+repository+"/manifests/"+tag, kind,
+		manifest); resp.StatusCode != http.StatusCreated {
 		t.Fatalf("manifest: %s", resp.Status)
 	}
 	return cluster.Image{Repository: repository, Digest: digestOf(manifest)}

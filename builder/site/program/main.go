@@ -1,6 +1,6 @@
-// Command program serves a static site in its container: "program serve-static DIR". While the
-// image is built, "program finish-static" compresses the site's files. It is a program of
-// its own because it is in every image and in the memory of every site.
+// Command program serves a static site in its container: "program serve-static DIR". During the image build, "program
+// finish-static" compresses the site's files. It is separate from paas to keep it small, because it is in the image and
+// the memory of every site.
 package main
 
 import (

@@ -6,15 +6,14 @@ import (
 	"strings"
 )
 
-// answer is the result of a rule for one request.
-type answer struct {
+// ruleMatch is a rule that matched a request, with its target filled in.
+type ruleMatch struct {
 	*redirect
-	to string // an address for Location, or the path of a file; "" for the request's own
+	to string // a URL for Location, or the path of a file; "" for the request's own path
 }
 
-// answer returns what the first rule that fits says; ok is false if none does, and if there
-// is a file that goes before it.
-func (rs *rules) answer(r *http.Request, file bool) (a answer, ok bool) {
+// matchRedirect returns the first rule that matches r. ok is false if none does, or if file is set and the rule is not forced.
+func (rs *rules) matchRedirect(r *http.Request, file bool) (a ruleMatch, ok bool) {
 	if len(rs.redirects) == 0 {
 		return a, false
 	}
@@ -32,17 +31,17 @@ func (rs *rules) answer(r *http.Request, file bool) (a answer, ok bool) {
 			continue
 		}
 		values = append(values, rule.from.capture(path, strings.HasSuffix(r.URL.Path, "/"))...)
-		to, moves := rule.lead(r, values)
+		to, moves := rule.expandTarget(r, values)
 		if !moves {
 			continue
 		}
-		return answer{rule, to}, rule.forced || !file
+		return ruleMatch{rule, to}, rule.forced || !file
 	}
 	return a, false
 }
 
-// captureQuery compares a request's parameters.
-func (r *redirect) captureQuery(query url.Values) (values []captured, fits bool) {
+// captureQuery matches a request's query parameters, and returns the values of the placeholders.
+func (r *redirect) captureQuery(query url.Values) (values []capture, fits bool) {
 	if len(r.query) == 0 {
 		return nil, true
 	}
@@ -55,15 +54,14 @@ func (r *redirect) captureQuery(query url.Values) (values []captured, fits bool)
 			return nil, false
 		}
 		if p.name != "" {
-			values = append(values, captured{p.name, got[0]})
+			values = append(values, capture{p.name, got[0]})
 		}
 	}
 	return values, true
 }
 
-// lead fills the target in. moves is false for a redirect to the address that was asked for,
-// which would never end.
-func (r *redirect) lead(req *http.Request, values []captured) (to string, moves bool) {
+// expandTarget fills in the rule's target. moves is false for a redirect to the requested URL, which would loop.
+func (r *redirect) expandTarget(req *http.Request, values []capture) (to string, moves bool) {
 	t := &r.target
 	if t.self {
 		return "", true
@@ -73,7 +71,7 @@ func (r *redirect) lead(req *http.Request, values []captured) (to string, moves 
 	}
 	path, query := t.path.fill(values, escapePath), t.query.fill(values, url.QueryEscape)
 	if t.site == "" {
-		path = "/" + strings.TrimLeft(path, "/") // two slashes would begin another site's address
+		path = "/" + strings.TrimLeft(path, "/") // two slashes would make it another site's URL
 	}
 	if !strings.HasPrefix(query, "?") && len(r.query) == 0 && req.URL.RawQuery != "" {
 		query = "?" + req.URL.RawQuery + query
@@ -85,17 +83,17 @@ func (r *redirect) lead(req *http.Request, values []captured) (to string, moves 
 	return t.site + path + query, true
 }
 
-// samePath compares an escaped path with a plain one.
+// samePath compares an escaped path with an unescaped path.
 func samePath(escaped, plain string) bool {
 	p, err := url.PathUnescape(escaped)
 	return err == nil && (p == plain || p == "" && plain == "/")
 }
 
-// hostOf takes the scheme off.
+// hostOf strips the scheme.
 func hostOf(site string) string { return site[strings.Index(site, "://")+len("://"):] }
 
-// follow answers as a rule says. Other rules do not count for the file that it names.
-func (h *staticHandler) follow(w http.ResponseWriter, r *http.Request, a answer) {
+// applyRule responds according to a matched rule. No further rules apply to the file that it names.
+func (h *staticHandler) applyRule(w http.ResponseWriter, r *http.Request, a ruleMatch) {
 	if a.redirects() {
 		w.Header().Set("Location", a.to)
 		w.Header().Set("Cache-Control", "no-cache") // the next release may have other rules

@@ -8,10 +8,10 @@ import (
 	"paas/cluster"
 )
 
-// saved is a text as different programs save it, by form.
-func saved(text string) map[string]string {
+// encodings returns text in the encodings that different programs save, by name.
+func encodings(text string) map[string]string {
 	windows := strings.ReplaceAll(text, "\n", "\r\n")
-	var wide strings.Builder // in UTF-16, of ASCII
+	var wide strings.Builder // ASCII encoded as UTF-16
 	for _, c := range []byte(windows) {
 		wide.Write([]byte{c, 0})
 	}
@@ -22,7 +22,7 @@ func saved(text string) map[string]string {
 	}
 }
 
-func TestSettingsInEveryFormThatEditorsSave(t *testing.T) {
+func TestSettingsEncodings(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
 		says func(Settings) bool
@@ -33,7 +33,7 @@ func TestSettingsInEveryFormThatEditorsSave(t *testing.T) {
 		}},
 		AppJSONFile: {"{\n\"env\": {\n\"A\": \"1\"\n}\n}\n", func(s Settings) bool { return s.AppJSON.Env["A"].Value == cluster.Redacted("1") }},
 	} {
-		for form, file := range saved(c.text) {
+		for form, file := range encodings(c.text) {
 			s, err := Read(fstest.MapFS{name: {Data: []byte(file)}})
 			if err != nil || !c.says(s) {
 				t.Errorf("%s, %s: %+v, %v", name, form, s, err)
@@ -42,7 +42,7 @@ func TestSettingsInEveryFormThatEditorsSave(t *testing.T) {
 	}
 }
 
-func TestSettingsThatCannotBeReadNameCauseAndWayOut(t *testing.T) {
+func TestUnreadableSettingsErrors(t *testing.T) {
 	for name, text := range map[string]string{ManifestFile: "app = \"blog\"\n[env]\nA = \"caf\xe9\"\n", ProcFile: "web: x\n\nworker: caf\xe9\n", AppJSONFile: "{\"env\":\n{\n\"A\": \"caf\xe9\"}}"} {
 		_, err := Read(fstest.MapFS{name: {Data: []byte(text)}})
 		if err == nil {
@@ -81,9 +81,9 @@ func TestFilesInEverySpellingOfTheirName(t *testing.T) {
 	}
 }
 
-// What the build's own programs cannot read is said before the build, with the way out.
-func TestFilesOfOtherPrograms(t *testing.T) {
-	wide := func(text string) string { return saved(text)["UTF-16"] }
+// A file that the build's tools cannot read is reported before the build, with a remedy.
+func TestFilesReadByBuildTools(t *testing.T) {
+	wide := func(text string) string { return encodings(text)["UTF-16"] }
 	for _, c := range []struct {
 		name, text string
 		want       []string // of the error; nil when it is read
@@ -98,7 +98,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 		{"requirements.txt", wide("Flask\n"), nil},
 		{"requirements.txt", "# -*- coding: latin-1 -*-\n# \xe9\nFlask\n", nil},
 		{"requirements.txt", "# \xe9\nFlask\n", []string{"requirements.txt line 1", "not UTF-8", "save the file as UTF-8"}},
-		{"requirements.txt", saved("Flask\n")["UTF-16 without mark"], []string{"which pip does not read", "save the file as UTF-8"}},
+		{"requirements.txt", encodings("Flask\n")["UTF-16 without mark"], []string{"which pip does not read", "save the file as UTF-8"}},
 		{"Dockerfile", "# \xe9\r\nFROM x\r\n", nil},
 		{"Dockerfile", wide("FROM x\n"), []string{"Dockerfile", "which Docker does not read", "save the file as UTF-8"}},
 	} {
@@ -118,7 +118,7 @@ func TestFilesOfOtherPrograms(t *testing.T) {
 	}
 }
 
-// correct is the name that a program looks for.
+// correct returns the spelling that a build tool expects.
 func correct(name string) string {
 	if name == "Go.mod" {
 		return "go.mod"
@@ -126,7 +126,7 @@ func correct(name string) string {
 	return name
 }
 
-func TestTypographicSignsOfWordProcessors(t *testing.T) {
+func TestTypographicPunctuation(t *testing.T) {
 	for name, text := range map[string]string{
 		ManifestFile: "app = \u201cblog\u201d\n", AppJSONFile: "{\n\u201cenv\u201d: {}}", ProcFile: "web: sh -c \u201cecho hi\u201d\n",
 	} {

@@ -20,8 +20,8 @@ import (
 	"paas/cluster"
 )
 
-// generation holds the recorded answers of one engine version.
-type generation struct {
+// engineVersion holds the recorded responses of one engine version.
+type engineVersion struct {
 	version, api, least string
 	image               string // inspect, of an image for several platforms
 	pushed              string // the end of a push
@@ -30,7 +30,7 @@ type generation struct {
 const (
 	indexDigest = "sha256:1111111111111111111111111111111111111111111111111111111111111111"
 	configID    = "sha256:2222222222222222222222222222222222222222222222222222222222222222"
-	// The config is what every engine says of the image.
+	// Every engine reports the same config for the image.
 	imageConfig = `"Architecture":"amd64","Os":"linux","Size":2129205,"RepoTags":["busybox:latest"],"RepoDigests":["busybox@` + indexDigest + `","REGISTRY/apps/blog@` + indexDigest + `"],
 		"Config":{"Cmd":["sh"],"Env":["PATH=/bin"],"ExposedPorts":{"8080/tcp":{}},"Labels":null}`
 	classicImage = `{"Id":"` + configID + `","GraphDriver":{"Data":null,"Name":"overlay2"},` + imageConfig + `}`
@@ -49,7 +49,7 @@ const (
 `
 )
 
-var generations = []generation{
+var engineVersions = []engineVersion{
 	{"20.10.24", "1.41", "1.12", classicImage, classicPush},
 	{"24.0.9", "1.43", "1.12", classicImage, classicPush},
 	{"28.5.2", "1.51", "1.24", classicImage, classicPush},
@@ -57,11 +57,10 @@ var generations = []generation{
 	{"29.7.2", "1.55", "1.40", containerdImage, containerdPush},
 }
 
-// fakeEngine answers as the engine that is there at the moment. Its pushes reach the
-// registry.
+// fakeEngine responds like the current engine version. Its pushes reach the registry.
 type fakeEngine struct {
 	t        *testing.T
-	now      atomic.Pointer[generation]
+	now      atomic.Pointer[engineVersion]
 	registry cluster.RegistryEndpoint
 	pushes   atomic.Int32
 }
@@ -104,8 +103,8 @@ func (f *fakeEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// An image for several platforms is stored under the digest that the registry has, by
-// every engine, also if one takes the place of another while paas runs.
+// Every engine stores a multi-platform image under the registry's digest, even if the engine is replaced while paas
+// runs.
 func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 	fake := &fakeEngine{t: t}
 	srv := httptest.NewServer(fake)
@@ -118,7 +117,7 @@ func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 	fake.registry = b.Endpoint()
 	ctx, stop := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	fake.now.Store(&generations[0])
+	fake.now.Store(&engineVersions[0])
 	go func() { ended <- b.Run(ctx) }()
 	defer func() {
 		stop()
@@ -128,19 +127,19 @@ func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 	}()
 	order := []int{0, 3, 2, 4, 1, 0} // upgrades and downgrades
 	for _, i := range order {
-		fake.now.Store(&generations[i])
+		fake.now.Store(&engineVersions[i])
 		res, err := b.Build(t.Context(), Request{App: "blog", Image: "busybox"})
 		if err != nil {
-			t.Errorf("Docker %s: %v", generations[i].version, err)
+			t.Errorf("Docker %s: %v", engineVersions[i].version, err)
 			continue
 		}
 		if res.Image.Digest == indexDigest || !b.Has(t.Context(), res.Image) {
-			t.Errorf("Docker %s: the registry does not have %s", generations[i].version, res.Image.Digest)
+			t.Errorf("Docker %s: the registry does not have %s", engineVersions[i].version, res.Image.Digest)
 		}
 		stored := cluster.Image{Repository: "apps/blog", Digest: res.Image.Digest}
 		kept := ownedImage{ID: configID, Refs: []string{b.Endpoint().Address + "/apps/blog:" + strings.TrimPrefix(configID, "sha256:")[:12]}}
 		if !b.keeps(t.Context(), kept, map[registry.Key]bool{registry.KeyOf(stored): true}) {
-			t.Errorf("Docker %s: the engine's image of a release would be removed", generations[i].version)
+			t.Errorf("Docker %s: the engine's image of a release would be removed", engineVersions[i].version)
 		}
 	}
 	if n := fake.pushes.Load(); n != 2 {
@@ -148,8 +147,8 @@ func TestEveryEngineStoresPrebuiltImages(t *testing.T) {
 	}
 }
 
-// A site's build speaks the version of the engine that is there now.
-func TestStaticSiteFollowsAnExchangedEngine(t *testing.T) {
+// A site's build uses the API version of the current engine.
+func TestStaticSiteBuildsAfterEngineChange(t *testing.T) {
 	fake := &fakeEngine{t: t}
 	srv := httptest.NewServer(fake)
 	defer srv.Close()
@@ -167,19 +166,19 @@ func TestStaticSiteFollowsAnExchangedEngine(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, i := range []int{4, 0, 3} {
-		fake.now.Store(&generations[i])
-		// This engine takes no sessions: that is asked after all else was understood.
+		fake.now.Store(&engineVersions[i])
+		// This engine refuses sessions, which are opened after all other requests succeeded.
 		_, err := b.Build(t.Context(), Request{App: "blog", Dir: dir})
 		if err == nil || !strings.Contains(err.Error(), "no build session") {
-			t.Errorf("Docker %s: %v", generations[i].version, err)
+			t.Errorf("Docker %s: %v", engineVersions[i].version, err)
 		}
 	}
 }
 
-// An engine without build sessions is named, and nothing is built in another way.
+// The error names an engine without build sessions, and there is no fallback.
 func TestEngineWithoutSessionsIsNamed(t *testing.T) {
 	fake := &fakeEngine{t: t}
-	fake.now.Store(&generation{version: "31.0.0", api: "1.60", least: "1.44"})
+	fake.now.Store(&engineVersion{version: "31.0.0", api: "1.60", least: "1.44"})
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasSuffix(r.URL.Path, "/version") {
 			_, _ = io.WriteString(w, `{"Version":"31.0.0","ApiVersion":"1.60"}`)
@@ -193,7 +192,7 @@ func TestEngineWithoutSessionsIsNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := e.agree(t.Context()); err != nil {
+	if _, err := e.negotiate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	_, err = e.buildKit(t.Context(), buildSpec{}, newOutput(nil, 0, strings.NewReplacer()))
