@@ -10,12 +10,11 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// pulse sets how often a server with longer timeouts checks whether it still needs them. A
-// calm one does not look: that would wake idle hosts.
-const pulse = 100 * time.Millisecond
+// adaptInterval is the interval at which a server with extended timeouts checks whether it still needs them. A server with the
+// base timeouts does not check, because that would wake idle hosts.
+const adaptInterval = 100 * time.Millisecond
 
-// adapt fits Raft's timeouts to the hosts until ctx ends. Each server decides for itself,
-// see DESIGN.md.
+// adapt adjusts Raft's timeouts to the hosts until ctx ends. Each server decides independently; see DESIGN.md.
 func (s *Store) adapt(ctx context.Context, r *raft.Raft) {
 	news := make(chan raft.Observation, 16)
 	o := raft.NewObserver(news, false, func(o *raft.Observation) bool {
@@ -27,14 +26,14 @@ func (s *Store) adapt(ctx context.Context, r *raft.Raft) {
 	})
 	r.RegisterObserver(o)
 	defer r.DeregisterObserver(o)
-	var p patience
+	var p timeoutPolicy
 	var seen suspicion
-	var gaps silences
-	var beat <-chan time.Time // nil while calm
+	var gaps gapMeter
+	var beat <-chan time.Time // nil at the base timeouts
 	for {
-		before := p.pace
-		if p.pace > 0 && beat == nil {
-			beat = time.After(pulse)
+		before := p.step
+		if p.step > 0 && beat == nil {
+			beat = time.After(adaptInterval)
 		}
 		select {
 		case o := <-news:
@@ -45,15 +44,15 @@ func (s *Store) adapt(ctx context.Context, r *raft.Raft) {
 			beat = nil
 			now := time.Now()
 			_, leader := r.LeaderWithID()
-			p = p.silence(gaps.last(leader, r.LastContact(), now), s.cfg.HeartbeatTimeout, now).rest(now)
+			p = p.silence(gaps.last(leader, r.LastContact(), now), s.cfg.HeartbeatTimeout, now).decay(now)
 		case <-ctx.Done():
 			return
 		}
-		if p.pace == before {
+		if p.step == before {
 			continue
 		}
-		gaps = silences{}
-		c := s.cfg.slower(p.factor())
+		gaps = gapMeter{}
+		c := s.cfg.scaled(p.factor())
 		if err := c.reload(r); err != nil {
 			s.cfg.Logger.Error("timeouts of the cluster's leadership were not changed", "err", err)
 			continue
@@ -62,8 +61,8 @@ func (s *Store) adapt(ctx context.Context, r *raft.Raft) {
 	}
 }
 
-// Timeouts returns how long this server waits for a silent leader at present, and how long
-// a calm one does: what else waits for servers has to be as patient.
+// Timeouts returns the current and the base heartbeat timeout. Other code that waits for servers should scale its
+// timeouts by the same factor.
 func (s *Store) Timeouts() (present, calm time.Duration) {
 	calm = s.cfg.HeartbeatTimeout
 	if r := s.raft.Load(); r != nil {
@@ -72,18 +71,17 @@ func (s *Store) Timeouts() (present, calm time.Duration) {
 	return calm, calm
 }
 
-// suspicion remembers whom this server took for lost.
+// suspicion tracks the leader that this server suspected of having failed.
 type suspicion struct {
-	led    bool          // this server did, at the last observation
-	leader raft.ServerID // the last one; "" if none was known yet
-	term   uint64        // of leader, when it was suspected; 0: it is not
+	led    bool          // this server was the leader at the last observation
+	leader raft.ServerID // the last known leader, or ""
+	term   uint64        // the term in which leader was suspected; 0 if it is not suspected
 	since  time.Time
 }
 
-// refuted takes what Raft observed, and reports whether it shows that a leader was given
-// up although its process lives: the one that was suspected leads on in the same term, or
-// it is this server, which lost the lead. A longer silence than the longest timeout is a
-// broken network, which no timeout mends.
+// refuted processes a Raft observation, and reports whether it reveals a false alarm. That is the case if the suspected
+// leader still leads in the same term, or if this server lost leadership while it was running. A silence beyond the
+// longest timeout is a network failure, which no timeout can fix.
 func (s *suspicion) refuted(observed any, term uint64, now time.Time) bool {
 	switch o := observed.(type) {
 	case raft.RaftState:
@@ -95,41 +93,42 @@ func (s *suspicion) refuted(observed any, term uint64, now time.Time) bool {
 			s.term, s.since = term, now
 			return false
 		}
-		back := o.LeaderID == s.leader && term == s.term && now.Sub(s.since) < paces()[len(paces())-1]*defaultTimeout
+		back := o.LeaderID == s.leader && term == s.term &&
+			now.Sub(s.since) < timeoutFactors()[len(timeoutFactors())-1]*defaultTimeout
 		s.leader, s.term = o.LeaderID, 0
 		return back
 	}
 	return false
 }
 
-// silences measures how long a leader was not heard, or this process did not run.
-type silences struct {
+// gapMeter measures gaps in the contact with the leader, and pauses of this process.
+type gapMeter struct {
 	leader  raft.ServerID
 	contact time.Time // with leader
 	looked  time.Time
 }
 
-// last returns the silence that ended since the last look, as far as the same server still
-// leads: who was replaced may have been lost.
-func (s *silences) last(leader raft.ServerID, contact, now time.Time) time.Duration {
+// last returns the length of the gap that ended since the previous call. It returns 0 if the leader changed, because
+// the old leader may really have failed.
+func (s *gapMeter) last(leader raft.ServerID, contact, now time.Time) time.Duration {
 	before := *s
-	*s = silences{leader: leader, contact: contact, looked: now}
+	*s = gapMeter{leader: leader, contact: contact, looked: now}
 	if before.looked.IsZero() || leader == "" || leader != before.leader {
 		return 0
 	}
-	return max(contact.Sub(before.contact), now.Sub(before.looked)-pulse)
+	return max(contact.Sub(before.contact), now.Sub(before.looked)-adaptInterval)
 }
 
-// slower is c with its timeouts multiplied.
-func (c Config) slower(factor time.Duration) Config {
+// scaled returns c with its timeouts multiplied by factor.
+func (c Config) scaled(factor time.Duration) Config {
 	c.HeartbeatTimeout *= factor
 	c.ElectionTimeout *= factor
 	c.LeaderLease *= factor
 	return c
 }
 
-// reload gives a running Raft the timeouts of c. The lease is never longer than the
-// heartbeat timeout, not even in between.
+// reload applies the timeouts of c to a running Raft. The order of the steps keeps the lease from ever exceeding the
+// heartbeat timeout.
 func (c Config) reload(r *raft.Raft) error {
 	now := r.ReloadableConfig()
 	longer := c.HeartbeatTimeout > now.HeartbeatTimeout
@@ -148,11 +147,12 @@ func (c Config) reload(r *raft.Raft) error {
 	return nil
 }
 
-// setLease changes how long a leader leads on without its followers. The library reads
-// the lease anew at every check, but ReloadConfig leaves it out; with the calm lease a
-// leader that was paused steps down, however long the others wait for it. This reaches into
-// the library, whose version is fixed, and a test fails if it has changed there. Only
-// adapt changes the configuration, so that no lock is needed.
+// setLease changes how long a leader keeps leading without contact to its followers. The library reads the lease at
+// every check, but ReloadConfig does not cover it. With the base lease, a paused leader would step down however long
+// the others wait for it.
+//
+// This uses reflection on the library, whose version is pinned; a test fails if its layout changes. Only adapt changes
+// the configuration, so no lock is needed.
 func setLease(r *raft.Raft, lease time.Duration) error {
 	field := reflect.ValueOf(r).Elem().FieldByName("conf")
 	if !field.IsValid() || field.Type() != reflect.TypeFor[atomic.Value]() {

@@ -65,7 +65,7 @@ func TestHostsThatPauseKeepTheirLeader(t *testing.T) {
 					t.Errorf("the lead changed %d times in ten minutes, after %d times in the first", later, first)
 				}
 				end()
-				<-time.After(time.Duration(len(paces())) * calmAfter)
+				<-time.After(time.Duration(len(timeoutFactors())) * decayAfter)
 				for i, s := range g.stores {
 					c := s.raft.Load().ReloadableConfig()
 					if c.HeartbeatTimeout != defaultTimeout || c.ElectionTimeout != defaultTimeout {
@@ -84,9 +84,9 @@ func TestHostsThatPauseKeepTheirLeader(t *testing.T) {
 	}
 }
 
-// TestCrashesDoNotMakeServersPatient: leaders that go and stay away are no reason to wait
+// TestCrashesDoNotExtendTimeouts: leaders that go and stay away are no reason to wait
 // longer for the next one.
-func TestCrashesDoNotMakeServersPatient(t *testing.T) {
+func TestCrashesDoNotExtendTimeouts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 5)
 		defer g.stop()
@@ -116,7 +116,7 @@ func TestLeaseFollowsTheTimeouts(t *testing.T) {
 			t.Error("a lease above the heartbeat timeout was taken")
 		}
 		for _, s := range g.stores {
-			if err := s.cfg.slower(10).reload(s.raft.Load()); err != nil {
+			if err := s.cfg.scaled(10).reload(s.raft.Load()); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -142,9 +142,9 @@ func TestLeaseFollowsTheTimeouts(t *testing.T) {
 	})
 }
 
-// TestProposalKnowsItsFateWhenTheLeadChanges: what was on its way when the leader was cut
-// off is either made, and its result returned, or not made, and can be proposed again.
-func TestProposalKnowsItsFateWhenTheLeadChanges(t *testing.T) {
+// A proposal in flight when the leader is cut off either commits and returns its result, or has no effect and can be
+// retried.
+func TestProposalOutcomeAfterLeaderChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newGroup(t, 3)
 		defer g.stop()

@@ -18,7 +18,7 @@ import (
 // the next leader to say which, see settle.
 func (s *Store) Propose(ctx context.Context, c command.Command) (command.Outcome, error) {
 	out, err := s.propose(ctx, c)
-	note(ctx, err, true)
+	recordResult(ctx, err, true)
 	return out, err
 }
 

@@ -18,7 +18,7 @@ import (
 // confirmed by a majority after the call began.
 func (s *Store) Read(ctx context.Context) (*cluster.State, error) {
 	st, err := s.read(ctx)
-	note(ctx, err, false)
+	recordResult(ctx, err, false)
 	return st, err
 }
 

@@ -13,8 +13,8 @@ import (
 	"paas/store/codec"
 )
 
-// TestReleasedStateOpensWhole opens a snapshot and the log after it, as each
-// release left them, and compares the state with what that release exported.
+// TestReleasedStateOpensWhole opens the snapshot and the log that each release wrote, and compares the state with that
+// release's export.
 func TestReleasedStateOpensWhole(t *testing.T) { formats.Each(t, checkReleasedStateOpensWhole) }
 
 func checkReleasedStateOpensWhole(t *testing.T, _ int, dir string) {
@@ -57,7 +57,7 @@ func checkReleasedStateOpensWhole(t *testing.T, _ int, dir string) {
 	}
 }
 
-// lost lists what old has and now has not. Fields may have come since.
+// lost lists the values of old that now lacks. New fields are allowed.
 func lost(old, now any, path string) []string {
 	switch o := old.(type) {
 	case map[string]any:

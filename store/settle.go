@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	// settleTime limits how long a proposer whose leader lost the lead waits for the next one:
-	// an election takes less than a second, on slow hosts a few.
+	// settleTime limits how long a proposal waits for the next leader after leadership was lost. An election takes less
+	// than a second, or a few seconds on slow hosts.
 	settleTime = 8 * time.Second
-	// settlePause is between two looks at what is committed.
+	// settlePause is the interval at which the commit index is polled.
 	settlePause = 10 * time.Millisecond
-	// keptResults covers what a new leader applies between two looks.
+	// keptResults is more than the entries that a new leader applies between two polls.
 	keptResults = 1024
 )
 
-// noteTerms keeps the newest term that this server led. Raft calls an observer's filter
-// before it appends the first entry of a term.
-func (s *Store) noteTerms(r *raft.Raft) {
+// trackTerms tracks the newest term in which this server led. Raft calls an observer's filter before it appends the
+// first entry of a term.
+func (s *Store) trackTerms(r *raft.Raft) {
 	r.RegisterObserver(raft.NewObserver(nil, false, func(o *raft.Observation) bool {
 		if state, ok := o.Data.(raft.RaftState); ok && state == raft.Leader {
 			s.led.Store(r.CurrentTerm())
@@ -33,9 +33,9 @@ func (s *Store) noteTerms(r *raft.Raft) {
 	s.led.CompareAndSwap(0, r.CurrentTerm()) // it may have led before it was observed
 }
 
-// settle finds out what became of a command that this server had appended to its log at
-// index when it lost the lead. The next leader commits that entry or replaces it: either the
-// outcome is known, or nothing was changed (not_leader) and the command can be proposed again.
+// settle determines the fate of a command that this server had appended at index when it lost leadership. The next
+// leader either commits the entry, so that its outcome is known, or replaces it. In that case nothing was changed, the
+// error is not_leader, and the command can be proposed again.
 func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []byte) (command.Outcome, error) {
 	ctx, cancel := context.WithTimeout(ctx, settleTime)
 	defer cancel()
@@ -44,10 +44,10 @@ func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []b
 		if committed := min(r.CommitIndex(), index); committed > 0 {
 			var entry raft.Log
 			if err := s.stores.disk.GetLog(committed, &entry); err != nil {
-				return command.Outcome{}, unknownOutcome(err) // a snapshot took its place
+				return command.Outcome{}, unknownOutcome(err) // a snapshot replaced the entry
 			}
 			mine := committed == index && entry.Type == raft.LogCommand && bytes.Equal(entry.Data, data)
-			if committed == index && !mine || entry.Term > term { // terms never fall along a log
+			if committed == index && !mine || entry.Term > term { // terms never decrease along a log
 				return command.Outcome{}, s.notLeading(raft.ErrLeadershipLost)
 			}
 			if res, ok := s.fsm.results.of(index); mine && ok {
@@ -64,8 +64,8 @@ func (s *Store) settle(ctx context.Context, r *raft.Raft, index uint64, data []b
 	}
 }
 
-// results holds what the newest commands led to, for proposers that Raft no longer
-// answers. The zero value is empty; it is safe for concurrent use.
+// results holds the results of the newest commands, for proposers whose Raft future has failed. The zero value is
+// empty. It is safe for concurrent use.
 type results struct {
 	mu   sync.Mutex
 	ring [keptResults]indexed // guarded by mu
@@ -86,7 +86,7 @@ func (r *results) keep(logs []*raft.Log, all []any) {
 	}
 }
 
-// of returns the result of the command at index; false if it was not applied yet, or long ago.
+// of returns the result of the command at index. It returns false if that was not applied yet, or too long ago.
 func (r *results) of(index uint64) (result, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -26,7 +26,7 @@ type Config struct {
 	Transport *Transport
 	Logger    *slog.Logger // nil discards
 
-	// The timeouts of a calm cluster; a server on a slow host multiplies them, see patience.
+	// The timeouts of a calm cluster; a server on a slow host multiplies them, see timeoutPolicy.
 	HeartbeatTimeout time.Duration // 0 means 300 ms, without a Transport 1 s
 	ElectionTimeout  time.Duration // 0 means 300 ms, without a Transport 1 s
 	LeaderLease      time.Duration // 0 means 300 ms, without a Transport 1 s
@@ -49,7 +49,7 @@ type Store struct {
 	// readTerm is the term in which this leader's state was last known to hold
 	// everything committed before it.
 	readTerm atomic.Uint64
-	led      atomic.Uint64 // the newest term that this server led, see noteTerms
+	led      atomic.Uint64 // the newest term that this server led, see trackTerms
 	leaders  chan bool     // capacity 1, newest value; Run sends; it is never closed
 	lead     *lead
 	caughtUp chan struct{} // closed by closeCaughtUp
@@ -129,7 +129,7 @@ func (s *Store) Run(ctx context.Context) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("start raft: %w", err), s.stores.close())
 	}
-	s.noteTerms(r)
+	s.trackTerms(r)
 	s.raft.Store(r)
 	if err := s.hasten(r); err != nil {
 		s.cfg.Logger.Debug("first election waits for its time", "err", err)

@@ -8,27 +8,26 @@ import (
 	"paas/cluster"
 )
 
-// Trail notes what the reads and proposals of one piece of work came to, so that the
-// work can be done again on another server if nothing came of it here. The zero value is
-// ready; it is safe for concurrent use.
+// Trail records the outcomes of the reads and proposals of one operation, so that the operation can be retried on
+// another server if it had no effect here. The zero value is ready to use. It is safe for concurrent use.
 type Trail struct {
 	changed atomic.Bool // something was committed, or may have been
-	refused atomic.Bool // this server did not lead when it was asked
+	refused atomic.Bool // this server was not the leader
 }
 
-// Repeatable reports whether this server refused the work because it does not lead, and
-// nothing was changed before.
+// Repeatable reports whether this server refused the operation because it is not the leader, and nothing was changed
+// before that.
 func (t *Trail) Repeatable() bool { return t.refused.Load() && !t.changed.Load() }
 
 type trailKey struct{}
 
-// WithTrail has t note what is read and proposed under the returned context.
+// WithTrail returns a context whose reads and proposals are recorded in t.
 func WithTrail(ctx context.Context, t *Trail) context.Context {
 	return context.WithValue(ctx, trailKey{}, t)
 }
 
-// note takes over how a proposal ended, or with changes false a read.
-func note(ctx context.Context, err error, changes bool) {
+// recordResult records the result of a proposal in ctx's Trail, or of a read if changes is false.
+func recordResult(ctx context.Context, err error, changes bool) {
 	t, ok := ctx.Value(trailKey{}).(*Trail)
 	if !ok {
 		return

@@ -16,18 +16,18 @@ func TestTrailIsRepeatableOnlyWhileNothingChanged(t *testing.T) {
 		want bool
 	}{
 		{"nothing happened", func(*testing.T, *Trail) {}, false},
-		{"a read was refused", func(t *testing.T, trail *Trail) { note(WithTrail(t.Context(), trail), refused, false) }, true},
+		{"a read was refused", func(t *testing.T, trail *Trail) { recordResult(WithTrail(t.Context(), trail), refused, false) }, true},
 		{"a change was made first", func(t *testing.T, trail *Trail) {
-			note(WithTrail(t.Context(), trail), nil, true)
-			note(WithTrail(t.Context(), trail), refused, true)
+			recordResult(WithTrail(t.Context(), trail), nil, true)
+			recordResult(WithTrail(t.Context(), trail), refused, true)
 		}, false},
 		{"a change may have been made", func(t *testing.T, trail *Trail) {
-			note(WithTrail(t.Context(), trail), unknownOutcome(raft.ErrLeadershipLost), true)
-			note(WithTrail(t.Context(), trail), refused, true)
+			recordResult(WithTrail(t.Context(), trail), unknownOutcome(raft.ErrLeadershipLost), true)
+			recordResult(WithTrail(t.Context(), trail), refused, true)
 		}, false},
 		{"a read worked, a change was refused", func(t *testing.T, trail *Trail) {
-			note(WithTrail(t.Context(), trail), nil, false)
-			note(WithTrail(t.Context(), trail), refused, true)
+			recordResult(WithTrail(t.Context(), trail), nil, false)
+			recordResult(WithTrail(t.Context(), trail), refused, true)
 		}, true},
 	} {
 		var trail Trail

@@ -86,9 +86,9 @@ func TestAFollowerCatchesUpAfterItRefusedEntries(t *testing.T) {
 	})
 }
 
-// TestTheNextLeaderLeadsHoweverSoonItIsCalled: the lead comes back to a server that has
+// TestImmediateLeadershipTransfer: the lead comes back to a server that has
 // just given it away.
-func TestTheNextLeaderLeadsHoweverSoonItIsCalled(t *testing.T) {
+func TestImmediateLeadershipTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newWiredGroup(t, 3)
 		defer g.stop()

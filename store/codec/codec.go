@@ -12,8 +12,7 @@ import (
 // nanosecond: equal values give equal bytes.
 var encoding = newEncoding()
 
-// decoding is strict: what it does not know it refuses, because a server that
-// skipped a field would end up with another state than its peers.
+// decoding rejects unknown fields, because a server that skipped a field would reach a different state than its peers.
 var decoding = newDecoding()
 
 func newEncoding() cbor.EncMode {
@@ -41,7 +40,7 @@ func newDecoding() cbor.DecMode {
 	return m
 }
 
-// Read reads one value from r and refuses anything after it.
+// Read decodes one value from r. Trailing data is an error.
 func Read(r io.Reader, v any) error {
 	dec := decoding.NewDecoder(r)
 	if err := dec.Decode(v); err != nil {

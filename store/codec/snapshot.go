@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// snapshotFile is what Raft snapshots and backups hold: the whole state.
+// snapshotFile is the content of Raft snapshots and backups: the whole state.
 type snapshotFile struct {
 	_        struct{} `cbor:",toarray"`
 	Version  uint8
@@ -25,7 +25,7 @@ func WriteSnapshot(w io.Writer, s *cluster.State) error {
 	return nil
 }
 
-// ReadSnapshot is the inverse of writeSnapshot.
+// ReadSnapshot is the inverse of WriteSnapshot.
 func ReadSnapshot(r io.Reader) (*cluster.State, error) {
 	var f snapshotFile
 	if err := Read(r, &f); err != nil {
@@ -37,8 +37,8 @@ func ReadSnapshot(r io.Reader) (*cluster.State, error) {
 	return f.Snapshot.State(), nil
 }
 
-// Export writes s as canonical JSON: equal states give equal bytes. Secrets
-// appear as fingerprints, token hashes not at all.
+// Export returns s as canonical JSON: equal states give equal bytes. Secrets appear as fingerprints, and token hashes
+// are omitted.
 func Export(s *cluster.State) ([]byte, error) {
 	out, err := json.MarshalIndent(s.Snapshot(), "", "  ")
 	if err != nil {

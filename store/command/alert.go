@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// maxAlertRules and maxAlertTargets bound what every look at the alerts costs.
+	// maxAlertRules and maxAlertTargets limit the cost of each alert evaluation.
 	maxAlertRules   = 200
 	maxAlertTargets = 20
 )
 
-// SetAlertRule keeps an operator's rule, which replaces one of the same name.
+// SetAlertRule stores an operator's rule, replacing any rule of the same name.
 type SetAlertRule struct {
 	By
 	Rule cluster.AlertRule
@@ -26,17 +26,20 @@ func (c SetAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Rule.Name == cluster.AlertUnmeasured {
 		return Outcome{}, cluster.Conflict("alert", "%s was not replaced", c.Rule.Name).
-			Because("it says that queries have no answer, so it is not found by one").WithHint("choose another name, or turn it off: paas alerts off " + string(c.Rule.Name))
+			Because("it says that queries have no answer, so it is not found by one").
+			WithHint("choose another name, or turn it off: paas alerts off " + string(c.Rule.Name))
 	}
 	was, there := d.State().OwnAlertRule(c.Rule.Name)
 	if there && *was == c.Rule {
 		return Outcome{}, errUnchanged
 	}
 	if n := len(d.State().AlertRules()); !there && n >= maxAlertRules {
-		return Outcome{}, cluster.Conflict("alert", "rule %s was not added", c.Rule.Name).Because("there are %d already", n).WithHint("remove one: paas alerts remove NAME")
+		return Outcome{}, cluster.Conflict("alert", "rule %s was not added", c.Rule.Name).
+			Because("there are %d already", n).WithHint("remove one: paas alerts remove NAME")
 	}
 	d.PutAlertRule(c.Rule)
-	c.event(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name), Text: "alert " + string(c.Rule.Name) + " fires for: " + c.Rule.Query})
+	c.event(d, cluster.Event{Action: "alert.set", Target: string(c.Rule.Name),
+		Text: "alert " + string(c.Rule.Name) + " fires for: " + c.Rule.Query})
 	return Outcome{}, nil
 }
 
@@ -57,7 +60,7 @@ func (c SwitchAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	own, there := d.State().OwnAlertRule(c.Name)
 	switch {
-	case there && own.Query == "" && !c.Off: // it is as the product brings it
+	case there && own.Query == "" && !c.Off: // back to the default rule
 		d.RemoveAlertRule(c.Name)
 	case there:
 		changed := *own
@@ -74,7 +77,7 @@ func (c SwitchAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// RemoveAlertRule drops an operator's rule. A default one of the same name counts again.
+// RemoveAlertRule removes an operator's rule. A default rule of the same name applies again.
 type RemoveAlertRule struct {
 	By
 	Name cluster.AlertName
@@ -85,17 +88,18 @@ func (c RemoveAlertRule) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if own, there := d.State().OwnAlertRule(c.Name); !there || own.Query == "" {
-		return Outcome{}, cluster.Conflict("alert", "rule %s was not removed", c.Name).Because("it is one that every cluster has").WithHint("turn it off: paas alerts off " + string(c.Name))
+		return Outcome{}, cluster.Conflict("alert", "rule %s was not removed", c.Name).
+			Because("it is one that every cluster has").WithHint("turn it off: paas alerts off " + string(c.Name))
 	}
 	d.RemoveAlertRule(c.Name)
 	c.event(d, cluster.Event{Action: "alert.removed", Target: string(c.Name), Text: "alert rule " + string(c.Name) + " removed"})
 	return Outcome{}, nil
 }
 
-// SetAlertTarget keeps a target, which replaces one of the same name.
+// SetAlertTarget stores a target, replacing any target of the same name.
 type SetAlertTarget struct {
 	By
-	Target cluster.AlertTarget // CreatedAt and CreatedBy are By's
+	Target cluster.AlertTarget // CreatedAt and CreatedBy are taken from By
 }
 
 func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
@@ -113,11 +117,13 @@ func (c SetAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	if count >= maxAlertTargets {
-		return Outcome{}, cluster.Conflict("alert_target", "target %s was not added", t.Name).Because("there are %d already", count).WithHint("remove one: paas alerts targets remove NAME")
+		return Outcome{}, cluster.Conflict("alert_target", "target %s was not added", t.Name).
+			Because("there are %d already", count).WithHint("remove one: paas alerts targets remove NAME")
 	}
 	t.CreatedAt, t.CreatedBy = c.At, c.Actor
 	d.PutAlertTarget(t)
-	c.event(d, cluster.Event{Action: "alert.target", Target: string(t.Name), Text: fmt.Sprintf("%s is told of alerts (%s, %s)", t.Name, t.Kind, t.Shown)})
+	c.event(d, cluster.Event{Action: "alert.target", Target: string(t.Name),
+		Text: fmt.Sprintf("%s is told of alerts (%s, %s)", t.Name, t.Kind, t.Shown)})
 	return Outcome{}, nil
 }
 
@@ -133,15 +139,16 @@ func (c RemoveAlertTarget) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.RemoveAlertTarget(c.Name)
 	d.ForgetAlerts(c.At)
-	c.event(d, cluster.Event{Action: "alert.target-removed", Target: string(c.Name), Text: string(c.Name) + " is told of alerts no more"})
+	c.event(d, cluster.Event{Action: "alert.target-removed", Target: string(c.Name),
+		Text: string(c.Name) + " is told of alerts no more"})
 	return Outcome{}, nil
 }
 
-// SilenceAlerts keeps new alerts of a rule from targets for a while; until a time that has
-// passed, it ends the silence of the same rule and labels.
+// SilenceAlerts suppresses notifications of a rule's new alerts for a while. With an end time in the past, it ends the
+// silence of the same rule and labels.
 type SilenceAlerts struct {
 	By
-	Silence cluster.Silence // its By is the actor
+	Silence cluster.Silence // its By is set to the actor
 }
 
 func (c SilenceAlerts) apply(d *cluster.Draft) (Outcome, error) {
@@ -165,8 +172,8 @@ func (c SilenceAlerts) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// ChangeAlerts is what the leader found: alerts that began, and ended. One that is known
-// to fire does not begin again.
+// ChangeAlerts records the alerts that the leader found to have started and resolved. An alert that already fires does
+// not start again.
 type ChangeAlerts struct {
 	By
 	Begun []cluster.Alert   `cbor:",omitempty"`
@@ -183,15 +190,17 @@ func (c ChangeAlerts) apply(d *cluster.Draft) (Outcome, error) {
 		ended := *a
 		ended.Ended, changed = c.At, true
 		d.PutAlert(ended)
-		c.event(d, cluster.Event{Action: "alert.ended", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule), Text: "over: " + a.Summary})
+		c.event(d, cluster.Event{Action: "alert.ended", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule),
+			Text: "over: " + a.Summary})
 	}
 	for _, a := range c.Begun {
-		if known(d.State(), &a) {
+		if alertExists(d.State(), &a) {
 			continue
 		}
 		a.Ended, a.Told, changed = time.Time{}, nil, true
 		d.PutAlert(a)
-		c.event(d, cluster.Event{Action: "alert.fires", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule), Text: a.Summary})
+		c.event(d, cluster.Event{Action: "alert.fires", App: cluster.AppName(a.Labels["app"]), Target: string(a.Rule),
+			Text: a.Summary})
 	}
 	if !changed {
 		return Outcome{}, errUnchanged
@@ -200,8 +209,8 @@ func (c ChangeAlerts) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// known reports whether an alert of a's rule and labels fires, or has a's ID.
-func known(s *cluster.State, a *cluster.Alert) bool {
+// alertExists reports whether an alert with a's rule and labels is firing, or an alert has a's ID.
+func alertExists(s *cluster.State, a *cluster.Alert) bool {
 	text := cluster.LabelText(a.Labels)
 	for old := range s.Alerts() {
 		if old.ID == a.ID || old.Firing() && old.Rule == a.Rule && cluster.LabelText(old.Labels) == text {
@@ -211,7 +220,7 @@ func known(s *cluster.State, a *cluster.Alert) bool {
 	return false
 }
 
-// NoteAlertsTold writes down what a target was told, so that no server tells it again.
+// NoteAlertsTold records the notifications that a target received, so that no server sends them again.
 type NoteAlertsTold struct {
 	By
 	Target cluster.TargetName
@@ -245,7 +254,7 @@ func (c NoteAlertsTold) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// NoteBackup writes down that a backup was made, at its By's time.
+// NoteBackup records that a backup was made at By.At.
 type NoteBackup struct{ By }
 
 func (c NoteBackup) apply(d *cluster.Draft) (Outcome, error) {

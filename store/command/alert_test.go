@@ -104,8 +104,8 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
-// TestAlertsAreKeptUntilAllKnow follows one alert with two targets.
-func TestAlertsAreKeptUntilAllKnow(t *testing.T) {
+// TestAlertsAreKeptUntilAllTargetsAreNotified follows one alert with two targets.
+func TestAlertsAreKeptUntilAllTargetsAreNotified(t *testing.T) {
 	r := newReplica(t)
 	r.must(bootstrapCommand(), SetAlertTarget{By: by(1), Target: alertTarget("chat")}, SetAlertTarget{By: by(1), Target: alertTarget("mail")})
 	r.must(ChangeAlerts{By: by(2), Begun: []cluster.Alert{alert("1", "node-down", "h1")}})

@@ -10,8 +10,7 @@ import (
 	"paas/scheduler"
 )
 
-// watchers are servers that lead one after the other, and two targets that do not always
-// answer. The next leader knows what is in the state, and nothing else.
+// watchers simulates successive leaders, and two targets that sometimes fail. A new leader knows only the state.
 type watchers struct {
 	t       *rapid.T
 	state   *cluster.State
@@ -29,7 +28,7 @@ func (w *watchers) apply(c Command) {
 	}
 }
 
-// look is one pass of a leader: it finds alerts and tells the targets that answer.
+// look is one pass of a leader: it finds alerts and notifies the targets that respond.
 func (w *watchers) look(answers func(cluster.TargetName) bool) {
 	w.now = w.now.Add(scheduler.AlertStep)
 	rule, err := w.state.AlertRule("node-down")
@@ -79,10 +78,10 @@ func (w *watchers) hear(target cluster.TargetName, id cluster.AlertID, news clus
 	w.told[target][id] = append(w.told[target][id], news)
 }
 
-// TestEachAlertIsToldOnce lets hosts come and go, targets fail and leaders change in any
+// TestEachAlertIsSentOnce lets hosts come and go, targets fail and leaders change in any
 // order: every target hears once of each alert's end, and before that at most once that it
 // began.
-func TestEachAlertIsToldOnce(t *testing.T) {
+func TestEachAlertIsSentOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &watchers{t: t, state: &cluster.State{}, now: epoch, history: map[string][]bool{"h1": make([]bool, 12), "h2": make([]bool, 12)},
 			begun: map[cluster.AlertID]int{}, ended: map[cluster.AlertID]int{}, told: map[cluster.TargetName]map[cluster.AlertID][]cluster.AlertNews{"chat": {}, "mail": {}}}

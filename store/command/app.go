@@ -140,7 +140,7 @@ func (c DestroyApp) apply(d *cluster.Draft) (Outcome, error) {
 	if found.Destroying {
 		return Outcome{}, errUnchanged
 	}
-	if err := unlinked(s, c.Name); err != nil {
+	if err := checkNoLinks(s, c.Name); err != nil {
 		return Outcome{}, err
 	}
 	if err := found.NoUpgrade("the service was not destroyed"); err != nil && found.Upgrade.Phase != cluster.UpgradeEnding {

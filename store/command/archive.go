@@ -22,7 +22,7 @@ func (c SetBackupKey) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// SetBucket names the bucket that gets copies of backups; nil means none. SetBackupKey comes before it.
+// SetBucket sets the bucket that receives copies of backups; nil means none. It requires an earlier SetBackupKey.
 type SetBucket struct {
 	By
 	Bucket *cluster.Bucket
@@ -43,12 +43,14 @@ func (c SetBucket) apply(d *cluster.Draft) (Outcome, error) {
 		}
 		event = cluster.Event{Action: "bucket.set", Text: "backups are copied to " + c.Bucket.URL}
 	}
-	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret, RestoredAt: was.RestoredAt})
+	d.PutBackupSettings(&cluster.BackupSettings{Key: was.Key, Bucket: c.Bucket, BucketSecret: c.Secret,
+		RestoredAt: was.RestoredAt})
 	c.event(d, event)
 	return Outcome{}, nil
 }
 
-// KeepArchive says whether a volume is backed up on a schedule. A volume without an archive gets one with ID.
+// KeepArchive sets whether a volume is backed up on a schedule. If the volume has no archive, it gets a new archive
+// with ID.
 type KeepArchive struct {
 	By
 	ID        cluster.ArchiveID
@@ -82,11 +84,12 @@ func (c KeepArchive) apply(d *cluster.Draft) (Outcome, error) {
 	a.Scheduled = c.Scheduled
 	d.PutArchive(a)
 	when := map[bool]string{false: "only on request", true: "on a schedule"}[c.Scheduled]
-	c.event(d, cluster.Event{Action: "backup.scheduled", App: c.App, Target: string(c.Volume), Text: fmt.Sprintf("volume %s is backed up %s", c.Volume, when)})
+	c.event(d, cluster.Event{Action: "backup.scheduled", App: c.App, Target: string(c.Volume),
+		Text: fmt.Sprintf("volume %s is backed up %s", c.Volume, when)})
 	return Outcome{}, nil
 }
 
-// NoteRehearsal records a rehearsal. Backup is the time of the full backup that it restored; zero if it could not.
+// NoteRehearsal records a restore test. Backup is the time of the full backup that it restored, or zero if it failed.
 type NoteRehearsal struct {
 	By
 	ID        cluster.ArchiveID
@@ -107,11 +110,12 @@ func (c NoteRehearsal) apply(d *cluster.Draft) (Outcome, error) {
 		a.Proven = c.Backup
 	}
 	d.PutArchive(a)
-	c.event(d, cluster.Event{Action: action, App: a.App, Target: string(a.Volume), Text: fmt.Sprintf(text, a.Volume, c.Rehearsal.Result)})
+	c.event(d, cluster.Event{Action: action, App: a.App, Target: string(a.Volume),
+		Text: fmt.Sprintf(text, a.Volume, c.Rehearsal.Result)})
 	return Outcome{}, nil
 }
 
-// RemoveArchive forgets an archive that has ended, when its files are gone.
+// RemoveArchive removes the record of an ended archive, after its files were deleted.
 type RemoveArchive struct {
 	By
 	ID cluster.ArchiveID
@@ -123,11 +127,12 @@ func (c RemoveArchive) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.RemoveArchive(c.ID)
-	c.event(d, cluster.Event{Action: "backup.expired", App: a.App, Target: string(a.Volume), Text: fmt.Sprintf("the backups of volume %s are gone", a.Volume)})
+	c.event(d, cluster.Event{Action: "backup.expired", App: a.App, Target: string(a.Volume),
+		Text: fmt.Sprintf("the backups of volume %s are gone", a.Volume)})
 	return Outcome{}, nil
 }
 
-// endArchives ends the archive of a volume, or with "" all of an app.
+// endArchives ends the archive of a volume, or all archives of the app if volume is "".
 func (b By) endArchives(d *cluster.Draft, app cluster.AppName, volume cluster.VolumeName) {
 	for found := range d.State().Archives() {
 		if a := *found; a.App == app && a.EndedAt.IsZero() && (volume == "" || a.Volume == volume) {

@@ -10,8 +10,8 @@ import (
 
 var actionRE = cluster.Pattern(`^[a-z]{1,30}\.[a-z]{1,30}$`)
 
-// Audit records something that changes nothing else and must be known: a config
-// value was revealed, somebody opened a shell. Text never holds a secret.
+// Audit records an action that changes no state but must be traceable, such as revealing a config value or opening a
+// shell. Text must not hold a secret.
 type Audit struct {
 	By
 	Action string // dotted: "config.revealed"
@@ -40,11 +40,11 @@ const (
 	maxFailure = 4000
 )
 
-// oneLine makes s fit to be shown on one line of a terminal: control characters
-// become spaces, and what is too long is cut.
+// oneLine makes s safe for one line of a terminal. It replaces control characters with spaces, and truncates to
+// maxText.
 func oneLine(s string) string { return clip(s, maxText) }
 
-// clip is oneLine for at most limit bytes.
+// clip is like oneLine, with the given limit in bytes.
 func clip(s string, limit int) string {
 	s = strings.ToValidUTF8(s, "?")
 	s = strings.Map(func(r rune) rune {

@@ -9,13 +9,11 @@ import (
 	"paas/cluster"
 )
 
-// unaudited lists the commands that only the platform gives. They record what it measures, plans
-// and keeps for itself.
+// unaudited lists the commands that only the platform proposes. They record its observations, plans and internal data.
 var unaudited = []Command{ApplyPlan{}, Observe{}, BeginCommand{}, PutFile{}, DeleteFile{}, AcquireLock{}, ReleaseLock{}, NoteAlertsTold{}}
 
-// TestEveryChangeByPeopleIsInTheAuditTrail draws commands: each one that changes something leaves
-// an event with the name of the person who gave it.
-func TestEveryChangeByPeopleIsInTheAuditTrail(t *testing.T) {
+// Every random command that changes something leaves an event with the name of its author.
+func TestEveryUserChangeIsAudited(t *testing.T) {
 	platform := map[reflect.Type]bool{}
 	for _, c := range unaudited {
 		platform[reflect.TypeOf(c)] = true

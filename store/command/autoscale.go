@@ -6,8 +6,8 @@ import (
 	"paas/cluster"
 )
 
-// SetAutoscale lets load decide how many replicas a process type has; without a policy the
-// number stays as it is, and is scaled by hand again.
+// SetAutoscale sets the autoscaling policy of a process type. A nil policy returns the type to manual scaling, at its
+// current number of replicas.
 type SetAutoscale struct {
 	By
 	App    cluster.AppName
@@ -42,11 +42,12 @@ func (c SetAutoscale) apply(d *cluster.Draft) (Outcome, error) {
 	app.Formation = cluster.CloneConfig(app.Formation)
 	app.Formation[c.Of] = n
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "autoscale.set", App: c.App, Target: string(c.Of), Text: fmt.Sprintf("%s is scaled by its load: %s", c.Of, c.Policy)})
+	c.event(d, cluster.Event{Action: "autoscale.set", App: c.App, Target: string(c.Of),
+		Text: fmt.Sprintf("%s is scaled by its load: %s", c.Of, c.Policy)})
 	return Outcome{}, nil
 }
 
-// end leaves the number as the load made it.
+// end removes the policy and keeps the current number of replicas.
 func (c SetAutoscale) end(d *cluster.Draft, app cluster.App) (Outcome, error) {
 	if _, ok := app.Autoscale[c.Of]; !ok {
 		return Outcome{}, errUnchanged
@@ -54,11 +55,12 @@ func (c SetAutoscale) end(d *cluster.Draft, app cluster.App) (Outcome, error) {
 	app.Autoscale = cluster.CloneConfig(app.Autoscale)
 	delete(app.Autoscale, c.Of)
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "autoscale.ended", App: c.App, Target: string(c.Of), Text: fmt.Sprintf("%s is scaled by hand and stays at %d", c.Of, app.Scaled(c.Of))})
+	c.event(d, cluster.Event{Action: "autoscale.ended", App: c.App, Target: string(c.Of),
+		Text: fmt.Sprintf("%s is scaled by hand and stays at %d", c.Of, app.Scaled(c.Of))})
 	return Outcome{}, nil
 }
 
-// Rescale is the autoscaler's decision. It changes nothing where there is no policy any more, or the type is stopped.
+// Rescale applies a decision of the autoscaler. It changes nothing if the policy was removed or the type is stopped.
 type Rescale struct {
 	By
 	App      cluster.AppName
@@ -81,13 +83,14 @@ func (c Rescale) apply(d *cluster.Draft) (Outcome, error) {
 	app.Formation = cluster.CloneConfig(app.Formation)
 	app.Formation[c.Of] = n
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "autoscale.changed", App: c.App, Target: string(c.Of), Text: fmt.Sprintf("%s %d → %d: %s", c.Of, before, n, c.Why),
+	c.event(d, cluster.Event{Action: "autoscale.changed", App: c.App, Target: string(c.Of),
+		Text:   fmt.Sprintf("%s %d → %d: %s", c.Of, before, n, c.Why),
 		Before: fmt.Sprint(before), After: fmt.Sprint(n)})
 	return Outcome{}, nil
 }
 
-// scaledByLoad refuses a number for a process type whose load decides it.
-func scaledByLoad(app *cluster.App, t cluster.ProcessType, n int) error {
+// checkManualScaling returns an error for manual scaling of a process type that has an autoscaling policy.
+func checkManualScaling(app *cluster.App, t cluster.ProcessType, n int) error {
 	policy, ok := app.Autoscale[t]
 	if !ok {
 		return nil
@@ -103,11 +106,12 @@ func scaledByLoad(app *cluster.App, t cluster.ProcessType, n int) error {
 	}
 	return cluster.Conflict("autoscaled", "%s was not scaled to %d", t, n).
 		Because("its load decides between %d and %d replicas", policy.Min, policy.Max).
-		WithHint(fmt.Sprintf("%s: paas autoscale set %s %s -a %s\nto scale it by hand again: paas autoscale off %s -a %s", least, t, limits, app.Name, t, app.Name))
+		WithHint(fmt.Sprintf("%s: paas autoscale set %s %s -a %s\nto scale it by hand again: paas autoscale off %s -a %s",
+			least, t, limits, app.Name, t, app.Name))
 }
 
-// adoptPolicies takes over the policies of the release that serves from now on. A type with
-// a volume has one replica, whatever they say.
+// adoptPolicies applies the policies of the release that now serves. A type with a volume keeps its one replica
+// regardless.
 func (b By) adoptPolicies(d *cluster.Draft, app *cluster.App) {
 	s := d.State()
 	r, err := s.Release(app.Name, app.Current)

@@ -47,9 +47,8 @@ func TestACanaryBeginsServesAndEnds(t *testing.T) {
 	}
 }
 
-// TestACanaryThatFailsLeavesTheRoutesAtOnce: nothing that a router is told after its end leads
-// to its replica.
-func TestACanaryThatFailsLeavesTheRoutesAtOnce(t *testing.T) {
+// After a canary fails, no route includes its replica.
+func TestFailedCanaryLeavesTheRoutesImmediately(t *testing.T) {
 	r := withApp(t)
 	r.withNode(nodeA)
 	r.deploy(1, cluster.DeploymentSucceeded)
@@ -104,7 +103,7 @@ func TestWhereNoCanaryIsPossible(t *testing.T) {
 	}
 }
 
-// TestARollbackIsNoCanary: nor is a change of the config. Who makes one wants it everywhere.
+// Neither a rollback nor a config change starts as a canary: the user wants it everywhere.
 func TestARollbackIsNoCanary(t *testing.T) {
 	r := withApp(t)
 	r.deploy(1, cluster.DeploymentSucceeded)

@@ -8,8 +8,8 @@ import (
 	"paas/cluster"
 )
 
-// PutCertificate keeps an uploaded certificate for routers. It replaces those whose names
-// are all among its own: they would never be served again.
+// PutCertificate stores a certificate for routers. It removes the certificates whose names it all covers, because they
+// would never be served again.
 type PutCertificate struct {
 	By
 	Certificate cluster.Certificate // CreatedAt and CreatedBy are By's
@@ -30,7 +30,8 @@ func (c PutCertificate) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutCertificate(x)
-	c.event(d, cluster.Event{Action: "certificate.added", Target: string(x.ID), Text: fmt.Sprintf("certificate for %s is served, good until %s", nameText(x.Names), x.NotAfter.Format(time.DateOnly))})
+	c.event(d, cluster.Event{Action: "certificate.added", Target: string(x.ID),
+		Text: fmt.Sprintf("certificate for %s is served, good until %s", nameText(x.Names), x.NotAfter.Format(time.DateOnly))})
 	return Outcome{}, nil
 }
 
@@ -55,11 +56,12 @@ func (c RemoveCertificate) apply(d *cluster.Draft) (Outcome, error) {
 				WithHint(fmt.Sprintf("add another for it first: paas certs add cert.pem key.pem\nor remove the domain: paas domains remove '%s' -a %s", dom.Host, dom.App))
 		}
 	}
-	c.event(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID), Text: "certificate for " + nameText(x.Names) + " is served no more"})
+	c.event(d, cluster.Event{Action: "certificate.removed", Target: string(c.ID),
+		Text: "certificate for " + nameText(x.Names) + " is served no more"})
 	return Outcome{}, nil
 }
 
-// nameText is short, however many names there are.
+// nameText names the first host and counts the others.
 func nameText(names []cluster.Hostname) string {
 	if len(names) == 1 {
 		return string(names[0])
@@ -67,8 +69,7 @@ func nameText(names []cluster.Hostname) string {
 	return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
 }
 
-// SetDNSAccount makes an account at a DNS provider the one with which the cluster gets one
-// certificate for all names under the apps' domain.
+// SetDNSAccount sets the DNS account through which the cluster obtains a wildcard certificate for the apps' domain.
 type SetDNSAccount struct {
 	By
 	Account cluster.DNSAccount // CreatedAt and CreatedBy are By's
@@ -79,16 +80,18 @@ func (c SetDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 	if err := a.Validate(); err != nil {
 		return Outcome{}, err
 	}
-	if len(a.Secret.Box) == 0 || len(a.Secret.Box) > maxSecretBytes || len(a.OrderKey.Box) == 0 || len(a.OrderKey.Box) > maxSecretBytes {
+	if len(a.Secret.Box) == 0 || len(a.Secret.Box) > maxSecretBytes || len(a.OrderKey.Box) == 0 ||
+		len(a.OrderKey.Box) > maxSecretBytes {
 		return Outcome{}, cluster.Invalid("dns_secret", "the secret of the DNS account is missing, or too long")
 	}
 	a.CreatedAt, a.CreatedBy = c.At, c.Actor
 	d.PutDNSAccount(&a)
-	c.event(d, cluster.Event{Action: "dns_account.set", Target: a.Provider, Text: "one certificate for all names of apps is ordered through " + a.Provider})
+	c.event(d, cluster.Event{Action: "dns_account.set", Target: a.Provider,
+		Text: "one certificate for all names of apps is ordered through " + a.Provider})
 	return Outcome{}, nil
 }
 
-// RemoveDNSAccount forgets the account. The certificate stays until its renewal would be due.
+// RemoveDNSAccount removes the account. The certificate stays until its renewal would be due.
 type RemoveDNSAccount struct{ By }
 
 func (c RemoveDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
@@ -97,7 +100,8 @@ func (c RemoveDNSAccount) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutDNSAccount(nil)
-	c.event(d, cluster.Event{Action: "dns_account.removed", Target: a.Provider, Text: "no records are written at " + a.Provider + " any more"})
+	c.event(d, cluster.Event{Action: "dns_account.removed", Target: a.Provider,
+		Text: "no records are written at " + a.Provider + " any more"})
 	return Outcome{}, nil
 }
 
@@ -105,12 +109,12 @@ const (
 	// maxFileBytes bounds an entry of the certificate storage: chains and keys have
 	// a few KiB.
 	maxFileBytes = 1 << 20
-	// maxLockTTL keeps a holder that died from locking others out for long.
+	// maxLockTTL limits the time for which a dead holder can block others.
 	maxLockTTL = 10 * time.Minute
 )
 
-// The certificate storage makes no audit events: its owner is the router, and
-// its locks change every few seconds while a certificate is ordered.
+// The certificate storage creates no audit events. Routers own it, and its locks change every few seconds while a
+// certificate is ordered.
 
 // PutFile writes an entry of the certificate storage.
 type PutFile struct {
@@ -155,8 +159,8 @@ func (c DeleteFile) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// AcquireLock takes or renews a lease until At+TTL. It is refused with
-// KindConflict while another holder's lease runs.
+// AcquireLock takes or renews a lease until At+TTL. It is refused with KindConflict while another holder's lease is
+// valid.
 type AcquireLock struct {
 	By
 	Name   string
@@ -178,7 +182,7 @@ func (c AcquireLock) apply(d *cluster.Draft) (Outcome, error) {
 	if l, ok := s.Lock(c.Name); ok && l.Holder != c.Holder && l.ExpiresAt.After(c.At) {
 		return Outcome{}, cluster.Conflict("lock_held", "lock %s is held", c.Name).Because("%s holds it until %s", l.Holder, l.ExpiresAt.Format(time.RFC3339))
 	}
-	for l := range s.Locks() { // nobody else removes the leases of the dead
+	for l := range s.Locks() { // nothing else removes the leases of dead holders
 		if !l.ExpiresAt.After(c.At) {
 			d.RemoveLock(l.Name)
 		}
@@ -187,7 +191,7 @@ func (c AcquireLock) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// ReleaseLock gives a lease back; not holding it is no error.
+// ReleaseLock releases a lease. Not holding it is not an error.
 type ReleaseLock struct {
 	By
 	Name   string

@@ -7,45 +7,40 @@ import (
 	"paas/cluster"
 )
 
-// A Command is one change of the state: plain data, applied deterministically on
-// every server. Clock readings and random IDs are its fields, stamped by the
-// proposer. What apply refuses comes back from Propose as a *cluster.Error and
-// has changed nothing.
+// A Command is one change of the state: plain data, applied deterministically on every server. Clock readings and
+// random IDs are fields that the proposer fills in. A rejected command changes nothing, and its proposer gets a
+// *cluster.Error.
 type Command interface {
-	// apply writes to d. It must not read clocks, random numbers or maps in map
-	// order, must not block, and must leave nothing half done when it returns an
-	// error: the draft is then thrown away.
+	// apply writes to d. It must not read clocks or random numbers, depend on map order, or block. If it returns an
+	// error, the draft is discarded.
 	apply(d *cluster.Draft) (Outcome, error)
-	// by says who proposed it; commands get it by embedding By.
+	// by returns the author. Commands get this method by embedding By.
 	by() By
 }
 
-// Outcome names what a command made. Fields that do not apply are zero.
+// Outcome identifies the records that a command created. Fields that do not apply are zero.
 type Outcome struct {
-	// Index is the state's index after the command: the command's own, or the older
-	// one if there was nothing to change.
+	// Index is the state's index after the command. It is the previous index if there was nothing to change.
 	Index      uint64
 	Release    cluster.ReleaseVersion
 	Deployment cluster.DeploymentID
 	Build      cluster.BuildID
 	Node       cluster.NodeID
-	// Rejected lists placements of a plan that no longer fitted.
+	// Rejected counts the placements of a plan that no longer fit.
 	Rejected int
 }
 
-// By says who changes something, and when, by the proposer's clock in UTC.
+// By is the author of a change, and its time by the proposer's clock in UTC.
 type By struct {
 	Actor string    `json:"actor"`
 	At    time.Time `json:"at"`
-	// Source and Request are of cluster.Event. Commands have them from the feature level
-	// cluster.LevelPeople on.
+	// Source and Request are copied to cluster.Event. They are set from the feature level cluster.LevelPeople on.
 	Source  string `json:"source,omitempty"`
 	Request string `json:"request,omitempty"`
 }
 
-// errUnchanged is returned by a command's apply that has nothing to change. The
-// proposer sees success; the state and its index stay as they were, so that
-// nobody wakes up for it.
+// errUnchanged is returned by apply if there is nothing to change. The proposer sees success. The state and its index
+// stay the same, so no watcher is woken.
 var errUnchanged = errors.New("nothing to change")
 
 // Apply returns the state after c is applied to s at the given log index. It returns s itself if c is rejected or
@@ -67,7 +62,7 @@ func Apply(s *cluster.State, index uint64, c Command) (*cluster.State, Outcome, 
 	return d.State(), out, nil
 }
 
-// admit checks what holds for every command.
+// admit checks the preconditions that all commands share.
 func admit(s *cluster.State, c Command) error {
 	if at := c.by().At; at.IsZero() || at.Year() > 9999 {
 		return cluster.Invalid("at", "the change has no valid time")
@@ -78,11 +73,10 @@ func admit(s *cluster.State, c Command) error {
 	return nil
 }
 
-// by returns the command's author: every command embeds one.
 func (b By) by() By { return b }
 
-// event records in the audit that b did action. Servers of the first version stop at
-// fields that they do not know.
+// event adds e to the audit log, with b as its actor. Below cluster.LevelPeople it omits the newer fields, because
+// servers of the first version stop at unknown fields.
 func (b By) event(d *cluster.Draft, e cluster.Event) {
 	e.Actor = b.Actor
 	e.Text = oneLine(e.Text)
@@ -93,7 +87,7 @@ func (b By) event(d *cluster.Draft, e cluster.Event) {
 	d.Event(b.At, e)
 }
 
-// Bootstrap makes a cluster out of nothing. It is refused when there is one.
+// Bootstrap creates the cluster. It is refused if the cluster exists.
 type Bootstrap struct {
 	By
 	Settings cluster.Settings

@@ -7,18 +7,18 @@ import (
 	"paas/cluster"
 )
 
-// What is kept per app, beside everything that is still in use.
+// The number of records kept per app, in addition to all that are still in use.
 const (
 	keptReleases = 20
-	// keptGood releases that succeeded are kept whatever came after them: a broken
-	// deploy that is repeated all night must leave something to roll back to.
+	// keptGood successful releases are kept regardless of later releases. A broken deploy that is retried all night
+	// must leave something to roll back to.
 	keptGood        = 5
 	keptDeployments = 50
 	keptBuilds      = 50
-	keptBases       = 20 // of one build, the last ones: what the image stands on is among them
+	keptBases       = 20 // per build, the last ones, which include the base of the final image
 )
 
-// noActiveDeployment refuses a change that would make a second deployment.
+// noActiveDeployment returns an error if the app has an active deployment.
 func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
 	x := d.State().ActiveDeployment(app)
 	if x == nil {
@@ -29,9 +29,9 @@ func noActiveDeployment(d *cluster.Draft, app cluster.AppName) error {
 		WithHint("wait for it, or look at it with: paas ps -a " + string(app))
 }
 
-// startRelease makes r the app's next release, with the app's config, and begins
-// its deployment, at whose end the pushed branch moves. r's App, Image, Processes,
-// Rollout and description are set. Without a wish for a canary it is rolled out at once.
+// startRelease makes r the app's next release, with the app's config, and starts its deployment. The pushed branch
+// moves when the deployment succeeds. The caller sets r's App, Image, Processes, Rollout and description. Without a
+// requested canary, the release is rolled out immediately.
 func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefMove, wish *cluster.Canary) (Outcome, error) {
 	found, err := d.State().App(r.App)
 	if err != nil {
@@ -56,7 +56,7 @@ func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefM
 	x := cluster.Deployment{
 		ID:  cluster.DeploymentID(fmt.Sprintf("d-%d", d.NextSequence())),
 		App: r.App, Release: r.Version, From: app.Current, State: cluster.DeploymentRolling,
-		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: returns(d.State(), found, b.At), Canary: without,
+		CreatedAt: b.At, ProgressAt: b.At, Push: push, Returns: canServeAgain(d.State(), found, b.At), Canary: without,
 	}
 	if _, ok := r.Processes[cluster.ProcessRelease]; ok {
 		x.State = cluster.DeploymentReleasing
@@ -69,8 +69,7 @@ func (b By) startRelease(d *cluster.Draft, r cluster.Release, push *cluster.RefM
 	return Outcome{Release: r.Version, Deployment: x.ID}, nil
 }
 
-// updateDeployment applies u to the deployment it names; false if it does not
-// apply any more.
+// updateDeployment applies u to its deployment. It returns false if u no longer applies.
 func (b By) updateDeployment(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	found, err := d.State().Deployment(u.ID)
 	if err != nil || found.State.Ended() {
@@ -93,8 +92,8 @@ func (b By) updateDeployment(d *cluster.Draft, u cluster.DeploymentUpdate) bool 
 	return true
 }
 
-// endDeployment ends x: its release serves from now on, or failed and the app
-// goes back to the config of the release that still serves.
+// endDeployment ends x. On success its release serves from now on. On failure the app reverts to the config of the
+// release that still serves.
 func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.DeploymentState, why *cluster.Failure) {
 	x.State, x.ProgressAt, x.FinishedAt, x.Failure = state, b.At, b.At, nil
 	if state != cluster.DeploymentSucceeded {
@@ -112,7 +111,7 @@ func (b By) endDeployment(d *cluster.Draft, x cluster.Deployment, state cluster.
 	b.event(d, e)
 }
 
-// failure is why, in bounds, or a default for who gave none.
+// failure returns why with a truncated message, or a default if why is nil.
 func failure(state cluster.DeploymentState, why *cluster.Failure) *cluster.Failure {
 	if why == nil {
 		return &cluster.Failure{Code: state.String(), Message: "the deployment was " + state.String()}
@@ -146,9 +145,8 @@ func (b By) settleRelease(d *cluster.Draft, x *cluster.Deployment) {
 	d.PutApp(app)
 }
 
-// pruneReleases keeps the newest keptReleases, the newest keptGood that succeeded,
-// and whatever is in use: the serving one, both ends of the active deployment, and
-// what replicas still run.
+// pruneReleases keeps the newest keptReleases, the newest keptGood that succeeded, and all releases in use: the serving
+// release, both ends of the active deployment, and the releases of existing replicas.
 func pruneReleases(d *cluster.Draft, name cluster.AppName) {
 	s := d.State()
 	app, err := s.App(name)
@@ -192,8 +190,8 @@ func pruneDeployments(d *cluster.Draft, app cluster.AppName) {
 	}
 }
 
-// canaryFor returns the canary that release r of app begins as; nil, and why, if one was
-// wished for and there is nothing to compare r with.
+// canaryFor returns the canary with which release r of app begins. If a canary was requested but there is nothing to
+// compare r with, it returns nil and the reason.
 func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *cluster.Canary) (c *cluster.Canary, why string) {
 	if wish == nil || wish.Percent == 0 {
 		return nil, ""
@@ -216,7 +214,7 @@ func canaryFor(s *cluster.State, app *cluster.App, r *cluster.Release, wish *clu
 	return &cluster.Canary{Release: r.Version, Percent: wish.Percent, Time: wish.Time}, ""
 }
 
-// stepCanary moves the canary of x on; false if that was done before, or x has none.
+// stepCanary advances the canary of x. It returns false if the step was already taken, or x has no canary.
 func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.DeploymentUpdate) bool {
 	found, err := d.State().App(x.App)
 	if err != nil || found.Canary == nil || found.Canary.Release != x.Release || x.State != cluster.DeploymentRolling {
@@ -228,7 +226,8 @@ func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.Deploym
 	case u.Canary == cluster.CanaryServes && c.Since.IsZero():
 		c.Since = b.At
 		app.Canary = &c
-		e.Action, e.Text = "canary.started", fmt.Sprintf("%s gets %d %% of the requests until %s", x.Release, c.Percent, c.Ends().UTC().Format("15:04:05 UTC"))
+		e.Action, e.Text = "canary.started", fmt.Sprintf("%s gets %d %% of the requests until %s", x.Release, c.Percent,
+			c.Ends().UTC().Format("15:04:05 UTC"))
 	case u.Canary == cluster.CanaryEnds:
 		app.Canary, x.Canary = nil, oneLine(u.Verdict)
 		e.Action, e.Text = "canary.promoted", fmt.Sprintf("%s replaces %s: %s", x.Release, app.Current, x.Canary)
@@ -242,8 +241,8 @@ func (b By) stepCanary(d *cluster.Draft, x cluster.Deployment, u cluster.Deploym
 	return true
 }
 
-// endCanary ends the canary of x, whose deployment ended, and drains its replicas at the same
-// index: no router may see them as others of the release that serves on, and send them more.
+// endCanary ends the canary of x, whose deployment ended, and drains its replicas at the same index. Otherwise routers
+// would treat them as regular replicas and send them more requests.
 func (b By) endCanary(d *cluster.Draft, x *cluster.Deployment) {
 	found, err := d.State().App(x.App)
 	if err != nil || found.Canary == nil || found.Canary.Release != x.Release {
@@ -268,10 +267,9 @@ func (c CreateRelease) checkCanary() error {
 	return c.Canary.Validate()
 }
 
-// returns reports whether app's current release does well enough at a time to serve again
-// if the next one does not stay up. It does not if its replicas crash: the next release
-// may be a step of its repair, and is kept.
-func returns(s *cluster.State, app *cluster.App, at time.Time) bool {
+// canServeAgain reports whether app's current release is healthy enough to serve again if the next release fails its trial.
+// It is not if its replicas crash: the next release may then be part of a fix, and is kept.
+func canServeAgain(s *cluster.State, app *cluster.App, at time.Time) bool {
 	r, err := s.Release(app.Name, app.Current)
 	if err != nil || s.Settings().FeatureLevel < cluster.LevelTrials {
 		return false
@@ -290,8 +288,8 @@ func returns(s *cluster.State, app *cluster.App, at time.Time) bool {
 	return !troubled
 }
 
-// relapse takes back the deployment that u names, which succeeded: its release does not
-// stay up, and the one before it serves again with its config. It is false if it cannot.
+// relapse rolls back the successful deployment that u names, because its release failed its trial. The previous release
+// serves again, with its config. It returns false if that is no longer possible.
 func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	s := d.State()
 	found, err := s.Deployment(u.ID)
@@ -313,13 +311,14 @@ func (b By) relapse(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	r, app, x := *fallen, *old, *found
 	r.State = cluster.ReleaseFailed
 	d.PutRelease(r)
-	x.State, x.ProgressAt, x.FinishedAt, x.Failure = cluster.DeploymentFailed, b.At, b.At, failure(cluster.DeploymentFailed, u.Failure)
+	x.State, x.ProgressAt, x.FinishedAt, x.Failure = cluster.DeploymentFailed, b.At, b.At,
+		failure(cluster.DeploymentFailed, u.Failure)
 	d.PutDeployment(x)
 	app.Current = back.Version
 	b.adoptPolicies(d, &app)
 	if next := s.ActiveDeployment(x.App); next == nil {
 		app.Config = cluster.CloneConfig(back.Config)
-	} else { // its release command runs: the config is its own, and it replaces what serves from now on
+	} else { // the next deployment is running its release command: it keeps its config, and now replaces the restored release
 		n := *next
 		n.From, n.Returns = x.From, true
 		d.PutDeployment(n)

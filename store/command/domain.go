@@ -7,7 +7,7 @@ import (
 	"paas/cluster"
 )
 
-// AddDomain routes a host name to an app, or sends its visitors to another one of the app's.
+// AddDomain routes a host name to an app, or redirects it to another host name of the app.
 type AddDomain struct {
 	By
 	Host     cluster.Hostname
@@ -26,14 +26,15 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	if err := c.Host.ValidateRoute(); err != nil {
 		return Outcome{}, err
 	}
-	if err := c.free(d.State()); err != nil {
+	if err := c.checkFree(d.State()); err != nil {
 		return Outcome{}, err
 	}
-	if err := c.leads(d.State()); err != nil {
+	if err := c.checkRedirect(d.State()); err != nil {
 		return Outcome{}, err
 	}
 	if c.Host.Wildcard() && d.State().Coverage().Of(c.Host) == nil {
-		return Outcome{}, cluster.Conflict("domain_uncovered", "domain %s cannot be added", c.Host).Because("no uploaded certificate covers it, and none is ordered for wildcards").
+		return Outcome{}, cluster.Conflict("domain_uncovered", "domain %s cannot be added", c.Host).
+			Because("no uploaded certificate covers it, and none is ordered for wildcards").
 			WithHint("upload one for it first: paas certs add cert.pem key.pem")
 	}
 	d.PutDomain(cluster.Domain{Host: c.Host, App: c.App, CreatedAt: c.At, CreatedBy: c.Actor, Redirect: c.Redirect})
@@ -45,9 +46,9 @@ func (c AddDomain) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// leads reports why visitors cannot be sent to Redirect. The app itself has to answer there: so there is no loop, and the
-// host does not go while others lead to it.
-func (c AddDomain) leads(s *cluster.State) error {
+// checkRedirect checks that Redirect is a host name that the app itself serves. That prevents redirect loops, and lets
+// RemoveDomain protect the target.
+func (c AddDomain) checkRedirect(s *cluster.State) error {
 	if c.Redirect == "" || c.Redirect == s.Settings().Host(c.App) {
 		return nil
 	}
@@ -63,16 +64,16 @@ func (c AddDomain) leads(s *cluster.State) error {
 		}
 		return e.WithHint(fmt.Sprintf("add it first: paas domains add %s -a %s", c.Redirect, c.App))
 	case to.Redirect != "":
-		return e.Because("that redirects itself, to %s", to.Redirect).WithHint(fmt.Sprintf("lead there at once: paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App))
+		return e.Because("that redirects itself, to %s", to.Redirect).
+			WithHint(fmt.Sprintf("lead there at once: paas domains add %s --redirect %s -a %s", c.Host, to.Redirect, c.App))
 	case to.Host.Wildcard():
 		return e.Because("a wildcard is no host that a browser can open")
 	}
 	return nil
 }
 
-// free reports who has the host name already: a domain, an app's default host
-// name, or the product.
-func (c AddDomain) free(s *cluster.State) error {
+// checkFree returns an error if the host name belongs to a domain, to an app as its default host name, or to the platform.
+func (c AddDomain) checkFree(s *cluster.State) error {
 	taken := cluster.Conflict("domain_taken", "domain %s cannot be added", c.Host)
 	if x, err := s.Domain(c.Host); err == nil {
 		return taken.Because("app %s has it already", x.App).WithHint(fmt.Sprintf("remove it there first: paas domains remove %s -a %s", c.Host, x.App))
@@ -100,7 +101,7 @@ func (c AddDomain) free(s *cluster.State) error {
 	return nil
 }
 
-// RemoveDomain ends a route. App must be the domain's own.
+// RemoveDomain removes a domain. App must be the domain's app.
 type RemoveDomain struct {
 	By
 	Host cluster.Hostname
@@ -114,11 +115,12 @@ func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	x, err := s.Domain(c.Host)
 	if err != nil || x.App != c.App {
-		return Outcome{}, c.unknown(s)
+		return Outcome{}, c.notFound(s)
 	}
 	for from := range s.Domains() {
 		if from.App == c.App && from.Redirect == c.Host {
-			return Outcome{}, cluster.Conflict("domain_in_use", "domain %s cannot be removed", c.Host).Because("%s redirects to it", from.Host).
+			return Outcome{}, cluster.Conflict("domain_in_use", "domain %s cannot be removed", c.Host).
+				Because("%s redirects to it", from.Host).
 				WithHint(fmt.Sprintf("remove that first: paas domains remove %s -a %s", from.Host, c.App))
 		}
 	}
@@ -127,8 +129,8 @@ func (c RemoveDomain) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// unknown does not say whether another app has the host name.
-func (c RemoveDomain) unknown(s *cluster.State) error {
+// notFound returns the not-found error. It does not reveal whether another app has the host name.
+func (c RemoveDomain) notFound(s *cluster.State) error {
 	e := cluster.NotFound("domain", "app %s has no domain %q", c.App, oneLine(string(c.Host)))
 	if c.Host == s.Settings().Host(c.App) {
 		return e.Because("it is the app's own host name, which stays")

@@ -6,8 +6,8 @@ import (
 	"paas/cluster"
 )
 
-// AddDrain makes a drain. It is refused if the name is taken, or if the app, or the cluster,
-// has cluster.MaxDrains of them.
+// AddDrain creates a drain. It is refused if the name is taken, or if the app or the cluster already has
+// cluster.MaxDrains.
 type AddDrain struct {
 	By
 	Drain cluster.Drain // CreatedAt and CreatedBy are By's
@@ -26,7 +26,8 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 		of = "app " + string(x.App)
 	}
 	if _, err := d.State().Drain(x.Name); err == nil {
-		return Outcome{}, cluster.Conflict("drain_name", "drain name %s is taken", x.Name).WithHint("choose another one with: --name")
+		return Outcome{}, cluster.Conflict("drain_name", "drain name %s is taken", x.Name).
+			WithHint("choose another one with: --name")
 	}
 	count := 0
 	for other := range d.State().Drains() {
@@ -35,15 +36,17 @@ func (c AddDrain) apply(d *cluster.Draft) (Outcome, error) {
 		}
 	}
 	if count >= cluster.MaxDrains {
-		return Outcome{}, cluster.Conflict("drains", "the drain was not made").Because("%s has %d, which is the limit", of, count).WithHint("remove one: paas drains remove NAME")
+		return Outcome{}, cluster.Conflict("drains", "the drain was not made").
+			Because("%s has %d, which is the limit", of, count).WithHint("remove one: paas drains remove NAME")
 	}
 	x.CreatedAt, x.CreatedBy = c.At, c.Actor
 	d.PutDrain(x)
-	c.event(d, cluster.Event{Action: "drain.added", App: x.App, Target: string(x.Name), Text: fmt.Sprintf("lines of %s are sent to %s", of, x.Address)})
+	c.event(d, cluster.Event{Action: "drain.added", App: x.App, Target: string(x.Name),
+		Text: fmt.Sprintf("lines of %s are sent to %s", of, x.Address)})
 	return Outcome{}, nil
 }
 
-// RemoveDrain ends a drain.
+// RemoveDrain removes a drain.
 type RemoveDrain struct {
 	By
 	Name cluster.DrainName
@@ -55,6 +58,7 @@ func (c RemoveDrain) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	d.RemoveDrain(c.Name)
-	c.event(d, cluster.Event{Action: "drain.removed", App: x.App, Target: string(x.Name), Text: "lines are sent to " + x.Address + " no more"})
+	c.event(d, cluster.Event{Action: "drain.removed", App: x.App, Target: string(x.Name),
+		Text: "lines are sent to " + x.Address + " no more"})
 	return Outcome{}, nil
 }

@@ -10,10 +10,10 @@ import (
 	"paas/store/codec"
 )
 
-// entryVersion is the version of the envelope and of the encoding rules below.
+// entryVersion is the version of the envelope and of the encoding rules in package codec.
 const entryVersion = 1
 
-// entry is a command as the Raft log holds it.
+// entry is the envelope of a command in the Raft log.
 type entry struct {
 	_       struct{} `cbor:",toarray"`
 	Version uint8
@@ -21,7 +21,7 @@ type entry struct {
 	Body    cbor.RawMessage
 }
 
-// Encode is what a proposer puts into the log.
+// Encode returns the log entry for c. Proposers use EncodeChecked.
 func Encode(c Command) ([]byte, error) {
 	t := typeOf(c)
 	if t == typeUnknown {
@@ -34,7 +34,7 @@ func Encode(c Command) ([]byte, error) {
 	return codec.Marshal(entry{Version: entryVersion, Type: t, Body: body})
 }
 
-// Decode is the inverse of encodeCommand.
+// Decode is the inverse of Encode. An unknown version, command or field is an error.
 func Decode(data []byte) (Command, error) {
 	var e entry
 	if err := codec.Unmarshal(data, &e); err != nil {
@@ -50,16 +50,16 @@ func Decode(data []byte) (Command, error) {
 	if err := codec.Unmarshal(e.Body, c); err != nil {
 		return nil, fmt.Errorf("decode command of type %d: %w", e.Type, err)
 	}
-	// newCommand gives pointers to decode into; commands are passed as values.
+	// newCommand returns a pointer to decode into, but commands are passed as values.
 	return reflect.ValueOf(c).Elem().Interface().(Command), nil
 }
 
-// maxCommandBytes bounds one log entry: 64 config values at their limit fit
-// many times over, and a follower on a slow line still gets it within its timeout.
+// maxCommandBytes limits one log entry. It holds 64 config values of maximum size many times over, and a follower on a
+// slow link still receives it within its timeout.
 const maxCommandBytes = 16 << 20
 
-// EncodeChecked encodes c and makes sure that every server can decode it: an entry that
-// is committed and cannot be read would stop them all, at every start.
+// EncodeChecked encodes c and checks that every server can decode it. A committed entry that cannot be decoded would
+// stop all servers, at every start.
 func EncodeChecked(c Command) ([]byte, error) {
 	data, err := Encode(c)
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// levelNeeded is levelOf, and more for a command whose fields say what an older server
-// cannot do. Fields that it can do without are left out for it: see Downgrade.
+// levelNeeded returns the feature level that c requires: the level of its type, or higher if it has fields whose
+// meaning an older server would miss. Downgrade removes the fields that are safe to omit.
 func levelNeeded(c Command) int {
 	level := levelOf(typeOf(c))
 	if r, ok := c.(CreateRelease); ok {
@@ -33,7 +33,7 @@ func levelNeeded(c Command) int {
 	if m, ok := c.(MovePair); ok && (m.After != 0 || m.Failover != nil) {
 		level = max(level, cluster.LevelRecovery)
 	}
-	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without them it would be an admin's
+	if t, ok := c.(CreateToken); ok && (t.Token.User != "" || t.Token.Invited) { // without these fields it would be an admin token
 		level = max(level, cluster.LevelPeople)
 	}
 	return level
@@ -55,8 +55,8 @@ func CheckLevel(s *cluster.State, c Command) error {
 	return e.Because("not all servers are known to understand it").WithHint("try again in a moment")
 }
 
-// Downgrade returns c without the fields that came after the cluster's feature level:
-// a server that does not know a field refuses the whole log entry.
+// Downgrade returns c without the fields that are newer than the cluster's feature level. A server rejects a whole log
+// entry if it has an unknown field.
 func Downgrade(s *cluster.State, c Command) Command {
 	if s.Settings().FeatureLevel >= cluster.LevelReservations {
 		return c
@@ -83,8 +83,7 @@ func Downgrade(s *cluster.State, c Command) Command {
 	return c
 }
 
-// RaiseFeatureLevel lets commands be proposed that came with a level. It is refused
-// while a server reports a lower one.
+// RaiseFeatureLevel enables the commands of a feature level. It is refused while a server reports a lower level.
 type RaiseFeatureLevel struct {
 	By
 	Level int

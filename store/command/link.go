@@ -7,10 +7,10 @@ import (
 	"paas/cluster"
 )
 
-// LinkApp lets App connect to To, and sets the config variable with the URL in a new release. For a
-// link that exists it sets the variable again, and removes the earlier one if that has another name.
-// It is refused if the app uses the variable for something else, unless Replace is set. A link
-// that loses its variable so stays: replicas use it until they are replaced.
+// LinkApp lets App connect to To, and sets the config variable with the URL in a new release. For an existing link it
+// sets the variable again, and removes the earlier variable if that has another name. It is refused if the app uses the
+// variable for something else, unless Replace is set. A link whose variable is replaced remains, because replicas use
+// it until they are replaced.
 type LinkApp struct {
 	By
 	App, To  cluster.AppName
@@ -29,7 +29,8 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if u := to.Upgrade; u != nil && !u.Serves {
-		return Outcome{}, cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).Because("it only follows %s", u.Other).WithHint(fmt.Sprintf("link that one: paas link %s %s", c.App, u.Other))
+		return Outcome{}, cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
+			Because("it only follows %s", u.Other).WithHint(fmt.Sprintf("link that one: paas link %s %s", c.App, u.Other))
 	}
 	link, exists := app.LinkTo(c.To)
 	if err := c.check(d.State(), &app, link); err != nil {
@@ -48,13 +49,15 @@ func (c LinkApp) apply(d *cluster.Draft) (Outcome, error) {
 		app.NextLink = (link.Number + 1) % cluster.LinkNumbers
 	}
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "link.created", App: c.App, Target: string(c.To), Text: fmt.Sprintf("%s linked to %s at %s", c.App, c.To, link.Host)})
+	c.event(d, cluster.Event{Action: "link.created", App: c.App, Target: string(c.To),
+		Text: fmt.Sprintf("%s linked to %s at %s", c.App, c.To, link.Host)})
 	return config.apply(d)
 }
 
 func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) error {
 	if app.Service != nil {
-		return cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).Because("%s is a service, and links lead from an app to a service", c.App).
+		return cluster.Conflict("link", "%s was not linked to %s", c.App, c.To).
+			Because("%s is a service, and links lead from an app to a service", c.App).
 			WithHint(fmt.Sprintf("name the app first: paas link %s %s", c.To, c.App))
 	}
 	if err := cluster.ValidateConfigKey(c.Variable); err != nil {
@@ -63,14 +66,16 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	refused := cluster.Conflict("link", "%s was not linked to %s", c.App, c.To)
 	otherName := fmt.Sprintf("choose another variable: paas link %s %s --as NAME\nor replace its value: paas link %[1]s %[2]s --replace", c.App, c.To)
 	if len(withoutLink(app.Links, c.To)) >= cluster.MaxLinks {
-		return refused.Because("it has %d links, which is the limit", cluster.MaxLinks).WithHint("list them: paas links -a " + string(c.App))
+		return refused.Because("it has %d links, which is the limit", cluster.MaxLinks).
+			WithHint("list them: paas links -a " + string(c.App))
 	}
 	for _, other := range withoutLink(app.Links, c.To) {
 		if other.Variable == c.Variable && !c.Replace {
 			return refused.Because("%s leads to %s", c.Variable, other.To).WithHint(otherName)
 		}
 		if other.Host == link.Host {
-			return refused.Because("%s leads to %s, which had that name", link.Host, other.To).WithHint(fmt.Sprintf("unlink that first: paas unlink %s %s", c.App, other.To))
+			return refused.Because("%s leads to %s, which had that name", link.Host, other.To).
+				WithHint(fmt.Sprintf("unlink that first: paas unlink %s %s", c.App, other.To))
 		}
 	}
 	if _, set := app.Config[c.Variable]; set && link.Variable != c.Variable && !c.Replace {
@@ -78,13 +83,14 @@ func (c LinkApp) check(s *cluster.State, app *cluster.App, link cluster.Link) er
 	}
 	for n := range s.Nodes() {
 		if n.Apps && n.FeatureLevel < cluster.LevelLinks {
-			return refused.Because("host %s runs version %s, which has no gateway", n.Name, n.Version).WithHint("upgrade " + n.Name + ", then try again")
+			return refused.Because("host %s runs version %s, which has no gateway", n.Name, n.Version).
+				WithHint("upgrade " + n.Name + ", then try again")
 		}
 	}
 	return nil
 }
 
-// UnlinkApp takes a link away, and its config variable in a new release.
+// UnlinkApp removes a link, and removes its config variable in a new release.
 type UnlinkApp struct {
 	By
 	App, To cluster.AppName
@@ -97,11 +103,13 @@ func (c UnlinkApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	link, exists := app.LinkTo(c.To)
 	if !exists {
-		return Outcome{}, cluster.NotFound("link", "app %s has no link to %.60q", c.App, c.To).WithHint("list its links: paas links -a " + string(c.App))
+		return Outcome{}, cluster.NotFound("link", "app %s has no link to %.60q", c.App, c.To).
+			WithHint("list its links: paas links -a " + string(c.App))
 	}
 	app.Links = withoutLink(app.Links, c.To)
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To), Text: fmt.Sprintf("%s is not linked to %s any more", c.App, c.To)})
+	c.event(d, cluster.Event{Action: "link.removed", App: c.App, Target: string(c.To),
+		Text: fmt.Sprintf("%s is not linked to %s any more", c.App, c.To)})
 	if _, set := app.Config[link.Variable]; !set {
 		return Outcome{}, nil
 	}
@@ -116,8 +124,8 @@ func withoutLink(links []cluster.Link, to cluster.AppName) []cluster.Link {
 	return nil
 }
 
-// unlinked refuses the end of an app that others are linked to.
-func unlinked(s *cluster.State, app cluster.AppName) error {
+// checkNoLinks returns an error if other apps are linked to app, which then cannot be destroyed.
+func checkNoLinks(s *cluster.State, app cluster.AppName) error {
 	var names []string
 	for _, from := range s.LinkedTo(app) {
 		if from != app {

@@ -9,8 +9,8 @@ import (
 	"paas/cluster"
 )
 
-// SetCodes gives a person another second factor; nil takes it away. A person who has one proves
-// that. It is refused for people without a password, who would never be asked for a code.
+// SetCodes replaces a user's second factor; nil removes it. If the user already has a second factor, Proof must be
+// valid for it. It is refused for users without a password, because they would never be asked for a code.
 type SetCodes struct {
 	By
 	Name  cluster.UserName
@@ -35,7 +35,8 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 	case c.Codes == nil:
 		return Outcome{}, errUnchanged
 	case old.Password == "":
-		return Outcome{}, cluster.Conflict("no_password", "%s gets no second factor", c.Name).Because("there is no password that it could be asked for with").
+		return Outcome{}, cluster.Conflict("no_password", "%s gets no second factor", c.Name).
+			Because("there is no password that it could be asked for with").
 			WithHint("choose a password first")
 	}
 	u.Codes = c.Codes
@@ -49,8 +50,8 @@ func (c SetCodes) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// LogIn makes the token of a person who showed a second factor or a passkey, which is used up. It is
-// refused if it was before.
+// LogIn stores the token of a user that presented a second factor or a passkey, and marks the proof as used. It is
+// refused if the proof was used before.
 type LogIn struct {
 	By
 	Token cluster.Token
@@ -73,12 +74,12 @@ func (c LogIn) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutUser(u)
 	c.replaceOldest(d, &t)
 	d.PutToken(t)
-	c.event(d, cluster.Event{Action: "user.login", Target: string(t.User), Text: fmt.Sprintf("%s logged in with %s: %s", t.User, c.Proof, t.Name)})
+	c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
+		Text: fmt.Sprintf("%s logged in with %s: %s", t.User, c.Proof, t.Name)})
 	return Outcome{}, nil
 }
 
-// ResetLogin makes a person forget all that they log in with: password, second factor and passkeys. All
-// browsers are logged out but the one that holds Keep.
+// ResetLogin removes a user's password, second factor and passkeys. It ends all their browser sessions except Keep.
 type ResetLogin struct {
 	By
 	Name cluster.UserName
@@ -98,16 +99,17 @@ func (c ResetLogin) apply(d *cluster.Draft) (Outcome, error) {
 			d.RemoveToken(t.ID)
 		}
 	}
-	c.event(d, cluster.Event{Action: "user.reset", Target: string(c.Name), Text: string(c.Name) + " has no password, second factor and passkey any more, and is logged out of all browsers; tokens stay"})
+	c.event(d, cluster.Event{Action: "user.reset", Target: string(c.Name),
+		Text: string(c.Name) + " has no password, second factor and passkey any more, and is logged out of all browsers; tokens stay"})
 	return Outcome{}, nil
 }
 
-// AddPasskey gives a person a passkey. It is refused if it is known already, and if they have
+// AddPasskey adds a passkey to a user. It is refused if the passkey is already registered, or the user has
 // cluster.MaxPasskeys.
 type AddPasskey struct {
 	By
 	Name    cluster.UserName
-	Passkey cluster.Passkey // CreatedAt is By's
+	Passkey cluster.Passkey // CreatedAt is taken from By
 }
 
 func (c AddPasskey) apply(d *cluster.Draft) (Outcome, error) {
@@ -132,11 +134,12 @@ func (c AddPasskey) apply(d *cluster.Draft) (Outcome, error) {
 	u := *old
 	u.Passkeys = append(slices.Clone(old.Passkeys), k)
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name), Text: fmt.Sprintf("%s has a new passkey: %s", c.Name, k.Name), After: k.Name})
+	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name),
+		Text: fmt.Sprintf("%s has a new passkey: %s", c.Name, k.Name), After: k.Name})
 	return Outcome{}, nil
 }
 
-// RemovePasskey takes one from a person.
+// RemovePasskey removes a passkey from a user.
 type RemovePasskey struct {
 	By
 	Name cluster.UserName
@@ -155,11 +158,12 @@ func (c RemovePasskey) apply(d *cluster.Draft) (Outcome, error) {
 	u, name := *old, old.Passkeys[i].Name
 	u.Passkeys = slices.Delete(slices.Clone(old.Passkeys), i, i+1)
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name), Text: fmt.Sprintf("%s has the passkey %s no more", c.Name, name), Before: name})
+	c.event(d, cluster.Event{Action: "user.passkey", Target: string(c.Name),
+		Text: fmt.Sprintf("%s has the passkey %s no more", c.Name, name), Before: name})
 	return Outcome{}, nil
 }
 
-// SetProvider makes an identity provider the one through which people sign in.
+// SetProvider sets the identity provider through which users sign in.
 type SetProvider struct {
 	By
 	Provider cluster.Provider // CreatedAt and CreatedBy are By's
@@ -175,11 +179,12 @@ func (c SetProvider) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	p.CreatedAt, p.CreatedBy = c.At, c.Actor
 	d.PutProvider(&p)
-	c.event(d, cluster.Event{Action: "provider.set", Target: p.Name, Text: fmt.Sprintf("people sign in through %s, %s: %s", p.Name, p.Issuer, rolesText(&p))})
+	c.event(d, cluster.Event{Action: "provider.set", Target: p.Name,
+		Text: fmt.Sprintf("people sign in through %s, %s: %s", p.Name, p.Issuer, rolesText(&p))})
 	return Outcome{}, nil
 }
 
-// rolesText says who gets which role: "ops=operator, others viewer".
+// rolesText describes the provider's role mapping: "ops=operator, all viewer".
 func rolesText(p *cluster.Provider) string {
 	var parts []string
 	for _, g := range p.Groups {
@@ -196,8 +201,8 @@ func rolesText(p *cluster.Provider) string {
 	return strings.Join(parts, ", ")
 }
 
-// RemoveProvider ends sign-in through the identity provider. People stay,
-// with their roles, and with it their links to accounts there.
+// RemoveProvider ends sign-in through the identity provider. Users keep their roles and their links to accounts at the
+// provider.
 type RemoveProvider struct{ By }
 
 func (c RemoveProvider) apply(d *cluster.Draft) (Outcome, error) {
@@ -210,27 +215,27 @@ func (c RemoveProvider) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// SignIn applies what the identity provider said of a person: it makes them if they are new, links
-// them to their account there, gives them their role, and logs their browser in. The last
-// person who owns the cluster stays its owner. It is refused if the name belongs to another
-// account of the same provider.
+// SignIn applies the identity provider's claims about a user. It creates the user if necessary, links them to the
+// account, sets their rights, and stores their browser session. The cluster's last owner stays an owner. It is refused
+// if the name belongs to another account of the same provider.
 type SignIn struct {
 	By
 	Name     cluster.UserName
-	FullName string // of who is new
+	FullName string // used only for a new user
 	Account  cluster.ProviderAccount
-	Rights   cluster.Rights // all that the person has from now on
-	Groups   []string       // those that the provider named, for events
-	Token    cluster.Token  // the browser's; it is not kept if the person has no role any more
+	Rights   cluster.Rights // replaces all of the user's rights
+	Groups   []string       // from the provider, for events
+	Token    cluster.Token  // the browser session; not stored if the user is left without a role
 }
 
 func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 	s := d.State()
 	p := s.Provider()
 	if p == nil || p.Issuer != c.Account.Issuer {
-		return Outcome{}, cluster.Conflict("provider", "%s is not logged in", c.Name).Because("the identity provider was changed meanwhile").WithHint("sign in again")
+		return Outcome{}, cluster.Conflict("provider", "%s is not logged in", c.Name).
+			Because("the identity provider was changed meanwhile").WithHint("sign in again")
 	}
-	old, u, err := c.person(d)
+	old, u, err := c.findUser(d)
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -242,12 +247,14 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 	by := " by " + p.Name + groupsText(c.Groups)
 	switch {
 	case old == nil:
-		c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name), Text: "user " + string(u.Name) + " created: " + u.Rights.String() + by, After: u.Rights.String()})
+		c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name),
+			Text: "user " + string(u.Name) + " created: " + u.Rights.String() + by, After: u.Rights.String()})
 	case old.Account == nil || *old.Account != c.Account:
-		c.event(d, cluster.Event{Action: "user.linked", Target: string(u.Name), Text: string(u.Name) + " is linked to an account at " + p.Name})
+		c.event(d, cluster.Event{Action: "user.linked", Target: string(u.Name),
+			Text: string(u.Name) + " is linked to an account at " + p.Name})
 	}
 	if old != nil {
-		c.roles(d, old, &u, by)
+		c.recordRoleChanges(d, old, &u, by)
 	}
 	d.PutUser(u)
 	if u.Highest() == cluster.RoleNone {
@@ -259,32 +266,36 @@ func (c SignIn) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	c.replaceOldest(d, &t)
 	d.PutToken(t)
-	c.event(d, cluster.Event{Action: "user.login", Target: string(u.Name), Text: fmt.Sprintf("%s logged in through %s: %s", u.Name, p.Name, t.Name)})
+	c.event(d, cluster.Event{Action: "user.login", Target: string(u.Name),
+		Text: fmt.Sprintf("%s logged in through %s: %s", u.Name, p.Name, t.Name)})
 	return Outcome{}, nil
 }
 
-// person returns who signs in as they were, nil if they are new, and a copy to change.
-func (c SignIn) person(d *cluster.Draft) (*cluster.User, cluster.User, error) {
+// findUser returns the existing user, or nil for a new user, and a copy to modify.
+func (c SignIn) findUser(d *cluster.Draft) (*cluster.User, cluster.User, error) {
 	s := d.State()
 	if linked := s.UserAt(c.Account); linked != nil && linked.Name != c.Name {
-		return nil, cluster.User{}, cluster.Conflict("account", "%s is not logged in", c.Name).Because("the account belongs to %s", linked.Name).WithHint("sign in again")
+		return nil, cluster.User{}, cluster.Conflict("account", "%s is not logged in", c.Name).
+			Because("the account belongs to %s", linked.Name).WithHint("sign in again")
 	}
 	old, err := s.User(c.Name)
 	if err != nil {
 		u := cluster.User{Name: c.Name, FullName: c.FullName, CreatedAt: c.At, CreatedBy: c.Actor}
 		if n := len(slices.Collect(s.Users())); n >= cluster.MaxUsers {
-			return nil, u, cluster.Conflict("users", "user %s is not made", u.Name).Because("the cluster has %d, which is the limit", n)
+			return nil, u, cluster.Conflict("users", "user %s is not made", u.Name).
+				Because("the cluster has %d, which is the limit", n)
 		}
 		return nil, u, nil
 	}
 	if old.Account != nil && old.Account.Issuer == c.Account.Issuer && *old.Account != c.Account {
-		return nil, *old, cluster.Conflict("account", "%s is not logged in", c.Name).Because("that name belongs to another account at the provider, which had the same email address").
+		return nil, *old, cluster.Conflict("account", "%s is not logged in", c.Name).
+			Because("that name belongs to another account at the provider, which had the same email address").
 			WithHint("if it is the same person, an owner unlinks the old account: paas users set " + string(c.Name) + " --unlink")
 	}
 	return old, *old, nil
 }
 
-// rights are c's, without apps that are gone. The last person who owns the cluster stays one.
+// rights returns c.Rights without apps that are gone. The cluster's last owner stays an owner.
 func (c SignIn) rights(s *cluster.State, old *cluster.User) cluster.Rights {
 	r := cluster.Rights{Role: c.Rights.Role}
 	if old != nil && old.Role == cluster.RoleOwner && r.Role < cluster.RoleOwner && !ownedWithout(s, old.Name) {
@@ -298,7 +309,7 @@ func (c SignIn) rights(s *cluster.State, old *cluster.User) cluster.Rights {
 	return r
 }
 
-// ownedWithout reports whether a person other than name owns the cluster.
+// ownedWithout reports whether a user other than name owns the cluster.
 func ownedWithout(s *cluster.State, name cluster.UserName) bool {
 	for u := range s.Users() {
 		if u.Role == cluster.RoleOwner && u.Name != name {
@@ -311,7 +322,7 @@ func ownedWithout(s *cluster.State, name cluster.UserName) bool {
 // groupsShown limits how many groups an event names.
 const groupsShown = 10
 
-// groupsText is ", groups ops, devs" for the end of an event's text.
+// groupsText returns a suffix for an event's text, such as ", groups ops, devs".
 func groupsText(groups []string) string {
 	if len(groups) == 0 {
 		return ", no groups"

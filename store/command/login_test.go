@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-// codes are a second factor whose last code was that of a period.
+// codes returns a second factor whose last code was used in the given period.
 func codes(step int64, recovery ...string) *cluster.Codes {
 	c := &cluster.Codes{Secret: cluster.Secret{Key: "k", Box: []byte("sealed")}, Since: by(1).At, Step: step}
 	for _, hash := range recovery {
@@ -94,7 +94,7 @@ func TestResetLogin(t *testing.T) {
 	r.refuse(ResetLogin{By: by(4), Name: "sam"}, cluster.KindNotFound, "user")
 }
 
-// drawFactor draws a command about how a person proves who they are.
+// drawFactor draws a command about a user's login factors.
 func (g *commands) drawFactor(name cluster.UserName) Command {
 	p := cluster.Proof{Step: rapid.Int64Range(0, 9).Draw(g.t, "step")}
 	if rapid.Bool().Draw(g.t, "recovery") {

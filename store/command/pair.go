@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// SetStandby gives a service a standby, with a new volume on Node unless an earlier standby left
-// one. For a service that has a standby it changes Sync.
+// SetStandby adds a standby to a service, with a new volume on Node unless an earlier standby left its volume. If the
+// service has a standby, it changes Sync.
 type SetStandby struct {
 	By
 	App  cluster.AppName
@@ -30,7 +30,7 @@ func (c SetStandby) apply(d *cluster.Draft) (Outcome, error) {
 		app.Pair, app.Formation = &cluster.Pair{}, cluster.CloneConfig(app.Formation)
 		app.Formation[app.Service.Standby()] = 1
 	case app.Pair.Phase.ChangesPrimary(), app.Pair.Phase == cluster.PairUnconfirmed:
-		return Outcome{}, pairIsBusy(&app)
+		return Outcome{}, pairBusyError(&app)
 	case app.Pair.Sync == c.Sync && app.Pair.Phase != cluster.PairEnding:
 		return Outcome{}, errUnchanged
 	}
@@ -51,24 +51,27 @@ func (c SetStandby) attach(d *cluster.Draft, s cluster.Service) error {
 		return err
 	}
 	if c.Node == primary.Node || c.Node == "" {
-		return cluster.Conflict("standby", "%s gets no standby", c.App).Because("it would run on the primary's host").WithHint("choose another one: paas nodes")
+		return cluster.Conflict("standby", "%s gets no standby", c.App).Because("it would run on the primary's host").
+			WithHint("choose another one: paas nodes")
 	}
 	if left, err := d.State().Volume(c.App, s.StandbyVolume()); err != nil {
 		if _, err := (CreateVolume{By: c.By, App: c.App, Name: s.StandbyVolume(), Node: c.Node}).apply(d); err != nil {
 			return err
 		}
 	} else if d.State().IsLeftover(left) && d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
-		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).Because("an earlier service of that name left its data in volume %s", left.Name).
+		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).
+			Because("an earlier service of that name left its data in volume %s", left.Name).
 			WithHint(fmt.Sprintf("destroy that first: paas volumes destroy %s -a %s", left.Name, c.App))
 	} else if left.Node != c.Node {
-		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).Because("an earlier one left its data on another host").
+		return cluster.Conflict("volume_exists", "%s gets no standby", c.App).
+			Because("an earlier one left its data on another host").
 			WithHint(fmt.Sprintf("destroy that first: paas volumes destroy %s -a %s", left.Name, c.App))
 	}
 	changeVolume(d, c.App, s.StandbyVolume(), func(v *cluster.Volume) { v.Process, v.Path = s.Standby(), primary.Path })
 	return nil
 }
 
-func pairIsBusy(app *cluster.App) error {
+func pairBusyError(app *cluster.App) error {
 	return cluster.Conflict("standby", "the standby of %s was not changed", app.Name).Because("its state is changing").
 		WithHint("try again; see the state with: paas services info " + string(app.Name))
 }
@@ -80,7 +83,7 @@ type MovePair struct {
 	App     cluster.AppName
 	Version int64
 	Phase   cluster.PairPhase
-	// Why becomes an event; "" makes none.
+	// Why is the text of an event; "" creates none.
 	Why string
 	// After is a version that the new one has to exceed, and Failover the report of a promotion. Both need
 	// cluster.LevelRecovery.
@@ -95,7 +98,7 @@ func (c MovePair) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	was, s := app.Pair, *app.Service
 	if was == nil || was.Version != c.Version || !was.Phase.LeadsTo(c.Phase) {
-		return Outcome{}, pairIsBusy(&app)
+		return Outcome{}, pairBusyError(&app)
 	}
 	app.Pair = was.Moved(c.Phase, c.At, c.After)
 	if d.State().Settings().FeatureLevel >= cluster.LevelRecovery {
@@ -185,7 +188,7 @@ func (c SetLease) apply(d *cluster.Draft) (Outcome, error) {
 	case err != nil:
 		return Outcome{}, err
 	case app.Pair.Version != c.Version:
-		return Outcome{}, pairIsBusy(&app)
+		return Outcome{}, pairBusyError(&app)
 	case c.Lease < cluster.PairLease || c.Fence < c.Lease:
 		return Outcome{}, cluster.Invalid("standby", "a lease of %s with a fence of %s is not valid", c.Lease, c.Fence)
 	}

@@ -28,7 +28,7 @@ func (c Scale) apply(d *cluster.Draft) (Outcome, error) {
 	var changes, old, now []string
 	for _, t := range slices.Sorted(maps.Keys(c.Quantities)) {
 		n := c.Quantities[t]
-		if err := scaledByLoad(&app, t, n); err != nil {
+		if err := checkManualScaling(&app, t, n); err != nil {
 			return Outcome{}, err
 		}
 		if err := checkQuantity(d.State(), &app, t, n); err != nil {

@@ -46,7 +46,7 @@ func TestProviderCommands(t *testing.T) {
 	}
 }
 
-func TestPeopleComeFromTheProvider(t *testing.T) {
+func TestSignInCreatesUsers(t *testing.T) {
 	r := withApp(t)
 	developer, none := cluster.Rights{Role: cluster.RoleDeveloper}, cluster.Rights{}
 	r.must(provider(), with("ann@example.com", cluster.RoleOwner), signIn(2, "maria@example.com", "1", developer))
@@ -74,13 +74,13 @@ func TestPeopleComeFromTheProvider(t *testing.T) {
 			t.Errorf("no event says %q:\n%s", want, told)
 		}
 	}
-	r.must(signIn(6, "maria@example.com", "2", none)) // who has no role is not logged in
+	r.must(signIn(6, "maria@example.com", "2", none)) // a user without a role is not logged in
 	if _, err := r.state.Token(sessionID(6)); err == nil {
 		t.Error("a person without a role has a session")
 	}
 }
 
-func TestTheLastPersonWhoOwnsStaysOwner(t *testing.T) {
+func TestSignInKeepsTheLastOwner(t *testing.T) {
 	r := withApp(t)
 	viewer := cluster.Rights{Role: cluster.RoleViewer}
 	r.must(provider(), with("ann@example.com", cluster.RoleOwner), with("bob@example.com", cluster.RoleOwner))

@@ -54,7 +54,7 @@ func TestARelapseBringsBackTheReleaseBefore(t *testing.T) {
 	}
 }
 
-func TestOnlyAReleaseOnTrialIsTakenBack(t *testing.T) {
+func TestOnlyAReleaseOnTrialIsRolledBack(t *testing.T) {
 	r, id := changed(t)
 	r.same(relapse(130, id)) // its trial is over
 	r.same(relapse(103, "d-1"))
@@ -63,9 +63,9 @@ func TestOnlyAReleaseOnTrialIsTakenBack(t *testing.T) {
 	r.same(relapse(103, id))
 }
 
-// TestARelapseBelowTheNextReleaseCommand: what serves changes while the next release is
-// prepared, which keeps its config and can be taken back itself.
-func TestARelapseBelowTheNextReleaseCommand(t *testing.T) {
+// The serving release changes while the next release runs its release command. That release keeps its config, and can
+// itself be rolled back.
+func TestRelapseDuringNextReleaseCommand(t *testing.T) {
 	r, id := changed(t)
 	next := release(101)
 	next.Processes["release"] = cluster.Process{}
@@ -86,7 +86,7 @@ func TestARelapseBelowTheNextReleaseCommand(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatDidWellReturns(t *testing.T) {
+func TestOnlyAHealthyReleaseServesAgain(t *testing.T) {
 	healthy := func(restarts int) cluster.Observation {
 		return cluster.Observation{State: cluster.AllocationHealthy, Restarts: restarts, Address: "10.0.0.1:80", StartedAt: by(3).At}
 	}

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// These list what commit fe16b46 stores: its structs, as storedFields returned them there, and the numbers of its
+// These list the stored structs of commit fe16b46, as storedFields returned them there, and the numbers of its
 // commands. They never change.
 var (
 	//go:embed testdata/format2.fields

@@ -54,7 +54,7 @@ var addedFields = map[string]string{
 	"cluster.App.service":            "only CreateService fills it, which has level 3",
 	"cluster.App.maintenance":        "only SetMaintenance fills it, which has level 3",
 	"cluster.App.stopped":            "only Stop fills it, which has level 3",
-	"cluster.Deployment.returns":     "returns is false below level 3",
+	"cluster.Deployment.returns":     "canServeAgain is false below level 3",
 	"cluster.Event.after":            "By.event leaves it out below level 3",
 	"cluster.Event.before":           "By.event leaves it out below level 3",
 	"cluster.Event.request":          "By.event leaves it out below level 3",
@@ -116,8 +116,8 @@ func TestEveryCommandHasItsLevel(t *testing.T) {
 	}
 }
 
-// TestReleasedFieldsAreRead compares what is stored today with what the first release
-// stores: all of it must be read, and servers of both must be able to work together.
+// TestReleasedFieldsAreRead compares today's stored fields with the first release's. All old fields must be readable,
+// and servers of both versions must be able to work together.
 func TestReleasedFieldsAreRead(t *testing.T) {
 	now := storedFields()
 	for line := range releasedLines(released) {
@@ -155,9 +155,8 @@ func TestReleasedFieldsAreRead(t *testing.T) {
 	}
 }
 
-// storedFields lists every struct that is in the log or in a snapshot, one a line:
-// its name, and its fields as they are encoded. A "?" follows what is left out while
-// it is zero.
+// storedFields returns the encoded fields of every struct in the log or in a snapshot, by the struct's name. A "?"
+// marks a field that is omitted while it is zero.
 func storedFields() map[string]string {
 	all := map[string]string{}
 	for t := typeUnknown + 1; t < typesEnd; t++ {

@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// RenameApp gives an app another name, and moves all that is recorded of it there. It is refused
-// while the app is built or deployed. Replicas run on.
+// RenameApp renames an app and all its records. It is refused while the app is being built or deployed. Replicas keep
+// running.
 type RenameApp struct {
 	By
 	Name cluster.AppName
@@ -21,7 +21,8 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if c.To == c.Name {
-		return Outcome{}, cluster.Invalid("app_name", "app %s was not renamed", c.Name).Because("the new name is the one that it has").WithHint("choose another name")
+		return Outcome{}, cluster.Invalid("app_name", "app %s was not renamed", c.Name).
+			Because("the new name is the one that it has").WithHint("choose another name")
 	}
 	if err := c.To.Validate(); err != nil {
 		return Outcome{}, err
@@ -37,35 +38,39 @@ func (c RenameApp) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	for b := range d.State().Builds(c.Name) {
 		if !b.State.Ended() {
-			return Outcome{}, cluster.Conflict("deploy_active", "app %s is being built", c.Name).Because("build %s goes on", b.ID).
+			return Outcome{}, cluster.Conflict("deploy_active", "app %s is being built", c.Name).
+				Because("build %s goes on", b.ID).
 				WithHint(fmt.Sprintf("wait for it, or end it: paas builds cancel %s -a %s", b.ID, c.Name))
 		}
 	}
 	app = c.settleLeftovers(d, app)
-	if err := c.volumesFollow(d.State(), &app); err != nil {
+	if err := c.checkVolumes(d.State(), &app); err != nil {
 		return Outcome{}, err
 	}
 	c.dropTokens(d, c.To)
 	c.endAlerts(d, c.To)
 	d.RenameApp(app, c.To, c.At)
-	c.event(d, cluster.Event{Action: "app.renamed", App: c.To, Target: string(c.To), Text: fmt.Sprintf("app %s renamed to %s", c.Name, c.To),
+	c.event(d, cluster.Event{Action: "app.renamed", App: c.To, Target: string(c.To),
+		Text:   fmt.Sprintf("app %s renamed to %s", c.Name, c.To),
 		Before: string(c.Name), After: string(c.To)})
 	return Outcome{}, nil
 }
 
-// volumesFollow reports why the app's volumes could not be found under its new name: one of an app that
-// is gone has the same name, or the host that has the data looks for it under the old one.
-func (c RenameApp) volumesFollow(s *cluster.State, app *cluster.App) error {
+// checkVolumes checks that the app's volumes can be found under its new name. They cannot if a destroyed app left a
+// volume of the same name, or if the volume's host is too old and looks it up by the old name.
+func (c RenameApp) checkVolumes(s *cluster.State, app *cluster.App) error {
 	for v := range s.VolumesOf(c.Name) {
 		if v.Destroyed || app.Leftovers != nil && app.Leftovers.Volumes[v.ID] {
 			continue
 		}
 		if _, err := s.Volume(c.To, v.Name); err == nil {
-			return cluster.Conflict("volume_exists", "app %s was not renamed", c.Name).Because("both it and an earlier app %s have a volume %s", c.To, v.Name).
+			return cluster.Conflict("volume_exists", "app %s was not renamed", c.Name).
+				Because("both it and an earlier app %s have a volume %s", c.To, v.Name).
 				WithHint(fmt.Sprintf("choose another name, or destroy that one: paas volumes destroy %s -a %s", v.Name, c.To))
 		}
 		if n, err := s.Node(v.Node); err == nil && n.FeatureLevel < cluster.LevelRenames {
-			return cluster.Conflict("upgrade", "app %s was not renamed", c.Name).Because("host %s has its volume %s and runs version %s, which would not find it", n.Name, v.Name, n.Version).
+			return cluster.Conflict("upgrade", "app %s was not renamed", c.Name).
+				Because("host %s has its volume %s and runs version %s, which would not find it", n.Name, v.Name, n.Version).
 				WithHint("upgrade " + n.Name + ", then try again")
 		}
 	}
@@ -118,7 +123,7 @@ func (b By) settleLeftovers(d *cluster.Draft, app cluster.App) cluster.App {
 }
 
 // guardLeftovers removes a destroyed app from its tokens if earlier apps left data under its name. Without the app,
-// nothing tells that data from its own.
+// that data cannot be distinguished from its own.
 func (b By) guardLeftovers(d *cluster.Draft, app cluster.AppName) {
 	s := d.State()
 	if s.Settings().FeatureLevel < cluster.LevelRecovery {

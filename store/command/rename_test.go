@@ -70,7 +70,7 @@ func TestRenameMovesEverythingOfAnApp(t *testing.T) {
 		t.Errorf("the old name is still in %v, want %v", left, want)
 	}
 	namesOf(reflect.ValueOf(after), "weblog", "", &is)
-	if was = append(was, ".Events.App"); !slices.Equal(slices.Sorted(slices.Values(is)), slices.Sorted(slices.Values(was))) { // that of the rename is new
+	if was = append(was, ".Events.App"); !slices.Equal(slices.Sorted(slices.Values(is)), slices.Sorted(slices.Values(was))) { // the rename adds an event
 		t.Errorf("the new name is in %v\nthe old one was in %v", is, was)
 	}
 	for _, table := range []string{".Apps.", ".Releases.", ".Builds.", ".Deployments.", ".Allocations.", ".Domains.", ".Volumes.", ".Tokens.", ".Events.", ".Repositories.", ".Users.", ".Drains.", ".Provider."} {
@@ -144,7 +144,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// An old name is free again, and its next app shares nothing with the one that had it before.
+// An old name is free again, and a new app with that name shares nothing with the renamed app.
 func TestOldNameIsFreeAgain(t *testing.T) {
 	r := withApp(t)
 	r.must(RenameApp{By: by(2), Name: "blog", To: "weblog"})

@@ -12,9 +12,9 @@ func Restore(s *cluster.State, node cluster.NodeID) *cluster.State {
 	return withNewSequence(withoutCopies(withUnconfirmedPairs(withoutServers(s, node))), node)
 }
 
-// withNewSequence skips the IDs that the cluster may have given out since the backup, because hosts may still have
-// volumes and containers with them. The distance is drawn from node, which is random, so that two restores of one
-// backup continue at different numbers, whatever the clocks say.
+// withNewSequence skips the IDs that the cluster may have issued since the backup, because hosts may still have volumes
+// and containers with them. The distance is derived from node, which is random, so two restores of one backup continue
+// at different numbers regardless of the clocks.
 func withNewSequence(s *cluster.State, node cluster.NodeID) *cluster.State {
 	const least, spread = 1_000_000_000, 1_000_000_000_000
 	sum := sha256.Sum256([]byte(node))
@@ -23,8 +23,8 @@ func withNewSequence(s *cluster.State, node cluster.NodeID) *cluster.State {
 	return d.State()
 }
 
-// withoutCopies forgets incomplete volumes. The leader would destroy them, but a copy may have been finished and used
-// since the backup. Without a record it is an orphan.
+// withoutCopies removes the records of incomplete volumes. The leader would destroy them, but a copy may have been
+// finished and used since the backup. Without a record the volume is an orphan.
 func withoutCopies(s *cluster.State) *cluster.State {
 	d := s.Draft(s.Index())
 	for v := range s.Volumes() {
@@ -38,18 +38,16 @@ func withoutCopies(s *cluster.State) *cluster.State {
 	return d.State()
 }
 
-// withoutServers drops the servers of the cluster that a backup is of, and ends the
-// builds that they had under way: a restore is for the day on which they are gone,
-// and none of them but node may come back as who it was. What ran on them is
-// replaced and forgotten. Hosts that are agents only stay. Volumes keep the ID of their
-// node until a host reports them.
+// withoutServers removes the servers of the backed-up cluster and fails their running builds. A restore assumes that
+// they are lost, so none of them except node may rejoin with its old identity. Their replicas are replaced. Agent-only
+// hosts stay. Volumes keep the ID of their node until a host reports them.
 func withoutServers(s *cluster.State, node cluster.NodeID) *cluster.State {
 	d := s.Draft(s.Index())
 	for n := range s.Nodes() {
 		if n.Server {
 			d.RemoveNode(n.ID)
 			if n.ID != node {
-				d.PutRemoved(cluster.Removed{Node: n.ID, Name: n.Name}) // its certificate is as good as ever
+				d.PutRemoved(cluster.Removed{Node: n.ID, Name: n.Name}) // its certificate is still valid
 			}
 		}
 	}

@@ -43,13 +43,15 @@ func (c SetLogins) apply(d *cluster.Draft) (Outcome, error) {
 	if err := app.NoUpgrade("the password was not changed"); err != nil {
 		return Outcome{}, err
 	}
-	text := map[int]string{1: "the old password of %s is not valid any more", 2: "%s has a new password beside the old one"}[len(c.Logins)]
+	text := map[int]string{1: "the old password of %s is not valid any more",
+		2: "%s has a new password beside the old one"}[len(c.Logins)]
 	if text == "" {
 		return Outcome{}, cluster.Invalid("service", "a service has one login or two, not %d", len(c.Logins))
 	}
 	for _, v := range c.Renewed {
 		if user, err := d.State().App(v.App); err == nil && bytes.Equal(user.Config[v.Key].Box, v.Old.Box) {
-			return Outcome{}, cluster.Conflict("service", "the old password is still valid").Because("%s has it in %s again", v.App, v.Key).
+			return Outcome{}, cluster.Conflict("service", "the old password is still valid").
+				Because("%s has it in %s again", v.App, v.Key).
 				WithHint("try again: paas services rotate " + string(c.App))
 		}
 		v.replace(d)
@@ -69,8 +71,8 @@ func liveService(d *cluster.Draft, name cluster.AppName) (cluster.App, error) {
 	return app, err
 }
 
-// CreateService makes an app that is a service, with its volume at Path. A release
-// has to follow. It is refused if an earlier service of the name left its volume, unless Reuse asks for that one.
+// CreateService creates an app that is a service, with its volume at Path. A release has to follow. It is refused if an
+// earlier service of the same name left its volume, unless Reuse is set.
 type CreateService struct {
 	By
 	Name    cluster.AppName
@@ -81,7 +83,7 @@ type CreateService struct {
 	// Node gets the volume; "" leaves that to the scheduler. Restore marks the volume as incomplete until FinishVolume.
 	Node    cluster.NodeID
 	Restore bool
-	// Archive is for its scheduled backups; "" makes none.
+	// Archive receives its scheduled backups; "" schedules none.
 	Archive cluster.ArchiveID
 }
 
@@ -89,7 +91,7 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := (CreateApp{By: c.By, Name: c.Name}).apply(d); err != nil {
 		return Outcome{}, err
 	}
-	if err := c.volume(d); err != nil {
+	if err := c.ensureVolume(d); err != nil {
 		return Outcome{}, err
 	}
 	app, err := liveApp(d, c.Name)
@@ -99,7 +101,8 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 	app.Service, app.Formation = &c.Service, map[cluster.ProcessType]int{c.Service.Process(): 1}
 	app.Logins = []cluster.Login{c.Login}
 	d.PutApp(app)
-	if _, err := (AttachVolume{By: c.By, App: c.Name, Name: c.Service.Volume(), Process: c.Service.Process(), Path: c.Path}).apply(d); err != nil {
+	if _, err := (AttachVolume{By: c.By, App: c.Name, Name: c.Service.Volume(), Process: c.Service.Process(),
+		Path: c.Path}).apply(d); err != nil {
 		return Outcome{}, err
 	}
 	if standby, err := d.State().Volume(c.Name, c.Service.StandbyVolume()); err == nil && c.Reuse {
@@ -114,26 +117,30 @@ func (c CreateService) apply(d *cluster.Draft) (Outcome, error) {
 	return KeepArchive{By: c.By, ID: c.Archive, App: c.Name, Volume: c.Service.Volume(), Scheduled: true}.apply(d)
 }
 
-// volume makes sure that the service has the volume that was asked for.
-func (c CreateService) volume(d *cluster.Draft) error {
+// ensureVolume creates or reuses the service's volume.
+func (c CreateService) ensureVolume(d *cluster.Draft) error {
 	name := c.Service.Volume()
 	_, missing := d.State().Volume(c.Name, name)
 	switch {
 	case c.Reuse && (c.Restore || c.Node != ""):
-		return cluster.Invalid("service", "service %s was not created", c.Name).Because("data that is reused stays as and where it is").WithHint("leave out --reuse or --node")
+		return cluster.Invalid("service", "service %s was not created", c.Name).
+			Because("data that is reused stays as and where it is").WithHint("leave out --reuse or --node")
 	case c.Reuse:
 		return missing
 	case missing == nil && c.Restore:
-		return cluster.Conflict("volume_exists", "nothing was restored").Because("an earlier service %s left its data in volume %s, and a restore overwrites nothing", c.Name, name).WithHint("choose another name")
+		return cluster.Conflict("volume_exists", "nothing was restored").
+			Because("an earlier service %s left its data in volume %s, and a restore overwrites nothing", c.Name, name).
+			WithHint("choose another name")
 	case missing == nil:
-		return cluster.Conflict("volume_exists", "service %s was not created", c.Name).Because("an earlier one of that name left its data in volume %s", name).
+		return cluster.Conflict("volume_exists", "service %s was not created", c.Name).
+			Because("an earlier one of that name left its data in volume %s", name).
 			WithHint(fmt.Sprintf("go on with that data: add --reuse\nor destroy it: paas volumes destroy %s -a %s", name, c.Name))
 	}
 	_, err := CreateVolume{By: c.By, App: c.Name, Name: name, Node: c.Node}.apply(d)
 	return err
 }
 
-// BeginUpgrade joins a service that serves to a new one, which is to copy and follow it.
+// BeginUpgrade pairs the service App with the service New, which copies App and then replicates from it.
 type BeginUpgrade struct {
 	By
 	App, New cluster.AppName
@@ -152,14 +159,16 @@ func (c BeginUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		d.PutApp(app)
 	}
 	if len(d.State().LinkedTo(c.New)) > 0 {
-		return Outcome{}, cluster.Conflict("linked", "no upgrade was begun").Because("apps are linked to %s already", c.New).WithHint("choose another name with --as")
+		return Outcome{}, cluster.Conflict("linked", "no upgrade was begun").
+			Because("apps are linked to %s already", c.New).WithHint("choose another name with --as")
 	}
-	c.event(d, cluster.Event{Action: "upgrade.begun", App: c.App, Target: string(c.New), Text: fmt.Sprintf("%s copies %s", c.New, c.App)})
+	c.event(d, cluster.Event{Action: "upgrade.begun", App: c.App, Target: string(c.New),
+		Text: fmt.Sprintf("%s copies %s", c.New, c.App)})
 	return Outcome{}, nil
 }
 
-// MoveUpgrade takes both services of an upgrade from one phase to another; UpgradeEnded only App.
-// With Switch the other service serves from now on, and links lead to it.
+// MoveUpgrade moves both services of an upgrade to another phase; UpgradeEnded applies only to App. With Switch the
+// other service serves from now on, and links point to it.
 type MoveUpgrade struct {
 	By
 	App      cluster.AppName
@@ -173,14 +182,17 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	was := app.Upgrade
-	if was == nil || was.Phase != c.From || c.Switch && (!was.Serves || c.From != cluster.UpgradeSwitching) || (c.To == cluster.UpgradeEnded) != (c.From == cluster.UpgradeEnding) {
+	if was == nil || was.Phase != c.From || c.Switch && (!was.Serves || c.From != cluster.UpgradeSwitching) ||
+		(c.To == cluster.UpgradeEnded) != (c.From == cluster.UpgradeEnding) {
 		return Outcome{}, cluster.Conflict("service", "the upgrade of %s was not changed", c.App).
-			Because("its state is %q", cmp.Or(was, &cluster.Upgrade{Phase: cluster.UpgradeEnded}).Phase).WithHint("see: paas services info " + string(c.App))
+			Because("its state is %q", cmp.Or(was, &cluster.Upgrade{Phase: cluster.UpgradeEnded}).Phase).
+			WithHint("see: paas services info " + string(c.App))
 	}
 	if c.To == cluster.UpgradeEnded {
 		app.Upgrade = nil
 		d.PutApp(app)
-		c.event(d, cluster.Event{Action: "upgrade.ended", App: c.App, Target: string(was.Other), Text: fmt.Sprintf("%s and %s do not follow each other any more", c.App, was.Other)})
+		c.event(d, cluster.Event{Action: "upgrade.ended", App: c.App, Target: string(was.Other),
+			Text: fmt.Sprintf("%s and %s do not follow each other any more", c.App, was.Other)})
 		return Outcome{}, nil
 	}
 	other, err := liveService(d, was.Other)
@@ -194,7 +206,8 @@ func (c MoveUpgrade) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutApp(other)
 	if c.Switch {
 		d.MoveLinks(app.Name, other.Name)
-		c.event(d, cluster.Event{Action: "upgrade.switched", App: c.App, Target: string(other.Name), Text: fmt.Sprintf("%s serves the apps of %s, which follows it", other.Name, c.App)})
+		c.event(d, cluster.Event{Action: "upgrade.switched", App: c.App, Target: string(other.Name),
+			Text: fmt.Sprintf("%s serves the apps of %s, which follows it", other.Name, c.App)})
 	}
 	return Outcome{}, nil
 }

@@ -23,20 +23,22 @@ func (c CreateToken) apply(d *cluster.Draft) (Outcome, error) {
 	d.PutToken(t)
 	switch {
 	case t.Once && t.Invited:
-		c.event(d, cluster.Event{Action: "user.invited", Target: string(t.User), Text: fmt.Sprintf("%s is invited until %s", t.User, t.ExpiresAt.Format(time.DateOnly))})
+		c.event(d, cluster.Event{Action: "user.invited", Target: string(t.User),
+			Text: fmt.Sprintf("%s is invited until %s", t.User, t.ExpiresAt.Format(time.DateOnly))})
 	case t.User != "" && t.Session:
-		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User), Text: fmt.Sprintf("%s logged in with a password: %s", t.User, t.Name)})
+		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
+			Text: fmt.Sprintf("%s logged in with a password: %s", t.User, t.Name)})
 	default:
 		c.event(d, cluster.Event{Action: "token.created", Target: string(t.ID), Text: fmt.Sprintf("token %s created with scope %s", t.Name, t.Scope)})
 	}
 	return Outcome{}, nil
 }
 
-// maxSessions limits the browsers in which a person is logged in at once.
+// maxSessions limits the concurrent browser sessions of a user.
 const maxSessions = 20
 
-// replaceOldest makes room for a person's new token: the last invitation is void with the
-// next one, and the browser that logged in first has to do so again.
+// replaceOldest makes room for a user's new token. A new invitation revokes the previous invitation, and a session
+// beyond maxSessions revokes the oldest session.
 func (b By) replaceOldest(d *cluster.Draft, t *cluster.Token) {
 	var sessions []*cluster.Token
 	for other := range d.State().Tokens() {
@@ -55,7 +57,7 @@ func (b By) replaceOldest(d *cluster.Draft, t *cluster.Token) {
 	}
 }
 
-// newToken validates t and stamps it.
+// newToken validates t and sets its creation time and author.
 func (b By) newToken(s *cluster.State, t cluster.Token) (cluster.Token, error) {
 	if err := t.Validate(); err != nil {
 		return t, err
@@ -108,7 +110,8 @@ func (c ExchangeToken) apply(d *cluster.Draft) (Outcome, error) {
 	c.replaceOldest(d, &t)
 	d.PutToken(t)
 	if t.User != "" {
-		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User), Text: fmt.Sprintf("%s logged in with a link: %s", t.User, t.Name)})
+		c.event(d, cluster.Event{Action: "user.login", Target: string(t.User),
+			Text: fmt.Sprintf("%s logged in with a link: %s", t.User, t.Name)})
 		return Outcome{}, nil
 	}
 	c.event(d, cluster.Event{Action: "token.exchanged", Target: string(t.ID), Text: fmt.Sprintf("one-time token %s exchanged for token %s with scope %s", once.ID, t.Name, t.Scope)})
@@ -129,5 +132,5 @@ func (c RevokeToken) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	d.RemoveToken(c.ID)
 	c.event(d, cluster.Event{Action: "token.revoked", Target: string(t.ID), Text: fmt.Sprintf("token %s revoked", t.Name)})
-	return Outcome{}, c.keepsOwner(s, d)
+	return Outcome{}, c.checkOwnerRemains(s, d)
 }

@@ -6,14 +6,14 @@ import (
 	"paas/cluster"
 )
 
-// SetTraffic replaces the rules for the requests to an app; nil takes them away. It is refused when
-// a user has no password.
+// SetTraffic replaces an app's traffic rules; nil removes them. It is refused if the rules have a user without a
+// password.
 type SetTraffic struct {
 	By
 	App   cluster.AppName
 	Rules *cluster.TrafficRules `cbor:",omitempty"`
-	// Instead holds the rules that were read before. If the app has others by now, the command is refused: another
-	// change would be lost. nil replaces any.
+	// Instead holds the rules that the proposer read. If the app's rules have changed since, the command is refused, so
+	// that the other change is not lost. If nil, any rules are replaced.
 	Instead *cluster.TrafficRules `cbor:",omitempty"`
 }
 
@@ -30,13 +30,15 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 		now = *c.Rules
 	}
 	if c.Instead != nil && !was.Equal(*c.Instead) {
-		return Outcome{}, cluster.Conflict("traffic_changed", "the rules were not changed").Because("another change came first").WithHint("try again")
+		return Outcome{}, cluster.Conflict("traffic_changed", "the rules were not changed").
+			Because("another change came first").WithHint("try again")
 	}
 	if err := now.Validate(); err != nil {
 		return Outcome{}, err
 	}
 	if (now.User == "") != (now.PasswordHash == "") {
-		return Outcome{}, cluster.Invalid("password", "the rules were not changed").Because("a name and a password belong together")
+		return Outcome{}, cluster.Invalid("password", "the rules were not changed").
+			Because("a name and a password belong together")
 	}
 	if was.Equal(now) {
 		return Outcome{}, errUnchanged
@@ -49,12 +51,13 @@ func (c SetTraffic) apply(d *cluster.Draft) (Outcome, error) {
 		app.OwnTraffic = &own
 	}
 	d.PutApp(app)
-	c.event(d, cluster.Event{Action: "traffic.set", App: c.App, Text: "requests: " + now.String(), Before: was.String(), After: now.String()})
+	c.event(d, cluster.Event{Action: "traffic.set", App: c.App, Text: "requests: " + now.String(), Before: was.String(),
+		After: now.String()})
 	return Outcome{}, nil
 }
 
-// adoptTraffic takes over the rules of the release r that serves from now on. If it has none, those hold that people
-// set by command. The password stays.
+// adoptTraffic applies the rules of the release r that now serves. If it has none, the rules that users set by command
+// apply. The password is kept.
 func (b By) adoptTraffic(d *cluster.Draft, r *cluster.Release, app *cluster.App) {
 	var was cluster.TrafficRules
 	if app.Traffic != nil {
@@ -76,11 +79,12 @@ func (b By) adoptTraffic(d *cluster.Draft, r *cluster.Release, app *cluster.App)
 		app.Traffic = &now
 	}
 	if text := now.Since(was, word); text != "" {
-		b.event(d, cluster.Event{Action: "traffic.set", App: app.Name, Target: r.Version.String(), Text: text, Before: was.String(), After: now.String()})
+		b.event(d, cluster.Event{Action: "traffic.set", App: app.Name, Target: r.Version.String(), Text: text,
+			Before: was.String(), After: now.String()})
 	}
 }
 
-// SetMaintenance shows visitors of an app a page, or lets them in again. Page is the app's own; "" is the routers'.
+// SetMaintenance turns an app's maintenance mode on or off. Page is a custom page, or "" for the routers' default.
 type SetMaintenance struct {
 	By
 	App  cluster.AppName
@@ -108,7 +112,8 @@ func (c SetMaintenance) apply(d *cluster.Draft) (Outcome, error) {
 			return Outcome{}, err
 		}
 	}
-	e := cluster.Event{Action: "maintenance.began", App: c.App, Text: "maintenance began: visitors get a page in place of the app"}
+	e := cluster.Event{Action: "maintenance.began", App: c.App,
+		Text: "maintenance began: visitors get a page in place of the app"}
 	now := cluster.Maintenance{Since: c.At, By: c.Actor, Page: c.Page, Own: c.Page != ""}
 	if was != nil {
 		if was.Page == c.Page {

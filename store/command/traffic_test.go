@@ -56,7 +56,7 @@ func TestTrafficRules(t *testing.T) {
 	}
 }
 
-// TestRulesOfAReleaseGoWithIt: those that people set by command, and the password, are there before and after.
+// The rules that users set by command, and the password, apply before and after a release with its own rules.
 func TestRulesOfAReleaseGoWithIt(t *testing.T) {
 	r := withApp(t)
 	r.deploy(1, cluster.DeploymentSucceeded)

@@ -7,11 +7,10 @@ import (
 	"paas/cluster"
 )
 
-// CreateUser lets a person in. It is refused if the name is taken, and if there are
-// cluster.MaxUsers people.
+// CreateUser creates a user. It is refused if the name is taken, or if there are cluster.MaxUsers users.
 type CreateUser struct {
 	By
-	User cluster.User // CreatedAt and CreatedBy are By's; it has no password yet
+	User cluster.User // CreatedAt and CreatedBy are taken from By; Password is ignored
 }
 
 func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
@@ -21,10 +20,12 @@ func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if _, err := d.State().User(u.Name); err == nil {
 		return Outcome{}, cluster.Conflict("user_exists", "user %s exists already", u.Name).
-			WithHint("send another invitation: paas users invite " + string(u.Name) + "\nor change what they may do: paas users set " + string(u.Name) + " --role ROLE")
+			WithHint("send another invitation: paas users invite " + string(u.Name) +
+				"\nor change what they may do: paas users set " + string(u.Name) + " --role ROLE")
 	}
 	if n := len(slices.Collect(d.State().Users())); n >= cluster.MaxUsers {
-		return Outcome{}, cluster.Conflict("users", "user %s is not made", u.Name).Because("the cluster has %d, which is the limit", n).
+		return Outcome{}, cluster.Conflict("users", "user %s is not made", u.Name).
+			Because("the cluster has %d, which is the limit", n).
 			WithHint("remove one: paas users remove NAME")
 	}
 	given := u.Rights
@@ -36,21 +37,22 @@ func (c CreateUser) apply(d *cluster.Draft) (Outcome, error) {
 		u.Rights = u.With(app, given.Apps[app])
 	}
 	d.PutUser(u)
-	c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name), Text: "user " + string(u.Name) + " created: " + u.Rights.String(), After: u.Rights.String()})
+	c.event(d, cluster.Event{Action: "user.created", Target: string(u.Name),
+		Text: "user " + string(u.Name) + " created: " + u.Rights.String(), After: u.Rights.String()})
 	return Outcome{}, nil
 }
 
-// UpdateUser changes what a person may do; what is nil stays, and so do apps that are not
-// named. It is refused if it takes the last owner from the cluster.
+// UpdateUser changes a user. Nil fields and unlisted apps are unchanged. It is refused if it would remove the cluster's
+// last owner.
 type UpdateUser struct {
 	By
 	Name     cluster.UserName
 	FullName *string
 	Role     *cluster.Role
-	// Apps are roles in single apps; RoleNone takes one away. One that the person has in the
-	// whole cluster is refused.
+	// Apps sets roles in individual apps; RoleNone removes a role. A role that the user already has cluster-wide is
+	// refused.
 	Apps map[cluster.AppName]cluster.Role
-	// Unlink forgets the person's account at the identity provider.
+	// Unlink removes the link to the user's account at the identity provider.
 	Unlink bool `cbor:",omitempty"`
 }
 
@@ -66,12 +68,12 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Role != nil {
 		u.Rights = cluster.Rights{Role: *c.Role}
-		for _, app := range slices.Sorted(maps.Keys(old.Apps)) { // those below the new role are of no use
+		for _, app := range slices.Sorted(maps.Keys(old.Apps)) { // With drops the roles that the new role includes
 			u.Rights = u.With(app, old.Apps[app])
 		}
 	}
 	for _, app := range slices.Sorted(maps.Keys(c.Apps)) {
-		if err := c.mayHave(d, &u, app); err != nil {
+		if err := c.checkAppRole(d, &u, app); err != nil {
 			return Outcome{}, err
 		}
 		u.Rights = u.With(app, c.Apps[app])
@@ -81,21 +83,23 @@ func (c UpdateUser) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	if c.Unlink && u.Account != nil {
 		u.Account = nil
-		c.event(d, cluster.Event{Action: "user.unlinked", Target: string(u.Name), Text: string(u.Name) + " is linked to no account at the identity provider any more"})
+		c.event(d, cluster.Event{Action: "user.unlinked", Target: string(u.Name),
+			Text: string(u.Name) + " is linked to no account at the identity provider any more"})
 	}
 	if u.FullName == old.FullName && u.Account == old.Account && old.Covers(u.Rights) && u.Covers(old.Rights) {
 		return Outcome{}, errUnchanged
 	}
 	d.PutUser(u)
-	c.roles(d, old, &u, "")
+	c.recordRoleChanges(d, old, &u, "")
 	if old.FullName != u.FullName {
-		c.event(d, cluster.Event{Action: "user.named", Target: string(u.Name), Text: string(u.Name) + " is called " + u.FullName, Before: old.FullName, After: u.FullName})
+		c.event(d, cluster.Event{Action: "user.named", Target: string(u.Name),
+			Text: string(u.Name) + " is called " + u.FullName, Before: old.FullName, After: u.FullName})
 	}
-	return Outcome{}, c.keepsOwner(s, d)
+	return Outcome{}, c.checkOwnerRemains(s, d)
 }
 
-// mayHave refuses a role in an app that would change nothing.
-func (c UpdateUser) mayHave(d *cluster.Draft, u *cluster.User, app cluster.AppName) error {
+// checkAppRole returns an error for a role in an app that would change nothing.
+func (c UpdateUser) checkAppRole(d *cluster.Draft, u *cluster.User, app cluster.AppName) error {
 	if _, err := liveApp(d, app); err != nil {
 		return err
 	}
@@ -103,26 +107,29 @@ func (c UpdateUser) mayHave(d *cluster.Draft, u *cluster.User, app cluster.AppNa
 	switch role := c.Apps[app]; {
 	case role > cluster.RoleNone && role <= u.Role:
 		return cluster.Conflict("role_covered", "nothing is changed in app %s", app).
-			Because("%s is %s in the whole cluster, which includes it", u.Name, u.Role).WithHint("change that with: paas " + everywhere)
+			Because("%s is %s in the whole cluster, which includes it", u.Name, u.Role).
+			WithHint("change that with: paas " + everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone && u.Role > cluster.RoleNone:
 		return cluster.Conflict("role_covered", "%s keeps access to app %s", u.Name, app).
 			Because("%s is %s in the whole cluster", u.Name, u.Role).WithHint("change that with: paas " + everywhere)
 	case role == cluster.RoleNone && u.Apps[app] == cluster.RoleNone:
-		return cluster.NotFound("access", "%s has no access to app %s", u.Name, app).WithHint("see who has it: paas access -a " + string(app))
+		return cluster.NotFound("access", "%s has no access to app %s", u.Name, app).
+			WithHint("see who has it: paas access -a " + string(app))
 	}
 	return nil
 }
 
-// roles tells what a person may do now and could not before, or the other way round, of each
-// app by itself, so that it is in the events of the app. why is "" or ends each text.
-func (b By) roles(d *cluster.Draft, old, now *cluster.User, why string) {
+// recordRoleChanges records an event for each changed role. Each app gets its own event, so that it appears in that app's events.
+// why is appended to each text.
+func (b By) recordRoleChanges(d *cluster.Draft, old, now *cluster.User, why string) {
 	name := string(now.Name)
 	tell := func(app cluster.AppName, before, after cluster.Role) {
 		text := name + ": " + before.String() + " → " + after.String()
 		if app != "" {
 			text += " in app " + string(app)
 		}
-		b.event(d, cluster.Event{Action: "user.role", App: app, Target: name, Text: text + why, Before: before.String(), After: after.String()})
+		b.event(d, cluster.Event{Action: "user.role", App: app, Target: name, Text: text + why, Before: before.String(),
+			After: after.String()})
 	}
 	if old.Role != now.Role {
 		tell("", old.Role, now.Role)
@@ -136,8 +143,7 @@ func (b By) roles(d *cluster.Draft, old, now *cluster.User, why string) {
 	}
 }
 
-// RemoveUser ends a person's access, and with it all of their tokens. It is refused for the
-// last owner.
+// RemoveUser removes a user and all their tokens. It is refused for the last owner.
 type RemoveUser struct {
 	By
 	Name cluster.UserName
@@ -150,13 +156,14 @@ func (c RemoveUser) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	d.RemoveUser(c.Name)
-	c.event(d, cluster.Event{Action: "user.removed", Target: string(c.Name), Text: "user " + string(c.Name) + " removed, with all tokens", Before: u.Rights.String()})
-	return Outcome{}, c.keepsOwner(s, d)
+	c.event(d, cluster.Event{Action: "user.removed", Target: string(c.Name),
+		Text: "user " + string(c.Name) + " removed, with all tokens", Before: u.Rights.String()})
+	return Outcome{}, c.checkOwnerRemains(s, d)
 }
 
-// keepsOwner refuses a change that leaves a cluster without an owner that had one. From
-// the feature level cluster.LevelPeople on, that is: all servers have to agree.
-func (b By) keepsOwner(before *cluster.State, d *cluster.Draft) error {
+// checkOwnerRemains returns an error if a change removes the cluster's last owner. It applies only from cluster.LevelPeople
+// on, because all servers must get the same result.
+func (b By) checkOwnerRemains(before *cluster.State, d *cluster.Draft) error {
 	if before.Settings().FeatureLevel < cluster.LevelPeople || !before.Owned(b.At) || d.State().Owned(b.At) {
 		return nil
 	}
@@ -164,12 +171,11 @@ func (b By) keepsOwner(before *cluster.State, d *cluster.Draft) error {
 		WithHint("make another one first: paas users invite NAME --role owner")
 }
 
-// SetPassword replaces a person's password. All browsers are logged out but the one that
-// holds Keep.
+// SetPassword replaces a user's password. It ends all their browser sessions except Keep.
 type SetPassword struct {
 	By
 	Name cluster.UserName
-	Hash string // of package identity
+	Hash string // from package identity
 	Keep cluster.TokenID
 }
 
@@ -199,7 +205,7 @@ func (c SetPassword) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// ForgetTokens drops those of the tokens that have expired.
+// ForgetTokens removes the listed tokens that have expired.
 type ForgetTokens struct {
 	By
 	IDs []cluster.TokenID
@@ -215,7 +221,8 @@ func (c ForgetTokens) apply(d *cluster.Draft) (Outcome, error) {
 		unchanged = nil
 		d.RemoveToken(id)
 		if !t.Once && !t.Session { // its owner may look for it
-			c.event(d, cluster.Event{Action: "token.expired", Target: string(id), Text: "token " + t.Name + " expired and is forgotten"})
+			c.event(d, cluster.Event{Action: "token.expired", Target: string(id),
+				Text: "token " + t.Name + " expired and is forgotten"})
 		}
 	}
 	return Outcome{}, unchanged

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-// with is a person's name and role.
+// with creates a user with a role.
 func with(name cluster.UserName, role cluster.Role) CreateUser {
 	return CreateUser{By: by(1), User: cluster.User{Name: name, Rights: cluster.Rights{Role: role}}}
 }
@@ -23,7 +23,7 @@ func inApp(n int, name cluster.UserName, app cluster.AppName, role cluster.Role)
 	return UpdateUser{By: by(n), Name: name, Apps: map[cluster.AppName]cluster.Role{app: role}}
 }
 
-// of is a person's token.
+// of returns a token of a user.
 func of(name cluster.UserName, id cluster.TokenID) cluster.Token {
 	t := token(id, cluster.ScopeAdmin)
 	t.User = name
@@ -58,7 +58,7 @@ func TestUsers(t *testing.T) {
 	r.refuse(RemoveUser{By: by(6), Name: "maria"}, cluster.KindNotFound, "user")
 }
 
-func TestEventsSayWhichRequestItWas(t *testing.T) {
+func TestEventsRecordTheirRequest(t *testing.T) {
 	for level, want := range map[int]string{cluster.LevelPeople - 1: "", cluster.LevelPeople: "192.0.2.7"} {
 		r := newReplica(t)
 		first := bootstrapCommand()
@@ -72,7 +72,7 @@ func TestEventsSayWhichRequestItWas(t *testing.T) {
 	}
 }
 
-func TestTokensEndWithTheirPerson(t *testing.T) {
+func TestTokensEndWithTheirUser(t *testing.T) {
 	r := withApp(t)
 	r.must(with("ann", cluster.RoleOwner), with("maria", cluster.RoleDeveloper))
 	r.refuse(CreateToken{By: by(2), Token: of("sam", "000000000001")}, cluster.KindNotFound, "user")
@@ -97,8 +97,8 @@ func TestTokensEndWithTheirPerson(t *testing.T) {
 	}
 }
 
-// An invitation becomes a session of the person, who may choose a password with it; the
-// next one voids it, and a new password logs other browsers out.
+// An invitation becomes a session in which the user may choose a password. A new invitation revokes it, and a new
+// password ends the other sessions.
 func TestInvitationsAndPasswords(t *testing.T) {
 	r := withApp(t)
 	r.must(with("ann", cluster.RoleOwner))
@@ -136,7 +136,7 @@ func TestInvitationsAndPasswords(t *testing.T) {
 	}
 }
 
-func TestTheOldestBrowserMakesRoom(t *testing.T) {
+func TestOldestSessionIsEvicted(t *testing.T) {
 	r := withApp(t)
 	r.must(with("ann", cluster.RoleOwner))
 	for i := range maxSessions + 2 {
@@ -174,7 +174,7 @@ func TestTheLastOwnerStays(t *testing.T) {
 	r.must(setRole(6, "maria", cluster.RoleOwner), RevokeToken{By: by(7), ID: admin.ID})
 }
 
-// drawUser draws a command about people.
+// drawUser draws a command about users.
 func (g *commands) drawUser() Command {
 	name := pick[cluster.UserName](g.t, "user", "ann", "maria", "sam@example.com", "Bad")
 	role := func() cluster.Role { return cluster.Role(rapid.IntRange(0, 5).Draw(g.t, "role")) }
@@ -204,7 +204,7 @@ func (g *commands) drawUser() Command {
 	return CreateToken{By: g.by(), Token: tok}
 }
 
-// TestNoCommandTakesTheLastOwnerAway: time may, when a token expires, but no person can.
+// A cluster may lose its last owner when a token expires, but never through a command.
 func TestNoCommandTakesTheLastOwnerAway(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := withApp(t)

@@ -210,7 +210,7 @@ func (c DestroyVolume) apply(d *cluster.Draft) (Outcome, error) {
 		d.PutVolume(v)
 	}
 	if found.Copy != nil {
-		c.rolledBack(d, found, "its target was destroyed")
+		c.recordCopyFailed(d, found, "its target was destroyed")
 	} else if found.Resumes != "" {
 		text = fmt.Sprintf("the move into volume %s was rolled back", found.Name)
 	}

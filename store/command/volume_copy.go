@@ -34,7 +34,8 @@ type BeginVolume struct {
 
 func (c BeginVolume) apply(d *cluster.Draft) (Outcome, error) {
 	if _, err := d.State().Volume(c.App, c.Name); err == nil {
-		return Outcome{}, cluster.Conflict("volume_exists", "nothing was copied").Because("app %s has a volume %s already, and a copy overwrites nothing", c.App, c.Name).
+		return Outcome{}, cluster.Conflict("volume_exists", "nothing was copied").
+			Because("app %s has a volume %s already, and a copy overwrites nothing", c.App, c.Name).
 			WithHint(fmt.Sprintf("choose another name, or destroy that one: paas volumes destroy %s -a %s", c.Name, c.App))
 	}
 	if _, err := CreateVolume(c).apply(d); err != nil {
@@ -60,7 +61,8 @@ func (c BeginMove) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	for other := range d.State().VolumesOf(c.App) {
 		if v.Attached() && other.Resumes == v.Process {
-			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).Because("it is being moved already").
+			return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", c.Name).
+				Because("it is being moved already").
 				WithHint("wait for that move; see: paas volumes -a " + string(c.App))
 		}
 	}
@@ -98,7 +100,8 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if !v.Incomplete {
-		return Outcome{}, cluster.Conflict("volume_exists", "the copy was given up").Because("another volume has taken the name %s", c.Name)
+		return Outcome{}, cluster.Conflict("volume_exists", "the copy was given up").
+			Because("another volume has taken the name %s", c.Name)
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Incomplete, v.Written, v.Resumes = false, true, "" })
 	c.resume(d, v)
@@ -110,11 +113,13 @@ func (c FinishVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, err
 	}
 	if a := d.State().HolderOf(old); a != nil {
-		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", old.Name).Because("%s began to use it during the copy", a.Instance()).WithHint("move it again")
+		return Outcome{}, cluster.Conflict("volume_used", "volume %s was not moved", old.Name).
+			Because("%s began to use it during the copy", a.Instance()).WithHint("move it again")
 	}
 	changeVolume(d, c.App, c.Name, func(v *cluster.Volume) { v.Process, v.Path = old.Process, old.Path })
 	changeVolume(d, c.App, c.Replaces, func(v *cluster.Volume) { v.Process, v.Path = "", "" })
-	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name), Text: fmt.Sprintf("volume %s moved; its old data stays in volume %s", old.Name, c.Name)})
+	c.event(d, cluster.Event{Action: "volume.moved", App: c.App, Target: string(old.Name),
+		Text: fmt.Sprintf("volume %s moved; its old data stays in volume %s", old.Name, c.Name)})
 	return Outcome{}, swapNames(d, c.App, c.Name, c.Replaces)
 }
 
@@ -164,7 +169,7 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	case cluster.CopyMove, cluster.CopyClone:
 		source, err := d.State().Volume(c.App, c.Copy.From)
 		if err == nil {
-			err = notMoving(d.State(), source)
+			err = checkCopySource(d.State(), source)
 		}
 		if err != nil {
 			return Outcome{}, err
@@ -181,8 +186,8 @@ func (c BeginCopy) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// notMoving refuses a source that is incomplete, or that another copy is about to replace.
-func notMoving(s *cluster.State, source *cluster.Volume) error {
+// checkCopySource refuses a source that is incomplete, or that another copy is about to replace.
+func checkCopySource(s *cluster.State, source *cluster.Volume) error {
 	for v := range s.VolumesOf(source.App) {
 		if v.Copy != nil && (v.ID == source.ID || v.Copy.Kind == cluster.CopyMove && v.Copy.Source == source.ID) {
 			return cluster.Conflict("volume_used", "nothing was copied").Because("%s is in progress", v.Operation()).
@@ -201,8 +206,8 @@ func unfinishedTarget(s *cluster.State, id cluster.CopyID) (*cluster.Volume, err
 	return v, s.CopyObstacle(v)
 }
 
-// AttemptCopy has to precede each attempt to write the target. If an earlier attempt may have written to it, the
-// target is destroyed and replaced by an empty volume with a new ID. Moment is that of the backup in a restore.
+// AttemptCopy has to precede each attempt to write the target. If an earlier attempt may have written to it, the target
+// is destroyed and replaced by an empty volume with a new ID. In a restore, Moment is the time of the backup.
 type AttemptCopy struct {
 	By
 	ID     cluster.CopyID
@@ -217,7 +222,8 @@ func (c AttemptCopy) apply(d *cluster.Draft) (Outcome, error) {
 	v, next := *found, *found.Copy
 	if next.Attempts >= cluster.MaxCopyAttempts {
 		return Outcome{}, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).
-			Because("it was interrupted %d times", next.Attempts).WithHint("check the nodes, and run the command again: paas nodes")
+			Because("it was interrupted %d times", next.Attempts).
+			WithHint("check the nodes, and run the command again: paas nodes")
 	}
 	if next.Phase == cluster.CopyWriting {
 		discard(d, found)
@@ -243,7 +249,8 @@ func discard(d *cluster.Draft, found *cluster.Volume) {
 }
 
 // FinishCopy records that Volume, the target of the newest attempt, has all data. A move swaps it with its source and
-// starts what it stopped. The copy ends, except that of a service, which enters the phase CopyStarting.
+// starts the process type that it stopped. The copy ends, unless it restores a service; then it enters the phase
+// CopyStarting.
 type FinishCopy struct {
 	By
 	ID     cluster.CopyID
@@ -270,14 +277,14 @@ func (c FinishCopy) apply(d *cluster.Draft) (Outcome, error) {
 			d.AddLeftoverVolume(v)
 		}
 	default:
-		c.finished(d, v, "")
+		c.recordCopyFinished(d, v, "")
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = next })
 	return finish.apply(d)
 }
 
-// finished records the end of a copy. problem is a later step that failed, or "".
-func (b By) finished(d *cluster.Draft, v *cluster.Volume, problem string) {
+// recordCopyFinished records the end of a copy. problem is a later step that failed, or "".
+func (b By) recordCopyFinished(d *cluster.Draft, v *cluster.Volume, problem string) {
 	text := v.Operation() + " is finished"
 	if problem != "" {
 		text += ", but: " + problem
@@ -306,14 +313,14 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	}
 	changeVolume(d, v.App, v.Name, func(v *cluster.Volume) { v.Copy = nil })
 	if service && app.Current != 0 {
-		c.finished(d, v, c.Why)
+		c.recordCopyFinished(d, v, c.Why)
 		return Outcome{}, nil
 	}
 	why := cmp.Or(c.Why, "it was cancelled")
 	if !v.Incomplete {
 		why += fmt.Sprintf("; the restored data stays in volume %s", v.Name)
 	}
-	c.rolledBack(d, v, why)
+	c.recordCopyFailed(d, v, why)
 	if service {
 		if _, err := (DestroyApp{By: c.By, Name: v.App}).apply(d); err != nil {
 			return Outcome{}, nil // it has changed nothing: an app is linked to the service, which the user has to undo
@@ -326,6 +333,7 @@ func (c EndCopy) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-func (b By) rolledBack(d *cluster.Draft, v *cluster.Volume, why string) {
-	b.event(d, cluster.Event{Action: "copy.failed", App: v.App, Target: string(v.Name), Text: v.Operation() + " was rolled back: " + why})
+func (b By) recordCopyFailed(d *cluster.Draft, v *cluster.Volume, why string) {
+	b.event(d, cluster.Event{Action: "copy.failed", App: v.App, Target: string(v.Name),
+		Text: v.Operation() + " was rolled back: " + why})
 }

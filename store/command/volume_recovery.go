@@ -35,7 +35,7 @@ func (c ReattachVolume) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, errUnchanged
 	}
 	if c.From != c.To {
-		if err := leavable(s, found, to); err != nil {
+		if err := checkNoOtherWriter(s, found, to); err != nil {
 			return Outcome{}, err
 		}
 		dropHolders(d, found)
@@ -51,8 +51,8 @@ func volumeChanged(app cluster.AppName, id cluster.VolumeID) error {
 		WithHint("see: paas volumes -a " + string(app))
 }
 
-// leavable refuses while a replica on another host than to may write to v.
-func leavable(s *cluster.State, v *cluster.Volume, to *cluster.Node) error {
+// checkNoOtherWriter returns an error while a replica on a host other than to may write to v.
+func checkNoOtherWriter(s *cluster.State, v *cluster.Volume, to *cluster.Node) error {
 	a := s.HolderOf(v)
 	if a == nil {
 		return nil
@@ -69,7 +69,7 @@ func leavable(s *cluster.State, v *cluster.Volume, to *cluster.Node) error {
 		Because("%s on node %s may be writing to another copy of it", a.Instance(), from.Name).WithHint(hint)
 }
 
-// dropHolders forgets the allocations that have v mounted. An agent stops what is not assigned to it.
+// dropHolders removes the allocations that have v mounted. An agent stops containers that are not assigned to it.
 func dropHolders(d *cluster.Draft, v *cluster.Volume) {
 	for a := range d.State().AllocationsOf(v.App) {
 		if a.Holds(v.ID) {
@@ -135,7 +135,8 @@ func (c AdoptVolume) check(s *cluster.State, node *cluster.Node) error {
 	for v := range s.Volumes() {
 		if v.ID == c.Held.ID && (v.App == c.App || v.Node == c.Node || !v.Destroyed) {
 			return refused.Because("volume %s of app %s has the same ID", v.Name, v.App).
-				WithHint(fmt.Sprintf("copy its files into a new volume; on node %s, see: docker volume inspect %s", node.Name, c.Held.DockerName))
+				WithHint(fmt.Sprintf("copy its files into a new volume; on node %s, see: docker volume inspect %s",
+					node.Name, c.Held.DockerName))
 		}
 	}
 	return belowVolumeLimit(s, c.App)
@@ -159,24 +160,28 @@ func (c DestroyOrphan) apply(d *cluster.Draft) (Outcome, error) {
 		switch {
 		case other.ID != v.ID:
 		case other.App == "":
-			return Outcome{}, refused.Because("a node is still removing an orphan with that ID").WithHint("try again when that node is up; see: paas nodes")
+			return Outcome{}, refused.Because("a node is still removing an orphan with that ID").
+				WithHint("try again when that node is up; see: paas nodes")
 		case other.Node == c.Node && s.RefOf(other).Find([]cluster.HeldVolume{c.Held}) == 0:
-			return Outcome{}, refused.Because("app %s may use it as volume %s", other.App, other.Name).WithHint("see: paas volumes -a " + string(other.App))
+			return Outcome{}, refused.Because("app %s may use it as volume %s", other.App, other.Name).
+				WithHint("see: paas volumes -a " + string(other.App))
 		}
 	}
 	v.Destroyed = true
 	d.PutVolume(v)
-	c.event(d, cluster.Event{Action: "volume.destroyed", Target: string(v.ID), Text: fmt.Sprintf("orphaned volume %s on node %s destroyed", v.ID, node.Name)})
+	c.event(d, cluster.Event{Action: "volume.destroyed", Target: string(v.ID),
+		Text: fmt.Sprintf("orphaned volume %s on node %s destroyed", v.ID, node.Name)})
 	return Outcome{}, nil
 }
 
-// AcceptVolumeLoss replaces a volume whose data is missing with an empty one of the same name and attachment. It
-// removes no data: what the node still has, or finds later, is an orphan. It is refused for a primary with a standby.
+// AcceptVolumeLoss replaces a volume whose data is missing with an empty volume of the same name and attachment. It
+// removes no data: anything that the node still has, or finds later, is an orphan. It is refused for a primary with a
+// standby.
 type AcceptVolumeLoss struct {
 	By
 	App cluster.AppName
 	ID  cluster.VolumeID
-	// Archive continues the volume's scheduled backups, so that empty ones do not push out those with data.
+	// Archive continues the volume's scheduled backups, so that empty backups do not displace backups with data.
 	Archive cluster.ArchiveID
 }
 
@@ -191,10 +196,11 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 		return Outcome{}, volumeChanged(c.App, c.ID)
 	}
 	node, gone := s.Node(lost.Node)
-	if err := replaceable(&app, lost, node); err != nil {
+	if err := checkReplaceable(&app, lost, node); err != nil {
 		return Outcome{}, err
 	}
-	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: lost.Name, Process: lost.Process, Path: lost.Path, CreatedAt: c.At, CreatedBy: c.Actor}
+	v := cluster.Volume{ID: nextVolumeID(d), App: c.App, Name: lost.Name, Process: lost.Process, Path: lost.Path,
+		CreatedAt: c.At, CreatedBy: c.Actor}
 	if gone == nil {
 		v.Node = node.ID
 	}
@@ -215,8 +221,9 @@ func (c AcceptVolumeLoss) apply(d *cluster.Draft) (Outcome, error) {
 	return Outcome{}, nil
 }
 
-// replaceable refuses to empty a volume of a pair if that could cost the other copy. node is nil if v's is gone.
-func replaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) error {
+// checkReplaceable returns an error if emptying a volume of a pair could lose the other copy. node is nil if v's node is
+// gone.
+func checkReplaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) error {
 	if app.Pair == nil || !v.Attached() {
 		return nil
 	}
@@ -225,7 +232,7 @@ func replaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) error 
 	}
 	switch {
 	case app.Pair.Phase.ChangesPrimary():
-		return pairIsBusy(app)
+		return pairBusyError(app)
 	case node == nil:
 		return cluster.Conflict("standby", "volume %s was not replaced", v.Name).Because("its node was removed").
 			WithHint(fmt.Sprintf("remove the standby, then add one: paas services standby %s off", app.Name))
@@ -233,7 +240,7 @@ func replaceable(app *cluster.App, v *cluster.Volume, node *cluster.Node) error 
 	return nil
 }
 
-// belowVolumeLimit refuses another volume for an app that has the most that it may have.
+// belowVolumeLimit returns an error if the app already has cluster.MaxVolumes.
 func belowVolumeLimit(s *cluster.State, app cluster.AppName) error {
 	if n := len(slices.Collect(s.VolumesOf(app))); n >= cluster.MaxVolumes {
 		return cluster.Conflict("volume_limit", "app %s has %d volumes", app, n).Because("the limit is %d", cluster.MaxVolumes).

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestPatienceGrowsWithFalseAlarmsAndEndsWithCalm(t *testing.T) {
+func TestTimeoutsGrowWithFalseAlarmsAndDecay(t *testing.T) {
 	const base = defaultTimeout
 	// Each step happens at a time after the beginning: a false alarm, a silence that ended
 	// well, or only a look.
@@ -24,21 +24,21 @@ func TestPatienceGrowsWithFalseAlarmsAndEndsWithCalm(t *testing.T) {
 		"pauses of two seconds": {{at: 0, alarm: true, want: base}, {at: 3 * time.Second, alarm: true, want: 3 * base},
 			{at: 6 * time.Second, alarm: true, want: 3 * base}, {at: 9 * time.Second, alarm: true, want: 10 * base}, {at: 12 * time.Second, alarm: true, want: 10 * base}},
 		"calm again": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
-			{at: calmAfter, want: 3 * base}, {at: calmAfter + time.Second, want: base}},
+			{at: decayAfter, want: 3 * base}, {at: decayAfter + time.Second, want: base}},
 		"pauses go on": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
-			{at: calmAfter, silence: base, want: 3 * base}, {at: 2*calmAfter - time.Second, want: 3 * base}, {at: 2 * calmAfter, want: base}},
+			{at: decayAfter, silence: base, want: 3 * base}, {at: 2*decayAfter - time.Second, want: 3 * base}, {at: 2 * decayAfter, want: base}},
 		"short pauses go on": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
-			{at: calmAfter, silence: base / 2, want: 3 * base}, {at: calmAfter + time.Second, want: base}},
+			{at: decayAfter, silence: base / 2, want: 3 * base}, {at: decayAfter + time.Second, want: base}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			began := time.Now()
-			var p patience
+			var p timeoutPolicy
 			for _, s := range steps {
 				now := began.Add(s.at)
 				if s.alarm {
 					p = p.falseAlarm(now)
 				}
-				if p = p.silence(s.silence, base, now).rest(now); p.factor()*base != s.want {
+				if p = p.silence(s.silence, base, now).decay(now); p.factor()*base != s.want {
 					t.Errorf("after %s the timeout is %s, want %s", s.at, p.factor()*base, s.want)
 				}
 			}
@@ -46,11 +46,11 @@ func TestPatienceGrowsWithFalseAlarmsAndEndsWithCalm(t *testing.T) {
 	}
 }
 
-// TestPatienceIsBoundedAndForgets: whatever a server noticed, its timeout is one of the
-// paces, grows by no more than one at a time, and is the calm one after a calm while.
-func TestPatienceIsBoundedAndForgets(t *testing.T) {
+// TestTimeoutsAreBoundedAndAlarmsExpire: whatever a server noticed, its timeout is one of the
+// timeoutFactors, grows by no more than one at a time, and is the calm one after a calm while.
+func TestTimeoutsAreBoundedAndAlarmsExpire(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		now, p := time.Now(), patience{}
+		now, p := time.Now(), timeoutPolicy{}
 		for range rapid.IntRange(0, 60).Draw(t, "events") {
 			now = now.Add(time.Duration(rapid.Int64Range(0, int64(2*time.Minute)).Draw(t, "later")))
 			before := p
@@ -59,24 +59,24 @@ func TestPatienceIsBoundedAndForgets(t *testing.T) {
 			} else {
 				p = p.silence(time.Duration(rapid.Int64Range(0, int64(5*time.Second)).Draw(t, "silence")), defaultTimeout, now)
 			}
-			if p.pace < before.pace || p.pace > before.pace+1 || p.pace >= len(paces()) {
-				t.Fatalf("pace %d after %d", p.pace, before.pace)
+			if p.step < before.step || p.step > before.step+1 || p.step >= len(timeoutFactors()) {
+				t.Fatalf("pace %d after %d", p.step, before.step)
 			}
-			if rested := p.rest(now); rested.pace > p.pace {
-				t.Fatalf("a look made pace %d of %d", rested.pace, p.pace)
+			if rested := p.decay(now); rested.step > p.step {
+				t.Fatalf("a look made pace %d of %d", rested.step, p.step)
 			}
 		}
-		for range paces() {
-			now = now.Add(calmAfter)
-			p = p.rest(now)
+		for range timeoutFactors() {
+			now = now.Add(decayAfter)
+			p = p.decay(now)
 		}
-		if p.pace != 0 {
-			t.Fatalf("pace %d after calm", p.pace)
+		if p.step != 0 {
+			t.Fatalf("pace %d after calm", p.step)
 		}
 	})
 }
 
-func TestOnlyALeaderThatLivesRefutesASuspicion(t *testing.T) {
+func TestOnlyLiveLeaderRefutesSuspicion(t *testing.T) {
 	leads := func(id raft.ServerID) any { return raft.LeaderObservation{LeaderID: id} }
 	type event struct {
 		what any
