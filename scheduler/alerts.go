@@ -12,44 +12,44 @@ import (
 )
 
 const (
-	// AlertStep is the shortest time between two looks back at a condition.
+	// AlertStep is the shortest interval between two evaluated points of a condition.
 	AlertStep = 15 * time.Second
-	// alertRest is how long a condition has to be gone before its alert ends: one that
-	// comes and goes is one alert.
-	alertRest = time.Minute
-	// maxAlertSteps bounds what one look back costs.
+	// alertResolveDelay is the time that a condition must be absent before its alert resolves, so that a flapping condition is
+	// one alert.
+	alertResolveDelay = time.Minute
+	// maxAlertSteps limits the points, and so the cost, of one evaluation.
 	maxAlertSteps = 240
-	// maxAlertsOfRule bounds how many alerts of one rule fire: a query that finds
-	// everything must not fill the state.
+	// maxAlertsOfRule limits the firing alerts of one rule, so that a query that matches everything cannot fill the
+	// state.
 	maxAlertsOfRule = 100
 )
 
-// Finding is the answer to a rule's query. Its times are now, one Step ago, two Steps ago …
+// Finding is the result of a rule's query. Its points are at now, one Step ago, two Steps ago, and so on.
 type Finding struct {
 	Rule cluster.AlertRule
 	Step time.Duration
-	// Measured says at which times anything was known. What was not measured neither
-	// begins nor ends an alert.
+	// Measured is true for the points at which metrics were collected. Points without metrics neither start nor resolve
+	// an alert.
 	Measured []bool
 	Series   []Condition
 }
 
-// Condition is one series of an answer: what fires, or will when it has lasted.
+// Condition is one series of a query's result. It fires once it has lasted long enough.
 type Condition struct {
 	Labels map[string]string
-	Held   []bool  // at the times of Finding
+	Held   []bool  // at the points of the Finding
 	Value  float64 // the newest
 }
 
-// AlertSpan is how far back, and in which steps, a rule's condition has to be known.
+// AlertSpan returns the range and the step with which a rule's query must be evaluated.
 func AlertSpan(r *cluster.AlertRule) (back, step time.Duration) {
 	step = max(AlertStep, (r.For / maxAlertSteps).Round(time.Second))
-	back = max(r.For, alertRest) + 2*step
+	back = max(r.For, alertResolveDelay) + 2*step
 	return back - back%step, step
 }
 
-// Alerts returns which alerts begin and which of those that fire end. Rules are all that
-// there are; findings those of the rules whose query had an answer.
+// Alerts returns the alerts that start, and the firing alerts that resolve. rules lists all rules; findings covers the
+// rules whose query succeeded.
 func Alerts(fire []*cluster.Alert, rules []cluster.AlertRule, findings []Finding, now time.Time) (begun []cluster.Alert, ended []cluster.AlertID) {
 	on := map[cluster.AlertName]bool{}
 	for _, r := range rules {
@@ -72,11 +72,11 @@ func Alerts(fire []*cluster.Alert, rules []cluster.AlertRule, findings []Finding
 		for _, c := range f.Series {
 			held[string(f.Rule.Name)+"/"+cluster.LabelText(c.Labels)] = c.Held
 		}
-		for key, a := range known { // each alert once; their order is made below
+		for key, a := range known { // each alert once; sorted below
 			if a.Rule != f.Rule.Name {
 				continue
 			}
-			if f.over(held[key]) {
+			if f.resolved(held[key]) {
 				ended = append(ended, a.ID)
 			} else {
 				firing++
@@ -87,8 +87,9 @@ func Alerts(fire []*cluster.Alert, rules []cluster.AlertRule, findings []Finding
 			key := string(f.Rule.Name) + "/" + cluster.LabelText(c.Labels)
 			if known[key] == nil && lasts && firing < maxAlertsOfRule {
 				firing++
-				begun = append(begun, cluster.Alert{ID: alertID(key, now), Rule: f.Rule.Name, Labels: c.Labels, Severity: f.Rule.Severity,
-					Summary: c.Summary(&f.Rule), Since: since})
+				begun = append(begun, cluster.Alert{ID: alertID(key, now), Rule: f.Rule.Name, Labels: c.Labels,
+					Severity: f.Rule.Severity,
+					Summary:  c.Summary(&f.Rule), Since: since})
 			}
 		}
 	}
@@ -96,8 +97,8 @@ func Alerts(fire []*cluster.Alert, rules []cluster.AlertRule, findings []Finding
 	return begun, ended
 }
 
-// lasts reports whether a condition holds now and did at all known times for as long as the
-// rule wants, and since when it is known to.
+// lasts reports whether a condition holds now and held at all measured points for the rule's duration. It also returns
+// the time since which the condition is known to hold.
 func (f *Finding) lasts(held []bool, now time.Time) (since time.Time, ok bool) {
 	if !at(held, 0) || !at(f.Measured, 0) {
 		return time.Time{}, false
@@ -116,12 +117,12 @@ func (f *Finding) lasts(held []bool, now time.Time) (since time.Time, ok bool) {
 	return since, ok
 }
 
-// over reports whether a condition was known to be gone for long enough.
-func (f *Finding) over(held []bool) bool {
+// resolved reports whether a condition is known to have been absent for alertResolveDelay.
+func (f *Finding) resolved(held []bool) bool {
 	if !at(f.Measured, 0) {
 		return false
 	}
-	for i := 0; i < len(f.Measured) && (i == 0 || time.Duration(i)*f.Step < alertRest); i++ {
+	for i := 0; i < len(f.Measured) && (i == 0 || time.Duration(i)*f.Step < alertResolveDelay); i++ {
 		if at(held, i) || !f.Measured[i] {
 			return false
 		}
@@ -131,32 +132,33 @@ func (f *Finding) over(held []bool) bool {
 
 func at(held []bool, i int) bool { return i < len(held) && held[i] }
 
-// alertID names one firing: its rule and labels, and when it was found.
+// alertID derives the ID of a firing from its rule, its labels and the time of its detection.
 func alertID(key string, now time.Time) cluster.AlertID {
 	sum := sha256.Sum256([]byte(key + "\x00" + now.UTC().Format(time.RFC3339Nano)))
 	return cluster.AlertID(hex.EncodeToString(sum[:8]))
 }
 
 // Summary fills the rule's text with the condition's values.
-func (c *Condition) Summary(r *cluster.AlertRule) string { return r.Fill(c.Labels, roundly(c.Value)) }
+func (c *Condition) Summary(r *cluster.AlertRule) string {
+	return r.Fill(c.Labels, formatValue(c.Value))
+}
 
-// roundly is a value for people: whole numbers as they are, others with two digits that
-// count.
-func roundly(v float64) string {
+// formatValue formats a value for messages: as a whole number from 10 up, and with two significant digits below that.
+func formatValue(v float64) string {
 	if math.Abs(v) >= 10 || v == math.Trunc(v) {
 		return strconv.FormatFloat(math.Round(v), 'f', -1, 64)
 	}
 	return strconv.FormatFloat(v, 'g', 2, 64)
 }
 
-// News is what one target has yet to be told, in one message.
+// News holds the pending notifications of one target, which are sent in one message.
 type News struct {
 	Target *cluster.AlertTarget
-	Begun  []*cluster.Alert // the worst first
+	Begun  []*cluster.Alert // most urgent first
 	Ended  []*cluster.Alert
 }
 
-// AlertNews returns what targets have yet to be told.
+// AlertNews returns the pending notifications of all targets.
 func AlertNews(st *cluster.State, now time.Time) []News {
 	var all []News
 	for t := range st.AlertTargets() {

@@ -82,7 +82,7 @@ func TestAQueryThatFindsEverythingIsBounded(t *testing.T) {
 func TestAlertSpanCoversTheRule(t *testing.T) {
 	for _, lasts := range []time.Duration{0, 15 * time.Second, time.Minute, 5 * time.Minute, time.Hour, 24 * time.Hour} {
 		back, step := AlertSpan(&cluster.AlertRule{For: lasts})
-		if back < lasts+step || back < alertRest || back%step != 0 || back/step > maxAlertSteps+10 {
+		if back < lasts+step || back < alertResolveDelay || back%step != 0 || back/step > maxAlertSteps+10 {
 			t.Errorf("%v: %d steps of %v", lasts, back/step, step)
 		}
 	}

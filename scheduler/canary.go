@@ -7,19 +7,19 @@ import (
 	"paas/cluster"
 )
 
-// A release that begins as a canary runs beside the complete formation of the current one,
-// which is the app's target until the canary ends. Its replicas are in the slots that they will
-// keep: then they are up to date there, and the rollout goes on with the others.
+// A canary runs alongside the full formation of the current release, which remains the app's target until the canary
+// ends. Its replicas occupy the slots that they will keep, so those slots are already up to date when the rollout
+// continues with the others.
 
-// canaryLook is the time between two looks at what routers counted.
-const canaryLook = time.Second
+// canaryInterval is the interval at which the routers' statistics are checked.
+const canaryInterval = time.Second
 
-// tried reports whether a replica belongs to app's canary.
-func tried(app *cluster.App, a *cluster.Allocation) bool {
+// isCanary reports whether a replica belongs to app's canary.
+func isCanary(app *cluster.App, a *cluster.Allocation) bool {
 	return app.Canary != nil && a.Release == app.Canary.Release
 }
 
-// canaryView looks at an app as if it were nothing but its canary; nil if none runs.
+// canaryView returns a view of the app that contains only its canary, or nil if it has none.
 func (p *pass) canaryView(app *cluster.App) *appView {
 	d := p.state.ActiveDeployment(app.Name)
 	if app.Canary == nil || d == nil || d.State != cluster.DeploymentRolling || d.Release != app.Canary.Release {
@@ -34,25 +34,25 @@ func (p *pass) canaryView(app *cluster.App) *appView {
 	for t := range rel.Processes { // each type once: order does not matter
 		part.Formation[t] = 0
 	}
-	if len(p.state.AttachedTo(app.Name, cluster.ProcessWeb)) == 0 { // a volume came meanwhile: it takes one replica
+	if len(p.state.AttachedTo(app.Name, cluster.ProcessWeb)) == 0 { // a volume that was attached meanwhile allows only one replica
 		part.Formation[cluster.ProcessWeb] = app.Canary.Replicas(app.Quantity(cluster.ProcessWeb))
 	}
-	v := &appView{app: &part, rolling: d, tries: true}
+	v := &appView{app: &part, rolling: d, canaryOnly: true}
 	if !p.populate(v, d.Release) {
 		return nil
 	}
 	return v
 }
 
-// try decides about an app's canary. It reports whether that ended: the next pass finds
-// another release to run.
-func (p *pass) try(app *cluster.App) (ended bool) {
+// planCanary plans an app's canary. It reports whether the canary ended, in which case the next pass has another target
+// release.
+func (p *pass) planCanary(app *cluster.App) (ended bool) {
 	v := p.canaryView(app)
 	if v == nil {
 		return false
 	}
 	p.sweep(v)
-	if p.convict(v) || p.judge(v) {
+	if p.convict(v) || p.evaluateCanary(v) {
 		return true
 	}
 	for _, g := range v.groups {
@@ -62,16 +62,16 @@ func (p *pass) try(app *cluster.App) (ended bool) {
 	return false
 }
 
-// judge ends a canary that did badly, or for long enough, and begins one that is ready.
-func (p *pass) judge(v *appView) (ended bool) {
+// evaluateCanary starts a canary that is ready, and ends a canary that failed or has run long enough.
+func (p *pass) evaluateCanary(v *appView) (ended bool) {
 	c := v.app.Canary
 	if v.app.Quantity(cluster.ProcessWeb) == 0 {
-		p.step(v, cluster.CanaryEnds, "no web replica is wanted that it could be compared with")
+		p.stepCanary(v, cluster.CanaryEnds, "no web replica is wanted that it could be compared with")
 		return true
 	}
 	if c.Since.IsZero() {
 		if v.complete() {
-			p.step(v, cluster.CanaryServes, "")
+			p.stepCanary(v, cluster.CanaryServes, "")
 		} else {
 			p.await(v)
 		}
@@ -83,7 +83,7 @@ func (p *pass) judge(v *appView) (ended bool) {
 	}
 	if code, why := Worse(&seen.New, &seen.Old, v.app.Current); code != "" {
 		f := &cluster.Failure{Code: code, Message: why}
-		for i := range v.replicas { // its output may say more
+		for i := range v.replicas { // name a replica whose logs may explain the failure
 			if r := &v.replicas[i]; r.running() {
 				f.Allocation, f.Instance, f.Node = r.a.ID, r.a.Instance(), r.a.Node
 				break
@@ -93,25 +93,25 @@ func (p *pass) judge(v *appView) (ended bool) {
 		return true
 	}
 	end := c.Ends()
-	if p.leading.After(c.Since) { // who leads since a moment has yet to hear what routers counted
+	if p.leading.After(c.Since) { // a new leader has yet to receive the routers' statistics
 		end = later(end, p.leading.Add(routerPatience))
 	}
 	if !end.After(p.now) {
-		p.step(v, cluster.CanaryEnds, Compared(&seen.New, &seen.Old, v.app.Current))
+		p.stepCanary(v, cluster.CanaryEnds, Compared(&seen.New, &seen.Old, v.app.Current))
 		return true
 	}
-	p.wake(earlier(end, p.now.Add(canaryLook)))
+	p.wake(earlier(end, p.now.Add(canaryInterval)))
 	return false
 }
 
-// step moves the canary of v on.
-func (p *pass) step(v *appView, to cluster.CanaryStep, verdict string) {
+// stepCanary advances the canary of v.
+func (p *pass) stepCanary(v *appView, to cluster.CanaryStep, verdict string) {
 	p.plan.Deployments = append(p.plan.Deployments, cluster.DeploymentUpdate{ID: v.rolling.ID, Canary: to, Verdict: verdict})
 }
 
-// oneByOne lets a canary wait for slots that get another replica of the current release in this
-// pass: two of them would have the same number there.
-func (p *pass) oneByOne(app *cluster.App) {
+// deferCanarySlots defers canary placements in slots that get a replica of the current release in this pass. Both replicas
+// would get the same attempt number.
+func (p *pass) deferCanarySlots(app *cluster.App) {
 	if app.Canary == nil {
 		return
 	}
@@ -126,21 +126,21 @@ func (p *pass) oneByOne(app *cluster.App) {
 	})
 }
 
-// own leaves out what belongs to the other view of an app with a canary.
+// own filters out the allocations that belong to the other view of an app with a canary.
 func (v *appView) own(all []*cluster.Allocation) []*cluster.Allocation {
 	if v.app.Canary == nil {
 		return all
 	}
 	var out []*cluster.Allocation
 	for _, a := range all {
-		if tried(v.app, a) == v.tries {
+		if isCanary(v.app, a) == v.canaryOnly {
 			out = append(out, a)
 		}
 	}
 	return out
 }
 
-// countAttempts takes those of the other view into account: both place replicas in the same slots.
+// countAttempts includes the attempts of the other view, because both views place replicas in the same slots.
 func (v *appView) countAttempts(all []*cluster.Allocation) {
 	if v.app.Canary == nil {
 		return

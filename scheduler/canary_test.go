@@ -11,8 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// commitCanary does what the store does about an app's canary when u is committed. It reports
-// whether u was about nothing else.
+// commitCanary applies u to an app's canary as the store does. It reports whether u was only about the canary.
 func (s *sim) commitCanary(d *cluster.Draft, u cluster.DeploymentUpdate) bool {
 	s.t.Helper()
 	x := *s.deployment(u.ID)
@@ -61,7 +60,7 @@ func (s *sim) canary(how fate, percent int, types ...cluster.ProcessType) cluste
 	return id
 }
 
-// count makes routers tell what they saw of blog's canary.
+// count sets the routers' statistics for blog's canary.
 func (s *sim) count(fresh, old cluster.Answers) {
 	app, err := s.state.App("blog")
 	if err != nil {
@@ -76,7 +75,7 @@ func (s *sim) onCanary() bool {
 	return app.Canary != nil && !app.Canary.Since.IsZero()
 }
 
-func TestACanaryRunsBesideTheCompleteFormation(t *testing.T) {
+func TestCanaryRunsAlongsideFullFormation(t *testing.T) {
 	s := settled(t, formation{"web": 3, "worker": 1}, "web", "worker")
 	s.canary(fine, 50, "web", "worker")
 	s.until("the canary serves", s.onCanary)
@@ -90,9 +89,9 @@ func TestACanaryRunsBesideTheCompleteFormation(t *testing.T) {
 	wantRuns(t, s, "web.1 v1", "web.1 v2", "web.2 v1", "web.2 v2", "web.3 v1", "web.3 v2", "web.4 v1", "web.5 v1", "worker.1 v1")
 }
 
-func TestHowACanaryEnds(t *testing.T) {
-	good, bad := answers(400, 1, time.Millisecond), answers(400, 40, time.Millisecond)
-	most := answers(3600, 4, time.Millisecond)
+func TestCanaryOutcomes(t *testing.T) {
+	good, bad := responses(400, 1, time.Millisecond), responses(400, 40, time.Millisecond)
+	most := responses(3600, 4, time.Millisecond)
 	for _, c := range []struct {
 		name    string
 		how     fate
@@ -208,7 +207,7 @@ func TestCanariesEnd(t *testing.T) {
 				}
 			},
 			"count": func(t *rapid.T) {
-				s.count(answers(400, uint64(rapid.SampledFrom([]int{1, 40}).Draw(t, "failed")), time.Millisecond), answers(3600, 4, time.Millisecond))
+				s.count(responses(400, uint64(rapid.SampledFrom([]int{1, 40}).Draw(t, "failed")), time.Millisecond), responses(3600, 4, time.Millisecond))
 			},
 			"scale":   func(t *rapid.T) { s.scale("blog", "web", rapid.IntRange(0, 3).Draw(t, "to")) },
 			"restart": func(*rapid.T) { s.restart("blog", "web") },

@@ -67,7 +67,7 @@ type pass struct {
 // reconcile decides one app: first what is on its way out, then what should
 // run, then what that means for its deployment.
 func (p *pass) reconcile(app *cluster.App) {
-	if app.Canary != nil && p.try(app) {
+	if app.Canary != nil && p.planCanary(app) {
 		return
 	}
 	v, ok := p.view(app)
@@ -75,14 +75,14 @@ func (p *pass) reconcile(app *cluster.App) {
 		return
 	}
 	p.sweep(v)
-	if p.convict(v) || p.takeBack(v) {
+	if p.convict(v) || p.rollBackCrashed(v) {
 		return // the next pass sees a failed release and reverts it
 	}
 	for _, g := range v.groups {
 		p.retire(v, g)
 		p.want(v, g)
 	}
-	p.oneByOne(app)
+	p.deferCanarySlots(app)
 	p.conclude(v)
 	p.watchMoves(v)
 }

@@ -13,8 +13,8 @@ type appView struct {
 	app *cluster.App
 	// rolling is the deployment that is replacing replicas, or nil.
 	rolling *cluster.Deployment
-	// tries says that the view is of the app's canary alone.
-	tries bool
+	// canaryOnly says that the view is of the app's canary alone.
+	canaryOnly bool
 	// target is the release that should run; nil means none.
 	target   *cluster.Release
 	groups   []*group // by type

@@ -18,7 +18,7 @@ type Reattachment struct {
 	Written bool
 }
 
-// Reattachments returns the volumes whose records lag behind what nodes have, as after a restore of the state.
+// Reattachments returns the volumes whose records lag behind the nodes' reports, as after a restore of the state.
 //
 // A volume without a node, or whose node is gone, goes to the only member that has it. That waits until all nodes that
 // are up have reported, and never happens with two holders. A volume that has data on its own node becomes written.
@@ -47,7 +47,7 @@ func (h Holdings) Reattachments(s *cluster.State) (out []Reattachment) {
 
 func used(h cluster.HeldVolume) bool { return h.Content != cluster.ContentUnused }
 
-// complete reports whether each node has reported that is up and able to.
+// complete reports whether every node that is up and able to report has done so.
 func (h Holdings) complete(s *cluster.State) bool {
 	for n := range s.Nodes() {
 		if _, reported := h[n.ID]; !reported && n.Apps && n.State != cluster.NodeDown && n.FeatureLevel >= cluster.LevelRecovery {

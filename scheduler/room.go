@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// A full cluster can be updated, too: where no node has room for a new replica beside
-// the old ones, an old one ends first, and the new one takes its place.
+// Updates also work in a full cluster. If no node has room for a new replica in addition to the old ones, an old
+// replica stops first, and the new replica takes its place.
 
-// ceded reports whether the replica that n follows was told to end and its slot is
-// still wanted. The room that it leaves belongs to n, whatever else waits for room.
+// ceded reports whether n's predecessor was ordered to stop while its slot is still wanted. The capacity that it frees
+// is reserved for n, ahead of other waiting replicas.
 func (n *need) ceded() bool {
 	return n.cover == nil && n.last != nil && !n.last.running() && !n.last.lost()
 }
 
-// inPlace returns the index of the host where n's predecessor was, or -1 if that does
-// not take n. The zone rule does not count: no zone gets more by it than it had.
+// inPlace returns the index of the host of n's predecessor, or -1 if that host cannot take n. The zone rule is skipped,
+// because no zone ends up with more replicas than it had.
 func (w *world) inPlace(n *need) int {
 	if !n.ceded() || n.group.balking[n.last.a.Node] {
 		return -1
@@ -31,7 +31,7 @@ func (p *pass) awaitsPlace(n *need) bool {
 	return n.ceded() && n.last.a.Live() && p.fitsAfter(n.group, n.last)
 }
 
-// fitsAfter reports whether the host of r takes a replica of g once r has ended.
+// fitsAfter reports whether the host of r can take a replica of g once r has ended.
 func (p *pass) fitsAfter(g *group, r *replica) bool {
 	i, known := p.world.byID[r.a.Node]
 	rel, err := p.state.Release(r.a.App, r.a.Release)
@@ -43,17 +43,16 @@ func (p *pass) fitsAfter(g *group, r *replica) bool {
 	return refused(&after, g.demand) == nil
 }
 
-// makeRoom ends the replica whose place n or another one of its type can take, if there
-// is one, and reports whether it did, or will when those before n in the update are done:
-// until then n waits its turn, and is not stuck.
+// makeRoom stops a replica whose place n, or another replica of its type, can take. It reports whether it did so, or
+// will once the replicas ahead of n in the update are done; until then n is waiting, not stuck.
 func (p *pass) makeRoom(n *need) bool {
 	g := n.group
 	if n.cover == nil || g.removed {
 		return false
 	}
-	r, later := p.yielding(n)
+	r, later := p.nextToStop(n)
 	if r == nil && g.ending() == 0 && n.cover.ailing() && n.cover.running() && g.upBeside(n.cover) >= g.least() {
-		r = n.cover // it starts again where it was
+		r = n.cover // it restarts on the same host
 	}
 	if r == nil {
 		return later
@@ -62,7 +61,7 @@ func (p *pass) makeRoom(n *need) bool {
 	return true
 }
 
-// ending counts the replicas that were told to end and still have their room.
+// ending counts the replicas that were ordered to stop and still hold their capacity.
 func (g *group) ending() int {
 	count := 0
 	for _, r := range g.replicas {
@@ -73,11 +72,10 @@ func (g *group) ending() int {
 	return count
 }
 
-// yielding returns the old replica of n's type that an update ends next; nil if there
-// is none, or none yet: later says that one can end when a replica on its way is ready,
-// or another one has ended. Half of the wanted replicas run on, unless so few run that
-// the update could never end.
-func (p *pass) yielding(n *need) (next *replica, later bool) {
+// nextToStop returns the old replica of n's type that an update stops next, or nil. With nil, later reports that a
+// replica can be stopped once a starting replica is ready or a stopping replica has ended. Half of the wanted replicas
+// keep running, unless so few run that the update could never finish.
+func (p *pass) nextToStop(n *need) (next *replica, later bool) {
 	g := n.group
 	ending, coming := g.ending(), g.placed > 0
 	var old []*replica
@@ -91,7 +89,8 @@ func (p *pass) yielding(n *need) (next *replica, later bool) {
 		return nil, len(old) > 0
 	}
 	r := slices.MinFunc(old, func(a, b *replica) int {
-		return cmp.Or(compareBool(a.ready, b.ready), compareBool(a.up(), b.up()), compareBool(b.a.Slot == n.slot, a.a.Slot == n.slot), cmp.Compare(a.a.Slot, b.a.Slot))
+		return cmp.Or(compareBool(a.ready, b.ready), compareBool(a.up(), b.up()),
+			compareBool(b.a.Slot == n.slot, a.a.Slot == n.slot), cmp.Compare(a.a.Slot, b.a.Slot))
 	})
 	if ending > 0 && !g.canSpare(r) {
 		return nil, true
@@ -99,7 +98,7 @@ func (p *pass) yielding(n *need) (next *replica, later bool) {
 	return r, false
 }
 
-// canSpare reports whether enough others run, and are ready if r is, when r ends.
+// canSpare reports whether enough other replicas run without r, and are ready if r is.
 func (g *group) canSpare(r *replica) bool {
 	ready := 0
 	for _, o := range g.replicas {

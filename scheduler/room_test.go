@@ -21,7 +21,7 @@ func full(t *testing.T, replicas int) *sim {
 	return s
 }
 
-// serves counts the replicas of an app that people can rely on.
+// serves counts the replicas of an app that reliably serve.
 func (s *sim) serves(app cluster.AppName) int {
 	n := 0
 	for a := range s.state.AllocationsOf(app) {
@@ -44,7 +44,7 @@ func TestUpdateOfAFullNodeKeepsHalfServing(t *testing.T) {
 				lowest := replicas
 				s.until("updated", func() bool {
 					lowest = min(lowest, s.serves("blog"))
-					if len(s.last.Unplaced) > 0 { // people would be told that the update is stuck
+					if len(s.last.Unplaced) > 0 { // users would see the update as stuck
 						t.Errorf("a replica that waits its turn fits nowhere: %+v", s.last.Unplaced)
 					}
 					done := true
@@ -74,8 +74,8 @@ func TestFailedUpdateOfAFullNodeGoesBack(t *testing.T) {
 	}
 }
 
-// What an update frees is not for others, however long they have waited.
-func TestRoomThatAnUpdateMakesIsItsOwn(t *testing.T) {
+// Capacity that an update frees is not given to other apps, however long they have waited.
+func TestUpdateKeepsFreedCapacity(t *testing.T) {
 	s := full(t, 2)
 	lost := s.node("n2", "a", memory(100))
 	s.app("older", formation{"web": 1})
@@ -89,7 +89,7 @@ func TestRoomThatAnUpdateMakesIsItsOwn(t *testing.T) {
 	wantRuns(t, s, "web.1 v2", "web.2 v2")
 }
 
-// A drain for its own sake ends nothing: what runs on is worth more than an empty node.
+// A node drain alone stops nothing: a running replica is worth more than an empty node.
 func TestNoRoomIsMadeForADrain(t *testing.T) {
 	s := full(t, 2)
 	s.node("n2", "a", memory(50))
@@ -99,7 +99,7 @@ func TestNoRoomIsMadeForADrain(t *testing.T) {
 	}
 }
 
-// A host of 2 GiB with two processors has 1792 MiB for apps.
+// A host with 2 GiB and two cores has 1792 MiB for apps.
 func TestAHundredStaticSitesFitOnASmallHost(t *testing.T) {
 	s := newSim(t)
 	s.node("n1", "a", memory(1792), func(n *cluster.Node) { n.CPUMilli = 1800 })
@@ -121,9 +121,9 @@ func TestAHundredStaticSitesFitOnASmallHost(t *testing.T) {
 	}
 }
 
-// TestUpdatesOfWhatRunsAlwaysEnd fills a cluster with apps of any size until no more
+// TestUpdatesAlwaysFinish fills a cluster with apps of any size until no more
 // fits, then updates all of them at the same time.
-func TestUpdatesOfWhatRunsAlwaysEnd(t *testing.T) {
+func TestUpdatesAlwaysFinish(t *testing.T) {
 	yielded := 0
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t)

@@ -9,26 +9,25 @@ import (
 )
 
 const (
-	// scaleTolerance sets how far a load may be from its target without a change:
-	// Kubernetes' value.
+	// scaleTolerance is the relative deviation from a target that causes no change, as in Kubernetes.
 	scaleTolerance = 0.1
-	// calmLatency is the part of its target below which latency lets a replica go. Unlike
-	// a rate it does not shrink with the load, so it says little below its target.
-	calmLatency = 0.5
-	// minOwnCPU is the least CPU use of a replica, in percent, that busy hosts may bring it down to.
+	// lowLatencyRatio is the fraction of its target below which latency allows removing a replica. Unlike a rate, latency
+	// does not shrink with the load, so it is a weak signal below its target.
+	lowLatencyRatio = 0.5
+	// minOwnCPU is the lowest CPU usage per replica, in percent, down to which busy hosts may add replicas.
 	minOwnCPU = 10
 )
 
-// Load sums up what a process type carried during a few seconds. Fields are sums over its
-// replicas, so that they mean the same while replicas start; NaN means not measured.
+// Load is the load of a process type during a few seconds. Fields are sums over its replicas, so that they keep their
+// meaning while replicas start. NaN means not measured.
 type Load struct {
 	// Serving counts the replicas that were measured.
 	Serving int
-	// CPU and Memory are percent of what one replica may count on: 140 is two replicas at 70 %.
+	// CPU and Memory are in percent of one replica's allowance: 140 is two replicas at 70 %.
 	CPU, Memory float64
 	// Requests are per second, InFlight at one moment.
 	Requests, InFlight float64
-	// HostCPU is the percentage of the busy processors, the mean of the replicas' hosts.
+	// HostCPU is the mean CPU usage of the replicas' hosts, in percent.
 	HostCPU float64
 	// P95 is zero if there was no request.
 	P95 time.Duration
@@ -36,14 +35,13 @@ type Load struct {
 	Query float64
 }
 
-// Advice is the number of replicas that one load asks for.
+// Advice is the number of replicas that one Load calls for.
 type Advice struct {
 	At   time.Time
 	Want int
-	// Partial says that a target could not be looked at, so that fewer replicas than now
-	// may be too few.
+	// Partial is set if a target could not be evaluated, so that scaling down may be unsafe.
 	Partial bool
-	// Why is one sentence with the number that decided.
+	// Why is one sentence with the deciding value.
 	Why string
 }
 
@@ -55,26 +53,15 @@ func eachOf(serving int) string {
 	return fmt.Sprintf("each of %d replicas", serving)
 }
 
-// Advise returns how many replicas load asks for, within the limits of policy. current is
-// how many are wanted now.
+// Advise returns the number of replicas that load calls for, within the limits of policy. current is the number wanted
+// now.
 func Advise(policy cluster.Autoscale, current int, load Load, now time.Time) Advice {
 	best := Advice{At: now, Want: -1}
-	consider := func(want int, why string) {
-		if want > best.Want {
-			best.Want, best.Why = want, why
-		}
-	}
-	missing := func(name string) {
-		best.Partial = true
-		if best.Want < 0 {
-			best.Why = name + " is not measured"
-		}
-	}
 	for _, t := range []struct {
-		name, format string // format says how much a replica has
+		name, format string // format describes the value per replica
 		sum          float64
 		target       int
-		own          bool // each replica takes it for itself, even if another shares its work
+		own          bool // each replica uses it regardless of how the work is shared
 	}{
 		{"CPU", "CPU %.0f %%", load.CPU, policy.CPUPercent, false},
 		{"memory", "memory %.0f %%", load.Memory, policy.MemoryPercent, true},
@@ -84,41 +71,59 @@ func Advise(policy cluster.Autoscale, current int, load Load, now time.Time) Adv
 		switch {
 		case t.target == 0:
 		case math.IsNaN(t.sum) || load.Serving == 0:
-			missing(t.name)
+			best.missing(t.name)
 		default:
 			sum, each := t.sum, t.sum/float64(load.Serving)
 			if t.own {
-				sum = each * float64(min(load.Serving, current)) // a rollout's old replicas will go
+				sum = each * float64(min(load.Serving, current)) // a rollout's old replicas will stop
 			}
-			consider(proportion(sum, float64(t.target), current), fmt.Sprintf(t.format+" for %s, target %d", each, eachOf(load.Serving), t.target))
+			best.consider(proportion(sum, float64(t.target), current),
+				fmt.Sprintf(t.format+" for %s, target %d", each, eachOf(load.Serving), t.target))
 		}
 	}
-	starting := load.Serving < current // what starts may be enough
+	starting := load.Serving < current // the starting replicas may be enough
 	switch {
 	case policy.HostCPUPercent == 0:
 	case math.IsNaN(load.HostCPU) || load.Serving == 0:
-		missing("host CPU")
+		best.missing("host CPU")
 	default:
-		consider(hostWants(policy.HostCPUPercent, load, current, starting))
+		best.consider(replicasForHostCPU(policy.HostCPUPercent, load, current, starting))
 	}
 	switch {
 	case policy.P95 == 0:
-	case math.IsNaN(load.Requests): // then answers are not known either
-		missing("the time until answers begin")
+	case math.IsNaN(load.Requests): // then latency is unknown too
+		best.missing("the time until answers begin")
 	default:
-		consider(latencyWants(policy.P95, load, current, starting), fmt.Sprintf("p95 %v, target %v", load.P95.Round(time.Millisecond), policy.P95))
+		best.consider(replicasForLatency(policy.P95, load, current, starting),
+			fmt.Sprintf("p95 %v, target %v", load.P95.Round(time.Millisecond), policy.P95))
 	}
 	switch {
 	case policy.Query == "":
 	case math.IsNaN(load.Query):
-		missing("the answer of the query")
+		best.missing("the answer of the query")
 	default:
-		consider(ceil(load.Query/policy.Target), fmt.Sprintf("the query says %.4g, target %v for each replica", load.Query, policy.Target))
+		best.consider(ceil(load.Query/policy.Target),
+			fmt.Sprintf("the query says %.4g, target %v for each replica", load.Query, policy.Target))
 	}
 	return best.within(policy, current)
 }
 
-// within returns a as the limits of policy allow it; what was not measured takes no replica away.
+// consider raises a to want replicas, for the given reason, if that is more than it has.
+func (a *Advice) consider(want int, why string) {
+	if want > a.Want {
+		a.Want, a.Why = want, why
+	}
+}
+
+// missing records that the named metric is not available.
+func (a *Advice) missing(name string) {
+	a.Partial = true
+	if a.Want < 0 {
+		a.Why = name + " is not measured"
+	}
+}
+
+// within clamps a to the limits of policy. A missing metric never removes a replica.
 func (a Advice) within(policy cluster.Autoscale, current int) Advice {
 	if a.Want < 0 || a.Partial {
 		a.Want = max(a.Want, current)
@@ -133,7 +138,7 @@ func (a Advice) within(policy cluster.Autoscale, current int) Advice {
 	return a
 }
 
-// proportion returns how many replicas carry sum with target each; current if they nearly do.
+// proportion returns the number of replicas that carry sum at target each, or current if that is within the tolerance.
 func proportion(sum, target float64, current int) int {
 	if current > 0 && math.Abs(sum/(target*float64(current))-1) <= scaleTolerance {
 		return current
@@ -141,14 +146,14 @@ func proportion(sum, target float64, current int) int {
 	return ceil(sum / target)
 }
 
-// ceil returns the number of replicas for a share of one; 0.3/0.1 is 3, whatever floats say.
+// ceil rounds a number of replicas up, ignoring floating-point error: 0.3/0.1 is 3.
 func ceil(replicas float64) int {
 	return int(max(0, min(math.Ceil(replicas-1e-9), cluster.MaxReplicas)))
 }
 
-// hostWants returns the number of replicas for a host CPU target in percent, and the reason. More replicas relieve
+// replicasForHostCPU returns the number of replicas for a host CPU target in percent, and the reason. More replicas relieve
 // a host only of the app's own load, so it wants no more than would each use minOwnCPU.
-func hostWants(target int, load Load, current int, starting bool) (int, string) {
+func replicasForHostCPU(target int, load Load, current int, starting bool) (int, string) {
 	want := proportion(load.HostCPU*float64(current), float64(target), current)
 	why := fmt.Sprintf("host CPU %.0f %%, target %d", load.HostCPU, target)
 	if useful := max(1, proportion(load.CPU, minOwnCPU, current)); !math.IsNaN(load.CPU) && useful < want {
@@ -161,23 +166,23 @@ func hostWants(target int, load Load, current int, starting bool) (int, string) 
 	return want, why
 }
 
-// latencyWants returns how many replicas a latency asks for. More of them help by a
-// factor at most, and only those that serve have shown whether they do. With low latency one
-// can go, and so can all that have nothing to do: beyond two for each request under way.
-func latencyWants(target time.Duration, load Load, current int, starting bool) int {
+// replicasForLatency returns the number of replicas that a latency calls for. It at most doubles the number, and not while
+// replicas start, because their effect is not known yet. With low latency it removes one replica, and also all idle
+// replicas: any beyond two per request in flight.
+func replicasForLatency(target time.Duration, load Load, current int, starting bool) int {
 	ratio := float64(load.P95) / float64(target)
 	switch {
 	case ratio > 1+scaleTolerance && !starting:
 		return min(int(math.Ceil(float64(current)*ratio)), 2*current)
-	case ratio < calmLatency:
+	case ratio < lowLatencyRatio:
 		return min(current-1, max(1, ceil(2*load.InFlight)))
 	}
 	return current
 }
 
-// Settle returns how many replicas there should be after advice, which is sorted by time
-// and ends with the newest. More load is followed at once; less load has to last for the
-// policy's window, all of which must have been watched, since that time.
+// Settle returns the number of replicas to run, given advice sorted by time, newest last. It scales up immediately. It
+// scales down only if the load stayed low for the policy's whole window, which must not begin before watched, the start
+// of observation.
 func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time.Time) (want int, why string) {
 	if len(advice) == 0 {
 		return policy.Clamp(current), "no load was measured yet"
@@ -188,7 +193,8 @@ func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time
 	}
 	from := newest.At.Add(-policy.Window())
 	if watched.After(from) {
-		return current, fmt.Sprintf("%s; %d are enough if that lasts until %s", newest.Why, newest.Want, watched.Add(policy.Window()).UTC().Format("15:04:05"))
+		return current, fmt.Sprintf("%s; %d are enough if that lasts until %s", newest.Why, newest.Want,
+			watched.Add(policy.Window()).UTC().Format("15:04:05"))
 	}
 	most := newest
 	for _, a := range advice {
@@ -197,7 +203,8 @@ func Settle(policy cluster.Autoscale, current int, advice []Advice, watched time
 		}
 	}
 	if most.Want >= current {
-		return current, fmt.Sprintf("%s; at %s %d were needed: %s", newest.Why, most.At.UTC().Format("15:04:05"), most.Want, most.Why)
+		return current, fmt.Sprintf("%s; at %s %d were needed: %s", newest.Why, most.At.UTC().Format("15:04:05"),
+			most.Want, most.Why)
 	}
 	return most.Want, most.Why
 }

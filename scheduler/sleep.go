@@ -7,16 +7,16 @@ import (
 	"paas/cluster"
 )
 
-// Calls holds what is known of the requests to an app.
+// Calls describes the recent requests to an app.
 type Calls struct {
-	// Waiting says that a router holds some until there is a replica.
+	// Waiting is set if a router is holding requests until there is a replica.
 	Waiting bool
-	// Last is the latest time at which one may have been under way.
+	// Last is the latest time at which a request may have been in flight.
 	Last time.Time
 }
 
-// Rest decides how many replicas a web process has that may have none: 0 or 1. It reports
-// false where load decides, over one replica at least.
+// Rest decides whether a web process that may scale to zero has 0 replicas or 1. decides is false if the process is
+// awake, so that load decides, with a minimum of one replica.
 func Rest(policy cluster.Autoscale, current int, calls Calls, now time.Time) (want int, why string, decides bool) {
 	switch {
 	case policy.Min > 0:

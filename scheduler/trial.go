@@ -6,13 +6,13 @@ import (
 	"paas/cluster"
 )
 
-// takeBack takes back a release on trial that does not stay up, and reports whether it
-// does. As after convict, the next pass finds another release to run.
-func (p *pass) takeBack(v *appView) bool {
+// rollBackCrashed rolls back a release that crashes during its trial, and reports whether it did. As after convict, the next
+// pass has another target release.
+func (p *pass) rollBackCrashed(v *appView) bool {
 	if v.rolling != nil || v.target == nil {
 		return false // a deployment that is rolling replaces it anyway
 	}
-	r := v.fallen()
+	r := v.unstableReplica()
 	if r == nil {
 		return false
 	}
@@ -20,14 +20,15 @@ func (p *pass) takeBack(v *appView) bool {
 	if x == nil {
 		return false
 	}
-	p.plan.Relapses = append(p.plan.Relapses, cluster.DeploymentUpdate{ID: x.ID, State: cluster.DeploymentFailed, Failure: p.failure(r, cluster.CodeRelapsed)})
+	p.plan.Relapses = append(p.plan.Relapses,
+		cluster.DeploymentUpdate{ID: x.ID, State: cluster.DeploymentFailed, Failure: p.failure(r, cluster.CodeRelapsed)})
 	return true
 }
 
-// fallen returns a replica that shows that the target release does not stay up: it ended
-// by itself twice, or once while no other replica of its type serves. Failing checks are
-// no such sign: they may fail because of what the release before depends on, too.
-func (v *appView) fallen() *replica {
+// unstableReplica returns a replica that shows that the target release is unstable: it crashed twice, or once while no other
+// replica of its type serves. Failing health checks do not count, because they may fail on a dependency that the
+// previous release shares.
+func (v *appView) unstableReplica() *replica {
 	for _, g := range v.groups {
 		if !v.target.Judged(g.typ) {
 			continue

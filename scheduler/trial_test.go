@@ -13,15 +13,15 @@ import (
 // soon is the time for which a release that diesSoon is healthy.
 const soon = 3 * time.Second
 
-// crashed returns an agent's observation of a replica that ended by itself.
+// crashed returns an agent's observation of a crashed replica.
 func crashed(o cluster.Observation) cluster.Observation {
 	o.State, o.Restarts, o.ExitCode, o.Reason = cluster.AllocationBackoff, o.Restarts+1, 3, "exited with code 3 after 3s"
 	o.HealthySince, o.Address = time.Time{}, ""
 	return o
 }
 
-// commitRelapse takes a release back as the store does, and holds the plan to what must
-// be true: a release is taken back once, while it serves, for an earlier one that did not fail.
+// commitRelapse rolls a release back as the store does, and checks the plan: a release is rolled back once, while it
+// serves, to an earlier release that did not fail.
 func (s *sim) commitRelapse(d *cluster.Draft, u cluster.DeploymentUpdate) {
 	s.t.Helper()
 	x := *s.deployment(u.ID)
@@ -50,13 +50,13 @@ func (s *sim) commitRelapse(d *cluster.Draft, u cluster.DeploymentUpdate) {
 	d.PutRelease(r)
 }
 
-// end makes the replica of an instance end by itself.
+// end crashes the replica of an instance.
 func (s *sim) end(instance string) {
 	a := s.find("blog", instance)
 	s.observe(a, crashed(a.Observed))
 }
 
-func TestAReleaseThatDoesNotStayUpIsTakenBack(t *testing.T) {
+func TestCrashingReleaseIsRolledBack(t *testing.T) {
 	web, both := []cluster.ProcessType{"web"}, []cluster.ProcessType{"web", "worker"}
 	for _, c := range []struct {
 		name   string
@@ -112,7 +112,7 @@ func TestAReleaseThatDoesNotStayUpIsTakenBack(t *testing.T) {
 	}
 }
 
-func TestWhatServedBeforeServesAgainAtOnce(t *testing.T) {
+func TestPreviousReleaseServesImmediately(t *testing.T) {
 	s := settled(t, formation{"web": 1}, "web")
 	s.now = s.now.Add(time.Hour)
 	id := s.deploy("blog", diesSoon, "web")
@@ -129,9 +129,8 @@ func TestWhatServedBeforeServesAgainAtOnce(t *testing.T) {
 	wantRuns(t, s, "web.1 v1")
 }
 
-// TestATrialThatWasInterruptedBeginsAnew: two releases that die soon, one right after the
-// other, both go, and the one that did well stays.
-func TestATrialThatWasInterruptedBeginsAnew(t *testing.T) {
+// If two releases in a row crash soon, both are rolled back, and the last good release stays.
+func TestInterruptedTrialRestarts(t *testing.T) {
 	s := settled(t, formation{"web": 1}, "web")
 	s.now = s.now.Add(time.Hour)
 	for range 2 {
@@ -146,9 +145,9 @@ func TestATrialThatWasInterruptedBeginsAnew(t *testing.T) {
 	}
 }
 
-// TestReleasesAreTakenBackOnce: whatever crashes and however often the leader changes, the app
+// TestReleasesAreRolledBackOnce: whatever crashes and however often the leader changes, the app
 // ends on a release that stays up, if it ever had one. commitRelapse checks each step.
-func TestReleasesAreTakenBackOnce(t *testing.T) {
+func TestReleasesAreRolledBackOnce(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t)
 		s.node("n1", "a")

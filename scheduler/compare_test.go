@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 )
 
-// answers is n answers of which some failed, and which took that long.
-func answers(n, failed uint64, took time.Duration) cluster.Answers {
+// responses returns the statistics of n responses, with the given failures and latency.
+func responses(n, failed uint64, took time.Duration) cluster.Answers {
 	a := cluster.Answers{Requests: n, Failed: failed}
 	a.Latencies[cluster.LatencyBucket(took)] = n
 	return a
@@ -25,19 +25,19 @@ func TestWorse(t *testing.T) {
 		code, why  string
 	}{
 		{"nothing was asked", cluster.Answers{}, cluster.Answers{}, "", ""},
-		{"only the old one was asked", cluster.Answers{}, answers(1000, 500, quick), "", ""},
-		{"only the new one was asked", answers(1000, 500, quick), cluster.Answers{}, "", ""},
-		{"the first request failed", answers(1, 1, quick), answers(9, 0, quick), "", ""},
-		{"one of a hundred failed", answers(100, 1, quick), answers(900, 0, quick), "", ""},
-		{"all of six failed", answers(6, 6, quick), answers(54, 0, quick), cluster.CodeCanaryErrors, "100 % of 6 requests failed, 0 % with v11"},
-		{"a twentieth fails", answers(400, 20, quick), answers(3600, 4, quick), cluster.CodeCanaryErrors, "5 % of 400 requests failed, 0.11 % with v11"},
-		{"both fail alike", answers(400, 200, quick), answers(3600, 1790, quick), "", ""},
-		{"it fails less", answers(400, 0, quick), answers(3600, 360, quick), "", ""},
-		{"no person would notice", answers(10_000_000, 5_500, quick), answers(90_000_000, 45_000, quick), "", ""},
-		{"its answers take ten times as long", answers(200, 0, 400*time.Millisecond), answers(1800, 0, quick), cluster.CodeCanarySlow, "p95 was 512ms over 200 requests, 45ms with v11"},
-		{"they are faster", answers(200, 0, quick), answers(1800, 0, 400*time.Millisecond), "", ""},
-		{"a few were slow", answers(20, 0, 400*time.Millisecond), answers(1800, 0, quick), "", ""},
-		{"three milliseconds are nothing", answers(2000, 0, 4*time.Millisecond), answers(18000, 0, time.Millisecond), "", ""},
+		{"only the old one was asked", cluster.Answers{}, responses(1000, 500, quick), "", ""},
+		{"only the new one was asked", responses(1000, 500, quick), cluster.Answers{}, "", ""},
+		{"the first request failed", responses(1, 1, quick), responses(9, 0, quick), "", ""},
+		{"one of a hundred failed", responses(100, 1, quick), responses(900, 0, quick), "", ""},
+		{"all of six failed", responses(6, 6, quick), responses(54, 0, quick), cluster.CodeCanaryErrors, "100 % of 6 requests failed, 0 % with v11"},
+		{"a twentieth fails", responses(400, 20, quick), responses(3600, 4, quick), cluster.CodeCanaryErrors, "5 % of 400 requests failed, 0.11 % with v11"},
+		{"both fail alike", responses(400, 200, quick), responses(3600, 1790, quick), "", ""},
+		{"it fails less", responses(400, 0, quick), responses(3600, 360, quick), "", ""},
+		{"no person would notice", responses(10_000_000, 5_500, quick), responses(90_000_000, 45_000, quick), "", ""},
+		{"its answers take ten times as long", responses(200, 0, 400*time.Millisecond), responses(1800, 0, quick), cluster.CodeCanarySlow, "p95 was 512ms over 200 requests, 45ms with v11"},
+		{"they are faster", responses(200, 0, quick), responses(1800, 0, 400*time.Millisecond), "", ""},
+		{"a few were slow", responses(20, 0, 400*time.Millisecond), responses(1800, 0, quick), "", ""},
+		{"three milliseconds are nothing", responses(2000, 0, 4*time.Millisecond), responses(18000, 0, time.Millisecond), "", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if code, why := Worse(&c.fresh, &c.old, 11); code != c.code || why != c.why {
@@ -70,9 +70,8 @@ func canaryTraffic(r *rand.Rand, percent, requests int, fails, failsNew float64,
 	return 0
 }
 
-// TestEqualReleasesAreNotTakenForWorse: 600 canaries of five minutes each, with errors and with
-// answers whose times vary a lot.
-func TestEqualReleasesAreNotTakenForWorse(t *testing.T) {
+// The test simulates 600 canaries of five minutes each, with errors and widely varying latencies.
+func TestEqualReleasesPass(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	noisy := func() time.Duration { return time.Duration(20e6 * (1 + r.ExpFloat64()*r.ExpFloat64())) }
 	alarms := 0
@@ -123,7 +122,7 @@ func TestMoreFailuresAreNotBetter(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		draw := func(name string) cluster.Answers {
 			n := rapid.Uint64Range(0, 5000).Draw(t, name)
-			return answers(n, rapid.Uint64Range(0, n).Draw(t, name+" failed"), time.Millisecond)
+			return responses(n, rapid.Uint64Range(0, n).Draw(t, name+" failed"), time.Millisecond)
 		}
 		fresh, old := draw("new"), draw("old")
 		code, _ := Worse(&fresh, &old, 1)
