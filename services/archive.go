@@ -3,6 +3,7 @@ package services
 // Retain makes a standby keep its log from the cursor $1 of Log on, so that backups continue after a failover.
 const Retain Script = "retain"
 
-// LogForked is the exit code of Log for a cursor that a former primary wrote and this one never received. If $3 of
-// Log is "open", the archive has a full backup whose end is after the cursor, and any new primary may lack that.
+// LogForked is the exit code of Log for a cursor that a former primary wrote and the current primary never received. If
+// $3 of Log is "open", the archive has a full backup that ends after the cursor, and any new primary may lack that
+// part.
 const LogForked = 4

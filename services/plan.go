@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// Plan is a size of services. A database's settings follow its memory, which its host reserves.
+// Plan is the size of a service. A database's settings follow its memory, which its host reserves.
 type Plan struct {
 	Name        string
 	MemoryBytes int64
@@ -28,11 +28,11 @@ func (p Plan) String() string {
 	return fmt.Sprintf("%s (%d MB)", p.Name, p.MemoryBytes>>20)
 }
 
-// FillTime returns the time in which a database reads the plan's memory full, at 50 MB a second. One that
-// listens while it loads more data than fits has to stay up that long, or it gets its earlier plan back.
+// FillTime returns the time that a database needs to fill the plan's memory, at 50 MB a second. A database that accepts
+// connections while it loads more data than fits must stay up this long, or it reverts to its earlier plan.
 func (p Plan) FillTime() time.Duration { return time.Duration(1+p.MemoryBytes/(50<<20)) * time.Second }
 
-// Plans lists all plans for people.
+// Plans lists all plans for a message.
 func Plans() string {
 	var all []string
 	for _, p := range plans {
@@ -41,7 +41,7 @@ func Plans() string {
 	return strings.Join(all, ", ")
 }
 
-// FindPlan returns the plan of a name; "" is DefaultPlan. An unknown one is of KindInvalid.
+// FindPlan returns the named plan; "" means DefaultPlan. An unknown name is an error of KindInvalid.
 func FindPlan(name string) (Plan, error) {
 	for _, p := range plans {
 		if p.Name == cmp.Or(name, DefaultPlan) {

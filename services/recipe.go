@@ -27,10 +27,10 @@ const (
 	StandbyVariable = "PAAS_STANDBY"
 )
 
-// Recipe says how one kind of database runs.
+// Recipe describes how to run one kind of database.
 type Recipe struct {
 	Kind string `toml:"-"`
-	// Aliases are other names that people know it by.
+	// Aliases are other common names of the kind.
 	Aliases []string
 	// Image is the official image, with {version} for one of Versions. The first of these is the default.
 	Image    string
@@ -38,17 +38,17 @@ type Recipe struct {
 	Port     int
 	// Path is the folder of the data.
 	Path string
-	// Variable gets URL in linked apps, with {user}, {password} and {host} filled in.
+	// Variable is set to URL in linked apps, with {user}, {password} and {host} filled in.
 	Variable, URL string
-	// Users take turns when the password is rotated. With one user, that one has two passwords meanwhile.
+	// Users alternate when the password is rotated. A single user has two passwords during the rotation.
 	Users []string
-	// MemberLogins says that a standby does not get logins from its primary.
+	// MemberLogins is set if a standby does not replicate logins from its primary.
 	MemberLogins bool
 	// Signal stops the server without waiting for clients.
 	Signal string
 	// Every is the time between two full backups.
 	Every time.Duration
-	// Sync says that commits can wait for a standby, and Cache that a full server can forget old data.
+	// Sync is set if commits can wait for a standby, and Cache if a full server can evict old data.
 	Sync, Cache bool
 	// Common comes before each of Scripts.
 	Common  string
@@ -80,7 +80,7 @@ var recipes = sync.OnceValues(func() (all []*Recipe, err error) {
 	return all, nil
 })
 
-// Find returns the recipe of a kind, which callers must not change. An unknown one is of KindInvalid.
+// Find returns the recipe of a kind, which callers must not modify. An unknown kind is an error of KindInvalid.
 func Find(kind string) (*Recipe, error) {
 	hint := "choose one of: " + strings.Join(Kinds(), ", ")
 	all, err := recipes()
@@ -99,13 +99,14 @@ func Find(kind string) (*Recipe, error) {
 	return nil, cluster.Invalid("service_kind", "paas has no service of that kind").WithHint(hint)
 }
 
-// Service describes a new service of a version; "" is the default. An unknown one is of KindInvalid.
+// Service describes a new service of a version; "" means the default. An unknown version is an error of KindInvalid.
 func (r *Recipe) Service(version string) (cluster.Service, error) {
 	if version == "" {
 		version = r.Versions[0]
 	}
 	if !slices.Contains(r.Versions, version) {
-		return cluster.Service{}, cluster.Invalid("service_version", "paas does not run that version of %s", r.Kind).WithHint("choose one of: " + strings.Join(r.Versions, ", "))
+		return cluster.Service{}, cluster.Invalid("service_version", "paas does not run that version of %s", r.Kind).
+			WithHint("choose one of: " + strings.Join(r.Versions, ", "))
 	}
 	return cluster.Service{Kind: r.Kind, Version: version, Port: r.Port}, nil
 }
@@ -117,10 +118,11 @@ func (r *Recipe) ImageOf(version string) string {
 
 // URLAt returns the URL with which clients reach the service at host.
 func (r *Recipe) URLAt(host cluster.Hostname, user string, password cluster.Redacted) cluster.Redacted {
-	return cluster.Redacted(strings.NewReplacer("{host}", string(host), "{user}", user, "{password}", password.Reveal()).Replace(r.URL))
+	return cluster.Redacted(strings.NewReplacer("{host}", string(host), "{user}", user, "{password}",
+		password.Reveal()).Replace(r.URL))
 }
 
-// UserAfter returns the user of the login that follows one of user; for "" the first.
+// UserAfter returns the user for the next rotation after user, or the first user for "".
 func (r *Recipe) UserAfter(user string) string {
 	return r.Users[(slices.Index(r.Users, user)+1)%len(r.Users)]
 }
@@ -134,8 +136,9 @@ const (
 
 // Release returns the process table and the rollout of a service.
 func (r *Recipe) Release(s cluster.Service, plan Plan) (map[cluster.ProcessType]cluster.Process, cluster.Rollout) {
-	process := cluster.Process{Command: r.shell(s, supervise, strconv.FormatInt(plan.MemoryBytes>>20, 10)), Port: r.Port, MemoryBytes: plan.MemoryBytes,
-		StopGrace: failover.StopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
+	process := cluster.Process{Command: r.shell(s, supervise, strconv.FormatInt(plan.MemoryBytes>>20, 10)), Port: r.Port,
+		MemoryBytes: plan.MemoryBytes,
+		StopGrace:   failover.StopTime, Check: cluster.Check{Kind: cluster.CheckTCP, Boot: copyTime}}
 	processes := map[cluster.ProcessType]cluster.Process{s.Process(): process}
 	if r.Has(Follow) {
 		processes[s.Standby()] = process

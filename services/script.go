@@ -13,7 +13,7 @@ import (
 	"paas/services/failover"
 )
 
-// Script names a script of a recipe. Each one is a function of bash, and may call others.
+// Script names a script of a recipe. Each script is a bash function, and may call others.
 type Script string
 
 // The scripts that paas calls. DESIGN.md lists those that the supervisor and the leader's shell call.
@@ -23,30 +23,30 @@ const (
 	Dump    Script = "dump"    // prints a dump
 	Load    Script = "load"    // loads the file $dump, and refuses a database that is not empty
 	Measure Script = "measure" // prints lines "NAME VALUE" for the metrics paas_service_NAME
-	Queries Script = "queries" // prints the slowest queries for people
+	Queries Script = "queries" // prints the slowest queries, for display
 
-	// Backup prints a full backup. In a recipe with Log, its result is the Unix time in milliseconds from which on it
-	// can be restored.
+	// Backup prints a full backup. In a recipe with Log, its result is the earliest time to which it can be restored,
+	// in Unix milliseconds.
 	Backup Script = "backup"
 	// Log prints the log since the cursor $1; its result is "TIME CURSOR". Without changes it has no result,
 	// unless $2 is "now". It ends with LogLost if the log since the cursor is gone. A TIME before $4 counts as $4.
 	Log   Script = "log"
 	Unlog Script = "unlog" // stops keeping the log for Log
-	// Restore fills an empty volume from its input: what Backup and Log printed. $1 is the moment to stop at, and
-	// $2 is "newest" if that is the log's end. If $3 is "check", it checks the data, and its result says what it found.
+	// Restore fills an empty volume from its input, the output of Backup and Log. $1 is the moment to stop at, and $2
+	// is "newest" if that is the log's end. If $3 is "check", it checks the data, and its result describes the data.
 	Restore Script = "restore"
 
 	Commit Script = "commit" // commits a write that changes no data of apps
 
 	Follow Script = "follow" // lets a standby follow the primary
-	Flush  Script = "flush"  // writes what is in memory, so that the next stop is short
+	Flush  Script = "flush"  // flushes memory to disk, so that the next stop is short
 
 	Upgradable Script = "upgradable" // fails if logical replication would lose data
 	Publish    Script = "publish"    // gives the other service the schema, offers it all changes, and refuses changes of the schema
 	Subscribe  Script = "subscribe"  // follows the other service, after copying it if $1 is "copy"
 	Drain      Script = "drain"      // waits at most $1 seconds until the other service has all changes
 	Close      Script = "close"      // ends the connections of apps, and refuses new ones
-	Takeover   Script = "takeover"   // copies what replication leaves out, and opens
+	Takeover   Script = "takeover"   // copies the data that replication leaves out, and opens
 	Open       Script = "open"       // undoes Close
 	Unpublish  Script = "unpublish"  // undoes Publish and Subscribe
 )
@@ -96,8 +96,8 @@ func (r *Recipe) ProbeCommit(s cluster.Service, limit time.Duration) []string {
 	return r.shell(s, probe, strconv.Itoa(int(limit.Seconds())), "primary")
 }
 
-// Yields reports whether a primary that runs a process gives up its lease when its standby asks for that. The
-// scripts of a process are those of the version of paas that made its release.
+// Yields reports whether a primary that runs p gives up its lease when its standby requests that. A process has the
+// scripts of the paas version that created its release.
 func Yields(p cluster.Process) bool {
 	return slices.ContainsFunc(p.Command, func(arg string) bool { return strings.Contains(arg, "\nyields=yes\n") })
 }
@@ -120,13 +120,14 @@ func (r *Recipe) shell(s cluster.Service, main string, args ...string) []string 
 		}
 	}
 	facts := fmt.Sprintf("version=%s path=%s stop_signal=%s lease=%d primary=%s other=%s cache=%s\n", s.Version, r.Path, r.Signal,
-		cluster.PairLease/failover.ClockUnit, cluster.PrimaryLink("").Address(), cluster.UpgradeLink("").Address(), map[bool]string{true: "yes"}[s.Cache])
+		cluster.PairLease/failover.ClockUnit, cluster.PrimaryLink("").Address(), cluster.UpgradeLink("").Address(),
+		map[bool]string{true: "yes"}[s.Cache])
 	return slices.Concat([]string{"bash", "-c", commentRE().ReplaceAllString(facts+prelude+r.Common, "") + main, r.Kind}, args)
 }
 
 const (
-	// wholeInput saves the input in the file $dump. It fails unless InputEnd follows the
-	// input: SQL whose upload broke off could pass for a whole dump.
+	// wholeInput saves the input in the file $dump. It fails unless InputEnd follows the input, because the SQL of an
+	// interrupted upload could pass for a whole dump.
 	wholeInput = `dump=$(mktemp)
 exec 3<"$dump"
 rm "$dump"

@@ -52,7 +52,7 @@ func Open(r io.Reader, kind string) (*Dump, error) {
 		start, err = d.readFrom(&utf16Reader{in: d.in, order: order})
 	}
 	if err != nil {
-		return nil, explained(err)
+		return nil, explainEOF(err)
 	}
 	if bytes.HasPrefix(start, []byte("\ufeff")) {
 		start = start[len("\ufeff"):]
@@ -74,8 +74,8 @@ func (d *Dump) readFrom(r io.Reader) ([]byte, error) {
 	return start, err
 }
 
-// foreign lists files that are no dump, by their first bytes.
-var foreign = [...]struct{ magic, what, hint string }{
+// otherFormats lists the magic bytes of files that are not dumps.
+var otherFormats = [...]struct{ magic, what, hint string }{
 	{"PK\x03\x04", "a zip archive", "unpack it with unzip, and import the dump in it"},
 	{"7z\xbc\xaf", "a 7z archive", "unpack it with 7z x, and import the dump in it"},
 	{"BZh", "compressed with bzip2", "decompress it first with bzip2 -d"},
@@ -93,7 +93,7 @@ func (d *Dump) identify(start []byte) error {
 	if len(start) == 0 {
 		return &Error{"it is empty", "name a dump, such as that of paas services export"}
 	}
-	for _, f := range foreign {
+	for _, f := range otherFormats {
 		if bytes.HasPrefix(start, []byte(f.magic)) {
 			return &Error{"it is " + f.what, f.hint}
 		}
@@ -107,17 +107,19 @@ func (d *Dump) identify(start []byte) error {
 	case d.Archive && !d.postgres:
 		return wrongKind("Postgres", "postgres")
 	case d.Archive && d.utf16:
-		return &Error{"it is a binary dump that a shell has converted to UTF-16", "let pg_dump write the file: pg_dump -Fc -f db.dump"}
+		return &Error{"it is a binary dump that a shell has converted to UTF-16",
+			"let pg_dump write the file: pg_dump -Fc -f db.dump"}
 	}
 	return nil
 }
 
 func wrongKind(product, kind string) *Error {
-	return &Error{"it is a dump of " + product, fmt.Sprintf("import it into a service of that kind: paas services create %s NAME", kind)}
+	return &Error{"it is a dump of " + product,
+		fmt.Sprintf("import it into a service of that kind: paas services create %s NAME", kind)}
 }
 
-// Copy writes the dump to w, and names the kinds of statements that it left out. After an error, what was written must
-// not be loaded. pg_restore itself detects a truncated dump in the custom format.
+// Copy writes the dump to w, and returns the kinds of statements that it left out. After an error, the output must not
+// be loaded. pg_restore itself detects a truncated dump in the custom format.
 func (d *Dump) Copy(w io.Writer) (leftOut []string, err error) {
 	switch {
 	case d.tar:
@@ -134,7 +136,7 @@ func (d *Dump) Copy(w io.Writer) (leftOut []string, err error) {
 		err = s.run()
 		leftOut = s.leftOut
 	}
-	return leftOut, explained(err)
+	return leftOut, explainEOF(err)
 }
 
 // copyTar copies an archive, and checks that it ends with the two empty blocks of a complete one.
@@ -178,7 +180,7 @@ func (s *stickyReader) Read(p []byte) (n int, err error) {
 	return n, s.err
 }
 
-func explained(err error) error {
+func explainEOF(err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return truncated("the file ends too early")
 	}

@@ -170,7 +170,7 @@ func TestEncodingsGiveTheSameSQL(t *testing.T) {
 	}
 }
 
-func TestRefusalsNameTheWayOut(t *testing.T) {
+func TestErrorsHaveHints(t *testing.T) {
 	for _, c := range []struct{ kind, text, want string }{
 		{"postgres", "", "empty"},
 		{"postgres", "-- nothing\n", "no SQL statements"},

@@ -104,7 +104,7 @@ func (m *mysql) after(*statement) { m.conditional = false }
 
 const replication = "replication settings"
 
-func (m *mysql) judge(st *statement) string {
+func (m *mysql) classify(st *statement) string {
 	switch {
 	case st.starts("USE"):
 		m.selected = st.name(1)
@@ -154,13 +154,15 @@ func (m *mysql) setting(st *statement) string {
 // converted after it was dumped.
 func (m *mysql) checkCharset(name string) {
 	switch {
-	case name == "sjis", name == "cp932", name == "gbk", name == "gb18030", name == "big5", m.utf16 && !strings.HasPrefix(name, "utf8"):
+	case name == "sjis", name == "cp932", name == "gbk", name == "gb18030", name == "big5", m.utf16 &&
+		!strings.HasPrefix(name, "utf8"):
 		m.fail(&Error{fmt.Sprintf("its character set %.20q cannot be read safely", name),
 			"dump it as UTF-8: mysqldump --default-character-set=utf8mb4 --result-file=FILE DATABASE"})
 	}
 }
 
-// removeDefiner makes a view, trigger, routine or event the importing user's, who may name no other definer.
+// removeDefiner removes the definer of a view, trigger, routine or event, because the importing user may not name
+// another definer.
 func removeDefiner(st *statement) bool {
 	at := 1
 	if st.is(at, "OR", "REPLACE") {

@@ -40,8 +40,10 @@ func (p *postgres) command() {
 	switch name := words[0]; {
 	case name == `\restrict`, name == `\unrestrict`: // enforced here, because older versions of psql lack them
 		p.restricted = name == `\restrict`
-	case p.restricted, name == `\q`, name == `\quit`, strings.Contains(line, "ON_ERROR_") && !strings.HasSuffix(line, "ON_ERROR_STOP on"):
-		p.fail(&Error{fmt.Sprintf("line %d has the psql command %.30s, which could leave the import incomplete", p.line, name), "remove that line"})
+	case p.restricted, name == `\q`, name == `\quit`, strings.Contains(line, "ON_ERROR_") &&
+		!strings.HasSuffix(line, "ON_ERROR_STOP on"):
+		p.fail(&Error{fmt.Sprintf("line %d has the psql command %.30s, which could leave the import incomplete", p.line,
+			name), "remove that line"})
 	case name == `\connect`, name == `\c`:
 		p.selected = strings.Join(words[1:], " ")
 		p.leaveOut(databases)
@@ -49,7 +51,8 @@ func (p *postgres) command() {
 		p.mode = copying
 	}
 	p.takeUntil("\n")
-	if lower := strings.ToLower(strings.Join(words, " ")); strings.HasPrefix(lower, `\copy `) && strings.Contains(lower, " from stdin") {
+	if lower := strings.ToLower(strings.Join(words, " ")); strings.HasPrefix(lower, `\copy `) &&
+		strings.Contains(lower, " from stdin") {
 		p.copyData()
 	}
 }
@@ -167,7 +170,7 @@ func (p *postgres) copyData() {
 	p.fail(truncated(fmt.Sprintf("the rows of the COPY in line %d have no end", line)))
 }
 
-func (p *postgres) judge(st *statement) string {
+func (p *postgres) classify(st *statement) string {
 	switch {
 	case st.starts("INSERT|COPY"):
 		p.created = true
@@ -176,18 +179,20 @@ func (p *postgres) judge(st *statement) string {
 	case st.starts("BEGIN|COMMIT|END"), st.starts("START", "TRANSACTION"): // the import is one transaction
 		return silently
 	case st.starts("ROLLBACK|ABORT") && st.find("TO") < 0, st.starts("PREPARE", "TRANSACTION"):
-		p.fail(&Error{fmt.Sprintf("line %d would end the transaction of the import", st.line), "remove that statement, and what it undoes"})
-	case st.starts("GRANT|REVOKE"), st.starts("ALTER", "DEFAULT", "PRIVILEGES"), st.starts("RESET", "SESSION", "AUTHORIZATION"), changesOwner(st):
+		p.fail(&Error{fmt.Sprintf("line %d would end the transaction of the import", st.line),
+			"remove that statement, and what it undoes"})
+	case st.starts("GRANT|REVOKE"), st.starts("ALTER", "DEFAULT", "PRIVILEGES"),
+		st.starts("RESET", "SESSION", "AUTHORIZATION"), changesOwner(st):
 		return owners
-	case about(st, "DATABASE") >= 0, st.starts("ALTER", "ROLE") && st.is(3, "IN", "DATABASE"):
+	case objectPosition(st, "DATABASE") >= 0, st.starts("ALTER", "ROLE") && st.is(3, "IN", "DATABASE"):
 		return databases
-	case about(st, "EVENT", "TRIGGER") >= 0:
+	case objectPosition(st, "EVENT", "TRIGGER") >= 0:
 		return "event triggers"
 	case st.starts("COMMENT", "ON", "EXTENSION"):
 		return "comments on extensions"
-	case st.name(about(st, "EXTENSION")) == "pg_stat_statements":
+	case st.name(objectPosition(st, "EXTENSION")) == "pg_stat_statements":
 		return "pg_stat_statements"
-	case st.starts("CREATE|DROP") && st.name(about(st, "SCHEMA")) == "public":
+	case st.starts("CREATE|DROP") && st.name(objectPosition(st, "SCHEMA")) == "public":
 		return silently
 	case p.unfinished[postgresEnd] > 0 && !p.created && drops(st):
 		return silently // of pg_dump --clean, and the database is empty
@@ -207,13 +212,15 @@ func (p *postgres) setting(st *statement) string {
 	case st.is(1, "standard_conforming_strings"):
 		p.backslashes = value == "off" || value == "false"
 	case st.is(1, "client_encoding") && p.utf16 && value != "utf8" && value != "utf-8":
-		p.fail(&Error{"it is UTF-16, but was written as " + strings.ToUpper(value), "let pg_dump write the file: pg_dump -f FILE"})
+		p.fail(&Error{"it is UTF-16, but was written as " + strings.ToUpper(value),
+			"let pg_dump write the file: pg_dump -f FILE"})
 	}
 	return ""
 }
 
-// about returns the position of the object's name if st creates, changes, drops or describes one of a type; else -1.
-func about(st *statement, objectType ...string) int {
+// objectPosition returns the position of the object's name if st creates, alters, drops or comments on an object of the given
+// type. Otherwise it returns -1.
+func objectPosition(st *statement, objectType ...string) int {
 	at := 1
 	if st.starts("COMMENT", "ON") {
 		at = 2

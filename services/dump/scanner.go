@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// A statement is held in memory until it ends or reaches one of these limits. Then its start decides about it.
+// A statement is held in memory until it ends or reaches one of these limits. It is then classified by its start.
 const (
 	maxHeldBytes = 1 << 20
 	maxTokens    = 8 << 10 // more than a COPY of a table with the most columns has
@@ -22,9 +22,9 @@ type dialect interface {
 	between() bool
 	// step consumes the next piece of a statement, and reports whether that was its end.
 	step() (end bool)
-	// judge returns the name of the statement's kind if it is to be left out, else "".
-	judge(st *statement) string
-	// after consumes what belongs to a statement that has ended.
+	// classify returns the name of the statement's kind if it is to be left out, else "".
+	classify(st *statement) string
+	// after consumes the data that follows a finished statement.
 	after(st *statement)
 }
 
@@ -44,7 +44,7 @@ type scanner struct {
 	statements int
 	unfinished map[string]int // by their last line: dumps that have begun and not ended
 	selected   string         // the database that the dump has selected
-	filled     string         // the selected one that got content
+	filled     string         // the database that got content
 	leftOut    []string
 }
 
@@ -98,13 +98,13 @@ func (s *scanner) statement() {
 	s.dialect.after(&s.st)
 }
 
-// decide writes or drops what is held, and lets the rest of the statement follow it.
+// decide writes or drops the held text. The rest of the statement is treated the same way.
 func (s *scanner) decide() {
 	if s.mode != holding {
 		return
 	}
 	s.mode = copying
-	if kind := s.dialect.judge(&s.st); kind != "" {
+	if kind := s.dialect.classify(&s.st); kind != "" {
 		s.mode = dropping
 		s.leaveOut(kind)
 	} else if s.st.starts("CREATE|INSERT|COPY|REPLACE") {
@@ -125,7 +125,7 @@ const (
 	databases = "the database's own name and settings"
 )
 
-// fill notes that the selected database gets content, which only one may.
+// fill records that the selected database gets content. Only one database may.
 func (s *scanner) fill() {
 	if s.filled != "" && s.filled != s.selected {
 		s.fail(&Error{fmt.Sprintf("it has several databases, %.60q and %.60q, and a service has one", s.filled, s.selected),
@@ -216,7 +216,8 @@ func (s *scanner) lineComment() {
 	_, isPostgres := s.dialect.(*postgres)
 	switch line := s.restOfLine(); {
 	case line == "-- PostgreSQL database cluster dump" && isPostgres:
-		s.fail(&Error{"it is a dump of a whole Postgres server, with its roles and databases", "dump the app's database alone: pg_dump -Fc -f db.dump DATABASE"})
+		s.fail(&Error{"it is a dump of a whole Postgres server, with its roles and databases",
+			"dump the app's database alone: pg_dump -Fc -f db.dump DATABASE"})
 	case line == "-- PostgreSQL database dump":
 		if s.unfinished[postgresEnd]++; !isPostgres {
 			s.fail(wrongKind("Postgres", "postgres"))
@@ -235,7 +236,7 @@ func (s *scanner) lineComment() {
 
 func (s *scanner) finish(last string) { s.unfinished[last] = max(0, s.unfinished[last]-1) }
 
-// token consumes one with read, and adds it to the statement.
+// token consumes a token with read, and adds it to the statement.
 func (s *scanner) token(read func()) {
 	from := len(s.st.text)
 	read()

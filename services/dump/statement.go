@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// statement is the text of one, or of its start, with its tokens: words, quoted strings and names, and other characters.
+// statement is the text of a statement, or its start, with its tokens: words, quoted strings and names, and other
+// characters.
 type statement struct {
 	text   []byte
 	tokens []span
@@ -15,7 +16,7 @@ type statement struct {
 
 type span struct{ from, to int }
 
-// token returns the text of one; "" if there is none at i.
+// token returns the text of token i, or "" if there is none.
 func (st *statement) token(i int) string {
 	if i < 0 || i >= len(st.tokens) {
 		return ""

@@ -52,7 +52,8 @@ func (u *utf16Reader) next() (rune, error) {
 		err = io.ErrUnexpectedEOF
 	}
 	if r = utf16.DecodeRune(r, low); err == nil && r == utf8.RuneError {
-		err = &Error{"it is not valid UTF-16", "let the dump tool write the file: pg_dump -f FILE, or mysqldump --result-file=FILE"}
+		err = &Error{"it is not valid UTF-16",
+			"let the dump tool write the file: pg_dump -f FILE, or mysqldump --result-file=FILE"}
 	}
 	return r, err
 }

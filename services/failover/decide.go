@@ -12,7 +12,7 @@ const (
 	silenceTime = 3 * time.Second
 	// downTime lets a database restart in place.
 	downTime = 10 * time.Second
-	// diskTime is how long test writes have to fail before the standby takes over.
+	// diskTime is the time for which test writes must fail before the standby takes over.
 	diskTime = 15 * time.Second
 	// agentTime lets paas restart on the host of a primary that still replicates.
 	agentTime = 30 * time.Second
@@ -23,7 +23,7 @@ const (
 )
 
 const (
-	// StopTime lets a database write what it has in memory.
+	// StopTime is the time that a database gets to flush its memory to disk.
 	StopTime = 2 * time.Minute
 	// fenceMargin lets the supervisor act on an expired lease.
 	fenceMargin = 500 * time.Millisecond
@@ -33,13 +33,13 @@ const (
 type View struct {
 	Pair             *cluster.Pair
 	Primary, Standby Member
-	// OldPrimary and OldStandby say that a member's container is to be replaced.
+	// OldPrimary and OldStandby are set if a member's container is to be replaced.
 	OldPrimary, OldStandby bool
-	// Draining says that the primary's node is being drained, and the standby's is not.
+	// Draining is set if the primary's node is being drained, and the standby's is not.
 	Draining bool
-	// Yields says that the primary gives up its lease when its standby replicates in mode Yield.
+	// Yields is set if the primary gives up its lease when its standby replicates in mode Yield.
 	Yields bool
-	// Cache says that the data may be lost.
+	// Cache is set if losing data is acceptable.
 	Cache bool
 	// RaftFactor is the factor by which the leader has stretched Raft's timeouts.
 	RaftFactor int

@@ -9,7 +9,8 @@ import (
 	"paas/cluster"
 )
 
-// TestPairsMove lets both members answer once a second, and finds the first change. An empty answer is silence, and the last one repeats.
+// TestPairsMove lets both members respond once a second, and finds the first change. An empty response is silence, and
+// the last response repeats.
 func TestPairsMove(t *testing.T) {
 	const leads, follows, never = "0 primary 10 yes", "0 standby 10 no", 100
 	type answers = []string
@@ -67,7 +68,7 @@ func TestPairsMove(t *testing.T) {
 	}
 }
 
-// settled returns the view of a pair in step whose members have just responded, and whose log has been still.
+// settled returns the view of a pair in sync whose members have just responded, and whose log has been idle.
 func settled(change func(*View)) View {
 	began := time.Unix(1e9, 0)
 	v := View{Pair: &cluster.Pair{Phase: cluster.PairInStep, Version: 1, Seeded: true}, Began: began, Now: began.Add(time.Hour)}

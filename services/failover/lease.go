@@ -6,7 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// leases are the lengths of a primary's lease. Their factors are those of Raft's timeouts.
+// leases are the lengths of a primary's lease. They use the same factors as Raft's timeouts.
 var leases = [...]time.Duration{cluster.PairLease, 3 * cluster.PairLease, 10 * cluster.PairLease}
 
 const (

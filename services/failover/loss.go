@@ -6,10 +6,10 @@ func (v View) promote(f cluster.Failover) Step {
 	return Step{Phase: cluster.PairPromoting, Why: "the standby is promoted; " + f.String(), Failover: &f}
 }
 
-// loss returns what is known to be missing on a standby that takes over from a fenced primary.
+// loss returns the known data loss if the standby takes over from a fenced primary.
 func (v View) loss() cluster.Failover {
 	p, s := v.Primary, v.Standby
-	forced := v.Pair.Forced || !v.Pair.Seeded // a record from before cluster.LevelRecovery does not tell
+	forced := v.Pair.Forced || !v.Pair.Seeded // a record from before cluster.LevelRecovery lacks Forced
 	if v.Pair.Sync && !forced {
 		return cluster.Failover{Lossless: true}
 	}

@@ -13,8 +13,8 @@ const (
 	DiskFull // or failing in another way that the write reports
 )
 
-// Member is what the leader has heard of one database of a pair. All times are of the leader's clock.
-// Methods return the next value and change nothing.
+// Member is the leader's knowledge of one database of a pair. All times are by the leader's clock. Methods return the
+// next value and change nothing.
 type Member struct {
 	// Status is the response to the order of Version.
 	Status  Status
@@ -74,7 +74,7 @@ func (m Member) Granting(now time.Time) Member {
 	return m
 }
 
-// Renewed returns m after a renewal of its lease that took so long, or a round trip in its place.
+// Renewed returns m after a lease renewal, or a round trip in its place, that had the given duration.
 func (m Member) Renewed(took time.Duration, now time.Time) Member {
 	m.Alive = now
 	for i := range m.slow {

@@ -26,7 +26,7 @@ func (l wal) has(m mark) bool {
 	return m.length == 0 || len(l) >= m.length && l[m.length-1] == m.record
 }
 
-// volume is what survives a power loss.
+// volume is the state that survives a power loss.
 type volume struct {
 	log      wal
 	system   string // "" without data
@@ -40,7 +40,7 @@ type volume struct {
 	kept     []wal
 }
 
-// container is what a power loss resets.
+// container is the state that a power loss resets.
 type container struct {
 	booted                  time.Time
 	terms                   *Order

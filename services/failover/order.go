@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// Role is what an order asks of a member.
+// Role is the behaviour that an order requires of a member.
 type Role string
 
 // The roles of members.
@@ -22,7 +22,7 @@ const (
 	Recall Role = "recall" // changes nothing, and asks for the last order
 )
 
-// Mode is how a member replicates.
+// Mode is a member's replication mode.
 type Mode string
 
 // The modes of replication.
@@ -39,7 +39,7 @@ type Order struct {
 	Version int64
 	Role    Role
 	Mode    Mode
-	// Copy rises when a standby has to copy all data again.
+	// Copy increases when a standby has to copy all data again.
 	Copy int64
 	// Lease is the length of the primary's lease.
 	Lease time.Duration
@@ -59,8 +59,9 @@ func ReadClock(response string) (clock int64, err error) {
 	return clock, err
 }
 
-// Grant returns the line that renews a primary's lease. The lease starts at a reading of the primary's own clock,
-// so a line that arrives late grants less. The member adds what its last order allows beyond cluster.PairLease.
+// Grant returns the line that renews a primary's lease. The lease starts at a reading of the primary's own clock, so a
+// line that arrives late grants less. If its last order has a longer lease than cluster.PairLease, the member adds the
+// difference.
 func Grant(clock int64) string {
 	return fmt.Sprintf("grant %d", clock+int64(cluster.PairLease/ClockUnit))
 }
@@ -112,7 +113,7 @@ func (o Order) String() string {
 	return fmt.Sprintf("order %d %s %d %s %d %t", o.Version, o.Role, o.Copy, o.Mode, o.Lease/ClockUnit, o.Seeded)
 }
 
-// State is what a member's database does. Primary, Standby and Stopped also confirm the order.
+// State is the condition of a member's database. Primary, Standby and Stopped also confirm the order.
 type State string
 
 // The states of members.
@@ -130,10 +131,10 @@ const (
 // Status is a member's response to an order.
 type Status struct {
 	State State
-	// Position counts the bytes of the log that the member has. A standby has all data of a stopped primary when
-	// it reaches that one's position; -1 means that the primary did not stop cleanly.
+	// Position counts the bytes of the log that the member has. A standby has all data of a stopped primary when it
+	// reaches the primary's position. -1 means that the primary did not stop cleanly.
 	Position int64
-	// Followed says of a primary that its standby keeps up, and that commits wait for it if they should.
+	// Followed is set for a primary whose standby keeps up, and whose commits wait for it if they should.
 	Followed bool
 	// System identifies the database that the data descends from; "" if its kind has no identifier.
 	System string
@@ -144,7 +145,7 @@ type Status struct {
 	// Order is the version of the order that a member has Recalled, and Role the role in it.
 	Order int64
 	Role  Role
-	// Reason says why a member is Down.
+	// Reason explains why a member is Down.
 	Reason string
 }
 

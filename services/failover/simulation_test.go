@@ -104,7 +104,7 @@ func simulate(seed uint64, reverted fix) *world {
 	return w
 }
 
-// A fault starts on a host, and returns what ends it, or nil.
+// A fault starts on a host, and returns the function that ends it, or nil.
 type fault func(*world, *host) (end func())
 
 // faults runs overlapping faults, and ends them all.
@@ -260,7 +260,7 @@ func (w *world) switchOver(*host) func() {
 	return nil
 }
 
-// acceptLoss does what the manual says: switch the primary's host off, and force a failover.
+// acceptLoss follows the manual: it switches the primary's host off, and forces a failover.
 func (w *world) acceptLoss() {
 	old := w.primary()
 	on := w.powerOff(old)
@@ -274,8 +274,8 @@ func (w *world) acceptLoss() {
 	}
 }
 
-// lastingFault breaks the primary's host at some point of the recovery, and requires writes to resume without it.
-// They do automatically if the standby is in step.
+// lastingFault breaks the primary's host at some point of the recovery, and requires writes to resume without it. They
+// resume automatically if the standby is in sync.
 func (w *world) lastingFault() {
 	if w.run(w.duration(), nil); w.violation != "" {
 		return
@@ -298,7 +298,7 @@ func (w *world) lastingFault() {
 	end()
 }
 
-// recovers requires the pair to be in step and to commit. A user steps in only if a volume has lost its data.
+// recovers requires the pair to be in sync and to commit. A user intervenes only if a volume has lost its data.
 func (w *world) recovers() {
 	healthy := func() bool {
 		return w.pair.Phase == cluster.PairInStep && w.lastAckAt.Equal(w.now) && w.streams(w.primary())
