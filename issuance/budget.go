@@ -10,20 +10,20 @@ import (
 	"golang.org/x/net/publicsuffix"
 )
 
-// Limits describe how many certificates an authority issues.
+// Limits are the rate limits of a CA.
 type Limits struct {
-	// Failures of one host within FailureWindow.
+	// Failures limits the failed orders of one host within FailureWindow.
 	Failures      int
 	FailureWindow time.Duration
-	// Certificates for new names of one registered domain within CertificateWindow;
-	// 0 means any number. Renewals do not count.
+	// Certificates limits the certificates for new names of one registered domain within CertificateWindow. Zero means
+	// no limit. Renewals do not count.
 	Certificates      int
 	CertificateWindow time.Duration
 }
 
-// LimitsOf returns the limits of the authority with this directory. Those of Let's
-// Encrypt are published at letsencrypt.org/docs/rate-limits. Its limit of failures is
-// kept with all authorities: others have similar ones and do not publish them.
+// LimitsOf returns the limits of the CA with the given ACME directory. Let's Encrypt publishes its limits at
+// letsencrypt.org/docs/rate-limits. Its failure limit is applied to all CAs, because others have similar limits and do
+// not publish them.
 func LimitsOf(directory string) Limits {
 	l := Limits{Failures: 5, FailureWindow: time.Hour}
 	if strings.Contains(directory, "letsencrypt.org") {
@@ -32,32 +32,30 @@ func LimitsOf(directory string) Limits {
 	return l
 }
 
-// HostOrders records one host's failed orders, for all routers together.
-// It is forgotten when one succeeds.
+// HostOrders records one host's failed orders, shared by all routers. It is deleted when an order succeeds.
 type HostOrders struct {
-	// Failed lists the start times of orders that failed, or whose router ended before it could tell;
-	// the newest last.
+	// Failed lists the start times of orders that failed, or whose router stopped before they ended, oldest first.
 	Failed []time.Time `json:"failed,omitempty"`
-	// Tries counts them since the last success, older ones included.
+	// Tries counts the orders since the last success, including those no longer in Failed.
 	Tries int `json:"tries,omitempty"`
 	// Until is the earliest time of the next order.
 	Until time.Time `json:"until,omitzero"`
-	// Problem is the authority's last message; "" while an order is under way.
+	// Problem is the CA's last error message. It is "" while an order is in progress.
 	Problem string `json:"problem,omitempty"`
-	// Refused says that the authority took no order, or was not reached: another one may be asked.
+	// Refused is set if the CA rejected the order or was unreachable. Another CA may then be tried.
 	Refused bool `json:"refused,omitempty"`
 }
 
-// DomainOrders records the orders of a registered domain, for all routers together.
+// DomainOrders records the orders of a registered domain, shared by all routers.
 type DomainOrders struct {
-	// Issued lists the times of orders for new names, the newest last.
+	// Issued lists the times of orders for new names, oldest first.
 	Issued []time.Time `json:"issued,omitempty"`
-	// Until is the earliest time at which the authority wants the next question.
+	// Until is the earliest time at which the CA accepts the next request.
 	Until time.Time `json:"until,omitzero"`
 }
 
-// Authority names the certificate authority with this directory in keys of the
-// replicated certificate storage, as the ACME library does.
+// Authority returns the name of the CA with the given directory in keys of the replicated certificate storage. It
+// matches the ACME library's naming.
 func Authority(directory string) string {
 	name := directory
 	if u, err := url.Parse(directory); err == nil {
@@ -69,19 +67,19 @@ func Authority(directory string) string {
 	return strings.ToLower(strings.ReplaceAll(name, ":", "-"))
 }
 
-// CertificateKey names host's certificate in the replicated certificate storage.
+// CertificateKey returns the key of host's certificate in the replicated certificate storage.
 func CertificateKey(authority, host string) string {
 	return "certificates/" + authority + "/" + host + "/" + host + ".crt"
 }
 
-// HostKey names a HostOrders in the replicated certificate storage.
+// HostKey returns the key of a HostOrders in the replicated certificate storage.
 func HostKey(authority, host string) string { return "orders/" + authority + "/hosts/" + host }
 
-// DomainKey names a DomainOrders in the replicated certificate storage.
+// DomainKey returns the key of a DomainOrders in the replicated certificate storage.
 func DomainKey(authority, domain string) string { return "orders/" + authority + "/domains/" + domain }
 
-// Registered returns the domain that host's owner registered, which authorities
-// count by: "example.co.uk" for "shop.example.co.uk".
+// Registered returns the registered domain of host, by which CAs apply their limits: "example.co.uk" for
+// "shop.example.co.uk".
 func Registered(host string) string {
 	d, err := publicsuffix.EffectiveTLDPlusOne(host)
 	if err != nil {
@@ -91,18 +89,18 @@ func Registered(host string) string {
 }
 
 const (
-	// maxPause is the longest pause between two orders that fail.
+	// maxPause is the longest regular pause between failed orders.
 	maxPause = time.Hour
-	// patience counts the orders of a host that may fail before the pauses get longer:
-	// Let's Encrypt shuts hosts out that fail more than a thousand times.
-	patience  = 48
-	longPause = 6 * time.Hour
-	// refusedPause is the longest pause after an order that never got to a validation.
+	// triesBeforeLongPause is the number of failed orders after which the pause becomes longPause. Let's Encrypt blocks hosts that
+	// fail more than a thousand times.
+	triesBeforeLongPause = 48
+	longPause            = 6 * time.Hour
+	// refusedPause is the longest pause after an order that never reached validation.
 	refusedPause = 15 * time.Minute
 )
 
-// Begin notes an order that begins now. It counts as failed until Forget, so that a
-// router that dies meanwhile uses up what it may have used.
+// Begin records an order that starts now. It counts as failed until the record is deleted, so the budget stays correct
+// if the router dies during the order.
 func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 	o.Failed = append(within(o.Failed, l.FailureWindow, now), now)
 	o.Tries, o.Problem, o.Refused = o.Tries+1, "", false
@@ -110,7 +108,7 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 	if o.Tries > 1 {
 		pause = min(5*time.Minute<<min(o.Tries-2, 8), maxPause)
 	}
-	if o.Tries > patience {
+	if o.Tries > triesBeforeLongPause {
 		pause = longPause
 	}
 	o.Until = now.Add(pause)
@@ -120,27 +118,27 @@ func (o HostOrders) Begin(l Limits, now time.Time) HostOrders {
 	return o
 }
 
-// Refuse notes an order that began after o and never got to a validation: the
-// authority did not take it, or was not reached.
+// Refuse records an order that began after o and never reached validation, because the CA rejected it or was
+// unreachable.
 func (o HostOrders) Refuse(now time.Time) HostOrders {
 	o.Tries, o.Refused = o.Tries+1, true
 	o.Until = now.Add(min(time.Minute<<min(o.Tries-1, 8), refusedPause))
 	return o
 }
 
-// Begin notes that a certificate for a new name is ordered.
+// Begin records an order for a new name.
 func (o DomainOrders) Begin(l Limits, now time.Time) DomainOrders {
 	o.Issued = append(within(o.Issued, l.CertificateWindow, now), now)
 	return o
 }
 
-// Undo takes back a Begin whose order brought no certificate.
+// Undo reverts a Begin whose order produced no certificate.
 func (o DomainOrders) Undo(began time.Time) DomainOrders {
 	o.Issued = slices.DeleteFunc(slices.Clone(o.Issued), func(t time.Time) bool { return t.Equal(began) })
 	return o
 }
 
-// Next returns the earliest time for a new name's order; a time that is not after now means at once.
+// Next returns the earliest time at which a new name may be ordered. A time that is not after now means immediately.
 func (o DomainOrders) Next(l Limits, now time.Time) time.Time {
 	recent := within(o.Issued, l.CertificateWindow, now)
 	if l.Certificates == 0 || len(recent) < l.Certificates {
@@ -149,7 +147,7 @@ func (o DomainOrders) Next(l Limits, now time.Time) time.Time {
 	return latest(o.Until, recent[len(recent)-l.Certificates].Add(l.CertificateWindow))
 }
 
-// Explain says why a host of domain waits for its first certificate.
+// Explain describes why a host of domain is waiting for its first certificate.
 func (o DomainOrders) Explain(l Limits, domain string, now time.Time) string {
 	if recent := within(o.Issued, l.CertificateWindow, now); l.Certificates > 0 && len(recent) >= l.Certificates {
 		return fmt.Sprintf("the authority signs %d new names of %s in %d days, and they are used up",
@@ -158,7 +156,7 @@ func (o DomainOrders) Explain(l Limits, domain string, now time.Time) string {
 	return fmt.Sprintf("the authority takes no more orders for %s at present", domain)
 }
 
-// within returns the times of the last d, in a slice of its own.
+// within returns a new slice with the times that are less than d old.
 func within(times []time.Time, d time.Duration, now time.Time) []time.Time {
 	return slices.DeleteFunc(slices.Clone(times), func(t time.Time) bool { return now.Sub(t) >= d })
 }

@@ -26,7 +26,7 @@ func TestFailuresStayWithinTheLimit(t *testing.T) {
 			if n := len(within(began, l.FailureWindow, now)); n > l.Failures {
 				t.Fatalf("%d failures within an hour", n)
 			}
-			if wait := o.Until.Sub(now); wait <= 0 || wait > time.Hour && len(began) <= patience || wait > longPause {
+			if wait := o.Until.Sub(now); wait <= 0 || wait > time.Hour && len(began) <= triesBeforeLongPause || wait > longPause {
 				t.Fatalf("the next order waits %v", wait)
 			}
 			now = now.Add(time.Duration(rapid.IntRange(0, 5400).Draw(t, "late")) * time.Second)

@@ -8,18 +8,18 @@ import (
 	"github.com/miekg/dns"
 )
 
-// lookUp asks one DNS server (IP:port) for the addresses of host, and nothing else: neither
-// the host's own resolver nor its /etc/hosts. A name that has none is no error.
+// lookUp queries one DNS server (IP:port) for the addresses of host, bypassing the local resolver and /etc/hosts. A
+// name without addresses is not an error.
 func lookUp(ctx context.Context, server, host string) (out []netip.Addr, _ error) {
 	for _, kind := range []uint16{dns.TypeA, dns.TypeAAAA} {
-		answer, err := exchange(ctx, server, new(dns.Msg).SetQuestion(dns.Fqdn(host), kind))
+		response, err := exchange(ctx, server, new(dns.Msg).SetQuestion(dns.Fqdn(host), kind))
 		if err != nil {
 			return nil, fmt.Errorf("look %s up at %s: %w", host, server, err)
 		}
-		if answer.Rcode != dns.RcodeSuccess && answer.Rcode != dns.RcodeNameError {
-			return nil, fmt.Errorf("look %s up at %s: it answers %s", host, server, dns.RcodeToString[answer.Rcode])
+		if response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError {
+			return nil, fmt.Errorf("look %s up at %s: it answers %s", host, server, dns.RcodeToString[response.Rcode])
 		}
-		for _, rr := range answer.Answer { // of the last name, where there are aliases
+		for _, rr := range response.Answer { // with CNAMEs, the addresses of the last name
 			switch rr := rr.(type) {
 			case *dns.A:
 				if ip, ok := netip.AddrFromSlice(rr.A.To4()); ok {
@@ -35,14 +35,14 @@ func lookUp(ctx context.Context, server, host string) (out []netip.Addr, _ error
 	return out, nil
 }
 
-// exchange sends a question once more if its packet is lost, and over TCP if the answer does
-// not fit into one.
-func exchange(ctx context.Context, server string, question *dns.Msg) (answer *dns.Msg, err error) {
+// exchange sends a DNS query. It retries once over UDP, and then over TCP, if the query fails or the response is
+// truncated.
+func exchange(ctx context.Context, server string, query *dns.Msg) (response *dns.Msg, err error) {
 	for _, network := range []string{"udp", "udp", "tcp"} {
 		c := dns.Client{Net: network}
-		if answer, _, err = c.ExchangeContext(ctx, question, server); err == nil && !answer.Truncated {
+		if response, _, err = c.ExchangeContext(ctx, query, server); err == nil && !response.Truncated {
 			break
 		}
 	}
-	return answer, err
+	return response, err
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/miekg/dns"
 )
 
-// Published reports whether authorities can read a TXT record: all servers of the zone have it, or
-// the resolver does (IP:port) if one is named. An error means that one of them did not answer.
+// Published reports whether CAs can see a TXT record: all name servers of the zone have it, or resolver (IP:port) has
+// it if that is set. It returns an error if a server did not respond.
 func Published(ctx context.Context, resolver, zone, name, value string) (bool, error) {
 	servers := []string{resolver}
 	if resolver == "" {
@@ -25,11 +25,11 @@ func Published(ctx context.Context, resolver, zone, name, value string) (bool, e
 		}
 	}
 	for _, server := range servers {
-		answer, err := exchange(ctx, server, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeTXT))
+		response, err := exchange(ctx, server, new(dns.Msg).SetQuestion(dns.Fqdn(name), dns.TypeTXT))
 		if err != nil {
 			return false, fmt.Errorf("ask %s for %s: %w", server, name, err)
 		}
-		if !slices.ContainsFunc(answer.Answer, func(rr dns.RR) bool {
+		if !slices.ContainsFunc(response.Answer, func(rr dns.RR) bool {
 			txt, ok := rr.(*dns.TXT)
 			return ok && strings.Join(txt.Txt, "") == value
 		}) {

@@ -18,73 +18,71 @@ import (
 	"paas/cluster"
 )
 
-// Verdict says where a host name leads.
+// Verdict is the result of checking where a host name points.
 type Verdict uint8
 
 const (
-	// Unclear means that nothing speaks against this cluster: behind some firewalls and
-	// NATs a host cannot reach its own public address, and others do not learn it.
+	// Unclear means that the name may point to this cluster. Behind some firewalls and NATs a host cannot reach its own
+	// public address, and other hosts do not know theirs.
 	Unclear Verdict = iota
-	// Here means that a router of this cluster answered through the name.
+	// Here means that a router of this cluster responded at the name.
 	Here
 	// Unresolved means that the name has no address.
 	Unresolved
-	// Elsewhere means that something else answered through the name.
+	// Elsewhere means that another server responded at the name.
 	Elsewhere
 )
 
-// Finding says where a host name leads, and how we know.
+// Finding is a Verdict with its evidence.
 type Finding struct {
 	Verdict Verdict
-	// Address is the one that leads elsewhere, or does not answer.
+	// Address is the address that points elsewhere, or did not respond.
 	Address netip.Addr
-	// HTTPS says that a router answered on port 443 only.
+	// HTTPS is set if a router responded on port 443 only.
 	HTTPS bool
 }
 
 const (
-	// ChallengePath is the folder that ACME servers read. Proxies and CDNs let it pass, so
-	// the question about the cluster is asked below it as well.
+	// ChallengePath is the path prefix of ACME challenges. Proxies and CDNs let it through, so probes use it too.
 	ChallengePath = "/.well-known/acme-challenge/"
-	questionPath  = ChallengePath + "paas-"
+	probePath     = ChallengePath + "paas-"
 	nonceLen      = 26
-	// maxAsked bounds the addresses of a name that are asked.
-	maxAsked   = 4
-	dialWait   = 3 * time.Second
-	answerWait = 5 * time.Second
+	// maxProbed limits the addresses of a name that are probed.
+	maxProbed    = 4
+	dialTimeout  = 3 * time.Second
+	probeTimeout = 5 * time.Second
 )
 
-// Asker finds out where host names lead. Nil functions use the network.
+// Asker probes where host names point. Nil functions default to the real network.
 type Asker struct {
 	Cluster cluster.ClusterID
-	// Resolver is the DNS server to look names up at, IP:port; "" means the host's own.
+	// Resolver is the DNS server to use, as IP:port. If empty, the system's resolver is used.
 	Resolver string
 	Lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
 	Dial     func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// answer proves that a router belongs to the cluster, and tells no stranger its ID.
-func answer(id cluster.ClusterID, host, nonce string) string {
+// probeResponse returns the response that proves that a router belongs to the cluster, without revealing the cluster's ID.
+func probeResponse(id cluster.ClusterID, host, nonce string) string {
 	sum := sha256.Sum256([]byte("paas leads here\n" + string(id) + "\n" + host + "\n" + nonce))
 	return hex.EncodeToString(sum[:])
 }
 
-// ServeQuestion answers an Asker that came through host, and reports whether req
-// was such a question.
+// ServeQuestion responds to an Asker's probe for host, and reports whether req was a probe.
 func ServeQuestion(w http.ResponseWriter, req *http.Request, id cluster.ClusterID, host string) bool {
-	nonce, ok := strings.CutPrefix(req.URL.Path, questionPath)
+	nonce, ok := strings.CutPrefix(req.URL.Path, probePath)
 	if !ok || len(nonce) != nonceLen || id == "" {
 		return false
 	}
 	w.Header().Set("Content-Type", "text/plain")
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = io.WriteString(w, answer(id, host, nonce)) // an asker that left asks again
+	_, _ = io.WriteString(w, probeResponse(id, host, nonce)) // the prober retries
 	return true
 }
 
-// Ask looks host up and asks at each of its addresses for this cluster.
+// Ask resolves host and probes each of its addresses for this cluster.
 func (a Asker) Ask(ctx context.Context, host string) Finding {
-	ctx, cancel := context.WithTimeout(ctx, 3*answerWait)
+	ctx, cancel := context.WithTimeout(ctx, 3*probeTimeout)
 	defer cancel()
 	lookup := a.Lookup
 	if lookup == nil && a.Resolver != "" {
@@ -100,19 +98,19 @@ func (a Asker) Ask(ctx context.Context, host string) Finding {
 	if errors.As(err, &missing) && missing.IsNotFound || err == nil && len(addresses) == 0 {
 		return Finding{Verdict: Unresolved}
 	}
-	if err != nil || a.Cluster == "" { // a router that met no server since an upgrade
+	if err != nil || a.Cluster == "" { // no cluster ID: the router has reached no server since an upgrade
 		return Finding{}
 	}
-	return judge(a.askAll(ctx, host, addresses[:min(len(addresses), maxAsked)]))
+	return combineFindings(a.probeAll(ctx, host, addresses[:min(len(addresses), maxProbed)]))
 }
 
-// askAll asks at all addresses at once.
-func (a Asker) askAll(ctx context.Context, host string, addresses []netip.Addr) []Finding {
+// probeAll probes all addresses concurrently.
+func (a Asker) probeAll(ctx context.Context, host string, addresses []netip.Addr) []Finding {
 	found := make([]Finding, len(addresses))
 	done := make(chan struct{})
 	for i, ip := range addresses {
 		go func() {
-			found[i] = a.askAt(ctx, host, ip.Unmap())
+			found[i] = a.probeAddress(ctx, host, ip.Unmap())
 			done <- struct{}{}
 		}()
 	}
@@ -122,9 +120,9 @@ func (a Asker) askAll(ctx context.Context, host string, addresses []netip.Addr) 
 	return found
 }
 
-// judge sums up what the addresses of one name said. With one right and one wrong
-// address an authority may ask at either, so an order can succeed.
-func judge(found []Finding) Finding {
+// combineFindings combines the findings for the addresses of one name. With one right and one wrong address the CA may try
+// either, so an order can succeed.
+func combineFindings(found []Finding) Finding {
 	var out Finding
 	here, elsewhere := 0, 0
 	for _, f := range found {
@@ -149,36 +147,36 @@ func judge(found []Finding) Finding {
 	return out
 }
 
-// askAt asks over HTTP, as authorities do first, then over HTTPS.
-func (a Asker) askAt(ctx context.Context, host string, ip netip.Addr) Finding {
+// probeAddress probes one address over HTTP, which CAs try first, and then over HTTPS.
+func (a Asker) probeAddress(ctx context.Context, host string, ip netip.Addr) Finding {
 	if ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip.IsUnspecified() || cluster.ServesMetadata(ip) {
 		return Finding{Verdict: Elsewhere, Address: ip} // no router has such an address
 	}
-	plain := a.askOver(ctx, "http", host, ip)
+	plain := a.probeScheme(ctx, "http", host, ip)
 	if plain == Here {
 		return Finding{Verdict: Here}
 	}
-	secure := a.askOver(ctx, "https", host, ip)
+	secure := a.probeScheme(ctx, "https", host, ip)
 	if secure == Here {
 		return Finding{Verdict: Here, HTTPS: true}
 	}
-	if (plain == Elsewhere || secure == Elsewhere) && !local(ip) {
+	if (plain == Elsewhere || secure == Elsewhere) && !isLocal(ip) {
 		return Finding{Verdict: Elsewhere, Address: ip}
 	}
 	return Finding{Address: ip}
 }
 
-// local reports whether only a part of the world can have been told of ip. What answers
-// there says nothing of where an authority is led: with split DNS it is told another address.
-func local(ip netip.Addr) bool {
-	return ip.IsPrivate() || ip.IsLoopback() || netip.MustParsePrefix("100.64.0.0/10").Contains(ip) // the last is of carriers' NATs, and of VPNs
+// isLocal reports whether ip is not globally routable. A response from such an address does not show which server the CA
+// reaches, because split DNS may give the CA another address.
+func isLocal(ip netip.Addr) bool {
+	return ip.IsPrivate() || ip.IsLoopback() || netip.MustParsePrefix("100.64.0.0/10").Contains(ip) // the last range is for carrier-grade NAT, and VPNs use it
 }
 
-// askOver never leaves host and ip: redirects to other names are not followed.
-func (a Asker) askOver(ctx context.Context, scheme, host string, ip netip.Addr) Verdict {
+// probeScheme probes ip with one scheme. It follows no redirects to other names.
+func (a Asker) probeScheme(ctx context.Context, scheme, host string, ip netip.Addr) Verdict {
 	dial := a.Dial
 	if dial == nil {
-		dial = (&net.Dialer{Timeout: dialWait}).DialContext
+		dial = (&net.Dialer{Timeout: dialTimeout}).DialContext
 	}
 	transport := &http.Transport{
 		DisableKeepAlives: true,
@@ -193,14 +191,14 @@ func (a Asker) askOver(ctx context.Context, scheme, host string, ip netip.Addr) 
 		},
 	}
 	defer transport.CloseIdleConnections()
-	client := http.Client{Transport: transport, Timeout: answerWait, CheckRedirect: func(next *http.Request, via []*http.Request) error {
+	client := http.Client{Transport: transport, Timeout: probeTimeout, CheckRedirect: func(next *http.Request, via []*http.Request) error {
 		if next.URL.Hostname() != host || len(via) > 2 || next.URL.Port() != "" {
 			return http.ErrUseLastResponse
 		}
 		return nil
 	}}
 	nonce := rand.Text()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+host+questionPath+nonce, nil)
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+"://"+host+probePath+nonce, nil)
 	if err != nil {
 		return Unclear
 	}
@@ -209,18 +207,18 @@ func (a Asker) askOver(ctx context.Context, scheme, host string, ip netip.Addr) 
 		return Unclear
 	}
 	defer func() { _ = resp.Body.Close() }()
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // half an answer is a wrong one
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, 1<<10)) // a partial response does not match
 	switch {
-	case string(body) == answer(a.Cluster, host, nonce):
+	case string(body) == probeResponse(a.Cluster, host, nonce):
 		return Here
 	case resp.StatusCode >= 500, resp.StatusCode == http.StatusForbidden, resp.StatusCode == http.StatusTooManyRequests:
-		return Unclear // a proxy that turned us away, which may let an authority pass
+		return Unclear // a proxy rejected the probe, but may let the CA through
 	}
 	return Elsewhere
 }
 
-// Explain says what is missing until an authority can reach host here, and what to
-// do; "" if nothing speaks against it. Routers are the addresses to point the name to.
+// Explain describes why a CA cannot reach host here, and how to fix that. It returns "" if no problem is known. routers
+// are the addresses that the name should point to.
 func (f Finding) Explain(host string, routers []netip.Addr) string {
 	switch f.Verdict {
 	case Unresolved:
@@ -231,8 +229,7 @@ func (f Finding) Explain(host string, routers []netip.Addr) string {
 	return ""
 }
 
-// Records names the DNS records that lead to routers, or says that none of them is known to
-// have a public address.
+// Records describes the DNS records that point to routers, or explains that no public address of a router is known.
 func Records(routers []netip.Addr) string {
 	var v4, v6 []string
 	for _, ip := range routers {

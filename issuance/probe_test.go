@@ -41,7 +41,7 @@ func (w world) asker() Asker {
 		}}
 }
 
-func TestWhereNamesLead(t *testing.T) {
+func TestProbeVerdicts(t *testing.T) {
 	router := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !ServeQuestion(w, r, ours, r.Host) {
 			t.Errorf("not answered: %s", r.URL)
