@@ -15,34 +15,31 @@ import (
 )
 
 const (
-	// hashKiB, hashPasses and hashLanes are a setting of argon2id that OWASP recommends, with
-	// memory that a host of 512 MB has.
+	// hashKiB, hashPasses and hashLanes are argon2id parameters that OWASP recommends and that fit a host with 512 MB.
 	hashKiB, hashPasses, hashLanes = 19 << 10, 2, 1
-	// hashesAtOnce bounds that memory, whatever number of people log in.
-	hashesAtOnce = 2
+	// maxConcurrentHashes limits the concurrent hashes, and so their memory, however many users log in.
+	maxConcurrentHashes = 2
 
 	saltBytes, keyBytes = 16, 32
 
-	// hashForm is the usual one of argon2's tools; salt and key, with a $ between them, are last.
-	hashForm = "$argon2id$v=%d$m=%d,t=%d,p=%d$%s"
+	// hashFormat is the standard format of argon2's tools. The last verb is the salt and the key, separated by $.
+	hashFormat = "$argon2id$v=%d$m=%d,t=%d,p=%d$%s"
 )
 
-// Passwords makes and compares hashes of passwords, a few at a time. It is safe for
-// concurrent use.
+// Passwords hashes and verifies passwords, a few at a time. It is safe for concurrent use.
 type Passwords struct {
-	turns chan struct{} // has a place for each hash being made
-	none  string        // of no password
+	slots chan struct{} // a semaphore for concurrent hashes
+	dummy string        // a hash that matches no password
 }
 
-// NewPasswords starts nothing.
+// NewPasswords returns a Passwords. It starts no goroutine.
 func NewPasswords() *Passwords {
 	noise := make([]byte, saltBytes+keyBytes)
 	_, _ = rand.Read(noise) // never fails: crypto/rand aborts the process instead
-	return &Passwords{turns: make(chan struct{}, hashesAtOnce), none: encodeHash(noise[:saltBytes], noise[saltBytes:])}
+	return &Passwords{slots: make(chan struct{}, maxConcurrentHashes), dummy: encodeHash(noise[:saltBytes], noise[saltBytes:])}
 }
 
-// Hash returns what is kept of a password. It is an error only when ctx ends before it is
-// this one's turn.
+// Hash returns the stored form of a password. It fails only if ctx ends while it waits for other hashes.
 func (p *Passwords) Hash(ctx context.Context, password cluster.Redacted) (string, error) {
 	salt := make([]byte, saltBytes)
 	_, _ = rand.Read(salt) // never fails
@@ -53,17 +50,18 @@ func (p *Passwords) Hash(ctx context.Context, password cluster.Redacted) (string
 	return encodeHash(salt, key), nil
 }
 
-// Matches reports whether hash is of password. "" is of none, and takes as long to say so.
-// It is an error when ctx ends first, or when hash is none of Hash's.
+// Matches reports whether password matches hash. An empty hash matches nothing, but takes as long to check. It returns
+// an error if ctx ends first, or if hash is not in the format of Hash.
 func (p *Passwords) Matches(ctx context.Context, hash string, password cluster.Redacted) (bool, error) {
 	known := hash != ""
 	if !known {
-		hash = p.none
+		hash = p.dummy
 	}
 	var version, memory, passes uint32
 	var lanes uint8
 	var rest string
-	if _, err := fmt.Sscanf(hash, hashForm, &version, &memory, &passes, &lanes, &rest); err != nil || version != argon2.Version {
+	if _, err := fmt.Sscanf(hash, hashFormat, &version, &memory, &passes, &lanes, &rest); err != nil ||
+		version != argon2.Version {
 		return false, errors.New("read the hash of a password: its form is not known")
 	}
 	first, last, _ := strings.Cut(rest, "$")
@@ -80,18 +78,18 @@ func (p *Passwords) Matches(ctx context.Context, hash string, password cluster.R
 }
 
 func encodeHash(salt, key []byte) string {
-	return fmt.Sprintf(hashForm, argon2.Version, hashKiB, hashPasses, hashLanes,
+	return fmt.Sprintf(hashFormat, argon2.Version, hashKiB, hashPasses, hashLanes,
 		base64.RawStdEncoding.EncodeToString(salt)+"$"+base64.RawStdEncoding.EncodeToString(key))
 }
 
-// derive waits for its turn.
+// derive computes the key once the semaphore has a free slot.
 func (p *Passwords) derive(ctx context.Context, password cluster.Redacted, salt []byte, memory, passes uint32, lanes uint8) ([]byte, error) {
 	select {
-	case p.turns <- struct{}{}:
+	case p.slots <- struct{}{}:
 	case <-ctx.Done():
 		return nil, cluster.Errorf(cluster.KindUnavailable, "busy", "the password was not looked at").
 			Because("too many people log in at this moment").WithHint("try again in a few seconds").Wrap(ctx.Err())
 	}
-	defer func() { <-p.turns }()
+	defer func() { <-p.slots }()
 	return argon2.IDKey([]byte(password.Reveal()), salt, passes, memory, lanes, keyBytes), nil
 }

@@ -46,10 +46,10 @@ func TestPasswordHashesCarryTheirSettings(t *testing.T) {
 	}
 }
 
-func TestFewPasswordsAreHashedAtOnce(t *testing.T) {
+func TestConcurrentHashesAreLimited(t *testing.T) {
 	p := NewPasswords()
-	for range hashesAtOnce {
-		p.turns <- struct{}{}
+	for range maxConcurrentHashes {
+		p.slots <- struct{}{}
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	var waiting sync.WaitGroup
@@ -60,7 +60,7 @@ func TestFewPasswordsAreHashedAtOnce(t *testing.T) {
 	})
 	cancel()
 	waiting.Wait()
-	<-p.turns
+	<-p.slots
 	if _, err := p.Hash(t.Context(), "correct horse battery"); err != nil {
 		t.Error(err)
 	}

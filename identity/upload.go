@@ -15,47 +15,50 @@ import (
 	"paas/cluster"
 )
 
-// Upload is a certificate with its key, as an operator's files hold them.
+// Upload is a certificate and its key, parsed from an operator's files.
 type Upload struct {
 	cluster.Certificate // without Key
 	// KeyPEM is the private key (PKCS#8).
 	KeyPEM []byte
-	// Alone says that no intermediate certificate came with it, and that it is not its
-	// own issuer: some clients will not find out who signed it.
+	// Alone is set if the certificate came without intermediates and is not self-signed. Some clients will be unable to
+	// verify it.
 	Alone bool
 }
 
-// ParseUpload reads a certificate, its chain and its key from PEM files, whichever of
-// them holds what, in any order. It refuses what clients would refuse.
+// ParseUpload reads a certificate, its chain and its key from PEM files, in any order and any distribution over the
+// files. It rejects certificates that clients would reject.
 func ParseUpload(now time.Time, files ...[]byte) (*Upload, error) {
 	certs, keys, err := readPEM(files)
 	if err != nil {
 		return nil, err
 	}
 	if len(certs) == 0 {
-		return nil, refused("the files hold no certificate").WithHint("give the certificate and the key in PEM form: paas certs add cert.pem key.pem")
+		return nil, refused("the files hold no certificate").
+			WithHint("give the certificate and the key in PEM form: paas certs add cert.pem key.pem")
 	}
 	if len(keys) == 0 {
-		return nil, refused("the files hold no private key").WithHint("give the key that the certificate was made for: paas certs add cert.pem key.pem")
+		return nil, refused("the files hold no private key").
+			WithHint("give the key that the certificate was made for: paas certs add cert.pem key.pem")
 	}
 	leaf, key := match(certs, keys)
 	if leaf == nil {
-		return nil, refused("the key does not belong to the certificate").WithHint("compare: openssl x509 -in cert.pem -noout -pubkey; openssl pkey -in key.pem -pubout")
+		return nil, refused("the key does not belong to the certificate").
+			WithHint("compare: openssl x509 -in cert.pem -noout -pubkey; openssl pkey -in key.pem -pubout")
 	}
-	if err := usable(leaf, now); err != nil {
+	if err := checkLeaf(leaf, now); err != nil {
 		return nil, err
 	}
-	return upload(leaf, key, certs)
+	return buildUpload(leaf, key, certs)
 }
 
 func refused(why string) *cluster.Error {
 	return cluster.Invalid("certificate", "the certificate cannot be used").Because("%s", why)
 }
 
-// readPEM collects what is in the files, without the repetitions.
+// readPEM returns the certificates and keys in the files, without duplicate certificates.
 func readPEM(files [][]byte) (certs []*x509.Certificate, keys []crypto.Signer, err error) {
 	for _, text := range files {
-		text = bytes.TrimPrefix(text, []byte("\ufeff")) // of Windows' editors
+		text = bytes.TrimPrefix(text, []byte("\ufeff")) // added by Windows editors
 		if len(text) > 0 && text[0] == 0x30 {
 			return nil, nil, refused("a file is binary (DER or PKCS#12), not PEM").
 				WithHint("convert it: openssl pkcs12 -in file.pfx -nodes -out all.pem\nor: openssl x509 -inform der -in file.cer -out cert.pem")
@@ -71,9 +74,11 @@ func readPEM(files [][]byte) (certs []*x509.Certificate, keys []crypto.Signer, e
 					certs = append(certs, c)
 				}
 			case block.Type == "PKCS7" || block.Type == "CMS":
-				return nil, nil, refused("a file is a PKCS#7 bundle").WithHint("convert it: openssl pkcs7 -in chain.p7b -print_certs -out chain.pem")
+				return nil, nil, refused("a file is a PKCS#7 bundle").
+					WithHint("convert it: openssl pkcs7 -in chain.p7b -print_certs -out chain.pem")
 			case strings.HasSuffix(block.Type, "CERTIFICATE REQUEST"):
-				return nil, nil, refused("a file holds a request for a certificate (CSR), not a certificate").WithHint("send the request to an authority, and upload what comes back")
+				return nil, nil, refused("a file holds a request for a certificate (CSR), not a certificate").
+					WithHint("send the request to an authority, and upload what comes back")
 			case strings.HasSuffix(block.Type, "PRIVATE KEY"):
 				k, err := readKey(block)
 				if err != nil {
@@ -86,10 +91,11 @@ func readPEM(files [][]byte) (certs []*x509.Certificate, keys []crypto.Signer, e
 	return certs, keys, nil
 }
 
-// readKey reads PKCS#8, PKCS#1 and EC keys, whatever their block is called.
+// readKey parses PKCS#8, PKCS#1 and EC keys, regardless of the block's type.
 func readKey(block *pem.Block) (crypto.Signer, error) {
 	if block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
-		return nil, refused("the key is encrypted with a passphrase").WithHint("decrypt it first: openssl pkey -in key.pem -out plain.pem")
+		return nil, refused("the key is encrypted with a passphrase").
+			WithHint("decrypt it first: openssl pkey -in key.pem -out plain.pem")
 	}
 	if k, err := x509.ParsePKCS8PrivateKey(block.Bytes); err == nil {
 		if signer, ok := k.(crypto.Signer); ok {
@@ -119,8 +125,8 @@ func match(certs []*x509.Certificate, keys []crypto.Signer) (*x509.Certificate, 
 	return nil, nil
 }
 
-// usable reports why clients would refuse a certificate.
-func usable(leaf *x509.Certificate, now time.Time) error {
+// checkLeaf returns an error if clients would reject the certificate.
+func checkLeaf(leaf *x509.Certificate, now time.Time) error {
 	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	switch {
 	case now.After(leaf.NotAfter):
@@ -128,15 +134,17 @@ func usable(leaf *x509.Certificate, now time.Time) error {
 	case now.Add(skew).Before(leaf.NotBefore):
 		return refused("it is good only from " + day(leaf.NotBefore) + " on")
 	case len(leaf.DNSNames) == 0:
-		return refused("it names no host in its subject alternative names").WithHint("browsers ignore the common name: ask for one with the host names")
-	case len(leaf.ExtKeyUsage) > 0 && !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageServerAuth) && !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny):
+		return refused("it names no host in its subject alternative names").
+			WithHint("browsers ignore the common name: ask for one with the host names")
+	case len(leaf.ExtKeyUsage) > 0 && !slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageServerAuth) &&
+		!slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny):
 		return refused("it is not meant for servers")
 	}
 	return nil
 }
 
-// upload puts the chain in order and checks that TLS takes it.
-func upload(leaf *x509.Certificate, key crypto.Signer, certs []*x509.Certificate) (*Upload, error) {
+// buildUpload orders the chain and checks that crypto/tls accepts it.
+func buildUpload(leaf *x509.Certificate, key crypto.Signer, certs []*x509.Certificate) (*Upload, error) {
 	chain := []*x509.Certificate{leaf}
 	for last := leaf; !selfSigned(last); {
 		i := slices.IndexFunc(certs, func(c *x509.Certificate) bool { return !slices.Contains(chain, c) && last.CheckSignatureFrom(c) == nil })
@@ -182,10 +190,11 @@ func upload(leaf *x509.Certificate, key crypto.Signer, certs []*x509.Certificate
 }
 
 func selfSigned(c *x509.Certificate) bool {
-	return bytes.Equal(c.RawIssuer, c.RawSubject) && c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
+	return bytes.Equal(c.RawIssuer, c.RawSubject) &&
+		c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
 }
 
-// issuerName is one printable line.
+// IssuerName returns the name of c's issuer as one printable line.
 func IssuerName(c *x509.Certificate) string {
 	name := c.Issuer.CommonName
 	if len(c.Issuer.Organization) > 0 && !strings.Contains(name, c.Issuer.Organization[0]) {

@@ -76,7 +76,7 @@ func forHosts(names ...string) func(*x509.Certificate) {
 	return func(c *x509.Certificate) { c.DNSNames = names }
 }
 
-func TestUploadsInEveryForm(t *testing.T) {
+func TestParseUpload(t *testing.T) {
 	root := sign(t, made{}, newKey(t), authority("Root"))
 	middle := sign(t, root, newKey(t), authority("Middle"))
 	ec := newKey(t)
@@ -121,7 +121,7 @@ func TestUploadsInEveryForm(t *testing.T) {
 	}
 }
 
-func TestUploadsThatClientsWouldRefuse(t *testing.T) {
+func TestUnusableUploadsAreRejected(t *testing.T) {
 	key := newKey(t)
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	keyPEM := block(t, "PRIVATE KEY", der, err)

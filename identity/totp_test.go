@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// The moments and codes are those of RFC 6238, appendix B, of which apps show the last six digits.
-func TestCodesAreThoseOfTheStandard(t *testing.T) {
+// The test vectors are from RFC 6238, appendix B. Authenticator apps show their last six digits.
+func TestCodesMatchRFC6238(t *testing.T) {
 	key := CodeKey("12345678901234567890")
 	for at, code := range map[int64]string{59: "287082", 1111111109: "081804", 1111111111: "050471", 1234567890: "005924", 2000000000: "279037", 20000000000: "353130"} {
 		for off, good := range map[time.Duration]bool{0: true, -codePeriod: true, codePeriod: true, -2 * codePeriod: false, 2 * codePeriod: false} {
@@ -29,7 +29,7 @@ func TestCodesAreThoseOfTheStandard(t *testing.T) {
 	}
 }
 
-func TestAppsReadTheKey(t *testing.T) {
+func TestCodeKeyFormats(t *testing.T) {
 	key := NewCodeKey()
 	u, err := url.Parse(key.URL("paas apps.example.com", "maria+work@example.com"))
 	if err != nil || u.Scheme != "otpauth" || u.Host != "totp" || u.Path != "/paas apps.example.com:maria+work@example.com" {
@@ -43,7 +43,7 @@ func TestAppsReadTheKey(t *testing.T) {
 	}
 }
 
-func TestRecoveryCodesAreKnownHoweverTheyAreTyped(t *testing.T) {
+func TestRecoveryCodesAreNormalized(t *testing.T) {
 	codes, hashes := NewRecoveryCodes()
 	if len(codes) != 10 || len(hashes) != 10 || codes[0] == codes[1] {
 		t.Fatalf("codes: %v", codes)

@@ -15,44 +15,44 @@ import (
 )
 
 const (
-	// codePeriod, six digits and SHA-1 are what all apps for codes know (RFC 6238). The hash's
-	// weakness is no help against an HMAC.
+	// All authenticator apps support this period, six digits and SHA-1 (RFC 6238). The weaknesses of SHA-1 do not
+	// affect its use in an HMAC.
 	codePeriod = 30 * time.Second
 	codeDigits = 6
 	// codeKeyBytes is the length that RFC 4226 recommends for SHA-1.
 	codeKeyBytes = 20
 
-	// A recovery code has 80 random bits, so a plain SHA-256 of it cannot be guessed back.
+	// A recovery code has 80 random bits, so a plain SHA-256 hash of it cannot be brute-forced.
 	recoveryCodes, recoveryBytes = 10, 10
 )
 
-// CodeKey is the secret that an app makes codes with.
+// CodeKey is the TOTP secret from which an authenticator app generates codes.
 type CodeKey []byte
 
-// NewCodeKey draws one.
+// NewCodeKey returns a random key.
 func NewCodeKey() CodeKey {
 	key := make(CodeKey, codeKeyBytes)
 	_, _ = rand.Read(key) // never fails: crypto/rand aborts the process instead
 	return key
 }
 
-// Text is the key as people type it into an app.
-func (k CodeKey) Text() string { return letters(k) }
+// Text returns the key in base32, for manual entry into an authenticator app.
+func (k CodeKey) Text() string { return encodeBase32(k) }
 
-func letters(raw []byte) string {
+func encodeBase32(raw []byte) string {
 	return base32.StdEncoding.WithPadding(base32.NoPadding).EncodeToString(raw)
 }
 
-// URL is the key as apps read it from a picture. They list it under issuer and name.
+// URL returns the otpauth URL for a QR code. Authenticator apps list the key under issuer and name.
 func (k CodeKey) URL(issuer, name string) string {
 	u := url.URL{Scheme: "otpauth", Host: "totp", Path: "/" + issuer + ":" + name}
-	// Some apps show a + of a query as it is.
+	// Some apps do not decode + in a query.
 	u.RawQuery = strings.ReplaceAll(url.Values{"secret": {k.Text()}, "issuer": {issuer}}.Encode(), "+", "%20")
 	return u.String()
 }
 
-// Step returns the number of the period whose code is given, or 0 if it is none of this
-// moment's. The period before and the one after count too, for clocks that are a little off.
+// Step returns the period in which code is valid, or 0 if it is not valid at the given time. The previous and the next
+// period are also accepted, to allow for clock skew.
 func (k CodeKey) Step(code string, at time.Time) int64 {
 	now, found := at.Unix()/int64(codePeriod/time.Second), int64(0)
 	for step := now - 1; step <= now+1; step++ {
@@ -63,35 +63,34 @@ func (k CodeKey) Step(code string, at time.Time) int64 {
 	return found
 }
 
-// Code returns the digits that apps show in a period: that of a moment is its Unix time in half minutes.
+// Code returns the code for a period. A period's number is the Unix time divided by 30 seconds.
 func (k CodeKey) Code(step int64) string {
 	mac := hmac.New(sha1.New, k)
-	_ = binary.Write(mac, binary.BigEndian, step) // hashes take all
+	_ = binary.Write(mac, binary.BigEndian, step) // writing to a hash never fails
 	sum := mac.Sum(nil)
 	number := binary.BigEndian.Uint32(sum[sum[len(sum)-1]&15:]) & 0x7fffffff
 	return fmt.Sprintf("%0*d", codeDigits, number%1_000_000)
 }
 
-// NewRecoveryCodes draws codes for when the app is lost: as they are shown once, and as they
-// are kept.
+// NewRecoveryCodes returns random recovery codes to show to the user once, and their hashes to store.
 func NewRecoveryCodes() (codes []string, hashes [][]byte) {
 	for range recoveryCodes {
 		raw := make([]byte, recoveryBytes)
 		_, _ = rand.Read(raw) // never fails
-		text := strings.ToLower(letters(raw))
+		text := strings.ToLower(encodeBase32(raw))
 		code := text[:4] + "-" + text[4:8] + "-" + text[8:12] + "-" + text[12:]
 		codes, hashes = append(codes, code), append(hashes, HashRecoveryCode(code))
 	}
 	return codes, hashes
 }
 
-// HashRecoveryCode returns the form in which a recovery code is stored, however it was typed.
+// HashRecoveryCode returns the stored form of a recovery code. It ignores case, spaces and dashes.
 func HashRecoveryCode(code string) []byte {
 	sum := sha256.Sum256([]byte(PlainCode(code)))
 	return sum[:]
 }
 
-// PlainCode is a code without the spaces and dashes that people type.
+// PlainCode returns a code in lower case, without spaces and dashes.
 func PlainCode(code string) string {
 	return strings.ToLower(strings.NewReplacer(" ", "", "-", "", "\t", "").Replace(code))
 }
