@@ -8,10 +8,9 @@ import (
 	"github.com/docker/docker/client"
 )
 
-// Connect returns a client of the engine that Find names. It sends nothing yet. The
-// client and the engine agree on the newest API version that both speak with the
-// first request, and later the client only lowers it: when the engine may have been
-// exchanged, make a new client.
+// Connect returns a client of the engine that Find selects. It sends no request. The first request negotiates the
+// newest API version that both sides support, and afterwards the client can only lower it. Make a new client if the
+// engine may have been replaced.
 func Connect() (*client.Client, error) {
 	at, err := Find()
 	if err != nil {
@@ -32,7 +31,7 @@ func Connect() (*client.Client, error) {
 	return c, nil
 }
 
-// file returns the path of one of the context's certificates; "" if it has none.
+// file returns the path of one of the context's certificate files, or "" if it does not exist.
 func (e Endpoint) file(name string) string {
 	path := filepath.Join(e.tls, name)
 	if _, err := os.Stat(path); err != nil {

@@ -1,5 +1,4 @@
-// Package docker finds the Docker Engine that the docker command talks to, so that
-// every part of paas talks to the same one. It owns the reading of Docker's
-// environment variables and contexts, the settings of a new client, and the name that
-// containers have for their host. It asks an engine for nothing.
+// Package docker finds the Docker Engine that the docker command uses, so that every part of paas uses the same engine.
+// It reads Docker's environment variables and contexts, configures new clients, and defines the name by which
+// containers reach their host. It sends no requests to the engine.
 package docker

@@ -16,11 +16,10 @@ import (
 	"paas/cluster"
 )
 
-// Endpoint is the address of an engine and who named it.
+// Endpoint is the address of an engine, and the source of that address.
 type Endpoint struct {
 	Host string // "unix:///var/run/docker.sock", "tcp://10.0.0.7:2376"; never empty
-	// Context is the docker context that the address is from; "" if it is from
-	// DOCKER_HOST or the default.
+	// Context is the docker context that gave the address. It is "" for DOCKER_HOST and for the default.
 	Context string
 	tls     string // folder of the context's certificates; "" if it has none
 }
@@ -28,9 +27,9 @@ type Endpoint struct {
 // defaultContext is the docker command's name for the engine of the environment.
 const defaultContext = "default"
 
-// Find returns the endpoint that the docker command uses: DOCKER_HOST, else the
-// context that DOCKER_CONTEXT names, else the one that "docker context use" chose,
-// else this host's own engine. It is an error if that context cannot be used.
+// Find returns the endpoint that the docker command uses. In order of precedence, that is DOCKER_HOST, the context in
+// DOCKER_CONTEXT, the context selected with "docker context use", or the local engine. It returns an error if the
+// selected context is unusable.
 func Find() (Endpoint, error) {
 	if host := os.Getenv(client.EnvOverrideHost); host != "" {
 		return Endpoint{Host: host}, nil
@@ -43,7 +42,7 @@ func Find() (Endpoint, error) {
 	return readContext(dir, name)
 }
 
-// configDir is the folder of the docker command's own settings; "" if this user has none.
+// configDir returns the docker command's configuration folder, or "" if the user has no home directory.
 func configDir() string {
 	if dir := os.Getenv("DOCKER_CONFIG"); dir != "" {
 		return dir
@@ -55,8 +54,8 @@ func configDir() string {
 	return filepath.Join(home, ".docker")
 }
 
-// currentContext returns what "docker context use" chose. A file that cannot be read
-// chooses nothing, as for the docker command.
+// currentContext returns the context selected with "docker context use". Like the docker command, it ignores an
+// unreadable file.
 func currentContext(dir string) string {
 	data, err := os.ReadFile(filepath.Join(dir, "config.json"))
 	if err != nil {
@@ -71,8 +70,7 @@ func currentContext(dir string) string {
 	return config.CurrentContext
 }
 
-// readContext reads a context as the docker command stores it: in a folder that is
-// named by the hash of the context's name.
+// readContext reads a context from the docker command's store, where its folder is named by the hash of its name.
 func readContext(dir, name string) (Endpoint, error) {
 	sum := sha256.Sum256([]byte(name))
 	id := hex.EncodeToString(sum[:])
@@ -116,6 +114,8 @@ func isDir(path string) bool {
 }
 
 func unusable(name, format string, args ...any) *cluster.Error {
-	return cluster.Errorf(cluster.KindUnavailable, "docker_context", "the docker context %q cannot be used", name).Because(format, args...).
-		WithHint("use this host's own engine: docker context use " + defaultContext + "\nif DOCKER_CONTEXT is set: unset DOCKER_CONTEXT")
+	return cluster.Errorf(cluster.KindUnavailable, "docker_context", "the docker context %q cannot be used", name).
+		Because(format, args...).
+		WithHint("use this host's own engine: docker context use " + defaultContext +
+			"\nif DOCKER_CONTEXT is set: unset DOCKER_CONTEXT")
 }

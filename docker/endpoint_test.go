@@ -47,7 +47,7 @@ var contexts = map[string]string{
 	"broken":  `{`,
 }
 
-func TestEngineIsTheDockerCommands(t *testing.T) {
+func TestFindMatchesDockerCommand(t *testing.T) {
 	const desktop = "unix:///home/a/.docker/desktop/docker.sock"
 	for name, c := range map[string]struct {
 		host, context, config string
@@ -91,7 +91,7 @@ func TestUnusableContextIsNamed(t *testing.T) {
 	}
 }
 
-func TestContextBringsItsCertificates(t *testing.T) {
+func TestContextCertificatesAreUsed(t *testing.T) {
 	dir := settings(t, `{"currentContext":"remote"}`, contexts)
 	tls := filepath.Join(dir, "contexts", "tls", fmt.Sprintf("%x", sha256.Sum256([]byte("remote"))), "docker")
 	if err := os.MkdirAll(tls, 0o700); err != nil {
