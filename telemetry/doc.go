@@ -1,7 +1,6 @@
-// Package telemetry runs the process that keeps metrics and logs, and talks to it.
+// Package telemetry runs the process that stores metrics and logs, and is its client.
 //
-// The databases live in a process of their own (package stores, the command "telemetry"),
-// because they end their process when a disk fails, and because a heavy query may need more
-// memory than the control plane can spare. The server writes to it and asks it, and goes on
-// without it.
+// The databases run in a separate process (package stores, the command "telemetry"), because they exit when a disk
+// fails, and because a heavy query may need more memory than the control plane can spare. The server writes to it and
+// queries it, and keeps working without it.
 package telemetry

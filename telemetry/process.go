@@ -20,33 +20,31 @@ import (
 const (
 	// Socket is the name of the process's socket in its directory.
 	Socket = "telemetry.sock"
-	// OnlyApps is the header that limits an answer to apps: one value for each.
+	// OnlyApps is the header that restricts a response to certain apps, with one value per app.
 	OnlyApps = "Only-Apps"
-	// AppsSince is the parameter that hides the older samples of apps: one value of AppSince for each.
+	// AppsSince is the parameter that hides the older samples of apps, with one AppSince value per app.
 	AppsSince = "paas_apps_since"
 
-	// restartFirst and restartLimit are between two starts of a process that dies.
+	// restartFirst and restartLimit are the first and the longest delay before a crashed process is restarted.
 	restartFirst = 100 * time.Millisecond
 	restartLimit = 30 * time.Second
-	// After a process has run for soundTime, the next restart is quick again.
-	soundTime = time.Minute
-	// The process is killed if it has not ended closingLimit after it was asked to.
+	// After a process has run for stableTime, the delay is reset.
+	stableTime = time.Minute
+	// The process is killed if it has not exited closingLimit after it was asked to.
 	closingLimit = 3 * time.Second
-	// takeFirst tells the kernel to end this process before others when memory runs out.
-	takeFirst = "900"
+	// oomScoreAdj is the oom_score_adj with which the kernel kills this process before others.
+	oomScoreAdj = "900"
 )
 
-// ErrDown says that the process does not answer. It is started again at once, and needs a
-// moment to read what it kept.
+// ErrDown means that the process does not respond. It is restarted immediately, and needs a moment to load its data.
 var ErrDown = errors.New("the process that keeps measurements does not answer")
 
-// ErrFull says that the stores write nothing, because the rest of the disk is for the control plane.
+// ErrFull means that the stores refuse writes, because the remaining disk space is reserved for the control plane.
 var ErrFull = errors.New("the disk is full: nothing is written until some of it is free again")
 
 // Config describes a Process.
 type Config struct {
-	// Command starts the stores in the working directory Dir, listening on Socket, until
-	// stdin ends.
+	// Command starts the stores. They run in the working directory Dir and listen on Socket until stdin is closed.
 	Command []string
 	Dir     string
 	// MemoryBytes is the soft memory limit of the process.
@@ -54,17 +52,17 @@ type Config struct {
 	Logger      *slog.Logger
 }
 
-// Process runs the stores and asks them. Its methods are safe for concurrent use.
+// Process runs the stores and sends requests to them. Its methods are safe for concurrent use.
 type Process struct {
 	cfg    Config
 	log    *slog.Logger
 	dir    *os.File
 	client *http.Client
-	pid    atomic.Int64 // 0: it does not run
-	errors *lastWords
+	pid    atomic.Int64 // 0 while it is not running
+	stderr *tailBuffer
 }
 
-// New makes the directory. It starts nothing: call Run, or Close.
+// New creates the directory. It starts nothing; call Run or Close.
 func New(cfg Config) (*Process, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make the directory of measurements: %w", err)
@@ -73,16 +71,16 @@ func New(cfg Config) (*Process, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open the directory of measurements: %w", err)
 	}
-	// Through the open directory the path is short, however deep the data lies: sockets
-	// have paths of at most 107 bytes.
+	// Socket paths are limited to 107 bytes. The path through the open directory is short, however deep the directory
+	// is.
 	socket := filepath.Join("/proc/self/fd", strconv.Itoa(int(dir.Fd())), Socket)
 	t := &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 	}, MaxIdleConnsPerHost: 4, IdleConnTimeout: time.Minute}
-	return &Process{cfg: cfg, log: cfg.Logger, dir: dir, client: &http.Client{Transport: t}, errors: &lastWords{}}, nil
+	return &Process{cfg: cfg, log: cfg.Logger, dir: dir, client: &http.Client{Transport: t}, stderr: &tailBuffer{}}, nil
 }
 
-// Close gives back what New opened. After Run it does nothing.
+// Close releases the resources of New. After Run it does nothing.
 func (p *Process) Close() error {
 	p.client.CloseIdleConnections()
 	if err := p.dir.Close(); err != nil && !errors.Is(err, os.ErrClosed) {
@@ -97,17 +95,18 @@ func (p *Process) Run(ctx context.Context) error {
 	wait, deaths := restartFirst, 0
 	for ctx.Err() == nil {
 		began := time.Now()
-		err := p.once(ctx)
+		err := p.runOnce(ctx)
 		if ctx.Err() != nil {
 			return nil
 		}
-		if time.Since(began) > soundTime {
+		if time.Since(began) > stableTime {
 			wait, deaths = restartFirst, 0
 		}
 		deaths++
-		p.log.Warn("the process that keeps measurements ended and is started again", "err", err, "wait", wait, "said", p.errors.last())
-		if deaths >= deathsBeforeCure {
-			if p.cure() {
+		p.log.Warn("the process that keeps measurements ended and is started again", "err", err, "wait", wait, "said",
+			p.stderr.last())
+		if deaths >= crashesBeforeQuarantine {
+			if p.quarantineLogs() {
 				deaths = 0
 			}
 		}
@@ -120,23 +119,22 @@ func (p *Process) Run(ctx context.Context) error {
 	return nil
 }
 
-// once runs the process until it ends. When ctx ends, it is asked to end, and writes down
-// what it has.
-func (p *Process) once(ctx context.Context) error {
+// runOnce runs the process until it exits. When ctx ends, the process is asked to flush its data and exit.
+func (p *Process) runOnce(ctx context.Context) error {
 	c := exec.CommandContext(ctx, p.cfg.Command[0], p.cfg.Command[1:]...)
 	c.Dir = p.cfg.Dir
 	c.Env = append(os.Environ(), "GOMEMLIMIT="+strconv.FormatInt(p.cfg.MemoryBytes, 10), "GOGC=50")
-	p.errors.forget()
-	c.Stderr = p.errors
-	life, err := c.StdinPipe() // ends with this process, in whatever way it ends
+	p.stderr.reset()
+	c.Stderr = p.stderr
+	life, err := c.StdinPipe() // closed when this process exits, however it exits
 	if err != nil {
 		return err
 	}
-	c.Cancel, c.WaitDelay = life.Close, closingLimit // then it is killed: what it was given is on the disk
+	c.Cancel, c.WaitDelay = life.Close, closingLimit // then it is killed; the data that it received is on disk
 	if err := c.Start(); err != nil {
 		return err
 	}
-	if err := os.WriteFile("/proc/"+strconv.Itoa(c.Process.Pid)+"/oom_score_adj", []byte(takeFirst), 0); err != nil {
+	if err := os.WriteFile("/proc/"+strconv.Itoa(c.Process.Pid)+"/oom_score_adj", []byte(oomScoreAdj), 0); err != nil {
 		p.log.Debug("the kernel was not told to end this process first", "err", err)
 	}
 	p.pid.Store(int64(c.Process.Pid))
@@ -144,20 +142,20 @@ func (p *Process) once(ctx context.Context) error {
 	return c.Wait()
 }
 
-// PID is the process's; 0 if none runs.
+// PID returns the process ID, or 0 if the process is not running.
 func (p *Process) PID() int { return int(p.pid.Load()) }
 
 // Question is a request to the stores.
 type Question struct {
 	Method, Path string
 	Query        url.Values
-	// OnlyApps limits the answer to measurements and lines of these apps; nil: all.
+	// OnlyApps restricts the response to metrics and logs of these apps. Nil means all apps.
 	OnlyApps []string
 	Body     io.Reader
 }
 
-// Ask sends a request. An answer to a question is returned, whatever its status; else what
-// is no 2xx is an error. The caller closes the body.
+// Ask sends a request. A JSON response is returned whatever its status; any other response without a 2xx status is an
+// error. The caller closes the body.
 func (p *Process) Ask(ctx context.Context, q Question) (*http.Response, error) {
 	u := url.URL{Scheme: "http", Host: "telemetry", Path: q.Path, RawQuery: q.Query.Encode()}
 	req, err := http.NewRequestWithContext(ctx, q.Method, u.String(), q.Body)
@@ -174,7 +172,7 @@ func (p *Process) Ask(ctx context.Context, q Question) (*http.Response, error) {
 	case resp.StatusCode/100 == 2 || resp.Header.Get("Content-Type") == "application/json":
 		return resp, nil
 	}
-	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // what there is of it helps
+	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // a partial message still helps
 	_ = resp.Body.Close()
 	if resp.StatusCode == http.StatusInsufficientStorage {
 		return nil, fmt.Errorf("ask the stores for %s: %w", q.Path, ErrFull)
@@ -191,7 +189,7 @@ func (p *Process) Write(ctx context.Context, batch io.Reader) error {
 	return resp.Body.Close()
 }
 
-// WriteLines stores lines: CBOR of []cluster.OutputStream.
+// WriteLines stores log lines, given as CBOR of []cluster.OutputStream.
 func (p *Process) WriteLines(ctx context.Context, lines io.Reader) error {
 	resp, err := p.Ask(ctx, Question{Method: http.MethodPost, Path: "/lines", Body: lines})
 	if err != nil {
@@ -200,19 +198,18 @@ func (p *Process) WriteLines(ctx context.Context, lines io.Reader) error {
 	return resp.Body.Close()
 }
 
-// Newest is the time of the newest batch that is stored, in Unix ms; 0 if there is none.
+// Newest returns the time of the newest stored batch in Unix ms, or 0 if there is none.
 func (p *Process) Newest(ctx context.Context) (int64, error) {
 	return p.number(ctx, Question{Method: http.MethodGet, Path: "/newest"})
 }
 
-// Fill adds what another server's stores gave of a time, and returns how many samples were
-// missing.
+// Fill adds samples that another server's stores exported, and returns how many were missing here.
 func (p *Process) Fill(ctx context.Context, from io.Reader) (int64, error) {
 	return p.number(ctx, Question{Method: http.MethodPost, Path: "/copy", Body: from})
 }
 
-// FillBlock adds a block of older measurements that another server's stores gave, and returns
-// where it begins, in Unix ms; 0 if no older one is to be had, or kept.
+// FillBlock adds a block of older metrics from another server's stores, and returns its start in Unix ms. It returns 0
+// if there was no older block, or no room for it.
 func (p *Process) FillBlock(ctx context.Context, from io.Reader) (int64, error) {
 	return p.number(ctx, Question{Method: http.MethodPost, Path: "/block", Body: from})
 }

@@ -20,14 +20,14 @@ import (
 // TestMain lets the test's own binary stand in for the stores.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "stand-in" {
-		standIn()
+		fakeStores()
 		return
 	}
 	os.Exit(m.Run())
 }
 
-// standIn answers with its process ID until stdin ends, unless a day's logs are damaged.
-func standIn() {
+// fakeStores responds with its process ID until stdin is closed, unless a day's logs are damaged.
+func fakeStores() {
 	if _, err := os.Stat("logs/partitions/20260102/damaged"); err == nil {
 		fmt.Fprintln(os.Stderr, "panic: FATAL: cannot read logs/partitions/20260102/datadb/part: unexpected EOF")
 		os.Exit(2)
@@ -62,8 +62,8 @@ func start(t *testing.T, dir string) (*Process, func()) {
 	}
 }
 
-// answers waits until the process says its ID.
-func answers(t *testing.T, p *Process) int64 {
+// awaitPID waits until the process responds with its ID.
+func awaitPID(t *testing.T, p *Process) int64 {
 	t.Helper()
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
@@ -82,13 +82,13 @@ func answers(t *testing.T, p *Process) int64 {
 func TestProcessIsStartedAgain(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), strings.Repeat("deep/", 30))
 	p, stop := start(t, dir)
-	first := answers(t, p)
+	first := awaitPID(t, p)
 	if err := syscall.Kill(int(first), syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	second := first
 	for end := time.Now().Add(20 * time.Second); second == first && time.Now().Before(end); {
-		second = answers(t, p)
+		second = awaitPID(t, p)
 	}
 	if second == first {
 		t.Error("it was not started again")
@@ -114,7 +114,7 @@ func TestDamagedLogsAreSetAside(t *testing.T) {
 	}
 	p, stop := start(t, dir)
 	defer stop()
-	answers(t, p)
+	awaitPID(t, p)
 	if _, err := os.Stat(filepath.Join(dir, "damaged-logs-20260102", "damaged")); err != nil {
 		t.Error(err)
 	}

@@ -8,16 +8,15 @@ import (
 	"paas/cluster"
 )
 
-// Moment holds measurements of one time.
+// Moment holds the readings of one point in time.
 type Moment struct {
 	At       int64             `json:"t"` // Unix time in ms
 	Readings []cluster.Reading `json:"r"`
 }
 
-// Batch holds the measurements since the last batch.
+// Batch holds the readings since the previous batch.
 type Batch struct {
-	// After is the time of the batch before this one: a copy that has nothing as new misses
-	// it. 0: it is not known.
+	// After is the time of the previous batch, or 0 if unknown. A store whose newest batch is older has a gap.
 	After int64 `json:"a,omitempty"`
 	// At is the batch's own time, no earlier than any of Moments.
 	At      int64    `json:"t"`
@@ -27,8 +26,7 @@ type Batch struct {
 // Encode writes b.
 func (b *Batch) Encode(w io.Writer) error { return cbor.NewEncoder(w).Encode(b) }
 
-// Decode reads b, which is all that r has: a decoder of streams would look at its beginning again
-// with each part that arrives.
+// Decode reads all of r into b. A streaming decoder would rescan the input from its start whenever more arrives.
 func (b *Batch) Decode(r io.Reader) error {
 	text, err := io.ReadAll(r)
 	if err != nil {

@@ -8,22 +8,22 @@ import (
 	"strconv"
 )
 
-// processors is the environment variable that says how many processors Go uses. The libraries
-// leave the number alone when it is set.
-const processors = "GOMAXPROCS"
+// maxProcsVariable is the environment variable that sets Go's parallelism. The libraries do not change the value if it is
+// set.
+const maxProcsVariable = "GOMAXPROCS"
 
-// set says that the variable is this package's.
+// set is true if this package set the variable.
 var set = begin()
 
 func begin() bool {
 	log.SetOutput(io.Discard)
-	return os.Getenv(processors) == "" && os.Setenv(processors, strconv.Itoa(runtime.GOMAXPROCS(0))) == nil
+	return os.Getenv(maxProcsVariable) == "" && os.Setenv(maxProcsVariable, strconv.Itoa(runtime.GOMAXPROCS(0))) == nil
 }
 
-// End gives back the log and the environment. Programs call it first.
+// End restores the standard logger and the environment. Programs call it first.
 func End() {
 	log.SetOutput(os.Stderr)
 	if set {
-		_ = os.Unsetenv(processors) // it fails for no valid name
+		_ = os.Unsetenv(maxProcsVariable) // cannot fail for a valid name
 	}
 }

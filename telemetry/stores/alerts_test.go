@@ -11,8 +11,7 @@ import (
 	"paas/telemetry"
 )
 
-// TestCertificatesAlertBeforeTheyEnd: in time for people, and not while their renewal is not
-// yet due, however short their life is.
+// The alert fires early enough to act on, but not before renewal is due, however short the certificate's lifetime.
 func TestCertificatesAlertBeforeTheyEnd(t *testing.T) {
 	const day = 24 * time.Hour
 	s := open(t, t.TempDir())

@@ -12,7 +12,7 @@ import (
 	"paas/telemetry"
 )
 
-// cpuTime is the processor time that this process has used.
+// cpuTime returns the CPU time that this process has used.
 func cpuTime(b *testing.B) time.Duration {
 	var r syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &r); err != nil {
@@ -32,8 +32,8 @@ func openFor(b *testing.B) *Stores {
 	return s
 }
 
-// BenchmarkHundredNodes stores what 100 nodes with 20 replicas each measure at one moment,
-// every five seconds of the cluster's time. "%core" is the part of a processor that it needs.
+// BenchmarkHundredNodes stores the metrics of 100 nodes with 20 replicas each, every five seconds of the cluster's
+// time. "%core" is the share of one core that this needs.
 func BenchmarkHundredNodes(b *testing.B) {
 	s := openFor(b)
 	at, began := time.Now().Add(-11*time.Hour), cpuTime(b)
@@ -81,7 +81,7 @@ func million(b *testing.B, s *Stores) {
 	s.output.storage.DebugFlush()
 }
 
-// BenchmarkMillionLines stores a million lines; "lines/cpu-s" counts those that one processor takes in a second.
+// BenchmarkMillionLines stores a million lines. "lines/cpu-s" is the rate for one core.
 func BenchmarkMillionLines(b *testing.B) {
 	s, began := openFor(b), cpuTime(b)
 	for b.Loop() {

@@ -17,15 +17,15 @@ import (
 )
 
 const (
-	// halfBlock marks the folder of a block that is being copied. The database removes such
-	// folders when it opens.
-	halfBlock = ".tmp-for-creation"
-	// maxBlockFile bounds a file of a block: the database begins another one at 512 MiB.
+	// partialBlockSuffix is the suffix of a block's folder while it is being copied. The database removes such folders when it
+	// opens.
+	partialBlockSuffix = ".tmp-for-creation"
+	// maxBlockFile limits a file of a block. The database starts a new file at 512 MiB.
 	maxBlockFile = 1 << 30
 )
 
-// serveBlock answers with the newest block of metrics that begins before a moment (Unix ms), as an
-// archive; with nothing if there is none.
+// serveBlock responds with a tar archive of the newest block of metrics that starts before a time (Unix ms). The
+// response is empty if there is none.
 func (s *Stores) serveBlock(w http.ResponseWriter, r *http.Request) {
 	before, err := strconv.ParseInt(r.FormValue("before"), 10, 64)
 	if err != nil {
@@ -48,21 +48,21 @@ func (s *Stores) serveBlock(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// addBlock adds a block that another copy's serveBlock returned, and says where it begins (Unix
-// ms); 0 if there was none, or if there is no room for older ones. The block is durable: the server
-// does not ask for it again. The database looks for new blocks every minute.
+// addBlock adds a block from another server's serveBlock, and returns its start (Unix ms). It returns 0 if there was no
+// block, or no room for older blocks. The block is synced to disk, because the server does not request it again. The
+// database looks for new blocks every minute.
 func (s *Stores) addBlock(from io.Reader) (int, error) {
 	size := int64(0)
 	for _, b := range s.metrics.Blocks() {
 		size += b.Size()
 	}
 	if size >= s.cfg.MetricsBytes {
-		return 0, nil // it would be deleted at once
+		return 0, nil // it would be deleted immediately
 	}
 	if !s.hasRoom() {
 		return 0, telemetry.ErrFull
 	}
-	half, err := os.MkdirTemp(s.metrics.Dir(), "*"+halfBlock)
+	half, err := os.MkdirTemp(s.metrics.Dir(), "*"+partialBlockSuffix)
 	if err != nil {
 		return 0, fmt.Errorf("copy a block of metrics: %w", err)
 	}

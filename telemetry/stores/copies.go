@@ -16,18 +16,18 @@ import (
 	"paas/telemetry"
 )
 
-// stretch is a part of one series, as one copy gives it to another. Values travel as bits:
-// CBOR makes all NaN equal, and the mark that ends a series is one of them.
-type stretch struct {
+// seriesChunk is a part of one series, as it is copied between servers. Values are sent as bits, because CBOR makes all
+// NaNs equal and the staleness marker is a NaN.
+type seriesChunk struct {
 	Labels []string `cbor:"1,keyasint"`
 	Times  []int64  `cbor:"2,keyasint"`
 	Values []uint64 `cbor:"3,keyasint"`
 }
 
-// commitEvery limits the copied samples that are written at once.
+// commitEvery limits the copied samples in one commit.
 const commitEvery = 20_000
 
-// export writes what was measured from one moment to another (Unix ms), series by series.
+// export writes the samples between two times (Unix ms), series by series.
 func (s *Stores) export(ctx context.Context, from, to int64, w io.Writer) error {
 	q, err := s.metrics.Querier(from, to)
 	if err != nil {
@@ -41,7 +41,7 @@ func (s *Stores) export(ctx context.Context, from, to int64, w io.Writer) error 
 	enc, set := cbor.NewEncoder(w), q.Select(ctx, false, nil, every)
 	var it chunkenc.Iterator
 	for set.Next() {
-		var out stretch
+		var out seriesChunk
 		set.At().Labels().Range(func(l labels.Label) { out.Labels = append(out.Labels, l.Name, l.Value) })
 		it = set.At().Iterator(it)
 		for it.Next() == chunkenc.ValFloat {
@@ -58,23 +58,22 @@ func (s *Stores) export(ctx context.Context, from, to int64, w io.Writer) error 
 	return set.Err()
 }
 
-// fill adds what another copy exported, as far as it is missing here and not older than
-// lateTime.
+// fill adds the samples that another server exported, if they are missing here and not older than lateTime.
 func (s *Stores) fill(ctx context.Context, from io.Reader) (added int, err error) {
 	if !s.hasRoom() {
 		return 0, telemetry.ErrFull
 	}
 	dec, app, open := cbor.NewDecoder(from), s.metrics.Appender(ctx), 0
 	for {
-		var in stretch
+		var in seriesChunk
 		if err := dec.Decode(&in); errors.Is(err, io.EOF) {
 			return added, app.Commit()
 		} else if err != nil {
-			return added, joined(fmt.Errorf("read another copy: %w", err), app.Rollback())
+			return added, withCleanupError(fmt.Errorf("read another copy: %w", err), app.Rollback())
 		}
 		n, err := in.addTo(app)
 		if err != nil {
-			return added, joined(fmt.Errorf("fill a gap: %w", err), app.Rollback())
+			return added, withCleanupError(fmt.Errorf("fill a gap: %w", err), app.Rollback())
 		}
 		added += n
 		if open += len(in.Times); open > commitEvery {
@@ -86,7 +85,7 @@ func (s *Stores) fill(ctx context.Context, from io.Reader) (added int, err error
 	}
 }
 
-func (in *stretch) addTo(app storage.Appender) (added int, err error) {
+func (in *seriesChunk) addTo(app storage.Appender) (added int, err error) {
 	if len(in.Times) != len(in.Values) || len(in.Labels)%2 != 0 {
 		return 0, errors.New("a series has more times than values")
 	}

@@ -18,8 +18,7 @@ import (
 // damagedKept is the time that an operator has to look at damaged data before it is deleted.
 const damagedKept = 7 * 24 * time.Hour
 
-// setDamagedAside renames blocks that cannot be read: the database would refuse the whole
-// folder because of one of them.
+// setDamagedAside renames unreadable blocks. A single such block would keep the database from opening.
 func setDamagedAside(dir string, log *slog.Logger) error {
 	blocks, err := filepath.Glob(filepath.Join(dir, "01*")) // their names begin with the time
 	if err != nil {
@@ -45,25 +44,26 @@ func setDamagedAside(dir string, log *slog.Logger) error {
 	return nil
 }
 
-// tidy deletes damaged data that is old or takes more than half of the disk space of its kind. What
-// stays is taken off that space, until the next start.
+// tidy deletes damaged data that is old, or takes more than half of the disk quota of its kind. The remainder is
+// subtracted from that quota until the next start.
 func (s *Stores) tidy(now time.Time) {
-	for dir, space := range map[string]*int64{filepath.Join(s.cfg.Dir, "metrics"): &s.cfg.MetricsBytes, s.cfg.Dir: &s.cfg.OutputBytes} { // each by itself
+	for dir, space := range map[string]*int64{filepath.Join(s.cfg.Dir, "metrics"): &s.cfg.MetricsBytes,
+		s.cfg.Dir: &s.cfg.OutputBytes} { // independent: order does not matter
 		if left := s.dropDamaged(dir, *space/2, now); *space > 0 {
 			*space -= left
 		}
 	}
 }
 
-// dropDamaged deletes damaged data in dir that is older than damagedKept, and the oldest of the rest
-// while it takes more than limit bytes; a limit of 0 is none. It returns the size of what stays.
+// dropDamaged deletes the damaged data in dir that is older than damagedKept, and then the oldest data while the rest
+// exceeds limit bytes. A limit of 0 means none. It returns the remaining size.
 func (s *Stores) dropDamaged(dir string, limit int64, now time.Time) (left int64) {
 	type folder struct {
 		path string
 		at   time.Time
 		size int64
 	}
-	paths, _ := filepath.Glob(filepath.Join(dir, telemetry.Damaged+"*")) // the pattern is a good one
+	paths, _ := filepath.Glob(filepath.Join(dir, telemetry.Damaged+"*")) // the pattern is valid
 	var all []folder
 	for _, path := range paths {
 		if info, err := os.Stat(path); err == nil {
@@ -90,7 +90,7 @@ func (s *Stores) dropDamaged(dir string, limit int64, now time.Time) (left int64
 func sizeOf(dir string) (bytes int64) {
 	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
 		if err != nil {
-			return nil // what cannot be read counts as nothing
+			return nil // unreadable files count as empty
 		}
 		if info, err := d.Info(); err == nil && info.Mode().IsRegular() {
 			bytes += info.Size()

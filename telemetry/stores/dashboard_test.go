@@ -14,9 +14,9 @@ import (
 	"paas/cluster"
 )
 
-// TestDashboardAsksWhatIsMeasured: every query of the Grafana dashboard can be evaluated, and
+// TestDashboardQueriesKnownMetrics: every query of the Grafana dashboard can be evaluated, and
 // names metrics that exist.
-func TestDashboardAsksWhatIsMeasured(t *testing.T) {
+func TestDashboardQueriesKnownMetrics(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "grafana.json"))
 	if err != nil {
 		t.Fatal(err)

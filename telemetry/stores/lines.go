@@ -21,17 +21,16 @@ import (
 )
 
 const (
-	// flushEvery limits the time that lines are in memory only. It is the least that the database
-	// knows.
+	// flushEvery limits the time that lines are only in memory. It is the database's minimum.
 	flushEvery = time.Second
-	// The log database needs leastReserve free: with less it ends its process.
-	leastReserve = 64 << 20
+	// The log database exits if less than minReserve is free.
+	minReserve = 64 << 20
 	// Lines are refused if their time is more than futureTime ahead.
 	futureTime = 24 * time.Hour
 )
 
-// streamLabels are those that tell streams apart. Others are fields of each line: a label
-// that changes with each release would make as many streams.
+// streamLabels are the labels that identify a stream. Other labels are stored as fields of each line, because a label
+// that changes with each release would create a stream per release.
 var streamLabels = []string{"app", "source", "process", "instance"}
 
 // lines is one log database.
@@ -42,13 +41,15 @@ type lines struct {
 	rows *logstorage.LogRows // guarded by mu
 }
 
-// openLines opens the log database in a folder, or ends the process.
+// openLines opens the log database in a folder. It exits the process on failure.
 func openLines(dir string, keep time.Duration, bytes, reserve int64) *lines {
-	return &lines{rows: logstorage.GetLogRows(nil, nil, nil, nil, ""), storage: logstorage.MustOpenStorage(dir, &logstorage.StorageConfig{
-		Retention: keep, MaxDiskSpaceUsageBytes: bytes, FlushInterval: flushEvery, MinFreeDiskSpaceBytes: max(reserve, leastReserve), FutureRetention: futureTime})}
+	return &lines{rows: logstorage.GetLogRows(nil, nil, nil, nil, ""),
+		storage: logstorage.MustOpenStorage(dir, &logstorage.StorageConfig{
+			Retention: keep, MaxDiskSpaceUsageBytes: bytes, FlushInterval: flushEvery,
+			MinFreeDiskSpaceBytes: max(reserve, minReserve), FutureRetention: futureTime})}
 }
 
-// add stores what sources wrote. It can be found a second later.
+// add stores log lines. They are searchable a second later.
 func (l *lines) add(streams []cluster.OutputStream) error {
 	if l.storage.IsReadOnly() {
 		return telemetry.ErrFull
@@ -78,7 +79,7 @@ func (l *lines) add(streams []cluster.OutputStream) error {
 	return nil
 }
 
-// fieldsOf puts the labels that name the stream first, and says how many they are.
+// fieldsOf converts labels to fields with the stream labels first, and returns the number of those.
 func fieldsOf(labels []string) (fields []logstorage.Field, inStream int) {
 	for i := 0; i+1 < len(labels); i += 2 {
 		f := logstorage.Field{Name: labels[i], Value: labels[i+1]}
@@ -89,19 +90,19 @@ func fieldsOf(labels []string) (fields []logstorage.Field, inStream int) {
 			fields = append(fields, f)
 		}
 	}
-	return slices.Clip(fields), inStream // lines append theirs to copies
+	return slices.Clip(fields), inStream // clipped, so that appending a line's fields copies it
 }
 
 // close must come after the last search.
 func (l *lines) close() { l.storage.MustClose() }
 
-// openOutput opens what apps wrote, and the audit trail, which is kept longer.
+// openOutput opens the apps' logs, and the audit log, which is kept longer.
 func (s *Stores) openOutput() {
 	s.output = openLines(filepath.Join(s.cfg.Dir, "logs"), s.cfg.Keep, s.cfg.OutputBytes, s.cfg.ReserveBytes)
 	s.audit = openLines(filepath.Join(s.cfg.Dir, "audit"), s.cfg.KeepAudit, 0, s.cfg.ReserveBytes)
 }
 
-// addOutput stores lines where they belong.
+// addOutput decodes log streams from CBOR and stores them.
 func (s *Stores) addOutput(from io.Reader) error {
 	var streams []cluster.OutputStream
 	if err := cbor.NewDecoder(from).Decode(&streams); err != nil {
@@ -110,7 +111,7 @@ func (s *Stores) addOutput(from io.Reader) error {
 	return s.store(streams)
 }
 
-// store puts lines into the database that they belong to.
+// store puts each stream into the audit database or the apps' log database.
 func (s *Stores) store(streams []cluster.OutputStream) error {
 	var output, audit []cluster.OutputStream
 	for _, st := range streams {
@@ -123,11 +124,11 @@ func (s *Stores) store(streams []cluster.OutputStream) error {
 	return errors.Join(s.output.add(output), s.audit.add(audit))
 }
 
-// addFound stores lines in the form in which a search of another copy returned them.
+// addFound stores lines from the search result of another server.
 func (s *Stores) addFound(from io.Reader) (added int, err error) {
 	dec, batch := json.NewDecoder(from), []cluster.OutputStream(nil)
 	for {
-		var f found
+		var f logRow
 		if err := dec.Decode(&f); errors.Is(err, io.EOF) {
 			return added + len(batch), s.store(batch)
 		} else if err != nil {
@@ -142,8 +143,8 @@ func (s *Stores) addFound(from io.Reader) (added int, err error) {
 	}
 }
 
-// stream is a found line as it was given to the stores.
-func (f found) stream() cluster.OutputStream {
+// stream converts a found line back to the form in which it was written.
+func (f logRow) stream() cluster.OutputStream {
 	s := cluster.OutputStream{Lines: []cluster.OutputLine{{At: f.at().UnixNano(), Text: f["_msg"]}}}
 	for _, name := range slices.Sorted(maps.Keys(f)) {
 		switch {
@@ -166,15 +167,15 @@ func isAudit(labels []string) bool {
 	return false
 }
 
-// found is a line as searches return it, in JSON.
-type found map[string]string
+// logRow is a line in a search result, as a map from field names to values.
+type logRow map[string]string
 
-// emitter writes found lines one per row.
-func emitter(w io.Writer) func(found) error {
+// emitter returns a function that writes each line as one row of JSON.
+func emitter(w io.Writer) func(logRow) error {
 	var buf bytes.Buffer
 	enc := json.NewEncoder(&buf)
 	enc.SetEscapeHTML(false)
-	return func(f found) error {
+	return func(f logRow) error {
 		buf.Reset()
 		if err := enc.Encode(f); err != nil {
 			return err
@@ -184,9 +185,9 @@ func emitter(w io.Writer) func(found) error {
 	}
 }
 
-// rowOf is one row of a block, in memory of its own.
-func rowOf(columns []logstorage.BlockColumn, i int) found {
-	f := make(found, len(columns))
+// rowOf returns a copy of one row of a block.
+func rowOf(columns []logstorage.BlockColumn, i int) logRow {
+	f := make(logRow, len(columns))
 	for _, c := range columns {
 		if v := c.Values[i]; v != "" && !strings.HasPrefix(c.Name, "_stream") {
 			f[strings.Clone(c.Name)] = strings.Clone(v)

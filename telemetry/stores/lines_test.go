@@ -29,7 +29,7 @@ func wrote(t *testing.T, s *Stores, streams ...cluster.OutputStream) {
 	s.audit.storage.DebugFlush()
 }
 
-// texts searches as the server does, and returns what was found: "instance: text".
+// texts searches as the server does, and returns the lines as "instance: text".
 func texts(t *testing.T, s *Stores, q cluster.OutputSearch) []string {
 	t.Helper()
 	body, err := json.Marshal(q)
@@ -43,7 +43,7 @@ func texts(t *testing.T, s *Stores, q cluster.OutputSearch) []string {
 	}
 	all := []string{}
 	for line := range strings.Lines(w.Body.String()) {
-		var f found
+		var f logRow
 		if err := json.Unmarshal([]byte(line), &f); err != nil {
 			t.Fatal(err)
 		}
@@ -133,7 +133,7 @@ func TestSearchReadsPages(t *testing.T) {
 	}
 }
 
-// TestLinesAreCopied from what a search returned.
+// Lines from a search result can be added to another store.
 func TestLinesAreCopied(t *testing.T) {
 	one, other := open(t, t.TempDir()), open(t, t.TempDir())
 	defer one.Close()

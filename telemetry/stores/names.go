@@ -12,8 +12,8 @@ import (
 	"paas/cluster"
 )
 
-// unmeasured lists the metrics of a query under whose names nothing was ever measured. The
-// platform's own count as measured: some of them begin with the first event.
+// unmeasured lists the metrics in a query that have never had a sample. The platform's own metrics are never listed,
+// because some of them start only with the first event.
 func (s *Stores) unmeasured(ctx context.Context, form url.Values, sc scope) (any, error) {
 	expr, err := s.parser.ParseExpr(form.Get("query"))
 	if err != nil {
@@ -41,12 +41,12 @@ func (s *Stores) unmeasured(ctx context.Context, form url.Values, sc scope) (any
 	return out, nil
 }
 
-// metricsOf returns the metrics that an expression names, each once and sorted.
+// metricsOf returns the metrics that an expression names, sorted and without duplicates.
 func metricsOf(expr parser.Expr) []string {
 	var names []string
 	parser.Inspect(expr, func(n parser.Node, _ []parser.Node) error {
 		if v, ok := n.(*parser.VectorSelector); ok {
-			for _, m := range v.LabelMatchers { // the parser makes one of a name before the braces, too
+			for _, m := range v.LabelMatchers { // the parser also turns a name before the braces into a matcher
 				if m.Name == model.MetricNameLabel && m.Type == labels.MatchEqual {
 					names = append(names, m.Value)
 				}

@@ -25,25 +25,24 @@ import (
 const (
 	// maxPoints limits the points per series of a range query, as in Prometheus.
 	maxPoints = 11_000
-	// maxSeries bounds the answer to a search for series.
+	// maxSeries limits the result of a search for series.
 	maxSeries = 10_000
 )
 
-// badQuery is an error of the one who asked.
+// badQuery is an error in the client's request.
 type badQuery struct{ error }
 
-// Unwrap returns the reason.
 func (e badQuery) Unwrap() error { return e.error }
 
 func bad(format string, args ...any) error { return badQuery{fmt.Errorf(format, args...)} }
 
-// question answers one kind of request of Prometheus' HTTP API.
-type question func(ctx context.Context, form url.Values, sc scope) (any, error)
+// endpoint handles one endpoint of Prometheus' HTTP API.
+type endpoint func(ctx context.Context, form url.Values, sc scope) (any, error)
 
-// handleQuestions serves the part of Prometheus' HTTP API that Grafana uses, and one question
-// of our own. telemetry.OnlyApps and telemetry.AppsSince limit the response.
-func (s *Stores) handleQuestions(m *http.ServeMux) {
-	for pattern, q := range map[string]question{
+// registerQueryAPI registers the part of Prometheus' HTTP API that Grafana uses, and the additional endpoint
+// "unmeasured". telemetry.OnlyApps and telemetry.AppsSince restrict the responses.
+func (s *Stores) registerQueryAPI(m *http.ServeMux) {
+	for pattern, q := range map[string]endpoint{
 		"/api/v1/query":       s.query,
 		"/api/v1/query_range": s.queryRange,
 		"/api/v1/series":      s.series,
@@ -51,16 +50,16 @@ func (s *Stores) handleQuestions(m *http.ServeMux) {
 		"/api/v1/metadata":    metadata,
 		"/api/v1/unmeasured":  s.unmeasured,
 	} {
-		m.HandleFunc(pattern, answering(q))
+		m.HandleFunc(pattern, serveEndpoint(q))
 	}
 	m.HandleFunc("/api/v1/label/{name}/values", func(w http.ResponseWriter, r *http.Request) {
-		answering(func(ctx context.Context, form url.Values, sc scope) (any, error) {
+		serveEndpoint(func(ctx context.Context, form url.Values, sc scope) (any, error) {
 			return s.labelValues(ctx, r.PathValue("name"), form, sc)
 		})(w, r)
 	})
 }
 
-func answering(q question) http.HandlerFunc {
+func serveEndpoint(q endpoint) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		err := r.ParseForm()
 		if err != nil {
@@ -74,16 +73,16 @@ func answering(q question) http.HandlerFunc {
 		if err == nil {
 			data, err = q(r.Context(), r.Form, sc)
 		}
-		body, status := encoded(data, err)
+		body, status := encodeResponse(data, err)
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_, _ = w.Write(body) // the one who asked may have left
+		_, _ = w.Write(body) // the client may have disconnected
 	}
 }
 
-// encoded returns an answer in the form of Prometheus' API. The query engine's results
-// encode themselves in it.
-func encoded(data any, err error) (body []byte, status int) {
+// encodeResponse returns a response in the format of Prometheus' API. The query engine's results already marshal to that
+// format.
+func encodeResponse(data any, err error) (body []byte, status int) {
 	type reply struct {
 		Status    string `json:"status"`
 		Data      any    `json:"data,omitempty"`
@@ -107,12 +106,12 @@ func encoded(data any, err error) (body []byte, status int) {
 	case errors.As(err, &left):
 		kind, status = "canceled", http.StatusServiceUnavailable
 	}
-	body, _ = json.Marshal(reply{Status: "error", ErrorType: kind, Error: err.Error()}) // strings encode always
+	body, _ = json.Marshal(reply{Status: "error", ErrorType: kind, Error: err.Error()}) // strings always encode
 	return body, status
 }
 
-// limited returns text with apps as a further condition of each of its selectors.
-func (s *Stores) limited(text string, apps *labels.Matcher) (string, error) {
+// restrictQuery returns text with apps added to each of its selectors.
+func (s *Stores) restrictQuery(text string, apps *labels.Matcher) (string, error) {
 	if strings.TrimSpace(text) == "" {
 		return "", bad("the query is empty")
 	}
@@ -133,11 +132,11 @@ func (s *Stores) limited(text string, apps *labels.Matcher) (string, error) {
 }
 
 func (s *Stores) query(ctx context.Context, form url.Values, sc scope) (any, error) {
-	at, err := moment(form, "time", time.Now())
+	at, err := parseTime(form, "time", time.Now())
 	if err != nil {
 		return nil, err
 	}
-	text, err := s.limited(form.Get("query"), sc.apps)
+	text, err := s.restrictQuery(form.Get("query"), sc.apps)
 	if err != nil {
 		return nil, err
 	}
@@ -149,11 +148,11 @@ func (s *Stores) query(ctx context.Context, form url.Values, sc scope) (any, err
 }
 
 func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any, error) {
-	start, end, err := span(form, time.Time{}, time.Time{})
+	start, end, err := parseRange(form, time.Time{}, time.Time{})
 	if err != nil {
 		return nil, err
 	}
-	step, err := duration(form.Get("step"))
+	step, err := parseStep(form.Get("step"))
 	switch {
 	case err != nil:
 		return nil, err
@@ -162,7 +161,7 @@ func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any
 	case end.Sub(start)/step > maxPoints:
 		return nil, bad("a step of %s makes more than %d points; ask for a longer one", step, maxPoints)
 	}
-	text, err := s.limited(form.Get("query"), sc.apps)
+	text, err := s.restrictQuery(form.Get("query"), sc.apps)
 	if err != nil {
 		return nil, err
 	}
@@ -173,7 +172,8 @@ func (s *Stores) queryRange(ctx context.Context, form url.Values, sc scope) (any
 	return run(ctx, q)
 }
 
-// run returns the result as encoded JSON: its memory belongs to the query.
+// run executes q and returns its result already encoded as JSON, because the result's memory is released with the
+// query.
 func run(ctx context.Context, q promql.Query) (any, error) {
 	defer q.Close()
 	res := q.Exec(ctx)
@@ -184,8 +184,7 @@ func run(ctx context.Context, q promql.Query) (any, error) {
 	return json.RawMessage(data), err
 }
 
-// selectors reads match[], each with apps as a further condition. No selector means every
-// series, unless one is required.
+// selectors parses match[] and adds apps to each selector. No selector means all series, unless required is set.
 func (s *Stores) selectors(form url.Values, apps *labels.Matcher, required bool) ([][]*labels.Matcher, error) {
 	var all [][]*labels.Matcher
 	for _, text := range form["match[]"] {
@@ -209,9 +208,9 @@ func (s *Stores) selectors(form url.Values, apps *labels.Matcher, required bool)
 	return all, nil
 }
 
-// during opens the time that a form names; everything if it names none. The caller closes it.
-func (s *Stores) during(form url.Values, sc scope) (storage.Querier, error) {
-	start, end, err := span(form, time.UnixMilli(math.MinInt64), time.UnixMilli(math.MaxInt64))
+// querier returns a querier for the form's time range, or for all time if it has none. The caller closes it.
+func (s *Stores) querier(form url.Values, sc scope) (storage.Querier, error) {
+	start, end, err := parseRange(form, time.UnixMilli(math.MinInt64), time.UnixMilli(math.MaxInt64))
 	if err != nil {
 		return nil, err
 	}
@@ -223,7 +222,7 @@ func (s *Stores) series(ctx context.Context, form url.Values, sc scope) (any, er
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.during(form, sc)
+	q, err := s.querier(form, sc)
 	if err != nil {
 		return nil, err
 	}
@@ -245,26 +244,26 @@ func (s *Stores) series(ctx context.Context, form url.Values, sc scope) (any, er
 }
 
 func (s *Stores) labelNames(ctx context.Context, form url.Values, sc scope) (any, error) {
-	return s.words(form, sc, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
+	return s.collectLabels(form, sc, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
 		names, _, err := q.LabelNames(ctx, nil, m...)
 		return names, err
 	})
 }
 
 func (s *Stores) labelValues(ctx context.Context, name string, form url.Values, sc scope) (any, error) {
-	return s.words(form, sc, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
+	return s.collectLabels(form, sc, func(q storage.LabelQuerier, m []*labels.Matcher) ([]string, error) {
 		values, _, err := q.LabelValues(ctx, name, nil, m...)
 		return values, err
 	})
 }
 
-// words collects what list finds for each selector, once each and sorted.
-func (s *Stores) words(form url.Values, sc scope, list func(storage.LabelQuerier, []*labels.Matcher) ([]string, error)) (any, error) {
+// collectLabels calls list for each selector, and returns the results sorted and without duplicates.
+func (s *Stores) collectLabels(form url.Values, sc scope, list func(storage.LabelQuerier, []*labels.Matcher) ([]string, error)) (any, error) {
 	selectors, err := s.selectors(form, sc.apps, false)
 	if err != nil {
 		return nil, err
 	}
-	q, err := s.during(form, sc)
+	q, err := s.querier(form, sc)
 	if err != nil {
 		return nil, err
 	}
@@ -276,7 +275,7 @@ func (s *Stores) words(form url.Values, sc scope, list func(storage.LabelQuerier
 			return nil, err
 		}
 		for _, w := range found {
-			out = append(out, strings.Clone(w)) // it must not be used after q closes
+			out = append(out, strings.Clone(w)) // w is invalid after q is closed
 		}
 	}
 	slices.Sort(out)
@@ -299,10 +298,10 @@ func metadata(_ context.Context, form url.Values, _ scope) (any, error) {
 	return out, nil
 }
 
-// span reads start and end.
-func span(form url.Values, start, end time.Time) (from, to time.Time, err error) {
-	from, err1 := moment(form, "start", start)
-	to, err2 := moment(form, "end", end)
+// parseRange parses the parameters start and end, with the given defaults.
+func parseRange(form url.Values, start, end time.Time) (from, to time.Time, err error) {
+	from, err1 := parseTime(form, "start", start)
+	to, err2 := parseTime(form, "end", end)
 	switch {
 	case err1 != nil || err2 != nil:
 		return from, to, errors.Join(err1, err2)
@@ -312,8 +311,8 @@ func span(form url.Values, start, end time.Time) (from, to time.Time, err error)
 	return from, to, nil
 }
 
-// moment reads a time as seconds since 1970 or as in RFC 3339.
-func moment(form url.Values, name string, or time.Time) (time.Time, error) {
+// parseTime parses a time in Unix seconds or RFC 3339.
+func parseTime(form url.Values, name string, or time.Time) (time.Time, error) {
 	text := form.Get(name)
 	if text == "" {
 		return or, nil
@@ -327,8 +326,8 @@ func moment(form url.Values, name string, or time.Time) (time.Time, error) {
 	return or, bad("%s %q is no time: use seconds since 1970 or a form like 2006-01-02T15:04:05Z", name, text)
 }
 
-// duration reads a step as seconds or as in "1m".
-func duration(text string) (time.Duration, error) {
+// parseStep parses a step in seconds, or with a unit as in "1m".
+func parseStep(text string) (time.Duration, error) {
 	d := time.Duration(0)
 	if f, err := strconv.ParseFloat(text, 64); err == nil && f < math.MaxInt64/float64(time.Second) {
 		d = time.Duration(f * float64(time.Second))

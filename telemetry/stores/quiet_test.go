@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestLibrariesAreLoadedInSilence: package quiet comes before all that prints while it is loaded.
-func TestLibrariesAreLoadedInSilence(t *testing.T) {
+// TestLibrariesLoadSilently: package quiet comes before all that prints while it is loaded.
+func TestLibrariesLoadSilently(t *testing.T) {
 	c := exec.Command(os.Args[0], "-test.run=^$")
 	c.Env = append(os.Environ(), "GODEBUG=inittrace=1")
 	said, err := c.CombinedOutput()

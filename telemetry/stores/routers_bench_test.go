@@ -29,9 +29,9 @@ func routed(node, app int) cluster.Reading {
 	return r
 }
 
-// BenchmarkHundredRouters stores what 100 routers measure at one moment that serve 100 apps each,
-// every five seconds of the cluster's time. "%core" is the part of a processor that it needs; run it
-// with GOGC=50 and GOMEMLIMIT=400MiB, as the process of a server does.
+// BenchmarkHundredRouters stores the metrics of 100 routers with 100 apps each, every five seconds of the cluster's
+// time. "%core" is the share of one core that this needs. Run it with GOGC=50 and GOMEMLIMIT=400MiB, like a server's
+// process.
 func BenchmarkHundredRouters(b *testing.B) {
 	s := openFor(b)
 	var all []cluster.Reading

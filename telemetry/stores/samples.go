@@ -21,43 +21,41 @@ import (
 	"paas/telemetry"
 )
 
-// A source counts as gone silence after its last reading. Its series then end at
-// once, so that sums forget a replica that was stopped.
-const silence = 3 * cluster.ReadingInterval
+// staleAfter is the time after its last reading at which a source counts as gone. Its series are then marked stale, so
+// that sums drop a stopped replica.
+const staleAfter = 3 * cluster.ReadingInterval
 
-// Measurements are refused if their time is more than clockTime ahead.
-const clockTime = 10 * time.Minute
+// maxClockSkew is the largest tolerated clock skew. Batches from further in the future are dropped.
+const maxClockSkew = 10 * time.Minute
 
-// sources remembers the series of every source that was heard lately: a sample of a known
-// series needs no labels.
+// sources caches the series of every recently active source, because a sample of a known series needs no labels.
 type sources struct {
 	mu    sync.Mutex
 	seed  maphash.Seed
-	known map[uint64]*source // by the hash of labels and names: they are long, and there are many
-	last  int64              // time of the newest batch in ms; 0: none since the start
+	known map[uint64]*source // by the hash of labels and names, which are long and numerous
+	last  int64              // time of the newest batch in ms; 0 if none since the start
 }
 
-// source is the series of one reading, in the order of its names.
+// source holds the series of one reading, in the order of its names.
 type source struct {
 	series []storage.SeriesRef
 	last   int64 // time of the newest sample, ms
 }
 
-// Write adds an encoded telemetry.Batch. Samples that are there already change nothing, so that a
-// batch may be sent twice.
+// Write adds an encoded telemetry.Batch. Duplicate samples are ignored, so a batch may be sent twice.
 func (s *Stores) Write(ctx context.Context, from io.Reader) error {
-	s.inbox.mu.Lock()
-	defer s.inbox.mu.Unlock()
-	b, err := s.inbox.read(from)
+	s.decoder.mu.Lock()
+	defer s.decoder.mu.Unlock()
+	b, err := s.decoder.read(from)
 	if err != nil {
 		return err
 	}
 	if !s.hasRoom() {
 		return telemetry.ErrFull
 	}
-	if ahead := time.Until(time.UnixMilli(b.At)); ahead > clockTime {
+	if ahead := time.Until(time.UnixMilli(b.At)); ahead > maxClockSkew {
 		s.log.Warn("measurements are left out: the clock that they were made by runs ahead", "ahead", ahead)
-		return nil // later ones would count as too old until then
+		return nil // storing it would make later batches count as too old
 	}
 	s.sources.mu.Lock()
 	defer s.sources.mu.Unlock()
@@ -68,13 +66,13 @@ func (s *Stores) Write(ctx context.Context, from io.Reader) error {
 	return nil
 }
 
-// append writes a batch in parts: the database keeps the memory that its largest one needed.
+// append writes a batch in several commits, because the database retains the memory of its largest commit.
 func (s *Stores) append(ctx context.Context, b *batch) error {
 	app, open := s.metrics.Appender(ctx), 0
 	for _, m := range b.Moments {
 		for i := range m.Readings {
 			if err := s.sources.append(app, m.At, &m.Readings[i]); err != nil {
-				return joined(err, app.Rollback())
+				return withCleanupError(err, app.Rollback())
 			}
 			if open += len(m.Readings[i].Values); open > commitEvery {
 				if err := app.Commit(); err != nil {
@@ -87,8 +85,8 @@ func (s *Stores) append(ctx context.Context, b *batch) error {
 	return app.Commit()
 }
 
-// joined is err with what went wrong while it was handled, if anything did.
-func joined(err, also error) error {
+// withCleanupError returns err together with also, an error from handling it, if that is not nil.
+func withCleanupError(err, also error) error {
 	if also != nil {
 		return fmt.Errorf("%w (and then: %v)", err, also)
 	}
@@ -97,11 +95,11 @@ func joined(err, also error) error {
 
 func newSources() *sources { return &sources{seed: maphash.MakeSeed(), known: map[uint64]*source{}} }
 
-// keyOf tells readings apart by their labels and names.
+// keyOf hashes a reading's labels and names.
 func (s *sources) keyOf(r *reading) uint64 {
 	var h maphash.Hash
 	h.SetSeed(s.seed)
-	_, _ = h.Write(r.Labels) // it never fails; CBOR says where the labels end
+	_, _ = h.Write(r.Labels) // never fails; CBOR delimits the labels
 	_, _ = h.Write(r.Names)
 	return h.Sum64()
 }
@@ -115,7 +113,7 @@ func (s *sources) append(app storage.Appender, at int64, r *reading) error {
 	if len(src.series) != len(r.Values) {
 		return fmt.Errorf("a reading has %d values, and had %d", len(r.Values), len(src.series))
 	}
-	var from *cluster.Reading // whose series are new
+	var from *cluster.Reading // decoded only if a series is new
 	for i, v := range r.Values {
 		there, err := src.append(app, at, i, v)
 		if err != nil {
@@ -131,7 +129,7 @@ func (s *sources) append(app storage.Appender, at int64, r *reading) error {
 			}
 			from = &read
 		}
-		if src.series[i], err = begin(app, at, from, i, v); err != nil {
+		if src.series[i], err = appendNewSeries(app, at, from, i, v); err != nil {
 			return err
 		}
 	}
@@ -140,7 +138,7 @@ func (s *sources) append(app storage.Appender, at int64, r *reading) error {
 	return nil
 }
 
-// append adds a value to the i-th series, if the database has that.
+// append adds a value to series i, and reports whether the database still has that series.
 func (src *source) append(app storage.Appender, at int64, i int, v float64) (there bool, err error) {
 	if src.series[i] == 0 {
 		return false, nil
@@ -152,12 +150,11 @@ func (src *source) append(app storage.Appender, at int64, i int, v float64) (the
 	if ref != 0 {
 		return false, err
 	}
-	return false, nil // it was dropped from memory since
+	return false, nil // it was evicted from memory
 }
 
-// begin adds the i-th value of r to a series that is new, or not in memory. 0: there can be no such
-// series.
-func begin(app storage.Appender, at int64, r *cluster.Reading, i int, v float64) (storage.SeriesRef, error) {
+// appendNewSeries adds value i of r to a series that is new or not in memory. It returns 0 if the labels are invalid.
+func appendNewSeries(app storage.Appender, at int64, r *cluster.Reading, i int, v float64) (storage.SeriesRef, error) {
 	l, err := labelsOf(r.Names[i], r.Labels)
 	if err != nil || l.IsEmpty() {
 		return 0, err
@@ -172,7 +169,7 @@ func begin(app storage.Appender, at int64, r *cluster.Reading, i int, v float64)
 	return ref, nil
 }
 
-// labelsOf takes the labels of a metric's own off its name: `name{le="0.1"}`.
+// labelsOf combines the common labels with the labels in a metric's name, as in `name{le="0.1"}`.
 func labelsOf(name string, common []string) (labels.Labels, error) {
 	own, rest, has := strings.Cut(name, "{")
 	l := append([]string{model.MetricNameLabel, own}, common...)
@@ -188,28 +185,29 @@ func labelsOf(name string, common []string) (labels.Labels, error) {
 	return labels.FromStrings(l...), nil
 }
 
-// sweep ends the series of sources that have been silent, compared with the newest batch: when
-// no source is heard, the leader is missing, and not they.
+// sweep marks the series of silent sources as stale. Silence is relative to the newest batch: if no source reports, the
+// leader is missing, not the sources.
 func (s *Stores) sweep(ctx context.Context) error {
 	s.sources.mu.Lock()
 	defer s.sources.mu.Unlock()
 	app := s.metrics.Appender(ctx)
 	for _, src := range s.sources.forgetSilent() {
 		for _, ref := range src.series {
-			// The mark lies behind the last sample, wherever the clocks are.
-			if _, err := app.Append(ref, labels.EmptyLabels(), src.last+silence.Milliseconds(), math.Float64frombits(value.StaleNaN)); err != nil {
-				continue // the series ends by itself, after lookback
+			// The marker comes after the last sample, regardless of clocks.
+			if _, err := app.Append(ref, labels.EmptyLabels(), src.last+staleAfter.Milliseconds(),
+				math.Float64frombits(value.StaleNaN)); err != nil {
+				continue // the series still ends after lookback
 			}
 		}
 	}
 	return app.Commit()
 }
 
-// forgetSilent removes the sources that have been silent, and returns them without the series
-// that others have: a source that measures something new counts as another one.
+// forgetSilent removes the silent sources, and returns them without the series that active sources share. A source that
+// adds a metric counts as a new source.
 func (s *sources) forgetSilent() (silent []*source) {
 	for key, src := range s.known {
-		if s.last-src.last >= silence.Milliseconds() {
+		if s.last-src.last >= staleAfter.Milliseconds() {
 			silent = append(silent, src)
 			delete(s.known, key)
 		}
@@ -229,13 +227,13 @@ func (s *sources) forgetSilent() (silent []*source) {
 	return silent
 }
 
-// hasRoom reports whether the disk may take more.
+// hasRoom reports whether the disk has more free space than the reserve.
 func (s *Stores) hasRoom() bool {
 	var fs syscall.Statfs_t
 	return syscall.Statfs(s.cfg.Dir, &fs) != nil || int64(fs.Bavail)*fs.Bsize >= s.cfg.ReserveBytes
 }
 
-// newest is the time of the newest batch that was written, also before the last start.
+// newest returns the time of the newest batch, including batches written before the last start.
 func (s *Stores) newest() int64 {
 	s.sources.mu.Lock()
 	defer s.sources.mu.Unlock()

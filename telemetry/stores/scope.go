@@ -17,7 +17,7 @@ import (
 	"paas/telemetry"
 )
 
-// scope limits what a request can read.
+// scope restricts the series and the time range that a request can read.
 type scope struct {
 	apps  *labels.Matcher  // nil: all series
 	since map[string]int64 // by app: the time of its first visible sample, in Unix ms
@@ -120,7 +120,6 @@ func (s *clippedSet) Next() bool {
 	return false
 }
 
-// At returns the current series.
 func (s *clippedSet) At() storage.Series { return s.current }
 
 type clippedSeries struct {

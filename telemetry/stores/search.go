@@ -22,19 +22,19 @@ import (
 const (
 	// maxLast limits the lines that one search sorts.
 	maxLast = 10_000
-	// A search looks at firstSpan first. Where it has too few lines, the next
-	// one is spanGrowth times as long.
+	// A search starts with a time range of firstSpan. If that has too few lines, the next range is spanGrowth times as
+	// long.
 	firstSpan  = time.Minute
 	spanGrowth = 4
 )
 
-// search writes the lines that q chooses, the oldest first, one JSON object per row.
+// search writes the lines that match q, oldest first, as one JSON object per row.
 func (s *Stores) search(ctx context.Context, q cluster.OutputSearch, w io.Writer) error {
 	from, kept := s.output, s.cfg.Keep
 	if slices.Equal(q.Sources, []cluster.OutputSource{cluster.OutputAudit}) {
 		from, kept = s.audit, s.cfg.KeepAudit
 	}
-	if oldest := time.Now().Add(-kept - 24*time.Hour); q.Since.Before(oldest) { // whole days go
+	if oldest := time.Now().Add(-kept - 24*time.Hour); q.Since.Before(oldest) { // retention deletes whole days
 		q.Since = oldest
 	}
 	if latest := time.Now().Add(futureTime); q.Until.IsZero() || q.Until.After(latest) {
@@ -42,7 +42,7 @@ func (s *Stores) search(ctx context.Context, q cluster.OutputSearch, w io.Writer
 	}
 	emit := emitter(w)
 	switch {
-	case computes(q.Query):
+	case hasPipes(q.Query):
 		return from.table(ctx, q, emit)
 	case q.Last > 0:
 		return from.newest(ctx, q, emit)
@@ -50,18 +50,18 @@ func (s *Stores) search(ctx context.Context, q cluster.OutputSearch, w io.Writer
 	return from.all(ctx, q, emit)
 }
 
-// computes reports whether a query does more than choose lines.
-func computes(query string) bool {
+// hasPipes reports whether a query has pipes, and so does more than filter lines.
+func hasPipes(query string) bool {
 	if !strings.Contains(query, "|") {
 		return false
 	}
 	_, err := logstorage.ParseFilter(query)
-	return err != nil // a filter has no pipes; what is no query at all is refused later
+	return err != nil // a filter has no pipes; an invalid query is rejected later
 }
 
 // newest finds the last lines by going back in time.
-func (l *lines) newest(ctx context.Context, q cluster.OutputSearch, emit func(found) error) error {
-	var all []found
+func (l *lines) newest(ctx context.Context, q cluster.OutputSearch, emit func(logRow) error) error {
+	var all []logRow
 	limit := min(q.Last, maxLast)
 	until := q.Until
 	if now := time.Now(); until.After(now) {
@@ -88,8 +88,8 @@ func (l *lines) newest(ctx context.Context, q cluster.OutputSearch, emit func(fo
 	return sendAll(all, emit)
 }
 
-// all finds every line, span by span: a span with too many lines is cut where they end.
-func (l *lines) all(ctx context.Context, q cluster.OutputSearch, emit func(found) error) error {
+// all finds every line, one time range after another. A range with too many lines is cut short.
+func (l *lines) all(ctx context.Context, q cluster.OutputSearch, emit func(logRow) error) error {
 	for span, since := firstSpan, q.Since; since.Before(q.Until); {
 		part := q
 		part.Since, part.Until = since, since.Add(span)
@@ -102,12 +102,12 @@ func (l *lines) all(ctx context.Context, q cluster.OutputSearch, emit func(found
 		}
 		since, span = part.Until, span*spanGrowth
 		if len(all) == maxLast {
-			// The last moment may go on behind the cut.
-			whole := slices.IndexFunc(all, func(f found) bool { return f["_time"] == all[len(all)-1]["_time"] })
+			// More lines with the last timestamp may follow the cut.
+			whole := slices.IndexFunc(all, func(f logRow) bool { return f["_time"] == all[len(all)-1]["_time"] })
 			if whole > 0 {
 				all, since = all[:whole], all[whole].at()
 			} else {
-				since = all[0].at().Add(1) // so many lines of one moment: the others are left out
+				since = all[0].at().Add(1) // all lines have one timestamp: skip the rest of them
 			}
 			span = max(since.Sub(part.Since), time.Millisecond)
 		}
@@ -118,18 +118,17 @@ func (l *lines) all(ctx context.Context, q cluster.OutputSearch, emit func(found
 	return nil
 }
 
-// at is the line's time.
-func (f found) at() time.Time {
+// at returns the line's time.
+func (f logRow) at() time.Time {
 	t, err := time.Parse(time.RFC3339Nano, f["_time"])
 	if err != nil {
-		return time.Time{} // the database writes it so
+		return time.Time{} // the database always writes this format
 	}
 	return t
 }
 
-// sendAll leaves out lines that were stored twice: a host that was not told whether they had
-// arrived sends them again.
-func sendAll(all []found, emit func(found) error) error {
+// sendAll emits the lines without duplicates. A host sends lines again if it got no acknowledgement.
+func sendAll(all []logRow, emit func(logRow) error) error {
 	for i, f := range all {
 		if i > 0 && maps.Equal(f, all[i-1]) {
 			continue
@@ -141,9 +140,9 @@ func sendAll(all []found, emit func(found) error) error {
 	return nil
 }
 
-// first returns at most limit lines in the order of their time: the newest or the oldest.
-func (l *lines) first(ctx context.Context, q cluster.OutputSearch, newest bool, limit int) ([]found, error) {
-	query, err := parsed(q)
+// first returns at most limit of the newest or the oldest lines, sorted by time.
+func (l *lines) first(ctx context.Context, q cluster.OutputSearch, newest bool, limit int) ([]logRow, error) {
+	query, err := parseSearch(q)
 	if err != nil {
 		return nil, err
 	}
@@ -155,9 +154,9 @@ func (l *lines) first(ctx context.Context, q cluster.OutputSearch, newest bool, 
 	return best.sorted(), err
 }
 
-// table answers a query that computes something, such as a count.
-func (l *lines) table(ctx context.Context, q cluster.OutputSearch, emit func(found) error) error {
-	query, err := parsed(q)
+// table runs a query that computes something, such as a count.
+func (l *lines) table(ctx context.Context, q cluster.OutputSearch, emit func(logRow) error) error {
+	query, err := parseSearch(q)
 	if err != nil {
 		return err
 	}
@@ -172,14 +171,14 @@ func (l *lines) table(ctx context.Context, q cluster.OutputSearch, emit func(fou
 	})
 }
 
-// blocks calls take for every part of the answer, one at a time.
+// blocks calls take for each block of the result, one at a time.
 func (l *lines) blocks(ctx context.Context, q *logstorage.Query, take func(*logstorage.DataBlock) error) error {
 	ctx, cancel := context.WithTimeout(ctx, queryTime)
 	defer cancel()
 	var mu sync.Mutex
 	var failed error
 	qctx := logstorage.NewQueryContext(ctx, &logstorage.QueryStats{}, []logstorage.TenantID{{}}, q, false, nil)
-	err := l.storage.RunQuery(qctx, func(_ uint, b *logstorage.DataBlock) { // by several goroutines
+	err := l.storage.RunQuery(qctx, func(_ uint, b *logstorage.DataBlock) { // called concurrently
 		mu.Lock()
 		defer mu.Unlock()
 		if failed == nil {
@@ -195,9 +194,9 @@ func (l *lines) blocks(ctx context.Context, q *logstorage.Query, take func(*logs
 	return failed
 }
 
-// parsed is q in the database's language. What it chooses besides Query holds for all parts
-// of Query, so that a search never finds lines of other apps.
-func parsed(q cluster.OutputSearch) (*logstorage.Query, error) {
+// parseSearch converts q to a LogsQL query. Its other filters apply to all parts of Query, so that a search never finds
+// lines of other apps.
+func parseSearch(q cluster.OutputSearch) (*logstorage.Query, error) {
 	text := strings.TrimSpace(q.Query)
 	if text == "" {
 		text = "*"
@@ -221,7 +220,7 @@ func parsed(q cluster.OutputSearch) (*logstorage.Query, error) {
 	return query, nil
 }
 
-// conditionsOf are the filters for everything but time and Query.
+// conditionsOf returns the LogsQL filters for everything but the time range and Query.
 func conditionsOf(q cluster.OutputSearch) ([]string, error) {
 	var labels, all []string
 	one := func(name, value string) {
@@ -277,36 +276,35 @@ func words[T ~string](all []T) []string {
 	return out
 }
 
-// serveSearch answers with lines. An error after the first of them breaks the answer off.
+// serveSearch responds with the matching lines. An error after the first line aborts the response.
 func (s *Stores) serveSearch(w http.ResponseWriter, r *http.Request) {
 	var q cluster.OutputSearch
 	if err := json.NewDecoder(r.Body).Decode(&q); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	out := &started{Writer: w}
+	out := &trackingWriter{Writer: w}
 	err := s.search(r.Context(), q, out)
 	switch {
 	case err == nil:
 	case out.any:
 		s.log.Warn("a search broke off", "err", err)
-		panic(http.ErrAbortHandler) // half an answer must not look whole
+		panic(http.ErrAbortHandler) // a partial response must not look complete
 	default:
-		body, status := encoded(nil, err)
+		body, status := encodeResponse(nil, err)
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(status)
-		_, _ = w.Write(body) // the one who asked may have left
+		_, _ = w.Write(body) // the client may have disconnected
 	}
 }
 
-// started remembers whether an answer has begun.
-type started struct {
+// trackingWriter is a writer that records whether it was written to.
+type trackingWriter struct {
 	io.Writer
 	any bool
 }
 
-// Write implements io.Writer.
-func (s *started) Write(p []byte) (int, error) {
+func (s *trackingWriter) Write(p []byte) (int, error) {
 	s.any = true
 	return s.Writer.Write(p)
 }

@@ -8,21 +8,21 @@ import (
 	"github.com/VictoriaMetrics/VictoriaLogs/lib/logstorage"
 )
 
-// selection keeps the newest or the oldest lines of many. The database's own sorting would
-// need memory for all of them.
+// selection keeps the newest or the oldest lines of a result. The database's own sorting would need memory for all
+// lines.
 type selection struct {
 	newest bool
 	limit  int
-	rows   rows // a heap: the next one to go is on top
+	rows   rows // a heap with the next line to evict on top
 }
 
 // row is a line with its time in ns.
 type row struct {
 	at int64
-	found
+	logRow
 }
 
-// take looks at the lines of a block.
+// take adds the lines of a block.
 func (s *selection) take(b *logstorage.DataBlock) {
 	times, ok := b.GetTimestamps(nil)
 	if !ok {
@@ -38,7 +38,7 @@ func (s *selection) take(b *logstorage.DataBlock) {
 		r := row{at, rowOf(columns, i)}
 		if !full {
 			heap.Push(&s.rows, r)
-		} else if s.rows.goes(s.rows.all[0], r) {
+		} else if s.rows.evictsBefore(s.rows.all[0], r) {
 			s.rows.all[0] = r
 			heap.Fix(&s.rows, 0)
 		}
@@ -46,18 +46,19 @@ func (s *selection) take(b *logstorage.DataBlock) {
 }
 
 // sorted returns the lines, the oldest first.
-func (s *selection) sorted() []found {
+func (s *selection) sorted() []logRow {
 	slices.SortFunc(s.rows.all, compare)
-	out := make([]found, len(s.rows.all))
+	out := make([]logRow, len(s.rows.all))
 	for i, r := range s.rows.all {
-		out[i] = r.found
+		out[i] = r.logRow
 	}
 	return out
 }
 
-// compare orders lines by time, and those of one moment in the same way each time.
+// compare orders lines by time, and breaks ties deterministically.
 func compare(a, b row) int {
-	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.found["app"], b.found["app"]), cmp.Compare(a.found["instance"], b.found["instance"]), cmp.Compare(a.found["_msg"], b.found["_msg"]))
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.logRow["app"], b.logRow["app"]),
+		cmp.Compare(a.logRow["instance"], b.logRow["instance"]), cmp.Compare(a.logRow["_msg"], b.logRow["_msg"]))
 }
 
 // rows implements heap.Interface.
@@ -66,27 +67,22 @@ type rows struct {
 	newest bool
 }
 
-// goes reports whether a has to go before b does.
-func (r *rows) goes(a, b row) bool {
+// evictsBefore reports whether a is evicted before b.
+func (r *rows) evictsBefore(a, b row) bool {
 	if r.newest {
 		return compare(a, b) < 0
 	}
 	return compare(a, b) > 0
 }
 
-// Len implements heap.Interface.
 func (r *rows) Len() int { return len(r.all) }
 
-// Less implements heap.Interface.
-func (r *rows) Less(i, j int) bool { return r.goes(r.all[i], r.all[j]) }
+func (r *rows) Less(i, j int) bool { return r.evictsBefore(r.all[i], r.all[j]) }
 
-// Swap implements heap.Interface.
 func (r *rows) Swap(i, j int) { r.all[i], r.all[j] = r.all[j], r.all[i] }
 
-// Push implements heap.Interface.
 func (r *rows) Push(x any) { r.all = append(r.all, x.(row)) }
 
-// Pop implements heap.Interface.
 func (r *rows) Pop() any {
 	last := r.all[len(r.all)-1]
 	r.all = r.all[:len(r.all)-1]

@@ -20,14 +20,14 @@ import (
 )
 
 const (
-	// Queries may run on for finishTime when the process is asked to end, and
-	// closingTime how long they may take to stop after that.
+	// At shutdown, queries may run for finishTime before they are cancelled. closingTime limits the wait for them to
+	// stop.
 	finishTime  = 500 * time.Millisecond
 	closingTime = 2 * time.Second
 )
 
-// Serve opens the stores and answers on the socket (a path) until life ends, which it does
-// when the parent closes it or dies.
+// Serve opens the stores and serves them on the socket (a path) until life reaches its end, which happens when the
+// parent closes it or dies.
 func Serve(cfg Config, socket string, life io.Reader) error {
 	s, err := Open(cfg)
 	if err != nil {
@@ -53,19 +53,19 @@ func Serve(cfg Config, socket string, life io.Reader) error {
 		}
 		return nil
 	})
-	g.Go(func() error { return s.sweeps(ctx) })
-	_, _ = io.Copy(io.Discard, life) // an error is an end, too
+	g.Go(func() error { return s.sweepLoop(ctx) })
+	_, _ = io.Copy(io.Discard, life) // an error also means the end
 	defer time.AfterFunc(finishTime, cut).Stop()
 	closing, cancel := context.WithTimeout(context.Background(), closingTime)
 	defer cancel()
 	if srv.Shutdown(closing) != nil {
-		return nil // a query does not end: closing the stores under it would panic, and only the last second of lines is lost
+		return nil // a query is stuck: closing the stores would panic, and only the last second of logs is lost
 	}
 	return s.Close()
 }
 
-// sweeps looks for silent sources until ctx ends.
-func (s *Stores) sweeps(ctx context.Context) error {
+// sweepLoop periodically ends the series of silent sources, until ctx ends.
+func (s *Stores) sweepLoop(ctx context.Context) error {
 	tick := time.NewTicker(cluster.ReadingInterval)
 	defer tick.Stop()
 	for {
@@ -83,14 +83,14 @@ func (s *Stores) sweeps(ctx context.Context) error {
 // handler serves the requests of the server process.
 func (s *Stores) handler() http.Handler {
 	m := http.NewServeMux()
-	s.handleQuestions(m)
+	s.registerQueryAPI(m)
 	m.HandleFunc("GET /newest", func(w http.ResponseWriter, _ *http.Request) {
 		_, _ = io.WriteString(w, strconv.FormatInt(s.newest(), 10))
 	})
-	m.HandleFunc("POST /samples", func(w http.ResponseWriter, r *http.Request) { tell(w, s.Write(r.Context(), r.Body)) })
-	m.HandleFunc("POST /lines", func(w http.ResponseWriter, r *http.Request) { tell(w, s.addOutput(r.Body)) })
+	m.HandleFunc("POST /samples", func(w http.ResponseWriter, r *http.Request) { respond(w, s.Write(r.Context(), r.Body)) })
+	m.HandleFunc("POST /lines", func(w http.ResponseWriter, r *http.Request) { respond(w, s.addOutput(r.Body)) })
 	m.HandleFunc("POST /search", s.serveSearch)
-	m.HandleFunc("POST /found", func(w http.ResponseWriter, r *http.Request) { tellNumber(w, s.addFound, r) })
+	m.HandleFunc("POST /found", func(w http.ResponseWriter, r *http.Request) { respondCount(w, s.addFound, r) })
 	m.HandleFunc("GET /copy", func(w http.ResponseWriter, r *http.Request) {
 		from, err1 := strconv.ParseInt(r.FormValue("from"), 10, 64)
 		to, err2 := strconv.ParseInt(r.FormValue("to"), 10, 64)
@@ -100,29 +100,29 @@ func (s *Stores) handler() http.Handler {
 		}
 		if err := s.export(r.Context(), from, to, w); err != nil {
 			s.log.Warn("another server got no copy of measurements", "err", err)
-			panic(http.ErrAbortHandler) // it must not take half for all
+			panic(http.ErrAbortHandler) // a partial copy must not look complete
 		}
 	})
 	m.HandleFunc("GET /block", s.serveBlock)
-	m.HandleFunc("POST /block", func(w http.ResponseWriter, r *http.Request) { tellNumber(w, s.addBlock, r) })
+	m.HandleFunc("POST /block", func(w http.ResponseWriter, r *http.Request) { respondCount(w, s.addBlock, r) })
 	m.HandleFunc("POST /copy", func(w http.ResponseWriter, r *http.Request) {
-		tellNumber(w, func(from io.Reader) (int, error) { return s.fill(r.Context(), from) }, r)
+		respondCount(w, func(from io.Reader) (int, error) { return s.fill(r.Context(), from) }, r)
 	})
 	return m
 }
 
-// tellNumber answers with how much of a copy was missing.
-func tellNumber(w http.ResponseWriter, add func(io.Reader) (int, error), r *http.Request) {
+// respondCount calls add with the request's body, and responds with the number that it returns.
+func respondCount(w http.ResponseWriter, add func(io.Reader) (int, error), r *http.Request) {
 	n, err := add(r.Body)
 	if err != nil {
-		tell(w, err)
+		respond(w, err)
 		return
 	}
-	_, _ = io.WriteString(w, strconv.Itoa(n)) // the server asks again
+	_, _ = io.WriteString(w, strconv.Itoa(n)) // the server retries
 }
 
-// tell answers with nothing, or with what went wrong.
-func tell(w http.ResponseWriter, err error) {
+// respond responds with 204 No Content, or with the error.
+func respond(w http.ResponseWriter, err error) {
 	switch {
 	case errors.Is(err, telemetry.ErrFull):
 		http.Error(w, err.Error(), http.StatusInsufficientStorage)
@@ -133,8 +133,8 @@ func tell(w http.ResponseWriter, err error) {
 	}
 }
 
-// dieOnPanic ends the process: net/http would go on after a panic of the log database, with
-// that one's locks held and its data half written.
+// dieOnPanic turns a handler's panic into a crash. net/http would recover from a panic of the log database, and
+// continue with its locks held and its data half written.
 func dieOnPanic(h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer func() {

@@ -19,30 +19,28 @@ import (
 	_ "paas/telemetry/quiet" // before the databases
 )
 
-// Config says what the stores may use of their host.
+// Config sets the location and the resource limits of the stores.
 type Config struct {
 	Dir string
-	// The process should stay below MemoryBytes. Caches and the size of a query's
-	// answer follow it.
+	// The process should stay below MemoryBytes. The sizes of caches and query results are derived from it.
 	MemoryBytes int64
-	// MetricsBytes is the disk space of finished blocks. The newest hours come on top.
+	// MetricsBytes is the disk quota of finished blocks. The newest hours are extra.
 	MetricsBytes int64
-	// ReserveBytes of the disk stay free: with less, nothing is written.
+	// ReserveBytes of the disk stay free. With less, nothing is written.
 	ReserveBytes int64
-	// OutputBytes is the disk space of output. The last two days stay, whatever they need.
+	// OutputBytes is the disk quota of logs. The last two days are kept regardless.
 	OutputBytes int64
-	// Measurements and output are deleted after Keep, the audit trail after KeepAudit.
+	// Metrics and logs are deleted after Keep, and the audit log after KeepAudit.
 	Keep, KeepAudit time.Duration
 	Logger          *slog.Logger
 }
 
 const (
-	// A block of metrics holds blockTime at first. Short blocks need less
-	// memory when they are finished.
+	// blockTime is the initial length of a block of metrics. Short blocks need less memory to finish.
 	blockTime = 30 * time.Minute
 	// Samples that fill a gap are refused if they are older than lateTime.
 	lateTime = 12 * time.Hour
-	// A query uses a value for lookback after it was measured.
+	// A query uses a sample for lookback after its time.
 	lookback = 4 * cluster.ReadingInterval
 	// queryTime bounds one query.
 	queryTime = 20 * time.Second
@@ -57,7 +55,7 @@ type Stores struct {
 	metrics *tsdb.DB
 	engine  *promql.Engine
 	parser  parser.Parser
-	inbox   inbox
+	decoder batchDecoder
 	sources *sources
 	output  *lines
 	audit   *lines
@@ -92,7 +90,7 @@ func Open(cfg Config) (*Stores, error) {
 	return s, nil
 }
 
-// setFlags sets what the log database reads from the command line's flags.
+// setFlags sets the log database's options, which it reads from the global flag set.
 func setFlags(cfg Config) error {
 	for name, value := range map[string]string{
 		"memory.allowedBytes": strconv.FormatInt(cfg.MemoryBytes/4, 10),
@@ -105,7 +103,7 @@ func setFlags(cfg Config) error {
 	return flag.CommandLine.Parse(nil)
 }
 
-// metricsOptions are for a small database: the defaults are made for millions of series.
+// metricsOptions returns options for a small database. The defaults are meant for millions of series.
 func metricsOptions(cfg Config) *tsdb.Options {
 	o := tsdb.DefaultOptions()
 	o.RetentionDuration = cfg.Keep.Milliseconds()
@@ -128,7 +126,7 @@ func (s *Stores) Close() error {
 	return s.metrics.Close()
 }
 
-// isLate reports whether a sample was refused because there is one as new already.
+// isLate reports whether a sample was rejected as a duplicate or as too old.
 func isLate(err error) bool {
 	return errors.Is(err, storage.ErrDuplicateSampleForTimestamp) || errors.Is(err, storage.ErrOutOfOrderSample) ||
 		errors.Is(err, storage.ErrTooOldSample) || errors.Is(err, storage.ErrOutOfBounds)

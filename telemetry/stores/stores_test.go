@@ -71,7 +71,7 @@ func (w world) fill(t *testing.T, s *Stores, from, to int) {
 	}
 }
 
-// ask asks as Grafana does, and returns the answer's data.
+// ask queries as Grafana does, and returns the response's data.
 func ask(t *testing.T, s *Stores, path string, form url.Values, apps ...string) string {
 	t.Helper()
 	status, data := answer(t, s, path, form, apps...)
@@ -101,7 +101,7 @@ func answer(t *testing.T, s *Stores, path string, form url.Values, apps ...strin
 	return w.Code, string(out.Data)
 }
 
-func TestQueriesAnswerAsPrometheusDoes(t *testing.T) {
+func TestQueriesMatchPrometheus(t *testing.T) {
 	s := open(t, t.TempDir())
 	defer s.Close()
 	w := world{start: time.Now().Add(-10 * time.Minute).Truncate(time.Second)}
@@ -161,7 +161,7 @@ func TestBadQueriesAreRefused(t *testing.T) {
 	}
 }
 
-// measure writes what a host measures at a moment, and ends what is silent.
+// measure writes a host's readings for one moment, and marks silent sources as stale.
 func measure(t *testing.T, s *Stores, at time.Time, names ...string) {
 	t.Helper()
 	r := cluster.Reading{Labels: []string{"node", "two"}}
@@ -202,9 +202,8 @@ func TestSilentSourcesEnd(t *testing.T) {
 	}
 }
 
-// TestGrowingSourcesGoOn: what a source measured from the beginning has no gap when it
-// measures something else, too.
-func TestGrowingSourcesGoOn(t *testing.T) {
+// A source's existing series have no gap when it adds a metric.
+func TestGrowingSourcesHaveNoGap(t *testing.T) {
 	s := open(t, t.TempDir())
 	defer s.Close()
 	start := time.Now().Add(-time.Minute)
@@ -212,12 +211,12 @@ func TestGrowingSourcesGoOn(t *testing.T) {
 	for _, seconds := range []time.Duration{6, 11, 16} {
 		measure(t, s, start.Add(seconds*time.Second), "old", "new")
 	}
-	if got := counted(t, s, "old", start.Add(silence+500*time.Millisecond)); !strings.Contains(got, `"1"`) {
+	if got := counted(t, s, "old", start.Add(staleAfter+500*time.Millisecond)); !strings.Contains(got, `"1"`) {
 		t.Errorf("a series ended although it is measured: %s", got)
 	}
 }
 
-// TestCopiesFillGaps: what one server missed comes from another one, once.
+// Samples that one server missed are copied from another server, once.
 func TestCopiesFillGaps(t *testing.T) {
 	whole, gapped := open(t, t.TempDir()), open(t, t.TempDir())
 	defer whole.Close()
@@ -245,7 +244,7 @@ func TestCopiesFillGaps(t *testing.T) {
 	}
 }
 
-// TestOlderBlocksAreCopied: what is too old to be added one by one comes as a whole.
+// Samples that are too old to be added individually are copied as a block.
 func TestOlderBlocksAreCopied(t *testing.T) {
 	dir := t.TempDir()
 	whole, fresh := open(t, t.TempDir()), open(t, dir)
@@ -293,14 +292,13 @@ func TestBlocksStayInTheirFolder(t *testing.T) {
 			t.Errorf("%s was taken: %d", name, n)
 		}
 	}
-	left, err := filepath.Glob(filepath.Join(s.cfg.Dir, "metrics", "*"+halfBlock))
+	left, err := filepath.Glob(filepath.Join(s.cfg.Dir, "metrics", "*"+partialBlockSuffix))
 	if _, outside := os.Stat(filepath.Join(s.cfg.Dir, "metrics", "outside")); err != nil || len(left) > 0 || outside == nil {
 		t.Errorf("left behind: %v, %v, outside %v", left, err, outside)
 	}
 }
 
-// TestDataSurvives: what was written is there after an end without warning, and a damaged
-// block does not keep the others from being read.
+// Written data survives a crash, and a damaged block does not keep the others from being read.
 func TestDataSurvives(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir)
@@ -360,7 +358,7 @@ func TestLabelsOfMetrics(t *testing.T) {
 	}
 }
 
-// TestDamagedDataIsDeleted: what is old, and the oldest of what is too much.
+// Damaged data is deleted when it is old, and oldest first when there is too much.
 func TestDamagedDataIsDeleted(t *testing.T) {
 	dir, now := t.TempDir(), time.Now()
 	s := &Stores{cfg: Config{Dir: dir, MetricsBytes: 1000, OutputBytes: 1000}, log: quiet()}

@@ -11,15 +11,15 @@ import (
 	"paas/cluster"
 )
 
-// inbox reads batches into the memory of those before them: a hundred hosts send megabytes every
-// other second, and to collect that as garbage costs more than to store it.
-type inbox struct {
+// batchDecoder decodes each batch into the memory of the previous batch. A hundred hosts send megabytes every two seconds, and
+// collecting that as garbage costs more than storing it.
+type batchDecoder struct {
 	mu    sync.Mutex // held until the batch is written
 	text  bytes.Buffer
 	batch batch
 }
 
-// batch is a telemetry.Batch whose readings are as they arrived.
+// batch is a telemetry.Batch whose readings are only partly decoded.
 type batch struct {
 	At      int64     `json:"t"`
 	Moments []instant `json:"m"`
@@ -30,16 +30,16 @@ type instant struct {
 	Readings []reading `json:"r"`
 }
 
-// reading is a cluster.Reading. Its labels and names stay encoded: they are the same each time, so
-// that they are read once for each source.
+// reading is a cluster.Reading whose labels and names stay encoded. They are the same each time, so they are decoded
+// once per source.
 type reading struct {
 	Labels cbor.RawMessage `json:"l"`
 	Names  cbor.RawMessage `json:"n"`
 	Values []float64       `json:"v"`
 }
 
-// read returns the batch in from, which counts until the next call. The caller holds mu.
-func (in *inbox) read(from io.Reader) (*batch, error) {
+// read decodes a batch, which is valid until the next call. The caller holds mu.
+func (in *batchDecoder) read(from io.Reader) (*batch, error) {
 	in.text.Reset()
 	if _, err := in.text.ReadFrom(from); err != nil {
 		return nil, fmt.Errorf("read measurements: %w", err)
@@ -51,7 +51,7 @@ func (in *inbox) read(from io.Reader) (*batch, error) {
 	return &in.batch, nil
 }
 
-// clear empties b and keeps its memory: the decoder leaves what a batch does not mention.
+// clear empties b and keeps its memory. The decoder would leave old values in fields that a batch omits.
 func (b *batch) clear() {
 	b.At = 0
 	b.Moments = b.Moments[:cap(b.Moments)]
@@ -67,7 +67,7 @@ func (b *batch) clear() {
 	b.Moments = b.Moments[:0]
 }
 
-// source reads who measured what; the result has no values.
+// source decodes the labels and the metric names. The result has no values.
 func (r *reading) source() (out cluster.Reading, err error) {
 	if err = cbor.Unmarshal(r.Labels, &out.Labels); err == nil {
 		err = cbor.Unmarshal(r.Names, &out.Names)
@@ -76,7 +76,8 @@ func (r *reading) source() (out cluster.Reading, err error) {
 	case err != nil:
 		return out, fmt.Errorf("read the labels of a measurement: %w", err)
 	case len(out.Names) != len(r.Values) || len(out.Labels)%2 != 0:
-		return out, fmt.Errorf("a reading has %d names, %d values and %d label parts", len(out.Names), len(r.Values), len(out.Labels))
+		return out, fmt.Errorf("a reading has %d names, %d values and %d label parts", len(out.Names), len(r.Values),
+			len(out.Labels))
 	}
 	return out, nil
 }

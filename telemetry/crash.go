@@ -10,42 +10,40 @@ import (
 )
 
 const (
-	// deathsBeforeCure limits how often the process may die young before damaged data is
-	// looked for.
-	deathsBeforeCure = 3
-	// wordsBytes limits the output of the process that is kept, to say why it ended.
-	wordsBytes = 16 << 10
+	// crashesBeforeQuarantine is the number of early crashes after which damaged data is looked for.
+	crashesBeforeQuarantine = 3
+	// tailBytes limits the output that is kept to explain why the process exited.
+	tailBytes = 16 << 10
 )
 
-// lastWords keeps the end of what a process prints.
-type lastWords struct {
+// tailBuffer is a writer that keeps the last tailBytes of its input.
+type tailBuffer struct {
 	mu   sync.Mutex
 	text []byte
 }
 
-// Write implements io.Writer.
-func (w *lastWords) Write(p []byte) (int, error) {
+func (w *tailBuffer) Write(p []byte) (int, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.text = append(w.text, p...)
-	w.text = w.text[max(0, len(w.text)-wordsBytes):]
+	w.text = w.text[max(0, len(w.text)-tailBytes):]
 	return len(p), nil
 }
 
-func (w *lastWords) forget() {
+func (w *tailBuffer) reset() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.text = nil
 }
 
-func (w *lastWords) all() []byte {
+func (w *tailBuffer) all() []byte {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return bytes.Clone(w.text)
 }
 
-// last is the line that says why: a panic's, or the last one.
-func (w *lastWords) last() string {
+// last returns the line that explains the exit: a panic's message, or else the last line.
+func (w *tailBuffer) last() string {
 	var out []byte
 	for line := range bytes.Lines(w.all()) {
 		line = bytes.TrimSpace(line)
@@ -59,27 +57,26 @@ func (w *lastWords) last() string {
 	return string(out[:min(len(out), 300)])
 }
 
-// Damaged begins the names of folders that the stores cannot read. They are deleted after a while.
+// Damaged is the name prefix of folders that the stores cannot read. They are deleted after a while.
 const Damaged = "damaged-"
 
-// SetAside gives such a folder its new name, and the time from which on it counts as damaged.
+// SetAside renames a damaged folder, and sets its modification time to now, from which its retention counts.
 func SetAside(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
 	}
 	now := time.Now()
-	_ = os.Chtimes(to, now, now) // without, it is deleted sooner
+	_ = os.Chtimes(to, now, now) // on failure it is only deleted sooner
 	return nil
 }
 
-// damagedDay finds the folder of a day's logs in an error of the log database, which ends
-// its process when a file there cannot be read.
+// damagedDay finds the folder of a day's logs in an error of the log database, which exits when it cannot read a file
+// there.
 var damagedDay = regexp.MustCompile(`(logs|audit)/partitions/(\d{8})\b`)
 
-// cure sets a day's logs aside that end the process at every start. It reports whether it
-// found one.
-func (p *Process) cure() bool {
-	m := damagedDay.FindSubmatch(p.errors.all())
+// quarantineLogs sets aside the day of logs that crashes the process at every start. It reports whether it found such a day.
+func (p *Process) quarantineLogs() bool {
+	m := damagedDay.FindSubmatch(p.stderr.all())
 	if m == nil {
 		return false
 	}

@@ -11,9 +11,8 @@ import (
 	"paas/telemetry"
 )
 
-// TestBatchesLeaveNothingBehind: each is read into the memory of those before it, and written in
-// parts. What is asked afterwards is what was measured: no value of a larger batch, none of another
-// source, and none that a batch lacks.
+// Each batch reuses the memory of earlier batches, and is written in parts. Queries must return exactly its samples,
+// with no leftovers from a larger batch or from another source.
 func TestBatchesLeaveNothingBehind(t *testing.T) {
 	s := open(t, t.TempDir())
 	defer s.Close()
