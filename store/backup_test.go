@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/hashicorp/raft"
 
@@ -17,45 +18,47 @@ import (
 )
 
 func TestRestoredBackupServesExactlyThatStateAndTakesWrites(t *testing.T) {
-	s := run(t, t.TempDir())
-	s.propose(t, bootstrapCommand())
-	s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
-	s.propose(t, command.ChangeConfig{By: by(2), App: "blog", Set: map[string]cluster.Secret{"A": sealed("1")}})
-	s.propose(t, command.CreateToken{By: by(3), Token: token("000000000001", cluster.ScopeAdmin)})
-	var backup bytes.Buffer
-	if err := WriteBackup(&backup, s.State()); err != nil {
-		t.Fatal(err)
-	}
-	want := stateBytes(t, command.Restore(s.State(), nodeB))
-	s.propose(t, command.CreateApp{By: by(4), Name: "later"})
+	synctest.Test(t, func(t *testing.T) {
+		s := run(t, t.TempDir())
+		s.propose(t, bootstrapCommand())
+		s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
+		s.propose(t, command.ChangeConfig{By: by(2), App: "blog", Set: map[string]cluster.Secret{"A": sealed("1")}})
+		s.propose(t, command.CreateToken{By: by(3), Token: token("000000000001", cluster.ScopeAdmin)})
+		var backup bytes.Buffer
+		if err := WriteBackup(&backup, s.State()); err != nil {
+			t.Fatal(err)
+		}
+		want := stateBytes(t, command.Restore(s.State(), nodeB))
+		s.propose(t, command.CreateApp{By: by(4), Name: "later"})
 
-	dir := filepath.Join(t.TempDir(), "new")
-	if err := RestoreBackup(dir, nodeB, bytes.NewReader(backup.Bytes())); err != nil {
-		t.Fatal(err)
-	}
-	open := func() *running {
-		st, err := Open(Config{Dir: dir, Node: nodeB})
-		if err != nil {
+		dir := filepath.Join(t.TempDir(), "new")
+		if err := RestoreBackup(dir, nodeB, bytes.NewReader(backup.Bytes())); err != nil {
 			t.Fatal(err)
 		}
-		if err := st.Bootstrap(); err != nil {
-			t.Fatal(err)
+		open := func() *running {
+			st, err := Open(Config{Dir: dir, Node: nodeB})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := st.Bootstrap(); err != nil {
+				t.Fatal(err)
+			}
+			return start(t, st)
 		}
-		return start(t, st)
-	}
-	r := open()
-	if got := stateBytes(t, r.State()); !bytes.Equal(got, want) {
-		t.Fatal("the restored state is another one")
-	}
-	out := r.propose(t, command.CreateApp{By: by(5), Name: "shop"})
-	r.stop()
-	r = open()
-	if _, err := r.State().App("shop"); err != nil || r.State().Index() != out.Index {
-		t.Errorf("write after the restore: %v at index %d, want %d", err, r.State().Index(), out.Index)
-	}
-	if tok, err := r.State().Token("000000000001"); err != nil || len(tok.Hash) != 32 {
-		t.Errorf("token after the restore: %+v, %v", tok, err)
-	}
+		r := open()
+		if got := stateBytes(t, r.State()); !bytes.Equal(got, want) {
+			t.Fatal("the restored state is another one")
+		}
+		out := r.propose(t, command.CreateApp{By: by(5), Name: "shop"})
+		r.stop()
+		r = open()
+		if _, err := r.State().App("shop"); err != nil || r.State().Index() != out.Index {
+			t.Errorf("write after the restore: %v at index %d, want %d", err, r.State().Index(), out.Index)
+		}
+		if tok, err := r.State().Token("000000000001"); err != nil || len(tok.Hash) != 32 {
+			t.Errorf("token after the restore: %+v, %v", tok, err)
+		}
+	})
 }
 
 func TestRestoreRefusesADirectoryInUse(t *testing.T) {
@@ -113,28 +116,30 @@ func TestBackupOfNothingIsRefused(t *testing.T) {
 }
 
 func TestRaftSnapshotIsTakenAndRestored(t *testing.T) {
-	dir := t.TempDir()
-	s := run(t, dir)
-	s.propose(t, bootstrapCommand())
-	s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
-	if err := s.raft.Load().Snapshot().Error(); err != nil {
-		t.Fatal(err)
-	}
-	s.propose(t, command.CreateApp{By: by(2), Name: "shop"})
-	want := stateBytes(t, s.State())
-	s.stop()
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		s := run(t, dir)
+		s.propose(t, bootstrapCommand())
+		s.propose(t, command.CreateApp{By: by(1), Name: "blog"})
+		if err := s.raft.Load().Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		s.propose(t, command.CreateApp{By: by(2), Name: "shop"})
+		want := stateBytes(t, s.State())
+		s.stop()
 
-	st, err := Open(Config{Dir: dir, Node: nodeA})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if list, err := st.stores.snapshots.List(); err != nil || len(list) != 1 {
-		t.Errorf("snapshots %v, %v", list, err)
-	}
-	again := start(t, st)
-	if got := stateBytes(t, again.State()); !bytes.Equal(got, want) {
-		t.Error("snapshot and log together give another state")
-	}
+		st, err := Open(Config{Dir: dir, Node: nodeA})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if list, err := st.stores.snapshots.List(); err != nil || len(list) != 1 {
+			t.Errorf("snapshots %v, %v", list, err)
+		}
+		again := start(t, st)
+		if got := stateBytes(t, again.State()); !bytes.Equal(got, want) {
+			t.Error("snapshot and log together give another state")
+		}
+	})
 }
 
 // failingSink is a snapshot sink on a full disk.
@@ -155,22 +160,24 @@ func TestSnapshotThatCannotBeWrittenIsCancelled(t *testing.T) {
 }
 
 func TestNoSecretIsPlainInExportOrLog(t *testing.T) {
-	dir := t.TempDir()
-	r := run(t, dir)
-	r.propose(t, bootstrapCommand())
-	tok := token("000000000001", cluster.ScopeAdmin)
-	tok.Hash = []byte(strings.Repeat("H", 32))
-	r.propose(t, command.CreateToken{By: by(1), Token: tok})
-	out, err := codec.Export(r.State())
-	if err != nil {
-		t.Fatal(err)
-	}
-	if bytes.Contains(out, []byte("HHHH")) || bytes.Contains(out, []byte("SEhI")) {
-		t.Error("the export holds a token's hash")
-	}
-	if !bytes.Contains(out, []byte(`"[sealed `)) {
-		t.Error("the export shows no fingerprint of a sealed value")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		r := run(t, dir)
+		r.propose(t, bootstrapCommand())
+		tok := token("000000000001", cluster.ScopeAdmin)
+		tok.Hash = []byte(strings.Repeat("H", 32))
+		r.propose(t, command.CreateToken{By: by(1), Token: tok})
+		out, err := codec.Export(r.State())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if bytes.Contains(out, []byte("HHHH")) || bytes.Contains(out, []byte("SEhI")) {
+			t.Error("the export holds a token's hash")
+		}
+		if !bytes.Contains(out, []byte(`"[sealed `)) {
+			t.Error("the export shows no fingerprint of a sealed value")
+		}
+	})
 }
 
 func FuzzReadBackup(f *testing.F) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"testing"
+	"testing/synctest"
 
 	"paas/cluster"
 	formats "paas/scripts/released"
@@ -15,9 +16,13 @@ import (
 
 // TestReleasedStateOpensWhole opens the snapshot and the log that each release wrote, and compares the state with that
 // release's export.
-func TestReleasedStateOpensWhole(t *testing.T) { formats.Each(t, checkReleasedStateOpensWhole) }
+func TestReleasedStateOpensWhole(t *testing.T) {
+	formats.Each(t, func(t *testing.T, _ int, dir string) {
+		synctest.Test(t, func(t *testing.T) { checkReleasedStateOpensWhole(t, dir) })
+	})
+}
 
-func checkReleasedStateOpensWhole(t *testing.T, _ int, dir string) {
+func checkReleasedStateOpensWhole(t *testing.T, dir string) {
 	data, err := os.ReadFile(filepath.Join(dir, "export.json"))
 	if err != nil {
 		t.Fatal(err)
