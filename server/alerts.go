@@ -13,6 +13,7 @@ import (
 	"paas/server/notify"
 	"paas/server/outgoing"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // The leader asks for the conditions of alerts every alertsEvery. What another
@@ -39,7 +40,7 @@ type alerter struct {
 
 func newAlerter(c *control, m measurer, peers *peering) *alerter {
 	return &alerter{control: c, measured: m, problems: map[cluster.AlertName]string{},
-		courier: &courier{control: c, peers: peers, sender: notify.NewSender(nil, outgoing.Guard{Inside: true, Ports: c.ports}), letters: make(chan scheduler.News), waits: map[cluster.TargetName]*wait{}}}
+		courier: &courier{control: c, peers: peers, sender: notify.NewSender(nil, outgoing.Guard{Inside: true, Ports: c.ports}), letters: make(chan scheduler.News), waits: map[cluster.TargetName]*retryState{}}}
 }
 
 func (a *alerter) part() part {
@@ -50,7 +51,7 @@ func (a *alerter) part() part {
 // Run looks for alerts while this server leads.
 func (a *alerter) Run(ctx context.Context) error {
 	a.unmeasured = time.Time{}
-	for pause(ctx, alertsEvery) == nil {
+	for wait.Sleep(ctx, alertsEvery) == nil {
 		if a.store.State().Settings().FeatureLevel < cluster.LevelAlerts {
 			continue // another server has yet to be upgraded
 		}

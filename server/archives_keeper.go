@@ -15,6 +15,7 @@ import (
 	"paas/server/archive"
 	"paas/services"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -69,7 +70,7 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Full) })
 	loop(time.Minute, "a backup failed its rehearsal", k.rehearseIfDue)
 	loop(time.Minute, "old backups were not removed", k.expire)
-	for ; ctx.Err() == nil; _ = pause(ctx, cluster.ReadingInterval) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.ReadingInterval) {
 		k.reading.Store(k.measure(time.Now()))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/services"
+	"paas/wait"
 )
 
 const (
@@ -177,7 +178,7 @@ func (k *archiveKeeper) reportGap(ctx context.Context, last archive.Piece, cause
 	if !x.Scheduled {
 		return
 	}
-	nudge(k.gap)
+	wait.Notify(k.gap)
 	k.log.Warn("a database's log has a gap; a full backup follows", "app", string(x.App), "err", cause)
 	k.announce(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
 		utc(last.Time()), failureText(cause))

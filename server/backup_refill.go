@@ -15,6 +15,7 @@ import (
 	"paas/identity"
 	"paas/scheduler"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // After a restore from the bucket, a volume is pending while it has an inherited archive and none of its own. That is
@@ -64,7 +65,7 @@ func pendingVolumes(st *cluster.State) (all []*cluster.Volume) {
 // refill works on pending volumes, one at a time, and returns when there is none: only a restore makes them.
 func (a *archives) refill(ctx context.Context) error {
 	began, reported, retry := time.Now(), map[cluster.VolumeID]string{}, map[cluster.VolumeID]time.Time{}
-	for ; ctx.Err() == nil; _ = pause(ctx, time.Second) {
+	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, time.Second) {
 		pending := pendingVolumes(a.store.State())
 		if len(pending) == 0 {
 			return nil

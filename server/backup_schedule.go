@@ -20,6 +20,7 @@ import (
 	"paas/server/statebackup"
 	"paas/store"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -72,11 +73,11 @@ func (s *stateBackups) Run(ctx context.Context) error {
 			_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 			cancel()
 		case made: // a large state takes at most a fifth of the time
-			_ = pause(ctx, min(max(stateGap, 4*time.Since(began)), time.Minute))
+			_ = wait.Sleep(ctx, min(max(stateGap, 4*time.Since(began)), time.Minute))
 		default:
 			_ = s.newer(ctx, st, stateListEvery)
 		}
-		if pause(ctx, stateSettle) != nil {
+		if wait.Sleep(ctx, stateSettle) != nil {
 			return nil
 		}
 	}

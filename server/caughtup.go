@@ -3,6 +3,8 @@ package server
 import (
 	"context"
 	"time"
+
+	"paas/wait"
 )
 
 const (
@@ -22,7 +24,7 @@ func (s *Server) catchUp(ctx context.Context) error {
 		return nil
 	}
 	for !s.hasAll(ctx) {
-		if pause(ctx, caughtUpLook) != nil {
+		if wait.Sleep(ctx, caughtUpLook) != nil {
 			return nil
 		}
 	}
@@ -47,7 +49,7 @@ func (s *Server) hasAll(ctx context.Context) bool {
 		return false // it is asked again, or another one
 	}
 	for s.store.Applied() < want {
-		if pause(ctx, caughtUpLook) != nil {
+		if wait.Sleep(ctx, caughtUpLook) != nil {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // changesPause is the least time between two messages about changes: a rollout changes
@@ -38,7 +39,7 @@ func (s *changeService) FollowChanges(ctx context.Context, since uint64, send fu
 		if err := send(c); err != nil {
 			return err
 		}
-		if err := pause(ctx, changesPause); err != nil {
+		if err := wait.Sleep(ctx, changesPause); err != nil {
 			return err
 		}
 	}

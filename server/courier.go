@@ -13,6 +13,7 @@ import (
 	"paas/scheduler"
 	"paas/server/notify"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -33,11 +34,11 @@ type courier struct {
 	letters chan scheduler.News
 
 	mu    sync.Mutex
-	waits map[cluster.TargetName]*wait // guarded by mu
+	waits map[cluster.TargetName]*retryState // guarded by mu
 }
 
-// wait says why a target gets nothing at the moment.
-type wait struct {
+// retryState says why a target gets nothing at the moment.
+type retryState struct {
 	busy     bool // a message is on its way
 	failures int  // in a row
 	until    time.Time
@@ -64,7 +65,7 @@ func (c *courier) begin(name cluster.TargetName, now time.Time) bool {
 	defer c.mu.Unlock()
 	w := c.waits[name]
 	if w == nil {
-		w = &wait{}
+		w = &retryState{}
 		c.waits[name] = w
 	}
 	if w.busy || now.Before(w.until) {
@@ -79,7 +80,7 @@ func (c *courier) end(name cluster.TargetName, err error, now time.Time) {
 	defer c.mu.Unlock()
 	w := c.waits[name]
 	if err == nil {
-		*w = wait{}
+		*w = retryState{}
 		return
 	}
 	w.busy, w.why = false, err.Error()
@@ -92,7 +93,7 @@ func (c *courier) retry(name cluster.TargetName) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if w := c.waits[name]; w != nil {
-		*w = wait{busy: w.busy}
+		*w = retryState{busy: w.busy}
 	}
 }
 
@@ -163,7 +164,7 @@ func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 			c.log.Warn("what a target was told of alerts was not written down: it may be told again", "target", string(told.Target), "err", err)
 			return
 		}
-		_ = pause(context.WithoutCancel(ctx), backoff(failures)) // it does not end early
+		_ = wait.Sleep(context.WithoutCancel(ctx), wait.Backoff(failures)) // it does not end early
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"paas/identity"
 	"paas/services"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // loginPurpose names no service, because both services of an upgrade have the same logins.
@@ -85,7 +86,7 @@ func (s *databaseService) admit(ctx context.Context, name cluster.AppName) error
 // admitSoon is admit for a database that may still be starting.
 func (s *databaseService) admitSoon(ctx context.Context, name cluster.AppName) error {
 	for began := time.Now(); ; {
-		if err := s.admit(ctx, name); err == nil || time.Since(began) > 30*time.Second || pause(ctx, 300*time.Millisecond) != nil {
+		if err := s.admit(ctx, name); err == nil || time.Since(began) > 30*time.Second || wait.Sleep(ctx, 300*time.Millisecond) != nil {
 			return explained(err, "apps cannot log in with the new password yet", name)
 		}
 	}

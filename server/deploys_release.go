@@ -14,6 +14,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -72,7 +73,7 @@ func (r *releaser) Run(ctx context.Context) error {
 		case id := <-ended:
 			delete(running, id)
 			// If its end was not recorded the next look tries again, without hurry.
-			if releasing(r.store.State())[id] != nil && pause(ctx, time.Second) != nil {
+			if releasing(r.store.State())[id] != nil && wait.Sleep(ctx, time.Second) != nil {
 				return nil
 			}
 		case <-ctx.Done():
@@ -196,7 +197,7 @@ func (r *releaser) reach(ctx context.Context, node cluster.NodeID) (mesh.NodeCal
 	defer cancel()
 	for {
 		calls, err := r.node(node)
-		if err == nil || pause(ctx, 50*time.Millisecond) != nil {
+		if err == nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return calls, err
 		}
 	}

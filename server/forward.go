@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 const (
@@ -200,7 +201,7 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 				return nil, unanswered(req, id, &mesh.NotSentError{Err: errNotLeading})
 			}
 		}
-		if pause(hold, holdPause) != nil {
+		if wait.Sleep(hold, holdPause) != nil {
 			return nil, unanswered(req, id, &mesh.NotSentError{Err: errors.Join(err, errNotLeading)})
 		}
 	}
@@ -222,7 +223,7 @@ func (t *toLeader) whileLeads(ctx context.Context, at helmsman, late time.Durati
 			}
 			now, err := t.helm(ctx, holdTime)
 			if err != nil || now.other != was {
-				_ = pause(ctx, late) // its end is the same
+				_ = wait.Sleep(ctx, late) // its end is the same
 				return
 			}
 			at = now // it leads on: what it lost was only for a moment

@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/telemetry"
+	"paas/wait"
 )
 
 const (
@@ -38,13 +39,13 @@ func (m *measurements) miss(g gap) {
 	} else {
 		m.gaps = append(m.gaps, g)
 	}
-	nudge(m.missed)
+	wait.Notify(m.missed)
 }
 
 // fill copies what this server missed from the others until ctx ends, the newest hour first.
 func (m *measurements) fill(ctx context.Context) error {
 	var floor int64 // what this server had when it began
-	for known := false; !known; known = known || pause(ctx, time.Second) != nil {
+	for known := false; !known; known = known || wait.Sleep(ctx, time.Second) != nil {
 		newest, err := m.stores.Newest(ctx)
 		floor, known = newest, err == nil
 	}
@@ -65,11 +66,11 @@ func (m *measurements) fill(ctx context.Context) error {
 		}
 		if err := m.copyFrom(ctx, part); err != nil {
 			m.log.Debug("a gap in the measurements waits", "err", err)
-			wait := fillPause
+			delay := fillPause
 			if errors.Is(err, telemetry.ErrFull) {
-				wait = historyPause
+				delay = historyPause
 			}
-			_ = pause(ctx, wait) // its end is the loop's
+			_ = wait.Sleep(ctx, delay) // its end is the loop's
 			continue
 		}
 		m.filled(part)

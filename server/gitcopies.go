@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/server/git"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // copier keeps the repositories on this server's disk what the state says: their
@@ -76,7 +77,7 @@ func (c *copier) Run(ctx context.Context) error {
 		if err != nil {
 			failures++
 			c.log.Warn("git repositories are not yet what they should be", "err", err)
-			if pause(ctx, backoff(failures)) != nil {
+			if wait.Sleep(ctx, wait.Backoff(failures)) != nil {
 				return nil
 			}
 			continue

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/wait"
 )
 
 // The hook and the server speak JSON lines over a unix socket: one hookRequest,
@@ -178,7 +179,7 @@ func (h *hookServer) Run(ctx context.Context) error {
 			}
 			if err != nil { // out of file descriptors: the hook refuses its push
 				h.git.log.Warn("git hook was not accepted", "err", err)
-				_ = pause(ctx, 100*time.Millisecond) // the next Accept sees the end
+				_ = wait.Sleep(ctx, 100*time.Millisecond) // the next Accept sees the end
 				continue
 			}
 			conns.Go(func() { h.answer(ctx, conn) })

@@ -31,6 +31,7 @@ import (
 	"paas/identity"
 	"paas/issuance"
 	"paas/scripts/heldport"
+	"paas/wait"
 )
 
 // TestMain is also git's hook: the hook is a link to this binary.
@@ -487,7 +488,7 @@ func (a *stubAgent) run(ctx context.Context, s *Server) {
 	for ctx.Err() == nil {
 		if err := a.connect(ctx, s); err != nil && ctx.Err() == nil {
 			a.t.Logf("agent: session ended: %v", err)
-			_ = pause(ctx, 50*time.Millisecond)
+			_ = wait.Sleep(ctx, 50*time.Millisecond)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 const (
@@ -94,7 +95,7 @@ func (m *measurements) inherit(ctx context.Context) (more bool) {
 		m.log.Debug("older measurements wait to be copied", "err", err)
 		rest = historyPause
 	}
-	return pause(ctx, rest) == nil
+	return wait.Sleep(ctx, rest) == nil
 }
 
 // copyHistory copies one block of metrics, or the lines of one day, from the first server that

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -169,7 +170,7 @@ func (c *imageCopies) insist(ctx context.Context, node cluster.NodeID, image clu
 		if err == nil || errors.As(err, &failed) || ctx.Err() != nil || time.Since(began) >= imagePatience {
 			return err
 		}
-		if pause(ctx, backoff(failures)) != nil {
+		if wait.Sleep(ctx, wait.Backoff(failures)) != nil {
 			return err
 		}
 	}

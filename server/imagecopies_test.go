@@ -66,7 +66,7 @@ func (m made) put(kind string, b []byte) map[string]any {
 	return map[string]any{"mediaType": kind, "size": len(b), "digest": d}
 }
 
-// Fetch implements builder.Sources.
+// Fetch implements registry.Sources.
 func (m made) Fetch(ctx context.Context, c cluster.Content, take func(io.Reader, int64) error) error {
 	if b, ok := m.bytes[c.Digest]; ok {
 		return take(c.Verified(bytes.NewReader(b), int64(len(b))), int64(len(b)))

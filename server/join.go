@@ -21,6 +21,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 const (
@@ -158,7 +159,7 @@ func fetchTrust(ctx context.Context, n *identity.Node, r *cluster.Roster, also [
 			}
 			last = err
 		}
-		if err := pause(ctx, trustPause); err != nil {
+		if err := wait.Sleep(ctx, trustPause); err != nil {
 			break
 		}
 	}

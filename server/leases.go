@@ -7,6 +7,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -30,7 +31,7 @@ func (f *fleet) leases(ctx context.Context) error {
 		next, err := f.judge(ctx, begun, time.Now())
 		if err != nil {
 			failures++
-			next = time.Now().Add(backoff(failures))
+			next = time.Now().Add(wait.Backoff(failures))
 			if ctx.Err() == nil {
 				f.log.Warn("state of a node was not recorded", "err", err)
 			}

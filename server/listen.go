@@ -15,6 +15,7 @@ import (
 	"paas/api/mesh"
 	"paas/identity"
 	"paas/store"
+	"paas/wait"
 )
 
 const (
@@ -99,7 +100,7 @@ func (f *front) followRoster(ctx context.Context, port *mesh.Port) error {
 			failures = 0
 		} else {
 			failures++
-			again = time.After(backoff(failures))
+			again = time.After(wait.Backoff(failures))
 		}
 		port.Expel()
 		select {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -93,15 +94,15 @@ func (c *logCopier) Run(ctx context.Context) error {
 	settled := map[string]bool{} // here, or nowhere
 	for failures := 0; ; {
 		st := c.store.State()
-		wait := time.Hour
+		delay := time.Hour
 		if c.pass(ctx, endedLogs(st), settled) {
 			failures = 0
 		} else { // a busy cluster's changes make no storm of questions
 			failures++
-			wait = logAgain
-			_ = pause(ctx, backoff(failures)) // newer sees the end
+			delay = logAgain
+			_ = wait.Sleep(ctx, wait.Backoff(failures)) // newer sees the end
 		}
-		if c.newer(ctx, st, wait) != nil {
+		if c.newer(ctx, st, delay) != nil {
 			return nil
 		}
 	}

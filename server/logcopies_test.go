@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/store"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // left is a host of g that runs and is not at.
@@ -169,7 +170,7 @@ func TestALogThatIsAwayIsNoStormOfQuestions(t *testing.T) {
 	running.Wait()
 	rests := int64(1)
 	for sum := time.Duration(0); sum < time.Since(began); rests++ {
-		sum += backoff(int(rests))
+		sum += wait.Backoff(int(rests))
 	}
 	if n := asked.Load(); n > rests {
 		t.Errorf("it was asked %d times in %v, want %d at most", n, time.Since(began), rests)

@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -198,7 +199,7 @@ func (s *logService) followOne(ctx context.Context, in mesh.LogsRequest, a *clus
 			told = true
 			_ = lines.add(ctx, s.absent(st, a, err)) // the loop's condition sees the end
 		}
-		_ = pause(ctx, logsAgain) // the loop's condition sees the end
+		_ = wait.Sleep(ctx, logsAgain) // the loop's condition sees the end
 	}
 }
 
@@ -228,7 +229,7 @@ func (h *lineHeap) add(ctx context.Context, l mesh.LogLine) error {
 			return context.Cause(ctx)
 		}
 	}
-	nudge(h.news)
+	wait.Notify(h.news)
 	return nil
 }
 
@@ -240,7 +241,7 @@ func (h *lineHeap) tryAdd(l mesh.LogLine) bool {
 	}
 	h.lines = append(h.lines, l)
 	if len(h.lines) < maxHeld && h.room != nil {
-		nudge(h.room) // others that wait may come, too
+		wait.Notify(h.room) // others that wait may come, too
 	}
 	return true
 }
@@ -252,7 +253,7 @@ func (h *lineHeap) take() []mesh.LogLine {
 	h.lines = nil
 	h.mu.Unlock()
 	if h.room != nil {
-		nudge(h.room)
+		wait.Notify(h.room)
 	}
 	slices.SortStableFunc(out, func(a, b mesh.LogLine) int { return a.At.Compare(b.At) })
 	return out
@@ -267,7 +268,7 @@ func pump(ctx context.Context, lines *lineHeap, send func(mesh.LogLine) error) e
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		if err := pause(ctx, mergeDelay); err != nil {
+		if err := wait.Sleep(ctx, mergeDelay); err != nil {
 			return err
 		}
 		for _, l := range lines.take() {

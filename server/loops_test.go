@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/store"
+	"paas/wait"
 )
 
 // A leader whose first writes are not taken must not give up: nobody may ever
@@ -53,6 +54,6 @@ func awaitText(t *testing.T, b *syncBuffer, want string) {
 		if time.Now().After(deadline) {
 			t.Fatalf("waited in vain for %q in:\n%s", want, b)
 		}
-		_ = pause(t.Context(), 5*time.Millisecond)
+		_ = wait.Sleep(t.Context(), 5*time.Millisecond)
 	}
 }

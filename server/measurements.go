@@ -18,6 +18,7 @@ import (
 
 	"paas/cluster"
 	"paas/telemetry"
+	"paas/wait"
 )
 
 const (
@@ -133,7 +134,7 @@ func (m *measurements) collect(ctx context.Context) error {
 	clear(m.happened)
 	m.mu.Unlock()
 	var own time.Time // when this server's own readings were made
-	for pause(ctx, batchEvery) == nil {
+	for wait.Sleep(ctx, batchEvery) == nil {
 		now := time.Now()
 		if now.Sub(own) >= cluster.ReadingInterval-batchEvery/2 {
 			own = now
@@ -229,7 +230,7 @@ func (m *measurements) take(b *telemetry.Batch, text []byte) {
 		m.miss(gap{from: m.waiting[0].after, to: m.waiting[0].at})
 		m.waiting = m.waiting[1:]
 	}
-	nudge(m.fresh)
+	wait.Notify(m.fresh)
 }
 
 // keep gives this server's stores what waits for them, until ctx ends.
@@ -237,7 +238,7 @@ func (m *measurements) keep(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := m.hand(ctx); err != nil {
 			m.log.Debug("measurements wait", "err", err)
-			_ = pause(ctx, time.Second) // its end is the loop's
+			_ = wait.Sleep(ctx, time.Second) // its end is the loop's
 			continue
 		}
 		select {

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/store"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // memberInterval is how often a server that is learning is asked how far it is.
@@ -49,7 +50,7 @@ func (m *members) Run(ctx context.Context) error {
 		if pending {
 			pace = memberInterval
 		}
-		if failures > 0 && pause(ctx, backoff(failures)) == nil {
+		if failures > 0 && wait.Sleep(ctx, wait.Backoff(failures)) == nil {
 			continue
 		}
 		if m.newer(ctx, st, pace) != nil {

@@ -10,6 +10,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // fleet hears the agents and tells them what they should have. It implements
@@ -138,7 +139,7 @@ func (f *fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error
 	f.routers[status.Node] = status
 	f.mu.Unlock()
 	f.loads.waits(status.Node, status.Waiting, time.Now())
-	nudge(f.routed)
+	wait.Notify(f.routed)
 	return nil
 }
 
@@ -194,7 +195,7 @@ func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 		f.spaces.measured(node, says.Space)
 	}
 	if n, err := f.store.State().Node(node); err == nil && n.State != cluster.NodeUp {
-		nudge(f.heard)
+		wait.Notify(f.heard)
 	}
 }
 

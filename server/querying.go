@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -79,7 +80,7 @@ func (a *autoscaler) ask(ctx context.Context) error {
 		a.answers.mu.Lock()
 		a.answers.all = kept
 		a.answers.mu.Unlock()
-		if pause(ctx, queryEvery) != nil {
+		if wait.Sleep(ctx, queryEvery) != nil {
 			return nil
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"paas/wait"
 )
 
 // ErrRemoved ends Run when the server is no member of its cluster any more.
@@ -20,7 +22,7 @@ const (
 // Dismiss tells the server that another one says that it was removed from the cluster.
 // It ends if that is so as far as it can see: nobody leads it. Else somebody speaks who
 // was given up for lost, or went on alone by mistake.
-func (s *Server) Dismiss() { nudge(s.dismissed) }
+func (s *Server) Dismiss() { wait.Notify(s.dismissed) }
 
 // awaitRemoval ends with ErrRemoved once the server was removed, or with ctx. Raft would
 // ask for votes for ever, and requests would wait for a leader.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // retainPause is the least time between two rounds of dropping images: it waits
@@ -37,12 +38,12 @@ func (k *keeper) Run(ctx context.Context) error {
 	}
 	for {
 		st := k.store.State()
-		wait := time.Hour
+		delay := time.Hour
 		if err := k.sweep(ctx); err != nil && ctx.Err() == nil {
 			k.log.Warn("what destroyed apps left was not removed", "err", err)
-			wait = time.Minute
+			delay = time.Minute
 		}
-		if k.newer(ctx, st, wait) != nil || pause(ctx, retainPause) != nil {
+		if k.newer(ctx, st, delay) != nil || wait.Sleep(ctx, retainPause) != nil {
 			return nil
 		}
 	}

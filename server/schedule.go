@@ -8,6 +8,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // scheduleInterval is the least time between two passes: a burst of observations
@@ -34,7 +35,7 @@ func (p *planner) Run(ctx context.Context) error {
 		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.statuses(), Fetched: p.fleet.fetches(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
 			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.of(st)})
 		p.misfits.planned(&plan)
-		wait := p.untilNext(plan)
+		delay := p.untilNext(plan)
 		if plan.Empty() {
 			futile, last = 0, cluster.Plan{}
 		} else {
@@ -50,15 +51,15 @@ func (p *planner) Run(ctx context.Context) error {
 					p.log.Warn("plan was not committed", "err", err)
 				}
 			}
-			wait = scheduleInterval
+			delay = scheduleInterval
 		}
 		if futile > 0 {
-			if pause(ctx, backoff(futile)) != nil {
+			if wait.Sleep(ctx, wait.Backoff(futile)) != nil {
 				return nil
 			}
 			continue
 		}
-		if !p.wait(ctx, st, wait) {
+		if !p.wait(ctx, st, delay) {
 			return nil
 		}
 	}
@@ -107,7 +108,7 @@ func (p *planner) wait(ctx context.Context, st *cluster.State, atMost time.Durat
 	case <-ctx.Done():
 		return false
 	}
-	return pause(ctx, scheduleInterval) == nil
+	return wait.Sleep(ctx, scheduleInterval) == nil
 }
 
 // samePlan reports whether b wants what a wants.

@@ -21,6 +21,7 @@ import (
 	"paas/server/outgoing"
 	"paas/server/signin"
 	"paas/store"
+	"paas/wait"
 )
 
 // Server is the control plane of one host.
@@ -327,7 +328,7 @@ const renewCheck = time.Minute
 // renew replaces this host's certificate at two thirds of its life. Connections
 // that are open stay; new ones meet the new one.
 func (s *Server) renew(ctx context.Context) error {
-	for pause(ctx, renewCheck) == nil {
+	for wait.Sleep(ctx, renewCheck) == nil {
 		n := s.node.Load()
 		if time.Now().Before(n.RenewAt()) {
 			continue

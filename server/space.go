@@ -8,6 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // spaces is how full the nodes' file systems are, as their agents last said: memory
@@ -33,10 +34,10 @@ func (s *spaces) measured(node cluster.NodeID, news []cluster.Space) {
 	judged, changed := cluster.JudgeSpaces(s.nodes[node], news)
 	s.nodes[node] = judged
 	if changed {
-		nudge(s.changed)
+		wait.Notify(s.changed)
 	}
 	if changed && node == s.self {
-		nudge(s.here)
+		wait.Notify(s.here)
 	}
 }
 
@@ -103,7 +104,7 @@ func (w *diskWatch) Run(ctx context.Context) error {
 		var again <-chan time.Time // only a change asks for more
 		if err := w.tell(ctx, told); err != nil && ctx.Err() == nil {
 			failures++
-			again = time.After(backoff(failures))
+			again = time.After(wait.Backoff(failures))
 		} else {
 			failures = 0
 		}

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -214,7 +215,7 @@ func (s *tokenService) forget(ctx context.Context) error {
 				s.log.Warn("expired tokens stay for another hour", "err", err)
 			}
 		}
-		if pause(ctx, forgetEvery) != nil {
+		if wait.Sleep(ctx, forgetEvery) != nil {
 			return nil
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -32,7 +33,7 @@ func (m *measurements) note(labels []string, line cluster.OutputLine) {
 
 // keepNotes hands the server's own lines to the stores until ctx ends.
 func (m *measurements) keepNotes(ctx context.Context) error {
-	for pause(ctx, noteEvery) == nil {
+	for wait.Sleep(ctx, noteEvery) == nil {
 		m.mu.Lock()
 		notes := m.notes
 		m.notes = nil
@@ -77,7 +78,7 @@ func (m *measurements) trail(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			failures++
 			m.log.Debug("the audit trail waits", "err", err)
-			_ = pause(ctx, backoff(failures)) // its end is the loop's
+			_ = wait.Sleep(ctx, wait.Backoff(failures)) // its end is the loop's
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // A move, a clone or a restore is a cluster.VolumeCopy in the state. The request only records and follows it
@@ -50,7 +51,7 @@ func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
 	if result.err != nil {
 		result.err = explained(result.err, "nothing was copied", v.App)
 	}
-	for ; ctx.Err() == nil && s.store.State().CopyTarget(id) != nil; _ = pause(ctx, time.Second) {
+	for ; ctx.Err() == nil && s.store.State().CopyTarget(id) != nil; _ = wait.Sleep(ctx, time.Second) {
 		if s.endCopy(ctx, id, copyFailure(result.err)) == nil && s.store.State().CopyTarget(id) == nil {
 			break
 		}
@@ -87,7 +88,7 @@ func (s *databaseService) retryCopy(ctx context.Context, r *report, id cluster.C
 			cluster.KindOf(result.err) != cluster.KindUnavailable && now.App == v.App {
 			return result
 		}
-		if pause(ctx, time.Duration(attempt)*time.Second) != nil {
+		if wait.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
 			return result
 		}
 		r.warn("the copy was interrupted: " + failureText(result.err))
@@ -198,11 +199,11 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 // change of the leader, nodes have to connect again, and the only copy of a new backup may be on the former leader.
 func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volume) (backup *restoration, err error) {
 	for began, reported := time.Now(), ""; ; {
-		st, wait := a.store.State(), 100*time.Millisecond
+		st, delay := a.store.State(), 100*time.Millisecond
 		err = a.absentNode(st, v.Node, st.VolumeByID(v.App, v.Copy.Source))
 		if err == nil && v.Copy.Archive != "" && v.Incomplete {
 			backup, err = a.backupOf(ctx, *v.Copy)
-			wait = 2 * time.Second
+			delay = 2 * time.Second
 		}
 		if err == nil {
 			return backup, nil
@@ -216,7 +217,7 @@ func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volu
 			reported = why
 			r.step("Waiting up to %s: %s", patience, why)
 		}
-		if err := pause(ctx, wait); err != nil {
+		if err := wait.Sleep(ctx, delay); err != nil {
 			return nil, err
 		}
 	}

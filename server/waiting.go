@@ -6,6 +6,7 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/wait"
 )
 
 // waiting are the apps of which one router holds requests until a replica serves.
@@ -23,7 +24,7 @@ func (l *loads) waits(router cluster.NodeID, apps []cluster.AppName, now time.Ti
 		return
 	}
 	l.waiting[router] = waiting{now, apps}
-	nudge(l.held)
+	wait.Notify(l.held)
 }
 
 // calls returns what routers told of the requests to an app. Those of a host that fell

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/wait"
 )
 
 // forEach runs one worker for each key that the state has, until the key goes or ctx ends.
@@ -31,7 +32,7 @@ func forEach[K comparable](ctx context.Context, c *control, keys func(*cluster.S
 				delete(running, key)
 			}
 		}
-		if c.newer(ctx, st, time.Hour) != nil || pause(ctx, 50*time.Millisecond) != nil {
+		if c.newer(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
 			return nil
 		}
 	}
@@ -51,7 +52,7 @@ func servicesWith(meets func(*cluster.App) bool) func(*cluster.State) []cluster.
 
 // repeat calls work with pauses until ctx ends, and logs the first of failures in a row.
 func (c *control) repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {
-	for failed := false; ctx.Err() == nil; _ = pause(ctx, every) {
+	for failed := false; ctx.Err() == nil; _ = wait.Sleep(ctx, every) {
 		err := work(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
 			c.log.Warn(message, "app", string(app), "err", err)
