@@ -63,9 +63,6 @@ func asBackupFile(ctx context.Context, h backupHead, st *cluster.State, rest fun
 	return v, err
 }
 
-// restoreLogin names the one-time token of a restored cluster. Until it is used, each start prints a new one.
-const restoreLogin = "login after restore"
-
 // asRestored marks a state as restored at now.
 func asRestored(st *cluster.State, now time.Time) *cluster.State {
 	d := st.Draft(st.Index())
@@ -78,16 +75,6 @@ func asRestored(st *cluster.State, now time.Time) *cluster.State {
 		d.PutBackupSettings(&settings)
 	}
 	return d.State()
-}
-
-// awaitsRestoreLogin reports whether the login of a restored cluster is still unused.
-func awaitsRestoreLogin(st *cluster.State) bool {
-	for t := range st.Tokens() {
-		if t.Once && t.User == "" && t.Name == restoreLogin && t.CreatedBy == "paas" {
-			return true
-		}
-	}
-	return false
 }
 
 // withBucket gives a state the bucket that it was read from. That may have a new address or access key.

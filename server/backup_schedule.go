@@ -94,15 +94,6 @@ func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) 
 	}
 }
 
-// announce records an event. If that fails, the log has it.
-func (c *control) announce(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	_, err := c.store.Propose(ctx, command.Audit{By: platform(), Action: action, App: app, Target: string(volume), Text: text})
-	if err != nil && ctx.Err() == nil {
-		c.log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
-	}
-}
-
 func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
 	defer cancel()

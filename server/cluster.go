@@ -76,15 +76,6 @@ func (s *clusterService) members(st *cluster.State) []api.ServerStatus {
 	return out
 }
 
-// stateOf is what is known of a node: of the others nothing, while nobody leads, as it
-// is the leader who hears them.
-func (c *control) stateOf(n *cluster.Node) cluster.NodeState {
-	if _, led := c.store.Leader(); !led && n.ID != c.self {
-		return cluster.NodeUnknown
-	}
-	return n.State
-}
-
 // Export implements api.ClusterService.
 func (s *clusterService) Export(ctx context.Context, w io.Writer) error {
 	st, err := s.read(ctx)

@@ -147,14 +147,6 @@ func (c *control) gitURL(app cluster.AppName) string {
 	return fmt.Sprintf("https://%s/git/%s.git", c.public, app)
 }
 
-// nodeName names a node for people.
-func nodeName(st *cluster.State, id cluster.NodeID) string {
-	if n, err := st.Node(id); err == nil && n.Name != "" {
-		return n.Name
-	}
-	return string(id)
-}
-
 // configPurpose binds a sealed value to its app and key.
 func configPurpose(app cluster.AppKey, key string) string {
 	return "config/" + string(app) + "/" + key

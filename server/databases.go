@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 
 	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
@@ -25,14 +23,6 @@ type databaseService struct {
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
 	creations *queue
 	watchers  sync.Map // *pairs.Watcher by the service's name
-}
-
-// newDatabases makes the parts for services and backups.
-func (s *Server) newDatabases(d *deployer, sessions *mesh.SessionServer) *databaseService {
-	run := scripts{s.control, sessions}
-	databases := &databaseService{deployer: d, scripts: run, creations: newQueue(), archives: &archives{scripts: run, peers: s.peers, keepers: map[cluster.ArchiveID]*archiveKeeper{}}}
-	s.measured.databases = databases.readings
-	return databases
 }
 
 // CreateService implements api.DatabaseService.
@@ -233,47 +223,4 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 		}
 		return next, err
 	})
-}
-
-// roomFor refuses a plan that does not fit where the service's data is. A rollout would stop the database, and then wait for room.
-func roomFor(st *cluster.State, name cluster.AppName, service cluster.Service, plan services.Plan) error {
-	var node cluster.NodeID
-	if volume, err := st.Volume(name, service.Volume()); err == nil {
-		node = volume.Node
-	}
-	if standby, err := st.Volume(name, service.StandbyVolume()); err == nil && standby.Attached() {
-		return cmp.Or(roomOn(st, name, plan, node), roomOn(st, name, plan, standby.Node))
-	}
-	return roomOn(st, name, plan, node)
-}
-
-// roomOn refuses a plan that does not fit on a node, or with "" on any.
-func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cluster.NodeID) error {
-	reasons := scheduler.NoRoomFor(st, name, cluster.Process{MemoryBytes: plan.MemoryBytes, CPUMilli: cluster.DefaultCPUMilli}, node)
-	if reasons == nil {
-		return nil
-	}
-	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for plan %s; nothing was changed", plan).Because("%s", strings.Join(reasons, "; ")).
-		WithHint("choose a smaller one with --plan: " + services.Plans())
-}
-
-// roomForRollback is roomFor if a rollback gives a service an earlier plan.
-func roomForRollback(st *cluster.State, c command.Rollback) error {
-	app, _ := st.App(c.App)
-	release, _ := c.Target(st) // the command itself says why there is none
-	if release == nil || app.Service == nil {
-		return nil
-	}
-	return roomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
-}
-
-// asService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
-func (c *control) asService(release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
-	recipe, err := services.Find(app.Service.Kind)
-	if err != nil {
-		return err
-	}
-	release.Processes, release.Rollout = recipe.Release(*app.Service, plan)
-	release.DefaultConfig, err = c.seal(app.Key(), map[string]cluster.Redacted{services.PeerPassword: cmp.Or(peerPassword, identity.NewSecret())})
-	return err
 }

@@ -141,15 +141,6 @@ func (d *deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *
 	return nil
 }
 
-// oneLine is an error for people; what nobody classified stays ours.
-func oneLine(err error) string {
-	var e *cluster.Error
-	if errors.As(err, &e) && e.Kind != cluster.KindInternal {
-		return plain(e.Error())
-	}
-	return "internal error: the server's log says more"
-}
-
 func (d *deployer) track(id cluster.BuildID, cancel context.CancelCauseFunc) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

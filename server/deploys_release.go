@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -244,28 +242,16 @@ func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node clu
 	return &mesh.RunRequest{App: x.App, Command: process.Command, Assignment: a}, node, end, nil
 }
 
-// outputTerminal is a terminal that nobody sits at: no input, output to a writer.
-type outputTerminal struct {
-	out io.Writer
-	eof sync.Once
-}
-
-// Recv implements mesh.Terminal: the input ends at once.
-func (t *outputTerminal) Recv(ctx context.Context) (mesh.Frame, error) {
-	first := false
-	t.eof.Do(func() { first = true })
-	if first {
-		return mesh.Frame{Kind: mesh.FrameEOF}, nil
+// storableTraffic returns processes without an opt-in to the cache while older servers could not read it.
+func storableTraffic(st *cluster.State, r *report, all map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
+	web := all[cluster.ProcessWeb]
+	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
+		return all
 	}
-	<-ctx.Done()
-	return mesh.Frame{}, io.EOF
-}
-
-// Send implements mesh.Terminal.
-func (t *outputTerminal) Send(_ context.Context, f mesh.Frame) error {
-	if f.Kind == mesh.FrameStdout || f.Kind == mesh.FrameStderr {
-		_, err := t.out.Write(f.Data)
-		return err
-	}
-	return nil
+	r.warn(cacheTooEarly + "deploy again then")
+	rules := *web.Traffic
+	rules.Cached = false
+	web.Traffic, all = &rules, cluster.CloneConfig(all)
+	all[cluster.ProcessWeb] = web
+	return all
 }

@@ -220,27 +220,6 @@ func tipsOf(moves []cluster.RefMove) []string {
 	return tips
 }
 
-// sources are the other servers, the leader first.
-func (c *copier) sources() []cluster.NodeID {
-	var all []cluster.NodeID
-	leader, _ := c.store.Leader()
-	for id := range c.store.Servers() {
-		if id != c.self {
-			all = append(all, id)
-		}
-	}
-	slices.SortFunc(all, func(a, b cluster.NodeID) int {
-		if (a == leader) != (b == leader) {
-			if a == leader {
-				return -1
-			}
-			return 1
-		}
-		return strings.Compare(string(a), string(b))
-	})
-	return all
-}
-
 // errLost says that every server was asked for objects, and none has them.
 var errLost = errors.New("no server has the objects")
 

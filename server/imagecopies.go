@@ -2,7 +2,6 @@ package server
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -189,21 +188,6 @@ func (c *imageCopies) tooFew(image cluster.Image, have, voters int, failed map[c
 		Wrap(fmt.Errorf("copy image %s@%s", image.Repository, image.Digest))
 }
 
-// imageServers are the other servers, likeliest to have an image first: the leader
-// made it; after it those of this server's own zone.
-func (c *control) imageServers() []cluster.NodeID {
-	leader, _ := c.store.FollowLeader()
-	rank := map[cluster.NodeID]int{leader: -1}
-	for _, m := range c.store.State().Roster().Servers() {
-		if m.ID != leader && m.Zone != c.cfg.Zone {
-			rank[m.ID] = 1
-		}
-	}
-	all := c.book.servers()
-	slices.SortStableFunc(all, func(a, b cluster.NodeID) int { return cmp.Compare(rank[a], rank[b]) })
-	return all
-}
-
 // holder keeps this server's images what the state says: it copies those that are
 // missing and drops those that no release names. It runs on every server.
 type holder struct {
@@ -244,4 +228,19 @@ func (h *holder) Run(ctx context.Context) error {
 			return nil
 		}
 	}
+}
+
+// retainPause is the least time between two rounds of dropping images: it waits
+// for disks and locks the registry.
+const retainPause = 30 * time.Second
+
+// namedImages are those that a release names.
+func namedImages(st *cluster.State) map[cluster.Image]bool {
+	keep := map[cluster.Image]bool{}
+	for app := range st.Apps() {
+		for rel := range st.Releases(app.Name) {
+			keep[rel.Image] = true
+		}
+	}
+	return keep
 }

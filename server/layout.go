@@ -1,9 +1,7 @@
 package server
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -82,19 +80,4 @@ func (l layout) clean() error {
 		}
 	}
 	return nil
-}
-
-// removeTree removes dir, whatever rights its directories have.
-func removeTree(dir string) error {
-	err := os.RemoveAll(dir)
-	if !errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, _ error) error {
-		if e != nil && e.IsDir() {
-			_ = os.Chmod(path, 0o700) // RemoveAll tells if it was not enough
-		}
-		return nil
-	})
-	return os.RemoveAll(dir)
 }

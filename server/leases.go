@@ -105,13 +105,6 @@ func (f *fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (ne
 	return next, nil
 }
 
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
-
 // headStart is by how much the lease of a server that led may have begun before the
 // tenure of the next one: no more than an election takes. If it still runs it opens a
 // session with the new leader in that time, wherever its lead went.

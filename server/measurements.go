@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -67,25 +66,6 @@ type measurements struct {
 
 func newMeasurements(c *control, peers *peering, stores *telemetry.Process) *measurements {
 	return &measurements{control: c, oldest: time.Now().Add(-fillLimit).UnixMilli(), expiries: &expiries{sealer: c.sealer, known: map[string]expiry{}}, peers: peers, stores: stores, kept: func([]cluster.OutputStream) {}, newest: map[cluster.NodeID][]cluster.Reading{}, happened: map[cluster.AppName]map[string]int{}, fresh: make(chan struct{}, 1), missed: make(chan struct{}, 1)}
-}
-
-// measure makes the part that keeps what is measured and printed, and tells those who have
-// some of it. Alerts are found in it.
-func (s *Server) measure(c Config, f *fleet, logs *buildLogs) error {
-	stores, err := c.stores(s.layout)
-	if err != nil {
-		return err
-	}
-	s.measured, s.drains = newMeasurements(s.control, s.peers, stores), newDrainService(s.control, s.peers)
-	s.measured.kept, s.measured.sendOn = s.drains.take, s.drains.measured
-	if stores != nil {
-		if err := beginHistory(s.layout, s.measured.oldest); err != nil {
-			return fmt.Errorf("note which measurements are to be copied: %w", err)
-		}
-	}
-	f.measured, logs.keep = s.measured.heard, s.measured.note
-	s.alerts = newAlerter(s.control, &metricsService{s.measured}, s.peers)
-	return nil
 }
 
 func (m *measurements) part() part {

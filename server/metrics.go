@@ -23,9 +23,6 @@ import (
 // noApp is no app's name: nothing matches it.
 const noApp = "-"
 
-// foreign are the handlers of protocols that are not the API's own.
-type foreign struct{ git, prometheus, exposition http.Handler }
-
 // metricsService implements api.MetricsService, and http.Handler for Prometheus' HTTP API.
 type metricsService struct{ *measurements }
 

@@ -2,7 +2,6 @@ package server
 
 import (
 	"cmp"
-	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -116,12 +115,4 @@ func whyEach(list []api.NodeReplica) string {
 		parts = append(parts, strings.Join(names[why], ", ")+": "+why)
 	}
 	return strings.Join(parts, " / ")
-}
-
-// plural is a count with its noun.
-func plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }

@@ -31,11 +31,6 @@ const (
 	maxSearch = 1 << 20
 )
 
-// TakeOutput keeps what this host's replicas print (CBOR of []cluster.OutputStream).
-func (s *Server) TakeOutput(ctx context.Context, lines []byte) error {
-	return s.measured.takeOutput(ctx, s.self, lines)
-}
-
 // serveOutput takes what another host's replicas print.
 func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
 	peer, _ := r.Context().Value(peerKey{}).(mesh.Peer)

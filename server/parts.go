@@ -34,14 +34,3 @@ func whileLeading(name string, run func(context.Context) error) part {
 // serversAsk and hostsAsk are the roles of nodes that may ask.
 func serversAsk() []identity.Role { return []identity.Role{identity.RoleServer} }
 func hostsAsk() []identity.Role   { return []identity.Role{identity.RoleServer, identity.RoleAgent} }
-
-// join takes over what the parts bring along, in their order.
-func (s *Server) join(parts ...part) {
-	for _, p := range parts {
-		s.leader.loops = append(s.leader.loops, p.leading...)
-		s.always = append(s.always, p.always...)
-		for _, r := range p.routes {
-			s.peers.handle(r.pattern, r.serve, r.roles...)
-		}
-	}
-}

@@ -126,41 +126,6 @@ func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.Proc
 	return out, nil
 }
 
-// scalable reports why t has no quantity.
-func scalable(st *cluster.State, app *cluster.App, t cluster.ProcessType) error {
-	if err := t.Validate(); err != nil {
-		return err
-	}
-	if t == cluster.ProcessRelease {
-		return cluster.Invalid("process_type", "the release process cannot be scaled").Because("it runs once per release")
-	}
-	rel, err := st.Release(app.Name, app.Current)
-	if err != nil {
-		return nil // the first release will say which types there are
-	}
-	if _, ok := rel.Processes[t]; ok {
-		return nil
-	}
-	var known []string
-	for k := range rel.Processes {
-		if k != cluster.ProcessRelease {
-			known = append(known, string(k))
-		}
-	}
-	slices.Sort(known)
-	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app.Name, t).Because("%s has: %s", rel.Version, strings.Join(known, ", "))
-	if near := cluster.Nearest(string(t), known); len(near) > 0 {
-		return e.WithHint("did you mean: " + near[0])
-	}
-	if app.Service != nil {
-		return e.Because("it is a %s service", app.Service.Kind).WithHint("see what can be changed: paas services --help")
-	}
-	return e.WithHint(addType)
-}
-
-// addType is the hint after the name of a process type that resembles none of the app's.
-const addType = "add it to the Procfile and deploy"
-
 // fits refuses quantities that no nodes have room for, with numbers.
 func fits(st *cluster.State, app *cluster.App, quantities map[cluster.ProcessType]int) error {
 	grows := map[cluster.ProcessType]int{}

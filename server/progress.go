@@ -343,17 +343,3 @@ func instances(st *cluster.State, app cluster.AppName) []*cluster.Allocation {
 	}
 	return out
 }
-
-// newsOf is an allocation as people hear of it.
-func newsOf(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
-	n := api.InstanceNews{Name: a.Instance(), Node: nodeName(st, a.Node), Release: a.Release,
-		State: a.Observed.State, Desired: a.Desired, Reason: plain(a.Observed.Reason), ExitCode: a.Observed.ExitCode}
-	if node, err := st.Node(a.Node); err == nil {
-		n.Zone = node.Zone
-	}
-	return n
-}
-
-func text(n api.InstanceNews) string {
-	return fmt.Sprintf("%s %s %s on %s", n.Name, n.Release, n.Word(), n.Node)
-}

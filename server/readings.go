@@ -45,13 +45,6 @@ func backupTime(s *cluster.Settings) time.Time {
 	return s.BackedUpAt
 }
 
-func truth(is bool) float64 {
-	if is {
-		return 1
-	}
-	return 0
-}
-
 // addTimes adds how long an app's newest build and deployment took, and when its newest
 // release was taken back.
 func addTimes(r *cluster.Reading, st *cluster.State, app cluster.AppName) {

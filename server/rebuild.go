@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -81,37 +80,4 @@ func keptSource(st *cluster.State, rel *cluster.Release) (pushed bool, prebuilt 
 		}
 	}
 	return false, ""
-}
-
-// unpackKept fills dir with a commit that was deployed before.
-func (g *gitServer) unpackKept(ctx context.Context, app *cluster.App, commit, dir string) error {
-	repo, _, err := g.open(ctx, app.Name)
-	if err != nil {
-		return err
-	}
-	err = g.copies.recall(ctx, app, repo, commit)
-	switch {
-	case errors.Is(err, errLost):
-		return cluster.Conflict(codeSourceNotKept, "app %s cannot be rebuilt", app.Name).
-			Because("its repository does not have commit %.7s any more", commit).
-			WithHint("push what should serve: git push paas main")
-	case ctx.Err() != nil:
-		return context.Cause(ctx)
-	case err != nil:
-		return g.behind(app, err)
-	}
-	if err := g.unpackCommit(ctx, repo, commit, nil, dir); err != nil {
-		return err
-	}
-	return g.fillIn(ctx, app, repo, dir)
-}
-
-// recall makes sure that a repository has a commit to which no branch may lead any more.
-func (c *copier) recall(ctx context.Context, app *cluster.App, repo, commit string) error {
-	leave, err := c.turns.enter(ctx, app.Name, "a copy", func(string) {})
-	if err != nil {
-		return err
-	}
-	defer leave()
-	return c.obtain(ctx, app, repo, []string{commit}, c.sources()...)
 }

@@ -64,6 +64,3 @@ func (s *appService) idle(ctx context.Context, name cluster.AppName, t *ticket) 
 	return busy.Because("one-off commands run: %s", strings.Join(names, ", ")).
 		WithHint("wait for them, or end them: paas runs stop " + names[0] + " -a " + string(name))
 }
-
-// called returns the present name of an app that had another one.
-func (c *control) called(name cluster.AppName) cluster.AppName { return c.store.State().Called(name) }

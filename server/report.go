@@ -2,11 +2,15 @@ package server
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
 	"paas/api"
+	"paas/api/mesh"
 	"paas/cluster"
 )
 
@@ -121,4 +125,39 @@ func (w *lineWriter) flush() {
 		w.line(string(w.rest))
 		w.rest = nil
 	}
+}
+
+// oneLine is an error for people; what nobody classified stays ours.
+func oneLine(err error) string {
+	var e *cluster.Error
+	if errors.As(err, &e) && e.Kind != cluster.KindInternal {
+		return plain(e.Error())
+	}
+	return "internal error: the server's log says more"
+}
+
+// outputTerminal is a terminal that nobody sits at: no input, output to a writer.
+type outputTerminal struct {
+	out io.Writer
+	eof sync.Once
+}
+
+// Recv implements mesh.Terminal: the input ends at once.
+func (t *outputTerminal) Recv(ctx context.Context) (mesh.Frame, error) {
+	first := false
+	t.eof.Do(func() { first = true })
+	if first {
+		return mesh.Frame{Kind: mesh.FrameEOF}, nil
+	}
+	<-ctx.Done()
+	return mesh.Frame{}, io.EOF
+}
+
+// Send implements mesh.Terminal.
+func (t *outputTerminal) Send(_ context.Context, f mesh.Frame) error {
+	if f.Kind == mesh.FrameStdout || f.Kind == mesh.FrameStderr {
+		_, err := t.out.Write(f.Data)
+		return err
+	}
+	return nil
 }

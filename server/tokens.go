@@ -230,3 +230,16 @@ func forgettable(st *cluster.State, at time.Time) (ids []cluster.TokenID) {
 	}
 	return ids
 }
+
+// restoreLogin names the one-time token of a restored cluster. Until it is used, each start prints a new one.
+const restoreLogin = "login after restore"
+
+// awaitsRestoreLogin reports whether the login of a restored cluster is still unused.
+func awaitsRestoreLogin(st *cluster.State) bool {
+	for t := range st.Tokens() {
+		if t.Once && t.User == "" && t.Name == restoreLogin && t.CreatedBy == "paas" {
+			return true
+		}
+	}
+	return false
+}

@@ -89,20 +89,6 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 // cacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
 const cacheTooEarly = "the cache keeps its default until all servers are upgraded: "
 
-// storableTraffic returns processes without an opt-in to the cache while older servers could not read it.
-func storableTraffic(st *cluster.State, r *report, all map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
-	web := all[cluster.ProcessWeb]
-	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
-		return all
-	}
-	r.warn(cacheTooEarly + "deploy again then")
-	rules := *web.Traffic
-	rules.Cached = false
-	web.Traffic, all = &rules, cluster.CloneConfig(all)
-	all[cluster.ProcessWeb] = web
-	return all
-}
-
 // notesOn says what surprises people about a change of rules.
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
 	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil && !info.With(was, was).Equal(was.With(was, was)) {

@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	"paas/api"
@@ -100,31 +99,6 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 		}
 	}
 	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.by(ctx), App: app, Name: in.Name, Node: node})
-}
-
-// nodeNamed finds a node by its ID, or by its name if that is of one node only.
-func nodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
-	var found []cluster.NodeID
-	var names []string
-	for n := range st.Nodes() {
-		names = append(names, n.Name)
-		if string(n.ID) == name {
-			return n.ID, nil
-		}
-		if n.Name == name {
-			found = append(found, n.ID)
-		}
-	}
-	if len(found) == 1 {
-		return found[0], nil
-	}
-	e := cluster.NotFound("node", "no node %.60q", name)
-	if len(found) > 1 {
-		e = cluster.Conflict("node", "%d nodes are named %.60q", len(found), name).Because("their IDs are %v", found)
-	} else if near := cluster.Nearest(name, names); len(near) > 0 {
-		e = e.Because("nearest: %s", strings.Join(near, ", "))
-	}
-	return "", e.WithHint("list them with: paas nodes")
 }
 
 // change proposes c and returns the volume after it.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -46,21 +45,6 @@ func (f *copyFollower) end(result copyResult) {
 	if f != nil {
 		f.result <- result
 	}
-}
-
-// takeFollower returns the follower of a copy to the first caller, and nil to later ones.
-func (m *volumeMemory) takeFollower(id cluster.CopyID) *copyFollower {
-	f, _ := m.followers.LoadAndDelete(id)
-	follower, _ := f.(*copyFollower)
-	return follower
-}
-
-// copyPatience returns how long a copy waits for a node or a backup.
-func (m *volumeMemory) copyPatience() time.Duration {
-	if d := m.patience.Load(); d != 0 {
-		return time.Duration(d)
-	}
-	return copyPatience
 }
 
 // followCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,

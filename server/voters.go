@@ -1,7 +1,9 @@
 package server
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"paas/cluster"
 	"paas/store"
@@ -33,3 +35,39 @@ func (v voters) all() int { return len(v.others) + v.self }
 // wanting is how many of the others have to hold what this server holds, for a majority
 // to. What a majority holds survives the loss of any minority.
 func (v voters) wanting() int { return cluster.Majority(v.all()) - v.self }
+
+// imageServers are the other servers, likeliest to have an image first: the leader
+// made it; after it those of this server's own zone.
+func (c *control) imageServers() []cluster.NodeID {
+	leader, _ := c.store.FollowLeader()
+	rank := map[cluster.NodeID]int{leader: -1}
+	for _, m := range c.store.State().Roster().Servers() {
+		if m.ID != leader && m.Zone != c.cfg.Zone {
+			rank[m.ID] = 1
+		}
+	}
+	all := c.book.servers()
+	slices.SortStableFunc(all, func(a, b cluster.NodeID) int { return cmp.Compare(rank[a], rank[b]) })
+	return all
+}
+
+// sources are the other servers, the leader first.
+func (c *copier) sources() []cluster.NodeID {
+	var all []cluster.NodeID
+	leader, _ := c.store.Leader()
+	for id := range c.store.Servers() {
+		if id != c.self {
+			all = append(all, id)
+		}
+	}
+	slices.SortFunc(all, func(a, b cluster.NodeID) int {
+		if (a == leader) != (b == leader) {
+			if a == leader {
+				return -1
+			}
+			return 1
+		}
+		return strings.Compare(string(a), string(b))
+	})
+	return all
+}

@@ -3,12 +3,17 @@ package server
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"paas/api"
 	"paas/cluster"
+	"paas/store/command"
 	"paas/wait"
 )
 
@@ -90,4 +95,28 @@ func failureText(err error) string {
 		return ""
 	}
 	return api.Excerpt(strings.ReplaceAll(err.Error(), "\n", "; "), 500)
+}
+
+// announce records an event. If that fails, the log has it.
+func (c *control) announce(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	_, err := c.store.Propose(ctx, command.Audit{By: platform(), Action: action, App: app, Target: string(volume), Text: text})
+	if err != nil && ctx.Err() == nil {
+		c.log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
+	}
+}
+
+// removeTree removes dir, whatever rights its directories have.
+func removeTree(dir string) error {
+	err := os.RemoveAll(dir)
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, _ error) error {
+		if e != nil && e.IsDir() {
+			_ = os.Chmod(path, 0o700) // RemoveAll tells if it was not enough
+		}
+		return nil
+	})
+	return os.RemoveAll(dir)
 }

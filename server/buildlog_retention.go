@@ -1,0 +1,80 @@
+package server
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"paas/cluster"
+)
+
+// keptLogs limits the builds of an app that keep their logs on a disk that fills, and
+// how many of its release commands.
+const keptLogs = 5
+
+// trimmedLog is what is left of a log.
+const trimmedLog = " !     this log was dropped to free disk space\n"
+
+// trimLogs drops the text of logs of all but an app's last builds and release commands.
+func (k *keeper) trimLogs() error {
+	st := k.store.State()
+	var errs []error
+	for app := range st.Apps() {
+		var builds, commands []string // oldest first
+		for b := range st.Builds(app.Name) {
+			if b.State.Ended() {
+				builds = append(builds, buildLogName(b.ID))
+			}
+		}
+		for x := range st.Deployments(app.Name) {
+			if x.State != cluster.DeploymentReleasing && !x.CommandAt.IsZero() {
+				commands = append(commands, releaseLogName(x.ID))
+			}
+		}
+		for _, names := range [][]string{builds, commands} {
+			for _, name := range names[:max(0, len(names)-keptLogs)] {
+				errs = append(errs, trimLog(filepath.Join(k.layout.builds(), name)))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// trimLog drops the text of one log, unless it is gone or trimmed already.
+func trimLog(path string) error {
+	if info, err := os.Stat(path); err != nil || info.Size() <= int64(len(trimmedLog)) {
+		return nil
+	}
+	return os.WriteFile(path, []byte(trimmedLog), 0o600)
+}
+
+// sweepLogs removes the logs of builds and deployments that the state forgot. The
+// directory is listed before the state is read: a log in the list belongs to
+// something that the state has, if it still lives.
+func (k *keeper) sweepLogs() error {
+	entries, err := os.ReadDir(k.layout.builds())
+	if err != nil {
+		return err
+	}
+	st := k.store.State()
+	var errs []error
+	for _, e := range entries {
+		id, kind, _ := strings.Cut(e.Name(), ".")
+		var gone error
+		switch kind {
+		case "log":
+			_, gone = st.Build(cluster.BuildID(id))
+		case "release.log":
+			_, gone = st.Deployment(cluster.DeploymentID(id))
+		}
+		if gone == nil {
+			continue
+		}
+		if err := os.Remove(filepath.Join(k.layout.builds(), e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}

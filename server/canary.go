@@ -1,0 +1,107 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"paas/api"
+	people "paas/builder/plain"
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/store/command"
+)
+
+// PromoteDeployment implements api.DeployService.
+func (d *deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
+	st, err := d.read(ctx)
+	if err != nil {
+		return err
+	}
+	x, err := deploymentOf(st, app, id)
+	if err != nil {
+		return err
+	}
+	if c := canaryOf(st, x); c == nil || x.State != cluster.DeploymentRolling {
+		return cluster.Conflict("no_canary", "there is nothing to promote").Because("%s of app %s is no canary", x.Release, app).
+			WithHint("see what is deployed with: paas deployments -a " + string(app))
+	}
+	by := d.by(ctx)
+	_, err = d.store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
+		Deployments: []cluster.DeploymentUpdate{{ID: id, Canary: cluster.CanaryEnds, Verdict: "promoted by " + by.Actor}}}})
+	return err
+}
+
+// canaryOf returns the canary that x is at the moment; nil if it is none.
+func canaryOf(st *cluster.State, x *cluster.Deployment) *cluster.Canary {
+	app, err := st.App(x.App)
+	if err != nil || app.Canary == nil || app.Canary.Release != x.Release {
+		return nil
+	}
+	return app.Canary
+}
+
+// wishOf is the canary that a deploy asks for. What paas.toml says holds unless it says another share.
+func wishOf(asked string, written *cluster.Canary) (*cluster.Canary, error) {
+	if asked == "" {
+		return written, nil
+	}
+	percent, err := cluster.ParsePercent(asked)
+	if err != nil || percent == 0 {
+		return nil, err
+	}
+	c := cluster.Canary{Percent: percent}
+	if written != nil {
+		c.Time = written.Time
+	}
+	return &c, nil
+}
+
+// canaryNews is the time between two lines for a person who waits for a canary.
+const canaryNews = 2 * time.Second
+
+// tellCanary reports how x does as a canary, and whether it gets requests as one. again says when
+// to look at that again; it is nil if only the state can change it.
+func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves bool) {
+	w.again = nil
+	c := canaryOf(st, x)
+	if x.State != cluster.DeploymentRolling {
+		return false
+	}
+	if c == nil {
+		if x.Canary != "" && !w.judged {
+			w.judged = true
+			w.r.line("canary: " + x.Canary)
+		}
+		if w.tries {
+			w.tries = false
+			w.begin(x, fmt.Sprintf("Rolling out %s → %s", x.From, x.Release))
+		}
+		return false
+	}
+	w.tries = true
+	if c.Since.IsZero() {
+		return false
+	}
+	left := max(0, time.Until(c.Ends())).Round(time.Second)
+	if !w.serves {
+		w.serves = true
+		w.begin(x, fmt.Sprintf("%s gets %d %% of the requests for %s", x.Release, c.Percent, people.Duration(left)))
+		w.r.line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
+	}
+	seen := w.canaries.of(st)[x.App]
+	w.r.tell(api.Progress{Kind: api.ProgressWaiting, Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
+	w.again = time.After(canaryNews)
+	return true
+}
+
+// stepOf is the headline of a rollout.
+func stepOf(st *cluster.State, x *cluster.Deployment) string {
+	switch {
+	case canaryOf(st, x) != nil:
+		return fmt.Sprintf("Starting %s as a canary beside %s", x.Release, x.From)
+	case x.From > 0:
+		return fmt.Sprintf("Rolling out %s → %s", x.From, x.Release)
+	}
+	return "Rolling out " + x.Release.String()
+}

@@ -1,0 +1,127 @@
+package server
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+// nodeName names a node for people.
+func nodeName(st *cluster.State, id cluster.NodeID) string {
+	if n, err := st.Node(id); err == nil && n.Name != "" {
+		return n.Name
+	}
+	return string(id)
+}
+
+// nodeNamed finds a node by its ID, or by its name if that is of one node only.
+func nodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
+	var found []cluster.NodeID
+	var names []string
+	for n := range st.Nodes() {
+		names = append(names, n.Name)
+		if string(n.ID) == name {
+			return n.ID, nil
+		}
+		if n.Name == name {
+			found = append(found, n.ID)
+		}
+	}
+	if len(found) == 1 {
+		return found[0], nil
+	}
+	e := cluster.NotFound("node", "no node %.60q", name)
+	if len(found) > 1 {
+		e = cluster.Conflict("node", "%d nodes are named %.60q", len(found), name).Because("their IDs are %v", found)
+	} else if near := cluster.Nearest(name, names); len(near) > 0 {
+		e = e.Because("nearest: %s", strings.Join(near, ", "))
+	}
+	return "", e.WithHint("list them with: paas nodes")
+}
+
+// scalable reports why t has no quantity.
+func scalable(st *cluster.State, app *cluster.App, t cluster.ProcessType) error {
+	if err := t.Validate(); err != nil {
+		return err
+	}
+	if t == cluster.ProcessRelease {
+		return cluster.Invalid("process_type", "the release process cannot be scaled").Because("it runs once per release")
+	}
+	rel, err := st.Release(app.Name, app.Current)
+	if err != nil {
+		return nil // the first release will say which types there are
+	}
+	if _, ok := rel.Processes[t]; ok {
+		return nil
+	}
+	var known []string
+	for k := range rel.Processes {
+		if k != cluster.ProcessRelease {
+			known = append(known, string(k))
+		}
+	}
+	slices.Sort(known)
+	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app.Name, t).Because("%s has: %s", rel.Version, strings.Join(known, ", "))
+	if near := cluster.Nearest(string(t), known); len(near) > 0 {
+		return e.WithHint("did you mean: " + near[0])
+	}
+	if app.Service != nil {
+		return e.Because("it is a %s service", app.Service.Kind).WithHint("see what can be changed: paas services --help")
+	}
+	return e.WithHint(addType)
+}
+
+// newsOf is an allocation as people hear of it.
+func newsOf(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
+	n := api.InstanceNews{Name: a.Instance(), Node: nodeName(st, a.Node), Release: a.Release,
+		State: a.Observed.State, Desired: a.Desired, Reason: plain(a.Observed.Reason), ExitCode: a.Observed.ExitCode}
+	if node, err := st.Node(a.Node); err == nil {
+		n.Zone = node.Zone
+	}
+	return n
+}
+
+func text(n api.InstanceNews) string {
+	return fmt.Sprintf("%s %s %s on %s", n.Name, n.Release, n.Word(), n.Node)
+}
+
+func truth(is bool) float64 {
+	if is {
+		return 1
+	}
+	return 0
+}
+
+// plural is a count with its noun.
+func plural(n int, one, many string) string {
+	if n == 1 {
+		return "1 " + one
+	}
+	return fmt.Sprintf("%d %s", n, many)
+}
+
+// stateOf is what is known of a node: of the others nothing, while nobody leads, as it
+// is the leader who hears them.
+func (c *control) stateOf(n *cluster.Node) cluster.NodeState {
+	if _, led := c.store.Leader(); !led && n.ID != c.self {
+		return cluster.NodeUnknown
+	}
+	return n.State
+}
+
+// called returns the present name of an app that had another one.
+func (c *control) called(name cluster.AppName) cluster.AppName { return c.store.State().Called(name) }
+
+// addType is the hint after the name of a process type that resembles none of the app's.
+const addType = "add it to the Procfile and deploy"
