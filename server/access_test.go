@@ -45,39 +45,6 @@ func TestTokens(t *testing.T) {
 	}
 	_, err = ci.Apps(ctx)
 	wantKind(t, err, cluster.KindUnauthenticated, "")
-
-	// A caller gives no more than it has.
-	s := &tokenService{h.server.control}
-	mine := api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
-	for _, in := range []api.CreateToken{
-		{Name: "x", Scope: cluster.ScopeAdmin}, {Name: "x", Scope: cluster.ScopeDeploy},
-		{Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog", "shop"}},
-	} {
-		_, err := s.CreateToken(api.WithActor(ctx, mine), in)
-		wantKind(t, err, cluster.KindForbidden, "scope")
-	}
-	if _, err := s.CreateToken(api.WithActor(ctx, mine), api.CreateToken{Name: "x", Scope: cluster.ScopeRead, Apps: mine.Apps}); err != nil {
-		t.Error(err)
-	}
-}
-
-// A server whose log is not replayed yet knows no tokens. Refusing good ones then
-// would lock out whoever polls through a restart.
-func TestNoTokenIsJudgedBeforeTheStateIsThere(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	caughtUp := make(chan struct{})
-	young := &control{cfg: h.server.cfg, log: h.server.log, store: h.server.store, tenure: h.server.tenure, caughtUp: caughtUp}
-	for _, bearer := range []string{h.token, "paas_000000000000_wrong"} {
-		ctx, cancel := context.WithTimeout(t.Context(), time.Millisecond)
-		_, err := young.authenticate(ctx, bearer)
-		cancel()
-		wantKind(t, err, cluster.KindUnavailable, "starting")
-	}
-	close(caughtUp)
-	if who, err := young.authenticate(t.Context(), h.token); err != nil || who.Name != "tester" {
-		t.Errorf("a good token afterwards: %+v %v", who, err)
-	}
 }
 
 func TestOneTimeLogin(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/notify"
-	"paas/server/outgoing"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -23,8 +22,8 @@ const alertsEvery = scheduler.AlertStep
 // measurer answers queries of what was measured.
 type measurer interface {
 	Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error)
-	// unmeasured lists the metrics of a query that were never measured.
-	unmeasured(ctx context.Context, query string) ([]cluster.UnknownMetric, error)
+	// UnknownMetrics lists the metrics of a query that were never measured.
+	UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error)
 }
 
 // alerter finds alerts while this server leads. It implements api.AlertService.
@@ -36,16 +35,6 @@ type alerter struct {
 	mu         sync.Mutex
 	problems   map[cluster.AlertName]string // why queries had no answer; guarded by mu
 	unmeasured time.Time                    // since when nothing is measured; zero: something is
-}
-
-func newAlerter(c *control, m measurer, peers *peering) *alerter {
-	return &alerter{control: c, measured: m, problems: map[cluster.AlertName]string{},
-		courier: &courier{control: c, peers: peers, sender: notify.NewSender(nil, outgoing.Guard{Inside: true, Ports: c.ports}), letters: make(chan scheduler.News), waits: map[cluster.TargetName]*retryState{}}}
-}
-
-func (a *alerter) part() part {
-	return part{leading: []layer{{"alerts", a.Run}}, always: []layer{{"alert messages", a.courier.Run}},
-		routes: []peerRoute{{"POST /alerts/told", a.courier.serveTold, serversAsk()}}}
 }
 
 // Run looks for alerts while this server leads.
@@ -60,7 +49,7 @@ func (a *alerter) Run(ctx context.Context) error {
 			a.log.Warn("alerts were not written down", "err", err)
 			continue
 		}
-		a.courier.post(ctx, scheduler.AlertNews(a.store.State(), now), now)
+		a.Notify(ctx, now)
 	}
 	return nil
 }
@@ -196,4 +185,27 @@ func firing(st *cluster.State) []cluster.Alert {
 	}
 	slices.SortFunc(all, func(a, b cluster.Alert) int { return cluster.CompareAlerts(&a, &b) })
 	return all
+}
+
+// newAlerter returns an Alerter that evaluates rules with m. It starts nothing.
+func newAlerter(p *control, m measurer, peers *peering) *alerter {
+	return &alerter{control: p, measured: m, problems: map[cluster.AlertName]string{}, courier: &courier{
+		control: p, peers: peers, sender: notify.NewSender(nil, p.guard(true)),
+		letters: make(chan scheduler.News), waits: map[cluster.TargetName]*retryState{},
+	}}
+}
+
+// Part returns the loops, the route and the API services of alerts.
+func (a *alerter) Part() part {
+	return part{
+		leading: []layer{{name: "alerts", run: a.Run}},
+		always:  []layer{{name: "alert messages", run: a.courier.Run}},
+		routes:  []peerRoute{serverRoute("POST /alerts/told", a.courier.serveTold)},
+		API:     func(s *api.Services) { s.Alerts, s.AlertTargets = a, alertTargets{a.courier} },
+	}
+}
+
+// Notify sends the notifications that are due.
+func (a *alerter) Notify(ctx context.Context, now time.Time) {
+	a.courier.post(ctx, scheduler.AlertNews(a.store.State(), now), now)
 }

@@ -54,7 +54,7 @@ func (a *alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	found, err := a.conditions(ctx, r.Query, time.Now().UTC(), 0, alertsEvery)
 	if err == nil {
 		var unnamed error
-		if out.Unmeasured, unnamed = a.measured.unmeasured(ctx, r.Query); unnamed != nil { // an older server may have answered
+		if out.Unmeasured, unnamed = a.measured.UnknownMetrics(ctx, r.Query); unnamed != nil { // an older server may have answered
 			a.log.Debug("metrics without data are not named", "err", unnamed)
 		}
 	}

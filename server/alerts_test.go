@@ -33,7 +33,7 @@ func (m *measuredNow) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return nil, nil
 }
 
-func (m *measuredNow) unmeasured(_ context.Context, query string) ([]cluster.UnknownMetric, error) {
+func (m *measuredNow) UnknownMetrics(_ context.Context, query string) ([]cluster.UnknownMetric, error) {
 	if strings.Contains(query, "relase") {
 		return []cluster.UnknownMetric{{Name: "paas_app_relase", Near: []string{cluster.MetricAppRelease}}}, nil
 	}
@@ -67,15 +67,7 @@ func hooked(t *testing.T) (url string, heard chan string) {
 func (h *host) watch(m measurer) *alerter {
 	h.t.Helper()
 	a := newAlerter(h.server.control, m, h.server.peers)
-	ctx, cancel := context.WithCancel(context.Background())
-	done := make(chan error, 1)
-	go func() { done <- a.courier.Run(ctx) }()
-	h.t.Cleanup(func() {
-		cancel()
-		if err := <-done; err != nil {
-			h.t.Error(err)
-		}
-	})
+	testLoops(h.t, a.Part().always...)
 	return a
 }
 
@@ -85,7 +77,7 @@ func (h *host) pass(a *alerter, now time.Time) {
 	if err := a.look(h.t.Context(), now); err != nil {
 		h.t.Fatal(err)
 	}
-	a.courier.post(h.t.Context(), scheduler.AlertNews(h.server.store.State(), now), now)
+	a.Notify(h.t.Context(), now)
 }
 
 // told waits until nothing is left to be told.
@@ -128,12 +120,12 @@ func TestAlertsAreToldOnceOverARestart(t *testing.T) {
 
 	h.restart()
 	a = h.watch(m)
-	h.pass(a, now.Add(alertsEvery))
+	h.pass(a, now.Add(15*time.Second))
 	m.down.Store(false)
-	h.pass(a, now.Add(2*alertsEvery))
+	h.pass(a, now.Add(30*time.Second))
 	hear(t, heard, "node-down ended")
 	h.told(now)
-	h.pass(a, now.Add(3*alertsEvery))
+	h.pass(a, now.Add(45*time.Second))
 	if len(heard) > 0 {
 		t.Errorf("the webhook was also told %q", <-heard)
 	}
@@ -156,38 +148,9 @@ func TestTheNextLeaderIsToldWhatWasSent(t *testing.T) {
 	}
 	follower := g[others[0]]
 	follower.await("the alert is known here", func() bool { return len(scheduler.AlertNews(follower.server.store.State(), now)) == 1 })
-	follower.watch(m).courier.post(t.Context(), scheduler.AlertNews(follower.server.store.State(), now), now)
+	follower.watch(m).Notify(t.Context(), now)
 	hear(t, heard, "node-down firing")
 	g[at].told(now)
-}
-
-// TestATargetThatFailedIsToldAgain after a while, or at once when it was corrected.
-func TestATargetThatFailedIsToldAgain(t *testing.T) {
-	h, m := newHost(t), &measuredNow{}
-	url, heard := hooked(t)
-	gone := "http://" + heldport.Address(t)
-	a, now := h.watch(m), time.Now().UTC().Truncate(time.Second)
-	targets := alertTargets{a.courier}
-	set := func(url string) {
-		t.Helper()
-		if _, err := targets.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
-			t.Fatal(err)
-		}
-	}
-	set(gone)
-	m.down.Store(true)
-	h.pass(a, now)
-	h.await("the failure is known", func() bool {
-		list, err := targets.AlertTargets(t.Context())
-		return err == nil && len(list) == 1 && strings.Contains(list[0].Problem, "refused")
-	})
-	if a.courier.begin("ops", time.Now()) {
-		t.Error("the target is asked again at once")
-	}
-	set(url)
-	h.pass(a, now.Add(time.Second))
-	hear(t, heard, "node-down firing")
-	h.told(now)
 }
 
 func TestAlertTargetsCanBeTested(t *testing.T) {
@@ -216,37 +179,6 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 	}
 	if got, err := h.client.TestAlertTargets(t.Context(), "old"); cluster.KindOf(err) != cluster.KindNotFound {
 		t.Errorf("%+v, %v", got, err)
-	}
-}
-
-// TestNothingMeasuredIsAnAlert after five minutes, and changes no other.
-func TestNothingMeasuredIsAnAlert(t *testing.T) {
-	h, m := newHost(t), &measuredNow{}
-	m.down.Store(true)
-	a, now := h.watch(m), time.Now().UTC().Truncate(time.Second)
-	rules := func() (names []string) {
-		for _, x := range firing(h.server.store.State()) {
-			names = append(names, string(x.Rule))
-		}
-		return names
-	}
-	h.pass(a, now)
-	a.measured = &metricsService{h.server.measured} // this server has no stores
-	for range 4 * 5 {
-		now = now.Add(alertsEvery)
-		h.pass(a, now)
-	}
-	if got := rules(); len(got) != 1 || got[0] != "node-down" {
-		t.Errorf("%v fire before five minutes are over", got)
-	}
-	h.pass(a, now.Add(alertsEvery))
-	if got := rules(); len(got) != 2 {
-		t.Errorf("%v fire, want %s, too", got, cluster.AlertUnmeasured)
-	}
-	a.measured = m
-	h.pass(a, now.Add(2*alertsEvery))
-	if got := rules(); len(got) != 1 || got[0] != "node-down" {
-		t.Errorf("%v fire when there are measurements again", got)
 	}
 }
 

@@ -13,11 +13,11 @@ import (
 // appService implements api.AppService.
 type appService struct {
 	*control
-	archives *archives
-	deployer *deployer
-	git      *gitServer
-	keeper   *keeper
-	runs     *runs
+	databases *databaseService
+	deployer  *deployer
+	git       *gitServer
+	keeper    *keeper
+	runs      api.RunService
 }
 
 // CreateApp implements api.AppService.
@@ -40,7 +40,7 @@ func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppI
 	if err != nil {
 		return nil, err
 	}
-	if _, err := s.git.repos.Open(ctx, app); err != nil {
+	if _, err := s.git.Repositories().Open(ctx, app); err != nil {
 		return nil, err // the first push makes it too
 	}
 	s.log.Info("app created", "app", string(in.Name))
@@ -113,7 +113,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 			WithHint("repeat the name: paas apps destroy -a " + string(name) + " --confirm " + string(name))
 	}
 	if !app.Destroying {
-		s.archives.saveLast(ctx, name)
+		s.databases.Backups().saveLast(ctx, name)
 		if _, err := s.store.Propose(ctx, command.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
 			return err
 		}
@@ -160,7 +160,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 		}
 	}
 	if app.Service != nil {
-		if in.WriteError = s.writeError(st, app); in.WriteError != "" {
+		if in.WriteError = s.databases.writeError(st, app); in.WriteError != "" {
 			in.Healthy--
 		}
 	}

@@ -12,14 +12,17 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/archive"
-	"paas/server/outgoing"
 	"paas/store/command"
 )
 
 // archives makes, copies, rehearses and expires backups while this server leads.
 type archives struct {
 	scripts
-	peers *peering
+	peers      *peering
+	local      archive.Folder
+	serverName string
+	volumes    *volumeReports
+	copies     copyTracker
 	// state describes the scheduled backups of the state; nil without a bucket, and on followers.
 	state atomic.Pointer[api.StateBackup]
 
@@ -33,15 +36,6 @@ const (
 	backupKeyPurpose = "backups/key"
 	bucketPurpose    = "backups/bucket"
 )
-
-func (a *archives) part() part {
-	return part{leading: []layer{{"backups", a.Run}, {"restore of volumes", a.refill}},
-		routes: []peerRoute{{archive.Route, a.folder().ServeHTTP, serversAsk()}}}
-}
-
-func (a *archives) folder() archive.Folder {
-	return archive.Folder{Dir: a.layout.backups(), Temp: a.layout.tmp()}
-}
 
 // Run looks after all archives until ctx ends.
 func (a *archives) Run(ctx context.Context) error {
@@ -70,7 +64,7 @@ func (a *archives) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKe
 	if err != nil {
 		return nil, err
 	}
-	shelf, err := archive.NewShelf(archive.Config{ID: id, Key: key, Folder: a.folder(), Name: "server " + a.cfg.Name, Others: a.others})
+	shelf, err := archive.NewShelf(archive.Config{ID: id, Key: key, Folder: a.local, Name: "server " + a.serverName, Others: a.others})
 	if err != nil {
 		return nil, err
 	}
@@ -110,7 +104,7 @@ func (a *archives) others() map[string]archive.Place {
 			continue
 		}
 		name := "server " + n.Name
-		if places[name] != nil || n.Name == a.cfg.Name {
+		if places[name] != nil || n.Name == a.serverName {
 			name += " " + string(n.ID)
 		}
 		places[name] = archive.Peer(func(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
@@ -143,7 +137,7 @@ func (a *archives) bucketFor(settings *cluster.BackupSettings) *archive.Bucket {
 }
 
 func (a *archives) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archive.Bucket, error) {
-	return archive.NewBucket(b, secret, outgoing.Guard{Inside: true, Ports: a.ports}) // only admins name it
+	return archive.NewBucket(b, secret, a.guard(true)) // only admins name it
 }
 
 // readings returns the measurements of all archives.
@@ -161,3 +155,6 @@ func (a *archives) readings() (all []cluster.Reading) {
 	}
 	return all
 }
+
+// reportStateBackup publishes the result of the scheduled backup of the cluster state; nil if there is none.
+func (a *archives) reportStateBackup(result *api.StateBackup) { a.state.Store(result) }

@@ -25,7 +25,7 @@ func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api
 			continue
 		}
 		info := api.ArchiveInfo{Archive: *x, Spans: []api.BackupSpan{}, Copies: []api.BackupCopy{}}
-		if leading, _ := a.tenure.now(); leading != nil { // only the leader knows the pieces
+		if leading, _ := a.currentTerm(); leading != nil { // only the leader knows the pieces
 			k, err := a.keeper(ctx, x.ID)
 			if err != nil {
 				return nil, err

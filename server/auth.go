@@ -14,13 +14,10 @@ import (
 // unknown IDs take the same time.
 var nobody = &cluster.Token{Hash: make([]byte, sha256.Size)}
 
-// authWait is how long a request that came before the state did may wait for it.
-const authWait = 10 * time.Second
-
 // authenticate returns whom a bearer token stands for. Every way to be wrong gives
 // the same answer. A server that has just started asks callers to come back: in a
 // state without the newest commands good tokens are unknown and revoked ones good.
-func (c *control) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
+func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
 	if err := c.awaitState(ctx); err != nil {
 		return api.Actor{}, err
 	}
@@ -50,18 +47,4 @@ func actorOf(st *cluster.State, t *cluster.Token) api.Actor {
 	a := api.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(), Invited: t.Invited}
 	a.Scope, a.Apps = rights.Scope()
 	return a
-}
-
-// awaitState returns when this server has applied what was committed before it
-// started.
-func (c *control) awaitState(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, authWait)
-	defer cancel()
-	select {
-	case <-c.caughtUp:
-		return nil
-	case <-ctx.Done():
-		return cluster.Errorf(cluster.KindUnavailable, "starting", "the server cannot check tokens yet").
-			Because("it is starting and reads its state").WithHint("try again in a few seconds")
-	}
 }

@@ -23,7 +23,7 @@ const autoscaleEvery = time.Second
 type autoscaler struct {
 	*control
 	loads   *loads
-	metrics *metricsService
+	metrics querier
 	answers *answers
 
 	mu      sync.Mutex
@@ -53,14 +53,6 @@ func (w *watch) note(x scheduler.Advice) {
 	w.advice = append(slices.DeleteFunc(w.advice, func(old scheduler.Advice) bool { return old.At.Before(from) || old.Want <= x.Want }), x)
 }
 
-func newAutoscaler(c *control, l *loads, m *metricsService) *autoscaler {
-	return &autoscaler{control: c, loads: l, metrics: m, answers: &answers{all: map[scaledType]answer{}}, watched: map[scaledType]*watch{}}
-}
-
-func (a *autoscaler) part() part {
-	return part{leading: []layer{{"autoscaler", a.Run}, {"autoscaler's queries", a.ask}}}
-}
-
 // Run judges all loads once a second while this server leads, and at once when a router
 // holds a request.
 func (a *autoscaler) Run(ctx context.Context) error {
@@ -72,7 +64,7 @@ func (a *autoscaler) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-tick.C:
-		case <-a.loads.held:
+		case <-a.loads.Held():
 		case <-ctx.Done():
 			return nil
 		}
@@ -214,4 +206,26 @@ func (a *autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 	}
 	_, err = a.store.Propose(ctx, command.SetAutoscale{By: a.by(ctx), App: name, Of: t})
 	return err
+}
+
+// querier evaluates the custom queries of autoscaling policies.
+type querier interface {
+	// Number returns the single value of a query over the metrics of app.
+	Number(ctx context.Context, app cluster.AppName, query string) (float64, error)
+}
+
+// newAutoscaler returns an Autoscaler. It starts nothing.
+func newAutoscaler(p *control, l *loads, metrics querier) *autoscaler {
+	return &autoscaler{
+		control: p, loads: l, metrics: metrics,
+		answers: &answers{all: map[scaledType]answer{}}, watched: map[scaledType]*watch{},
+	}
+}
+
+// Part returns the loops and the API service of autoscaling.
+func (a *autoscaler) Part() part {
+	return part{
+		leading: []layer{{name: "autoscaler", run: a.Run}, {name: "autoscaler's queries", run: a.ask}},
+		API:     func(s *api.Services) { s.Autoscale = a },
+	}
 }

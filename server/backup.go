@@ -84,7 +84,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 			return err
 		}
 	}
-	if h.SealKey, err = identity.LoadOrCreateSealKey(s.layout.sealKey()); err != nil {
+	if h.SealKey, err = identity.LoadOrCreateSealKey(s.saver.layout.sealKey()); err != nil {
 		return err
 	}
 	enc, err := identity.EncryptBackup(w, in.Passphrase)
@@ -115,14 +115,15 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 type saver struct {
 	*control
 	images Images
-	copies *copier
+	git    *gitServer
+	layout layout
 }
 
 // gather brings what this server lacks from the others, while there still is a way to say why it
 // cannot. It returns the state to back up and the images of it that there are.
 func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, []cluster.Image, error) {
 	for app := range st.Apps() {
-		if err := a.copies.align(ctx, app.Name); err != nil {
+		if err := a.git.Sync(ctx, app.Name); err != nil {
 			return nil, nil, cluster.Errorf(cluster.KindUnavailable, "backup", "the backup was not made").
 				Because("the git repository of %s cannot be completed: %v", app.Name, err).
 				WithHint("see whether all servers run: paas nodes\nor leave images and repositories out: without --with-images").Wrap(err)
@@ -192,7 +193,7 @@ func (a *saver) write(ctx context.Context, out partWriter, st *cluster.State, im
 
 // packRepository gives add the part with all that an app's branches and tags lead to, if it has any.
 func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *cluster.App, add func(partHead, func(io.Writer) error) error) error {
-	repos, record := a.copies.git.repos, st.Repository(app.Name)
+	repos, record := a.git.Repositories(), st.Repository(app.Name)
 	if record == nil || len(record.Refs) == 0 || app.Destroying {
 		return nil
 	}

@@ -18,7 +18,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/scheduler"
 	"paas/scripts/heldport"
 	"paas/store/command"
 )
@@ -156,7 +155,7 @@ func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 	h.await("an event and the metric report it", func() bool {
 		events := slices.Collect(h.server.store.State().EventsSince(0))
 		return slices.ContainsFunc(events, func(e *cluster.Event) bool { return e.Action == "backup.failed" }) &&
-			strings.Contains(fmt.Sprint(h.server.measured.databases()), "["+cluster.MetricBackupFailed+"] [1]")
+			strings.Contains(fmt.Sprint(h.server.data.Part().Metrics(h.server.store.State())), "["+cluster.MetricBackupFailed+"] [1]")
 	})
 	_, err := RestoreBucket(t.Context(), t.TempDir(), from)
 	wantKind(t, err, cluster.KindNotFound, "backup")
@@ -183,70 +182,5 @@ func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
 	}
 	if h.createApp("blog"); fingerprint(h.server.store.State()) == before {
 		t.Error("a new app makes no backup due")
-	}
-}
-
-func TestAVolumeIsPendingUntilItHasAnArchiveOfItsOwn(t *testing.T) {
-	at := time.Unix(1e9, 0)
-	d := (&cluster.Snapshot{}).State().Draft(1)
-	d.PutApp(cluster.App{Name: "blog"})
-	d.PutVolume(cluster.Volume{ID: "vol-1", App: "blog", Name: "data", Written: true})
-	d.PutArchive(cluster.Archive{ID: "destroyed", App: "blog", Volume: "data", EndedAt: at})
-	d.PutArchive(cluster.Archive{ID: "first", App: "blog", Volume: "data", CreatedAt: at, Scheduled: true})
-	if len(pendingVolumes(d.State())) != 0 {
-		t.Fatal("a volume is pending without a restore")
-	}
-	st := withInheritedArchives(withInheritedArchives(d.State(), at, 0), at, 0) // the first restore did not end
-	late := at.Add(2 * cluster.BackupsKept)
-	if len(pendingVolumes(st)) != 1 || !st.Archive("first").Inherited.Scheduled || inheritanceOver(st, st.Archive("first"), late) {
-		t.Fatalf("after two restores: %+v", st.Archive("first").Inherited)
-	}
-	d = st.Draft(2)
-	own := cluster.Archive{ID: "second", App: "blog", Volume: "data", CreatedAt: at.Add(time.Hour)}
-	d.PutArchive(own)
-	if st = d.State(); len(pendingVolumes(st)) != 0 || inheritanceOver(st, st.Archive("first"), late) {
-		t.Error("the volume is still pending, or its only backup is given up")
-	}
-	again := withInheritedArchives(st, late, 0)
-	if all := inheritedBy(again, pendingVolumes(again)[0]); len(all) != 2 || all[0].ID != "second" || all[1].ID != "first" {
-		t.Errorf("a third restore would use %+v", all)
-	}
-	own.Proven = late
-	if d.PutArchive(own); !inheritanceOver(d.State(), st.Archive("first"), late) {
-		t.Error("the inherited archive stays after the new one was verified")
-	}
-}
-
-func TestOnlyDataThatNoConnectedHostHasIsRefilled(t *testing.T) {
-	service := &cluster.Service{Kind: "postgres", Version: "17"}
-	primary := cluster.Volume{ID: "vol-1", App: "db", Name: service.Volume(), Node: "a", Written: true}
-	d := (&cluster.Snapshot{}).State().Draft(1)
-	d.PutApp(cluster.App{Name: "db", Service: service, Pair: &cluster.Pair{}})
-	d.PutVolume(primary)
-	d.PutVolume(cluster.Volume{ID: "vol-2", App: "db", Name: service.StandbyVolume(), Node: "b", Written: true})
-	for _, id := range []cluster.NodeID{"a", "b", "c"} {
-		d.PutNode(cluster.Node{ID: id, Apps: true, FeatureLevel: cluster.FeatureLevel})
-	}
-	d.PutNode(cluster.Node{ID: "o", Apps: true, FeatureLevel: cluster.LevelRecovery - 1})
-	has := func(id cluster.VolumeID, content cluster.VolumeContent) []cluster.HeldVolume {
-		return []cluster.HeldVolume{{ID: id, Content: content}}
-	}
-	for name, c := range map[string]struct {
-		connected string
-		held      scheduler.Holdings
-		want      fate
-	}{
-		"no node is connected":          {"", nil, fateOpen},
-		"the new host has not reported": {"c", nil, fateOpen},
-		"the new host is empty":         {"co", scheduler.Holdings{"c": nil}, fateLost},
-		"the new host has it":           {"c", scheduler.Holdings{"c": has("vol-1", cluster.ContentData)}, fateOpen},
-		"its host has it":               {"ac", scheduler.Holdings{"a": has("vol-1", cluster.ContentData)}, fateSurvives},
-		"its host has lost it":          {"a", scheduler.Holdings{"a": has("vol-1", cluster.ContentLost)}, fateLost},
-		"the standby survives":          {"b", scheduler.Holdings{"b": has("vol-2", cluster.ContentData)}, fateSurvives},
-	} {
-		connected := func(id cluster.NodeID) bool { return strings.Contains(c.connected, string(id)) }
-		if got := fateOf(d.State(), &primary, c.held, connected); got != c.want {
-			t.Errorf("%s: got %d, want %d", name, got, c.want)
-		}
 	}
 }

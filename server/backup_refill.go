@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"time"
 
@@ -143,13 +142,7 @@ func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
 	if err != nil {
 		return fateOpen
 	}
-	held := a.volumes.holdings(st)
-	a.volumes.mu.Lock()
-	maps.DeleteFunc(held, func(id cluster.NodeID, _ []cluster.HeldVolume) bool {
-		return a.volumes.reports[id] == nil || a.volumes.reports[id].Unknown
-	})
-	a.volumes.mu.Unlock()
-	return fateOf(st, v, held, a.connected)
+	return fateOf(st, v, a.volumes.knownHoldings(st), a.connected)
 }
 
 // settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.
@@ -220,7 +213,7 @@ func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name 
 	if left, _ := a.store.State().Volume(app.Name, name); left != nil && left.Incomplete {
 		return nil // keepVolumes is about to roll an interrupted attempt back
 	}
-	defer a.volumes.copying(app.Name, name)()
+	defer a.Filling(app.Name, name)()
 	if err := a.fillReplacement(ctx, app, lost, name, backup); err != nil {
 		return err
 	}
@@ -344,4 +337,61 @@ func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool 
 	}
 	own := st.ArchiveOf(x.App, x.Volume)
 	return own != nil && !own.Proven.IsZero()
+}
+
+// adviceWithoutBackup returns the options for a volume that has no backup.
+func adviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
+	if app.Service != nil && app.Service.Cache {
+		return "it is a cache, and starts empty"
+	}
+	return "it stays unavailable until its host joins again; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+}
+
+// withInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.
+func withInheritedArchives(st *cluster.State, now time.Time, wait time.Duration) *cluster.State {
+	d := st.Draft(st.Index())
+	for found := range st.Archives() {
+		x, inherited := *found, cluster.Inheritance{}
+		if x.Inherited != nil { // from an earlier restore, which may not have ended
+			inherited = *x.Inherited
+		}
+		if v, err := st.Volume(x.App, x.Volume); err == nil && (x.EndedAt.IsZero() || inherited.Volume != "") {
+			inherited.Volume = v.ID
+		}
+		if x.EndedAt.IsZero() {
+			inherited.Scheduled, x.EndedAt, x.Scheduled = x.Scheduled, now, false
+		}
+		inherited.Wait = wait
+		x.Inherited = &inherited
+		d.PutArchive(x)
+	}
+	for app := range st.Apps() {
+		if app.Service == nil || !app.Service.Cache {
+			continue
+		}
+		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(inheritedBy(d.State(), v)) == 0 {
+			emptyCache(d, *app, *v, now)
+		}
+	}
+	return d.State()
+}
+
+// emptyCache lets a cache start on any node, without a standby. It gets a new volume: the old one may survive on a
+// host, with an order that makes it wait for its standby.
+func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume, now time.Time) {
+	for _, a := range slices.Collect(d.State().AllocationsOf(app.Name)) {
+		d.RemoveAllocation(a)
+	}
+	if standby, err := d.State().Volume(app.Name, app.Service.StandbyVolume()); err == nil {
+		d.RemoveVolume(standby)
+	}
+	app.Pair, app.Formation = nil, cluster.CloneConfig(app.Formation)
+	delete(app.Formation, app.Service.Standby())
+	d.PutApp(app)
+	d.RemoveVolume(&v)
+	const unused = 1_000_000_000 // IDs that neither the original cluster nor another restore has reached
+	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
+	v.ID, v.CreatedAt = cluster.VolumeID(fmt.Sprintf("vol-%d", d.NextSequence())), now
+	v.Node, v.Written = "", false
+	d.PutVolume(v)
 }

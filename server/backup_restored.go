@@ -3,9 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
-	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -106,63 +104,6 @@ func withNodesDown(st *cluster.State, now time.Time) *cluster.State {
 		d.PutNode(n)
 	}
 	return d.State()
-}
-
-// withInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.
-func withInheritedArchives(st *cluster.State, now time.Time, wait time.Duration) *cluster.State {
-	d := st.Draft(st.Index())
-	for found := range st.Archives() {
-		x, inherited := *found, cluster.Inheritance{}
-		if x.Inherited != nil { // from an earlier restore, which may not have ended
-			inherited = *x.Inherited
-		}
-		if v, err := st.Volume(x.App, x.Volume); err == nil && (x.EndedAt.IsZero() || inherited.Volume != "") {
-			inherited.Volume = v.ID
-		}
-		if x.EndedAt.IsZero() {
-			inherited.Scheduled, x.EndedAt, x.Scheduled = x.Scheduled, now, false
-		}
-		inherited.Wait = wait
-		x.Inherited = &inherited
-		d.PutArchive(x)
-	}
-	for app := range st.Apps() {
-		if app.Service == nil || !app.Service.Cache {
-			continue
-		}
-		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(inheritedBy(d.State(), v)) == 0 {
-			emptyCache(d, *app, *v, now)
-		}
-	}
-	return d.State()
-}
-
-// emptyCache lets a cache start on any node, without a standby. It gets a new volume: the old one may survive on a
-// host, with an order that makes it wait for its standby.
-func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume, now time.Time) {
-	for _, a := range slices.Collect(d.State().AllocationsOf(app.Name)) {
-		d.RemoveAllocation(a)
-	}
-	if standby, err := d.State().Volume(app.Name, app.Service.StandbyVolume()); err == nil {
-		d.RemoveVolume(standby)
-	}
-	app.Pair, app.Formation = nil, cluster.CloneConfig(app.Formation)
-	delete(app.Formation, app.Service.Standby())
-	d.PutApp(app)
-	d.RemoveVolume(&v)
-	const unused = 1_000_000_000 // IDs that neither the original cluster nor another restore has reached
-	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
-	v.ID, v.CreatedAt = cluster.VolumeID(fmt.Sprintf("vol-%d", d.NextSequence())), now
-	v.Node, v.Written = "", false
-	d.PutVolume(v)
-}
-
-// adviceWithoutBackup returns the options for a volume that has no backup.
-func adviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
-	if app.Service != nil && app.Service.Cache {
-		return "it is a cache, and starts empty"
-	}
-	return "it stays unavailable until its host joins again; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
 }
 
 // probeTime bounds the attempt to reach a server of the cluster that is restored.

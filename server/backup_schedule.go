@@ -49,17 +49,15 @@ type stateProgress struct {
 	failures         int
 }
 
-func (s *stateBackups) part() part { return whileLeading("backups of the state", s.Run) }
-
 // Run makes backups whenever they are due, until ctx ends.
 func (s *stateBackups) Run(ctx context.Context) error {
-	defer s.archives.state.Store(nil)
+	defer s.archives.reportStateBackup(nil)
 	var p stateProgress
 	for {
 		st, began := s.store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
 			p = stateProgress{settings: settings}
-			s.archives.state.Store(nil)
+			s.archives.reportStateBackup(nil)
 		}
 		var made bool
 		var err error
@@ -85,7 +83,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 
 // report publishes the result, and records the first of several failures.
 func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
-	s.archives.state.Store(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: failureText(err)})
+	s.archives.reportStateBackup(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: failureText(err)})
 	if err == nil {
 		p.failures = 0
 	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
@@ -153,7 +151,7 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	}
 	var lacks error
 	for app := range s.store.State().Apps() {
-		lacks = cmp.Or(lacks, s.copies.align(ctx, app.Name))
+		lacks = cmp.Or(lacks, s.git.Sync(ctx, app.Name))
 	}
 	st, err := s.store.Read(ctx)
 	if err != nil {

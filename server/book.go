@@ -26,20 +26,20 @@ type book struct {
 
 	unsaved bool // what is at path is older than roster; for update alone
 
-	mu     sync.Mutex
-	roster *cluster.Roster           // guarded by mu, as is the rest
-	met    map[cluster.NodeID]string // where a node answered that was listed elsewhere
+	mu      sync.Mutex
+	current *cluster.Roster           // guarded by mu, as is the rest
+	met     map[cluster.NodeID]string // where a node answered that was listed elsewhere
 }
 
 // openBook reads what is at path; without it nobody is known.
 func openBook(path string, self cluster.NodeID, log *slog.Logger) (*book, error) {
-	b := &book{path: path, self: self, log: log, roster: &cluster.Roster{}, met: map[cluster.NodeID]string{}}
+	b := &book{path: path, self: self, log: log, current: &cluster.Roster{}, met: map[cluster.NodeID]string{}}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(data, b.roster)
+		err = json.Unmarshal(data, b.current)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the list of hosts: %w", err)
@@ -71,16 +71,16 @@ func (b *book) update(r *cluster.Roster) (saved bool) {
 func (b *book) take(r *cluster.Roster) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(r.Members) == 0 || r.Index < b.roster.Index || b.roster.Same(r) {
+	if len(r.Members) == 0 || r.Index < b.current.Index || b.current.Same(r) {
 		return false
 	}
 	for id := range b.met {
-		old, _ := b.roster.Member(id)
+		old, _ := b.current.Member(id)
 		if m, ok := r.Member(id); !ok || old.Address != m.Address {
 			delete(b.met, id) // it is gone, or said itself where it is after it was met elsewhere
 		}
 	}
-	b.roster = r
+	b.current = r
 	return true
 }
 
@@ -92,7 +92,7 @@ func (b *book) addresses(id cluster.NodeID) []string {
 	if at := b.met[id]; at != "" {
 		all = append(all, at)
 	}
-	if m, ok := b.roster.Member(id); ok && m.Address != "" && !slices.Contains(all, m.Address) {
+	if m, ok := b.current.Member(id); ok && m.Address != "" && !slices.Contains(all, m.Address) {
 		all = append(all, m.Address)
 	}
 	return all
@@ -102,7 +102,7 @@ func (b *book) addresses(id cluster.NodeID) []string {
 func (b *book) meet(id cluster.NodeID, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	m, known := b.roster.Member(id)
+	m, known := b.current.Member(id)
 	if !known || id == b.self {
 		return
 	}
@@ -121,7 +121,7 @@ func (b *book) called(id cluster.NodeID, from net.Addr) {
 		return
 	}
 	b.mu.Lock()
-	m, known := b.roster.Member(id)
+	m, known := b.current.Member(id)
 	b.mu.Unlock()
 	if _, port, err := net.SplitHostPort(m.Address); known && err == nil {
 		b.meet(id, net.JoinHostPort(host, port))
@@ -132,7 +132,7 @@ func (b *book) called(id cluster.NodeID, from net.Addr) {
 func (b *book) refuses(id cluster.NodeID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.roster.Refuses(id)
+	return b.current.Refuses(id)
 }
 
 // servers are the other servers.
@@ -140,7 +140,7 @@ func (b *book) servers() []cluster.NodeID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var all []cluster.NodeID
-	for _, m := range b.roster.Servers() {
+	for _, m := range b.current.Servers() {
 		if m.ID != b.self {
 			all = append(all, m.ID)
 		}
@@ -153,10 +153,17 @@ func (b *book) serverAddresses() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var all []string
-	for _, m := range b.roster.Servers() {
+	for _, m := range b.current.Servers() {
 		if m.Address != "" {
 			all = append(all, m.Address)
 		}
 	}
 	return all
+}
+
+// snapshot returns the newest roster.
+func (b *book) snapshot() *cluster.Roster {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.current
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -37,7 +38,7 @@ func TestAListOfHostsIsNotReplacedByAnOlderOne(t *testing.T) {
 
 // TestAListOfHostsThatWasNotSavedIsSavedLater: the disk may be full for a while.
 func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
-	said := &syncBuffer{}
+	said := &bytes.Buffer{}
 	path := filepath.Join(t.TempDir(), "later", "roster")
 	b, err := openBook(path, "1", slog.New(slog.NewTextHandler(said, nil)))
 	if err != nil {
@@ -58,7 +59,34 @@ func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
 	if !b.update(r) {
 		t.Error("not saved once that is possible")
 	}
-	if again, err := openBook(path, "1", b.log); err != nil || !again.roster.Same(r) {
-		t.Errorf("after a restart: %+v, %v", again.roster, err)
+	if again, err := openBook(path, "1", b.log); err != nil || !again.current.Same(r) {
+		t.Errorf("after a restart: %+v, %v", again.current, err)
+	}
+}
+
+// What is known of where a node was met goes with it, and with news of its address.
+func TestBookForgetsWhoWasMet(t *testing.T) {
+	b, err := openBook(t.TempDir()+"/roster.json", "1", slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	members := []cluster.Member{{ID: "1", Address: "10.0.0.1:7443", Server: true}, {ID: "2", Address: "10.0.0.2:7443", Server: true}, {ID: "3", Address: "10.0.0.3:7443", Server: true}}
+	b.update(&cluster.Roster{Members: members})
+	for _, id := range []cluster.NodeID{"2", "3"} {
+		b.meet(id, "10.0.9."+string(id)+":7443")
+		if got := b.addresses(id); len(got) != 2 {
+			t.Fatalf("%s is at %v", id, got)
+		}
+	}
+	b.update(&cluster.Roster{Members: members[:2], Removed: []cluster.NodeID{"3"}})
+	if got := b.addresses("2"); len(got) != 2 || got[0] != "10.0.9.2:7443" {
+		t.Errorf("a member is at %v", got)
+	}
+	if got := b.addresses("3"); len(got) != 0 {
+		t.Errorf("a removed node is at %v", got)
+	}
+	again, err := openBook(b.path, "1", b.log)
+	if err != nil || !again.refuses("3") || again.refuses("2") {
+		t.Errorf("after a restart: %v", err)
 	}
 }

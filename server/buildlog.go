@@ -21,7 +21,7 @@ const maxLogBytes = 16 << 20
 // has one writer and any number of readers, who may come before it exists.
 type buildLogs struct {
 	dir  string
-	keep func(labels []string, line cluster.OutputLine) // where lines can be searched; nil: nowhere
+	keep func(labels []string) *mesh.Lines // returns a writer to the searchable logs; nil: there are none
 	mu   sync.Mutex
 	live map[string]*liveLog // logs being written or waited for; guarded by mu
 }
@@ -86,7 +86,11 @@ func (b *buildLogs) create(name string, labels ...string) (*logWriter, error) {
 	if err := identity.SyncDir(b.dir); err != nil {
 		return nil, errors.Join(fmt.Errorf("begin log: %w", err), f.Close())
 	}
-	return &logWriter{logs: b, name: name, file: f, live: b.hold(name), notes: noteWriter(b.keep, append(labels, "source", string(cluster.OutputBuild)))}, nil
+	notes := &mesh.Lines{Take: func(string) {}}
+	if b.keep != nil {
+		notes = b.keep(append(labels, "source", string(cluster.OutputBuild)))
+	}
+	return &logWriter{logs: b, name: name, file: f, live: b.hold(name), notes: notes}, nil
 }
 
 // logWriter appends to a log. It is safe for concurrent use.

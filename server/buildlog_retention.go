@@ -1,10 +1,10 @@
 package server
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 
 	"paas/cluster"
@@ -18,8 +18,8 @@ const keptLogs = 5
 const trimmedLog = " !     this log was dropped to free disk space\n"
 
 // trimLogs drops the text of logs of all but an app's last builds and release commands.
-func (k *keeper) trimLogs() error {
-	st := k.store.State()
+func (d *deployer) trimLogs() error {
+	st := d.store.State()
 	var errs []error
 	for app := range st.Apps() {
 		var builds, commands []string // oldest first
@@ -35,7 +35,7 @@ func (k *keeper) trimLogs() error {
 		}
 		for _, names := range [][]string{builds, commands} {
 			for _, name := range names[:max(0, len(names)-keptLogs)] {
-				errs = append(errs, trimLog(filepath.Join(k.layout.builds(), name)))
+				errs = append(errs, trimLog(d.logs.path(name)))
 			}
 		}
 	}
@@ -53,12 +53,12 @@ func trimLog(path string) error {
 // sweepLogs removes the logs of builds and deployments that the state forgot. The
 // directory is listed before the state is read: a log in the list belongs to
 // something that the state has, if it still lives.
-func (k *keeper) sweepLogs() error {
-	entries, err := os.ReadDir(k.layout.builds())
+func (d *deployer) sweepLogs() error {
+	entries, err := os.ReadDir(d.logs.dir)
 	if err != nil {
 		return err
 	}
-	st := k.store.State()
+	st := d.store.State()
 	var errs []error
 	for _, e := range entries {
 		id, kind, _ := strings.Cut(e.Name(), ".")
@@ -72,9 +72,15 @@ func (k *keeper) sweepLogs() error {
 		if gone == nil {
 			continue
 		}
-		if err := os.Remove(filepath.Join(k.layout.builds(), e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := os.Remove(d.logs.path(e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			errs = append(errs, err)
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// trim frees disk space. It drops the text of old logs, sources that builds left, unfinished uploads, and images that
+// no release names.
+func (d *deployer) trim(ctx context.Context) error {
+	return errors.Join(d.trimLogs(), d.sweepSources(), d.images.Trim(ctx))
 }

@@ -12,8 +12,8 @@ import (
 // buildService implements api.BuildService.
 type buildService struct {
 	*deployer
-	copies *logCopier
-	git    *gitServer
+	copies   *logCopier
+	checkout checkoutFunc
 }
 
 // Builds implements api.BuildService.

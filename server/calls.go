@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/identity"
 	"paas/store/command"
 )
 
@@ -23,7 +24,8 @@ const (
 // before they enter the store.
 type nodeCalls struct {
 	*control
-	assign *assigner
+	edge   *identity.Authority
+	routes func(*cluster.State) *cluster.RouteTable
 }
 
 // LoadFile implements mesh.ServerCalls.
@@ -102,7 +104,7 @@ func (n *nodeCalls) SignEdge(ctx context.Context, csr []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	table := n.assign.routes(st)
+	table := n.routes(st)
 	chain, err := n.edge.SignHosts(csr, func(host string) bool {
 		if table.Domain != "" && host == "*."+string(table.Domain) {
 			return true

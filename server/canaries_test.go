@@ -38,22 +38,3 @@ func TestComparisonsSumUpRouters(t *testing.T) {
 		t.Error("what was seen of a canary outlives it")
 	}
 }
-
-func TestWishOf(t *testing.T) {
-	written := &cluster.Canary{Percent: 10, Time: 60e9}
-	for _, c := range []struct {
-		asked   string
-		written *cluster.Canary
-		want    *cluster.Canary
-	}{
-		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written, &cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
-	} {
-		got, err := wishOf(c.asked, c.written)
-		if err != nil || (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
-			t.Errorf("%q with %+v: %+v, %v; want %+v", c.asked, c.written, got, err, c.want)
-		}
-	}
-	if _, err := wishOf("all", nil); cluster.KindOf(err) != cluster.KindInvalid {
-		t.Errorf("all: %v", err)
-	}
-}

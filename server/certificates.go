@@ -11,7 +11,7 @@ import (
 )
 
 // certificateService implements api.CertificateService.
-type certificateService struct{ *control }
+type certificateService struct{ *certManager }
 
 // certificatePurpose binds a sealed key to its certificate.
 func certificatePurpose(id cluster.CertificateID) string { return "certificate/" + string(id) }

@@ -17,6 +17,7 @@ type clusterService struct {
 	*control
 	spaces *spaces
 	saver  *saver
+	cfg    Config
 }
 
 // Status implements api.ClusterService.

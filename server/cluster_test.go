@@ -108,7 +108,7 @@ func (g group) leader() (at int, others []int) {
 			if h.stop == nil {
 				continue
 			}
-			if now, _ := h.server.tenure.now(); now != nil {
+			if now, _ := h.server.currentTerm(); now != nil {
 				at = i
 			} else {
 				others = append(others, i)

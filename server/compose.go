@@ -2,140 +2,138 @@ package server
 
 import (
 	"context"
-	"fmt"
-	"net/http"
 	"time"
 
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/git"
-	"paas/server/outgoing"
-	"paas/server/signin"
+	"paas/server/archive"
 )
 
-// compose makes the parts and what connects them.
+// compose builds the features and connects them.
 func (s *Server) compose(c Config, began time.Time) error {
+	p := s.control
 	s.peers = newPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.log)
+	s.joins = &joinService{control: p, authority: s.trust.authority, alone: c.Alone}
 	if err := s.openImages(c); err != nil {
 		return err
 	}
-	listener, path, remove, err := listenHooks(s.layout)
+	domains, sessions, err := s.composeNodes(c)
 	if err != nil {
 		return err
 	}
-	s.people = &peopleService{&tokenService{s.control}, identity.NewPasswords(), signin.New(outgoing.Guard{Inside: true, Ports: s.ports})}
-	s.joins = &joinService{control: s.control, authority: s.trust.authority}
-	copies := &imageCopies{control: s.control, images: s.images, peers: s.peers}
-	ev := newEvidence()
-	assign := newAssigner(s.control)
-	fleet := newFleet(s.control, assign, ev, s.welcome)
-	deployer := &deployer{control: s.control, images: s.images, copies: copies, queue: newQueue(), logs: newBuildLogs(s.layout.builds()),
-		evidence: ev, spaces: fleet.spaces, canaries: fleet.canaries, running: map[cluster.BuildID]context.CancelCauseFunc{}, sources: map[string]bool{}}
-	pushes := &gitServer{control: s.control, repos: &git.Repositories{Dir: s.layout.git(), Hooks: s.layout.hooks(), Log: s.log},
-		deployer: deployer, hook: path, pushes: map[string]*push{}}
-	pushes.copies = &copier{control: s.control, git: pushes, peers: s.peers, turns: newQueue()}
-	s.hooks = &hookServer{git: pushes, listen: listener, remove: remove}
-	logCopies := &logCopier{control: s.control, logs: deployer.logs, copies: pushes.copies}
-	keeper := &keeper{control: s.control, deployer: deployer, git: pushes}
-	sessions := mesh.NewSessionServer(mesh.SessionServerConfig{Events: fleet,
-		Calls: &nodeCalls{control: s.control, assign: assign}, Sign: s.joins.renew, Logger: c.Logger})
-	s.disk = &ownDisk{control: s.control, spaces: fleet.spaces, stop: deployer.stopBuilds, trim: keeper.trim}
-	s.leader = &leader{control: s.control, trust: s.trust, deployer: deployer, fleet: fleet, began: began}
-	if err := s.measure(c, fleet, deployer.logs); err != nil {
+	deployer := newDeployer(p, deployConfig{Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
+		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter})
+	s.git, err = newGitServer(p, gitConfig{Deployer: deployer, Peers: s.peers,
+		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket()})
+	if err != nil {
 		return err
 	}
-	commands := newRuns(&terminalService{control: s.control, assign: assign, node: sessions.Node})
-	scaler := newAutoscaler(s.control, fleet.loads, &metricsService{s.measured})
-	databases, backups := s.newDatabases(deployer, sessions), &saver{s.control, s.images, pushes.copies}
-	s.join(
-		part{routes: []peerRoute{{"GET /trust", s.serveTrust, serversAsk()}}},
-		(&members{s.control, s.peers}).part(),
-		pushes.copies.part(),
-		copies.part(), logCopies.part(),
-		keeper.part(), s.disk.part(),
-		s.drains.part(), s.measured.part(),
-		s.alerts.part(), databases.part(), databases.archives.part(), (&stateBackups{backups, databases.archives}).part(),
-		whileLeading("scheduler", (&planner{control: s.control, fleet: fleet}).Run),
-		whileLeading("assignments", assign.Run), whileLeading("volumes", assign.keepVolumes),
-		scaler.part(),
-		whileLeading("leases", fleet.leases), whileLeading("expired tokens", s.people.forget), whileLeading("wildcard certificate", (&wildcards{control: s.control}).Run), whileLeading("unused certificates", newUnused(s.control).Run),
-		whileLeading("one-off commands", commands.Run), whileLeading("release commands", (&releaser{deployer: deployer, assign: assign, node: sessions.Node}).Run),
-	)
-	return s.mount(c, api.Services{
-		Apps:      &appService{control: s.control, deployer: deployer, git: pushes, keeper: keeper, runs: commands, archives: databases.archives},
-		Processes: &processService{control: s.control, deployer: deployer, fleet: fleet},
-		Autoscale: scaler, Traffic: &trafficService{s.control, s.people.passwords}, Usage: &usageService{s.control, fleet.loads}, Metrics: &metricsService{s.measured}, Alerts: s.alerts, AlertTargets: alertTargets{s.alerts.courier},
-		Config: &configService{s.control, deployer}, Releases: &releaseService{s.control, deployer, logCopies},
-		Deploys: deployer, Builds: &buildService{deployer, logCopies, pushes},
-		Logs:   &logService{s.control, sessions.Node},
-		Output: &outputService{s.measured}, Drains: s.drains, Caches: &cacheService{s.control, sessions.Node},
-		Terminals: commands.terminalService, Runs: commands, Links: linkService{deployer}, Databases: databases, Backups: databases.archives,
-		Domains: &domainService{s.control}, Certificates: &certificateService{s.control}, Volumes: &volumeService{s.control}, Events: &eventService{s.control}, Changes: &changeService{s.control}, Nodes: &nodeService{s.control, fleet},
-		Tokens: s.people, Sessions: s.people, Devices: &devices{tokenService: s.people.tokenService, all: map[string]*device{}}, Factors: s.people, Passkeys: s.people, Users: s.people, Access: s.people, Provider: s.people, SignIn: s.people, Joins: s.joins, Cluster: &clusterService{s.control, fleet.spaces, backups},
-	}, foreign{git: pushes, prometheus: &metricsService{s.measured}, exposition: &exposition{s.measured}}, sessions)
+	passwords := identity.NewPasswords()
+	s.auth = newAuth(p, authConfig{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
+	runner := newRuns(p, runsConfig{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
+	s.data = newDatabases(p, databaseConfig{Deployer: deployer, Sessions: sessions, Peers: s.peers,
+		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name, CopyPatience: c.copyPatience,
+		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
+	manager := newApps(p, appsConfig{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
+		Passwords: passwords, Node: sessions.Node})
+	s.leader = &leader{control: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
+	return s.mount(c, sessions, s.join(
+		s.clusterPart(s.data.Backups()),
+		s.fleet.Part(),
+		s.auth.Part(),
+		domains.Part(),
+		s.git.Part(),
+		deployer.Part(s.git.unpackKept),
+		manager.Part(),
+		s.fleet.DiskGuard(deployer.stopBuilds, manager.Trim),
+		s.observer.Part(),
+		newAlerter(p, s.observer.Metrics(), s.peers).Part(),
+		newAutoscaler(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
+		runner.Part(),
+		s.data.Part(),
+	))
 }
 
-// mount puts the API behind the listener.
-func (s *Server) mount(c Config, services api.Services, others foreign, sessions *mesh.SessionServer) error {
-	handler, routes, err := api.NewHandler(api.HandlerConfig{Services: services, Authenticate: s.authenticate, Called: s.called, Git: others.git, Prometheus: others.prometheus, Exposition: others.exposition,
-		Version: c.Version, Logger: c.Logger, Servers: s.book.serverAddresses})
+// composeNodes builds the features that the sessions of agents talk to.
+func (s *Server) composeNodes(c Config) (domains *certManager, sessions *mesh.SessionServer, err error) {
+	stores, err := c.stores(s.layout)
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	web := mesh.NewHandover(s.listener.Addr())
-	pages, err := newDashboard(s.control, s.trust.settings.ID, routes, web)
+	s.observer, err = newObserver(s.control, observeConfig{Peers: s.peers, Stores: stores, Dir: s.layout.telemetry(),
+		Node: func(id cluster.NodeID) (mesh.NodeCalls, error) { return sessions.Node(id) }})
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
-	s.front = &front{control: s.control, listener: s.listener, web: web, node: s.node.Load, handler: api.Beside(pages, namingSelf(s.self, newForwarder(s.control, handler, s.dialer, s.log))),
-		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.log}
-	return nil
+	s.fleet = newFleet(s.control, fleetConfig{Welcome: s.welcome, Samples: s.observer.AddSamples})
+	domains = newCertManager(s.control, certConfig{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
+		Edge: s.trust.edge, Routes: s.fleet.Assigner().routes})
+	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
+		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, Logger: c.Logger,
+	})
+	return domains, sessions, nil
 }
 
-// join takes over what the parts bring along, in their order.
-func (s *Server) join(parts ...part) {
+// clusterPart returns this package's own features: membership, status and backups of the state.
+func (s *Server) clusterPart(data *archives) part {
+	backups := &saver{control: s.control, images: s.images, git: s.git, layout: s.layout}
+	return part{
+		leading: []layer{
+			{name: "servers", run: (&members{s.control, s.peers}).Run},
+			{name: "backups of the state", run: (&stateBackups{backups, data}).Run},
+		},
+		routes: []peerRoute{serverRoute("GET /trust", s.serveTrust), serverRoute("GET /position", s.servePosition)},
+		API: func(all *api.Services) {
+			all.Joins = s.joins
+			all.Cluster = &clusterService{control: s.control, spaces: s.fleet.Spaces(), saver: backups, cfg: s.cfg}
+		},
+	}
+}
+
+// join registers the loops, routes and metrics of the parts in their order, and returns their API services.
+func (s *Server) join(parts ...part) (services api.Services) {
 	for _, p := range parts {
 		s.leader.loops = append(s.leader.loops, p.leading...)
 		s.always = append(s.always, p.always...)
 		for _, r := range p.routes {
-			s.peers.handle(r.pattern, r.serve, r.roles...)
+			s.peers.addRoute(r)
+		}
+		if p.API != nil {
+			p.API(&services)
+		}
+		if p.Metrics != nil {
+			s.observer.AddSource(p.Metrics)
 		}
 	}
+	return services
 }
 
-// measure makes the part that keeps what is measured and printed, and tells those who have
-// some of it. Alerts are found in it.
-func (s *Server) measure(c Config, f *fleet, logs *buildLogs) error {
-	stores, err := c.stores(s.layout)
+// mount puts the API and the dashboard behind the listener.
+func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Services) error {
+	handler, routes, err := api.NewHandler(api.HandlerConfig{
+		Services: services, Authenticate: s.auth.Authenticate, Called: s.called, Servers: s.serverAddresses,
+		Git: s.git, Prometheus: s.observer.Metrics(), Exposition: s.observer.Exposition(),
+		Version: c.Version, Logger: c.Logger,
+	})
 	if err != nil {
 		return err
 	}
-	s.measured, s.drains = newMeasurements(s.control, s.peers, stores), newDrainService(s.control, s.peers)
-	s.measured.kept, s.measured.sendOn = s.drains.take, s.drains.measured
-	if stores != nil {
-		if err := beginHistory(s.layout, s.measured.oldest); err != nil {
-			return fmt.Errorf("note which measurements are to be copied: %w", err)
-		}
+	web := mesh.NewHandover(s.listener.Addr())
+	pages, err := newDashboard(c, s.log, s.trust.settings.ID, routes, web)
+	if err != nil {
+		return err
 	}
-	f.measured, logs.keep = s.measured.heard, s.measured.note
-	s.alerts = newAlerter(s.control, &metricsService{s.measured}, s.peers)
+	s.front = &front{
+		control: s.control, book: s.book, listener: s.listener, web: web, node: s.node.Load,
+		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.log,
+		handler: api.Beside(pages, namingSelf(s.self, newForwarder(s.control, s.book, handler, s.dialer, s.log))),
+	}
 	return nil
 }
 
-// TakeOutput keeps what this host's replicas print (CBOR of []cluster.OutputStream).
+// TakeOutput stores a batch of log lines from this server's own agent.
 func (s *Server) TakeOutput(ctx context.Context, lines []byte) error {
-	return s.measured.takeOutput(ctx, s.self, lines)
+	return s.observer.AddLogs(ctx, lines)
 }
-
-// newDatabases makes the parts for services and backups.
-func (s *Server) newDatabases(d *deployer, sessions *mesh.SessionServer) *databaseService {
-	run := scripts{s.control, sessions}
-	databases := &databaseService{deployer: d, scripts: run, creations: newQueue(), archives: &archives{scripts: run, peers: s.peers, keepers: map[cluster.ArchiveID]*archiveKeeper{}}}
-	s.measured.databases = databases.readings
-	return databases
-}
-
-// foreign are the handlers of protocols that are not the API's own.
-type foreign struct{ git, prometheus, exposition http.Handler }

@@ -64,6 +64,8 @@ type Config struct {
 	asker issuance.Asker
 	// raftTimeout replaces Raft's timeouts and its lease in tests; 0 keeps the store's.
 	raftTimeout time.Duration
+	// copyPatience replaces the time that a copy waits for a node in tests.
+	copyPatience time.Duration
 	// images replaces builder.New in tests.
 	images func(builder.Config) (Images, error)
 }
@@ -222,6 +224,6 @@ func hostName() string {
 // openImages makes the builder and the registry.
 func (s *Server) openImages(c Config) (err error) {
 	s.images, err = c.images(builder.Config{Dir: s.layout.dir, Cluster: s.trust.settings.ID, Registry: builder.RegistryConfig{Addr: c.RegistryAddr},
-		Sources: mesh.NewImageSource(s.peers.client.Transport, s.imageServers), Network: c.BuildNetwork, Limits: c.BuildLimits, Binary: c.Binary, Logger: c.Logger})
+		Sources: mesh.NewImageSource(s.peers.transport(), s.imageServers), Network: c.BuildNetwork, Limits: c.BuildLimits, Binary: c.Binary, Logger: c.Logger})
 	return err
 }

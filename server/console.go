@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"paas/api"
-	"paas/cluster"
 )
 
 // These functions serve the person who runs the process: no request reaches them.
@@ -12,30 +11,26 @@ import (
 // NewAdminToken makes a lasting admin token, for the command line of the same
 // host.
 func (s *Server) NewAdminToken(ctx context.Context, name string) (string, error) {
-	return s.people.admin(ctx, name)
+	return s.auth.NewAdminToken(ctx, name)
 }
 
 // OneTimeToken makes a one-time login for the first admin, to be shown on the
 // server's own console. It is "" when there is an admin already, and on servers that
 // do not lead.
 func (s *Server) OneTimeToken(ctx context.Context) (string, error) {
-	if tenure, _ := s.tenure.now(); tenure == nil {
+	if tenure, _ := s.currentTerm(); tenure == nil {
 		return "", nil
 	}
-	return s.people.once(ctx)
+	return s.auth.OneTimeToken(ctx)
 }
 
 // LoginLink makes an address that opens the dashboard once, as an admin, to be shown on
 // the server's own console. It is "" on servers that do not lead.
 func (s *Server) LoginLink(ctx context.Context) (string, error) {
-	if tenure, _ := s.tenure.now(); tenure == nil {
+	if tenure, _ := s.currentTerm(); tenure == nil {
 		return "", nil
 	}
-	link, err := s.people.link(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, onceLife)
-	if err != nil {
-		return "", err
-	}
-	return link.URL, nil
+	return s.auth.LoginLink(ctx)
 }
 
 // FirstJoins makes join strings for the next hosts of a cluster that is this host

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/netip"
 	"strconv"
 	"time"
@@ -12,7 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/server/writecheck"
+	"paas/server/outgoing"
 	"paas/store"
 	"paas/store/command"
 )
@@ -20,28 +19,67 @@ import (
 // cleanupTime bounds what is still written after the one who asked has gone.
 const cleanupTime = 10 * time.Second
 
-// control has the tools that every part of the server works with.
+// controlConfig describes a Plane. Only Store and Sealer are required.
+type controlConfig struct {
+	Store  *store.Store
+	Sealer *identity.Sealer
+	Log    *slog.Logger
+	// Self and Zone are this server's.
+	Self cluster.NodeID
+	Zone string
+	// Book has the addresses of the other nodes.
+	Book *book
+	// Address is the host:port of this server's API in URLs.
+	Address string
+	// WebPorts are the router's ports in the URLs of apps.
+	WebPorts cluster.WebPorts
+	// Alone is set if no other node can join.
+	Alone bool
+	// NodePorts returns the addresses on which nodes listen for each other. Outgoing requests must not reach them.
+	NodePorts func() []netip.AddrPort
+	// CaughtUp is closed when this server has applied everything that was committed before it started.
+	CaughtUp <-chan struct{}
+}
+
+// control gives a feature access to the cluster state and to this server's place in the cluster. It holds no state of
+// any feature. It is safe for concurrent use.
 type control struct {
-	cfg     Config
-	log     *slog.Logger
-	layout  layout
-	store   *store.Store
-	sealer  *identity.Sealer
-	edge    *identity.Authority
-	self    cluster.NodeID
-	oneOffs *oneOffs
-	misfits *misfits
-	book    *book
-	tenure  *tenure
-	volumes volumeMemory
-	public  string // host:port of the listener for others, in URLs
-	// ports returns where the cluster's hosts listen for each other.
-	ports func() []netip.AddrPort
-	// caughtUp is closed when this server has applied all that was committed before
-	// it started: until then its state may be older than what was acknowledged.
-	caughtUp <-chan struct{}
-	// writeChecks holds the results of test writes to databases while this server leads.
-	writeChecks writecheck.Results
+	store  *store.Store
+	sealer *identity.Sealer
+	log    *slog.Logger
+	self   cluster.NodeID
+
+	config controlConfig
+	tenure *tenure
+}
+
+// newControl returns a Plane. It starts nothing.
+func newControl(c controlConfig) *control {
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Book == nil {
+		c.Book = &book{self: c.Self, log: c.Log, current: &cluster.Roster{}}
+	}
+	if c.NodePorts == nil {
+		c.NodePorts = func() []netip.AddrPort { return nil }
+	}
+	if c.CaughtUp == nil {
+		c.CaughtUp = c.Store.CaughtUp()
+	}
+	return &control{store: c.Store, sealer: c.Sealer, log: c.Log, self: c.Self, config: c, tenure: newTenure()}
+}
+
+// hasCaughtUp returns a channel that is closed when this server has applied everything that was committed before it
+// started. Until then its state may lack acknowledged writes.
+func (c *control) hasCaughtUp() <-chan struct{} { return c.config.CaughtUp }
+
+// address returns the host:port of this server's API in URLs.
+func (c *control) address() string { return c.config.Address }
+
+// guard returns the policy for outgoing connections. private allows addresses in private networks.
+func (c *control) guard(private bool) outgoing.Guard {
+	return outgoing.Guard{Inside: private, Ports: c.config.NodePorts}
 }
 
 // by says for the store who ctx acts for, and which request it is.
@@ -130,21 +168,21 @@ func (c *control) appURL(st *cluster.State, app cluster.AppName) string {
 	if a, err := st.App(app); err == nil && a.Service != nil {
 		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
 	}
-	return c.cfg.webPorts().URL(st.Settings().Host(app))
+	return c.config.WebPorts.URL(st.Settings().Host(app))
 }
 
 // dashboardURL returns the dashboard's address for browsers. They trust plain HTTP on their own
 // host, and no certificate of the cluster's.
 func (c *control) dashboardURL() string {
-	if c.cfg.Alone && c.store.State().Settings().Domain == "localhost" {
-		return "http://localhost:" + strconv.Itoa(c.cfg.PublicHTTP)
+	if c.config.Alone && c.store.State().Settings().Domain == "localhost" {
+		return "http://localhost:" + strconv.Itoa(c.config.WebPorts.HTTP)
 	}
-	return "https://" + c.public
+	return "https://" + c.config.Address
 }
 
 // gitURL returns the address that the app is pushed to.
 func (c *control) gitURL(app cluster.AppName) string {
-	return fmt.Sprintf("https://%s/git/%s.git", c.public, app)
+	return fmt.Sprintf("https://%s/git/%s.git", c.config.Address, app)
 }
 
 // configPurpose binds a sealed value to its app and key.
@@ -178,8 +216,19 @@ func (c *control) unseal(app cluster.AppKey, config map[string]cluster.Secret) (
 	return plain, nil
 }
 
-// publicAddress is the listener as others reach it.
-func publicAddress(host string, listener net.Addr) string {
-	_, port, _ := net.SplitHostPort(listener.String())
-	return net.JoinHostPort(host, port)
+// authWait is how long a request that came before the state did may wait for it.
+const authWait = 10 * time.Second
+
+// awaitState returns when this server has applied what was committed before it
+// started.
+func (c *control) awaitState(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, authWait)
+	defer cancel()
+	select {
+	case <-c.hasCaughtUp():
+		return nil
+	case <-ctx.Done():
+		return cluster.Errorf(cluster.KindUnavailable, "starting", "the server cannot check tokens yet").
+			Because("it is starting and reads its state").WithHint("try again in a few seconds")
+	}
 }

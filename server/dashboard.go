@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"crypto/tls"
+	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -15,8 +16,8 @@ import (
 
 // newDashboard makes the pages. They ask the API, whose routes they know, through web, as clients
 // on the network do.
-func newDashboard(c *control, id cluster.ClusterID, routes []api.Route, web *mesh.Handover) (http.Handler, error) {
-	client, err := api.NewClient(api.ClientConfig{URL: "http://localhost", Version: c.cfg.Version, Dial: func(context.Context) (net.Conn, error) {
+func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api.Route, web *mesh.Handover) (http.Handler, error) {
+	client, err := api.NewClient(api.ClientConfig{URL: "http://localhost", Version: c.Version, Dial: func(context.Context) (net.Conn, error) {
 		near, far := net.Pipe()
 		go web.Give(far)
 		return near, nil
@@ -27,12 +28,12 @@ func newDashboard(c *control, id cluster.ClusterID, routes []api.Route, web *mes
 	// Parsing templates and packing assets is a third of the processor time of a start, and many
 	// servers never show a page.
 	load := sync.OnceValues(func() (http.Handler, error) {
-		return ui.New(ui.Config{API: client, Routes: routes, Cluster: id, Logger: c.cfg.Logger})
+		return ui.New(ui.Config{API: client, Routes: routes, Cluster: id, Logger: c.Logger})
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		pages, err := load()
 		if err != nil {
-			c.log.Error("the dashboard cannot be shown", "err", err)
+			log.Error("the dashboard cannot be shown", "err", err)
 			api.WriteProblem(w, err, "")
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
+	"paas/server/writecheck"
 	"paas/services"
 	"paas/store/command"
 )
@@ -17,9 +18,10 @@ import (
 // databaseService implements api.DatabaseService.
 type databaseService struct {
 	*deployer
-	scripts  scripts
-	archives *archives
-	cares    sync.Map // *serviceCare by the service's name
+	scripts     scripts
+	archives    *archives
+	writeChecks writecheck.Results // while this server leads
+	cares       sync.Map           // *serviceCare by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
 	creations *queue
 	watchers  sync.Map // *pairs.Watcher by the service's name
@@ -87,7 +89,7 @@ func (s *databaseService) describeService(ctx context.Context, in api.CreateServ
 	}
 	j = job{app: in.Name, image: recipe.ImageOf(create.Service.Version), plan: &plan, description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
 	if create.By = s.by(ctx); twin == nil {
-		create.Login, err = s.newLogin(recipe, "")
+		create.Login, err = newLogin(s.deployer.control, recipe, "")
 	} else {
 		var config map[string]cluster.Redacted
 		config, err = s.unseal(twin.Key(), twin.Config)
@@ -217,7 +219,7 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 			return nil, err
 		}
 		next := command.CreateRelease{By: s.by(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
-		err = s.asService(&next, app, plan, "")
+		err = asService(s.deployer.control, &next, app, plan, "")
 		if plan.MemoryBytes < services.PlanOf(*app.Service, now).MemoryBytes {
 			next.Rollout.MinHealthy = plan.FillTime()
 		}

@@ -32,11 +32,6 @@ func (s *databaseService) careOf(name cluster.AppName) *serviceCare {
 	return care.(*serviceCare)
 }
 
-func (s *databaseService) part() part {
-	return part{leading: []layer{{"services", s.Run}, {"standbys", s.watchPairs},
-		{"copies", s.runCopies}, {"interrupted restores", s.undoInterrupted}}}
-}
-
 // Run keeps the logins, measurements and upgrades of all services up to date until ctx ends.
 func (s *databaseService) Run(ctx context.Context) error {
 	return forEach(ctx, s.control, servicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {

@@ -29,7 +29,7 @@ func (s *databaseService) checkWrites(ctx context.Context, name cluster.AppName,
 
 // writeError says why a service's primary does not commit although its replica counts as healthy; "" if nothing is
 // known against it.
-func (c *control) writeError(st *cluster.State, app *cluster.App) string {
+func (s *databaseService) writeError(st *cluster.State, app *cluster.App) string {
 	primary := st.Member(app.Name, app.Service.Process())
 	if primary == nil || primary.Observed.State != cluster.AllocationHealthy {
 		return ""
@@ -37,7 +37,7 @@ func (c *control) writeError(st *cluster.State, app *cluster.App) string {
 	if n, err := st.Node(primary.Node); err != nil || n.State == cluster.NodeDown {
 		return "its node is down"
 	}
-	return c.writeChecks.Of(primary).Error
+	return s.writeChecks.Of(primary).Error
 }
 
 // healthReadings returns the metrics of test writes and failovers.

@@ -19,13 +19,13 @@ import (
 const loginPurpose = "services/login"
 
 // newLogin draws a password for the user that follows one.
-func (c *control) newLogin(recipe *services.Recipe, after string) (cluster.Login, error) {
+func newLogin(c *control, recipe *services.Recipe, after string) (cluster.Login, error) {
 	password, err := c.sealer.Seal([]byte(identity.NewSecret().Reveal()), loginPurpose)
 	return cluster.Login{User: recipe.UserAfter(after), Password: password}, err
 }
 
 // serviceURL returns the URL of a service at host, with its newest login.
-func (c *control) serviceURL(app *cluster.App, recipe *services.Recipe, host cluster.Hostname) (cluster.Redacted, error) {
+func serviceURL(c *control, app *cluster.App, recipe *services.Recipe, host cluster.Hostname) (cluster.Redacted, error) {
 	password, err := c.sealer.Open(app.Logins[0].Password, loginPurpose)
 	return recipe.URLAt(host, app.Logins[0].User, cluster.Redacted(password)), err
 }
@@ -39,7 +39,7 @@ func (s *databaseService) ServiceURL(ctx context.Context, name cluster.AppName) 
 	if err != nil {
 		return nil, err
 	}
-	url, err := s.serviceURL(app, recipe, name.PrivateHost())
+	url, err := serviceURL(s.deployer.control, app, recipe, name.PrivateHost())
 	return &api.ServiceURL{URL: url.Reveal()}, err
 }
 

@@ -75,7 +75,7 @@ func (s *databaseService) beginRestore(ctx context.Context, r *report, in api.Cr
 	}
 	begin := command.BeginCopy{App: in.Name, Service: &create, Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
 		Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.plan.Name, Standby: standbyOf(in)}}
-	res, err := s.followCopy(ctx, r, begin, leave)
+	res, err := s.archives.followCopy(ctx, r, begin, leave)
 	if err == nil {
 		return res, nil
 	}
@@ -131,7 +131,7 @@ func (s *databaseService) fillAndRelease(ctx context.Context, r *report, v *clus
 	if backup != nil {
 		j.description = backup.description()
 		j.prepare = func(image cluster.Image) error {
-			return s.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return backup.fill(ctx, r, target, image) })
+			return s.archives.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return backup.fill(ctx, r, target, image) })
 		}
 	}
 	return s.run(ctx, r, j)

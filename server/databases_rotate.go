@@ -27,7 +27,7 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 		}
 		logins := app.Logins
 		if len(logins) == 1 {
-			login, err := s.newLogin(recipe, logins[0].User)
+			login, err := newLogin(s.deployer.control, recipe, logins[0].User)
 			if err != nil {
 				return "", err
 			}
@@ -46,7 +46,7 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 
 // retireLogin moves all linked apps to the next login, and ends the old one.
 func (s *databaseService) retireLogin(ctx context.Context, r *report, name cluster.AppName, old, next cluster.Login) error {
-	change, err := s.loginChange(old, next)
+	change, err := changeOfLogin(s.deployer.control, old, next)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (s *databaseService) retireLogin(ctx context.Context, r *report, name clust
 		}
 	}
 	st := s.store.State()
-	renewed, err := s.renewedValues(st, st.LinkedTo(name), change)
+	renewed, err := renewedValues(s.deployer.control, st, st.LinkedTo(name), change)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (s *databaseService) replaceLogin(ctx context.Context, r *report, name clus
 }
 
 // renewedValues finds the old login in the kept releases of apps. Equal values share a box, because a rollback compares boxes.
-func (c *control) renewedValues(st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
+func renewedValues(c *control, st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
 	var all []command.RenewedValue
 	for _, name := range apps {
 		app, err := st.App(name)
@@ -133,7 +133,7 @@ func (c *control) renewedValues(st *cluster.State, apps []cluster.AppName, chang
 // loginChange holds two logins as URLs have them: USER:PASSWORD.
 type loginChange struct{ old, next string }
 
-func (c *control) loginChange(old, next cluster.Login) (loginChange, error) {
+func changeOfLogin(c *control, old, next cluster.Login) (loginChange, error) {
 	from, err := c.sealer.Open(old.Password, loginPurpose)
 	if err != nil {
 		return loginChange{}, err

@@ -59,7 +59,7 @@ func (s *databaseService) removeStandby(ctx context.Context, r *report, app *clu
 	}
 	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, time.Minute))
 	defer cancel()
-	now, err := s.awaitApp(patient, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
+	now, err := awaitApp(patient, s.deployer.control, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
 	switch {
 	case err != nil && !errors.Is(err, context.DeadlineExceeded):
 		return "", err
@@ -72,7 +72,7 @@ func (s *databaseService) removeStandby(ctx context.Context, r *report, app *clu
 }
 
 // awaitApp waits until done accepts an app.
-func (c *control) awaitApp(ctx context.Context, name cluster.AppName, done func(*cluster.App) bool) (app *cluster.App, err error) {
+func awaitApp(ctx context.Context, c *control, name cluster.AppName, done func(*cluster.App) bool) (app *cluster.App, err error) {
 	err = c.until(ctx, func(st *cluster.State) (ok bool, err error) {
 		app, err = st.App(name)
 		return err == nil && done(app), err

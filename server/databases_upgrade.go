@@ -42,7 +42,7 @@ func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppNa
 				return "", err
 			}
 		}
-		_, err = s.awaitApp(ctx, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
+		_, err = awaitApp(ctx, s.deployer.control, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
 		return fmt.Sprintf("%s serves alone; to remove the other one: paas services destroy %s", serving, following), err
 	})
 }

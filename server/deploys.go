@@ -27,13 +27,18 @@ import (
 // nothing is left. From then on the deployment is the cluster's, watched or not.
 type deployer struct {
 	*control
-	images   Images
-	copies   *imageCopies
-	queue    *queue
-	logs     *buildLogs
-	spaces   *spaces
-	evidence *evidence
-	canaries *comparisons
+	images    Images
+	copies    *imageCopies
+	queue     *queue
+	logs      *buildLogs
+	spaces    *spaces
+	evidence  *evidence
+	canaries  *comparisons
+	misfits   *misfits
+	routers   func() map[cluster.NodeID]cluster.RouterStatus
+	tmp       string // holds the sources of running builds
+	releaser  *releaser
+	logCopies *logCopier
 
 	mu      sync.Mutex
 	running map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
@@ -305,7 +310,7 @@ func (d *deployer) room() error { return d.spaces.room(d.self, nodeName(d.store.
 func (d *deployer) sourceDir() (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	dir, err := os.MkdirTemp(d.layout.tmp(), "source-")
+	dir, err := os.MkdirTemp(d.tmp, "source-")
 	if err != nil {
 		return "", fmt.Errorf("make build directory: %w", err)
 	}
@@ -317,7 +322,7 @@ func (d *deployer) sourceDir() (string, error) {
 func (d *deployer) sweepSources() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	all, err := filepath.Glob(filepath.Join(d.layout.tmp(), "source-*"))
+	all, err := filepath.Glob(filepath.Join(d.tmp, "source-*"))
 	if err != nil {
 		return err
 	}
@@ -373,7 +378,7 @@ func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id clus
 		Commit: j.commit, Image: made.Image, Processes: made.Processes, Rollout: made.Rollout,
 		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.push, Canary: canary, Pushed: j.kept, Prebuilt: j.image}
 	if app.Service != nil {
-		if err := d.asService(&release, app, *j.plan, j.peerPassword); err != nil {
+		if err := asService(d.control, &release, app, *j.plan, j.peerPassword); err != nil {
 			return command.Outcome{}, err
 		}
 	}

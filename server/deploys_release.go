@@ -32,8 +32,9 @@ const (
 // so that no server begins it a second time.
 type releaser struct {
 	*deployer
-	assign *assigner
-	node   func(cluster.NodeID) (mesh.NodeCalls, error)
+	assign  *assigner
+	oneOffs *oneOffs
+	node    func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
 // Run runs the commands of releasing deployments while this server leads.
@@ -255,3 +256,6 @@ func storableTraffic(st *cluster.State, r *report, all map[cluster.ProcessType]c
 	all[cluster.ProcessWeb] = web
 	return all
 }
+
+// cacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
+const cacheTooEarly = "the cache keeps its default until all servers are upgraded: "

@@ -46,7 +46,7 @@ func roomForRollback(st *cluster.State, c command.Rollback) error {
 }
 
 // asService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
-func (c *control) asService(release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
+func asService(c *control, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {
 		return err

@@ -49,22 +49,3 @@ func TestACommandLineLogsInWithABrowser(t *testing.T) {
 		t.Errorf("logged in as %+v, %v", who, err)
 	}
 }
-
-func TestWaitingLoginsAreBounded(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	d := &devices{tokenService: &tokenService{h.server.control}, all: map[string]*device{}}
-	var first string
-	for i := range maxDevices + 10 {
-		x, err := d.StartDevice(t.Context(), api.StartDevice{Name: "x"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if i == 0 {
-			first = x.Code
-		}
-	}
-	if _, err := d.Device(t.Context(), first); len(d.all) != maxDevices || err == nil {
-		t.Errorf("%d logins wait, the oldest too: %t", len(d.all), err == nil)
-	}
-}

@@ -11,7 +11,6 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
-	"paas/server/outgoing"
 	"paas/server/zones"
 	"paas/store/command"
 )
@@ -35,12 +34,12 @@ func wildcardOf(st *cluster.State) cluster.Hostname {
 }
 
 // zoneAccount opens the cluster's account at a DNS provider.
-func (c *control) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
+func (c *certManager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
 	secret, err := c.sealer.Open(a.Secret, dnsSecretPurpose)
 	if err != nil {
 		return nil, err
 	}
-	guard := outgoing.Guard{Inside: true, Ports: c.ports}
+	guard := c.guard(true)
 	web := guard.Web(&http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}, DisableKeepAlives: true}, 10*time.Second)
 	return zones.Open(a, cluster.Redacted(secret), zones.Config{HTTP: web, Guard: guard})
 }
@@ -103,7 +102,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 }
 
 // newOrderKey returns the key of the account at the certificate authority, a new one if there is none.
-func (c *control) newOrderKey(st *cluster.State) (cluster.Secret, error) {
+func (c *certManager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	if old := st.DNSAccount(); old != nil {
 		return old.OrderKey, nil
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // domainService implements api.DomainService.
-type domainService struct{ *control }
+type domainService struct{ *certManager }
 
 // Domains implements api.DomainService.
 func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]api.DomainInfo, error) {

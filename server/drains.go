@@ -16,7 +16,6 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/drain"
-	"paas/server/outgoing"
 	"paas/store/command"
 	"paas/telemetry"
 )
@@ -49,10 +48,6 @@ type runningDrain struct {
 
 func newDrainService(c *control, p *peering) *drainService {
 	return &drainService{control: c, peers: p, pumps: map[cluster.DrainName]*runningDrain{}, unusable: map[cluster.DrainName]time.Time{}}
-}
-
-func (s *drainService) part() part {
-	return part{always: []layer{{"drains", s.Run}}, routes: []peerRoute{{"GET /drains", s.serveStates, serversAsk()}}}
 }
 
 // Run keeps a pump for each drain until ctx ends.
@@ -110,7 +105,7 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	if err := json.Unmarshal(text, &t); err != nil {
 		return nil, errors.New("read the target of a drain: it is damaged") // err may repeat a part of it
 	}
-	return drain.New(&t, outgoing.Guard{Inside: d.Inside, Ports: s.ports})
+	return drain.New(&t, s.guard(d.Inside))
 }
 
 // current returns the record of the drain in st, which has its app's present name; nil if it was removed.
@@ -202,7 +197,7 @@ func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.
 	all := s.states()
 	var mu sync.Mutex
 	var g errgroup.Group
-	for _, id := range s.book.servers() {
+	for _, id := range s.otherServers() {
 		if id == s.self {
 			continue
 		}

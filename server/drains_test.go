@@ -1,24 +1,20 @@
 package server
 
 import (
-	"bytes"
 	"compress/gzip"
 	"encoding/json"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/fxamacker/cbor/v2"
 
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // logHost takes NDJSON and keeps the texts.
@@ -85,7 +81,7 @@ func TestDrainsGetWhatTheyAreFor(t *testing.T) {
 		}
 		return m
 	}
-	h.await("the pumps run", func() bool { return len(h.server.drains.states()) == 3 })
+	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 3 })
 	text, err := cbor.Marshal([]cluster.OutputStream{
 		{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.OutputLine{{At: 1, Text: "a"}}},
 		{Labels: []string{"app", "shop", "source", "router"}, Lines: []cluster.OutputLine{{At: 2, Text: "b"}}},
@@ -113,9 +109,9 @@ func TestDrainsGetWhatTheyAreFor(t *testing.T) {
 	if err := h.client.RemoveDrain(t.Context(), "blog-https"); err != nil {
 		t.Fatal(err)
 	}
-	h.await("the pump ends", func() bool { return len(h.server.drains.states()) == 2 })
+	h.await("the pump ends", func() bool { return len(h.server.observer.DrainStates()) == 2 })
 	h.restart()
-	h.await("the pumps run again", func() bool { return len(h.server.drains.states()) == 2 })
+	h.await("the pumps run again", func() bool { return len(h.server.observer.DrainStates()) == 2 })
 }
 
 // TestAnAppsTokenMakesDrainsOfThatApp asks with a token that is for one app.
@@ -168,7 +164,9 @@ func TestDrainsAddUpWhatAllServersSent(t *testing.T) {
 	if _, err := g[0].client.AddDrain(t.Context(), api.AddDrain{App: "blog", Name: "logs", Sources: []cluster.OutputSource{cluster.OutputApp}, URL: cluster.Redacted(target.URL)}); err != nil {
 		t.Fatal(err)
 	}
-	g.await("both servers have the drain", func() bool { return len(g[0].server.drains.states()) == 1 && len(g[1].server.drains.states()) == 1 })
+	g.await("both servers have the drain", func() bool {
+		return len(g[0].server.observer.DrainStates()) == 1 && len(g[1].server.observer.DrainStates()) == 1
+	})
 	for i, h := range g {
 		text, err := cbor.Marshal([]cluster.OutputStream{{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.OutputLine{{At: 1, Text: h.name}}}})
 		if err != nil {
@@ -187,29 +185,5 @@ func TestDrainsAddUpWhatAllServersSent(t *testing.T) {
 	defer target.mu.Unlock()
 	if len(target.texts) != 2 {
 		t.Errorf("the target got %v, want each line once", target.texts)
-	}
-}
-
-// TestUnusableDrainIsLoggedOnce: and once more when it was made anew.
-func TestUnusableDrainIsLoggedOnce(t *testing.T) {
-	sealer, err := identity.NewSealer(make([]byte, 32))
-	if err != nil {
-		t.Fatal(err)
-	}
-	var log bytes.Buffer
-	s := newDrainService(&control{sealer: sealer, log: slog.New(slog.NewTextHandler(&log, nil))}, nil)
-	made := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	var running sync.WaitGroup
-	for i, at := range []time.Time{made, made, made, made.Add(time.Hour), made.Add(time.Hour)} {
-		var d cluster.Draft
-		d.PutDrain(cluster.Drain{Name: "logs", CreatedAt: at})
-		s.settle(t.Context(), d.State(), &running)
-		want := 1
-		if at.After(made) {
-			want = 2
-		}
-		if got := strings.Count(log.String(), "a drain cannot be used"); got != want {
-			t.Errorf("after %d states it is logged %d times, want %d", i+1, got, want)
-		}
 	}
 }

@@ -11,9 +11,12 @@ import (
 // TestExpiryOfPublicCertificates reads them where routers put them.
 func TestExpiryOfPublicCertificates(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	sealer, trust := h.server.sealer, h.server.trust
-	d := h.server.store.State().Draft(100)
+	p := newTestPlane(t)
+	authority, err := identity.NewAuthority("test", time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sealer, d := p.sealer, p.store.State().Draft(100)
 	put := func(key, text string) {
 		t.Helper()
 		sealed, err := sealer.Seal([]byte(text), filePurpose(key))
@@ -25,9 +28,9 @@ func TestExpiryOfPublicCertificates(t *testing.T) {
 	for _, host := range []cluster.Hostname{"shop.example.com", "new.example.com"} {
 		d.PutDomain(cluster.Domain{Host: host, App: "shop"})
 	}
-	put("certificates/ca/shop.example.com/shop.example.com.crt", trust.authority.CertificatePEM())
+	put("certificates/ca/shop.example.com/shop.example.com.crt", authority.CertificatePEM())
 	put("certificates/ca/shop.example.com/shop.example.com.key", "a key")
-	put("certificates/ca/gone.example.com/gone.example.com.crt", trust.authority.CertificatePEM())
+	put("certificates/ca/gone.example.com/gone.example.com.crt", authority.CertificatePEM())
 	put("certificates/ca/new.example.com/new.example.com.crt", "nothing yet")
 	e := &expiries{sealer: sealer, known: map[string]expiry{}}
 	for range 2 { // the second time from memory

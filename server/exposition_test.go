@@ -12,36 +12,6 @@ import (
 	"paas/identity"
 )
 
-func TestExposition(t *testing.T) {
-	host := cluster.Reading{Labels: []string{"node", `a "b"`, "zone", "z"}}
-	host.Add(cluster.MetricNodeUp, 1)
-	var whole cluster.Reading
-	whole.Add(cluster.MetricServers, 3)
-	app := cluster.Reading{Labels: []string{"app", "blog"}}
-	app.Add(cluster.MetricRouterDurations+`_bucket{le="0.1"}`, 2)
-	app.Add(cluster.MetricRouterDurations+"_count", 2.5)
-	app.Add(`jobs{queue="mail"}`, 7)
-	var text strings.Builder
-	if err := expose(&text, []cluster.Reading{host, whole, app}); err != nil {
-		t.Fatal(err)
-	}
-	want := `jobs{app="blog",queue="mail"} 7
-# HELP paas_node_up 1 while the host's agent is heard, else 0
-# TYPE paas_node_up gauge
-paas_node_up{node="a \"b\"",zone="z"} 1
-# HELP paas_router_request_duration_seconds Time until an app's answer began
-# TYPE paas_router_request_duration_seconds histogram
-paas_router_request_duration_seconds_bucket{app="blog",le="0.1"} 2
-paas_router_request_duration_seconds_count{app="blog"} 2.5
-# HELP paas_servers Servers that vote
-# TYPE paas_servers gauge
-paas_servers 3
-`
-	if text.String() != want {
-		t.Errorf("got:\n%s\nwant:\n%s", &text, want)
-	}
-}
-
 // TestExpositionOfOneHost: "self" is the host that was asked, and what is the cluster's own comes
 // with the leader's, so that nothing is told twice.
 func TestExpositionOfOneHost(t *testing.T) {
@@ -50,7 +20,7 @@ func TestExpositionOfOneHost(t *testing.T) {
 	agent := h.member(identity.RoleAgent)
 	reading := cluster.Reading{}
 	reading.Add(cluster.MetricNodeCPUs, 7)
-	h.server.measured.heard(agent.ID, []cluster.Reading{reading}, time.Now())
+	h.server.observer.AddSamples(agent.ID, []cluster.Reading{reading}, time.Now())
 	ask := func(query string) (int, string) {
 		req := h.get("/metrics" + query)
 		req.Header.Set("Authorization", "Bearer "+h.token)

@@ -42,14 +42,15 @@ const (
 // leader that judges them.
 type forwarder struct {
 	*control
+	book  *book
 	local http.Handler
 	proxy *httputil.ReverseProxy
 }
 
-func newForwarder(c *control, local http.Handler, d *mesh.Dialer, log *slog.Logger) *forwarder {
+func newForwarder(c *control, b *book, local http.Handler, d *mesh.Dialer, log *slog.Logger) *forwarder {
 	t := d.Transport("http/1.1", peerDialTime)
 	t.ResponseHeaderTimeout = 0 // a change may wait for its turn
-	f := &forwarder{control: c, local: local}
+	f := &forwarder{control: c, book: b, local: local}
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.Host = "https", r.In.Host
@@ -140,7 +141,7 @@ func refuse(w http.ResponseWriter, r *http.Request, err error) {
 // asLeader serves what another server passed on, or says at once that it should look
 // for another leader.
 func (f *forwarder) asLeader(w http.ResponseWriter, r *http.Request) {
-	if tenure, _ := f.tenure.now(); tenure != nil {
+	if tenure, _ := f.currentTerm(); tenure != nil {
 		if r.Header.Get("Upgrade") != "" {
 			f.local.ServeHTTP(w, r)
 			return

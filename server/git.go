@@ -35,6 +35,8 @@ type gitServer struct {
 	repos    *git.Repositories
 	deployer *deployer
 	copies   *copier
+	tmp      string
+	hooks    *hookServer
 	hook     string // socket that hooks meet the server at
 
 	mu       sync.Mutex
@@ -206,7 +208,7 @@ func (g *gitServer) receive(w http.ResponseWriter, r *http.Request, app *cluster
 		return
 	}
 	defer readRest(w, r)
-	tenure, _ := g.tenure.now()
+	tenure, _ := g.currentTerm()
 	if tenure == nil {
 		g.refuse(w, errNotLeading)
 		return

@@ -308,10 +308,7 @@ func (c *clone) pushUntil(what string) {
 
 // pushes counts those that the server has not done with.
 func (h *host) pushes() int {
-	g := h.server.hooks.git
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	return len(g.pushes)
+	return h.server.git.Pushes()
 }
 
 // deployment awaits the end of the app's newest deployment and returns it.

@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/binary"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -71,16 +71,16 @@ func TestGitBrokenPushesLeaveNothing(t *testing.T) {
 		}
 	}
 	for what, body := range brokenPushes() {
-		send(what, receivePack, "", body)
-		send(what, uploadPack, "", body)
+		send(what, "git-receive-pack", "", body)
+		send(what, "git-upload-pack", "", body)
 	}
 	var bomb bytes.Buffer
 	z := gzip.NewWriter(&bomb)
 	_, _ = z.Write(make([]byte, 64<<20)) // to memory
 	_ = z.Close()
-	send("64 MiB of zeros", receivePack, "gzip", bomb.String())
-	send("half of them", receivePack, "gzip", bomb.String()[:bomb.Len()/2])
-	send("64 MiB of zeros", uploadPack, "gzip", bomb.String())
+	send("64 MiB of zeros", "git-receive-pack", "gzip", bomb.String())
+	send("half of them", "git-receive-pack", "gzip", bomb.String()[:bomb.Len()/2])
+	send("64 MiB of zeros", "git-upload-pack", "gzip", bomb.String())
 	if left, err := filepath.Glob(filepath.Join(h.dir, "git", "blog.git", "objects", "*", "*")); err != nil || len(left) > 0 {
 		t.Errorf("left: %v %v", left, err)
 	}
@@ -92,30 +92,22 @@ func TestGitBrokenPushesLeaveNothing(t *testing.T) {
 	}
 }
 
-// FuzzQuarantine: what a hook says about objects never leads out of the repository.
-func FuzzQuarantine(f *testing.F) {
-	const repo = "/data/git/blog.git"
-	f.Add([]byte(`{"push":"x","quarantine":"/data/git/blog.git/objects/tmp","objects":"objects/tmp","alternates":"objects:../x"}`))
-	f.Add([]byte(`{"objects":"/data/git/blog.git/../shop.git"}`))
-	f.Fuzz(func(t *testing.T, data []byte) {
-		var req hookRequest
-		if json.Unmarshal(data, &req) != nil {
-			return
+// TestEmptyHeadIsMended: git sees no repository where HEAD is empty or gone.
+func TestEmptyHeadIsMended(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.createApp("blog")
+	c := newClone(h, "blog")
+	head := filepath.Join(h.dir, "git", "blog.git", "HEAD")
+	for i, harm := range []func() error{
+		func() error { return nil },
+		func() error { return os.Truncate(head, 0) },
+		func() error { return os.Remove(head) },
+	} {
+		if err := harm(); err != nil {
+			t.Fatal(err)
 		}
-		env, err := quarantine(repo, req)
-		if err != nil {
-			return
-		}
-		for _, kv := range env {
-			_, value, _ := strings.Cut(kv, "=")
-			for path := range strings.SplitSeq(value, ":") {
-				if !filepath.IsAbs(path) {
-					path = filepath.Join(repo, path)
-				}
-				if path = filepath.Clean(path); path != repo && !strings.HasPrefix(path, repo+"/") {
-					t.Fatalf("%q leads to %q", kv, path)
-				}
-			}
-		}
-	})
+		c.commit(procfile(fmt.Sprintf("web: ok # %d\n", i)))
+		contains(t, c.must("push", "paas", "main"), fmt.Sprintf("v%d is live", i+1))
+	}
 }

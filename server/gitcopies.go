@@ -33,14 +33,6 @@ type copier struct {
 	turns *queue // one change of a repository's copy at a time
 }
 
-func (c *copier) part() part {
-	return part{always: []layer{{"copies", c.Run}}, routes: []peerRoute{
-		{"POST /git/{app}/pack", c.servePack, serversAsk()},
-		{"POST /git/{app}/copy", c.serveCopy, serversAsk()},
-		{"POST /git/{app}/large", c.serveLarge, serversAsk()},
-	}}
-}
-
 // wanted is what a repository's copy depends on.
 type wanted struct {
 	born     time.Time
@@ -63,7 +55,7 @@ func wants(st *cluster.State, app *cluster.App) wanted {
 // Run aligns all repositories, whether this server leads or not, until ctx ends.
 func (c *copier) Run(ctx context.Context) error {
 	select {
-	case <-c.caughtUp: // an older state would have repositories removed
+	case <-c.hasCaughtUp(): // an older state would have repositories removed
 	case <-ctx.Done():
 		return nil
 	}
@@ -183,7 +175,7 @@ func (c *copier) follow(ctx context.Context, app *cluster.App, repo string) erro
 	if tip := wants(c.store.State(), now).promised; tip != "" {
 		tips = append(tips, tip)
 	}
-	if err := c.obtain(ctx, app, repo, tips, c.sources()...); err != nil {
+	if err := c.obtain(ctx, app, repo, tips, c.serversLeaderFirst()...); err != nil {
 		return err
 	}
 	err = c.git.repos.MoveRefs(ctx, repo, moves)
@@ -261,7 +253,7 @@ func (c *copier) renew(ctx context.Context, app *cluster.App, repo string, why e
 		return why // pushes under way would lose their ground
 	}
 	c.log.Warn("a repository is damaged, it is copied anew", "app", string(app.Name), "err", why)
-	dir, err := os.MkdirTemp(c.layout.tmp(), "repository-")
+	dir, err := os.MkdirTemp(c.git.tmp, "repository-")
 	if err != nil {
 		return fmt.Errorf("make a directory for a copy: %w", err)
 	}

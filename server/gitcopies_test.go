@@ -15,11 +15,11 @@ import (
 // onDisk is the record of a repository on a host's disk.
 func (h *host) onDisk(app cluster.AppName) map[string]string {
 	h.t.Helper()
-	g := h.server.hooks.git
-	if _, err := os.Stat(g.repos.Path(cluster.AppKey(app))); err != nil {
+	g := h.server.git
+	if _, err := os.Stat(g.Repositories().Path(cluster.AppKey(app))); err != nil {
 		return nil
 	}
-	refs, err := g.repos.Refs(h.t.Context(), g.repos.Path(cluster.AppKey(app)))
+	refs, err := g.Repositories().Refs(h.t.Context(), g.Repositories().Path(cluster.AppKey(app)))
 	if err != nil {
 		return nil // it is being made
 	}
@@ -41,8 +41,8 @@ func (g group) awaitCopies(app cluster.AppName, ref, hash string) {
 		if h.stop == nil {
 			continue
 		}
-		git := h.server.hooks.git
-		if _, err := git.repos.Ask(h.t.Context(), git.repos.Path(cluster.AppKey(app)), nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
+		git := h.server.git
+		if _, err := git.Repositories().Ask(h.t.Context(), git.Repositories().Path(cluster.AppKey(app)), nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
 			h.t.Errorf("%s: %v", h.name, err)
 		}
 	}
@@ -164,7 +164,7 @@ func TestLeadChangesDuringAPush(t *testing.T) {
 	if err := push.Wait(); err == nil {
 		t.Errorf("a server that does not lead acknowledged a push:\n%s", out)
 	}
-	g.await("another leads", func() bool { now, _ := g[first].server.tenure.now(); return now == nil })
+	g.await("another leads", func() bool { now, _ := g[first].server.currentTerm(); return now == nil })
 	next, _ := g.leader()
 	if refs := c.refs(); refs != "" {
 		t.Errorf("the branch moved before its release served: %s", refs)

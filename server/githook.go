@@ -137,8 +137,8 @@ type hookServer struct {
 }
 
 // listenHooks makes the socket, for the owner only.
-func listenHooks(l layout) (listener *net.UnixListener, path, remove string, err error) {
-	path = l.socket()
+func listenHooks(socket string) (listener *net.UnixListener, path, remove string, err error) {
+	path = socket
 	if len(path) > maxSocketPath { // the kernel's limit; the data directory's depth is the operator's
 		if remove, err = os.MkdirTemp("", "paas-"); err != nil { // 0700
 			return nil, "", "", fmt.Errorf("make hook socket: %w", err)

@@ -14,7 +14,6 @@ import (
 	"strings"
 	"time"
 
-	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/git"
@@ -239,8 +238,8 @@ func (l *livelyReader) Read(p []byte) (int, error) {
 func (c *copier) serveCopy(w http.ResponseWriter, r *http.Request) {
 	var in copyRequest
 	name, err := readPeerRequest[cluster.AppName](r, &in)
-	peer, ok := r.Context().Value(peerKey{}).(mesh.Peer)
-	if err != nil || !ok || !allHashes(in.Tips...) || len(in.Tips) == 0 {
+	peer := callerOf(r)
+	if err != nil || peer.ID == "" || !allHashes(in.Tips...) || len(in.Tips) == 0 {
 		http.Error(w, "bad request", http.StatusBadRequest)
 		return
 	}

@@ -68,6 +68,8 @@ type host struct {
 	domain cluster.Hostname
 	// raftTimeout counts from the next start on; 0 is the product's.
 	raftTimeout time.Duration
+	// copyPatience is Config.copyPatience from the next start on.
+	copyPatience time.Duration
 
 	server *Server
 	client *api.Client
@@ -149,7 +151,8 @@ func (h *host) start() {
 		return err != nil
 	})
 	s, err := New(Config{Dir: h.dir, Listen: h.listen, Name: h.name, Zone: "a", Version: "test", PublicHTTPS: 8443, ACME: h.acme, Domain: h.domain, asker: h.asker,
-		Logger: slog.New(slog.NewTextHandler(h.log, nil)), images: h.images.open, raftTimeout: h.raftTimeout})
+		Logger: slog.New(slog.NewTextHandler(h.log, nil)), images: h.images.open, raftTimeout: h.raftTimeout,
+		copyPatience: h.copyPatience})
 	if err != nil {
 		h.t.Fatal(err)
 	}

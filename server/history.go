@@ -35,16 +35,16 @@ type history struct {
 }
 
 // historyFile notes it across restarts.
-func (l layout) historyFile() string { return filepath.Join(l.telemetry(), "history.json") }
+func historyFile(dir string) string { return filepath.Join(dir, "history.json") }
 
 // beginHistory notes that this server lacks everything before a moment (Unix ms), if it never kept
 // any measurements. It has to run before the stores do.
-func beginHistory(l layout, before int64) error {
-	_, err := os.Stat(filepath.Join(l.telemetry(), "metrics"))
+func beginHistory(dir string, before int64) error {
+	_, err := os.Stat(filepath.Join(dir, "metrics"))
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return (&history{Metrics: before, Lines: before}).write(l)
+	return (&history{Metrics: before, Lines: before}).write(dir)
 }
 
 // wasAway notes what this server lacks if the newest that it has is older than what counts as a
@@ -58,27 +58,27 @@ func (m *measurements) wasAway(newest int64) error {
 
 // lacks notes that this server has to copy what is between two moments (Unix ms).
 func (m *measurements) lacks(since, before int64) error {
-	if _, err := os.Stat(m.layout.historyFile()); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(historyFile(m.dir)); !errors.Is(err, fs.ErrNotExist) {
 		return err // without one it copies already
 	}
-	return (&history{Since: since, Metrics: before, Lines: before}).write(m.layout)
+	return (&history{Since: since, Metrics: before, Lines: before}).write(m.dir)
 }
 
-func (h *history) write(l layout) error {
+func (h *history) write(dir string) error {
 	if h.Metrics == 0 && h.Lines == 0 {
-		return os.Remove(l.historyFile())
+		return os.Remove(historyFile(dir))
 	}
 	text, err := json.Marshal(h)
 	if err != nil {
 		return err
 	}
-	return identity.WriteFile(l.historyFile(), text)
+	return identity.WriteFile(historyFile(dir), text)
 }
 
 // inherit copies the next part of the history, the newest first. It reports false when there is
 // none. It rests as long as it worked, so that other servers have time for the cluster.
 func (m *measurements) inherit(ctx context.Context) (more bool) {
-	text, err := os.ReadFile(m.layout.historyFile())
+	text, err := os.ReadFile(historyFile(m.dir))
 	if err != nil {
 		return false // it is complete
 	}
@@ -88,7 +88,7 @@ func (m *measurements) inherit(ctx context.Context) (more bool) {
 		err = m.copyHistory(ctx, &h)
 	}
 	if err == nil {
-		err = h.write(m.layout)
+		err = h.write(m.dir)
 		rest = time.Since(began)
 	}
 	if err != nil {

@@ -21,20 +21,17 @@ func TestOnlyServersThatLackMeasurementsCopyThem(t *testing.T) {
 		"away for days":       {true, 500, `{"since":500,"metrics":1000000,"lines":1000000}`},
 		"its stores are lost": {true, 0, ""},
 	} {
-		l := layout{dir: t.TempDir()}
-		if err := os.MkdirAll(l.telemetry(), 0o700); err != nil {
-			t.Fatal(err)
-		}
+		dir := t.TempDir()
 		if c.kept {
-			if err := os.Mkdir(filepath.Join(l.telemetry(), "metrics"), 0o700); err != nil {
+			if err := os.Mkdir(filepath.Join(dir, "metrics"), 0o700); err != nil {
 				t.Fatal(err)
 			}
 		}
-		m := &measurements{control: &control{layout: l}, oldest: oldest}
-		if err := errors.Join(beginHistory(l, oldest), m.wasAway(c.newest)); err != nil {
+		m := &measurements{dir: dir, oldest: oldest}
+		if err := errors.Join(beginHistory(dir, oldest), m.wasAway(c.newest)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		got, err := os.ReadFile(l.historyFile())
+		got, err := os.ReadFile(historyFile(dir))
 		if string(got) != c.want || err != nil && !errors.Is(err, fs.ErrNotExist) {
 			t.Errorf("%s: %s, %v; want %s", name, got, err, c.want)
 		}

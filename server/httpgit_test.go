@@ -6,10 +6,6 @@ import (
 	"io"
 	"net/http/httptest"
 	"testing"
-	"testing/synctest"
-	"time"
-
-	"paas/wait"
 )
 
 func TestPlainBody(t *testing.T) {
@@ -45,18 +41,4 @@ func TestProtocolPassesNothingElse(t *testing.T) {
 			t.Errorf("%q: %q", value, env)
 		}
 	}
-}
-
-func TestBackoff(t *testing.T) {
-	for n, want := range map[int]time.Duration{1: 100 * time.Millisecond, 2: 200 * time.Millisecond, 7: 5 * time.Second, 1000: 5 * time.Second} {
-		if got := wait.Backoff(n); got != want {
-			t.Errorf("wait.Backoff(%d) = %v, want %v", n, got, want)
-		}
-	}
-	synctest.Test(t, func(t *testing.T) {
-		began := time.Now()
-		if err := wait.Sleep(t.Context(), time.Minute); err != nil || time.Since(began) != time.Minute {
-			t.Errorf("%v after %v", err, time.Since(began))
-		}
-	})
 }

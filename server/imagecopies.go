@@ -41,13 +41,6 @@ type ensured struct {
 	Failure string `json:"failure,omitempty"` // "" is success
 }
 
-func (c *imageCopies) part() part {
-	return part{always: []layer{{"image retention", (&holder{c.control, c.images}).Run}}, routes: []peerRoute{
-		{"POST /images/ensure", c.serveEnsure, serversAsk()},
-		{"GET /v2/", c.images.Contents().ServeHTTP, hostsAsk()},
-	}}
-}
-
 // serveEnsure copies an image to this server. While it does, it sends blanks: who
 // waits can tell a large image from a server that stands still.
 func (c *imageCopies) serveEnsure(w http.ResponseWriter, r *http.Request) {
@@ -199,7 +192,7 @@ type holder struct {
 // nothing.
 func (h *holder) Run(ctx context.Context) error {
 	select {
-	case <-h.caughtUp:
+	case <-h.hasCaughtUp():
 	case <-ctx.Done():
 		return nil
 	}

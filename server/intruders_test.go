@@ -161,9 +161,7 @@ func (h *host) get(path string) *http.Request {
 func (h *host) awaitRoster(cond func(*cluster.Roster) bool) {
 	h.t.Helper()
 	h.await("the roster is known at the port", func() bool {
-		h.server.book.mu.Lock()
-		defer h.server.book.mu.Unlock()
-		return cond(h.server.book.roster)
+		return cond(h.server.book.snapshot())
 	})
 }
 

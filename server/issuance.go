@@ -29,7 +29,7 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 	defer cancel()
 	brief, cancel := context.WithTimeout(ctx, glanceTime)
 	defer cancel()
-	asker, routers := s.cfg.asker, routerAddresses(st)
+	asker, routers := s.cfg.Asker, routerAddresses(st)
 	asker.Cluster, asker.Resolver = st.Settings().ID, s.cfg.ACME.Resolver
 	var wg sync.WaitGroup
 	for i := range list {
@@ -93,14 +93,14 @@ func (s *domainService) limited(st *cluster.State, authority, host string, now t
 	return "", time.Time{}
 }
 
-func (s *control) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
+func (s *certManager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
 	s.recall(st, issuance.HostKey(authority, host), &h)
 	return h
 }
 
 // recall reads what routers keep in the certificate storage; into stays as it is if
 // there is nothing that can be read.
-func (s *control) recall(st *cluster.State, key string, into any) {
+func (s *certManager) recall(st *cluster.State, key string, into any) {
 	f, ok := st.File(key)
 	if !ok {
 		return
@@ -115,7 +115,7 @@ func (s *control) recall(st *cluster.State, key string, into any) {
 }
 
 // keep writes what recall reads.
-func (s *control) keep(ctx context.Context, key string, value any) error {
+func (s *certManager) keep(ctx context.Context, key string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
 		return err

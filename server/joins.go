@@ -23,11 +23,12 @@ const (
 type joinService struct {
 	*control
 	authority *identity.Authority
+	alone     bool // no other node can join
 }
 
 // CreateJoin implements api.JoinService.
 func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.NewJoin, error) {
-	if s.cfg.Alone {
+	if s.alone {
 		return nil, cluster.Conflict("alone", "no join string is made").Because("this server runs for one host alone: it is on loopback, where no other host reaches it").
 			WithHint("start it where others reach it, as the first server of a cluster: paas server --data DIR --advertise IP")
 	}
@@ -66,7 +67,7 @@ func (s *joinService) create(ctx context.Context, in api.CreateJoin) (*api.NewJo
 // lets a host in, and one may be down just then.
 func (s *joinService) servers() []string {
 	const most = 5
-	all := []string{s.public}
+	all := []string{s.address()}
 	for n := range s.store.State().Nodes() {
 		if n.Server && n.ID != s.self && n.Address != "" && n.State == cluster.NodeUp && len(all) < most {
 			all = append(all, n.Address)
@@ -199,7 +200,7 @@ func certificateIPs(in api.JoinRequest) []net.IP {
 // first makes the join strings of a cluster that is one host alone, one for a server
 // and one for an agent; nil when there are more hosts already, or never will be.
 func (s *joinService) first(ctx context.Context) (forServer, forAgent *api.NewJoin, err error) {
-	if s.cfg.Alone {
+	if s.alone {
 		return nil, nil, nil
 	}
 	st, err := s.store.Read(ctx)

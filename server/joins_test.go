@@ -288,12 +288,10 @@ func listenPlain(t testing.TB) string {
 // TestAHostForItselfMakesNoJoinString: nobody could ever use one of "paas up".
 func TestAHostForItselfMakesNoJoinString(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	alone := control{cfg: h.server.cfg, log: h.server.log, store: h.server.store, tenure: h.server.tenure}
-	alone.cfg.Alone = true
-	_, err := (&joinService{control: &alone}).CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
+	alone := &joinService{control: newTestPlane(t), alone: true}
+	_, err := alone.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
 	wantKind(t, err, cluster.KindConflict, "alone")
-	forServer, forAgent, err := (&joinService{control: &alone}).first(t.Context())
+	forServer, forAgent, err := alone.first(t.Context())
 	if err != nil || forServer != nil || forAgent != nil {
 		t.Errorf("its console shows %v, %v, %v", forServer, forAgent, err)
 	}

@@ -151,7 +151,7 @@ func (g *gitServer) takeLarge(w http.ResponseWriter, r *http.Request, repo strin
 	if err := g.deployer.room(); err != nil {
 		return err
 	}
-	err := git.KeepLarge(repo, g.layout.tmp(), file.ID, r.Body)
+	err := git.KeepLarge(repo, g.tmp, file.ID, r.Body)
 	if errors.Is(err, git.ErrOtherFile) || r.Context().Err() != nil {
 		return cluster.Invalid("file", "the file was not taken").Because("it did not arrive whole").WithHint("push again").Wrap(err)
 	}

@@ -16,6 +16,26 @@ import (
 	"paas/server/git"
 )
 
+const lfsMediaType = "application/vnd.git-lfs+json"
+
+// lfsRequest and lfsObject are messages of Git LFS's batch API.
+type lfsRequest struct {
+	Operation string        `json:"operation"`
+	Objects   []git.Pointer `json:"objects"`
+}
+
+type lfsObject struct {
+	git.Pointer
+	Actions map[string]struct {
+		Href   string
+		Header map[string]string
+	}
+	Error *struct {
+		Code    int
+		Message string
+	}
+}
+
 // largeFile is a file of Git LFS and what a commit has in its place.
 func largeFile(text string) (file git.Pointer, pointer string) {
 	file = git.Pointer{ID: fmt.Sprintf("%x", sha256.Sum256([]byte(text))), Bytes: int64(len(text))}
@@ -50,14 +70,14 @@ func (h *host) asLFS(method, at, mediaType, body string) (status int, answer str
 }
 
 // batch asks what to do about a file.
-func (h *host) batch(app cluster.AppName, operation string, file git.Pointer) largeObject {
+func (h *host) batch(app cluster.AppName, operation string, file git.Pointer) lfsObject {
 	h.t.Helper()
-	body, err := json.Marshal(largeBatch{Operation: operation, Objects: []git.Pointer{file}})
+	body, err := json.Marshal(lfsRequest{Operation: operation, Objects: []git.Pointer{file}})
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	status, said := h.asLFS("POST", "/git/"+string(app)+".git/info/lfs/objects/batch", largeType, string(body))
-	var answer largeAnswer
+	status, said := h.asLFS("POST", "/git/"+string(app)+".git/info/lfs/objects/batch", lfsMediaType, string(body))
+	var answer struct{ Objects []lfsObject }
 	if err := json.Unmarshal([]byte(said), &answer); err != nil || status != 200 || len(answer.Objects) != 1 {
 		h.t.Fatalf("batch: %d %s", status, said)
 	}
@@ -151,7 +171,7 @@ func TestLargeFilesAreRefusedInWordsThatGitLFSShows(t *testing.T) {
 	file, pointer := largeFile("a photo")
 	at := "/git/blog.git/info/lfs/objects/"
 	huge := git.Pointer{ID: file.ID, Bytes: 3 << 30}
-	body, err := json.Marshal(largeBatch{Operation: "upload", Objects: []git.Pointer{huge}})
+	body, err := json.Marshal(lfsRequest{Operation: "upload", Objects: []git.Pointer{huge}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,10 +180,10 @@ func TestLargeFilesAreRefusedInWordsThatGitLFSShows(t *testing.T) {
 		status                      int
 		says                        string
 	}{
-		{"POST", at + "batch", largeType, string(body), 422, "2 GiB at once"},
-		{"POST", at + "batch", largeType, "{", 422, "cannot be read"},
-		{"POST", at + "batch", largeType, `{"operation":"upload","objects":[{"oid":"../../config","size":1}]}`, 422, "no SHA-256"},
-		{"POST", "/git/nothing.git/info/lfs/objects/batch", largeType, string(body), 404, "no app"},
+		{"POST", at + "batch", lfsMediaType, string(body), 422, "2 GiB at once"},
+		{"POST", at + "batch", lfsMediaType, "{", 422, "cannot be read"},
+		{"POST", at + "batch", lfsMediaType, `{"operation":"upload","objects":[{"oid":"../../config","size":1}]}`, 422, "no SHA-256"},
+		{"POST", "/git/nothing.git/info/lfs/objects/batch", lfsMediaType, string(body), 404, "no app"},
 		{"PUT", at + file.ID, "application/octet-stream", "another photo", 422, "did not arrive whole"},
 		{"PUT", at + "..%2f..%2fconfig", "application/octet-stream", "x", 404, "no such file"},
 		{"GET", at + file.ID, "", "", 404, "no such file"},

@@ -88,7 +88,7 @@ func (c *copier) alignLarge(ctx context.Context, app *cluster.App) error {
 		return nil
 	}
 	var errs []error
-	for _, from := range c.sources() {
+	for _, from := range c.serversLeaderFirst() {
 		err := c.followLarge(ctx, from, app, repo)
 		if err == nil {
 			return nil
@@ -122,7 +122,7 @@ func (c *copier) followLarge(ctx context.Context, from cluster.NodeID, app *clus
 }
 
 func (c *copier) fetchLarge(ctx context.Context, from cluster.NodeID, app *cluster.App, repo, id string) error {
-	err := c.askLarge(ctx, from, app, id, func(r io.Reader) error { return git.KeepLarge(repo, c.layout.tmp(), id, r) })
+	err := c.askLarge(ctx, from, app, id, func(r io.Reader) error { return git.KeepLarge(repo, c.git.tmp, id, r) })
 	if err != nil {
 		return fmt.Errorf("copy large file %.12s: %w", id, err)
 	}
@@ -135,7 +135,7 @@ func (c *copier) needLarge(ctx context.Context, app *cluster.App, repo, id strin
 	if git.HasLarge(repo, id) {
 		return true
 	}
-	for _, from := range c.sources() {
+	for _, from := range c.serversLeaderFirst() {
 		if c.fetchLarge(ctx, from, app, repo, id) == nil {
 			return true
 		}

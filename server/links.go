@@ -59,7 +59,7 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 	if err != nil {
 		return "", "", err
 	}
-	url, err = s.serviceURL(to, recipe, host)
+	url, err = serviceURL(s.deployer.control, to, recipe, host)
 	return recipe.Variable, url, err
 }
 

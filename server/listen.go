@@ -29,6 +29,7 @@ const (
 // front is the server's side of the one port between hosts.
 type front struct {
 	*control
+	book     *book
 	listener net.Listener
 	web      *mesh.Handover // connections of people's clients, and of the dashboard
 	// node returns the newest identity: certificates are renewed while it runs.

@@ -34,7 +34,7 @@ type loads struct {
 	replicas map[cluster.AllocationID][]measurement[cluster.ReplicaUsage]
 	traffic  map[cluster.AppName][]measurement[traffic]
 	waiting  map[cluster.NodeID]waiting
-	// held has capacity 1: a router holds requests. Sent by waits, received by the autoscaler.
+	// held has capacity 1: a router holds requests. Sent by recordWaiting, received by the autoscaler.
 	held chan struct{}
 }
 

@@ -7,7 +7,6 @@ import (
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -30,12 +29,9 @@ var logNameRE = cluster.Pattern(`^(b-[0-9]{1,20}\.log|d-[0-9]{1,20}\.release\.lo
 // server's disk. They are made where the leader is; whoever leads next can show them.
 type logCopier struct {
 	*control
-	logs   *buildLogs
-	copies *copier
-}
-
-func (c *logCopier) part() part {
-	return part{always: []layer{{"log copies", c.Run}}, routes: []peerRoute{{"GET /logs/{name}", c.serveLog, serversAsk()}}}
+	logs  *buildLogs
+	peers *peering
+	tmp   string
 }
 
 // serveLog gives another server a log: 204 if it is not here.
@@ -87,7 +83,7 @@ func endedLogs(st *cluster.State) []endedLog {
 // Run copies until ctx ends.
 func (c *logCopier) Run(ctx context.Context) error {
 	select {
-	case <-c.caughtUp:
+	case <-c.hasCaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
@@ -135,7 +131,7 @@ func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.No
 	if _, err := os.Stat(c.logs.path(l.name)); err == nil {
 		return true, nil
 	}
-	from := c.copies.sources()
+	from := c.serversLeaderFirst()
 	if i := slices.Index(from, l.node); i > 0 {
 		from[0], from[i] = from[i], from[0]
 	}
@@ -161,7 +157,7 @@ func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.No
 func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string) (found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, logTime)
 	defer cancel()
-	resp, err := c.copies.peers.ask(ctx, from, http.MethodGet, "/logs/"+name, nil)
+	resp, err := c.peers.ask(ctx, from, http.MethodGet, "/logs/"+name, nil)
 	if err != nil {
 		return false, err
 	}
@@ -169,7 +165,7 @@ func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string)
 	if resp.StatusCode == http.StatusNoContent {
 		return false, nil
 	}
-	f, err := os.CreateTemp(c.layout.tmp(), "log-")
+	f, err := os.CreateTemp(c.tmp, "log-")
 	if err != nil {
 		return false, fmt.Errorf("copy log: %w", err)
 	}
@@ -178,7 +174,7 @@ func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil { // a log that is here is not asked for again
 		return false, fmt.Errorf("copy log: %w", err)
 	}
-	if err := os.Rename(f.Name(), filepath.Join(c.layout.builds(), name)); err != nil {
+	if err := os.Rename(f.Name(), c.logs.path(name)); err != nil {
 		return false, fmt.Errorf("copy log: %w", err)
 	}
 	return true, nil

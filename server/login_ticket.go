@@ -18,7 +18,7 @@ type loginTicket struct {
 }
 
 // issue seals content for one purpose.
-func (c *control) issue(purpose string, content any, until time.Time) (cluster.Redacted, error) {
+func (c *tokenService) issue(purpose string, content any, until time.Time) (cluster.Redacted, error) {
 	raw, err := json.Marshal(content)
 	if err != nil {
 		return "", fmt.Errorf("write ticket for %s: %w", purpose, err)
@@ -36,7 +36,7 @@ func (c *control) issue(purpose string, content any, until time.Time) (cluster.R
 
 // redeem opens what issue sealed for the same purpose. The error is of api.CodeTicket if it is
 // something else, or too old.
-func (c *control) redeem(purpose string, text cluster.Redacted, content any) error {
+func (c *tokenService) redeem(purpose string, text cluster.Redacted, content any) error {
 	void := cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "this step came too late").Because("the one before it is no longer valid").
 		WithHint("begin again")
 	box, err := base64.RawURLEncoding.DecodeString(text.Reveal())

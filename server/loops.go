@@ -16,6 +16,7 @@ import (
 type leader struct {
 	*control
 	trust    *trust
+	layout   layout
 	deployer *deployer
 	fleet    *fleet
 	loops    []layer
@@ -98,7 +99,7 @@ func (l *leader) serve(ctx context.Context) error {
 func (l *leader) preside(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer l.tenure.begin(ctx)()
+	defer l.beginTerm(ctx)()
 	err := l.runLoops(ctx)
 	l.deployer.stopBuilds(errNotLeading)
 	return err

@@ -16,18 +16,19 @@ import (
 // tell it again that it leads.
 func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	log := &syncBuffer{}
-	c := &control{log: slog.New(slog.NewTextHandler(log, nil)), self: "00000000000000aa", tenure: newTenure()}
-	var err error
-	if c.store, err = store.Open(store.Config{Dir: t.TempDir(), Node: c.self}); err != nil {
+	state, err := store.Open(store.Config{Dir: t.TempDir(), Node: testNode})
+	if err != nil {
 		t.Fatal(err)
 	}
+	c := newControl(controlConfig{Store: state, Self: testNode, Log: slog.New(slog.NewTextHandler(log, nil))})
+	nodes := newFleet(c, fleetConfig{})
 	if err := c.store.Bootstrap(); err != nil {
 		t.Fatal(err)
 	}
 	ran := make(chan struct{})
-	l := &leader{control: c, deployer: &deployer{control: c}, fleet: newFleet(c, nil, newEvidence(), nil),
+	l := &leader{control: c, deployer: newDeployer(c, deployConfig{Fleet: nodes}), fleet: nodes, layout: layout{t.TempDir()},
 		trust: &trust{settings: cluster.Settings{ID: "00000000000000cc", Domain: "localhost"}},
-		loops: []layer{{"work", func(ctx context.Context) error { close(ran); <-ctx.Done(); return nil }}}}
+		loops: []layer{{name: "work", run: func(ctx context.Context) error { close(ran); <-ctx.Done(); return nil }}}}
 	ctx, cancel := context.WithCancel(t.Context())
 	served, stopped := make(chan error, 1), make(chan error, 1)
 	go func() { served <- l.serve(ctx) }()

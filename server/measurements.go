@@ -38,15 +38,15 @@ const (
 // server; each one keeps its own copy, and fills what it missed from the others.
 type measurements struct {
 	*control
-	peers     *peering
-	stores    *telemetry.Process           // nil: this server keeps none
-	kept      func([]cluster.OutputStream) // is told of lines that were given to the stores
-	sendOn    func([]telemetry.Moment)     // is told of measurements while this server leads
-	databases func() []cluster.Reading     // returns those of services and backups
+	peers   *peering
+	stores  *telemetry.Process                       // nil: this server keeps none
+	kept    func([]cluster.OutputStream)             // is told of lines that were given to the stores
+	sendOn  func([]telemetry.Moment)                 // is told of measurements while this server leads
+	sources []func(*cluster.State) []cluster.Reading // of the features; not changed after the start
+	dir     string                                   // of the stores
 
-	fresh    chan struct{} // has a place for one signal: waiting grew
-	missed   chan struct{} // has a place for one signal: gaps grew
-	expiries *expiries     // used by readState alone
+	fresh  chan struct{} // has a place for one signal: waiting grew
+	missed chan struct{} // has a place for one signal: gaps grew
 
 	// No gap begins before oldest, in Unix ms. What is older is history.
 	oldest int64
@@ -62,27 +62,6 @@ type measurements struct {
 	gaps      []gap                                // the newest last
 	notes     []cluster.OutputStream               // lines of this server's own
 	happened  map[cluster.AppName]map[string]int   // events by action, since this server leads
-}
-
-func newMeasurements(c *control, peers *peering, stores *telemetry.Process) *measurements {
-	return &measurements{control: c, oldest: time.Now().Add(-fillLimit).UnixMilli(), expiries: &expiries{sealer: c.sealer, known: map[string]expiry{}}, peers: peers, stores: stores, kept: func([]cluster.OutputStream) {}, newest: map[cluster.NodeID][]cluster.Reading{}, happened: map[cluster.AppName]map[string]int{}, fresh: make(chan struct{}, 1), missed: make(chan struct{}, 1)}
-}
-
-func (m *measurements) part() part {
-	p := part{leading: []layer{{"measurements", m.collect}, {"audit trail", m.trail}}, always: []layer{{"own output", m.keepNotes}}, routes: []peerRoute{{"POST /output", m.serveOutput, hostsAsk()}}}
-	if m.stores != nil {
-		p.always = []layer{{"measurement stores", m.stores.Run}, {"measurements' copy", m.keep}, {"gaps", m.fill}, {"own output", m.keepNotes}}
-	}
-	for pattern, serve := range map[string]http.HandlerFunc{
-		"POST /measurements": m.serveBatch, "GET /measurements": m.serveCopy, "GET /measurements/block": m.serveBlock, "GET /measurements/ask/": m.serveQuestion,
-		"POST /measurements/lines": m.serveLines, "POST /measurements/search": m.serveSearch,
-	} {
-		if m.stores == nil {
-			serve = serveNothing
-		}
-		p.routes = append(p.routes, peerRoute{pattern, serve, serversAsk()})
-	}
-	return p
 }
 
 // heard takes what a host measured.
@@ -127,7 +106,10 @@ func (m *measurements) collect(ctx context.Context) error {
 
 // readState adds what the state says, and forgets hosts that were removed or are down.
 func (m *measurements) readState(st *cluster.State, now time.Time) {
-	readings := slices.Concat(stateReadings(st, m.self), m.volumes.readings(st), m.expiries.readings(st), m.databases())
+	readings := stateReadings(st, m.self)
+	for _, source := range m.sources {
+		readings = append(readings, source(st)...)
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	readings = append(readings, m.eventReadings()...)
@@ -169,7 +151,7 @@ func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 	ctx, cancel := context.WithTimeout(ctx, handTime)
 	defer cancel()
 	var g errgroup.Group
-	for _, id := range m.book.servers() {
+	for _, id := range m.otherServers() {
 		if id == m.self {
 			continue
 		}

@@ -78,7 +78,7 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 
 	m.unkept = time.Now().Add(-3 * fillLimit).UnixMilli()
 	hand()
-	if text, err := os.ReadFile(m.layout.historyFile()); err != nil || len(m.gaps) != 2 {
+	if text, err := os.ReadFile(historyFile(m.dir)); err != nil || len(m.gaps) != 2 {
 		t.Errorf("after days without room: history %s, %v; gaps %+v", text, err, m.gaps)
 	}
 }
@@ -86,17 +86,29 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 // measurementsWith are those of a server whose stores answer as serve does.
 func measurementsWith(t *testing.T, serve http.HandlerFunc) *measurements {
 	t.Helper()
-	l := layout{dir: t.TempDir()}
-	stores, err := telemetry.New(telemetry.Config{Dir: l.telemetry(), Logger: slog.New(slog.DiscardHandler)})
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "metrics"), 0o700); err != nil { // it has no history to copy
+		t.Fatal(err)
+	}
+	stores, err := telemetry.New(telemetry.Config{Dir: dir, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	socket, err := net.Listen("unix", filepath.Join(l.telemetry(), telemetry.Socket))
+	socket, err := net.Listen("unix", filepath.Join(dir, telemetry.Socket))
 	if err != nil {
 		t.Fatal(err)
 	}
 	srv := &http.Server{Handler: serve}
 	go srv.Serve(socket)
 	t.Cleanup(func() { _, _ = srv.Close(), stores.Close() })
-	return newMeasurements(&control{layout: l, log: slog.New(slog.DiscardHandler)}, nil, stores)
+	return newCollector(t, &control{log: slog.New(slog.DiscardHandler)}, observeConfig{Dir: dir, Stores: stores})
+}
+
+func newCollector(t *testing.T, p *control, c observeConfig) *measurements {
+	t.Helper()
+	o, err := newObserver(p, c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return o.collector
 }

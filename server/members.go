@@ -27,10 +27,6 @@ type members struct {
 	peers *peering
 }
 
-func (m *members) part() part {
-	return part{leading: []layer{{"servers", m.Run}}, routes: []peerRoute{{"GET /position", m.servePosition, serversAsk()}}}
-}
-
 // Run works while this server leads.
 func (m *members) Run(ctx context.Context) error {
 	failures := 0

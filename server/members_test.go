@@ -22,7 +22,7 @@ func (h *host) others(members ...cluster.Member) *peering {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	b.take(&cluster.Roster{Members: members})
+	b.update(&cluster.Roster{Members: members})
 	return newPeering(b, &mesh.Dialer{Node: h.server.node.Load, Addresses: b.addresses}, nil, log)
 }
 

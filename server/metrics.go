@@ -74,8 +74,8 @@ func (s *metricsService) Metrics(ctx context.Context, q api.MetricsQuery) ([]api
 	return all, nil
 }
 
-// unmeasured implements measurer. It covers all apps.
-func (s *metricsService) unmeasured(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
+// UnknownMetrics implements measurer. It covers all apps.
+func (s *metricsService) UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
 	resp, err := s.ask(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
 	if err != nil {
 		return nil, err
@@ -187,4 +187,67 @@ func (s *metricsService) visible(ctx context.Context) []string {
 		only = append(only, string(app))
 	}
 	return only
+}
+
+// numberTimeout limits a query of Number.
+const numberTimeout = 5 * time.Second
+
+// Number asks for the one number that a query over an app's own series has for an answer.
+// KindInvalid: it never has one; KindNotFound: it has none now.
+func (s *metricsService) Number(ctx context.Context, app cluster.AppName, query string) (float64, error) {
+	ctx, cancel := context.WithTimeout(ctx, numberTimeout)
+	defer cancel()
+	only := []string{string(app)}
+	resp, err := s.ask(ctx, only, s.beginnings(only), "query", url.Values{"query": {query}, "time": {seconds(time.Now())}})
+	if err != nil {
+		return 0, err
+	}
+	defer resp.Body.Close()
+	var out struct {
+		Error string `json:"error"`
+		Data  struct {
+			Type   string          `json:"resultType"`
+			Result json.RawMessage `json:"result"`
+		} `json:"data"`
+	}
+	if err := json.NewDecoder(resp.Body).Decode(&out); err != nil {
+		return 0, fmt.Errorf("read the answer of the measurements' stores: %w", err)
+	}
+	if out.Error != "" {
+		return 0, cluster.Invalid("query", "the query has no answer").Because("%s", out.Error).WithHint("try it first: paas metrics query -a " + string(app))
+	}
+	return oneNumber(out.Data.Type, out.Data.Result)
+}
+
+// oneNumber reads the value of a scalar, or of a vector with one element.
+func oneNumber(kind string, result []byte) (float64, error) {
+	var pair [2]any
+	switch kind {
+	case "scalar":
+		if err := json.Unmarshal(result, &pair); err != nil {
+			return 0, fmt.Errorf("read a scalar: %w", err)
+		}
+	case "vector":
+		var all []struct {
+			Value [2]any `json:"value"`
+		}
+		if err := json.Unmarshal(result, &all); err != nil {
+			return 0, fmt.Errorf("read a vector: %w", err)
+		}
+		if len(all) > 1 {
+			return 0, cluster.Invalid("query", "the query has %d numbers for an answer, not one", len(all)).WithHint("write sum(…) or max(…) around it")
+		}
+		if len(all) == 0 {
+			return 0, cluster.NotFound("query", "the query has no answer at the moment")
+		}
+		pair = all[0].Value
+	default:
+		return 0, cluster.Invalid("query", "the query has a %s for an answer, not a number", kind).WithHint("write sum(rate(…[1m])) around it")
+	}
+	text, _ := pair[1].(string)
+	v, err := strconv.ParseFloat(text, 64)
+	if err != nil || math.IsNaN(v) || math.IsInf(v, 0) {
+		return 0, cluster.NotFound("query", "the query has no number for an answer at the moment")
+	}
+	return v, nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/store/command"
 	"paas/telemetry"
 )
 
@@ -43,10 +44,11 @@ func TestSpooledLinesStayWithTheirApp(t *testing.T) {
 
 func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	st := h.server.store.State()
-	m, labels := newMeasurements(h.server.control, nil, nil), []string{"app", "blog"}
+	p := newTestPlane(t)
+	testApp(t, p, "blog")
+	testPropose(t, p, command.RegisterNode{By: platform(), Node: cluster.Node{ID: p.self, Name: "h1", Zone: "a"}})
+	st := p.store.State()
+	m, labels := newCollector(t, p, observeConfig{}), []string{"app", "blog"}
 	m.heard(m.self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
 		{Labels: labels, Values: []float64{2}, Born: st.BornOf("blog")}, {Labels: labels, Values: []float64{3}}}, time.Now())
 	if got := m.newest[m.self]; len(got) != 2 || got[0].Values[0] != 2 || got[1].Values[0] != 3 {
@@ -59,29 +61,23 @@ func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 
 func TestMetricsBeginWithTheApp(t *testing.T) {
 	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	app, err := h.server.store.State().App("blog")
-	if err != nil {
-		t.Fatal(err)
-	}
+	p := newTestPlane(t)
+	app := testApp(t, p, "blog")
 	asked := make(chan []string, 1)
 	s := &metricsService{measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.URL.Query()[telemetry.AppsSince]
 		_, _ = w.Write([]byte("{}"))
 	})}
-	s.control = h.server.control
+	s.control = p
 	all := asPlatform(t.Context())
 	own := api.WithActor(t.Context(), api.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"}})
 	prometheus := httptest.NewRequest(http.MethodGet, "/api/v1/series?"+telemetry.AppsSince+"=blog.0", nil)
 	for name, read := range map[string]func(){
 		"an app's charts":     func() { _, _ = s.Metrics(all, api.MetricsQuery{Query: "up", App: "blog"}) },
 		"a query of a member": func() { _, _ = s.Metrics(own, api.MetricsQuery{Query: "up"}) },
-		"alerts": func() {
-			_, _ = (&alerter{control: s.control, measured: s}).conditions(all, "up", time.Now(), 0, time.Minute)
-		},
-		"the autoscaler":     func() { _, _ = s.number(all, "blog", "up") },
-		"the Prometheus API": func() { s.ServeHTTP(httptest.NewRecorder(), prometheus.WithContext(own)) },
+		"alerts":              func() { _, _ = s.Metrics(all, api.MetricsQuery{Query: "up"}) },
+		"the autoscaler":      func() { _, _ = s.Number(all, "blog", "up") },
+		"the Prometheus API":  func() { s.ServeHTTP(httptest.NewRecorder(), prometheus.WithContext(own)) },
 	} {
 		if read(); len(asked) == 0 {
 			t.Fatalf("%s: nothing was asked", name)
@@ -93,5 +89,36 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 	s.ServeHTTP(httptest.NewRecorder(), prometheus.WithContext(all))
 	if got := <-asked; len(got) > 0 {
 		t.Errorf("the Prometheus API limits an owner by %v", got)
+	}
+}
+
+// A host that has not heard of a rename still labels lines with the old name.
+func TestLinesOfAContainerFollowItsApp(t *testing.T) {
+	d := (&cluster.State{}).Draft(1)
+	d.PutApp(cluster.App{Name: "blog"})
+	d.PutAllocation(cluster.Allocation{ID: "a-1", App: "weblog", StartedAs: "blog", Observed: cluster.Observation{ContainerID: "old"}})
+	d.PutAllocation(cluster.Allocation{ID: "a-2", App: "blog", Observed: cluster.Observation{ContainerID: "new"}})
+	for container, want := range map[string]string{"old": "weblog", "new": "blog", "one-off": "blog"} {
+		labels := []string{"app", "blog", "source", "app", "container", container}
+		if followContainer(d.State(), labels); labels[1] != want {
+			t.Errorf("container %s is of %s, want %s", container, labels[1], want)
+		}
+	}
+}
+
+func TestEventCountsEndWithTheName(t *testing.T) {
+	m := &measurements{happened: map[cluster.AppName]map[string]int{}}
+	m.count([]*cluster.Event{{App: "blog", Action: "app.created"}, {App: "shop", Action: "app.created"},
+		{App: "weblog", Action: "app.renamed", Before: "blog"}, {App: "shop", Action: "app.destroyed"}})
+	if len(m.happened) != 1 || m.happened["weblog"] == nil {
+		t.Errorf("counts: %v", m.happened)
+	}
+}
+
+func TestEventsBeforeAnAppsCreationAreNotItsOwn(t *testing.T) {
+	p := newTestPlane(t)
+	app := testApp(t, p, "blog")
+	if !inherited(p.store.State(), &cluster.Event{App: "blog", At: app.CreatedAt.Add(-time.Second)}) {
+		t.Error("an event that an older server left is taken for the new app's")
 	}
 }

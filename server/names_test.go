@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/fxamacker/cbor/v2"
 
@@ -27,7 +26,7 @@ func TestDrainFollowsARename(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	h.await("the pumps run", func() bool { return len(h.server.drains.states()) == 2 })
+	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 2 })
 	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +62,7 @@ func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 	}
 	in := api.CreateService{Kind: "postgres", Name: "db"}
 	// The service is called directly, so that it has cleaned up when a call returns.
-	databases := &databaseService{deployer: h.server.hooks.git.deployer, creations: newQueue()}
+	databases := h.server.data
 	first := make(chan error, 1)
 	var running sync.WaitGroup
 	defer running.Wait()
@@ -104,55 +103,6 @@ func TestNextAppOfANameSeesNoEarlierEvents(t *testing.T) {
 	events, err := maria.Events(t.Context(), "blog", 0)
 	if err != nil || len(events) == 0 || slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.HasPrefix(e.Action, "app.destroy") }) {
 		t.Errorf("she sees %+v, %v", events, err)
-	}
-	st := h.server.store.State()
-	if !inherited(st, &cluster.Event{App: "blog", At: st.Settings().CreatedAt}) {
-		t.Error("an event that an older server left is taken for the new app's")
-	}
-}
-
-// A host that has not heard of a rename still labels lines with the old name.
-func TestLinesOfAContainerFollowItsApp(t *testing.T) {
-	d := (&cluster.State{}).Draft(1)
-	d.PutApp(cluster.App{Name: "blog"})
-	d.PutAllocation(cluster.Allocation{ID: "a-1", App: "weblog", StartedAs: "blog", Observed: cluster.Observation{ContainerID: "old"}})
-	d.PutAllocation(cluster.Allocation{ID: "a-2", App: "blog", Observed: cluster.Observation{ContainerID: "new"}})
-	for container, want := range map[string]string{"old": "weblog", "new": "blog", "one-off": "blog"} {
-		labels := []string{"app", "blog", "source", "app", "container", container}
-		if followContainer(d.State(), labels); labels[1] != want {
-			t.Errorf("container %s is of %s, want %s", container, labels[1], want)
-		}
-	}
-}
-
-// twoNames returns, for every query, a series that continues under another app name.
-type twoNames struct{ measuredNow }
-
-func (*twoNames) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
-	return []api.Series{{Labels: map[string]string{"app": "blog"}, Points: []api.Point{{At: q.Start, Value: 1}}},
-		{Labels: map[string]string{"app": "weblog"}, Points: []api.Point{{At: q.End, Value: 2}}}}, nil
-}
-
-func TestAlertConditionsFollowARename(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
-		t.Fatal(err)
-	}
-	a := &alerter{control: h.server.control, measured: &twoNames{}}
-	got, err := a.conditions(t.Context(), "errors", time.Now(), time.Minute, time.Minute)
-	if err != nil || len(got) != 1 || got[0].Labels["app"] != "weblog" || !slices.Equal(got[0].Held, []bool{true, true}) || got[0].Value != 2 {
-		t.Errorf("got %+v, %v", got, err)
-	}
-}
-
-func TestEventCountsEndWithTheName(t *testing.T) {
-	m := &measurements{happened: map[cluster.AppName]map[string]int{}}
-	m.count([]*cluster.Event{{App: "blog", Action: "app.created"}, {App: "shop", Action: "app.created"},
-		{App: "weblog", Action: "app.renamed", Before: "blog"}, {App: "shop", Action: "app.destroyed"}})
-	if len(m.happened) != 1 || m.happened["weblog"] == nil {
-		t.Errorf("counts: %v", m.happened)
 	}
 }
 
@@ -214,7 +164,7 @@ func TestServerForgetsOldNames(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	h.await("the pumps run", func() bool { return len(h.server.drains.states()) == 2 })
+	h.await("the pumps run", func() bool { return len(h.server.observer.DrainStates()) == 2 })
 	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
 		t.Fatal(err)
 	}
@@ -223,11 +173,8 @@ func TestServerForgetsOldNames(t *testing.T) {
 	}
 	h.mustDeploy("weblog", procfile("web: ok\n")) // the scheduler and the assigner have seen both changes
 	h.await("the drains and the trail have seen them", func() bool {
-		m := h.server.measured
-		m.mu.Lock()
-		counted := m.happened["shop"] == nil && m.happened["weblog"] != nil
-		m.mu.Unlock()
-		return counted && len(h.server.drains.states()) == 1
+		counted := h.server.observer.EventCounts("shop") == nil && h.server.observer.EventCounts("weblog") != nil
+		return counted && len(h.server.observer.DrainStates()) == 1
 	})
 	s := h.server
 	h.stop()

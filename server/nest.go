@@ -6,12 +6,6 @@ import (
 	"golang.org/x/sync/errgroup"
 )
 
-// layer is one part of a running server.
-type layer struct {
-	name string
-	run  func(ctx context.Context) error
-}
-
 // nest runs layers inside one another: when ctx ends, the last one ends first,
 // and each of the others only when everything inside it is gone. A layer that
 // ends by itself takes those inside it along, then those around it.

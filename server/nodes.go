@@ -18,13 +18,16 @@ import (
 // memory; only what changes in the cluster goes through the store.
 type fleet struct {
 	*control
-	welcome  func() mesh.Welcome
-	assign   *assigner
-	evidence *evidence
-	spaces   *spaces
-	lives    *lives
-	loads    *loads
-	canaries *comparisons
+	welcome   func() mesh.Welcome
+	assign    *assigner
+	crashLogs *evidence
+	spaces    *spaces
+	lives     *lives
+	loads     *loads
+	canaries  *comparisons
+	misfits   *misfits
+	oneOffs   *oneOffs
+	volumes   *volumeReports
 	// measured takes what is kept of a host.
 	measured func(cluster.NodeID, []cluster.Reading, time.Time)
 	// routed has capacity 1: a router's status changed. Sent by NodeRouter, received by the scheduler.
@@ -36,13 +39,6 @@ type fleet struct {
 	alive   map[cluster.NodeID]time.Time            // when it was last heard; guarded by mu
 	routers map[cluster.NodeID]cluster.RouterStatus // guarded by mu
 	fetched map[cluster.AllocationID]time.Time      // when more of its image arrived last; guarded by mu
-}
-
-func newFleet(c *control, a *assigner, e *evidence, welcome func() mesh.Welcome) *fleet {
-	return &fleet{control: c, assign: a, evidence: e, welcome: welcome, spaces: newSpaces(c.self), lives: newLives(), loads: newLoads(), canaries: newComparisons(),
-		measured: func(cluster.NodeID, []cluster.Reading, time.Time) {},
-		routed:   make(chan struct{}, 1), heard: make(chan struct{}, 1),
-		alive: map[cluster.NodeID]time.Time{}, routers: map[cluster.NodeID]cluster.RouterStatus{}, fetched: map[cluster.AllocationID]time.Time{}}
 }
 
 // NodeJoined implements mesh.NodeEvents.
@@ -113,7 +109,7 @@ func (f *fleet) observe(ctx context.Context, by command.By, node cluster.NodeID,
 			news = append(news, command.AllocationObservation{ID: o.ID, Observation: o.Observation})
 		}
 	}
-	f.evidence.keep(node, own)
+	f.crashLogs.keep(node, own)
 	if len(news) == 0 {
 		return nil
 	}
@@ -138,7 +134,7 @@ func (f *fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error
 	f.mu.Lock()
 	f.routers[status.Node] = status
 	f.mu.Unlock()
-	f.loads.waits(status.Node, status.Waiting, time.Now())
+	f.loads.recordWaiting(status.Node, status.Waiting, time.Now())
 	wait.Notify(f.routed)
 	return nil
 }
@@ -239,7 +235,7 @@ func (f *fleet) forget() {
 	clear(f.routers)
 	clear(f.fetched)
 	f.volumes.forget()
-	f.evidence.forget()
+	f.crashLogs.forget()
 	f.loads.forget()
 	f.canaries.forget()
 }

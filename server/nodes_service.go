@@ -110,7 +110,7 @@ func (s *nodeService) stays(st *cluster.State, a *cluster.Allocation) []string {
 		}
 		return []string{"its data is on this node: volume " + string(st.MountedVolume(a).Name)}
 	}
-	return s.misfits.whyNot(a)
+	return s.fleet.misfits.whyNot(a)
 }
 
 // UpdateNode implements api.NodeService.
@@ -208,7 +208,7 @@ type drainWatch struct {
 func (w *drainWatch) run(ctx context.Context) error {
 	for {
 		st := w.store.State()
-		_, changed := w.misfits.of("")
+		_, changed := w.fleet.misfits.of("")
 		n, err := st.Node(w.id)
 		if err != nil {
 			w.r.done("The node was removed", nil)
@@ -223,7 +223,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			w.end(n)
 			return nil
 		}
-		if w.misfits.at() == st.Index() && stuck(st, d) {
+		if w.fleet.misfits.at() == st.Index() && stuck(st, d) {
 			return unmoved(st, d)
 		}
 		select {
@@ -258,7 +258,7 @@ func (w *drainWatch) tell(st *cluster.State, d *api.NodeDetail) {
 }
 
 func (w *drainWatch) end(n *cluster.Node) {
-	if c := w.oneOffs.on(n.ID); c > 0 {
+	if c := w.fleet.oneOffs.on(n.ID); c > 0 {
 		w.r.warn(plural(c, "one-off process", "one-off processes") + " that somebody runs there will be cut off when the node goes")
 	}
 	w.r.done("Node "+n.Name+" is empty", nil)

@@ -16,7 +16,6 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/store"
 	"paas/store/command"
 )
 
@@ -32,7 +31,7 @@ func TestNodeGoesDownAndComesBack(t *testing.T) {
 		}
 		return nodes[0].State
 	}
-	began := h.server.leader.fleet.heardAt(h.server.self) // the lease runs from the last heartbeat
+	began := h.server.fleet.heardAt(h.server.self) // the lease runs from the last heartbeat
 	h.stopAgent()
 	h.await("the node is down", func() bool { return state() == cluster.NodeDown })
 	if took := time.Since(began); took < mesh.NodeLease || took > mesh.NodeLease+20*time.Second {
@@ -278,54 +277,11 @@ func TestOperatorsTakeANodeOutOfService(t *testing.T) {
 	}
 }
 
-func TestServersThatDecideAreNotRemoved(t *testing.T) {
-	id := func(i int) cluster.NodeID { return cluster.NodeID(strings.Repeat(string(rune('a'+i)), 16)) }
-	for name, x := range map[string]struct {
-		voters, up, learners int // servers of the group; those up are the first
-		remove               int
-		refused              bool
-	}{
-		"the only one":                 {1, 1, 0, 0, true},
-		"one of two":                   {2, 2, 0, 1, false},
-		"the dead one of two":          {2, 1, 0, 1, false},
-		"the live one of two":          {2, 1, 0, 0, true},
-		"one of three":                 {3, 3, 0, 0, false},
-		"the dead one of three":        {3, 2, 0, 2, false},
-		"a live one of three with one": {3, 2, 0, 0, true},
-		"a learner":                    {1, 1, 1, 1, false},
-		"one of five with two dead":    {5, 3, 0, 0, true},
-		"a dead one of five":           {5, 3, 0, 4, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			d := (&cluster.State{}).Draft(1)
-			servers := map[cluster.NodeID]store.Voting{}
-			for i := range x.voters + x.learners {
-				n := cluster.Node{ID: id(i), Name: string(id(i))[:1], Server: true, State: cluster.NodeDown}
-				if i < x.up {
-					n.State = cluster.NodeUp
-				}
-				servers[n.ID] = store.Voter
-				if i >= x.voters {
-					servers[n.ID] = store.Learner
-				}
-				d.PutNode(n)
-			}
-			n, err := d.State().Node(id(x.remove))
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := keepsQuorum(d.State(), servers, n); (err != nil) != x.refused {
-				t.Errorf("got %v", err)
-			}
-		})
-	}
-}
-
 // TestARemovedNodeIsForgotten: what its router said counts no more.
 func TestARemovedNodeIsForgotten(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	f := h.server.leader.fleet
+	f := h.server.fleet
 	n := cluster.Node{ID: "0000000000000001", Name: "gone", Zone: "a", Router: true}
 	if _, err := h.server.store.Propose(t.Context(), command.RegisterNode{By: platform(), Node: n}); err != nil {
 		t.Fatal(err)
@@ -354,14 +310,31 @@ func TestNobodySpeaksForAnotherHostsReplicas(t *testing.T) {
 	if err != nil || len(list.Allocations) != 1 {
 		t.Fatalf("%+v, %v", list, err)
 	}
-	id, f := list.Allocations[0].ID, h.server.leader.fleet
+	id, f := list.Allocations[0].ID, h.server.fleet
 	for want, node := range []cluster.NodeID{"0000000000000001", h.server.self} {
 		said := mesh.Observed{ID: id, Observation: list.Allocations[0].Observed, Log: []string{"words"}}
 		if err := f.NodeObserved(t.Context(), node, mesh.News{Observed: []mesh.Observed{said}}); err != nil {
 			t.Fatal(err)
 		}
-		if got := len(f.evidence.of(t.Context(), node, id)); got != want {
+		if got := len(f.CrashLogs().of(t.Context(), node, id)); got != want {
 			t.Errorf("node %s said something of a replica of %s: %d lines are kept, want %d", node, h.server.self, got, want)
 		}
+	}
+}
+
+// TestARolloutThatNobodyLedIsNotLate: its last step forward was an hour ago, and
+// there has been a leader for a moment.
+func TestARolloutThatNobodyLedIsNotLate(t *testing.T) {
+	t.Parallel()
+	h := newHost(t)
+	h.createApp("blog")
+	h.mustDeploy("blog", procfile("web: ok\n"))
+	h.mustDeploy("blog", procfile("web: ok # again\n"))
+	hourAgo := command.By{Actor: "tester", At: time.Now().Add(-time.Hour).UTC()}
+	if _, err := h.server.store.Propose(t.Context(), command.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if x := h.deployment("blog"); x.State != cluster.DeploymentSucceeded {
+		t.Errorf("the deployment has %s: %+v", x.State, x.Failure)
 	}
 }

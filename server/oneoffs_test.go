@@ -1,6 +1,7 @@
 package server
 
 import (
+	"strings"
 	"testing"
 
 	"paas/cluster"
@@ -24,8 +25,10 @@ func TestOneOffsTakeRoomFromEachOther(t *testing.T) {
 	}
 	ended := o.next()
 	_, _, err := o.place(st, process, "amd64")
-	wantKind(t, err, cluster.KindUnplaceable, "unplaceable")
-	contains(t, err.Error(), "224 MiB free, needs 400 MiB")
+	testWantError(t, err, cluster.KindUnplaceable, "unplaceable")
+	if !strings.Contains(err.Error(), "224 MiB free, needs 400 MiB") {
+		t.Errorf("the error does not name the free memory: %v", err)
+	}
 	ends[0]()
 	<-ended // who waits for its turn tries again
 	if _, _, err := o.place(st, process, "amd64"); err != nil {

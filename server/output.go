@@ -33,7 +33,7 @@ const (
 
 // serveOutput takes what another host's replicas print.
 func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
-	peer, _ := r.Context().Value(peerKey{}).(mesh.Peer)
+	peer := callerOf(r)
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxOutput))
 	if err == nil {
 		err = m.takeOutput(r.Context(), peer.ID, lines)
@@ -118,7 +118,7 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 	}
 	ctx, cancel := context.WithTimeout(ctx, handTime)
 	defer cancel()
-	servers := append([]cluster.NodeID{m.self}, slices.DeleteFunc(m.book.servers(), func(id cluster.NodeID) bool { return id == m.self })...)
+	servers := append([]cluster.NodeID{m.self}, slices.DeleteFunc(m.otherServers(), func(id cluster.NodeID) bool { return id == m.self })...)
 	errs := make([]error, len(servers))
 	var g errgroup.Group
 	for i, id := range servers {

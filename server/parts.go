@@ -4,33 +4,44 @@ import (
 	"context"
 	"net/http"
 
+	"paas/api"
+	"paas/cluster"
 	"paas/identity"
 )
 
-// part is one piece of the control plane. It lists the work that the server runs for it,
-// and the questions of other hosts that it answers. A feature joins the control plane
-// with its line in compose.
+// part lists what a feature adds to a server. A feature joins with one line in Server.compose.
 type part struct {
-	// leading run side by side while this server leads.
+	// leading run concurrently while this server is the leader.
 	leading []layer
-	// always run on every server, leading or not. Each one lies inside those of the parts
-	// before it: it ends first, and may use them until then.
+	// always run on every server. Each one ends before the loops that are listed before it, so it may use them.
 	always []layer
+	// routes serve requests of other nodes.
 	routes []peerRoute
+	// API sets the feature's services; nil if it has none.
+	API func(*api.Services)
+	// Metrics returns the samples that the leader records for the feature; nil if it has none.
+	Metrics func(*cluster.State) []cluster.Reading
 }
 
-// peerRoute is a question that nodes of some roles may ask this server.
+// peerRoute is a route for nodes with certain roles.
 type peerRoute struct {
 	pattern string // of http.ServeMux
 	serve   http.HandlerFunc
 	roles   []identity.Role
 }
 
-// whileLeading is a part that is one loop of the leader.
-func whileLeading(name string, run func(context.Context) error) part {
-	return part{leading: []layer{{name, run}}}
+// serverRoute returns a route that only other servers may call.
+func serverRoute(pattern string, serve http.HandlerFunc) peerRoute {
+	return peerRoute{pattern, serve, []identity.Role{identity.RoleServer}}
 }
 
-// serversAsk and hostsAsk are the roles of nodes that may ask.
-func serversAsk() []identity.Role { return []identity.Role{identity.RoleServer} }
-func hostsAsk() []identity.Role   { return []identity.Role{identity.RoleServer, identity.RoleAgent} }
+// nodeRoute returns a route that servers and agents may call.
+func nodeRoute(pattern string, serve http.HandlerFunc) peerRoute {
+	return peerRoute{pattern, serve, []identity.Role{identity.RoleServer, identity.RoleAgent}}
+}
+
+// layer is one part of a running server.
+type layer struct {
+	name string
+	run  func(ctx context.Context) error
+}

@@ -7,24 +7,6 @@ import (
 	"paas/cluster"
 )
 
-func TestPasskeysNeedAName(t *testing.T) {
-	for origin, want := range map[string]string{
-		"https://apps.example.com": "apps.example.com", "https://Apps.Example.com:7443": "apps.example.com", "http://localhost:8080": "localhost", "http://paas.localhost": "paas.localhost",
-		"https://192.0.2.10:7443": "", "https://[2001:db8::1]": "", "http://apps.example.com": "", "http://127.0.0.1:8080": "",
-		"": "", "null": "", "apps.example.com": "", "https://apps.example.com/": "", "https://a@apps.example.com": "", "ftp://localhost": "", "https://": "",
-	} {
-		party, host, err := partyAt(origin)
-		if host != want || (err == nil) != (want != "") {
-			t.Errorf("%q: host %q, %v, want %q", origin, host, err, want)
-		}
-		if err != nil {
-			wantKind(t, err, cluster.KindInvalid, "origin")
-		} else if party.Config.RPID != want || len(party.Config.RPOrigins) != 1 || party.Config.RPOrigins[0] != origin {
-			t.Errorf("%q: %+v", origin, party.Config)
-		}
-	}
-}
-
 // What browsers answer is tested with a browser (scripts/e2e/factors_test.go). These are the
 // answers that no browser gives.
 func TestPasskeysThatNobodyHas(t *testing.T) {

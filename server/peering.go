@@ -36,11 +36,23 @@ func newPeering(b *book, d *mesh.Dialer, web *mesh.Handover, log *slog.Logger) *
 	return &peering{book: b, client: &http.Client{Transport: d.Transport(mesh.ALPNPeer, peerDialTime)}, mux: http.NewServeMux(), web: web, log: log}
 }
 
+// transport returns the transport of requests to other servers.
+func (p *peering) transport() http.RoundTripper { return p.client.Transport }
+
+// addRoute adds a route. It must be called before Run.
+func (p *peering) addRoute(r peerRoute) { p.handle(r.pattern, r.serve, r.roles...) }
+
+// callerOf returns the node that sent a request to a route.
+func callerOf(r *http.Request) mesh.Peer {
+	peer, _ := r.Context().Value(peerKey{}).(mesh.Peer)
+	return peer
+}
+
 // handle serves a pattern of http.ServeMux to nodes of the given roles. It is called
 // before Run.
 func (p *peering) handle(pattern string, h http.Handler, roles ...identity.Role) {
 	p.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		peer, _ := r.Context().Value(peerKey{}).(mesh.Peer)
+		peer := callerOf(r)
 		if !slices.Contains(roles, peer.Role) || p.book.refuses(peer.ID) {
 			http.Error(w, "not for this node", http.StatusForbidden)
 			return

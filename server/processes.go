@@ -52,7 +52,7 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 			list.Formation[t] = app.Scaled(t)
 		}
 	}
-	misfits, _ := s.misfits.of(app.Name)
+	misfits, _ := s.fleet.Unplaced().of(app.Name)
 	list.Unplaced = stranded(st, app.Name, misfits)
 	silent := s.fleet.silent()
 	for a := range st.AllocationsOf(app.Name) {
@@ -177,4 +177,8 @@ func (s *processService) Restart(ctx context.Context, name cluster.AppName, in a
 	}
 	_, err = s.store.Propose(ctx, command.Restart{By: s.by(ctx), App: name, Types: in.Types})
 	return err
+}
+
+func (s *processService) Settle(ctx context.Context, app cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {
+	return s.deployer.Settle(ctx, app, types, send)
 }

@@ -49,13 +49,13 @@ func (s *peopleService) redirects(st *cluster.State) []string {
 	domain := st.Settings().Domain
 	if _, err := st.Domain(domain); err != nil && domain != "localhost" { // no app has it: routers lead it here
 		base := "https://" + string(domain)
-		if s.cfg.PublicHTTPS != 443 {
-			base += ":" + strconv.Itoa(s.cfg.PublicHTTPS)
+		if s.httpsPort != 443 {
+			base += ":" + strconv.Itoa(s.httpsPort)
 		}
 		add(base)
 	}
 	add(s.dashboardURL())
-	for _, address := range s.book.serverAddresses() {
+	for _, address := range s.serverAddresses() {
 		add("https://" + address)
 	}
 	return all

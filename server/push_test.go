@@ -2,14 +2,13 @@ package server
 
 import (
 	"bytes"
-	"fmt"
+	"encoding/json"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"paas/cluster"
 )
-
-func allocationID(i int) cluster.AllocationID { return cluster.AllocationID(fmt.Sprintf("a-%d", i)) }
 
 func TestJudge(t *testing.T) {
 	zero, a, b := strings.Repeat("0", 40), strings.Repeat("a", 40), strings.Repeat("b", 40)
@@ -114,6 +113,34 @@ func FuzzReadUpdates(f *testing.F) {
 		updates, err := readUpdates(bytes.NewReader(in))
 		if err == nil {
 			judge(&cluster.App{Name: "blog"}, nil, updates, nil) // must not panic
+		}
+	})
+}
+
+// FuzzQuarantine: what a hook says about objects never leads out of the repository.
+func FuzzQuarantine(f *testing.F) {
+	const repo = "/data/git/blog.git"
+	f.Add([]byte(`{"push":"x","quarantine":"/data/git/blog.git/objects/tmp","objects":"objects/tmp","alternates":"objects:../x"}`))
+	f.Add([]byte(`{"objects":"/data/git/blog.git/../shop.git"}`))
+	f.Fuzz(func(t *testing.T, data []byte) {
+		var req hookRequest
+		if json.Unmarshal(data, &req) != nil {
+			return
+		}
+		env, err := quarantine(repo, req)
+		if err != nil {
+			return
+		}
+		for _, kv := range env {
+			_, value, _ := strings.Cut(kv, "=")
+			for path := range strings.SplitSeq(value, ":") {
+				if !filepath.IsAbs(path) {
+					path = filepath.Join(repo, path)
+				}
+				if path = filepath.Clean(path); path != repo && !strings.HasPrefix(path, repo+"/") {
+					t.Fatalf("%q leads to %q", kv, path)
+				}
+			}
 		}
 	})
 }

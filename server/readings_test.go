@@ -9,7 +9,7 @@ import (
 
 // TestEventsAreCounted by app and action, from when the server began to lead.
 func TestEventsAreCounted(t *testing.T) {
-	m := newMeasurements(&control{}, nil, nil)
+	m := newCollector(t, &control{}, observeConfig{})
 	m.count([]*cluster.Event{{App: "blog", Action: "deployment.failed"}, {App: "blog", Action: "deployment.failed"}, {Action: "node.joined"}})
 	got := map[string]float64{}
 	for _, r := range m.eventReadings() {

@@ -49,7 +49,7 @@ func (s *buildService) again(app *cluster.App, since time.Time) (job, error) {
 		j.image = prebuilt
 	case pushed:
 		j.kept = true
-		j.unpack = func(ctx context.Context, dir string) error { return s.git.unpackKept(ctx, app, rel.Commit, dir) }
+		j.unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
 	default:
 		return job{}, cluster.Conflict(codeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s came from a folder, of which no copy is kept", rel.Version).

@@ -117,7 +117,7 @@ func Others(dir string, self cluster.NodeID) ([]cluster.Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(b.roster.Members, func(m cluster.Member) bool { return m.ID == self }), nil
+	return slices.DeleteFunc(b.snapshot().Members, func(m cluster.Member) bool { return m.ID == self }), nil
 }
 
 // dismiss removes the other servers from the cluster, if this one was recovered.

@@ -105,7 +105,7 @@ func (f *front) serveRelay(ctx context.Context, conn *tls.Conn, from mesh.Peer) 
 		f.log.Warn("relayed session was refused", "node", string(from.ID), "err", err)
 		return
 	}
-	tenure, _ := f.tenure.now()
+	tenure, _ := f.currentTerm()
 	if tenure == nil || f.book.refuses(r.Node) {
 		return // the other server looks for the leader again
 	}

@@ -35,7 +35,7 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m, ok := book.roster.Member(identity.node.ID); !ok || m.Name != "one" || identity.settings.Domain != "apps.example.test" {
+	if m, ok := book.snapshot().Member(identity.node.ID); !ok || m.Name != "one" || identity.settings.Domain != "apps.example.test" {
 		t.Errorf("this host is %+v (%t) of %s", m, ok, identity.settings.Domain)
 	}
 	st := releasedState(t, l, identity.node.ID)
@@ -55,9 +55,8 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 		t.Errorf("config is %v, want %v", config, want)
 	}
 	checkReleasedRepository(t, l, st)
-	logs := newBuildLogs(l.builds())
 	for b := range st.Builds("blog") {
-		if len(logs.lastLines(buildLogName(b.ID))) == 0 {
+		if text, _ := os.ReadFile(filepath.Join(l.builds(), buildLogName(b.ID))); len(text) == 0 {
 			t.Errorf("build %s has no log", b.ID)
 		}
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -23,9 +22,13 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 		return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", name).
 			Because("it would get the volumes or backups that an earlier app %s left", in.Name).WithHint("choose another name, or ask a developer of the whole cluster")
 	}
-	t := s.deployer.queue.join(name, "a rename by "+s.by(ctx).Actor) // what comes now waits
-	defer s.deployer.queue.leave(name, t)
-	if err := s.idle(ctx, name, t); err != nil {
+	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
+	leave, err := s.deployer.tryTurn(name, "a rename by "+s.by(ctx).Actor, busy)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	if err := s.noRuns(ctx, name, busy); err != nil {
 		return nil, err
 	}
 	if _, err := s.store.Propose(ctx, command.RenameApp{By: s.by(ctx), Name: name, To: in.Name}); err != nil {
@@ -41,18 +44,8 @@ func leftData(st *cluster.State, name cluster.AppName) bool {
 	return (gone != nil || app.Destroying) && len(archivesOf(st, name))+len(slices.Collect(st.VolumesOf(name))) > 0
 }
 
-// idle reports what of an app goes on under its name: a change ahead of t, or one-off commands.
-func (s *appService) idle(ctx context.Context, name cluster.AppName, t *ticket) error {
-	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
-	st := s.store.State()
-	if ahead := s.deployer.queue.ahead(name, t); ahead != nil || st.ActiveDeployment(name) != nil {
-		_, wait := waitOf(st, name, ahead, time.Now())
-		busy = busy.Because("it waits for %s", wait.What)
-		if wait.Cancel == "" {
-			return busy.WithHint("try again in a moment")
-		}
-		return busy.WithHint("try again then, or end it: " + wait.Cancel)
-	}
+// noRuns returns busy with a reason if one-off commands run under the app's name.
+func (s *appService) noRuns(ctx context.Context, name cluster.AppName, busy *cluster.Error) error {
 	running, err := s.runs.Runs(ctx, name)
 	if err != nil || len(running) == 0 {
 		return err

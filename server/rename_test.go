@@ -89,7 +89,7 @@ func TestRenameWaitsForNothing(t *testing.T) {
 	h := newHost(t)
 	h.createApp("blog")
 	h.mustDeploy("blog", procfile("web: ok\n"))
-	leave, err := h.server.hooks.git.deployer.turn(t.Context(), newReport(nil), "blog", "a deploy by ada")
+	leave, err := h.server.leader.deployer.turn(t.Context(), newReport(nil), "blog", "a deploy by ada")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -20,7 +20,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &Server{control: &control{log: slog.New(slog.DiscardHandler), layout: l}, trust: trust}
+		s := &Server{control: &control{log: slog.New(slog.DiscardHandler)}, layout: l, trust: trust}
 		s.node.Store(trust.node)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)

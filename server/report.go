@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"sync"
 	"time"
 
@@ -57,6 +58,13 @@ func (r *report) phase(name string, took time.Duration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.phases[name] += took.Milliseconds()
+}
+
+// phaseTimes returns the milliseconds that each phase has taken.
+func (r *report) phaseTimes() map[string]int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.phases)
 }
 
 // timed measures a phase from now until the returned function is called.

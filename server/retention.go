@@ -17,13 +17,11 @@ type keeper struct {
 	git      *gitServer
 }
 
-func (k *keeper) part() part { return part{always: []layer{{"retention", k.Run}}} }
-
 // Run drops until ctx ends. It begins when the state is as new as what lies on the
 // disk: an older one does not name what came after it.
 func (k *keeper) Run(ctx context.Context) error {
 	select {
-	case <-k.caughtUp:
+	case <-k.hasCaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
@@ -44,10 +42,10 @@ func (k *keeper) Run(ctx context.Context) error {
 // images that nothing names, unfinished uploads, sources that a build left, and the
 // text of old builds' logs. Volumes are never touched.
 func (k *keeper) trim(ctx context.Context) error {
-	return errors.Join(k.sweep(ctx), k.trimLogs(), k.deployer.sweepSources(), k.deployer.images.Trim(ctx))
+	return errors.Join(k.sweep(ctx), k.deployer.trim(ctx))
 }
 
 // sweep removes repositories and logs of what is gone.
 func (k *keeper) sweep(ctx context.Context) error {
-	return errors.Join(k.git.sweep(), k.sweepLogs())
+	return errors.Join(k.git.sweep(), k.deployer.sweepLogs())
 }

@@ -36,12 +36,6 @@ type oneOffRun struct {
 	cancel context.CancelCauseFunc
 }
 
-func newRuns(t *terminalService) *runs {
-	r := &runs{terminalService: t, detached: make(chan func(context.Context))}
-	t.runs = r
-	return r
-}
-
 // Run runs what goes on without its caller, until ctx ends.
 func (r *runs) Run(ctx context.Context) error {
 	var g errgroup.Group
@@ -165,4 +159,27 @@ func (r *runs) StopRun(ctx context.Context, app cluster.AppName, instance string
 func (s *terminalService) runInfo(ctx context.Context, st *cluster.State, a *mesh.Assignment, node cluster.NodeID) api.OneOffRun {
 	return api.OneOffRun{Instance: a.Instance(), App: a.App, Release: a.Release, NodeName: nodeName(st, node),
 		StartedAt: time.Now().UTC(), StartedBy: s.by(ctx).Actor}
+}
+
+// runsConfig configures a Runner.
+type runsConfig struct {
+	Assigner *assigner
+	OneOffs  *oneOffs
+	// Node returns the connection to a node's agent.
+	Node func(cluster.NodeID) (mesh.NodeCalls, error)
+}
+
+// newRuns returns a Runner. It starts nothing.
+func newRuns(p *control, c runsConfig) *runs {
+	r := &runs{detached: make(chan func(context.Context))}
+	r.terminalService = &terminalService{control: p, assign: c.Assigner, oneOffs: c.OneOffs, node: c.Node, runs: r}
+	return r
+}
+
+// Part returns the loop of detached commands, and the API services for terminals and one-off commands.
+func (r *runs) Part() part {
+	return part{
+		leading: []layer{{name: "one-off commands", run: r.Run}},
+		API:     func(s *api.Services) { s.Terminals, s.Runs = r.terminalService, r },
+	}
 }

@@ -34,7 +34,7 @@ func (p *planner) Run(ctx context.Context) error {
 		now := time.Now()
 		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.statuses(), Fetched: p.fleet.fetches(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
 			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.of(st)})
-		p.misfits.planned(&plan)
+		p.fleet.misfits.planned(&plan)
 		delay := p.untilNext(plan)
 		if plan.Empty() {
 			futile, last = 0, cluster.Plan{}

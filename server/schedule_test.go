@@ -3,27 +3,7 @@ package server
 import (
 	"testing"
 	"time"
-
-	"paas/cluster"
-	"paas/store/command"
 )
-
-// TestARolloutThatNobodyLedIsNotLate: its last step forward was an hour ago, and
-// there has been a leader for a moment.
-func TestARolloutThatNobodyLedIsNotLate(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	h.mustDeploy("blog", procfile("web: ok\n"))
-	h.mustDeploy("blog", procfile("web: ok # again\n"))
-	hourAgo := command.By{Actor: "tester", At: time.Now().Add(-time.Hour).UTC()}
-	if _, err := h.server.store.Propose(t.Context(), command.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
-		t.Fatal(err)
-	}
-	if x := h.deployment("blog"); x.State != cluster.DeploymentSucceeded {
-		t.Errorf("the deployment has %s: %+v", x.State, x.Failure)
-	}
-}
 
 // TestAHostThatSleptLedForNobody: a laptop that was closed for an hour in the
 // middle of a rollout must not find it late.

@@ -19,6 +19,7 @@ import (
 type scripts struct {
 	*control
 	sessions *mesh.SessionServer
+	oneOffs  *oneOffs
 }
 
 // script is one run of a recipe's script. in and out may be nil.

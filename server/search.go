@@ -45,7 +45,7 @@ func (s *Server) callAll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, searchInterval)
 	defer cancel()
 	var calls sync.WaitGroup
-	for _, id := range s.book.servers() {
+	for _, id := range s.otherServers() {
 		calls.Go(func() {
 			resp, err := s.peers.ask(ctx, id, http.MethodGet, "/position", nil)
 			if err != nil {

@@ -86,12 +86,12 @@ func (s *domainService) renewal(st *cluster.State, key string, leaf *x509.Certif
 // fillShown asks a router for the certificate that visitors get: those of the cluster's own
 // authority lie with the routers alone.
 func (s *domainService) fillShown(ctx context.Context, d *api.DomainInfo, routers []netip.Addr) {
-	dial := s.cfg.asker.Dial
+	dial := s.cfg.Asker.Dial
 	if dial == nil {
 		dial = (&net.Dialer{}).DialContext
 	}
 	for _, at := range routers {
-		conn, err := dial(ctx, "tcp", net.JoinHostPort(at.String(), strconv.Itoa(s.cfg.PublicHTTPS)))
+		conn, err := dial(ctx, "tcp", net.JoinHostPort(at.String(), strconv.Itoa(s.cfg.HTTPSPort)))
 		if err != nil {
 			continue
 		}

@@ -33,14 +33,16 @@ type Server struct {
 	peers     *peering
 	images    Images
 	leader    *leader
-	measured  *measurements
-	alerts    *alerter
-	drains    *drainService
-	hooks     *hookServer
-	always    []layer // the parts' work on every server, leading or not
-	disk      *ownDisk
+	cfg       Config
+	layout    layout
+	book      *book
+	fleet     *fleet
+	auth      *authService
+	observer  *observer
+	data      *databaseService
+	git       *gitServer
+	always    []layer // the features' loops that run on every server
 	front     *front
-	people    *peopleService
 	joins     *joinService
 	ready     chan struct{} // closed by Run when it leads and serves, once
 	dismissed chan struct{} // has a place for one signal: Dismiss was called
@@ -94,20 +96,25 @@ func (s *Server) open(c Config, now time.Time) error {
 			Because("%v", err).WithHint("stop what uses the port, or choose another one with: --listen").Wrap(err)
 	}
 	log := c.Logger.With("component", "server")
-	s.control = &control{cfg: c, oneOffs: &oneOffs{}, misfits: newMisfits(), log: log, layout: l, sealer: s.trust.sealer, edge: s.trust.edge, self: s.trust.node.ID,
-		public: publicAddress(public.String(), s.listener.Addr()), tenure: newTenure()}
-	if s.book, err = openBook(l.roster(), s.self, log); err != nil {
+	s.cfg, s.layout = c, l
+	self := s.trust.node.ID
+	if s.book, err = openBook(l.roster(), self, log); err != nil {
 		return err
 	}
 	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.meet}
 	if !c.Alone {
-		s.raft = store.NewTransport(s.self, raftPeers{s.dialer})
+		s.raft = store.NewTransport(self, raftPeers{s.dialer})
 	}
-	if s.store, err = store.Open(store.Config{Dir: l.raft(), Node: s.self, Transport: s.raft, Logger: c.Logger,
-		HeartbeatTimeout: c.raftTimeout, LeaderLease: c.raftTimeout}); err != nil {
+	state, err := store.Open(store.Config{Dir: l.raft(), Node: self, Transport: s.raft, Logger: c.Logger,
+		HeartbeatTimeout: c.raftTimeout, LeaderLease: c.raftTimeout})
+	if err != nil {
 		return err
 	}
-	s.caughtUp, s.ports = s.allApplied, s.portsBetweenHosts
+	s.control = newControl(controlConfig{
+		Store: state, Sealer: s.trust.sealer, Log: log, Self: self, Zone: c.Zone, Book: s.book, Alone: c.Alone,
+		Address: publicAddress(public.String(), s.listener.Addr()), WebPorts: c.webPorts(),
+		NodePorts: s.portsBetweenHosts, CaughtUp: s.allApplied,
+	})
 	// The store's lock says that the directory is this process's alone.
 	return errors.Join(s.bootstrap(), l.clean(), git.LinkHook(l.hooks(), c.Binary))
 }
@@ -156,7 +163,7 @@ func (p raftPeers) Dial(ctx context.Context, id cluster.NodeID) (net.Conn, error
 func (s *Server) Meet(id cluster.NodeID, address string) { s.book.meet(id, address) }
 
 // Measured takes how full this host's file systems are, whenever they were measured.
-func (s *Server) Measured(all []cluster.Space) { s.disk.spaces.measured(s.self, all) }
+func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().measured(s.self, all) }
 
 // ServeTunnels gives the port's tunnels to serve: connections of other hosts' routers
 // to containers of this one. It is called before Run, if at all.
@@ -190,19 +197,19 @@ func (s *Server) Registry() cluster.RegistryEndpoint {
 func (s *Server) Run(ctx context.Context) error {
 	s.started.Store(true)
 	err := nest(ctx, slices.Concat([]layer{
-		{"store", s.store.Run},
-		{"images", s.images.Run},
+		{name: "store", run: s.store.Run},
+		{name: "images", run: s.images.Run},
 	}, s.always, []layer{
-		{"leader", s.leader.Run},
-		{"certificate", s.renew},
-		{"search", s.search},
-		{"hooks", s.hooks.Run},
-		{"catching up", s.catchUp},
-		{"removal", s.awaitRemoval},
-		{"ready", s.announce},
-		{"front", s.front.Run},
-		{"step down", s.stepDown},
-		{"pushes", s.hooks.git.Run},
+		{name: "leader", run: s.leader.Run},
+		{name: "certificate", run: s.renew},
+		{name: "search", run: s.search},
+		{name: "hooks", run: s.git.RunHooks},
+		{name: "catching up", run: s.catchUp},
+		{name: "removal", run: s.awaitRemoval},
+		{name: "ready", run: s.announce},
+		{name: "front", run: s.front.Run},
+		{name: "step down", run: s.stepDown},
+		{name: "pushes", run: s.git.Run},
 	})...)
 	if err != nil {
 		return fmt.Errorf("run server: %w", err)
@@ -228,12 +235,12 @@ func (s *Server) stepDown(ctx context.Context) error {
 // have; the port is open all the while.
 func (s *Server) announce(ctx context.Context) error {
 	select {
-	case <-s.caughtUp:
+	case <-s.hasCaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
 	close(s.ready)
-	s.log.Info("server is ready", "address", s.public, "node", s.cfg.Name)
+	s.log.Info("server is ready", "address", s.address(), "node", s.cfg.Name)
 	<-ctx.Done()
 	return nil
 }
@@ -272,15 +279,15 @@ func (s *Server) Close() error {
 	if s.listener != nil {
 		errs = append(errs, s.listener.Close())
 	}
-	if s.hooks != nil {
-		errs = append(errs, s.hooks.Close())
+	if s.git != nil {
+		errs = append(errs, s.git.Close())
 	}
 	if s.images != nil {
 		ended, end := context.WithCancel(context.Background())
 		end()
 		errs = append(errs, s.images.Run(ended)) // it closes its own listener when it ends
 	}
-	if s.control != nil && s.store != nil {
+	if s.control != nil {
 		errs = append(errs, s.store.Close())
 	}
 	return errors.Join(errs...)
@@ -296,10 +303,16 @@ func (s *Server) Node() *identity.Node { return s.node.Load() }
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
 // Address is the listener's host:port as others reach it.
-func (s *Server) Address() string { return s.public }
+func (s *Server) Address() string { return s.address() }
 
 // CAPEM is the certificate of the authority that signs nodes and the API.
 func (s *Server) CAPEM() string { return s.trust.authority.CertificatePEM() }
 
 // ClusterID names the cluster.
 func (s *Server) ClusterID() cluster.ClusterID { return s.trust.settings.ID }
+
+// publicAddress is the listener as others reach it.
+func publicAddress(host string, listener net.Addr) string {
+	_, port, _ := net.SplitHostPort(listener.String())
+	return net.JoinHostPort(host, port)
+}

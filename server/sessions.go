@@ -81,7 +81,7 @@ func (s *tokenService) link(ctx context.Context, t cluster.Token, life time.Dura
 func (s *tokenService) linkWith(made *api.NewToken) *api.LoginLink {
 	link := &api.LoginLink{URL: s.dashboardURL() + "/enter?token=" + made.Text, ExpiresAt: made.ExpiresAt}
 	if authority, err := identity.Fingerprint(s.store.State().Settings().CACertificate); err == nil {
-		link.Command = fmt.Sprintf("paas login https://%s --ca-fingerprint %s --token %s", s.public, authority, made.Text)
+		link.Command = fmt.Sprintf("paas login https://%s --ca-fingerprint %s --token %s", s.address(), authority, made.Text)
 	}
 	return link
 }

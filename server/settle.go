@@ -14,7 +14,7 @@ import (
 
 // settling is the wait until what runs of an app is what is wanted.
 type settling struct {
-	*processService
+	*deployer
 	app   cluster.AppName
 	types []cluster.ProcessType // none means all
 	// before are the replicas that had come up, or not, when the wait began: their
@@ -22,8 +22,8 @@ type settling struct {
 	before map[cluster.AllocationID]bool
 }
 
-// Settle implements api.ProcessService.
-func (s *processService) Settle(ctx context.Context, name cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {
+// Settle waits until the replicas of an app are as desired, and reports their progress.
+func (s *deployer) Settle(ctx context.Context, name cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {
 	st, app, err := s.app(ctx, name)
 	if err != nil {
 		return err
@@ -34,15 +34,15 @@ func (s *processService) Settle(ctx context.Context, name cluster.AppName, types
 		}
 	}
 	r := newReport(send)
-	watch := &watcher{deployer: s.deployer, r: r, app: name, told: map[cluster.AllocationID]api.InstanceNews{}}
-	w := &settling{processService: s, app: name, types: types, before: map[cluster.AllocationID]bool{}}
+	watch := &watcher{deployer: s, r: r, app: name, told: map[cluster.AllocationID]api.InstanceNews{}}
+	w := &settling{deployer: s, app: name, types: types, before: map[cluster.AllocationID]bool{}}
 	for a := range s.store.State().AllocationsOf(name) {
 		watch.told[a.ID] = newsOf(s.store.State(), a)
 		w.before[a.ID] = a.Observed.State >= cluster.AllocationHealthy
 	}
 	if err := w.run(ctx, watch); err != nil {
 		if ctx.Err() == nil {
-			r.failed(s.deployer.classify(ctx, name, err), logOf(err))
+			r.failed(s.classify(ctx, name, err), logOf(err))
 		}
 		return err
 	}
@@ -113,7 +113,7 @@ func (w *settling) settled(st *cluster.State, app *cluster.App) (done bool, agai
 }
 
 func (w *settling) now(st *cluster.State) scheduler.Input {
-	return scheduler.Input{State: st, Routers: w.fleet.statuses(), Now: time.Now().UTC()}
+	return scheduler.Input{State: st, Routers: w.routers(), Now: time.Now().UTC()}
 }
 
 // hopeless is why what is waited for does not come by waiting: a replica that does not
@@ -130,7 +130,7 @@ func (w *settling) hopeless(ctx context.Context, st *cluster.State) error {
 	if f != nil {
 		e := cluster.Errorf(cluster.KindRolloutFailed, f.Code, "%s of app %s does not start", f.Instance, w.app).Because("%s", f.Message).
 			WithHint(hint(w.app, f))
-		return &loggedError{err: e, log: w.deployer.evidence.of(ctx, f.Node, f.Allocation)}
+		return &loggedError{err: e, log: w.evidence.of(ctx, f.Node, f.Allocation)}
 	}
 	if w.onTheWay(st) {
 		return nil

@@ -357,16 +357,3 @@ func TestCommandLinesLogInLikeTheirPerson(t *testing.T) {
 		t.Errorf("the command line has %+v, %v", made, err)
 	}
 }
-
-func TestProvidersForAnybody(t *testing.T) {
-	for issuer, want := range map[string]bool{
-		"https://gitlab.com":         true,
-		"https://gitlab.example.com": false,
-		"https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0": true,
-		"https://login.microsoftonline.com/0f1e2d3c-0000-4000-8000-000000000000/v2.0": false,
-	} {
-		if forAnybody(issuer) != want {
-			t.Errorf("%s gives accounts to anybody: %t", issuer, !want)
-		}
-	}
-}

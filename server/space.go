@@ -127,15 +127,11 @@ type ownDisk struct {
 	trim func(ctx context.Context) error
 }
 
-func (w *ownDisk) part() part {
-	return part{always: []layer{{"own disk", w.Run}}, leading: []layer{{"space", (&diskWatch{w.control, w.spaces}).Run}}}
-}
-
 // Run looks after it until ctx ends. It begins when the state is as new as what lies on
 // the disk: an older one does not name what came after it.
 func (w *ownDisk) Run(ctx context.Context) error {
 	select {
-	case <-w.caughtUp:
+	case <-w.hasCaughtUp():
 	case <-ctx.Done():
 		return nil
 	}

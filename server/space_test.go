@@ -3,14 +3,11 @@ package server
 import (
 	"net/http"
 	"net/http/httptest"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"paas/api"
 	"paas/cluster"
-	"paas/store/command"
 )
 
 // disk is a file system of 100 GB with so much free.
@@ -133,58 +130,11 @@ func TestPushIsRefusedBeforeAnythingIsSent(t *testing.T) {
 	}
 }
 
-func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	d := h.server.hooks.git.deployer
-	var ids []cluster.BuildID
-	for range keptLogs + 2 {
-		out, err := d.startBuild(t.Context(), job{app: "blog"})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(h.dir, "builds", buildLogName(out.Build)), []byte(strings.Repeat("output\n", 1000)), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := h.server.store.Propose(t.Context(), command.FinishBuild{By: platform(), ID: out.Build, State: cluster.BuildFailed, Failure: "x"}); err != nil {
-			t.Fatal(err)
-		}
-		ids = append(ids, out.Build)
-	}
-	used, err := d.sourceDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	left := filepath.Join(h.dir, "tmp", "source-left")
-	if err := os.MkdirAll(filepath.Join(left, "deep"), 0o500); err != nil {
-		t.Fatal(err)
-	}
-	k := &keeper{control: h.server.control, deployer: d, git: h.server.hooks.git}
-	for range 2 { // a second round changes nothing
-		if err := k.trim(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for i, id := range ids {
-		data, err := os.ReadFile(filepath.Join(h.dir, "builds", buildLogName(id)))
-		if trimmed := string(data) == trimmedLog; err != nil || trimmed != (i < 2) {
-			t.Errorf("log %d of %d: trimmed %v, %v", i, len(ids), trimmed, err)
-		}
-	}
-	if _, err := os.Stat(used); err != nil {
-		t.Errorf("a source in use is gone: %v", err)
-	}
-	if _, err := os.Stat(left); err == nil {
-		t.Error("a source that nobody uses is still there")
-	}
-}
-
 // askGit makes one request as git does.
 func (h *host) askGit(path string) (int, string) {
 	h.t.Helper()
 	r := httptest.NewRequest(http.MethodGet, "/git/blog.git/"+path, nil)
 	w := httptest.NewRecorder()
-	h.server.hooks.git.ServeHTTP(w, r.WithContext(api.WithActor(r.Context(), api.Actor{Name: "tester"})))
+	h.server.git.ServeHTTP(w, r.WithContext(api.WithActor(r.Context(), api.Actor{Name: "tester"})))
 	return w.Code, w.Body.String()
 }

@@ -40,6 +40,13 @@ func (t *tenure) now() (context.Context, <-chan struct{}) {
 	return t.ctx, t.changed
 }
 
+// beginTerm lets this server serve as the leader until ctx ends. end must be called then.
+func (c *control) beginTerm(ctx context.Context) (end func()) { return c.tenure.begin(ctx) }
+
+// currentTerm returns a context that ends with this server's term as leader, or nil if it does not lead. The channel
+// is closed when that changes.
+func (c *control) currentTerm() (context.Context, <-chan struct{}) { return c.tenure.now() }
+
 // during returns ctx, ended by the tenure's end as well.
 func during(ctx, tenure context.Context) (context.Context, context.CancelFunc) {
 	both, cancel := context.WithCancelCause(ctx)

@@ -20,6 +20,7 @@ const processRun cluster.ProcessType = "run"
 // terminalService implements api.TerminalService.
 type terminalService struct {
 	*control
+	oneOffs   *oneOffs
 	assign    *assigner
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
 	runs      *runs

@@ -86,9 +86,6 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	return info, nil
 }
 
-// cacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
-const cacheTooEarly = "the cache keeps its default until all servers are upgraded: "
-
 // notesOn says what surprises people about a change of rules.
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
 	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil && !info.With(was, was).Equal(was.With(was, was)) {

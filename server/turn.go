@@ -80,3 +80,20 @@ func waitOf(st *cluster.State, app cluster.AppName, ahead *ticket, now time.Time
 	}
 	return ahead.what, cluster.Ahead{What: ahead.what + " to end"}
 }
+
+// tryTurn takes the app's turn if it has no change and no deployment in progress. Otherwise it returns busy with the
+// reason and a hint.
+func (d *deployer) tryTurn(app cluster.AppName, what string, busy *cluster.Error) (leave func(), err error) {
+	t := d.queue.join(app, what)
+	st, ahead := d.store.State(), d.queue.ahead(app, t)
+	if ahead == nil && st.ActiveDeployment(app) == nil {
+		return func() { d.queue.leave(app, t) }, nil
+	}
+	d.queue.leave(app, t)
+	_, wait := waitOf(st, app, ahead, time.Now())
+	busy = busy.Because("it waits for %s", wait.What)
+	if wait.Cancel == "" {
+		return nil, busy.WithHint("try again in a moment")
+	}
+	return nil, busy.WithHint("try again then, or end it: " + wait.Cancel)
+}

@@ -5,23 +5,18 @@ import (
 	"testing"
 	"time"
 
-	"paas/api"
-	"paas/api/mesh"
 	"paas/cluster"
-	"paas/scripts/heldport"
 )
 
 // TestUnusedCertificatesAreDeleted: a day after no app needs them, with all that belongs to them.
 func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	t.Parallel()
-	h := newPublicHost(t, mesh.ACMESettings{Directory: "https://" + heldport.Address(t) + "/dir"})
-	h.createApp("shop")
+	p := newTestPlane(t)
+	testApp(t, p, "shop")
+	d := p.store.State().Draft(1 << 20)
 	for _, host := range []cluster.Hostname{"shop.example.com", "brief.example.com"} {
-		if _, err := h.client.AddDomain(t.Context(), "shop", api.AddDomain{Host: host}); err != nil {
-			t.Fatal(err)
-		}
+		d.PutDomain(cluster.Domain{Host: host, App: "shop"})
 	}
-	d := h.server.store.State().Draft(1 << 20)
 	for _, key := range []string{"certificates/ca/shop.example.com/shop.example.com.crt", "certificates/ca/gone.example.com/gone.example.com.crt", "certificates/ca/gone.example.com/gone.example.com.key",
 		"certificates/ca/brief.example.com/brief.example.com.crt", "orders/ca/hosts/gone.example.com", "orders/ca/domains/example.com", "acme/ca/users/ops@example.com/ops.key"} {
 		d.PutFile(cluster.File{Key: key})
@@ -30,7 +25,7 @@ func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	d = with.Draft(1<<20 + 1)
 	d.RemoveDomain("brief.example.com")
 	without := d.State()
-	u, now := newUnused(h.server.control), time.Now()
+	u, now := newUnused(p), time.Now()
 	gone := []string{"certificates/ca/gone.example.com", "orders/ca/hosts/gone.example.com"}
 	for _, look := range []struct {
 		after time.Duration

@@ -20,6 +20,7 @@ type peopleService struct {
 	*tokenService
 	passwords *identity.Passwords
 	provider  *signin.Client
+	httpsPort int // of the router
 }
 
 // Users implements api.UserService.

@@ -9,12 +9,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
-	"paas/store/command"
 )
 
 // invite lets a person in and returns their client, logged in with the invitation.
@@ -168,32 +166,6 @@ func TestPeopleHandleTheirOwnTokens(t *testing.T) {
 	}
 	if err := maria.RevokeToken(ctx, made.ID); err != nil {
 		t.Error(err)
-	}
-}
-
-func TestExpiredTokensAreForgotten(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	long := time.Now().UTC().Add(-expiredKept - time.Hour)
-	for id, ends := range map[cluster.TokenID]time.Time{"000000000001": long, "000000000002": long.Add(2 * time.Hour)} {
-		c := command.CreateToken{By: command.By{Actor: "tester", At: long.Add(-time.Hour)}, Token: cluster.Token{ID: id, Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead, ExpiresAt: ends}}
-		if _, err := h.server.store.Propose(t.Context(), c); err != nil {
-			t.Fatal(err)
-		}
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	ended := make(chan error, 1)
-	go func() { ended <- h.server.people.forget(ctx) }()
-	h.await("the one that expired long ago is forgotten", func() bool {
-		_, err := h.server.store.State().Token("000000000001")
-		return err != nil
-	})
-	cancel()
-	if err := <-ended; err != nil {
-		t.Error(err)
-	}
-	if _, err := h.server.store.State().Token("000000000002"); err != nil {
-		t.Error(err) // lists still show it
 	}
 }
 

@@ -10,7 +10,10 @@ import (
 )
 
 // volumeService implements api.VolumeService.
-type volumeService struct{ *control }
+type volumeService struct {
+	*control
+	volumes *volumeReports
+}
 
 // removalWait is how long a caller waits for a node to be rid of the data. What takes
 // longer goes on.

@@ -41,7 +41,7 @@ func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
 		return
 	}
 	ctx = api.WithActor(ctx, api.Actor{Name: v.CreatedBy})
-	follower := s.volumes.takeFollower(id)
+	follower := s.archives.copies.takeFollower(id)
 	r := newReport(func(p api.Progress) { follower.send(ctx, p) })
 	result := s.retryCopy(ctx, r, id)
 	if result.err != nil && ctx.Err() != nil {
@@ -52,11 +52,11 @@ func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
 		result.err = explained(result.err, "nothing was copied", v.App)
 	}
 	for ; ctx.Err() == nil && s.store.State().CopyTarget(id) != nil; _ = wait.Sleep(ctx, time.Second) {
-		if s.endCopy(ctx, id, copyFailure(result.err)) == nil && s.store.State().CopyTarget(id) == nil {
+		if endCopy(ctx, s.deployer.control, id, copyFailure(result.err)) == nil && s.store.State().CopyTarget(id) == nil {
 			break
 		}
 	}
-	result.phases = r.phases
+	result.phases = r.phaseTimes()
 	follower.end(result)
 }
 
@@ -68,7 +68,7 @@ func copyFailure(err error) string {
 	return failureText(err)
 }
 
-func (c *control) endCopy(ctx context.Context, id cluster.CopyID, why string) error {
+func endCopy(ctx context.Context, c *control, id cluster.CopyID, why string) error {
 	ctx, cancel := aside(ctx)
 	defer cancel()
 	_, err := c.store.Propose(ctx, command.EndCopy{By: c.by(ctx), ID: id, Why: why})
@@ -141,7 +141,7 @@ func (a *archives) copyFiles(ctx context.Context, r *report, v *cluster.Volume) 
 }
 
 // writeCopy calls write with an empty target, and marks that as complete if write succeeds. backup may be nil.
-func (c *control) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
+func (c *archives) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
 	attempt := command.AttemptCopy{By: c.by(ctx), ID: v.Copy.ID}
 	if backup != nil {
 		attempt.Moment = backup.moment
@@ -208,7 +208,7 @@ func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volu
 		if err == nil {
 			return backup, nil
 		}
-		why, patience := copyFailure(err), a.volumes.copyPatience()
+		why, patience := copyFailure(err), a.copies.copyPatience()
 		if time.Since(began) > patience {
 			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, patience).
 				WithHint("start the nodes that are down, and run the command again; see: paas nodes")

@@ -48,9 +48,9 @@ func startCopy(h, other *host, app cluster.AppName, request func(context.Context
 }
 
 // startVolumeCopy begins to copy the volume data of blog into the volume copy on another node.
-func startVolumeCopy(t *testing.T, action string) *pendingCopy {
+func startVolumeCopy(t *testing.T, action string, configure ...func(*host)) *pendingCopy {
 	t.Helper()
-	h, source, other := withTwoNodes(t, "web: ok\n")
+	h, source, other := withTwoNodes(t, "web: ok\n", configure...)
 	h.agent.disk.write(source.ID, "all files")
 	if action == api.CopyRestore {
 		if _, err := h.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpNow}, nil); err != nil {
@@ -155,8 +155,8 @@ func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
 		t.Fatal(err)
 	}
 	st := h.server.store.State()
-	h.server.volumes.heard(node, &mesh.VolumeReport{})
-	if v, err := st.Volume("blog", "copy"); err != nil || h.server.volumes.missing(st, v) {
+	h.server.fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
+	if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().missing(st, v) {
 		t.Errorf("the copy counts as missing; %v", err)
 	}
 }
@@ -195,7 +195,7 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 	t.Parallel()
 	h, source, other := withTwoNodes(t, "web: ok\n")
 	h.agent.disk.write(source.ID, "all files")
-	a := &archives{scripts: scripts{h.server.control, h.server.front.sessions}}
+	a := h.server.data.Backups()
 	clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
 	for _, full := range []bool{true, false} {
@@ -233,7 +233,6 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 			p.wantError("web was started")
 		},
 		"is not connected, after a wait": func(p *pendingCopy) {
-			p.h.server.volumes.patience.Store(int64(100 * time.Millisecond))
 			p.other.stopAgent()
 			p.wantError("was rolled back")
 		},
@@ -247,7 +246,11 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 	} {
 		t.Run(why, func(t *testing.T) {
 			t.Parallel()
-			p := startVolumeCopy(t, api.CopyMove)
+			p := startVolumeCopy(t, api.CopyMove, func(h *host) {
+				if strings.HasSuffix(why, "after a wait") {
+					h.copyPatience = 100 * time.Millisecond
+				}
+			})
 			fault(p)
 			p.awaitEnd(why)
 			p.h.awaitVolume("data", "is used again", func(v *api.VolumeInfo) bool { return inUse(v) && v.ID == p.source.ID })

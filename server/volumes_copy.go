@@ -58,7 +58,7 @@ func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName,
 
 // copyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
 func (a *archives) copyInRequest(ctx context.Context, r *report, c command.BeginCopy, backup *restoration) (string, error) {
-	defer a.volumes.copying(c.App, c.Name)()
+	defer a.Filling(c.App, c.Name)()
 	if _, err := a.store.Propose(ctx, command.BeginVolume{By: a.by(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
 		return "", err
 	}
@@ -140,7 +140,7 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 }
 
 // rollBackCopy destroys the target of a copy if that is still incomplete, which also restarts what a move has stopped.
-func (c *control) rollBackCopy(ctx context.Context, target *cluster.Volume) error {
+func rollBackCopy(ctx context.Context, c *control, target *cluster.Volume) error {
 	v := c.store.State().VolumeByID(target.App, target.ID)
 	if v == nil || !v.Incomplete || v.Destroyed {
 		return nil

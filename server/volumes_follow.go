@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
+	"time"
 
 	"paas/api"
 	"paas/cluster"
@@ -49,15 +49,15 @@ func (f *copyFollower) end(result copyResult) {
 
 // followCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,
 // the copy is rolled back. If this server stops or loses the lead, the copy is left to the next leader.
-func (c *control) followCopy(ctx context.Context, r *report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
-	term, _ := c.tenure.now()
+func (c *archives) followCopy(ctx context.Context, r *report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
+	term, _ := c.currentTerm()
 	if term == nil {
 		return nil, errNotLeading
 	}
 	id := cluster.CopyID(identity.NewID())
 	f := &copyFollower{progress: make(chan api.Progress), result: make(chan copyResult, 1), gone: make(chan struct{})}
-	c.volumes.followers.Store(id, f)
-	defer c.volumes.followers.Delete(id)
+	c.copies.followers.Store(id, f)
+	defer c.copies.followers.Delete(id)
 	defer close(f.gone)
 	begin.By, begin.Copy.ID = c.by(ctx), id
 	lasting, cancel := aside(ctx) // an interrupt must not leave it open whether there is a copy to roll back
@@ -70,7 +70,9 @@ func (c *control) followCopy(ctx context.Context, r *report, begin command.Begin
 	r.step("Starting %s", v.Operation())
 	result := c.awaitCopy(ctx, term, r, f, id)
 	if result.err == nil {
-		maps.Copy(r.phases, result.phases)
+		for name, ms := range result.phases {
+			r.phase(name, time.Duration(ms)*time.Millisecond)
+		}
 		r.done(result.text, result.res)
 		return result.res, nil
 	}
@@ -81,7 +83,7 @@ func (c *control) followCopy(ctx context.Context, r *report, begin command.Begin
 			Because("the leader is changing, and the next one finishes it").
 			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))
 	case ctx.Err() != nil:
-		return nil, errors.Join(context.Cause(ctx), c.interruptCopy(ctx, id))
+		return nil, errors.Join(context.Cause(ctx), interruptCopy(ctx, c.control, id))
 	default:
 		result.err = cluster.Conflict("volume_used", "%s was rolled back", v.Operation()).Because("another command cancelled it").
 			WithHint("see: paas events -a " + string(v.App))
@@ -90,21 +92,21 @@ func (c *control) followCopy(ctx context.Context, r *report, begin command.Begin
 }
 
 // interruptCopy rolls back the copy of a client that went away. A service that has its release starts anyway.
-func (c *control) interruptCopy(ctx context.Context, id cluster.CopyID) error {
+func interruptCopy(ctx context.Context, c *control, id cluster.CopyID) error {
 	st := c.store.State()
 	if v := st.CopyTarget(id); v != nil && !v.Incomplete {
 		if app, err := st.App(v.App); err == nil && app.Latest != 0 {
 			return nil
 		}
 	}
-	return c.endCopy(ctx, id, "the command was interrupted")
+	return endCopy(ctx, c, id, "the command was interrupted")
 }
 
 // awaitCopy passes the worker's progress on, and returns its result. That is errCopyStopped if ctx or term ends first.
-func (c *control) awaitCopy(ctx, term context.Context, r *report, f *copyFollower, id cluster.CopyID) copyResult {
+func (c *archives) awaitCopy(ctx, term context.Context, r *report, f *copyFollower, id cluster.CopyID) copyResult {
 	for {
 		st := c.store.State()
-		if st.CopyTarget(id) == nil && c.volumes.takeFollower(id) != nil { // it ended before it had a worker
+		if st.CopyTarget(id) == nil && c.copies.takeFollower(id) != nil { // it ended before it had a worker
 			return copyResult{err: errCopyStopped}
 		}
 		select {

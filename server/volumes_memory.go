@@ -1,10 +1,22 @@
 package server
 
 import (
+	"cmp"
+	"sync"
 	"time"
 
 	"paas/cluster"
 )
+
+// copyTracker holds what the leader knows of copies apart from the state. The zero value is ready for use, and it is
+// safe for concurrent use.
+type copyTracker struct {
+	mu     sync.Mutex
+	copies map[copyTarget]int // how many requests of this server are filling a volume
+
+	followers sync.Map      // *copyFollower by cluster.CopyID, until the copy's worker takes it
+	patience  time.Duration // replaces copyPatience if it is not 0
+}
 
 type copyTarget struct {
 	app  cluster.AppName
@@ -12,7 +24,7 @@ type copyTarget struct {
 }
 
 // copying notes that a request fills a volume, until done is called.
-func (m *volumeMemory) copying(app cluster.AppName, name cluster.VolumeName) (done func()) {
+func (m *copyTracker) copying(app cluster.AppName, name cluster.VolumeName) (done func()) {
 	target := copyTarget{app, name}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -31,7 +43,7 @@ func (m *volumeMemory) copying(app cluster.AppName, name cluster.VolumeName) (do
 
 // abandoned reports whether v is the target of a copy that nothing works on and the state does not describe. An
 // incomplete volume that is attached is that of a service which is being restored, and is not meant.
-func (m *volumeMemory) abandoned(v *cluster.Volume) bool {
+func (m *copyTracker) abandoned(v *cluster.Volume) bool {
 	if !v.Incomplete || v.Destroyed || v.Attached() || v.Copy != nil {
 		return false
 	}
@@ -41,16 +53,18 @@ func (m *volumeMemory) abandoned(v *cluster.Volume) bool {
 }
 
 // takeFollower returns the follower of a copy to the first caller, and nil to later ones.
-func (m *volumeMemory) takeFollower(id cluster.CopyID) *copyFollower {
+func (m *copyTracker) takeFollower(id cluster.CopyID) *copyFollower {
 	f, _ := m.followers.LoadAndDelete(id)
 	follower, _ := f.(*copyFollower)
 	return follower
 }
 
 // copyPatience returns how long a copy waits for a node or a backup.
-func (m *volumeMemory) copyPatience() time.Duration {
-	if d := m.patience.Load(); d != 0 {
-		return time.Duration(d)
-	}
-	return copyPatience
+func (m *copyTracker) copyPatience() time.Duration {
+	return cmp.Or(m.patience, copyPatience)
+}
+
+// Filling keeps the leader from rolling back an incomplete volume that the caller fills, until done is called.
+func (a *archives) Filling(app cluster.AppName, name cluster.VolumeName) (done func()) {
+	return a.copies.copying(app, name)
 }

@@ -16,18 +16,18 @@ import (
 )
 
 // keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
-func (c *control) keepVolumes(ctx context.Context) error {
+func (c *archives) keepVolumes(ctx context.Context) error {
 	c.repeat(ctx, time.Second, "", "the records of volumes are not up to date", func(ctx context.Context) (err error) {
 		st := c.store.State()
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {
 			return nil
 		}
 		for _, r := range c.volumes.holdings(st).Reattachments(st) {
-			err = errors.Join(err, c.reattach(ctx, r))
+			err = errors.Join(err, reattach(ctx, c.control, r))
 		}
 		for v := range st.Volumes() {
-			if c.volumes.abandoned(v) {
-				err = errors.Join(err, c.rollBackCopy(ctx, v))
+			if c.copies.abandoned(v) {
+				err = errors.Join(err, rollBackCopy(ctx, c.control, v))
 			}
 		}
 		return err
@@ -35,7 +35,7 @@ func (c *control) keepVolumes(ctx context.Context) error {
 	return nil
 }
 
-func (c *control) reattach(ctx context.Context, r scheduler.Reattachment) error {
+func reattach(ctx context.Context, c *control, r scheduler.Reattachment) error {
 	v := r.Volume
 	_, err := c.store.Propose(ctx, command.ReattachVolume{By: c.by(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
 	if err == nil {

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"paas/api/mesh"
@@ -12,20 +11,27 @@ import (
 	"paas/scheduler"
 )
 
-// volumeMemory holds what the leader knows of volumes apart from the state. The zero value is ready for use, and it
-// is safe for concurrent use.
-type volumeMemory struct {
+// volumeReports holds the lists of volumes that nodes have reported to the leader. The zero value is ready for use,
+// and it is safe for concurrent use.
+type volumeReports struct {
 	mu      sync.Mutex
-	reports map[cluster.NodeID]*mesh.VolumeReport // guarded by mu, as is the rest; a report is never changed
-	copies  map[copyTarget]int                    // how many requests of this server are filling a volume
+	reports map[cluster.NodeID]*mesh.VolumeReport // a report is never changed
 	filled  map[cluster.VolumeID]time.Time        // when recent copies were complete
+}
 
-	followers sync.Map     // *copyFollower by cluster.CopyID, until the copy's worker takes it
-	patience  atomic.Int64 // replaces copyPatience in tests
+// knownHoldings is like Holdings, but leaves out nodes whose engine does not respond.
+func (m *volumeReports) knownHoldings(st *cluster.State) scheduler.Holdings {
+	all := m.holdings(st)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(all, func(id cluster.NodeID, _ []cluster.HeldVolume) bool {
+		return m.reports[id] == nil || m.reports[id].Unknown
+	})
+	return all
 }
 
 // heard stores a report. nil drops the last one, for a node that begins a new session.
-func (m *volumeMemory) heard(node cluster.NodeID, r *mesh.VolumeReport) {
+func (m *volumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reports == nil {
@@ -37,7 +43,7 @@ func (m *volumeMemory) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 }
 
 // removed drops destroyed volumes from a node's report, or they would be orphans until its next one.
-func (m *volumeMemory) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
+func (m *volumeReports) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, v := range st.DestroyedOn(node) {
@@ -50,14 +56,14 @@ func (m *volumeMemory) removed(st *cluster.State, node cluster.NodeID, gone []cl
 }
 
 // forget drops the reports of an earlier tenure.
-func (m *volumeMemory) forget() {
+func (m *volumeReports) forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.reports)
 }
 
 // holdings returns the reports of members. A node whose engine does not respond counts as holding nothing.
-func (m *volumeMemory) holdings(st *cluster.State) scheduler.Holdings {
+func (m *volumeReports) holdings(st *cluster.State) scheduler.Holdings {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	maps.DeleteFunc(m.reports, func(id cluster.NodeID, _ *mesh.VolumeReport) bool { return st.WasRemoved(id) })
@@ -72,7 +78,7 @@ func (m *volumeMemory) holdings(st *cluster.State) scheduler.Holdings {
 const reportDelay = 30 * time.Second
 
 // noteFilled records that a copy into a volume is complete, so that an older report does not make it look lost.
-func (m *volumeMemory) noteFilled(id cluster.VolumeID) {
+func (m *volumeReports) noteFilled(id cluster.VolumeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.filled == nil {
@@ -83,7 +89,7 @@ func (m *volumeMemory) noteFilled(id cluster.VolumeID) {
 }
 
 // missing reports whether the node of a written volume has said that it lacks the data.
-func (m *volumeMemory) missing(st *cluster.State, v *cluster.Volume) bool {
+func (m *volumeReports) missing(st *cluster.State, v *cluster.Volume) bool {
 	m.mu.Lock()
 	r, filled := m.reports[v.Node], m.filled[v.ID]
 	m.mu.Unlock()
@@ -96,7 +102,7 @@ func (m *volumeMemory) missing(st *cluster.State, v *cluster.Volume) bool {
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
-func (m *volumeMemory) readings(st *cluster.State) (all []cluster.Reading) {
+func (m *volumeReports) readings(st *cluster.State) (all []cluster.Reading) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
 			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}

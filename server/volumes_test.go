@@ -196,7 +196,7 @@ func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
 	h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
 	want := cluster.Reading{Labels: []string{"app", "blog", "volume", "data"}}
 	want.Add(cluster.MetricVolumeMissing, 1)
-	if got := h.server.volumes.readings(h.server.store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
+	if got := h.server.fleet.Part().Metrics(h.server.store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
 		t.Errorf("readings: %+v", got)
 	}
 	id := cluster.VolumeName(lost.ID)
@@ -208,9 +208,14 @@ func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
 }
 
 // withTwoNodes returns a server whose node runs blog with the volume data, and another node.
-func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, other *host) {
+func withTwoNodes(t *testing.T, process string, configure ...func(*host)) (h *host, data *api.VolumeInfo, other *host) {
 	t.Helper()
-	h = newHost(t)
+	h = makeHost(t, nil)
+	for _, c := range configure {
+		c(h)
+	}
+	h.start()
+	h.login()
 	h.createApp("blog")
 	by := command.By{Actor: "ann", At: time.Now()}
 	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"}, command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
@@ -257,7 +262,7 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 			if phase == "cloning" {
 				begin = command.BeginVolume{By: platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}
-			h.server.volumes.copying("blog", "copy") // of a request that never ends
+			h.server.data.Backups().Filling("blog", "copy") // of a request that never ends
 			if _, err := h.server.store.Propose(t.Context(), begin); err != nil {
 				t.Fatal(err)
 			}

@@ -42,17 +42,23 @@ func (c *control) imageServers() []cluster.NodeID {
 	leader, _ := c.store.FollowLeader()
 	rank := map[cluster.NodeID]int{leader: -1}
 	for _, m := range c.store.State().Roster().Servers() {
-		if m.ID != leader && m.Zone != c.cfg.Zone {
+		if m.ID != leader && m.Zone != c.config.Zone {
 			rank[m.ID] = 1
 		}
 	}
-	all := c.book.servers()
+	all := c.otherServers()
 	slices.SortStableFunc(all, func(a, b cluster.NodeID) int { return cmp.Compare(rank[a], rank[b]) })
 	return all
 }
 
-// sources are the other servers, the leader first.
-func (c *copier) sources() []cluster.NodeID {
+// otherServers returns the other servers in the address book.
+func (c *control) otherServers() []cluster.NodeID { return c.config.Book.servers() }
+
+// serverAddresses returns the addresses of all servers, including this one.
+func (c *control) serverAddresses() []string { return c.config.Book.serverAddresses() }
+
+// serversLeaderFirst returns the other members of the Raft group, the leader first.
+func (c *control) serversLeaderFirst() []cluster.NodeID {
 	var all []cluster.NodeID
 	leader, _ := c.store.Leader()
 	for id := range c.store.Servers() {

@@ -15,8 +15,8 @@ type waiting struct {
 	apps []cluster.AppName
 }
 
-// waits takes of which apps a router holds requests now.
-func (l *loads) waits(router cluster.NodeID, apps []cluster.AppName, now time.Time) {
+// recordWaiting takes of which apps a router holds requests now.
+func (l *loads) recordWaiting(router cluster.NodeID, apps []cluster.AppName, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(apps) == 0 {
@@ -46,3 +46,6 @@ func (l *loads) calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
 	}
 	return c
 }
+
+// Held returns a channel that receives when a router begins to hold requests for a sleeping app.
+func (l *loads) Held() <-chan struct{} { return l.held }

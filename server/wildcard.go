@@ -25,7 +25,7 @@ const (
 // wildcards orders one certificate for all names directly under the apps' domain, and renews it.
 // Routers serve it as they serve uploaded ones.
 type wildcards struct {
-	*control
+	*certManager
 	// window is the time in which the authority wants the certificate called of renewed.
 	window acme.RenewalInfo
 	of     cluster.CertificateID
@@ -52,7 +52,7 @@ func (w *wildcards) Run(ctx context.Context) error {
 // wildcardDue returns when the wildcard certificate is ordered next; zero if it never is: there is no
 // account, or an operator uploaded one. selected is the time that the authority wants for the renewal;
 // zero if it is not known.
-func (c *control) wildcardDue(st *cluster.State, selected time.Time) time.Time {
+func (c *certManager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 	host := wildcardOf(st)
 	old := st.Coverage()[host]
 	if st.DNSAccount() == nil || host == "" || c.cfg.ACME.Directory == "" || old != nil && !old.Ordered {

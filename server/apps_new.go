@@ -1,0 +1,54 @@
+package server
+
+import (
+	"context"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/identity"
+)
+
+// appsConfig configures a Manager.
+type appsConfig struct {
+	Deployer  *deployer
+	Git       *gitServer
+	Databases *databaseService
+	Fleet     *fleet
+	Runs      api.RunService
+	// Passwords hashes the passwords of basic auth.
+	Passwords *identity.Passwords
+	// Node returns the connection to a node's agent.
+	Node func(cluster.NodeID) (mesh.NodeCalls, error)
+}
+
+// appManager manages apps, their config, processes and traffic rules.
+type appManager struct {
+	plane   *control
+	config  appsConfig
+	sweeper *keeper
+}
+
+// newApps returns a Manager. It starts nothing.
+func newApps(p *control, c appsConfig) *appManager {
+	return &appManager{plane: p, config: c, sweeper: &keeper{control: p, deployer: c.Deployer, git: c.Git}}
+}
+
+// Part returns the API services for apps, and the loop that removes the files of destroyed ones.
+func (m *appManager) Part() part {
+	p, c := m.plane, m.config
+	return part{
+		always: []layer{{name: "retention", run: m.sweeper.Run}},
+		API: func(s *api.Services) {
+			s.Apps = &appService{
+				control: p, deployer: c.Deployer, git: c.Git, keeper: m.sweeper, runs: c.Runs, databases: c.Databases,
+			}
+			s.Processes = &processService{control: p, deployer: c.Deployer, fleet: c.Fleet}
+			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords}
+			s.Caches = &cacheService{p, c.Node}
+		},
+	}
+}
+
+// Trim frees disk space by dropping data that can be made again. It never touches volumes.
+func (m *appManager) Trim(ctx context.Context) error { return m.sweeper.trim(ctx) }

@@ -1,0 +1,63 @@
+package server
+
+import (
+	"context"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/signin"
+)
+
+// authConfig configures a Service.
+type authConfig struct {
+	// Passwords hashes and checks passwords, a limited number at a time.
+	Passwords *identity.Passwords
+	// HTTPSPort is the router's port in the addresses to which an identity provider returns users.
+	HTTPSPort int
+}
+
+// authService authenticates requests, and manages users, tokens and sessions.
+type authService struct{ users *peopleService }
+
+// newAuth returns a Service. It starts nothing.
+func newAuth(p *control, c authConfig) *authService {
+	return &authService{&peopleService{
+		tokenService: &tokenService{p}, passwords: c.Passwords, provider: signin.New(p.guard(true)), httpsPort: c.HTTPSPort,
+	}}
+}
+
+// Part returns the loop that removes expired tokens, and the API services for users and tokens.
+func (a *authService) Part() part {
+	u := a.users
+	return part{
+		leading: []layer{{name: "expired tokens", run: u.forget}},
+		API: func(s *api.Services) {
+			s.Tokens, s.Sessions, s.Users, s.Access = u, u, u, u
+			s.Factors, s.Passkeys, s.Provider, s.SignIn = u, u, u, u
+			s.Devices = &devices{tokenService: u.tokenService, all: map[string]*device{}}
+		},
+	}
+}
+
+// Authenticate returns the actor of a bearer token, or an error of KindUnauthenticated.
+func (a *authService) Authenticate(ctx context.Context, bearer string) (api.Actor, error) {
+	return a.users.authenticate(ctx, bearer)
+}
+
+// NewAdminToken creates an admin token that does not expire.
+func (a *authService) NewAdminToken(ctx context.Context, name string) (string, error) {
+	return a.users.admin(ctx, name)
+}
+
+// OneTimeToken creates a one-time login for the first admin. It returns "" if there is an admin already.
+func (a *authService) OneTimeToken(ctx context.Context) (string, error) { return a.users.once(ctx) }
+
+// LoginLink creates a URL that opens the dashboard once, as an admin.
+func (a *authService) LoginLink(ctx context.Context) (string, error) {
+	link, err := a.users.link(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, onceLife)
+	if err != nil {
+		return "", err
+	}
+	return link.URL, nil
+}

@@ -1,0 +1,110 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"testing"
+	"time"
+
+	"paas/cluster"
+	"paas/identity"
+	"paas/scripts/await"
+	"paas/store"
+	"paas/store/command"
+)
+
+// testNode is the ID of the server that New starts.
+const testNode = cluster.NodeID("aaaaaaaaaaaaaaaa")
+
+// newTestPlane returns the Plane of a new cluster whose only server is the leader. It opens no socket, so it also runs
+// in a synctest bubble. The store stops when the test ends.
+func newTestPlane(t testing.TB) *control {
+	t.Helper()
+	return newTestPlaneWith(t, controlConfig{})
+}
+
+// newTestPlaneWith is like New with a Config. It sets Store, Sealer and Self.
+func newTestPlaneWith(t testing.TB, c controlConfig) *control {
+	t.Helper()
+	var err error
+	if c.Sealer, err = identity.NewSealer(identity.NewSealKey()); err != nil {
+		t.Fatal(err)
+	}
+	if c.Store, err = store.Open(store.Config{Dir: t.TempDir(), Node: testNode}); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Store.Bootstrap(); err != nil {
+		t.Fatal(err)
+	}
+	c.Self = testNode
+	ctx, stop := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	go func() { done <- c.Store.Run(ctx) }()
+	t.Cleanup(func() {
+		stop()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+	})
+	select {
+	case <-c.Store.LeaderChanges():
+	case <-time.After(await.Timeout):
+		t.Fatal("the store did not become the leader")
+	}
+	p := newControl(c)
+	t.Cleanup(p.beginTerm(ctx))
+	testPropose(t, p, command.Bootstrap{By: platform(), Settings: cluster.Settings{
+		ID: "0123456789abcdef", Domain: "apps.example.com", FeatureLevel: cluster.FeatureLevel,
+		CAKey: cluster.Secret{Key: "k", Box: []byte("ca")},
+	}})
+	return p
+}
+
+// testPropose applies commands that must succeed, and returns the last outcome.
+func testPropose(t testing.TB, p *control, commands ...command.Command) (out command.Outcome) {
+	t.Helper()
+	for _, c := range commands {
+		var err error
+		if out, err = p.store.Propose(t.Context(), c); err != nil {
+			t.Fatalf("%T: %v", c, err)
+		}
+	}
+	return out
+}
+
+// testApp creates an app and returns its record.
+func testApp(t testing.TB, p *control, name cluster.AppName) *cluster.App {
+	t.Helper()
+	testPropose(t, p, command.CreateApp{By: platform(), Name: name})
+	app, err := p.store.State().App(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return app
+}
+
+// testLoops runs loops in the background until the test ends.
+func testLoops(t testing.TB, loops ...layer) {
+	ctx, stop := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	t.Cleanup(func() {
+		stop()
+		running.Wait()
+	})
+	for _, l := range loops {
+		running.Go(func() {
+			if err := l.run(ctx); err != nil {
+				t.Errorf("%s: %v", l.name, err)
+			}
+		})
+	}
+}
+
+// testWantError fails the test unless err is a cluster.Error of a kind and, unless code is "", with that code.
+func testWantError(t testing.TB, err error, kind cluster.Kind, code string) {
+	t.Helper()
+	if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Kind != kind || code != "" && e.Code != code {
+		t.Fatalf("got error %v, want kind %s and code %q", err, kind, code)
+	}
+}

@@ -1,0 +1,81 @@
+package server
+
+import (
+	"context"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// fleetConfig configures a Fleet.
+type fleetConfig struct {
+	// Welcome returns the greeting for an agent that begins a session.
+	Welcome func() mesh.Welcome
+	// Samples receives the metrics that a node reports; nil drops them.
+	Samples func(cluster.NodeID, []cluster.Reading, time.Time)
+}
+
+// newFleet returns a Fleet. It starts nothing.
+func newFleet(p *control, c fleetConfig) *fleet {
+	if c.Samples == nil {
+		c.Samples = func(cluster.NodeID, []cluster.Reading, time.Time) {}
+	}
+	return &fleet{
+		control: p, welcome: c.Welcome, measured: c.Samples,
+		assign: newAssigner(p), crashLogs: newEvidence(), spaces: newSpaces(p.self), lives: newLives(), loads: newLoads(),
+		canaries: newComparisons(), misfits: newMisfits(), oneOffs: &oneOffs{}, volumes: &volumeReports{},
+		routed:  make(chan struct{}, 1),
+		heard:   make(chan struct{}, 1),
+		alive:   map[cluster.NodeID]time.Time{},
+		routers: map[cluster.NodeID]cluster.RouterStatus{},
+		fetched: map[cluster.AllocationID]time.Time{},
+	}
+}
+
+// Part returns the loops and API services for nodes and scheduling.
+func (f *fleet) Part() part {
+	return part{
+		leading: []layer{
+			{name: "scheduler", run: (&planner{control: f.control, fleet: f}).Run},
+			{name: "assignments", run: f.assign.Run},
+			{name: "leases", run: f.leases},
+			{name: "space", run: (&diskWatch{f.control, f.spaces}).Run},
+		},
+		API: func(s *api.Services) {
+			s.Nodes, s.Usage = &nodeService{f.control, f}, &usageService{f.control, f.loads}
+		},
+		Metrics: f.volumes.readings,
+	}
+}
+
+// DiskGuard returns the loop that calls trim when this server's disk fills, and stopBuilds when it is full.
+func (f *fleet) DiskGuard(stopBuilds func(cause *cluster.Error), trim func(context.Context) error) part {
+	guard := &ownDisk{control: f.control, spaces: f.spaces, stop: stopBuilds, trim: trim}
+	return part{always: []layer{{name: "own disk", run: guard.Run}}}
+}
+
+// Assigner returns the source of each node's assignments and routes.
+func (f *fleet) Assigner() *assigner { return f.assign }
+
+// CrashLogs returns the last log lines of failed replicas.
+func (f *fleet) CrashLogs() *evidence { return f.crashLogs }
+
+// Spaces returns the free disk space of the nodes.
+func (f *fleet) Spaces() *spaces { return f.spaces }
+
+// Loads returns the recent load of nodes, replicas and routers.
+func (f *fleet) Loads() *loads { return f.loads }
+
+// Canaries returns the routers' statistics of canary releases.
+func (f *fleet) Canaries() *comparisons { return f.canaries }
+
+// Unplaced returns the replicas that the scheduler could not place.
+func (f *fleet) Unplaced() *misfits { return f.misfits }
+
+// OneOffs returns the reservations of one-off commands.
+func (f *fleet) OneOffs() *oneOffs { return f.oneOffs }
+
+// Volumes returns the volumes that nodes have reported.
+func (f *fleet) Volumes() *volumeReports { return f.volumes }

@@ -1,0 +1,66 @@
+package server
+
+import (
+	"context"
+
+	"paas/cluster"
+	"paas/server/git"
+)
+
+// gitConfig configures a Host.
+type gitConfig struct {
+	Deployer *deployer
+	Peers    *peering
+	// Dir holds the repositories, and HookDir the hook that git runs before it accepts a push.
+	Dir, HookDir, TempDir string
+	// Socket is the path at which the hook reaches the server.
+	Socket string
+}
+
+// newGitServer returns a Host, and opens the socket of its hook. Call RunHooks or Close.
+func newGitServer(p *control, c gitConfig) (*gitServer, error) {
+	listener, path, remove, err := listenHooks(c.Socket)
+	if err != nil {
+		return nil, err
+	}
+	g := &gitServer{
+		control: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
+		repos: &git.Repositories{Dir: c.Dir, Hooks: c.HookDir, Log: p.log},
+	}
+	g.copies = &copier{control: p, git: g, peers: c.Peers, turns: newQueue()}
+	g.hooks = &hookServer{git: g, listen: listener, remove: remove}
+	return g, nil
+}
+
+// Part returns the loop and the routes that replicate repositories between servers.
+func (g *gitServer) Part() part {
+	return part{
+		always: []layer{{name: "copies", run: g.copies.Run}},
+		routes: []peerRoute{
+			serverRoute("POST /git/{app}/pack", g.copies.servePack),
+			serverRoute("POST /git/{app}/copy", g.copies.serveCopy),
+			serverRoute("POST /git/{app}/large", g.copies.serveLarge),
+		},
+	}
+}
+
+// RunHooks serves git's hooks until ctx ends.
+func (g *gitServer) RunHooks(ctx context.Context) error { return g.hooks.Run(ctx) }
+
+// Close closes the socket of a Host whose hooks never ran.
+func (g *gitServer) Close() error { return g.hooks.Close() }
+
+// Repositories returns this server's repositories.
+func (g *gitServer) Repositories() *git.Repositories { return g.repos }
+
+// Sync brings this server's repository of an app up to date with the state.
+func (g *gitServer) Sync(ctx context.Context, app cluster.AppName) error {
+	return g.copies.align(ctx, app)
+}
+
+// Pushes returns the number of pushes in progress.
+func (g *gitServer) Pushes() int {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return len(g.pushes)
+}

@@ -1,0 +1,119 @@
+package server
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+	"paas/telemetry"
+)
+
+// observeConfig configures an Observer.
+type observeConfig struct {
+	Peers *peering
+	// Stores is the process that stores metrics and logs in Dir; nil if this server stores none.
+	Stores *telemetry.Process
+	Dir    string
+	// Node returns the connection to a node's agent.
+	Node func(cluster.NodeID) (mesh.NodeCalls, error)
+}
+
+// observer collects, stores and forwards metrics, logs and events.
+type observer struct {
+	collector *measurements
+	drains    *drainService
+	node      func(cluster.NodeID) (mesh.NodeCalls, error)
+}
+
+// newObserver returns an Observer. It starts nothing.
+func newObserver(p *control, c observeConfig) (*observer, error) {
+	drains := newDrainService(p, c.Peers)
+	m := &measurements{
+		control: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, kept: drains.take, sendOn: drains.measured,
+		oldest:   time.Now().Add(-fillLimit).UnixMilli(),
+		newest:   map[cluster.NodeID][]cluster.Reading{},
+		happened: map[cluster.AppName]map[string]int{},
+		fresh:    make(chan struct{}, 1),
+		missed:   make(chan struct{}, 1),
+	}
+	if c.Stores != nil {
+		if err := beginHistory(c.Dir, m.oldest); err != nil {
+			return nil, fmt.Errorf("note which measurements are to be copied: %w", err)
+		}
+	}
+	return &observer{collector: m, drains: drains, node: c.Node}, nil
+}
+
+// Part returns the loops, routes and API services for metrics, logs, drains and events.
+func (o *observer) Part() part {
+	m := o.collector
+	p := part{
+		leading: []layer{{name: "measurements", run: m.collect}, {name: "audit trail", run: m.trail}},
+		always:  []layer{{name: "drains", run: o.drains.Run}},
+		routes:  []peerRoute{serverRoute("GET /drains", o.drains.serveStates), nodeRoute("POST /output", m.serveOutput)},
+		API: func(s *api.Services) {
+			s.Metrics, s.Output, s.Drains = o.Metrics(), &outputService{m}, o.drains
+			s.Logs, s.Events, s.Changes = &logService{m.control, o.node}, &eventService{m.control}, &changeService{m.control}
+		},
+	}
+	if m.stores != nil {
+		p.always = append(p.always, layer{name: "measurement stores", run: m.stores.Run},
+			layer{name: "measurements' copy", run: m.keep}, layer{name: "gaps", run: m.fill})
+	}
+	p.always = append(p.always, layer{name: "own output", run: m.keepNotes})
+	for pattern, serve := range map[string]http.HandlerFunc{
+		"POST /measurements":        m.serveBatch,
+		"GET /measurements":         m.serveCopy,
+		"GET /measurements/block":   m.serveBlock,
+		"GET /measurements/ask/":    m.serveQuestion,
+		"POST /measurements/lines":  m.serveLines,
+		"POST /measurements/search": m.serveSearch,
+	} {
+		if m.stores == nil {
+			serve = serveNothing
+		}
+		p.routes = append(p.routes, serverRoute(pattern, serve))
+	}
+	return p
+}
+
+// AddSource adds a function whose samples the leader records regularly. It must be called before the loops run.
+func (o *observer) AddSource(source func(*cluster.State) []cluster.Reading) {
+	o.collector.sources = append(o.collector.sources, source)
+}
+
+// AddSamples records the metrics that a node has reported.
+func (o *observer) AddSamples(node cluster.NodeID, samples []cluster.Reading, now time.Time) {
+	o.collector.heard(node, samples, now)
+}
+
+// AddLogs stores a batch of log lines from this server's own agent.
+func (o *observer) AddLogs(ctx context.Context, lines []byte) error {
+	return o.collector.takeOutput(ctx, o.collector.self, lines)
+}
+
+// LogWriter returns a writer whose lines are stored with labels. It is not safe for concurrent use.
+func (o *observer) LogWriter(labels []string) *mesh.Lines {
+	return noteWriter(o.collector.note, labels)
+}
+
+// Metrics returns the service that evaluates queries. It also serves Prometheus' HTTP API.
+func (o *observer) Metrics() *metricsService { return &metricsService{o.collector} }
+
+// Exposition returns the handler of /metrics.
+func (o *observer) Exposition() http.Handler { return &exposition{o.collector} }
+
+// DrainStates returns the counters of the drains that run on this server.
+func (o *observer) DrainStates() map[cluster.DrainName]api.DrainState { return o.drains.states() }
+
+// EventCounts returns the number of an app's events by action since this server became the leader.
+func (o *observer) EventCounts(app cluster.AppName) map[string]int {
+	o.collector.mu.Lock()
+	defer o.collector.mu.Unlock()
+	return maps.Clone(o.collector.happened[app])
+}

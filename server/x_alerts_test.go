@@ -1,0 +1,146 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/scheduler"
+	"paas/scripts/await"
+	"paas/scripts/heldport"
+	"paas/store/command"
+)
+
+// fakeMetrics is a cluster that is measured and healthy, unless its fields say otherwise.
+type fakeMetrics struct {
+	nodeDown, unavailable atomic.Bool
+	// series is the result of every query if it is not nil.
+	series func(api.MetricsQuery) []api.Series
+}
+
+func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
+	switch {
+	case m.series != nil:
+		return m.series(q), nil
+	case m.unavailable.Load():
+		return nil, errors.New("no server stores metrics")
+	case q.Query != cluster.MetricServers && (q.Query != "paas_node_up == 0" || !m.nodeDown.Load()):
+		return nil, nil
+	}
+	s := api.Series{Labels: map[string]string{"node": "h4"}}
+	for at := q.Start; !at.After(q.End); at = at.Add(q.Step) {
+		s.Points = append(s.Points, api.Point{At: at})
+	}
+	return []api.Series{s}, nil
+}
+
+func (*fakeMetrics) UnknownMetrics(context.Context, string) ([]cluster.UnknownMetric, error) {
+	return nil, nil
+}
+
+// wantFiring lets time pass, and compares the rules that fire then.
+func wantFiring(t *testing.T, p *control, after time.Duration, want ...cluster.AlertName) {
+	t.Helper()
+	time.Sleep(after)
+	synctest.Wait()
+	var got []cluster.AlertName
+	for _, a := range firing(p.store.State()) {
+		got = append(got, a.Rule)
+	}
+	if slices.Sort(got); !slices.Equal(got, want) {
+		t.Errorf("%v fire, want %v", got, want)
+	}
+}
+
+func TestHealthyClusterHasNoAlerts(t *testing.T) {
+	for name, off := range map[string]bool{"default rules": false, "other rules off": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newTestPlane(t)
+				for _, r := range cluster.DefaultAlertRules() {
+					if off && r.Name != cluster.AlertUnmeasured {
+						testPropose(t, p, command.SwitchAlertRule{By: platform(), Name: r.Name, Off: true})
+					}
+				}
+				testLoops(t, newAlerter(p, &fakeMetrics{}, nil).Part().leading...)
+				wantFiring(t, p, 10*time.Minute)
+			})
+		})
+	}
+}
+
+func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, m := newTestPlane(t), &fakeMetrics{}
+		m.nodeDown.Store(true)
+		testLoops(t, newAlerter(p, m, nil).Part().leading...)
+		wantFiring(t, p, alertsEvery, "node-down")
+		m.unavailable.Store(true)
+		wantFiring(t, p, 5*time.Minute, "node-down")
+		wantFiring(t, p, alertsEvery, "node-down", cluster.AlertUnmeasured)
+		m.unavailable.Store(false)
+		wantFiring(t, p, alertsEvery, "node-down")
+	})
+}
+
+func TestAlertConditionsFollowARename(t *testing.T) {
+	p := newTestPlane(t)
+	testApp(t, p, "blog")
+	testPropose(t, p, command.RenameApp{By: platform(), Name: "blog", To: "weblog"})
+	a := newAlerter(p, &fakeMetrics{series: func(q api.MetricsQuery) []api.Series {
+		return []api.Series{
+			{Labels: map[string]string{"app": "blog"}, Points: []api.Point{{At: q.Start, Value: 1}}},
+			{Labels: map[string]string{"app": "weblog"}, Points: []api.Point{{At: q.End, Value: 2}}},
+		}
+	}}, nil)
+	got, err := a.conditions(t.Context(), "errors", time.Now(), time.Minute, time.Minute)
+	if err != nil || len(got) != 1 {
+		t.Fatalf("got %+v, %v", got, err)
+	}
+	if c := got[0]; c.Labels["app"] != "weblog" || !slices.Equal(c.Held, []bool{true, true}) || c.Value != 2 {
+		t.Errorf("got %+v", c)
+	}
+}
+
+// A target that failed is retried after a delay, or immediately when it was corrected.
+func TestFailedTargetIsRetried(t *testing.T) {
+	var received atomic.Int32
+	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { received.Add(1) }))
+	defer webhook.Close()
+	p, m := newTestPlane(t), &fakeMetrics{}
+	m.nodeDown.Store(true)
+	a, now := newAlerter(p, m, nil), time.Now().UTC().Truncate(time.Second)
+	testLoops(t, a.Part().always...)
+	targets := alertTargets{a.courier}
+	notify := func(url string) {
+		t.Helper()
+		target := api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}
+		_, err := targets.SetAlertTarget(t.Context(), "ops", target)
+		if err := errors.Join(err, a.look(t.Context(), now)); err != nil {
+			t.Fatal(err)
+		}
+		a.Notify(t.Context(), now)
+	}
+	notify("http://" + heldport.Address(t))
+	await.True(t, "the failure is known", func() bool {
+		list, err := targets.AlertTargets(t.Context())
+		return err == nil && len(list) == 1 && strings.Contains(list[0].Problem, "refused")
+	})
+	if a.courier.begin("ops", now) {
+		t.Error("the target is retried immediately")
+	}
+	notify(webhook.URL)
+	await.True(t, "the notification is recorded", func() bool { return len(scheduler.AlertNews(p.store.State(), now)) == 0 })
+	if n := received.Load(); n != 1 {
+		t.Errorf("the webhook got %d requests, want 1", n)
+	}
+}

@@ -1,0 +1,124 @@
+package server
+
+import (
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/store/command"
+)
+
+func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
+	s := &tokenService{newTestPlane(t)}
+	testApp(t, s.control, "blog")
+	testApp(t, s.control, "shop")
+	caller := api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
+	ctx := api.WithActor(t.Context(), caller)
+	for _, in := range []api.CreateToken{
+		{Name: "x", Scope: cluster.ScopeAdmin},
+		{Name: "x", Scope: cluster.ScopeDeploy},
+		{Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog", "shop"}},
+	} {
+		_, err := s.CreateToken(ctx, in)
+		testWantError(t, err, cluster.KindForbidden, "scope")
+	}
+	if _, err := s.CreateToken(ctx, api.CreateToken{Name: "x", Scope: cluster.ScopeRead, Apps: caller.Apps}); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestNoTokenIsCheckedBeforeTheServerHasCaughtUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		caughtUp := make(chan struct{})
+		s := newAuth(newTestPlaneWith(t, controlConfig{CaughtUp: caughtUp}), authConfig{})
+		token, err := s.NewAdminToken(t.Context(), "tester")
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, bearer := range []string{token, "paas_000000000000_wrong"} {
+			_, err := s.Authenticate(t.Context(), bearer)
+			testWantError(t, err, cluster.KindUnavailable, "starting")
+		}
+		close(caughtUp)
+		if actor, err := s.Authenticate(t.Context(), token); err != nil || actor.Name != "tester" {
+			t.Errorf("Authenticate = %+v, %v", actor, err)
+		}
+	})
+}
+
+func TestExpiredTokensAreListedForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newTestPlane(t)
+		token := cluster.Token{ID: "000000000001", Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead,
+			ExpiresAt: time.Now().Add(-expiredKept + 2*time.Hour)}
+		testPropose(t, p, command.CreateToken{By: command.By{Actor: "tester", At: token.ExpiresAt.Add(-time.Hour)}, Token: token})
+		testLoops(t, newAuth(p, authConfig{}).Part().leading...)
+		synctest.Wait()
+		if _, err := p.store.State().Token(token.ID); err != nil {
+			t.Errorf("the token was removed too early: %v", err)
+		}
+		time.Sleep(4 * time.Hour)
+		if _, err := p.store.State().Token(token.ID); err == nil {
+			t.Error("the token was not removed")
+		}
+	})
+}
+
+func TestWaitingLoginsAreBounded(t *testing.T) {
+	t.Parallel()
+	d := &devices{tokenService: &tokenService{newTestPlane(t)}, all: map[string]*device{}}
+	var first string
+	for i := range maxDevices + 10 {
+		x, err := d.StartDevice(t.Context(), api.StartDevice{Name: "x"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if i == 0 {
+			first = x.Code
+		}
+	}
+	if _, err := d.Device(t.Context(), first); len(d.all) != maxDevices || err == nil {
+		t.Errorf("%d logins wait, the oldest too: %t", len(d.all), err == nil)
+	}
+}
+
+func TestPasskeysNeedAName(t *testing.T) {
+	for origin, want := range map[string]string{
+		"https://apps.example.com": "apps.example.com", "https://Apps.Example.com:7443": "apps.example.com", "http://localhost:8080": "localhost", "http://paas.localhost": "paas.localhost",
+		"https://192.0.2.10:7443": "", "https://[2001:db8::1]": "", "http://apps.example.com": "", "http://127.0.0.1:8080": "",
+		"": "", "null": "", "apps.example.com": "", "https://apps.example.com/": "", "https://a@apps.example.com": "", "ftp://localhost": "", "https://": "",
+	} {
+		party, host, err := partyAt(origin)
+		if host != want || (err == nil) != (want != "") {
+			t.Errorf("%q: host %q, %v, want %q", origin, host, err, want)
+		}
+		if err != nil {
+			testWantError(t, err, cluster.KindInvalid, "origin")
+		} else if party.Config.RPID != want || len(party.Config.RPOrigins) != 1 || party.Config.RPOrigins[0] != origin {
+			t.Errorf("%q: %+v", origin, party.Config)
+		}
+	}
+}
+
+func TestProvidersForAnybody(t *testing.T) {
+	for issuer, want := range map[string]bool{
+		"https://gitlab.com":         true,
+		"https://gitlab.example.com": false,
+		"https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0": true,
+		"https://login.microsoftonline.com/0f1e2d3c-0000-4000-8000-000000000000/v2.0": false,
+	} {
+		if forAnybody(issuer) != want {
+			t.Errorf("%s gives accounts to anybody: %t", issuer, !want)
+		}
+	}
+}
+
+func TestALifeInDaysIsToldInDays(t *testing.T) {
+	for d, want := range map[time.Duration]string{900 * 24 * time.Hour: "900 days", 36 * time.Hour: "36h0m0s", time.Second: "1s"} {
+		if got := inDays(d); got != want {
+			t.Errorf("%d: %s, want %s", d, got, want)
+		}
+	}
+}

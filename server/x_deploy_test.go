@@ -1,0 +1,199 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/builder"
+	"paas/cluster"
+	"paas/store"
+	"paas/store/command"
+)
+
+// prunedImages is an image store with nothing to trim, whose builds last until they are cancelled.
+type prunedImages struct{ Images }
+
+func (prunedImages) Trim(context.Context) error { return nil }
+
+func (prunedImages) Build(ctx context.Context, _ builder.Request) (*builder.Result, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func newTestDeployer(t *testing.T, p *control, peers *peering) *deployer {
+	return newDeployer(p, deployConfig{
+		Images: prunedImages{}, Fleet: newFleet(p, fleetConfig{}), Peers: peers, LogDir: t.TempDir(), TempDir: t.TempDir(),
+	})
+}
+
+// failedBuild records a build of the app blog that failed on node.
+func failedBuild(t *testing.T, p *control, node cluster.NodeID) cluster.BuildID {
+	t.Helper()
+	id := testPropose(t, p, command.StartBuild{By: platform(), App: "blog", Node: node}).Build
+	testPropose(t, p, command.FinishBuild{By: platform(), ID: id, State: cluster.BuildFailed, Failure: "lost"})
+	return id
+}
+
+func TestLogOfAnUnreachableServerIsFetchedWithBackoff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newTestPlane(t)
+		away := cluster.Node{ID: "0000000000000001", Name: "away", Zone: "a", Server: true}
+		testPropose(t, p, command.RegisterNode{By: platform(), Node: away})
+		if err := p.store.AddServer(t.Context(), away.ID, store.Learner); err != nil {
+			t.Fatal(err)
+		}
+		testApp(t, p, "blog")
+		failedBuild(t, p, away.ID)
+		var dials atomic.Int32
+		dialer := &mesh.Dialer{Addresses: func(cluster.NodeID) []string { dials.Add(1); return nil }}
+		d := newTestDeployer(t, p, newPeering(nil, dialer, nil, p.log))
+		testLoops(t, layer{name: "log copies", run: d.logCopies.Run})
+		for i := range 200 {
+			away.Name = "away-" + strconv.Itoa(i)
+			testPropose(t, p, command.RegisterNode{By: platform(), Node: away})
+			time.Sleep(5 * time.Millisecond)
+		}
+		if n := dials.Load(); n < 1 || n > 4 { // after 0, 100, 300 and 700 ms
+			t.Errorf("%d attempts during 200 changes in 1 s, want 1 to 4", n)
+		}
+	})
+}
+
+func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
+	p := newTestPlane(t)
+	testApp(t, p, "blog")
+	testPropose(t, p, command.RegisterNode{By: platform(), Node: cluster.Node{ID: p.self, Name: "h1", Zone: "a", Server: true}})
+	d := newTestDeployer(t, p, nil)
+	var logs []string
+	for range keptLogs + 2 {
+		path := d.logs.path(buildLogName(failedBuild(t, p, p.self)))
+		if err := os.WriteFile(path, []byte(strings.Repeat("output\n", 1000)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		logs = append(logs, path)
+	}
+	used, err := d.sourceDir()
+	left := filepath.Join(d.tmp, "source-left")
+	if err := errors.Join(err, os.MkdirAll(filepath.Join(left, "deep"), 0o500)); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // the second round changes nothing
+		if err := d.trim(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for i, path := range logs {
+		data, err := os.ReadFile(path)
+		if trimmed := string(data) == trimmedLog; err != nil || trimmed != (i < 2) {
+			t.Errorf("log %d of %d: trimmed %v, %v", i, len(logs), trimmed, err)
+		}
+	}
+	if _, err := os.Stat(used); err != nil {
+		t.Errorf("a source in use is gone: %v", err)
+	}
+	if _, err := os.Stat(left); err == nil {
+		t.Error("an unused source is still there")
+	}
+}
+
+// TestSourceOfReleasesOfEarlierVersions finds what they do not say themselves.
+func TestSourceOfReleasesOfEarlierVersions(t *testing.T) {
+	const commit = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+	st := (&cluster.Snapshot{
+		Apps: []cluster.App{{Name: "blog"}},
+		Releases: []cluster.Release{{App: "blog", Version: 1, Build: "b-1", Commit: commit}, {App: "blog", Version: 2, Build: "b-1", Commit: commit},
+			{App: "blog", Version: 3, Build: "b-2", Commit: commit}, {App: "blog", Version: 4, Build: "b-3"}, {App: "blog", Version: 5, Build: "b-4"}},
+		Builds: []cluster.Build{{ID: "b-1", App: "blog", Method: "go", Reason: "go.mod"}, {ID: "b-2", App: "blog", Method: "go", Reason: "go.mod"},
+			{ID: "b-3", App: "blog", Method: "image", Reason: "nginx:1"}, {ID: "b-4", App: "blog", Method: "image", Reason: "paas.toml names nginx:1"}},
+		Deployments: []cluster.Deployment{{ID: "d-1", App: "blog", Release: 1, Push: &cluster.RefMove{Name: "refs/heads/main", New: commit}}, {ID: "d-2", App: "blog", Release: 2}},
+	}).State()
+	for version, want := range map[cluster.ReleaseVersion]struct {
+		pushed   bool
+		prebuilt string
+	}{1: {true, ""}, 2: {true, ""}, 3: {false, ""}, 4: {false, "nginx:1"}, 5: {false, ""}} {
+		rel, err := st.Release("blog", version)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if pushed, prebuilt := keptSource(st, rel); pushed != want.pushed || prebuilt != want.prebuilt {
+			t.Errorf("%s: pushed %t, image %q", version, pushed, prebuilt)
+		}
+	}
+}
+
+func TestCacheOptInWaitsForOlderServers(t *testing.T) {
+	asked := map[cluster.ProcessType]cluster.Process{cluster.ProcessWeb: {Traffic: &cluster.TrafficRules{Cached: true, Sticky: true}}}
+	for level, stored := range map[int]bool{cluster.LevelRecovery - 1: false, cluster.LevelRecovery: true} {
+		warned := false
+		st := (&cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: level}}).State()
+		got := storableTraffic(st, newReport(func(api.Progress) { warned = true }), asked)[cluster.ProcessWeb].Traffic
+		if got.Cached != stored || !got.Sticky || warned == stored {
+			t.Errorf("level %d: %+v, warned %v", level, got, warned)
+		}
+	}
+}
+
+// TestHintOfWhatListensElsewhere: who deployed it is told where to listen.
+func TestHintOfWhatListensElsewhere(t *testing.T) {
+	f := &cluster.Failure{Code: "rollout.unhealthy", Message: "web.1 on vm " + cluster.NotListening(8080, time.Minute, []string{"localhost:8080"})}
+	if got := hint("blog", f); got != "listen on 0.0.0.0:$PORT, not on localhost, and deploy again: paas deploy -a blog" {
+		t.Errorf("got %q", got)
+	}
+	f.Message = "web.1 on vm GET /up answered 503 for 60s"
+	if got := hint("blog", f); !strings.Contains(got, "paas events -a blog") {
+		t.Errorf("got %q", got)
+	}
+}
+
+// A pusher can hang up at any moment: no build may go on for ever in the list.
+func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
+	t.Parallel()
+	p := newTestPlane(t)
+	app, d := testApp(t, p, "blog"), newTestDeployer(t, p, nil)
+	testPropose(t, p, command.RegisterNode{By: platform(), Node: cluster.Node{ID: p.self, Name: "h1", Zone: "a", Server: true}})
+	for range 50 {
+		ctx, hangUp := context.WithCancel(t.Context())
+		began := p.store.State().Index()
+		go func() { // while the record of the build is on its way
+			<-p.store.Changed(began)
+			hangUp()
+		}()
+		_, _, err := d.build(ctx, newReport(func(api.Progress) {}), job{app: "blog", image: "blog:1"}, app, "")
+		hangUp()
+		_ = err // it may have been quick enough
+	}
+	for b := range p.store.State().Builds("blog") {
+		if !b.State.Ended() {
+			t.Errorf("build %s is %s", b.ID, b.State)
+		}
+	}
+}
+
+func TestWishOf(t *testing.T) {
+	written := &cluster.Canary{Percent: 10, Time: 60e9}
+	for _, c := range []struct {
+		asked   string
+		written *cluster.Canary
+		want    *cluster.Canary
+	}{
+		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written, &cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
+	} {
+		got, err := wishOf(c.asked, c.written)
+		if err != nil || (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
+			t.Errorf("%q with %+v: %+v, %v; want %+v", c.asked, c.written, got, err, c.want)
+		}
+	}
+	if _, err := wishOf("all", nil); cluster.KindOf(err) != cluster.KindInvalid {
+		t.Errorf("all: %v", err)
+	}
+}

@@ -1,0 +1,25 @@
+package server
+
+import (
+	"strings"
+	"testing"
+)
+
+// TestTracesNameProgramsAlone: what else a command consists of may be secret.
+func TestTracesNameProgramsAlone(t *testing.T) {
+	for want, command := range map[string][]string{
+		"the command rake": {"rake", "user:password", "hunter2"},
+		"the command psql": {"/usr/bin/psql", "postgres://u:p@db"},
+		"the command sh":   {"sh", "-c", "TOKEN=abc ./send"},
+		"a command":        {"TOKEN=abc ./send"},
+	} {
+		if got := programOf(command); got != want {
+			t.Errorf("%q: got %q, want %q", command, got, want)
+		}
+	}
+	for _, odd := range []string{"TOKEN=abc", "TOKEN=a/bc", "x y", "https://u:p@host/", "/", strings.Repeat("a", 41), "\x1b[2J"} {
+		if got := programOf([]string{odd}); got != "a command" {
+			t.Errorf("%q: got %q", odd, got)
+		}
+	}
+}
