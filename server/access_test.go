@@ -11,6 +11,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/heldport"
+	"paas/server/control"
 )
 
 func TestTokens(t *testing.T) {
@@ -172,27 +173,27 @@ func TestLogsRunExec(t *testing.T) {
 	stop()
 	<-done
 
-	term := &outputTerminal{out: &syncBuffer{}}
+	term := &control.OutputTerminal{Out: &syncBuffer{}}
 	code, err := h.client.Run(ctx, mesh.RunRequest{App: "blog", Command: []string{"exit", "7"}}, term)
 	if err != nil || code != 7 {
 		t.Errorf("run: %d %v", code, err)
 	}
-	contains(t, term.out.(*syncBuffer).String(), "relation users")
-	term = &outputTerminal{out: &syncBuffer{}}
+	contains(t, term.Out.(*syncBuffer).String(), "relation users")
+	term = &control.OutputTerminal{Out: &syncBuffer{}}
 	if _, err := h.client.Run(ctx, mesh.RunRequest{App: "blog", Command: []string{"env", "PAAS_PROCESS"}}, term); err != nil {
 		t.Error(err)
 	}
-	contains(t, term.out.(*syncBuffer).String(), "run")
-	term = &outputTerminal{out: &syncBuffer{}}
+	contains(t, term.Out.(*syncBuffer).String(), "run")
+	term = &control.OutputTerminal{Out: &syncBuffer{}}
 	if code, err := h.client.Exec(ctx, mesh.ExecRequest{App: "blog", Instance: "web.1", Command: []string{"env", "ALLOCATION"}}, term); err != nil || code != 0 {
 		t.Errorf("exec: %d %v", code, err)
 	}
-	contains(t, term.out.(*syncBuffer).String(), "a-")
+	contains(t, term.Out.(*syncBuffer).String(), "a-")
 	events, err := h.client.Events(ctx, "blog", 1)
 	if err != nil || len(events) != 1 || events[0].Action != "exec.started" || events[0].Target != "web.1" || events[0].Text != "the command env in web.1" {
 		t.Errorf("events: %+v %v", events, err)
 	}
-	_, err = h.client.Exec(ctx, mesh.ExecRequest{App: "blog", Instance: "web.9", Command: []string{"ok"}}, &outputTerminal{out: &syncBuffer{}})
+	_, err = h.client.Exec(ctx, mesh.ExecRequest{App: "blog", Instance: "web.9", Command: []string{"ok"}}, &control.OutputTerminal{Out: &syncBuffer{}})
 	wantKind(t, err, cluster.KindNotFound, "instance")
 }
 
@@ -208,14 +209,14 @@ func TestIdleIsQuiet(t *testing.T) {
 	var logged int
 	equal := 0
 	h.await("the deploy has had its last effect", func() bool {
-		if equal++; index != h.server.store.State().Index() || logged != len(h.log.String()) {
-			index, logged, equal = h.server.store.State().Index(), len(h.log.String()), 0
+		if equal++; index != h.server.Store.State().Index() || logged != len(h.log.String()) {
+			index, logged, equal = h.server.Store.State().Index(), len(h.log.String()), 0
 		}
 		return equal == 100 // two seconds in which this process runs
 	})
 	select {
-	case <-h.server.store.Changed(index):
-		t.Errorf("an idle server changed its state: %d → %d", index, h.server.store.State().Index())
+	case <-h.server.Store.Changed(index):
+		t.Errorf("an idle server changed its state: %d → %d", index, h.server.Store.State().Index())
 	case <-time.After(2 * time.Second):
 	}
 	if now := len(h.log.String()); now != logged {
@@ -231,7 +232,7 @@ func TestBackupAndRestore(t *testing.T) {
 	if _, err := h.client.ChangeConfig(ctx, "notebook", api.ChangeConfig{Set: map[string]cluster.Redacted{"KEY": "plaintext-canary"}}); err != nil {
 		t.Fatal(err)
 	}
-	h.await("settled", func() bool { return h.server.store.State().ActiveDeployment("notebook") == nil })
+	h.await("settled", func() bool { return h.server.Store.State().ActiveDeployment("notebook") == nil })
 	var backup strings.Builder
 	if err := h.client.Backup(ctx, api.MakeBackup{Passphrase: "correct horse"}, &backup); err != nil {
 		t.Fatal(err)
@@ -264,7 +265,7 @@ func TestBackupAndRestore(t *testing.T) {
 	}
 	h.await("the app runs on the new host", func() bool { return h.agent.running("notebook") == 1 })
 	h.await("nothing of the old host is left", func() bool {
-		st := h.server.store.State()
+		st := h.server.Store.State()
 		return len(slices.Collect(st.Nodes())) == 1 && len(slices.Collect(st.Allocations())) == 1
 	})
 }

@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/server/notify"
 	"paas/store/command"
 	"paas/wait"
@@ -28,7 +29,7 @@ type measurer interface {
 
 // alerter finds alerts while this server leads. It implements api.AlertService.
 type alerter struct {
-	*control
+	*control.Plane
 	measured measurer
 	courier  *courier
 
@@ -41,12 +42,12 @@ type alerter struct {
 func (a *alerter) Run(ctx context.Context) error {
 	a.unmeasured = time.Time{}
 	for wait.Sleep(ctx, alertsEvery) == nil {
-		if a.store.State().Settings().FeatureLevel < cluster.LevelAlerts {
+		if a.Store.State().Settings().FeatureLevel < cluster.LevelAlerts {
 			continue // another server has yet to be upgraded
 		}
 		now := time.Now().UTC().Truncate(time.Second)
 		if err := a.look(ctx, now); err != nil && ctx.Err() == nil {
-			a.log.Warn("alerts were not written down", "err", err)
+			a.Log.Warn("alerts were not written down", "err", err)
 			continue
 		}
 		a.Notify(ctx, now)
@@ -56,7 +57,7 @@ func (a *alerter) Run(ctx context.Context) error {
 
 // look writes down which alerts begin and end.
 func (a *alerter) look(ctx context.Context, now time.Time) error {
-	st := a.store.State()
+	st := a.Store.State()
 	rules := st.AlertRules()
 	found := a.findings(ctx, rules, now)
 	var fire []*cluster.Alert
@@ -69,7 +70,7 @@ func (a *alerter) look(ctx context.Context, now time.Time) error {
 	if len(begun)+len(ended) == 0 || ctx.Err() != nil {
 		return nil
 	}
-	_, err := a.store.Propose(ctx, command.ChangeAlerts{By: command.By{Actor: "alerts", At: now}, Begun: begun, Ended: ended})
+	_, err := a.Store.Propose(ctx, command.ChangeAlerts{By: command.By{Actor: "alerts", At: now}, Begun: begun, Ended: ended})
 	return err
 }
 
@@ -101,7 +102,7 @@ func (a *alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 	defer a.mu.Unlock()
 	for name, why := range problems { // each once: order does not matter
 		if a.problems[name] == "" && ctx.Err() == nil {
-			a.log.Warn("the query of an alert has no answer", "alert", string(name), "err", why)
+			a.Log.Warn("the query of an alert has no answer", "alert", string(name), "err", why)
 		}
 	}
 	a.problems = problems
@@ -130,7 +131,7 @@ func (a *alerter) silence(rules []cluster.AlertRule, measured bool, now time.Tim
 
 // conditions asks when a query had an answer, series by series.
 func (a *alerter) conditions(ctx context.Context, query string, now time.Time, back, step time.Duration) ([]scheduler.Condition, error) {
-	series, err := a.measured.Metrics(asPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
+	series, err := a.measured.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +143,7 @@ func (a *alerter) conditions(ctx context.Context, query string, now time.Time, b
 			c.Labels = map[string]string{}
 		}
 		if app := c.Labels["app"]; app != "" { // the query may look back to before a rename
-			c.Labels["app"] = string(a.called(cluster.AppName(app)))
+			c.Labels["app"] = string(a.CurrentName(cluster.AppName(app)))
 		}
 		for _, p := range s.Points {
 			if i := int((now.Sub(p.At) + step/2) / step); i >= 0 && i < len(c.Held) {
@@ -188,24 +189,24 @@ func firing(st *cluster.State) []cluster.Alert {
 }
 
 // newAlerter returns an Alerter that evaluates rules with m. It starts nothing.
-func newAlerter(p *control, m measurer, peers *peering) *alerter {
-	return &alerter{control: p, measured: m, problems: map[cluster.AlertName]string{}, courier: &courier{
-		control: p, peers: peers, sender: notify.NewSender(nil, p.guard(true)),
+func newAlerter(p *control.Plane, m measurer, peers *control.Peering) *alerter {
+	return &alerter{Plane: p, measured: m, problems: map[cluster.AlertName]string{}, courier: &courier{
+		Plane: p, peers: peers, sender: notify.NewSender(nil, p.Guard(true)),
 		letters: make(chan scheduler.News), waits: map[cluster.TargetName]*retryState{},
 	}}
 }
 
 // Part returns the loops, the route and the API services of alerts.
-func (a *alerter) Part() part {
-	return part{
-		leading: []layer{{name: "alerts", run: a.Run}},
-		always:  []layer{{name: "alert messages", run: a.courier.Run}},
-		routes:  []peerRoute{serverRoute("POST /alerts/told", a.courier.serveTold)},
+func (a *alerter) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{{Name: "alerts", Run: a.Run}},
+		Always:  []control.Loop{{Name: "alert messages", Run: a.courier.Run}},
+		Routes:  []control.PeerRoute{control.ServerRoute("POST /alerts/told", a.courier.serveTold)},
 		API:     func(s *api.Services) { s.Alerts, s.AlertTargets = a, alertTargets{a.courier} },
 	}
 }
 
 // Notify sends the notifications that are due.
 func (a *alerter) Notify(ctx context.Context, now time.Time) {
-	a.courier.post(ctx, scheduler.AlertNews(a.store.State(), now), now)
+	a.courier.post(ctx, scheduler.AlertNews(a.Store.State(), now), now)
 }

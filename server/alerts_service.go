@@ -21,7 +21,7 @@ const foundShown = 20
 
 // Alerts implements api.AlertService.
 func (a *alerter) Alerts(ctx context.Context) (*api.AlertList, error) {
-	st, err := a.read(ctx)
+	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +55,7 @@ func (a *alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	if err == nil {
 		var unnamed error
 		if out.Unmeasured, unnamed = a.measured.UnknownMetrics(ctx, r.Query); unnamed != nil { // an older server may have answered
-			a.log.Debug("metrics without data are not named", "err", unnamed)
+			a.Log.Debug("metrics without data are not named", "err", unnamed)
 		}
 	}
 	if cluster.KindOf(err) == cluster.KindInvalid {
@@ -81,7 +81,7 @@ func (a *alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in a
 	if _, err := a.conditions(ctx, r.Query, time.Now().UTC(), back, step); cluster.KindOf(err) == cluster.KindInvalid {
 		return nil, err // any other error is about the stores, and not about the query
 	}
-	if _, err := a.store.Propose(ctx, command.SetAlertRule{By: a.by(ctx), Rule: r}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.SetAlertRule{By: a.By(ctx), Rule: r}); err != nil {
 		return nil, err
 	}
 	return &r, nil
@@ -92,10 +92,10 @@ func (a *alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, i
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := a.store.Propose(ctx, command.SwitchAlertRule{By: a.by(ctx), Name: name, Off: in.Off}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.SwitchAlertRule{By: a.By(ctx), Name: name, Off: in.Off}); err != nil {
 		return nil, err
 	}
-	return a.store.State().AlertRule(name)
+	return a.Store.State().AlertRule(name)
 }
 
 // RemoveAlertRule implements api.AlertService.
@@ -103,7 +103,7 @@ func (a *alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) e
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	_, err := a.store.Propose(ctx, command.RemoveAlertRule{By: a.by(ctx), Name: name})
+	_, err := a.Store.Propose(ctx, command.RemoveAlertRule{By: a.By(ctx), Name: name})
 	return err
 }
 
@@ -112,12 +112,12 @@ func (a *alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in 
 	if in.For < 0 {
 		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).WithHint("for example: --for 2h; --for 0 ends it")
 	}
-	by := a.by(ctx)
+	by := a.By(ctx)
 	x := cluster.Silence{Rule: name, Labels: in.Labels, Until: by.At.Add(in.For), By: by.Actor, Reason: in.Reason}
 	if err := x.Validate(by.At); err != nil {
 		return nil, err
 	}
-	if _, err := a.store.Propose(ctx, command.SilenceAlerts{By: by, Silence: x}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.SilenceAlerts{By: by, Silence: x}); err != nil {
 		return nil, err
 	}
 	return &x, nil
@@ -128,7 +128,7 @@ type alertTargets struct{ *courier }
 
 // AlertTargets implements api.AlertTargetService.
 func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -162,20 +162,20 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	if err != nil {
 		return nil, fmt.Errorf("encode how a target is reached: %w", err)
 	}
-	sealed, err := s.sealer.Seal(plain, targetPurpose(name))
+	sealed, err := s.Sealer.Seal(plain, targetPurpose(name))
 	if err != nil {
 		return nil, err
 	}
-	by := s.by(ctx)
+	by := s.By(ctx)
 	t := cluster.AlertTarget{Name: name, Kind: in.Kind, Shown: shown, Access: sealed, CreatedAt: by.At, CreatedBy: by.Actor}
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
 	saved := &api.SavedAlertTarget{AlertTarget: t, Key: a.Key}
-	if was, err := s.store.State().AlertTarget(name); err == nil {
+	if was, err := s.Store.State().AlertTarget(name); err == nil {
 		saved.Replaced = string(was.Kind) + ", " + was.Shown
 	}
-	if _, err := s.store.Propose(ctx, command.SetAlertTarget{By: by, Target: t}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetAlertTarget{By: by, Target: t}); err != nil {
 		return nil, err
 	}
 	s.retry(name)
@@ -187,13 +187,13 @@ func (s alertTargets) RemoveAlertTarget(ctx context.Context, name cluster.Target
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, command.RemoveAlertTarget{By: s.by(ctx), Name: name})
+	_, err := s.Store.Propose(ctx, command.RemoveAlertTarget{By: s.By(ctx), Name: name})
 	return err
 }
 
 // TestAlertTargets implements api.AlertTargetService.
 func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetName) ([]api.TargetAnswer, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}

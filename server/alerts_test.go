@@ -66,8 +66,8 @@ func hooked(t *testing.T) (url string, heard chan string) {
 // watch is an alerter of h's server that a test drives by hand.
 func (h *host) watch(m measurer) *alerter {
 	h.t.Helper()
-	a := newAlerter(h.server.control, m, h.server.peers)
-	testLoops(h.t, a.Part().always...)
+	a := newAlerter(h.server.Plane, m, h.server.peers)
+	testLoops(h.t, a.Part().Always...)
 	return a
 }
 
@@ -83,7 +83,7 @@ func (h *host) pass(a *alerter, now time.Time) {
 // told waits until nothing is left to be told.
 func (h *host) told(now time.Time) {
 	h.t.Helper()
-	h.await("targets were told", func() bool { return len(scheduler.AlertNews(h.server.store.State(), now)) == 0 })
+	h.await("targets were told", func() bool { return len(scheduler.AlertNews(h.server.Store.State(), now)) == 0 })
 }
 
 func hear(t *testing.T, heard <-chan string, want string) {
@@ -147,7 +147,7 @@ func TestTheNextLeaderIsToldWhatWasSent(t *testing.T) {
 		t.Fatal(err)
 	}
 	follower := g[others[0]]
-	follower.await("the alert is known here", func() bool { return len(scheduler.AlertNews(follower.server.store.State(), now)) == 1 })
+	follower.await("the alert is known here", func() bool { return len(scheduler.AlertNews(follower.server.Store.State(), now)) == 1 })
 	follower.watch(m).Notify(t.Context(), now)
 	hear(t, heard, "node-down firing")
 	g[at].told(now)
@@ -222,7 +222,7 @@ func TestARuleCanBeCheckedBeforeItIsSaved(t *testing.T) {
 	if got, err := h.client.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Problem == "" { // its server can ask no stores
 		t.Errorf("%+v, %v, want to hear why there is no answer", got, err)
 	}
-	if _, err := h.server.store.State().AlertRule("mine"); err == nil {
+	if _, err := h.server.Store.State().AlertRule("mine"); err == nil {
 		t.Error("the rule was saved")
 	}
 }

@@ -9,18 +9,19 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // configService implements api.ConfigService.
 type configService struct {
-	*control
+	*control.Plane
 	deployer *deployer
 }
 
 // Config implements api.ConfigService.
 func (s *configService) Config(ctx context.Context, name cluster.AppName) (*api.ConfigList, error) {
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +49,7 @@ func carriedSince(st *cluster.State, app *cluster.App, key string) (since cluste
 
 // ConfigValue implements api.ConfigService.
 func (s *configService) ConfigValue(ctx context.Context, name cluster.AppName, key string) (*api.ConfigValue, error) {
-	_, app, err := s.app(ctx, name)
+	_, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func (s *configService) ConfigValue(ctx context.Context, name cluster.AppName, k
 	if !ok {
 		return nil, unknownKey(app, key)
 	}
-	value, err := s.sealer.Open(sealed, configPurpose(app.Key(), key))
+	value, err := s.Sealer.Open(sealed, control.ConfigPurpose(app.Key(), key))
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +69,7 @@ func (s *configService) ConfigValue(ctx context.Context, name cluster.AppName, k
 
 // ConfigValues implements api.ConfigService.
 func (s *configService) ConfigValues(ctx context.Context, name cluster.AppName) (map[string]string, error) {
-	_, app, err := s.app(ctx, name)
+	_, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -76,14 +77,14 @@ func (s *configService) ConfigValues(ctx context.Context, name cluster.AppName) 
 	if len(app.Config) == 0 {
 		return values, nil
 	}
-	open, err := s.unseal(app.Key(), app.Config)
+	open, err := s.Unseal(app.Key(), app.Config)
 	if err != nil {
 		return nil, err
 	}
 	for key, value := range open {
 		values[key] = value.Reveal()
 	}
-	_, err = s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "config.revealed", App: name,
+	_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "config.revealed", App: name,
 		Text: fmt.Sprintf("all %d config values were read", len(values))})
 	if err != nil {
 		return nil, err // what cannot be audited is not shown
@@ -123,7 +124,7 @@ func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, 
 		if err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
 			return nil, err
 		}
-		cmd.By = s.by(ctx)
+		cmd.By = s.By(ctx)
 		return *cmd, nil
 	})
 }
@@ -132,7 +133,7 @@ func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, 
 // already makes no release.
 func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*command.ChangeConfig, error) {
 	cmd := &command.ChangeConfig{App: app.Name}
-	have, err := s.unseal(app.Key(), app.Config)
+	have, err := s.Unseal(app.Key(), app.Config)
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +142,7 @@ func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*command
 		old, ok := have[key]
 		return ok && old == v
 	})
-	if cmd.Set, err = s.seal(app.Key(), set); err != nil {
+	if cmd.Set, err = s.Seal(app.Key(), set); err != nil {
 		return nil, err
 	}
 	for _, key := range in.Unset {
@@ -155,7 +156,7 @@ func (s *configService) changes(app *cluster.App, in api.ChangeConfig) (*command
 
 // recordReveal leaves a trace of who read a value.
 func (s *configService) recordReveal(ctx context.Context, app cluster.AppName, key string) error {
-	_, err := s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "config.revealed", App: app, Target: key,
+	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "config.revealed", App: app, Target: key,
 		Text: key + " was read"})
 	return err
 }

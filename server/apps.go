@@ -7,12 +7,13 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // appService implements api.AppService.
 type appService struct {
-	*control
+	*control.Plane
 	databases *databaseService
 	deployer  *deployer
 	git       *gitServer
@@ -33,23 +34,23 @@ func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppI
 	if err := in.Name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, command.CreateApp{By: s.by(ctx), Name: in.Name, DeployBranch: in.DeployBranch}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.CreateApp{By: s.By(ctx), Name: in.Name, DeployBranch: in.DeployBranch}); err != nil {
 		return nil, err
 	}
-	app, err := s.store.State().App(in.Name)
+	app, err := s.Store.State().App(in.Name)
 	if err != nil {
 		return nil, err
 	}
 	if _, err := s.git.Repositories().Open(ctx, app); err != nil {
 		return nil, err // the first push makes it too
 	}
-	s.log.Info("app created", "app", string(in.Name))
-	return s.info(s.store.State(), app), nil
+	s.Log.Info("app created", "app", string(in.Name))
+	return s.info(s.Store.State(), app), nil
 }
 
 // UpdateApp implements api.AppService.
 func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api.UpdateApp) (*api.AppInfo, error) {
-	if _, _, err := s.app(ctx, name); err != nil {
+	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
 	if in.DeployBranch != nil && *in.DeployBranch != "" {
@@ -63,7 +64,7 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 		}
 	}
 	if in.DeployBranch != nil || in.Folder != nil {
-		if _, err := s.store.Propose(ctx, command.UpdateApp{By: s.by(ctx), Name: name, DeployBranch: in.DeployBranch, Folder: in.Folder}); err != nil {
+		if _, err := s.Store.Propose(ctx, command.UpdateApp{By: s.By(ctx), Name: name, DeployBranch: in.DeployBranch, Folder: in.Folder}); err != nil {
 			return nil, err
 		}
 	}
@@ -72,7 +73,7 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 
 // Apps implements api.AppService.
 func (s *appService) Apps(ctx context.Context) ([]api.AppInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +88,7 @@ func (s *appService) Apps(ctx context.Context) ([]api.AppInfo, error) {
 
 // App implements api.AppService.
 func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -100,7 +101,7 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 
 // DestroyApp implements api.AppService.
 func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppName) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -114,16 +115,16 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 	}
 	if !app.Destroying {
 		s.databases.Backups().saveLast(ctx, name)
-		if _, err := s.store.Propose(ctx, command.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
+		if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.By(ctx), Name: name}); err != nil {
 			return err
 		}
-		s.log.Info("app destroyed", "app", string(name))
+		s.Log.Info("app destroyed", "app", string(name))
 	}
-	for b := range s.store.State().Builds(name) {
+	for b := range s.Store.State().Builds(name) {
 		s.deployer.cancelBuild(b.ID)
 	}
 	born := app.CreatedAt
-	err = s.until(ctx, func(st *cluster.State) (bool, error) {
+	err = s.Until(ctx, func(st *cluster.State) (bool, error) {
 		left, err := st.App(name)
 		return err != nil || !left.CreatedAt.Equal(born), nil
 	})
@@ -135,7 +136,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 
 // info is an app with what people ask about it first.
 func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
-	in := &api.AppInfo{App: *app, URL: s.appURL(st, app.Name), GitURL: s.gitURL(app.Name),
+	in := &api.AppInfo{App: *app, URL: s.AppURL(st, app.Name), GitURL: s.GitURL(app.Name),
 		Domains: []cluster.Hostname{st.Settings().Host(app.Name)}, Deployment: st.ActiveDeployment(app.Name)}
 	if app.Service != nil {
 		in.Domains = []cluster.Hostname{app.Name.PrivateHost()}
@@ -185,7 +186,7 @@ var (
 func (s *appService) freeName() cluster.AppName {
 	for {
 		name := cluster.AppName(pick(nameFirst) + "-" + pick(nameSecond) + "-" + digits())
-		if _, err := s.store.State().App(name); err != nil {
+		if _, err := s.Store.State().App(name); err != nil {
 			return name
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 )
 
 // appsConfig configures a Manager.
@@ -24,26 +25,26 @@ type appsConfig struct {
 
 // appManager manages apps, their config, processes and traffic rules.
 type appManager struct {
-	plane   *control
+	plane   *control.Plane
 	config  appsConfig
 	sweeper *keeper
 }
 
 // newApps returns a Manager. It starts nothing.
-func newApps(p *control, c appsConfig) *appManager {
-	return &appManager{plane: p, config: c, sweeper: &keeper{control: p, deployer: c.Deployer, git: c.Git}}
+func newApps(p *control.Plane, c appsConfig) *appManager {
+	return &appManager{plane: p, config: c, sweeper: &keeper{Plane: p, deployer: c.Deployer, git: c.Git}}
 }
 
 // Part returns the API services for apps, and the loop that removes the files of destroyed ones.
-func (m *appManager) Part() part {
+func (m *appManager) Part() control.Part {
 	p, c := m.plane, m.config
-	return part{
-		always: []layer{{name: "retention", run: m.sweeper.Run}},
+	return control.Part{
+		Always: []control.Loop{{Name: "retention", Run: m.sweeper.Run}},
 		API: func(s *api.Services) {
 			s.Apps = &appService{
-				control: p, deployer: c.Deployer, git: c.Git, keeper: m.sweeper, runs: c.Runs, databases: c.Databases,
+				Plane: p, deployer: c.Deployer, git: c.Git, keeper: m.sweeper, runs: c.Runs, databases: c.Databases,
 			}
-			s.Processes = &processService{control: p, deployer: c.Deployer, fleet: c.Fleet}
+			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}
 			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords}
 			s.Caches = &cacheService{p, c.Node}
 		},

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -38,5 +39,5 @@ func sourceArchive(t testing.TB, files map[string]string) io.Reader {
 func procfile(text string) map[string]string { return map[string]string{"Procfile": text} }
 
 func startBuild(h *host, app cluster.AppName) command.Command {
-	return command.StartBuild{By: platform(), App: app, Node: h.server.self}
+	return command.StartBuild{By: control.Platform(), App: app, Node: h.server.Self}
 }

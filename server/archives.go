@@ -12,13 +12,14 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // archives makes, copies, rehearses and expires backups while this server leads.
 type archives struct {
 	scripts
-	peers      *peering
+	peers      *control.Peering
 	local      archive.Folder
 	serverName string
 	volumes    *volumeReports
@@ -39,13 +40,13 @@ const (
 
 // Run looks after all archives until ctx ends.
 func (a *archives) Run(ctx context.Context) error {
-	return forEach(ctx, a.control, func(st *cluster.State) (ids []cluster.ArchiveID) {
+	return control.ForEach(ctx, a.Plane, func(st *cluster.State) (ids []cluster.ArchiveID) {
 		for x := range st.Archives() {
 			ids = append(ids, x.ID)
 		}
 		return ids
 	}, func(ctx context.Context, id cluster.ArchiveID) {
-		a.repeat(ctx, time.Second, "", "backups have not begun", func(ctx context.Context) error {
+		a.Repeat(ctx, time.Second, "", "backups have not begun", func(ctx context.Context) error {
 			k, err := a.keeper(ctx, id)
 			if err == nil {
 				k.run(ctx)
@@ -79,28 +80,28 @@ func (a *archives) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKe
 
 // key returns the key of all backups, and draws it if there is none.
 func (a *archives) key(ctx context.Context) (cluster.Redacted, error) {
-	if a.store.State().BackupSettings() == nil {
+	if a.Store.State().BackupSettings() == nil {
 		key, err := archive.NewKey()
 		if err != nil {
 			return "", err
 		}
-		sealed, err := a.sealer.Seal([]byte(key.Reveal()), backupKeyPurpose)
+		sealed, err := a.Sealer.Seal([]byte(key.Reveal()), backupKeyPurpose)
 		if err == nil {
-			_, err = a.store.Propose(ctx, command.SetBackupKey{By: platform(), Key: sealed})
+			_, err = a.Store.Propose(ctx, command.SetBackupKey{By: control.Platform(), Key: sealed})
 		}
 		if err != nil {
 			return "", err
 		}
 	}
-	key, err := a.sealer.Open(a.store.State().BackupSettings().Key, backupKeyPurpose)
+	key, err := a.Sealer.Open(a.Store.State().BackupSettings().Key, backupKeyPurpose)
 	return cluster.Redacted(key), err
 }
 
 // others returns the other servers that are up, and the bucket.
 func (a *archives) others() map[string]archive.Place {
-	st, places := a.store.State(), map[string]archive.Place{}
+	st, places := a.Store.State(), map[string]archive.Place{}
 	for n := range st.Nodes() {
-		if !n.Server || n.ID == a.self || n.State != cluster.NodeUp {
+		if !n.Server || n.ID == a.Self || n.State != cluster.NodeUp {
 			continue
 		}
 		name := "server " + n.Name
@@ -108,7 +109,7 @@ func (a *archives) others() map[string]archive.Place {
 			name += " " + string(n.ID)
 		}
 		places[name] = archive.Peer(func(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
-			return a.peers.ask(ctx, n.ID, method, path, body)
+			return a.peers.Request(ctx, n.ID, method, path, body)
 		})
 	}
 	if settings := st.BackupSettings(); settings != nil && settings.Bucket != nil {
@@ -125,26 +126,26 @@ func (a *archives) bucketFor(settings *cluster.BackupSettings) *archive.Bucket {
 	defer a.mu.Unlock()
 	if a.bucketOf != settings {
 		a.bucket, a.bucketOf = nil, settings
-		secret, err := a.sealer.Open(settings.BucketSecret, bucketPurpose)
+		secret, err := a.Sealer.Open(settings.BucketSecret, bucketPurpose)
 		if err == nil {
 			a.bucket, err = a.openBucket(settings.Bucket, cluster.Redacted(secret))
 		}
 		if err != nil {
-			a.log.Error("the bucket for backups has to be set again", "err", err)
+			a.Log.Error("the bucket for backups has to be set again", "err", err)
 		}
 	}
 	return a.bucket
 }
 
 func (a *archives) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archive.Bucket, error) {
-	return archive.NewBucket(b, secret, a.guard(true)) // only admins name it
+	return archive.NewBucket(b, secret, a.Guard(true)) // only admins name it
 }
 
 // readings returns the measurements of all archives.
 func (a *archives) readings() (all []cluster.Reading) {
 	if state := a.state.Load(); state != nil {
 		all = append(all, cluster.Reading{})
-		all[0].Add(cluster.MetricBackupFailed, truth(state.Failure != ""))
+		all[0].Add(cluster.MetricBackupFailed, control.BoolValue(state.Failure != ""))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

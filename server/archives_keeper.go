@@ -13,6 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 	"paas/wait"
@@ -62,7 +63,7 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	var jobs sync.WaitGroup
 	defer jobs.Wait()
 	loop := func(every time.Duration, message string, job func(context.Context) error) {
-		jobs.Go(func() { k.repeat(ctx, every, k.record().App, message, job) })
+		jobs.Go(func() { k.Repeat(ctx, every, k.record().App, message, job) })
 	}
 	jobs.Go(func() { k.followLog(ctx) })
 	jobs.Go(func() { k.saveWhenDue(ctx) })
@@ -77,7 +78,7 @@ func (k *archiveKeeper) run(ctx context.Context) {
 
 // record returns the archive; an empty one after its removal.
 func (k *archiveKeeper) record() *cluster.Archive {
-	return cmp.Or(k.store.State().Archive(k.id), &cluster.Archive{})
+	return cmp.Or(k.Store.State().Archive(k.id), &cluster.Archive{})
 }
 
 // rhythm returns the time between two full backups, and whether a log lies between them.
@@ -92,7 +93,7 @@ func (k *archiveKeeper) rhythm() (every time.Duration, logs bool) {
 
 // reachable reports whether a backup could be made now.
 func (k *archiveKeeper) reachable() bool {
-	st, x := k.store.State(), k.record()
+	st, x := k.Store.State(), k.record()
 	v, err := st.Volume(x.App, x.Volume)
 	if err != nil || !v.Written || !x.EndedAt.IsZero() {
 		return false
@@ -136,7 +137,7 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		if err == nil {
 			failures = 0
 		} else if failures++; failures == 1 && ctx.Err() == nil {
-			k.log.Warn("a backup was not made", "app", string(k.record().App), "err", err)
+			k.Log.Warn("a backup was not made", "app", string(k.record().App), "err", err)
 		}
 		switch has := k.shelf.Summary(); {
 		case has.Broken && !has.GapEnd.IsZero():
@@ -182,7 +183,7 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 func (k *archiveKeeper) writeFull(ctx context.Context, w io.Writer) (until int64, err error) {
 	x := k.record()
 	if x.Service == nil {
-		v, err := k.store.State().Volume(x.App, x.Volume)
+		v, err := k.Store.State().Volume(x.App, x.Volume)
 		if err == nil {
 			err = k.readVolume(ctx, v, w)
 		}
@@ -234,7 +235,7 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err := k.store.Propose(ctx, command.RemoveArchive{By: platform(), ID: k.id})
+	_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
 	return err
 }
 
@@ -249,15 +250,15 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.Reading {
 		every, logs := k.rhythm()
 		if spans := has.Spans; len(spans) > 0 {
 			if due = has.Full.Time().Add(every); logs {
-				due = earlier(due.Add(backupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
+				due = control.Earlier(due.Add(backupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}
 		r.Add(cluster.MetricArchiveOverdue, max(0, now.Sub(due).Seconds()))
 		if logs {
-			r.Add(cluster.MetricArchiveGap, truth(recentGap(has, now)))
+			r.Add(cluster.MetricArchiveGap, control.BoolValue(recentGap(has, now)))
 		}
 	}
-	r.Add(cluster.MetricArchiveUnreadable, truth(x.Rehearsal != nil && x.Rehearsal.Failed))
-	r.Add(cluster.MetricArchiveUncopied, truth(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool { return c.Failure != nil })))
+	r.Add(cluster.MetricArchiveUnreadable, control.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
+	r.Add(cluster.MetricArchiveUncopied, control.BoolValue(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool { return c.Failure != nil })))
 	return r
 }

@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/services"
 	"paas/wait"
 )
@@ -35,7 +36,7 @@ type pairView struct {
 }
 
 func (k *archiveKeeper) viewPair() (view pairView) {
-	app, err := k.store.State().App(k.record().App)
+	app, err := k.Store.State().App(k.record().App)
 	if err != nil || app.Pair == nil {
 		return view
 	}
@@ -48,7 +49,7 @@ func (k *archiveKeeper) viewPair() (view pairView) {
 
 // primary returns the process type of the service's primary; "" if the service is gone.
 func (k *archiveKeeper) primary() cluster.ProcessType {
-	if app, err := k.store.State().App(k.record().App); err == nil && app.Service != nil {
+	if app, err := k.Store.State().App(k.record().App); err == nil && app.Service != nil {
 		return app.Service.Process()
 	}
 	return ""
@@ -56,7 +57,7 @@ func (k *archiveKeeper) primary() cluster.ProcessType {
 
 // standby returns the allocation of the service's standby; nil if there is none.
 func (k *archiveKeeper) standby() *cluster.Allocation {
-	st := k.store.State()
+	st := k.Store.State()
 	if app, err := st.App(k.record().App); err == nil && app.Pair != nil && k.record().EndedAt.IsZero() {
 		return st.Member(app.Name, app.Service.Standby())
 	}
@@ -78,7 +79,7 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 		if k.active() {
 			err := k.saveLog(ctx, idleLogEvery)
 			if err != nil && !failed && ctx.Err() == nil {
-				k.log.Warn("a database's log was not saved", "app", string(k.record().App), "err", err)
+				k.Log.Warn("a database's log was not saved", "app", string(k.record().App), "err", err)
 			}
 			failed, retained = err != nil, k.retain(ctx, retained)
 		}
@@ -87,7 +88,7 @@ func (k *archiveKeeper) followLog(ctx context.Context) {
 			wait = copyLogEvery
 		}
 		waiting, cancel := context.WithTimeout(ctx, wait)
-		_ = k.until(waiting, func(*cluster.State) (bool, error) { return k.viewPair() != seen, nil })
+		_ = k.Until(waiting, func(*cluster.State) (bool, error) { return k.viewPair() != seen, nil })
 		cancel()
 	}
 }
@@ -179,9 +180,9 @@ func (k *archiveKeeper) reportGap(ctx context.Context, last archive.Piece, cause
 		return
 	}
 	wait.Notify(k.gap)
-	k.log.Warn("a database's log has a gap; a full backup follows", "app", string(x.App), "err", cause)
-	k.announce(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
-		utc(last.Time()), failureText(cause))
+	k.Log.Warn("a database's log has a gap; a full backup follows", "app", string(x.App), "err", cause)
+	k.Audit(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
+		utc(last.Time()), control.FailureText(cause))
 }
 
 // recentGap reports whether the log has a gap that is still open, or that ended within gapAlert.

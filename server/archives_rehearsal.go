@@ -11,6 +11,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -54,14 +55,14 @@ func (k *archiveKeeper) rehearse(ctx context.Context) (result string, err error)
 	if ctx.Err() != nil { // that says nothing about the backup
 		return "", ctx.Err()
 	}
-	by := k.by(ctx)
-	_, unrecorded := k.store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
-		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil, Result: cmp.Or(failureText(err), result)}})
+	by := k.By(ctx)
+	_, unrecorded := k.Store.Propose(ctx, command.NoteRehearsal{By: by, ID: k.id, Backup: proven,
+		Rehearsal: cluster.Rehearsal{At: by.At, Took: time.Since(began), Failed: err != nil, Result: cmp.Or(control.FailureText(err), result)}})
 	return result, cmp.Or(err, unrecorded)
 }
 
 func (r *restoration) checkDatabase(ctx context.Context) (string, error) {
-	st, app, err := r.app(ctx, r.record().App)
+	st, app, err := r.FindApp(ctx, r.record().App)
 	if err != nil {
 		return "", err
 	}

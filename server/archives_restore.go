@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/services"
 )
 
@@ -26,10 +27,10 @@ type restoration struct {
 // archiveAt returns the keeper of the archive that a volume, or with "" a service, had at a moment; zero means now.
 // The volume may be gone, and its name taken again.
 func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, moment time.Time) (*archiveKeeper, error) {
-	all := slices.DeleteFunc(archivesOf(a.store.State(), app), func(x *cluster.Archive) bool {
+	all := slices.DeleteFunc(archivesOf(a.Store.State(), app), func(x *cluster.Archive) bool {
 		return (volume == "") != (x.Service != nil) || volume != "" && x.Volume != volume
 	})
-	all = slices.DeleteFunc(all, func(x *cluster.Archive) bool { return hiddenArchive(ctx, a.store.State(), cluster.RoleDeveloper, x) })
+	all = slices.DeleteFunc(all, func(x *cluster.Archive) bool { return hiddenArchive(ctx, a.Store.State(), cluster.RoleDeveloper, x) })
 	if len(all) == 0 {
 		return nil, cluster.NotFound("data_backup", "nothing was restored").Because("%.60q has no backups", cmp.Or(string(volume), string(app))).
 			WithHint("make one: paas services backup NAME, or paas volumes backup NAME")
@@ -47,8 +48,8 @@ func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cl
 
 // warnOfLoss warns if k holds the backups of a volume that replaced a lost or destroyed one, and the user named no
 // moment. The newest backup then has none of the earlier data.
-func (a *archives) warnOfLoss(ctx context.Context, r *report, k *archiveKeeper, moment time.Time) {
-	st, now := a.store.State(), k.record()
+func (a *archives) warnOfLoss(ctx context.Context, r *control.Report, k *archiveKeeper, moment time.Time) {
+	st, now := a.Store.State(), k.record()
 	if _, err := st.App(now.App); err != nil || !moment.IsZero() {
 		return
 	}
@@ -62,7 +63,7 @@ func (a *archives) warnOfLoss(ctx context.Context, r *report, k *archiveKeeper, 
 			continue
 		}
 		if last, err := before.choose(time.Time{}); err == nil {
-			r.warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only what was written since; "+
+			r.Warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only what was written since; "+
 				"for the last backup from before, restore with --to %s", x.Volume, utc(x.EndedAt), last.moment.UTC().Format(time.RFC3339Nano)))
 			return
 		}
@@ -91,13 +92,13 @@ func (k *archiveKeeper) catchUp(ctx context.Context, moment time.Time) error {
 
 // saveLast saves the last changes of a service that is about to be destroyed. If that fails, its volume still has them.
 func (a *archives) saveLast(ctx context.Context, name cluster.AppName) {
-	ctx, cancel := context.WithTimeout(ctx, cleanupTime)
+	ctx, cancel := context.WithTimeout(ctx, control.CleanupTime)
 	defer cancel()
 	go func() { // it may have to wait for a long backup, which the destroy then ends
 		defer cancel()
 		if k, err := a.archiveAt(ctx, name, "", time.Time{}); err == nil && k.active() {
 			if err := k.catchUp(ctx, time.Time{}); err != nil {
-				a.log.Warn("the last changes of a service are in no backup", "app", string(name), "err", err)
+				a.Log.Warn("the last changes of a service are in no backup", "app", string(name), "err", err)
 			}
 		}
 	}()
@@ -120,7 +121,7 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 		return nil, refused.Because("no backup holds %s; the first is of %s, the last of %s", utc(moment), utc(spans[0].From.Add(time.Second-1)), utc(newest)).
 			WithHint("choose a time that this lists: paas volumes backups -a " + string(k.record().App))
 	}
-	return &restoration{k, pieces, earlier(moment, pieces[len(pieces)-1].Time())}, nil
+	return &restoration{k, pieces, control.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }
 
 func utc(t time.Time) string { return t.UTC().Format(time.DateTime) + " UTC" }
@@ -168,9 +169,9 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 }
 
 // fill restores the volume of a new service with that service's image.
-func (r *restoration) fill(ctx context.Context, progress *report, v *cluster.Volume, image cluster.Image) error {
-	progress.step("Restoring %s as of %s", r.record().App, utc(r.moment))
-	mounts := []cluster.Mount{r.store.State().RefOf(v).Mount}
+func (r *restoration) fill(ctx context.Context, progress *control.Report, v *cluster.Volume, image cluster.Image) error {
+	progress.Step("Restoring %s as of %s", r.record().App, utc(r.moment))
+	mounts := []cluster.Mount{r.Store.State().RefOf(v).Mount}
 	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
-	return explained(err, "nothing was restored", r.record().App)
+	return control.Explain(err, "nothing was restored", r.record().App)
 }

@@ -11,12 +11,13 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // Archives implements api.BackupService.
 func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api.ArchiveInfo, err error) {
-	st, err := a.read(ctx)
+	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -25,7 +26,7 @@ func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api
 			continue
 		}
 		info := api.ArchiveInfo{Archive: *x, Spans: []api.BackupSpan{}, Copies: []api.BackupCopy{}}
-		if leading, _ := a.currentTerm(); leading != nil { // only the leader knows the pieces
+		if leading, _ := a.CurrentTerm(); leading != nil { // only the leader knows the pieces
 			k, err := a.keeper(ctx, x.ID)
 			if err != nil {
 				return nil, err
@@ -45,18 +46,18 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 		info.Spans = append(info.Spans, api.BackupSpan(s))
 	}
 	for _, c := range k.shelf.Copies() {
-		info.Copies = append(info.Copies, api.BackupCopy{Place: c.Place, Bytes: c.Bytes, Failure: failureText(c.Failure)})
+		info.Copies = append(info.Copies, api.BackupCopy{Place: c.Place, Bytes: c.Bytes, Failure: control.FailureText(c.Failure)})
 	}
-	v, err := k.store.State().Volume(info.App, info.Volume)
-	info.OneHost = err == nil && v.Node == k.self && len(info.Copies) == 1
+	v, err := k.Store.State().Volume(info.App, info.Volume)
+	info.OneHost = err == nil && v.Node == k.Self && len(info.Copies) == 1
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	info.Failure = failureText(cmp.Or(k.failures[archive.Full], k.failures[archive.Log]))
+	info.Failure = control.FailureText(cmp.Or(k.failures[archive.Full], k.failures[archive.Log]))
 }
 
 // BackUp implements api.BackupService.
 func (a *archives) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress)) (*api.DeployResult, error) {
-	return a.task(ctx, app, send, "no backup was made", func(r *report) (string, error) {
+	return a.RunTask(ctx, app, send, "no backup was made", func(r *control.Report) (string, error) {
 		k, err := a.keeperFor(ctx, app, volume, in.Action)
 		if err != nil {
 			return "", err
@@ -68,11 +69,11 @@ func (a *archives) BackUp(ctx context.Context, app cluster.AppName, volume clust
 			k.releaseLog(ctx)
 			return "backups are made only on request from now on", nil
 		case api.BackUpVerify:
-			r.step("Restoring the newest backup for a test")
+			r.Step("Restoring the newest backup for a test")
 			result, err := k.rehearse(ctx)
-			return "the newest backup can be restored: " + result, explained(err, "the newest backup failed its rehearsal", app)
+			return "the newest backup can be restored: " + result, control.Explain(err, "the newest backup failed its rehearsal", app)
 		}
-		r.step("Making a backup")
+		r.Step("Making a backup")
 		if err := k.saveFull(ctx, func() bool { return true }); err != nil {
 			return "", err
 		}
@@ -81,32 +82,32 @@ func (a *archives) BackUp(ctx context.Context, app cluster.AppName, volume clust
 			places = append(places, c.Place)
 		}
 		err = cmp.Or(k.shelf.Spread(ctx, archive.Full), k.shelf.Spread(ctx, archive.Log))
-		return "the backup is on " + strings.Join(places, ", "), explained(err, "the backup was made, but not copied to every place", app)
+		return "the backup is on " + strings.Join(places, ", "), control.Explain(err, "the backup was made, but not copied to every place", app)
 	})
 }
 
 // keeperFor gives a volume the archive and the schedule that an action of api.BackUp asks for.
 func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, action string) (*archiveKeeper, error) {
-	v, err := a.store.State().Volume(app, volume)
+	v, err := a.Store.State().Volume(app, volume)
 	if err != nil {
 		return nil, err
 	}
-	if err := mayUseVolume(ctx, a.store.State(), cluster.RoleDeveloper, app, volume); err != nil {
+	if err := mayUseVolume(ctx, a.Store.State(), cluster.RoleDeveloper, app, volume); err != nil {
 		return nil, err
 	}
-	if pendingArchive(a.store.State(), v) != nil {
+	if pendingArchive(a.Store.State(), v) != nil {
 		return nil, cluster.Conflict("data_backup", "volume %s is still being restored from the bucket", volume).
 			WithHint("follow that: paas events -a " + string(app))
 	}
 	if action == api.BackUpNow && !v.Written {
 		return nil, cluster.Conflict("data_backup", "no backup was made").Because("volume %s has no data yet", volume).WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
 	}
-	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && a.store.State().ArchiveOf(app, volume) == nil {
-		if _, err := a.store.Propose(ctx, command.KeepArchive{By: a.by(ctx), ID: cluster.ArchiveID(identity.NewID()), App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
+	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && a.Store.State().ArchiveOf(app, volume) == nil {
+		if _, err := a.Store.Propose(ctx, command.KeepArchive{By: a.By(ctx), ID: cluster.ArchiveID(identity.NewID()), App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
 			return nil, err
 		}
 	}
-	x := a.store.State().ArchiveOf(app, volume)
+	x := a.Store.State().ArchiveOf(app, volume)
 	if x == nil {
 		return nil, cluster.NotFound("data_backup", "volume %s has no backups", volume).WithHint(fmt.Sprintf("make one: paas volumes backup %s -a %s", volume, app))
 	}
@@ -115,7 +116,7 @@ func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cl
 
 // BackupStorage implements api.BackupService.
 func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {
-	st, err := a.read(ctx)
+	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -124,7 +125,7 @@ func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, e
 
 // SetBackupStorage implements api.BackupService.
 func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
-	set := command.SetBucket{By: a.by(ctx), Bucket: in.Bucket}
+	set := command.SetBucket{By: a.By(ctx), Bucket: in.Bucket}
 	if in.Bucket != nil {
 		bucket, err := a.openBucket(in.Bucket, in.Secret)
 		if err != nil {
@@ -134,23 +135,23 @@ func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) e
 		limited, cancel := context.WithTimeout(ctx, 20*time.Second)
 		defer cancel()
 		if err := bucket.Probe(limited); err != nil {
-			return cluster.Invalid("bucket", "the bucket was not set").Because("paas could not %s", failureText(err)).
+			return cluster.Invalid("bucket", "the bucket was not set").Because("paas could not %s", control.FailureText(err)).
 				WithHint("check the URL, the key and its secret; the bucket has to exist, and the key has to write, read, list and delete in it")
 		}
 		if _, err := a.key(ctx); err != nil {
 			return err
 		}
-		if set.Secret, err = a.sealer.Seal([]byte(in.Secret.Reveal()), bucketPurpose); err != nil {
+		if set.Secret, err = a.Sealer.Seal([]byte(in.Secret.Reveal()), bucketPurpose); err != nil {
 			return err
 		}
 	}
-	_, err := a.store.Propose(ctx, set)
+	_, err := a.Store.Propose(ctx, set)
 	return err
 }
 
 // BackupKey implements api.BackupService.
 func (a *archives) BackupKey(ctx context.Context) (*api.BackupKey, error) {
-	if _, err := a.store.Propose(ctx, command.Audit{By: a.by(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.Audit{By: a.By(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
 		return nil, err
 	}
 	key, err := a.key(ctx)

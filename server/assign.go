@@ -10,6 +10,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 )
 
@@ -18,7 +19,7 @@ import (
 // changed, and it wakes the nodes that it concerns. What it says depends on the newest
 // state alone: any number of states may be missed.
 type assigner struct {
-	*control
+	*control.Plane
 
 	mu sync.Mutex
 	// state is what the rest was made from: the newest that anybody came with. It is
@@ -45,20 +46,20 @@ type station struct {
 	changed     chan struct{}       // closed when anything for this node changes; nil: no session waits
 }
 
-func newAssigner(c *control) *assigner {
-	return &assigner{control: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*station{},
+func newAssigner(c *control.Plane) *assigner {
+	return &assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*station{},
 		envs: map[*cluster.Release]map[string]cluster.Redacted{}}
 }
 
 // Run keeps the assignments of nodes up to date until ctx ends.
 func (a *assigner) Run(ctx context.Context) error {
 	for {
-		st := a.store.State()
+		st := a.Store.State()
 		a.mu.Lock()
 		a.refresh(st)
 		a.mu.Unlock()
 		select {
-		case <-a.store.Changed(st.Index()):
+		case <-a.Store.Changed(st.Index()):
 		case <-ctx.Done():
 			return nil
 		}
@@ -183,7 +184,7 @@ func (a *assigner) writtenSince(x mesh.Assignment) bool {
 func (a *assigner) oneOff(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.refresh(a.store.State()) // the release may have come with a link
+	a.refresh(a.Store.State()) // the release may have come with a link
 	one, err := a.assignment(rel, t, slot, process)
 	if err != nil {
 		return nil, err
@@ -203,7 +204,7 @@ func (a *assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot 
 	config, ok := a.envs[rel]
 	if !ok {
 		var err error
-		if config, err = a.unseal(a.state.KeyOf(rel.App), rel.Config); err != nil {
+		if config, err = a.Unseal(a.state.KeyOf(rel.App), rel.Config); err != nil {
 			return nil, err
 		}
 		a.envs[rel] = config

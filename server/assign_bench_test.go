@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // largeCluster is 300 nodes in 3 zones, 6 of them with routers, with 100 apps of 30
@@ -71,7 +72,7 @@ func BenchmarkDesired(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			st := largeCluster()
-			a := newAssigner(&control{})
+			a := newAssigner(&control.Plane{})
 			waiting := make([]<-chan struct{}, 300)
 			tell(b, a, st, waiting)
 			told := 0

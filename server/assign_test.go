@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // A node may ask with a state that is older than what another node brought: the
@@ -26,7 +27,7 @@ func TestAssignmentsComeFromOneState(t *testing.T) {
 	d.PutAllocation(cluster.Allocation{ID: "a-1", App: "blog", Type: "web", Slot: 1, Attempt: 1, Release: 1, Node: "n1", Desired: cluster.DesiredRun})
 	newer := d.State()
 
-	a := newAssigner(&control{})
+	a := newAssigner(&control.Plane{})
 	if _, _, err := a.desired(newer, "n2"); err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +51,7 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 	nodes := []cluster.NodeID{"n1", "n2", "n3", "n4"}
 	rapid.Check(t, func(t *rapid.T) {
 		st := &cluster.State{}
-		old := newAssigner(&control{})
+		old := newAssigner(&control.Plane{})
 		last := map[cluster.NodeID]mesh.Desired{}
 		waiting := map[cluster.NodeID]<-chan struct{}{}
 		for range rapid.IntRange(1, 30).Draw(t, "states") {
@@ -60,7 +61,7 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 				st = d.State()
 			}
 			old.routes(st)
-			fresh := newAssigner(&control{})
+			fresh := newAssigner(&control.Plane{})
 			for _, id := range nodes {
 				was, known := last[id]
 				woken := waiting[id] == nil

@@ -23,7 +23,7 @@ func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
 	local := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("Paas-First", "1")
-		if _, err := c.read(r.Context()); err != nil {
+		if _, err := c.ReadState(r.Context()); err != nil {
 			api.WriteProblem(w, err, "")
 		}
 	})
@@ -31,7 +31,7 @@ func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
 		body, err := io.ReadAll(r.Body)
 		return &http.Response{StatusCode: http.StatusCreated, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("took " + string(body)))}, err
 	})
-	f := &forwarder{control: c, local: local, proxy: &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: next}}
+	f := &forwarder{Plane: c, local: local, proxy: &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: next}}
 	w := httptest.NewRecorder()
 	f.lead(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "https://paas/v1/apps", strings.NewReader("blog")))
 	if w.Code != http.StatusCreated || w.Body.String() != "took blog" || w.Header().Get("Paas-First") != "" {
@@ -97,7 +97,7 @@ func TestWritesOutliveTheirLeader(t *testing.T) {
 		}
 		for _, h := range g {
 			// Without a bound, the lead moves faster than a busy machine writes.
-			if moves.Load() < each && h.server.store.Leading() && h.server.store.Step(t.Context()) == nil {
+			if moves.Load() < each && h.server.Store.Leading() && h.server.Store.Step(t.Context()) == nil {
 				moves.Add(1)
 			}
 		}

@@ -18,7 +18,7 @@ var nobody = &cluster.Token{Hash: make([]byte, sha256.Size)}
 // the same answer. A server that has just started asks callers to come back: in a
 // state without the newest commands good tokens are unknown and revoked ones good.
 func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
-	if err := c.awaitState(ctx); err != nil {
+	if err := c.AwaitCaughtUp(ctx); err != nil {
 		return api.Actor{}, err
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
@@ -27,7 +27,7 @@ func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	if err != nil {
 		return api.Actor{}, refused
 	}
-	st := c.store.State()
+	st := c.Store.State()
 	t, err := st.Token(id)
 	if err != nil {
 		t = nobody

@@ -6,6 +6,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/signin"
 )
 
@@ -21,17 +22,17 @@ type authConfig struct {
 type authService struct{ users *peopleService }
 
 // newAuth returns a Service. It starts nothing.
-func newAuth(p *control, c authConfig) *authService {
+func newAuth(p *control.Plane, c authConfig) *authService {
 	return &authService{&peopleService{
-		tokenService: &tokenService{p}, passwords: c.Passwords, provider: signin.New(p.guard(true)), httpsPort: c.HTTPSPort,
+		tokenService: &tokenService{p}, passwords: c.Passwords, provider: signin.New(p.Guard(true)), httpsPort: c.HTTPSPort,
 	}}
 }
 
 // Part returns the loop that removes expired tokens, and the API services for users and tokens.
-func (a *authService) Part() part {
+func (a *authService) Part() control.Part {
 	u := a.users
-	return part{
-		leading: []layer{{name: "expired tokens", run: u.forget}},
+	return control.Part{
+		Leading: []control.Loop{{Name: "expired tokens", Run: u.forget}},
 		API: func(s *api.Services) {
 			s.Tokens, s.Sessions, s.Users, s.Access = u, u, u, u
 			s.Factors, s.Passkeys, s.Provider, s.SignIn = u, u, u, u

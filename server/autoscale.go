@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -21,7 +22,7 @@ const autoscaleEvery = time.Second
 // autoscaler keeps as many replicas as their load needs, where an app asks for that. It
 // implements api.AutoscaleService.
 type autoscaler struct {
-	*control
+	*control.Plane
 	loads   *loads
 	metrics querier
 	answers *answers
@@ -70,10 +71,10 @@ func (a *autoscaler) Run(ctx context.Context) error {
 		}
 		now := time.Now()
 		a.loads.sweep(now)
-		for _, c := range a.decide(a.store.State(), now) {
+		for _, c := range a.decide(a.Store.State(), now) {
 			c.By = command.By{Actor: "autoscaler", At: now.UTC()}
-			if _, err := a.store.Propose(ctx, c); err != nil && ctx.Err() == nil {
-				a.log.Warn("number of replicas was not changed", "app", c.App, "type", c.Of, "err", err)
+			if _, err := a.Store.Propose(ctx, c); err != nil && ctx.Err() == nil {
+				a.Log.Warn("number of replicas was not changed", "app", c.App, "type", c.Of, "err", err)
 			}
 		}
 	}
@@ -140,7 +141,7 @@ func (a *autoscaler) want(st *cluster.State, key scaledType, process *cluster.Pr
 
 // Autoscales implements api.AutoscaleService.
 func (a *autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]api.AutoscaleInfo, error) {
-	st, err := a.read(ctx)
+	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -180,10 +181,10 @@ func (a *autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t c
 	if err := a.tryQuery(ctx, name, policy.Query); err != nil {
 		return nil, err
 	}
-	if _, err := a.store.Propose(ctx, command.SetAutoscale{By: a.by(ctx), App: name, Of: t, Policy: &policy}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.SetAutoscale{By: a.By(ctx), App: name, Of: t, Policy: &policy}); err != nil {
 		return nil, err
 	}
-	st := a.store.State()
+	st := a.Store.State()
 	app, err := st.App(name)
 	if err != nil {
 		return nil, err
@@ -197,14 +198,14 @@ func (a *autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 	if err := t.Validate(); err != nil {
 		return err
 	}
-	_, app, err := a.app(ctx, name)
+	_, app, err := a.FindApp(ctx, name)
 	if err != nil {
 		return err
 	}
 	if _, ok := app.Autoscale[t]; !ok {
 		return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, name).WithHint("see what is: paas autoscale -a " + string(name))
 	}
-	_, err = a.store.Propose(ctx, command.SetAutoscale{By: a.by(ctx), App: name, Of: t})
+	_, err = a.Store.Propose(ctx, command.SetAutoscale{By: a.By(ctx), App: name, Of: t})
 	return err
 }
 
@@ -215,17 +216,17 @@ type querier interface {
 }
 
 // newAutoscaler returns an Autoscaler. It starts nothing.
-func newAutoscaler(p *control, l *loads, metrics querier) *autoscaler {
+func newAutoscaler(p *control.Plane, l *loads, metrics querier) *autoscaler {
 	return &autoscaler{
-		control: p, loads: l, metrics: metrics,
+		Plane: p, loads: l, metrics: metrics,
 		answers: &answers{all: map[scaledType]answer{}}, watched: map[scaledType]*watch{},
 	}
 }
 
 // Part returns the loops and the API service of autoscaling.
-func (a *autoscaler) Part() part {
-	return part{
-		leading: []layer{{name: "autoscaler", run: a.Run}, {name: "autoscaler's queries", run: a.ask}},
+func (a *autoscaler) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{{Name: "autoscaler", Run: a.Run}, {Name: "autoscaler's queries", Run: a.ask}},
 		API:     func(s *api.Services) { s.Autoscale = a },
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/git"
 	"paas/store"
 	"paas/store/command"
@@ -72,7 +73,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 		return cluster.Invalid("passphrase", "the passphrase is too short").Because("it needs %d characters", minPassphrase).
 			WithHint("make a long one: head -c 24 /dev/urandom | base64 > pass.txt\nand give it: paas backup create --passphrase-file pass.txt")
 	}
-	st, err := s.store.Read(ctx) // what was acknowledged before now is in it
+	st, err := s.Store.Read(ctx) // what was acknowledged before now is in it
 	if err != nil {
 		return err
 	}
@@ -105,15 +106,15 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 	if err := enc.Close(); err != nil {
 		return err
 	}
-	if _, err := s.store.Propose(ctx, command.NoteBackup{By: s.by(ctx)}); err != nil {
-		s.log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
+	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: s.By(ctx)}); err != nil {
+		s.Log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
 	}
 	return nil
 }
 
 // saver puts what apps need to serve beside the state in backups.
 type saver struct {
-	*control
+	*control.Plane
 	images Images
 	git    *gitServer
 	layout layout
@@ -129,12 +130,12 @@ func (a *saver) gather(ctx context.Context, st *cluster.State) (*cluster.State, 
 				WithHint("see whether all servers run: paas nodes\nor leave images and repositories out: without --with-images").Wrap(err)
 		}
 	}
-	st = a.store.State() // what no server has any more is not in it
+	st = a.Store.State() // what no server has any more is not in it
 	var there []cluster.Image
 	for _, image := range servingImages(st) {
 		err := a.images.Ensure(ctx, image)
 		if cluster.KindOf(err) == cluster.KindNotFound { // its app cannot serve today, either
-			a.log.Warn("an image is missing in a backup, no server has it", "repository", image.Repository, "digest", image.Digest)
+			a.Log.Warn("an image is missing in a backup, no server has it", "repository", image.Repository, "digest", image.Digest)
 			continue
 		}
 		if err != nil {
@@ -211,7 +212,7 @@ func (a *saver) packRepository(ctx context.Context, st *cluster.State, app *clus
 		var stderr bytes.Buffer
 		cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(strings.Join(tips, "\n")+"\n"), w, &stderr
 		if err := git.Run(ctx, cmd); err != nil {
-			return errors.Join(fmt.Errorf("git pack-objects: %w: %.300s", err, plain(stderr.String())), context.Cause(ctx))
+			return errors.Join(fmt.Errorf("git pack-objects: %w: %.300s", err, control.PlainLine(stderr.String())), context.Cause(ctx))
 		}
 		return nil
 	})

@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/server/outgoing"
 	"paas/server/statebackup"
 	"paas/store"
@@ -76,7 +77,7 @@ func unreadableBucket(err error) error {
 	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
 		return err
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "bucket", "the bucket cannot be read").Because("%s", failureText(err)).
+	return cluster.Errorf(cluster.KindUnavailable, "bucket", "the bucket cannot be read").Because("%s", control.FailureText(err)).
 		WithHint("check the URL, the key and its secret; if a file is damaged, choose an older backup with --backup ID").Wrap(err)
 }
 

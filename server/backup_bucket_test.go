@@ -19,6 +19,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scripts/heldport"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -115,7 +116,7 @@ func TestTheBucketAloneRestoresApps(t *testing.T) {
 	c.commit(procfile("web: ok\n"))
 	c.must("push", "paas", "main")
 	image, refs, from := h.imageOf("blog"), c.refs(), h.useBucket(s3)
-	h.await("the backup is noted", func() bool { return !h.server.store.State().Settings().BackedUpAt.IsZero() })
+	h.await("the backup is noted", func() bool { return !h.server.Store.State().Settings().BackedUpAt.IsZero() })
 	h.await("the API shows it", func() bool {
 		storage, err := h.client.BackupStorage(t.Context())
 		return err == nil && storage.State != nil && storage.State.ID != "" && storage.State.Failure == ""
@@ -153,9 +154,9 @@ func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 	h := newHost(t)
 	from := h.useBucket(&fakeS3{refuses: "cluster-"})
 	h.await("an event and the metric report it", func() bool {
-		events := slices.Collect(h.server.store.State().EventsSince(0))
+		events := slices.Collect(h.server.Store.State().EventsSince(0))
 		return slices.ContainsFunc(events, func(e *cluster.Event) bool { return e.Action == "backup.failed" }) &&
-			strings.Contains(fmt.Sprint(h.server.data.Part().Metrics(h.server.store.State())), "["+cluster.MetricBackupFailed+"] [1]")
+			strings.Contains(fmt.Sprint(h.server.data.Part().Metrics(h.server.Store.State())), "["+cluster.MetricBackupFailed+"] [1]")
 	})
 	_, err := RestoreBucket(t.Context(), t.TempDir(), from)
 	wantKind(t, err, cluster.KindNotFound, "backup")
@@ -176,11 +177,11 @@ func TestARestoredFileOffersALogin(t *testing.T) {
 func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	before := fingerprint(h.server.store.State())
-	if _, err := h.server.store.Propose(t.Context(), command.NoteBackup{By: platform()}); err != nil || fingerprint(h.server.store.State()) != before {
+	before := fingerprint(h.server.Store.State())
+	if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil || fingerprint(h.server.Store.State()) != before {
 		t.Errorf("a backup makes the next one due: %v", err)
 	}
-	if h.createApp("blog"); fingerprint(h.server.store.State()) == before {
+	if h.createApp("blog"); fingerprint(h.server.Store.State()) == before {
 		t.Error("a new app makes no backup due")
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -65,7 +66,7 @@ func pendingVolumes(st *cluster.State) (all []*cluster.Volume) {
 func (a *archives) refill(ctx context.Context) error {
 	began, reported, retry := time.Now(), map[cluster.VolumeID]string{}, map[cluster.VolumeID]time.Time{}
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, time.Second) {
-		pending := pendingVolumes(a.store.State())
+		pending := pendingVolumes(a.Store.State())
 		if len(pending) == 0 {
 			return nil
 		}
@@ -78,10 +79,10 @@ func (a *archives) refill(ctx context.Context) error {
 				continue
 			}
 			retry[v.ID] = time.Now().Add(refillRetry)
-			if text := failureText(err); text != reported[v.ID] {
+			if text := control.FailureText(err); text != reported[v.ID] {
 				reported[v.ID] = text
-				a.log.Warn("a volume was not restored", "app", string(v.App), "volume", string(v.Name), "err", err)
-				a.announce(ctx, "restore.failed", v.App, v.Name, "volume %s is not restored yet: %s", v.Name, text)
+				a.Log.Warn("a volume was not restored", "app", string(v.App), "volume", string(v.Name), "err", err)
+				a.Audit(ctx, "restore.failed", v.App, v.Name, "volume %s is not restored yet: %s", v.Name, text)
 			}
 		}
 	}
@@ -137,7 +138,7 @@ func (a *archives) connected(node cluster.NodeID) bool {
 
 // fate judges the volume that has a name now. A node whose engine does not respond has not reported.
 func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
-	st := a.store.State()
+	st := a.Store.State()
 	v, err := st.Volume(app, name)
 	if err != nil {
 		return fateOpen
@@ -147,7 +148,7 @@ func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
 
 // settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.
 func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster.VolumeName, began time.Time) error {
-	st := a.store.State()
+	st := a.Store.State()
 	v, err := st.Volume(app, name)
 	if err != nil {
 		return err
@@ -158,7 +159,7 @@ func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster
 		return nil
 	case v.ID != x.Inherited.Volume: // it was refilled already, or a user has replaced it
 	case fate == fateSurvives:
-		a.announce(ctx, "restore.kept", app, name, "volume %s keeps the data that a host still has", name)
+		a.Audit(ctx, "restore.kept", app, name, "volume %s keeps the data that a host still has", name)
 	case fate == fateOpen && time.Since(began) > x.Inherited.Wait+time.Minute:
 		return errors.New("a node has not reported its volumes, or has a copy that is not attached; see: paas nodes, paas volumes orphans")
 	case fate == fateOpen || time.Since(began) < x.Inherited.Wait:
@@ -172,7 +173,7 @@ func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster
 			return a.refillVolume(ctx, v, refillName(x), backup) // the next pass sees the result
 		}
 	}
-	_, err = a.store.Propose(ctx, command.KeepArchive{By: platform(), ID: cluster.ArchiveID(identity.NewID()), App: app,
+	_, err = a.Store.Propose(ctx, command.KeepArchive{By: control.Platform(), ID: cluster.ArchiveID(identity.NewID()), App: app,
 		Volume: name, Scheduled: x.Inherited.Scheduled})
 	return err
 }
@@ -184,7 +185,7 @@ func refillName(x *cluster.Archive) cluster.VolumeName {
 
 // newestBackup returns the newest data that a volume has inherited; nil if there is none.
 func (a *archives) newestBackup(ctx context.Context, v *cluster.Volume) (*restoration, error) {
-	for _, x := range inheritedBy(a.store.State(), v) {
+	for _, x := range inheritedBy(a.Store.State(), v) {
 		k, err := a.keeper(ctx, x.ID)
 		if err == nil {
 			err = k.shelf.Refresh(ctx) // a place that cannot be listed may have newer data
@@ -203,14 +204,14 @@ func (a *archives) newestBackup(ctx context.Context, v *cluster.Volume) (*restor
 func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
 	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
 	defer cancel()
-	app, err := a.store.State().App(lost.App)
+	app, err := a.Store.State().App(lost.App)
 	if err != nil {
 		return err
 	}
 	if backup == nil {
 		return fmt.Errorf("the bucket has no backup of it; %s", adviceWithoutBackup(app, lost))
 	}
-	if left, _ := a.store.State().Volume(app.Name, name); left != nil && left.Incomplete {
+	if left, _ := a.Store.State().Volume(app.Name, name); left != nil && left.Incomplete {
 		return nil // keepVolumes is about to roll an interrupted attempt back
 	}
 	defer a.Filling(app.Name, name)()
@@ -223,18 +224,18 @@ func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name 
 	if err := a.giveUp(ctx, lost); err != nil {
 		return err
 	}
-	if _, err := a.store.Propose(ctx, command.FinishVolume{By: platform(), App: app.Name, Name: name, Replaces: lost.Name}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.FinishVolume{By: control.Platform(), App: app.Name, Name: name, Replaces: lost.Name}); err != nil {
 		return err
 	}
-	a.log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
-	a.announce(ctx, "restore.refilled", app.Name, lost.Name,
+	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
+	a.Audit(ctx, "restore.refilled", app.Name, lost.Name,
 		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name, utc(backup.moment), name)
 	return nil
 }
 
 // fillReplacement makes the incomplete volume name, and writes a backup into it.
 func (a *archives) fillReplacement(ctx context.Context, app *cluster.App, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
-	st, version := a.store.State(), app.Current
+	st, version := a.Store.State(), app.Current
 	if d := st.ActiveDeployment(app.Name); version == 0 && d != nil {
 		version = d.Release
 	}
@@ -246,18 +247,18 @@ func (a *archives) fillReplacement(ctx context.Context, app *cluster.App, lost *
 	if err != nil {
 		return err
 	}
-	var begin command.Command = command.BeginVolume{By: platform(), App: app.Name, Name: name, Node: node}
+	var begin command.Command = command.BeginVolume{By: control.Platform(), App: app.Name, Name: name, Node: node}
 	if a.connected(lost.Node) { // the host is there without its data, and its replica has to stop
-		begin = command.BeginMove{By: platform(), App: app.Name, Name: lost.Name, To: name, Node: node}
+		begin = command.BeginMove{By: control.Platform(), App: app.Name, Name: lost.Name, To: name, Node: node}
 	}
-	if _, err := a.store.Propose(ctx, begin); err != nil {
+	if _, err := a.Store.Propose(ctx, begin); err != nil {
 		return err
 	}
-	v, err := a.store.State().Volume(app.Name, name)
+	v, err := a.Store.State().Volume(app.Name, name)
 	if err != nil {
 		return err
 	}
-	mount := a.store.State().RefOf(v).Mount
+	mount := a.Store.State().RefOf(v).Mount
 	if app.Service != nil {
 		mount.Path = lost.Path
 		_, err := backup.load(ctx, node, mesh.Assignment{App: app.Name, Image: release.Image, Mounts: []cluster.Mount{mount}})
@@ -277,7 +278,7 @@ func (a *archives) nodeForRefill(st *cluster.State, lost *cluster.Volume, releas
 	}
 	node, err := scheduler.PickNode(st, release.Processes[lost.Process], release.Image.Arch)
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
-		return "", fmt.Errorf("no node has room for it (%s); add one: paas join create", oneLine(e))
+		return "", fmt.Errorf("no node has room for it (%s); add one: paas join create", control.ErrorLine(e))
 	}
 	return node, err
 }
@@ -286,15 +287,15 @@ func (a *archives) nodeForRefill(st *cluster.State, lost *cluster.Volume, releas
 // deletes no data, and stops that replica if the agent ever returns.
 func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
 	for _, phase := range []cluster.PairPhase{cluster.PairEnding, cluster.PairEnded} {
-		app, err := a.store.State().App(lost.App)
+		app, err := a.Store.State().App(lost.App)
 		if err == nil && app.Pair != nil && app.Pair.Phase != phase {
-			_, err = a.store.Propose(ctx, command.MovePair{By: platform(), App: app.Name, Version: app.Pair.Version, Phase: phase})
+			_, err = a.Store.Propose(ctx, command.MovePair{By: control.Platform(), App: app.Name, Version: app.Pair.Version, Phase: phase})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	st := a.store.State()
+	st := a.Store.State()
 	holder := st.HolderOf(lost)
 	if holder == nil {
 		return nil
@@ -302,26 +303,26 @@ func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
 	if a.connected(holder.Node) {
 		ctx, cancel := context.WithTimeout(ctx, backupRetry)
 		defer cancel()
-		return a.until(ctx, func(st *cluster.State) (bool, error) { return st.HolderOf(lost) == nil, nil })
+		return a.Until(ctx, func(st *cluster.State) (bool, error) { return st.HolderOf(lost) == nil, nil })
 	}
 	if n, err := st.Node(holder.Node); err == nil && n.Server {
 		return fmt.Errorf("server %s has it and is down; start it, or remove it: paas nodes remove %[1]s --force", n.Name)
 	}
-	by := platform()
-	_, err := a.store.Propose(ctx, command.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
+	by := control.Platform()
+	_, err := a.Store.Propose(ctx, command.RemoveNode{By: by, ID: holder.Node, Until: by.At.Add(identity.NodeLife + time.Hour), Force: true})
 	return err
 }
 
 // keepInherited looks after an inherited archive until ctx ends. The original cluster may still use its files, so
 // nothing is ever written to it or deleted from it.
 func (k *archiveKeeper) keepInherited(ctx context.Context) {
-	k.repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
+	k.Repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
 		x := k.record()
-		if !inheritanceOver(k.store.State(), x, time.Now()) {
+		if !inheritanceOver(k.Store.State(), x, time.Now()) {
 			return k.shelf.Refresh(ctx)
 		}
-		k.announce(ctx, "backup.released", "", x.Volume, "this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
-		_, err := k.store.Propose(ctx, command.RemoveArchive{By: platform(), ID: k.id})
+		k.Audit(ctx, "backup.released", "", x.Volume, "this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
+		_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
 		return err
 	})
 }

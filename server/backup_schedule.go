@@ -17,6 +17,7 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/statebackup"
 	"paas/store"
 	"paas/store/command"
@@ -54,7 +55,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 	defer s.archives.reportStateBackup(nil)
 	var p stateProgress
 	for {
-		st, began := s.store.State(), time.Now()
+		st, began := s.Store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
 			p = stateProgress{settings: settings}
 			s.archives.reportStateBackup(nil)
@@ -68,12 +69,12 @@ func (s *stateBackups) Run(ctx context.Context) error {
 		switch {
 		case err != nil:
 			waiting, cancel := context.WithTimeout(ctx, min(stateGap<<min(p.failures-1, 10), backupRetry))
-			_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
+			_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 			cancel()
 		case made: // a large state takes at most a fifth of the time
 			_ = wait.Sleep(ctx, min(max(stateGap, 4*time.Since(began)), time.Minute))
 		default:
-			_ = s.newer(ctx, st, stateListEvery)
+			_ = s.AwaitChange(ctx, st, stateListEvery)
 		}
 		if wait.Sleep(ctx, stateSettle) != nil {
 			return nil
@@ -83,12 +84,12 @@ func (s *stateBackups) Run(ctx context.Context) error {
 
 // report publishes the result, and records the first of several failures.
 func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
-	s.archives.reportStateBackup(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: failureText(err)})
+	s.archives.reportStateBackup(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
 	if err == nil {
 		p.failures = 0
 	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
-		s.log.Warn("the scheduled backup of the state failed", "err", err)
-		s.announce(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", failureText(err))
+		s.Log.Warn("the scheduled backup of the state failed", "err", err)
+		s.Audit(ctx, "backup.failed", "", "", "the scheduled backup of the cluster state failed: %s", control.FailureText(err))
 	}
 }
 
@@ -107,7 +108,7 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 		}
 	}
 	// A backup after another cluster's restore shows a later restore that this cluster outlived it.
-	if p.newest.Fingerprint == fingerprint(s.store.State()) && !p.fork.After(p.newest.At) &&
+	if p.newest.Fingerprint == fingerprint(s.Store.State()) && !p.fork.After(p.newest.At) &&
 		time.Since(p.newest.At) < statebackup.Every-2*stateListEvery {
 		return false, nil
 	}
@@ -116,7 +117,7 @@ func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bo
 	}
 	if time.Since(p.pruned) >= statePruneEvery {
 		if err := repository.Prune(ctx, p.settings.RestoredAt, time.Now()); err != nil && ctx.Err() == nil {
-			s.log.Warn("old backups of the state were not removed", "err", err)
+			s.Log.Warn("old backups of the state were not removed", "err", err)
 		}
 		p.pruned = time.Now()
 	}
@@ -138,7 +139,7 @@ func (s *stateBackups) list(ctx context.Context, repository statebackup.Reposito
 		}
 	}
 	if p.fork.After(known) && p.fork.After(p.newest.At) {
-		s.announce(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", utc(p.fork))
+		s.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", utc(p.fork))
 	}
 	return nil
 }
@@ -150,14 +151,14 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 		return err
 	}
 	var lacks error
-	for app := range s.store.State().Apps() {
+	for app := range s.Store.State().Apps() {
 		lacks = cmp.Or(lacks, s.git.Sync(ctx, app.Name))
 	}
-	st, err := s.store.Read(ctx)
+	st, err := s.Store.Read(ctx)
 	if err != nil {
 		return err
 	}
-	by, mark := platform(), fingerprint(st)
+	by, mark := control.Platform(), fingerprint(st)
 	if lacks = cmp.Or(s.addRepositories(ctx, w, st), s.addImages(ctx, w, st), lacks); lacks != nil {
 		if mark = partialBackup + mark; mark == p.newest.Fingerprint && time.Since(p.newest.At) < statebackup.Every {
 			return lacks
@@ -179,8 +180,8 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 	if p.newest = made; lacks != nil {
 		return lacks
 	}
-	if _, err := s.store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
-		s.log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
+	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
+		s.Log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
 	}
 	return nil
 }

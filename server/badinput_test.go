@@ -30,7 +30,7 @@ type gallery struct {
 // alone finds as time passes: alerts, and which hosts are heard.
 func (r *gallery) state() string {
 	r.t.Helper()
-	snap := r.server.store.State().Snapshot()
+	snap := r.server.Store.State().Snapshot()
 	snap.Index, snap.Events, snap.Alerts = 0, nil, nil
 	for i := range snap.Nodes {
 		snap.Nodes[i].State, snap.Nodes[i].StateAt = cluster.NodeUnknown, time.Time{}
@@ -102,7 +102,7 @@ func (r *gallery) judge(a *attack, res *http.Response, body string) string {
 	case strings.ContainsFunc(p.Message+p.Reason+strings.ReplaceAll(p.Hint, "\n", ""), func(c rune) bool { return c < ' ' || c == 0x7f || c == 0x1b || c >= 0x202a && c <= 0x202e }):
 		return fmt.Sprintf("an unprintable answer: %q", body)
 	}
-	if index := r.server.store.State().Index(); index != r.index {
+	if index := r.server.Store.State().Index(); index != r.index {
 		if now := r.state(); now != r.known {
 			at := 0
 			for at < min(len(now), len(r.known)) && now[at] == r.known[at] {
@@ -133,7 +133,7 @@ func newGallery(t *testing.T) *gallery {
 	h.await("the release serves", func() bool {
 		app, err := h.client.App(t.Context(), "blog")
 		n := 0
-		for a := range h.server.store.State().AllocationsOf("blog") {
+		for a := range h.server.Store.State().AllocationsOf("blog") {
 			if n++; a.Observed.State != cluster.AllocationHealthy {
 				n = 9
 			}
@@ -142,13 +142,13 @@ func newGallery(t *testing.T) *gallery {
 	})
 	once, id, hash := identity.NewToken()
 	token := cluster.Token{ID: id, Hash: hash, Name: "first login", Scope: cluster.ScopeAdmin, Once: true, CreatedAt: time.Now().UTC()}
-	if _, err := h.server.store.Propose(t.Context(), command.CreateToken{By: command.By{Actor: "tester", At: time.Now().UTC()}, Token: token}); err != nil {
+	if _, err := h.server.Store.Propose(t.Context(), command.CreateToken{By: command.By{Actor: "tester", At: time.Now().UTC()}, Token: token}); err != nil {
 		t.Fatal(err)
 	}
 	r := &gallery{host: h, once: once, http: &http.Client{Transport: &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 	t.Cleanup(r.http.CloseIdleConnections)
-	r.known, r.index = r.state(), h.server.store.State().Index()
+	r.known, r.index = r.state(), h.server.Store.State().Index()
 	return r
 }
 

@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 )
 
 // maxLogBytes bounds one log on disk; what comes later is dropped, and said so once.
@@ -225,8 +226,8 @@ func (b *buildLogs) lastLines(name string) []string {
 		return nil
 	}
 	var lines []string
-	split := lineWriter{line: func(s string) { lines = append(lines, s) }}
+	split := control.LineWriter{Line: func(s string) { lines = append(lines, s) }}
 	_, _ = split.Write(data) // cannot fail
-	split.flush()
+	split.Flush()
 	return tail(lines, evidenceTold, evidenceBytes)
 }

@@ -19,7 +19,7 @@ const trimmedLog = " !     this log was dropped to free disk space\n"
 
 // trimLogs drops the text of logs of all but an app's last builds and release commands.
 func (d *deployer) trimLogs() error {
-	st := d.store.State()
+	st := d.Store.State()
 	var errs []error
 	for app := range st.Apps() {
 		var builds, commands []string // oldest first
@@ -58,7 +58,7 @@ func (d *deployer) sweepLogs() error {
 	if err != nil {
 		return err
 	}
-	st := d.store.State()
+	st := d.Store.State()
 	var errs []error
 	for _, e := range entries {
 		id, kind, _ := strings.Cut(e.Name(), ".")

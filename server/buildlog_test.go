@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"strings"
 	"testing"
+
+	"paas/server/control"
 )
 
 func TestBuildLogIsFollowedByMany(t *testing.T) {
@@ -64,8 +66,8 @@ func TestBuildLogIsFollowedByMany(t *testing.T) {
 
 func TestNestEndsInside(t *testing.T) {
 	var order []string
-	part := func(name string) layer {
-		return layer{name, func(ctx context.Context) error {
+	part := func(name string) control.Loop {
+		return control.Loop{name, func(ctx context.Context) error {
 			<-ctx.Done()
 			order = append(order, name) // layers end one after the other
 			return nil
@@ -81,7 +83,7 @@ func TestNestEndsInside(t *testing.T) {
 	}
 	broken := errors.New("disk gone")
 	order = nil
-	err := nest(t.Context(), part("store"), layer{"loops", func(context.Context) error { return broken }}, part("front"))
+	err := nest(t.Context(), part("store"), control.Loop{"loops", func(context.Context) error { return broken }}, part("front"))
 	if !errors.Is(err, broken) || strings.Join(order, " ") != "front store" {
 		t.Errorf("%v, order %v", err, order)
 	}

@@ -18,7 +18,7 @@ type buildService struct {
 
 // Builds implements api.BuildService.
 func (s *buildService) Builds(ctx context.Context, app cluster.AppName) ([]cluster.Build, error) {
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -32,7 +32,7 @@ func (s *buildService) Builds(ctx context.Context, app cluster.AppName) ([]clust
 
 // Build implements api.BuildService.
 func (s *buildService) Build(ctx context.Context, app cluster.AppName, id cluster.BuildID) (*cluster.Build, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -51,9 +51,9 @@ func (s *buildService) BuildLog(ctx context.Context, app cluster.AppName, id clu
 		}
 	}
 	return s.logs.follow(ctx, buildLogName(id), w, func() (bool, <-chan struct{}) {
-		st := s.store.State()
+		st := s.Store.State()
 		b, err := st.Build(id)
-		return err != nil || b.State.Ended(), s.store.Changed(st.Index())
+		return err != nil || b.State.Ended(), s.Store.Changed(st.Index())
 	})
 }
 
@@ -69,7 +69,7 @@ func (s *buildService) CancelBuild(ctx context.Context, app cluster.AppName, id 
 	if s.cancelBuild(id) {
 		return nil
 	}
-	_, err = s.store.Propose(ctx, command.FinishBuild{By: s.by(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})
+	_, err = s.Store.Propose(ctx, command.FinishBuild{By: s.By(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // cacheTime bounds asking the routers: people wait for it.
@@ -19,13 +20,13 @@ const cacheTime = 5 * time.Second
 
 // cacheService implements api.CacheService: it asks every router.
 type cacheService struct {
-	*control
+	*control.Plane
 	node func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
 // Caches implements api.CacheService.
 func (s *cacheService) Caches(ctx context.Context) (*api.CacheReport, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +55,7 @@ func (s *cacheService) PurgeCache(ctx context.Context, app cluster.AppName, in a
 	if err := cluster.ValidateCachePaths(in.Paths); err != nil {
 		return nil, err
 	}
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +88,8 @@ func (s *cacheService) ask(ctx context.Context, st *cluster.State, in mesh.Cache
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil {
-				s.log.Debug("a router did not answer for its cache", "node", n.ID, "err", err)
-				silent = append(silent, nodeName(st, n.ID))
+				s.Log.Debug("a router did not answer for its cache", "node", n.ID, "err", err)
+				silent = append(silent, control.NodeName(st, n.ID))
 			} else {
 				said = append(said, all)
 			}

@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -23,14 +24,14 @@ const (
 // storage and the edge CA. It implements mesh.ServerCalls. Values are sealed
 // before they enter the store.
 type nodeCalls struct {
-	*control
+	*control.Plane
 	edge   *identity.Authority
 	routes func(*cluster.State) *cluster.RouteTable
 }
 
 // LoadFile implements mesh.ServerCalls.
 func (n *nodeCalls) LoadFile(ctx context.Context, key string) ([]byte, time.Time, error) {
-	st, err := n.store.Read(ctx)
+	st, err := n.Store.Read(ctx)
 	if err != nil {
 		return nil, time.Time{}, err
 	}
@@ -41,7 +42,7 @@ func (n *nodeCalls) LoadFile(ctx context.Context, key string) ([]byte, time.Time
 	if !ok {
 		return nil, time.Time{}, fs.ErrNotExist
 	}
-	value, err := n.sealer.Open(f.Value, filePurpose(key))
+	value, err := n.Sealer.Open(f.Value, filePurpose(key))
 	return value, f.ModifiedAt, err
 }
 
@@ -53,11 +54,11 @@ func (n *nodeCalls) StoreFile(ctx context.Context, key string, value []byte) err
 	if key == "" || len(value) > maxFileBytes {
 		return cluster.Invalid("file", "the file cannot be stored").Because("it needs a key, and at most %d bytes", maxFileBytes)
 	}
-	sealed, err := n.sealer.Seal(value, filePurpose(key))
+	sealed, err := n.Sealer.Seal(value, filePurpose(key))
 	if err != nil {
 		return err
 	}
-	_, err = n.store.Propose(ctx, command.PutFile{By: platform(), Key: key, Value: sealed})
+	_, err = n.Store.Propose(ctx, command.PutFile{By: control.Platform(), Key: key, Value: sealed})
 	return err
 }
 
@@ -66,13 +67,13 @@ func (n *nodeCalls) DeleteFile(ctx context.Context, key string) error {
 	if key == "" {
 		return cluster.Invalid("file", "no file is named")
 	}
-	_, err := n.store.Propose(ctx, command.DeleteFile{By: platform(), Key: key})
+	_, err := n.Store.Propose(ctx, command.DeleteFile{By: control.Platform(), Key: key})
 	return err
 }
 
 // ListFiles implements mesh.ServerCalls.
 func (n *nodeCalls) ListFiles(ctx context.Context, prefix string) ([]string, error) {
-	st, err := n.store.Read(ctx)
+	st, err := n.Store.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -88,11 +89,11 @@ func (n *nodeCalls) Lock(ctx context.Context, name, holder string, ttl time.Dura
 	if name == "" || holder == "" || ttl < 0 || ttl > maxLockTTL {
 		return cluster.Invalid("lock", "the lease cannot be given").Because("it needs a name, a holder, and lasts at most %s", maxLockTTL)
 	}
-	var cmd command.Command = command.AcquireLock{By: platform(), Name: name, Holder: holder, TTL: ttl}
+	var cmd command.Command = command.AcquireLock{By: control.Platform(), Name: name, Holder: holder, TTL: ttl}
 	if ttl == 0 {
-		cmd = command.ReleaseLock{By: platform(), Name: name, Holder: holder}
+		cmd = command.ReleaseLock{By: control.Platform(), Name: name, Holder: holder}
 	}
-	_, err := n.store.Propose(ctx, cmd)
+	_, err := n.Store.Propose(ctx, cmd)
 	return err
 }
 
@@ -100,7 +101,7 @@ func (n *nodeCalls) Lock(ctx context.Context, name, holder string, ttl time.Dura
 // included, which are served so until an authority has signed theirs, and for the
 // domain's wildcard, which routers answer with for names that no app has.
 func (n *nodeCalls) SignEdge(ctx context.Context, csr []byte) ([]byte, error) {
-	st, err := n.store.Read(ctx)
+	st, err := n.Store.Read(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 
 // PromoteDeployment implements api.DeployService.
 func (d *deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	st, err := d.read(ctx)
+	st, err := d.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -26,8 +26,8 @@ func (d *deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, i
 		return cluster.Conflict("no_canary", "there is nothing to promote").Because("%s of app %s is no canary", x.Release, app).
 			WithHint("see what is deployed with: paas deployments -a " + string(app))
 	}
-	by := d.by(ctx)
-	_, err = d.store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
+	by := d.By(ctx)
+	_, err = d.Store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
 		Deployments: []cluster.DeploymentUpdate{{ID: id, Canary: cluster.CanaryEnds, Verdict: "promoted by " + by.Actor}}}})
 	return err
 }
@@ -71,7 +71,7 @@ func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves b
 	if c == nil {
 		if x.Canary != "" && !w.judged {
 			w.judged = true
-			w.r.line("canary: " + x.Canary)
+			w.r.Line("canary: " + x.Canary)
 		}
 		if w.tries {
 			w.tries = false
@@ -87,10 +87,10 @@ func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves b
 	if !w.serves {
 		w.serves = true
 		w.begin(x, fmt.Sprintf("%s gets %d %% of the requests for %s", x.Release, c.Percent, people.Duration(left)))
-		w.r.line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
+		w.r.Line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
 	}
 	seen := w.canaries.of(st)[x.App]
-	w.r.tell(api.Progress{Kind: api.ProgressWaiting, Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
+	w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
 	w.again = time.After(canaryNews)
 	return true
 }

@@ -19,7 +19,7 @@ const (
 // how much there is in all: it asks the leader. It ends with ctx.
 func (s *Server) catchUp(ctx context.Context) error {
 	select {
-	case <-s.store.CaughtUp():
+	case <-s.Store.CaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
@@ -35,20 +35,20 @@ func (s *Server) catchUp(ctx context.Context) error {
 
 // hasAll reports whether this server leads, or has what the leader has applied now.
 func (s *Server) hasAll(ctx context.Context) bool {
-	at, err := s.helm(ctx, caughtUpAsk)
+	at, err := s.AwaitLeader(ctx, caughtUpAsk)
 	if err != nil {
 		return false
 	}
-	if at.tenure != nil {
+	if at.Term != nil {
 		return true
 	}
 	asking, cancel := context.WithTimeout(ctx, caughtUpAsk)
 	defer cancel()
-	want, err := s.peers.positionOf(asking, at.other)
+	want, err := s.peers.PositionOf(asking, at.Other)
 	if err != nil {
 		return false // it is asked again, or another one
 	}
-	for s.store.Applied() < want {
+	for s.Store.Applied() < want {
 		if wait.Sleep(ctx, caughtUpLook) != nil {
 			return false
 		}

@@ -18,7 +18,7 @@ func certificatePurpose(id cluster.CertificateID) string { return "certificate/"
 
 // Certificates implements api.CertificateService.
 func (s *certificateService) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -41,13 +41,13 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 	if err != nil {
 		return nil, err
 	}
-	if up.Key, err = s.sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
+	if up.Key, err = s.Sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, command.PutCertificate{By: s.by(ctx), Certificate: up.Certificate}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.PutCertificate{By: s.By(ctx), Certificate: up.Certificate}); err != nil {
 		return nil, err
 	}
-	kept, err := s.store.State().Certificate(up.ID)
+	kept, err := s.Store.State().Certificate(up.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 
 // RemoveCertificate implements api.CertificateService.
 func (s *certificateService) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
-	_, err := s.store.Propose(ctx, command.RemoveCertificate{By: s.by(ctx), ID: id})
+	_, err := s.Store.Propose(ctx, command.RemoveCertificate{By: s.By(ctx), ID: id})
 	return err
 }
 
@@ -66,7 +66,7 @@ func (n *nodeCalls) uploaded(st *cluster.State, id cluster.CertificateID) ([]byt
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	key, err := n.sealer.Open(c.Key, certificatePurpose(id))
+	key, err := n.Sealer.Open(c.Key, certificatePurpose(id))
 	if err != nil {
 		return nil, time.Time{}, err
 	}

@@ -6,6 +6,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
+	"paas/server/control"
 )
 
 // certConfig configures a Manager.
@@ -24,26 +25,26 @@ type certConfig struct {
 
 // certManager manages domains and their certificates.
 type certManager struct {
-	*control
+	*control.Plane
 	cfg certConfig
 }
 
 // newCertManager returns a Manager. It starts nothing.
-func newCertManager(p *control, c certConfig) *certManager { return &certManager{p, c} }
+func newCertManager(p *control.Plane, c certConfig) *certManager { return &certManager{p, c} }
 
 // Part returns the loops, API services and metrics for domains and certificates.
-func (m *certManager) Part() part {
-	return part{
-		leading: []layer{
-			{name: "wildcard certificate", run: (&wildcards{certManager: m}).Run},
-			{name: "unused certificates", run: newUnused(m.control).Run},
+func (m *certManager) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{
+			{Name: "wildcard certificate", Run: (&wildcards{certManager: m}).Run},
+			{Name: "unused certificates", Run: newUnused(m.Plane).Run},
 		},
 		API:     func(s *api.Services) { s.Domains, s.Certificates = &domainService{m}, &certificateService{m} },
-		Metrics: (&expiries{sealer: m.sealer, known: map[string]expiry{}}).readings,
+		Metrics: (&expiries{sealer: m.Sealer, known: map[string]expiry{}}).readings,
 	}
 }
 
 // RouterCalls returns the certificate storage and the edge CA for the routers.
 func (m *certManager) RouterCalls() mesh.ServerCalls {
-	return &nodeCalls{control: m.control, edge: m.cfg.Edge, routes: m.cfg.Routes}
+	return &nodeCalls{Plane: m.Plane, edge: m.cfg.Edge, routes: m.cfg.Routes}
 }

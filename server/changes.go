@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -15,22 +16,22 @@ import (
 const changesPause = 200 * time.Millisecond
 
 // changeService implements api.ChangeService.
-type changeService struct{ *control }
+type changeService struct{ *control.Plane }
 
 // FollowChanges implements api.ChangeService.
 func (s *changeService) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
 	actor := api.ActorFrom(ctx)
-	seen := s.store.State()
+	seen := s.Store.State()
 	if err := send(cluster.Changes{Index: seen.Index(), All: seen.Index() != since}); err != nil {
 		return err
 	}
 	for {
 		select {
-		case <-s.store.Changed(seen.Index()):
+		case <-s.Store.Changed(seen.Index()):
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		now := s.store.State()
+		now := s.Store.State()
 		c := visibleChanges(cluster.ChangesBetween(seen, now), actor)
 		seen = now
 		if c.Empty() {

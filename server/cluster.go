@@ -8,13 +8,14 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store"
 	"paas/store/codec"
 )
 
 // clusterService implements api.ClusterService.
 type clusterService struct {
-	*control
+	*control.Plane
 	spaces *spaces
 	saver  *saver
 	cfg    Config
@@ -22,15 +23,15 @@ type clusterService struct {
 
 // Status implements api.ClusterService.
 func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
 	set := st.Settings()
 	out := &api.ClusterStatus{ID: set.ID, Domain: set.Domain, Version: s.cfg.Version, Index: st.Index(),
 		HTTPPort: s.cfg.PublicHTTP, HTTPSPort: s.cfg.PublicHTTPS, PlainLoopback: s.cfg.PlainLoopback, EdgeCA: set.EdgeCACertificate}
-	if id, ok := s.store.Leader(); ok {
-		out.Leader = nodeName(st, id)
+	if id, ok := s.Store.Leader(); ok {
+		out.Leader = control.NodeName(st, id)
 	}
 	out.Members = s.members(st)
 	for n := range st.Nodes() {
@@ -62,13 +63,13 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 
 // members are the servers, by name.
 func (s *clusterService) members(st *cluster.State) []api.ServerStatus {
-	leader, _ := s.store.Leader()
-	voting, out := s.store.Servers(), []api.ServerStatus{}
+	leader, _ := s.Store.Leader()
+	voting, out := s.Store.Servers(), []api.ServerStatus{}
 	for n := range st.Nodes() {
 		if !n.Server {
 			continue
 		}
-		out = append(out, api.ServerStatus{ID: n.ID, Name: n.Name, Zone: n.Zone, Address: n.Address, State: s.stateOf(n),
+		out = append(out, api.ServerStatus{ID: n.ID, Name: n.Name, Zone: n.Zone, Address: n.Address, State: s.NodeState(n),
 			Leader: n.ID == leader, Voter: voting[n.ID] == store.Voter})
 	}
 	slices.SortFunc(out, func(a, b api.ServerStatus) int {
@@ -79,7 +80,7 @@ func (s *clusterService) members(st *cluster.State) []api.ServerStatus {
 
 // Export implements api.ClusterService.
 func (s *clusterService) Export(ctx context.Context, w io.Writer) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}

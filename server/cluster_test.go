@@ -51,7 +51,7 @@ func growGroup(t *testing.T, first *host, n int) group {
 	}
 	g.await("all vote", func() bool {
 		voters := 0
-		for _, v := range g[0].server.store.Servers() {
+		for _, v := range g[0].server.Store.Servers() {
 			if v == store.Voter {
 				voters++
 			}
@@ -108,7 +108,7 @@ func (g group) leader() (at int, others []int) {
 			if h.stop == nil {
 				continue
 			}
-			if now, _ := h.server.currentTerm(); now != nil {
+			if now, _ := h.server.CurrentTerm(); now != nil {
 				at = i
 			} else {
 				others = append(others, i)
@@ -157,7 +157,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 	g[0].createApp("blog")
 	at, others := g.leader()
 	left, lost := g[others[0]], []*host{g[at], g[others[1]]}
-	left.await("the follower has it", func() bool { _, err := left.server.store.State().App("blog"); return err == nil })
+	left.await("the follower has it", func() bool { _, err := left.server.Store.State().App("blog"); return err == nil })
 	lost[0].stop()
 	if err := CheckLost(t.Context(), left.dir); cluster.KindOf(err) != cluster.KindConflict {
 		t.Errorf("one of three is off: %v", err)
@@ -182,7 +182,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 		t.Errorf("%+v, %v", st, err)
 	}
 	for _, h := range lost {
-		if id := h.server.self; !left.server.store.State().Roster().Refuses(id) {
+		if id := h.server.Self; !left.server.Store.State().Roster().Refuses(id) {
 			t.Errorf("%s is not refused", id)
 		}
 	}
@@ -274,10 +274,10 @@ func TestARemovedServerEnds(t *testing.T) {
 	if other.server.ledByNobody(hasty) {
 		t.Error("a server that is led takes itself for removed")
 	}
-	if _, err := g[first].client.RemoveNode(t.Context(), string(gone.server.self), api.RemoveNode{Force: true}); err != nil {
+	if _, err := g[first].client.RemoveNode(t.Context(), string(gone.server.Self), api.RemoveNode{Force: true}); err != nil {
 		t.Fatal(err)
 	}
-	g.await("it misses its leader", func() bool { id, _ := gone.server.store.FollowLeader(); return id == "" })
+	g.await("it misses its leader", func() bool { id, _ := gone.server.Store.FollowLeader(); return id == "" })
 	gone.server.Dismiss()
 	if err := gone.ends(); !errors.Is(err, ErrRemoved) {
 		t.Errorf("it ended with %v", err)

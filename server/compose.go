@@ -9,13 +9,14 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
+	"paas/server/control"
 )
 
 // compose builds the features and connects them.
 func (s *Server) compose(c Config, began time.Time) error {
-	p := s.control
-	s.peers = newPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.log)
-	s.joins = &joinService{control: p, authority: s.trust.authority, alone: c.Alone}
+	p := s.Plane
+	s.peers = control.NewPeering(s.book, s.dialer, mesh.NewHandover(s.listener.Addr()), s.Log)
+	s.joins = &joinService{Plane: p, authority: s.trust.authority, alone: c.Alone}
 	if err := s.openImages(c); err != nil {
 		return err
 	}
@@ -38,7 +39,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	manager := newApps(p, appsConfig{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node})
-	s.leader = &leader{control: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
+	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
 	return s.mount(c, sessions, s.join(
 		s.clusterPart(s.data.Backups()),
 		s.fleet.Part(),
@@ -62,13 +63,13 @@ func (s *Server) composeNodes(c Config) (domains *certManager, sessions *mesh.Se
 	if err != nil {
 		return nil, nil, err
 	}
-	s.observer, err = newObserver(s.control, observeConfig{Peers: s.peers, Stores: stores, Dir: s.layout.telemetry(),
+	s.observer, err = newObserver(s.Plane, observeConfig{Peers: s.peers, Stores: stores, Dir: s.layout.telemetry(),
 		Node: func(id cluster.NodeID) (mesh.NodeCalls, error) { return sessions.Node(id) }})
 	if err != nil {
 		return nil, nil, err
 	}
-	s.fleet = newFleet(s.control, fleetConfig{Welcome: s.welcome, Samples: s.observer.AddSamples})
-	domains = newCertManager(s.control, certConfig{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
+	s.fleet = newFleet(s.Plane, fleetConfig{Welcome: s.welcome, Samples: s.observer.AddSamples})
+	domains = newCertManager(s.Plane, certConfig{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
 		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, Logger: c.Logger,
@@ -77,28 +78,28 @@ func (s *Server) composeNodes(c Config) (domains *certManager, sessions *mesh.Se
 }
 
 // clusterPart returns this package's own features: membership, status and backups of the state.
-func (s *Server) clusterPart(data *archives) part {
-	backups := &saver{control: s.control, images: s.images, git: s.git, layout: s.layout}
-	return part{
-		leading: []layer{
-			{name: "servers", run: (&members{s.control, s.peers}).Run},
-			{name: "backups of the state", run: (&stateBackups{backups, data}).Run},
+func (s *Server) clusterPart(data *archives) control.Part {
+	backups := &saver{Plane: s.Plane, images: s.images, git: s.git, layout: s.layout}
+	return control.Part{
+		Leading: []control.Loop{
+			{Name: "servers", Run: (&members{s.Plane, s.peers}).Run},
+			{Name: "backups of the state", Run: (&stateBackups{backups, data}).Run},
 		},
-		routes: []peerRoute{serverRoute("GET /trust", s.serveTrust), serverRoute("GET /position", s.servePosition)},
+		Routes: []control.PeerRoute{control.ServerRoute("GET /trust", s.serveTrust), control.ServerRoute("GET /position", s.ServePosition)},
 		API: func(all *api.Services) {
 			all.Joins = s.joins
-			all.Cluster = &clusterService{control: s.control, spaces: s.fleet.Spaces(), saver: backups, cfg: s.cfg}
+			all.Cluster = &clusterService{Plane: s.Plane, spaces: s.fleet.Spaces(), saver: backups, cfg: s.cfg}
 		},
 	}
 }
 
 // join registers the loops, routes and metrics of the parts in their order, and returns their API services.
-func (s *Server) join(parts ...part) (services api.Services) {
+func (s *Server) join(parts ...control.Part) (services api.Services) {
 	for _, p := range parts {
-		s.leader.loops = append(s.leader.loops, p.leading...)
-		s.always = append(s.always, p.always...)
-		for _, r := range p.routes {
-			s.peers.addRoute(r)
+		s.leader.loops = append(s.leader.loops, p.Leading...)
+		s.always = append(s.always, p.Always...)
+		for _, r := range p.Routes {
+			s.peers.AddRoute(r)
 		}
 		if p.API != nil {
 			p.API(&services)
@@ -113,7 +114,7 @@ func (s *Server) join(parts ...part) (services api.Services) {
 // mount puts the API and the dashboard behind the listener.
 func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Services) error {
 	handler, routes, err := api.NewHandler(api.HandlerConfig{
-		Services: services, Authenticate: s.auth.Authenticate, Called: s.called, Servers: s.serverAddresses,
+		Services: services, Authenticate: s.auth.Authenticate, Called: s.CurrentName, Servers: s.ServerAddresses,
 		Git: s.git, Prometheus: s.observer.Metrics(), Exposition: s.observer.Exposition(),
 		Version: c.Version, Logger: c.Logger,
 	})
@@ -121,14 +122,14 @@ func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Serv
 		return err
 	}
 	web := mesh.NewHandover(s.listener.Addr())
-	pages, err := newDashboard(c, s.log, s.trust.settings.ID, routes, web)
+	pages, err := newDashboard(c, s.Log, s.trust.settings.ID, routes, web)
 	if err != nil {
 		return err
 	}
 	s.front = &front{
-		control: s.control, book: s.book, listener: s.listener, web: web, node: s.node.Load,
-		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.log,
-		handler: api.Beside(pages, namingSelf(s.self, newForwarder(s.control, s.book, handler, s.dialer, s.log))),
+		Plane: s.Plane, book: s.book, listener: s.listener, web: web, node: s.node.Load,
+		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.Log,
+		handler: api.Beside(pages, namingSelf(s.Self, newForwarder(s.Plane, s.book, handler, s.dialer, s.Log))),
 	}
 	return nil
 }

@@ -224,6 +224,6 @@ func hostName() string {
 // openImages makes the builder and the registry.
 func (s *Server) openImages(c Config) (err error) {
 	s.images, err = c.images(builder.Config{Dir: s.layout.dir, Cluster: s.trust.settings.ID, Registry: builder.RegistryConfig{Addr: c.RegistryAddr},
-		Sources: mesh.NewImageSource(s.peers.transport(), s.imageServers), Network: c.BuildNetwork, Limits: c.BuildLimits, Binary: c.Binary, Logger: c.Logger})
+		Sources: mesh.NewImageSource(s.peers.Transport(), s.NearestServers), Network: c.BuildNetwork, Limits: c.BuildLimits, Binary: c.Binary, Logger: c.Logger})
 	return err
 }

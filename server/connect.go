@@ -48,7 +48,7 @@ func (s *terminalService) Connect(ctx context.Context, in mesh.ConnectRequest, t
 		return 0, err
 	}
 	in.Allocation, in.Instance = a.ID, a.Instance()
-	if s.connected.first(fmt.Sprint(s.by(ctx).Actor, " ", a.App, " ", in.Instance, " ", in.Port), time.Now()) {
+	if s.connected.first(fmt.Sprint(s.By(ctx).Actor, " ", a.App, " ", in.Instance, " ", in.Port), time.Now()) {
 		if err := s.audit(ctx, "port.connected", fmt.Sprintf("a connection to port %d of", in.Port), in.App, in.Instance); err != nil {
 			return 0, err
 		}

@@ -18,7 +18,7 @@ func (s *Server) NewAdminToken(ctx context.Context, name string) (string, error)
 // server's own console. It is "" when there is an admin already, and on servers that
 // do not lead.
 func (s *Server) OneTimeToken(ctx context.Context) (string, error) {
-	if tenure, _ := s.currentTerm(); tenure == nil {
+	if tenure, _ := s.CurrentTerm(); tenure == nil {
 		return "", nil
 	}
 	return s.auth.OneTimeToken(ctx)
@@ -27,7 +27,7 @@ func (s *Server) OneTimeToken(ctx context.Context) (string, error) {
 // LoginLink makes an address that opens the dashboard once, as an admin, to be shown on
 // the server's own console. It is "" on servers that do not lead.
 func (s *Server) LoginLink(ctx context.Context) (string, error) {
-	if tenure, _ := s.currentTerm(); tenure == nil {
+	if tenure, _ := s.CurrentTerm(); tenure == nil {
 		return "", nil
 	}
 	return s.auth.LoginLink(ctx)

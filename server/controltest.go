@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/await"
+	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
 )
@@ -19,13 +20,13 @@ const testNode = cluster.NodeID("aaaaaaaaaaaaaaaa")
 
 // newTestPlane returns the Plane of a new cluster whose only server is the leader. It opens no socket, so it also runs
 // in a synctest bubble. The store stops when the test ends.
-func newTestPlane(t testing.TB) *control {
+func newTestPlane(t testing.TB) *control.Plane {
 	t.Helper()
-	return newTestPlaneWith(t, controlConfig{})
+	return newTestPlaneWith(t, control.Config{})
 }
 
 // newTestPlaneWith is like New with a Config. It sets Store, Sealer and Self.
-func newTestPlaneWith(t testing.TB, c controlConfig) *control {
+func newTestPlaneWith(t testing.TB, c control.Config) *control.Plane {
 	t.Helper()
 	var err error
 	if c.Sealer, err = identity.NewSealer(identity.NewSealKey()); err != nil {
@@ -52,9 +53,9 @@ func newTestPlaneWith(t testing.TB, c controlConfig) *control {
 	case <-time.After(await.Timeout):
 		t.Fatal("the store did not become the leader")
 	}
-	p := newControl(c)
-	t.Cleanup(p.beginTerm(ctx))
-	testPropose(t, p, command.Bootstrap{By: platform(), Settings: cluster.Settings{
+	p := control.New(c)
+	t.Cleanup(p.BeginTerm(ctx))
+	testPropose(t, p, command.Bootstrap{By: control.Platform(), Settings: cluster.Settings{
 		ID: "0123456789abcdef", Domain: "apps.example.com", FeatureLevel: cluster.FeatureLevel,
 		CAKey: cluster.Secret{Key: "k", Box: []byte("ca")},
 	}})
@@ -62,11 +63,11 @@ func newTestPlaneWith(t testing.TB, c controlConfig) *control {
 }
 
 // testPropose applies commands that must succeed, and returns the last outcome.
-func testPropose(t testing.TB, p *control, commands ...command.Command) (out command.Outcome) {
+func testPropose(t testing.TB, p *control.Plane, commands ...command.Command) (out command.Outcome) {
 	t.Helper()
 	for _, c := range commands {
 		var err error
-		if out, err = p.store.Propose(t.Context(), c); err != nil {
+		if out, err = p.Store.Propose(t.Context(), c); err != nil {
 			t.Fatalf("%T: %v", c, err)
 		}
 	}
@@ -74,10 +75,10 @@ func testPropose(t testing.TB, p *control, commands ...command.Command) (out com
 }
 
 // testApp creates an app and returns its record.
-func testApp(t testing.TB, p *control, name cluster.AppName) *cluster.App {
+func testApp(t testing.TB, p *control.Plane, name cluster.AppName) *cluster.App {
 	t.Helper()
-	testPropose(t, p, command.CreateApp{By: platform(), Name: name})
-	app, err := p.store.State().App(name)
+	testPropose(t, p, command.CreateApp{By: control.Platform(), Name: name})
+	app, err := p.Store.State().App(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +86,7 @@ func testApp(t testing.TB, p *control, name cluster.AppName) *cluster.App {
 }
 
 // testLoops runs loops in the background until the test ends.
-func testLoops(t testing.TB, loops ...layer) {
+func testLoops(t testing.TB, loops ...control.Loop) {
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	t.Cleanup(func() {
@@ -94,8 +95,8 @@ func testLoops(t testing.TB, loops ...layer) {
 	})
 	for _, l := range loops {
 		running.Go(func() {
-			if err := l.run(ctx); err != nil {
-				t.Errorf("%s: %v", l.name, err)
+			if err := l.Run(ctx); err != nil {
+				t.Errorf("%s: %v", l.Name, err)
 			}
 		})
 	}

@@ -11,6 +11,7 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/server/notify"
 	"paas/store/command"
 	"paas/wait"
@@ -28,8 +29,8 @@ const (
 // begun is finished even if this server loses the lead meanwhile: the next leader is told
 // that it was sent.
 type courier struct {
-	*control
-	peers   *peering
+	*control.Plane
+	peers   *control.Peering
 	sender  *notify.Sender
 	letters chan scheduler.News
 
@@ -113,10 +114,10 @@ func (c *courier) Run(ctx context.Context) error {
 
 // deliver sends one message and writes down that it was sent.
 func (c *courier) deliver(ctx context.Context, n scheduler.News) {
-	st := c.store.State()
+	st := c.Store.State()
 	_, err := c.send(ctx, n.Target, c.letter(st, n.Begun, n.Ended))
 	if err != nil {
-		c.log.Warn("a target was not told of alerts and is told again later", "target", string(n.Target.Name), "err", err)
+		c.Log.Warn("a target was not told of alerts and is told again later", "target", string(n.Target.Name), "err", err)
 	} else {
 		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: n.Target.Name}
 		for _, a := range n.Begun {
@@ -138,7 +139,7 @@ func (c *courier) letter(st *cluster.State, begun, ended []*cluster.Alert) notif
 func (c *courier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Letter) (string, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), letterTime)
 	defer cancel()
-	plain, err := c.sealer.Open(t.Access, targetPurpose(t.Name))
+	plain, err := c.Sealer.Open(t.Access, targetPurpose(t.Name))
 	if err != nil {
 		return "", err
 	}
@@ -161,7 +162,7 @@ func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 			return
 		}
 		if ctx.Err() != nil && failures > 5 {
-			c.log.Warn("what a target was told of alerts was not written down: it may be told again", "target", string(told.Target), "err", err)
+			c.Log.Warn("what a target was told of alerts was not written down: it may be told again", "target", string(told.Target), "err", err)
 			return
 		}
 		_ = wait.Sleep(context.WithoutCancel(ctx), wait.Backoff(failures)) // it does not end early
@@ -171,16 +172,16 @@ func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 func (c *courier) noteOnce(ctx context.Context, told command.NoteAlertsTold) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	leader, ok := c.store.Leader()
-	if !ok || leader == c.self {
-		_, err := c.store.Propose(ctx, told)
+	leader, ok := c.Store.Leader()
+	if !ok || leader == c.Self {
+		_, err := c.Store.Propose(ctx, told)
 		return err
 	}
 	text, err := json.Marshal(told)
 	if err != nil {
 		return fmt.Errorf("encode what a target was told: %w", err)
 	}
-	resp, err := c.peers.ask(ctx, leader, http.MethodPost, "/alerts/told", bytes.NewReader(text))
+	resp, err := c.peers.Request(ctx, leader, http.MethodPost, "/alerts/told", bytes.NewReader(text))
 	if err != nil {
 		return err
 	}
@@ -192,7 +193,7 @@ func (c *courier) serveTold(w http.ResponseWriter, r *http.Request) {
 	var told command.NoteAlertsTold
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)
 	if err == nil {
-		_, err = c.store.Propose(r.Context(), told)
+		_, err = c.Store.Propose(r.Context(), told)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/server/writecheck"
 	"paas/services"
 	"paas/store/command"
@@ -29,7 +30,7 @@ type databaseService struct {
 
 // CreateService implements api.DatabaseService.
 func (s *databaseService) CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error) {
-	r := newReport(send)
+	r := control.NewReport(send)
 	if in.From != "" {
 		return s.restore(ctx, r, in)
 	}
@@ -52,7 +53,7 @@ func planNameOf(st *cluster.State, name cluster.AppName) string {
 
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
 // Other creations of the name wait until the job's live or failed was called.
-func (s *databaseService) creation(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
+func (s *databaseService) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (job, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
 		return job{}, err
@@ -69,9 +70,9 @@ func (s *databaseService) creation(ctx context.Context, r *report, in api.Create
 }
 
 // creationTurn waits until no other request creates a service of the name.
-func (s *databaseService) creationTurn(ctx context.Context, r *report, name cluster.AppName) (leave func(), err error) {
-	what := "the creation of " + string(name) + " by " + s.by(ctx).Actor
-	return s.creations.enter(ctx, name, what, func(ahead string) { r.step("Waiting for %s", ahead) })
+func (s *databaseService) creationTurn(ctx context.Context, r *control.Report, name cluster.AppName) (leave func(), err error) {
+	what := "the creation of " + string(name) + " by " + s.By(ctx).Actor
+	return s.creations.enter(ctx, name, what, func(ahead string) { r.Step("Waiting for %s", ahead) })
 }
 
 // describeService checks a new service, and returns the command that records it and the job that starts it.
@@ -84,40 +85,40 @@ func (s *databaseService) describeService(ctx context.Context, in api.CreateServ
 	if err != nil {
 		return create, j, err
 	}
-	if create, err = createCommand(s.store.State(), in, recipe, plan); err != nil {
+	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
 		return create, j, err
 	}
 	j = job{app: in.Name, image: recipe.ImageOf(create.Service.Version), plan: &plan, description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
-	if create.By = s.by(ctx); twin == nil {
-		create.Login, err = newLogin(s.deployer.control, recipe, "")
+	if create.By = s.By(ctx); twin == nil {
+		create.Login, err = newLogin(s.deployer.Plane, recipe, "")
 	} else {
 		var config map[string]cluster.Redacted
-		config, err = s.unseal(twin.Key(), twin.Config)
+		config, err = s.Unseal(twin.Key(), twin.Config)
 		create.Login, j.peerPassword = twin.Logins[0], config[services.PeerPassword]
 	}
 	return create, j, err
 }
 
 // recordService is creation for the request whose turn it is.
-func (s *databaseService) recordService(ctx context.Context, r *report, in api.CreateService, twin *cluster.App) (job, error) {
+func (s *databaseService) recordService(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (job, error) {
 	create, j, err := s.describeService(ctx, in, twin)
 	if err != nil {
 		return job{}, err
 	}
-	if _, err = s.store.Propose(ctx, create); err != nil && (create.Restore || twin != nil || !unfinished(s.store.State(), in.Name, create.Service)) {
+	if _, err = s.Store.Propose(ctx, create); err != nil && (create.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, create.Service)) {
 		return job{}, err
 	}
 	j.live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
 	j.failed = func() {
 		if err := s.undo(ctx, in.Name); err != nil {
-			s.log.Warn("service that did not start was not removed", "app", string(in.Name), "err", err)
+			s.Log.Warn("service that did not start was not removed", "app", string(in.Name), "err", err)
 		}
 	}
 	return j, nil
 }
 
 // openService lets apps log in to a new service that runs, and adds its standby unless that is "".
-func (s *databaseService) openService(ctx context.Context, r *report, name cluster.AppName, standby string) error {
+func (s *databaseService) openService(ctx context.Context, r *control.Report, name cluster.AppName, standby string) error {
 	if err := s.admitSoon(ctx, name); err != nil || standby == "" {
 		return err
 	}
@@ -147,7 +148,7 @@ func createCommand(st *cluster.State, in api.CreateService, recipe *services.Rec
 		return c, cluster.Invalid("service_kind", "%s cannot be a cache", recipe.Kind).WithHint("leave out --cache")
 	}
 	if in.Node != "" {
-		if c.Node, err = nodeNamed(st, in.Node); err != nil {
+		if c.Node, err = control.NodeNamed(st, in.Node); err != nil {
 			return c, err
 		}
 	}
@@ -178,25 +179,25 @@ func unfinished(st *cluster.State, name cluster.AppName, service cluster.Service
 
 // undo removes a service whose creation failed, unless its rollout goes on. A volume that a container had stays.
 func (s *databaseService) undo(ctx context.Context, name cluster.AppName) error {
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil || app.Service == nil || app.Current != 0 || st.ActiveDeployment(name) != nil {
 		return err
 	}
-	if _, err := s.store.Propose(ctx, command.DestroyApp{By: s.by(ctx), Name: name}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.By(ctx), Name: name}); err != nil {
 		return err
 	}
-	err = s.until(ctx, func(st *cluster.State) (bool, error) {
+	err = s.Until(ctx, func(st *cluster.State) (bool, error) {
 		_, gone := st.App(name)
 		return gone != nil, nil
 	})
 	if err != nil {
 		return err
 	}
-	volume, err := s.store.State().Volume(name, app.Service.Volume())
+	volume, err := s.Store.State().Volume(name, app.Service.Volume())
 	if err == nil && !volume.Written {
-		_, err = s.store.Propose(ctx, command.DestroyVolume{By: s.by(ctx), App: name, Name: volume.Name})
+		_, err = s.Store.Propose(ctx, command.DestroyVolume{By: s.By(ctx), App: name, Name: volume.Name})
 	}
 	return err
 }
@@ -218,8 +219,8 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 		if err := roomFor(st, name, *app.Service, plan); err != nil {
 			return nil, err
 		}
-		next := command.CreateRelease{By: s.by(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
-		err = asService(s.deployer.control, &next, app, plan, "")
+		next := command.CreateRelease{By: s.By(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
+		err = asService(s.deployer.Plane, &next, app, plan, "")
 		if plan.MemoryBytes < services.PlanOf(*app.Service, now).MemoryBytes {
 			next.Rollout.MinHealthy = plan.FillTime()
 		}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 )
 
@@ -34,12 +35,12 @@ func (s *databaseService) careOf(name cluster.AppName) *serviceCare {
 
 // Run keeps the logins, measurements and upgrades of all services up to date until ctx ends.
 func (s *databaseService) Run(ctx context.Context) error {
-	return forEach(ctx, s.control, servicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {
+	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {
 		defer s.cares.Delete(name)
 		var jobs sync.WaitGroup
 		defer jobs.Wait()
 		jobs.Go(func() {
-			s.repeat(ctx, time.Second, name, "a service's logins were not set", func(ctx context.Context) error {
+			s.Repeat(ctx, time.Second, name, "a service's logins were not set", func(ctx context.Context) error {
 				if err := s.admit(ctx, name); !errors.Is(err, errServiceDown) {
 					return err
 				}
@@ -47,10 +48,10 @@ func (s *databaseService) Run(ctx context.Context) error {
 			})
 		})
 		jobs.Go(func() {
-			s.repeat(ctx, time.Second, name, "an upgrade did not go on", func(ctx context.Context) error { return s.settleUpgrade(ctx, name) })
+			s.Repeat(ctx, time.Second, name, "an upgrade did not go on", func(ctx context.Context) error { return s.settleUpgrade(ctx, name) })
 		})
 		s.checkWrites(ctx, name, &jobs)
-		s.repeat(ctx, measureEvery, name, "a service was not measured", func(ctx context.Context) error { return s.measure(ctx, name) })
+		s.Repeat(ctx, measureEvery, name, "a service was not measured", func(ctx context.Context) error { return s.measure(ctx, name) })
 	})
 }
 
@@ -73,7 +74,7 @@ func (s *databaseService) measure(ctx context.Context, name cluster.AppName) err
 
 // readings returns the newest measurements of all services and backups.
 func (s *databaseService) readings() []cluster.Reading {
-	all := append(s.archives.readings(), s.healthReadings(s.store.State())...)
+	all := append(s.archives.readings(), s.healthReadings(s.Store.State())...)
 	for _, care := range s.cares.Range {
 		if r := care.(*serviceCare).measured.Load(); r != nil {
 			all = append(all, *r)

@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/pairs"
 	"paas/services"
 	"paas/services/failover"
@@ -20,8 +21,8 @@ const takeOverPatience = failover.StopTime + time.Minute
 
 // watchPairs runs a pairs.Watcher for each service with a standby.
 func (s *databaseService) watchPairs(ctx context.Context) error {
-	paired := servicesWith(func(a *cluster.App) bool { return a.Pair != nil })
-	return forEach(ctx, s.control, paired, func(ctx context.Context, name cluster.AppName) {
+	paired := control.ServicesWith(func(a *cluster.App) bool { return a.Pair != nil })
+	return control.ForEach(ctx, s.Plane, paired, func(ctx context.Context, name cluster.AppName) {
 		w := s.newWatcher(name)
 		s.watchers.Store(name, w)
 		defer s.watchers.CompareAndDelete(name, w)
@@ -30,7 +31,7 @@ func (s *databaseService) watchPairs(ctx context.Context) error {
 }
 
 func (s *databaseService) newWatcher(name cluster.AppName) *pairs.Watcher {
-	return pairs.New(pairs.Config{Store: s.store, Log: s.log, Checks: &s.writeChecks, Exec: s.scripts.exec,
+	return pairs.New(pairs.Config{Store: s.Store, Log: s.Log, Checks: &s.writeChecks, Exec: s.scripts.exec,
 		Flush: func(ctx context.Context) error { return s.scripts.call(ctx, name, services.Flush) }}, name)
 }
 
@@ -43,16 +44,16 @@ func (s *databaseService) watcherOf(name cluster.AppName) *pairs.Watcher {
 }
 
 func (s *databaseService) movePair(ctx context.Context, app *cluster.App, step failover.Step) error {
-	return s.watcherOf(app.Name).Move(ctx, s.by(ctx), app.Pair, step)
+	return s.watcherOf(app.Name).Move(ctx, s.By(ctx), app.Pair, step)
 }
 
 // reachable reports whether a service's member runs on a node that the leader can reach. Its database may be stopped.
 func (s *databaseService) reachable(app *cluster.App, t cluster.ProcessType) bool {
-	member := s.store.State().Member(app.Name, t)
+	member := s.Store.State().Member(app.Name, t)
 	if member == nil || member.Observed.State < cluster.AllocationStarting || member.Observed.State > cluster.AllocationUnhealthy {
 		return false
 	}
-	n, err := s.store.State().Node(member.Node)
+	n, err := s.Store.State().Node(member.Node)
 	if err == nil {
 		_, err = s.scripts.sessions.Node(member.Node)
 	}
@@ -61,15 +62,15 @@ func (s *databaseService) reachable(app *cluster.App, t cluster.ProcessType) boo
 
 func (s *databaseService) pauseFailover(ctx context.Context, name cluster.AppName, action string) (string, error) {
 	paused := action == api.StandbyPause
-	if _, err := s.store.Propose(ctx, command.PauseFailover{By: s.by(ctx), App: name, Paused: paused}); err != nil || !paused {
+	if _, err := s.Store.Propose(ctx, command.PauseFailover{By: s.By(ctx), App: name, Paused: paused}); err != nil || !paused {
 		return fmt.Sprintf("%s fails over automatically", name), err
 	}
 	return fmt.Sprintf("automatic failover of %s is paused; to resume it: paas services fail-over %[1]s --resume", name), nil
 }
 
-func (s *databaseService) failOver(ctx context.Context, r *report, app *cluster.App, in api.ChangeStandby) (string, error) {
+func (s *databaseService) failOver(ctx context.Context, r *control.Report, app *cluster.App, in api.ChangeStandby) (string, error) {
 	refused := cluster.Conflict("standby", "the standby of %s did not take over", app.Name)
-	standby := s.store.State().Member(app.Name, app.Service.Standby())
+	standby := s.Store.State().Member(app.Name, app.Service.Standby())
 	if !s.reachable(app, app.Service.Standby()) {
 		return "", refused.Because("it does not run").
 			WithHint(fmt.Sprintf("see why: paas ps -a %s\nor continue from a backup: paas services restore %[1]s NEW", app.Name))
@@ -79,7 +80,7 @@ func (s *databaseService) failOver(ctx context.Context, r *report, app *cluster.
 	}
 	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, takeOverPatience))
 	defer cancel()
-	now, err := awaitApp(patient, s.deployer.control, app.Name, func(a *cluster.App) bool { return a.Pair == nil || !a.Pair.Phase.ChangesPrimary() })
+	now, err := awaitApp(patient, s.deployer.Plane, app.Name, func(a *cluster.App) bool { return a.Pair == nil || !a.Pair.Phase.ChangesPrimary() })
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
 		v := s.watcherOf(app.Name).View()
@@ -92,13 +93,13 @@ func (s *databaseService) failOver(ctx context.Context, r *report, app *cluster.
 		return "", refused.Because("it did not get all of the primary's log").WithHint("see why: paas services logs " + string(app.Name))
 	}
 	if now.Pair != nil && now.Pair.Failover != nil && now.Pair.Failover.Version > app.Pair.Version {
-		r.warn("the primary did not stop cleanly: " + now.Pair.Failover.String())
+		r.Warn("the primary did not stop cleanly: " + now.Pair.Failover.String())
 	}
-	return fmt.Sprintf("the primary of %s is on %s now", app.Name, nodeName(s.store.State(), standby.Node)), nil
+	return fmt.Sprintf("the primary of %s is on %s now", app.Name, control.NodeName(s.Store.State(), standby.Node)), nil
 }
 
 // beginFailover records the first phase of a failover, unless one is already waiting for the primary to stop.
-func (s *databaseService) beginFailover(ctx context.Context, r *report, app *cluster.App, acceptLoss bool) error {
+func (s *databaseService) beginFailover(ctx context.Context, r *control.Report, app *cluster.App, acceptLoss bool) error {
 	phase, err := failover.TakeOver(app.Name, app.Pair, acceptLoss)
 	if err != nil {
 		return err
@@ -107,12 +108,12 @@ func (s *databaseService) beginFailover(ctx context.Context, r *report, app *clu
 		if err := s.movePair(ctx, app, failover.Step{Phase: phase, Why: "the standby stays"}); err != nil {
 			return err
 		}
-		if app, err = s.store.State().App(app.Name); err != nil || app.Pair == nil {
+		if app, err = s.Store.State().App(app.Name); err != nil || app.Pair == nil {
 			return cmp.Or(err, errNoPair)
 		}
 		return s.beginFailover(ctx, r, app, acceptLoss)
 	}
-	r.step("Stopping the primary, and promoting the standby")
+	r.Step("Stopping the primary, and promoting the standby")
 	step := failover.Step{Phase: phase, Why: "the standby was asked to take over"}
 	switch {
 	case phase == cluster.PairFencing && app.Pair.Phase == phase:

@@ -7,11 +7,12 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // checkWrites starts the test writes to both members of a service.
 func (s *databaseService) checkWrites(ctx context.Context, name cluster.AppName, jobs *sync.WaitGroup) {
-	app, _, err := serviceIn(s.store.State(), name)
+	app, _, err := serviceIn(s.Store.State(), name)
 	if err != nil {
 		return // it was destroyed meanwhile
 	}
@@ -23,7 +24,7 @@ func (s *databaseService) checkWrites(ctx context.Context, name cluster.AppName,
 		return 0, "", err
 	}
 	for _, t := range []cluster.ProcessType{app.Service.Process(), app.Service.Standby()} {
-		jobs.Go(func() { s.writeChecks.Watch(ctx, s.store.State, name, t, run) })
+		jobs.Go(func() { s.writeChecks.Watch(ctx, s.Store.State, name, t, run) })
 	}
 }
 
@@ -49,10 +50,10 @@ func (s *databaseService) healthReadings(st *cluster.State) (all []cluster.Readi
 		r := cluster.Reading{Labels: []string{"app", string(app.Name)}}
 		primary := st.Member(app.Name, app.Service.Process())
 		runs := primary != nil && primary.Observed.State == cluster.AllocationHealthy
-		r.Add(cluster.MetricServiceWritable, truth(runs && s.writeError(st, app) == ""))
+		r.Add(cluster.MetricServiceWritable, control.BoolValue(runs && s.writeError(st, app) == ""))
 		if p := app.Pair; p != nil {
-			r.Add(cluster.MetricServiceStandby, truth(p.Phase == cluster.PairInStep))
-			r.Add(cluster.MetricServicePaused, truth(p.Paused))
+			r.Add(cluster.MetricServiceStandby, control.BoolValue(p.Phase == cluster.PairInStep))
+			r.Add(cluster.MetricServicePaused, control.BoolValue(p.Paused))
 			if p.Failover != nil {
 				r.Add(cluster.MetricServiceFailover, float64(p.Failover.At.Unix()))
 			}

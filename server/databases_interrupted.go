@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // unfilled reports whether app is a new service whose volume is still to be filled from a backup, by a request
@@ -28,15 +29,15 @@ func (s *databaseService) undoInterrupted(ctx context.Context) error {
 		}
 		return all
 	}
-	return forEach(ctx, s.control, names, func(ctx context.Context, name cluster.AppName) {
-		s.repeat(ctx, time.Second, name, "an interrupted restore was not removed", func(ctx context.Context) error {
+	return control.ForEach(ctx, s.Plane, names, func(ctx context.Context, name cluster.AppName) {
+		s.Repeat(ctx, time.Second, name, "an interrupted restore was not removed", func(ctx context.Context) error {
 			// A request of this leader has its turn until its service runs or is removed.
 			leave, err := s.creations.enter(ctx, name, "the removal of an interrupted restore", func(string) {})
 			if err != nil {
 				return err
 			}
 			defer leave()
-			st := s.store.State()
+			st := s.Store.State()
 			if app, err := st.App(name); err != nil || !unfilled(st, app) {
 				return nil
 			}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -12,18 +13,18 @@ func TestAnInterruptedRestoreOfAServiceIsRemoved(t *testing.T) {
 	h := newHost(t)
 	service := cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
 	for name, restore := range map[cluster.AppName]bool{"created": false, "restored": true} {
-		create := command.CreateService{By: platform(), Name: name, Service: service, Path: "/data", Restore: restore}
-		if _, err := h.server.store.Propose(t.Context(), create); err != nil {
+		create := command.CreateService{By: control.Platform(), Name: name, Service: service, Path: "/data", Restore: restore}
+		if _, err := h.server.Store.Propose(t.Context(), create); err != nil {
 			t.Fatal(err)
 		}
 	}
 	h.await("the service and its volume are gone", func() bool {
-		st := h.server.store.State()
+		st := h.server.Store.State()
 		_, noApp := st.App("restored")
 		_, noVolume := st.Volume("restored", service.Volume())
 		return noApp != nil && noVolume != nil
 	})
-	if _, err := h.server.store.State().App("created"); err != nil {
+	if _, err := h.server.Store.State().App("created"); err != nil {
 		t.Errorf("a service that another request can finish was removed: %v", err)
 	}
 }

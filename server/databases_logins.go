@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 	"paas/wait"
@@ -19,27 +20,27 @@ import (
 const loginPurpose = "services/login"
 
 // newLogin draws a password for the user that follows one.
-func newLogin(c *control, recipe *services.Recipe, after string) (cluster.Login, error) {
-	password, err := c.sealer.Seal([]byte(identity.NewSecret().Reveal()), loginPurpose)
+func newLogin(c *control.Plane, recipe *services.Recipe, after string) (cluster.Login, error) {
+	password, err := c.Sealer.Seal([]byte(identity.NewSecret().Reveal()), loginPurpose)
 	return cluster.Login{User: recipe.UserAfter(after), Password: password}, err
 }
 
 // serviceURL returns the URL of a service at host, with its newest login.
-func serviceURL(c *control, app *cluster.App, recipe *services.Recipe, host cluster.Hostname) (cluster.Redacted, error) {
-	password, err := c.sealer.Open(app.Logins[0].Password, loginPurpose)
+func serviceURL(c *control.Plane, app *cluster.App, recipe *services.Recipe, host cluster.Hostname) (cluster.Redacted, error) {
+	password, err := c.Sealer.Open(app.Logins[0].Password, loginPurpose)
 	return recipe.URLAt(host, app.Logins[0].User, cluster.Redacted(password)), err
 }
 
 // ServiceURL implements api.DatabaseService.
 func (s *databaseService) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
-	app, recipe, err := serviceIn(s.store.State(), name)
+	app, recipe, err := serviceIn(s.Store.State(), name)
 	if err == nil {
-		_, err = s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "service.revealed", App: name, Text: "the URL with the password was read"})
+		_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "service.revealed", App: name, Text: "the URL with the password was read"})
 	}
 	if err != nil {
 		return nil, err
 	}
-	url, err := serviceURL(s.deployer.control, app, recipe, name.PrivateHost())
+	url, err := serviceURL(s.deployer.Plane, app, recipe, name.PrivateHost())
 	return &api.ServiceURL{URL: url.Reveal()}, err
 }
 
@@ -48,14 +49,14 @@ func (s *databaseService) admit(ctx context.Context, name cluster.AppName) error
 	care := s.careOf(name)
 	care.mu.Lock()
 	defer care.mu.Unlock()
-	st := s.store.State()
+	st := s.Store.State()
 	app, recipe, err := serviceIn(st, name)
 	if err != nil {
 		return err
 	}
 	var lines string
 	for _, l := range app.Logins {
-		password, err := s.sealer.Open(l.Password, loginPurpose)
+		password, err := s.Sealer.Open(l.Password, loginPurpose)
 		if err != nil {
 			return err
 		}
@@ -87,7 +88,7 @@ func (s *databaseService) admit(ctx context.Context, name cluster.AppName) error
 func (s *databaseService) admitSoon(ctx context.Context, name cluster.AppName) error {
 	for began := time.Now(); ; {
 		if err := s.admit(ctx, name); err == nil || time.Since(began) > 30*time.Second || wait.Sleep(ctx, 300*time.Millisecond) != nil {
-			return explained(err, "apps cannot log in with the new password yet", name)
+			return control.Explain(err, "apps cannot log in with the new password yet", name)
 		}
 	}
 }

@@ -7,13 +7,14 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/archive"
+	"paas/server/control"
 )
 
 // databaseConfig configures a Manager.
 type databaseConfig struct {
 	Deployer *deployer
 	Sessions *mesh.SessionServer
-	Peers    *peering
+	Peers    *control.Peering
 	OneOffs  *oneOffs
 	Volumes  *volumeReports
 	// Backups is the directory of this server's backups, and ServerName names that place for users.
@@ -24,8 +25,8 @@ type databaseConfig struct {
 }
 
 // newDatabases returns a Manager. It starts nothing.
-func newDatabases(p *control, c databaseConfig) *databaseService {
-	run := scripts{control: p, sessions: c.Sessions, oneOffs: c.OneOffs}
+func newDatabases(p *control.Plane, c databaseConfig) *databaseService {
+	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
 	return &databaseService{deployer: c.Deployer, scripts: run, creations: newQueue(), archives: &archives{
 		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes,
 		copies: copyTracker{patience: c.CopyPatience}, keepers: map[cluster.ArchiveID]*archiveKeeper{},
@@ -33,22 +34,22 @@ func newDatabases(p *control, c databaseConfig) *databaseService {
 }
 
 // Part returns the loops, routes, API services and metrics for databases, links, volumes and their backups.
-func (s *databaseService) Part() part {
+func (s *databaseService) Part() control.Part {
 	a := s.archives
-	return part{
-		leading: []layer{
-			{name: "services", run: s.Run},
-			{name: "standbys", run: s.watchPairs},
-			{name: "copies", run: s.runCopies},
-			{name: "interrupted restores", run: s.undoInterrupted},
-			{name: "backups", run: a.Run},
-			{name: "restore of volumes", run: a.refill},
-			{name: "volumes", run: a.keepVolumes},
+	return control.Part{
+		Leading: []control.Loop{
+			{Name: "services", Run: s.Run},
+			{Name: "standbys", Run: s.watchPairs},
+			{Name: "copies", Run: s.runCopies},
+			{Name: "interrupted restores", Run: s.undoInterrupted},
+			{Name: "backups", Run: a.Run},
+			{Name: "restore of volumes", Run: a.refill},
+			{Name: "volumes", Run: a.keepVolumes},
 		},
-		routes: []peerRoute{serverRoute(archive.Route, a.local.ServeHTTP)},
+		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
 		API: func(all *api.Services) {
 			all.Databases, all.Backups, all.Links = s, a, linkService{s.deployer}
-			all.Volumes = &volumeService{s.control, a.volumes}
+			all.Volumes = &volumeService{s.Plane, a.volumes}
 		},
 		Metrics: func(*cluster.State) []cluster.Reading { return s.readings() },
 	}

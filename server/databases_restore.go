@@ -10,16 +10,17 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 )
 
 // restore creates a service from the backups of another one.
-func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateService) (*api.DeployResult, error) {
+func (s *databaseService) restore(ctx context.Context, r *control.Report, in api.CreateService) (*api.DeployResult, error) {
 	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), mayDevelop(ctx, "nothing was restored", in.From)); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.State().App(in.Name); err == nil {
+	if _, err := s.Store.State().App(in.Name); err == nil {
 		return nil, cluster.Conflict("service", "nothing was restored").Because("%s exists, and a restore overwrites nothing", in.Name).WithHint("choose a new name")
 	}
 	k, err := s.archives.archiveAt(ctx, in.From, "", in.To)
@@ -28,15 +29,15 @@ func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateS
 	}
 	s.archives.warnOfLoss(ctx, r, k, in.To)
 	if err := k.catchUp(ctx, in.To); err != nil {
-		r.warn("the last changes of " + string(in.From) + " are in no backup: " + failureText(err))
+		r.Warn("the last changes of " + string(in.From) + " are in no backup: " + control.FailureText(err))
 	}
 	backup, err := k.choose(in.To)
 	if err != nil {
 		return nil, err
 	}
 	was := k.record().Service
-	in.Kind, in.Version, in.Cache, in.Plan = was.Kind, was.Version, was.Cache, cmp.Or(in.Plan, planNameOf(s.store.State(), in.From))
-	if s.store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
+	in.Kind, in.Version, in.Cache, in.Plan = was.Kind, was.Version, was.Cache, cmp.Or(in.Plan, planNameOf(s.Store.State(), in.From))
+	if s.Store.State().Settings().FeatureLevel >= cluster.LevelRecovery {
 		return s.beginRestore(ctx, r, in, backup)
 	}
 	// Older servers cannot store a copy, so the request does the work, and undoInterrupted cleans up after it.
@@ -46,12 +47,12 @@ func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateS
 	}
 	j.description = backup.description()
 	j.prepare = func(image cluster.Image) error {
-		v, err := s.store.State().Volume(in.Name, was.Volume())
+		v, err := s.Store.State().Volume(in.Name, was.Volume())
 		if err == nil {
 			err = backup.fill(ctx, r, v, image)
 		}
 		if err == nil {
-			_, err = s.store.Propose(ctx, command.FinishVolume{By: s.by(ctx), App: v.App, Name: v.Name})
+			_, err = s.Store.Propose(ctx, command.FinishVolume{By: s.By(ctx), App: v.App, Name: v.Name})
 		}
 		return err
 	}
@@ -59,7 +60,7 @@ func (s *databaseService) restore(ctx context.Context, r *report, in api.CreateS
 }
 
 // beginRestore records the new service with the copy that fills it, and follows that.
-func (s *databaseService) beginRestore(ctx context.Context, r *report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
+func (s *databaseService) beginRestore(ctx context.Context, r *control.Report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
 		return nil, err
@@ -68,7 +69,7 @@ func (s *databaseService) beginRestore(ctx context.Context, r *report, in api.Cr
 	defer leave()
 	create, j, err := s.describeService(ctx, in, nil)
 	if err == nil {
-		err = s.archives.absentNode(s.store.State(), create.Node, nil)
+		err = s.archives.absentNode(s.Store.State(), create.Node, nil)
 	}
 	if err != nil {
 		return nil, err
@@ -80,24 +81,24 @@ func (s *databaseService) beginRestore(ctx context.Context, r *report, in api.Cr
 		return res, nil
 	}
 	e := s.classify(ctx, in.Name, err)
-	lasting, cancel := aside(ctx)
+	lasting, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	_ = s.until(lasting, func(st *cluster.State) (bool, error) { // so that the name is free for the next attempt
+	_ = s.Until(lasting, func(st *cluster.State) (bool, error) { // so that the name is free for the next attempt
 		app, gone := st.App(in.Name)
 		return gone != nil || !app.Destroying, nil
 	})
-	r.failed(e, logOf(err))
+	r.Failed(e, logOf(err))
 	return res, e
 }
 
 // restoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one ended.
-func (s *databaseService) restoreService(ctx context.Context, r *report, v *cluster.Volume) copyResult {
-	st := s.store.State()
+func (s *databaseService) restoreService(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
+	st := s.Store.State()
 	app, recipe, err := serviceIn(st, v.App)
 	if err != nil {
 		return copyResult{err: err}
 	}
-	res := &api.DeployResult{App: v.App, URL: s.appURL(st, v.App), Release: app.Latest}
+	res := &api.DeployResult{App: v.App, URL: s.AppURL(st, v.App), Release: app.Latest}
 	switch d := st.ActiveDeployment(v.App); {
 	case app.Latest == 0:
 		res, err = s.fillAndRelease(ctx, r, v, app, recipe)
@@ -117,7 +118,7 @@ func (s *databaseService) restoreService(ctx context.Context, r *report, v *clus
 }
 
 // fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
-func (s *databaseService) fillAndRelease(ctx context.Context, r *report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe) (*api.DeployResult, error) {
+func (s *databaseService) fillAndRelease(ctx context.Context, r *control.Report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe) (*api.DeployResult, error) {
 	plan, err := services.FindPlan(v.Copy.Plan)
 	if err != nil {
 		return nil, err
@@ -127,7 +128,7 @@ func (s *databaseService) fillAndRelease(ctx context.Context, r *report, v *clus
 		return nil, err
 	}
 	j := job{app: v.App, image: recipe.ImageOf(app.Service.Version), plan: &plan}
-	j.description = restoreDescription(s.store.State().Archive(v.Copy.Archive), v.Copy.Moment)
+	j.description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
 	if backup != nil {
 		j.description = backup.description()
 		j.prepare = func(image cluster.Image) error {

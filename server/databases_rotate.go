@@ -7,27 +7,28 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // RotatePassword implements api.DatabaseService.
 func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
-	return s.task(ctx, name, send, "the old password is still valid", func(r *report) (string, error) {
-		leave, err := s.turn(ctx, r, name, "a new password by "+s.by(ctx).Actor)
+	return s.RunTask(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
+		leave, err := s.turn(ctx, r, name, "a new password by "+s.By(ctx).Actor)
 		if err != nil {
 			return "", err
 		}
 		defer leave()
-		app, recipe, err := serviceIn(s.store.State(), name)
+		app, recipe, err := serviceIn(s.Store.State(), name)
 		if err == nil {
-			err = mayDevelop(ctx, "the password was not changed", s.store.State().LinkedTo(name)...)
+			err = mayDevelop(ctx, "the password was not changed", s.Store.State().LinkedTo(name)...)
 		}
 		if err != nil {
 			return "", err
 		}
 		logins := app.Logins
 		if len(logins) == 1 {
-			login, err := newLogin(s.deployer.control, recipe, logins[0].User)
+			login, err := newLogin(s.deployer.Plane, recipe, logins[0].User)
 			if err != nil {
 				return "", err
 			}
@@ -37,7 +38,7 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 			return "", err
 		}
 		if err := s.retireLogin(ctx, r, name, logins[1], logins[0]); err != nil {
-			r.warn("both passwords are valid until this command has succeeded")
+			r.Warn("both passwords are valid until this command has succeeded")
 			return "", err
 		}
 		return fmt.Sprintf("%s has a new password, and the old one is not valid any more", name), nil
@@ -45,19 +46,19 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 }
 
 // retireLogin moves all linked apps to the next login, and ends the old one.
-func (s *databaseService) retireLogin(ctx context.Context, r *report, name cluster.AppName, old, next cluster.Login) error {
-	change, err := changeOfLogin(s.deployer.control, old, next)
+func (s *databaseService) retireLogin(ctx context.Context, r *control.Report, name cluster.AppName, old, next cluster.Login) error {
+	change, err := changeOfLogin(s.deployer.Plane, old, next)
 	if err != nil {
 		return err
 	}
-	for _, from := range s.store.State().LinkedTo(name) {
-		r.step("Giving %s the new password", from)
+	for _, from := range s.Store.State().LinkedTo(name) {
+		r.Step("Giving %s the new password", from)
 		if err := s.replaceLogin(ctx, r, from, change); err != nil {
 			return err
 		}
 	}
-	st := s.store.State()
-	renewed, err := renewedValues(s.deployer.control, st, st.LinkedTo(name), change)
+	st := s.Store.State()
+	renewed, err := renewedValues(s.deployer.Plane, st, st.LinkedTo(name), change)
 	if err != nil {
 		return err
 	}
@@ -65,16 +66,16 @@ func (s *databaseService) retireLogin(ctx context.Context, r *report, name clust
 }
 
 func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login, renewed []command.RenewedValue) error {
-	if _, err := s.store.Propose(ctx, command.SetLogins{By: s.by(ctx), App: name, Logins: logins, Renewed: renewed}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetLogins{By: s.By(ctx), App: name, Logins: logins, Renewed: renewed}); err != nil {
 		return err
 	}
 	return s.admitSoon(ctx, name)
 }
 
 // replaceLogin releases an app with the new login in every URL of its config that has the old one. People may have changed or copied the link's URL.
-func (s *databaseService) replaceLogin(ctx context.Context, r *report, name cluster.AppName, change loginChange) error {
+func (s *databaseService) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
 	res, err := s.change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
-		config, err := s.unseal(app.Key(), app.Config)
+		config, err := s.Unseal(app.Key(), app.Config)
 		for key, value := range config {
 			if change.misses(value) {
 				return nil, fmt.Errorf("%s of %s holds it outside a URL; take user and password from paas services info --url", key, name)
@@ -84,8 +85,8 @@ func (s *databaseService) replaceLogin(ctx context.Context, r *report, name clus
 		if err != nil || len(changed) == 0 {
 			return nil, err
 		}
-		sealed, err := s.seal(app.Key(), changed)
-		return command.ChangeConfig{By: s.by(ctx), App: name, Set: sealed}, err
+		sealed, err := s.Seal(app.Key(), changed)
+		return command.ChangeConfig{By: s.By(ctx), App: name, Set: sealed}, err
 	})
 	if err != nil || res.Deployment == "" {
 		return err
@@ -94,25 +95,25 @@ func (s *databaseService) replaceLogin(ctx context.Context, r *report, name clus
 }
 
 // renewedValues finds the old login in the kept releases of apps. Equal values share a box, because a rollback compares boxes.
-func renewedValues(c *control, st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
+func renewedValues(c *control.Plane, st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
 	var all []command.RenewedValue
 	for _, name := range apps {
 		app, err := st.App(name)
 		if err != nil {
 			return nil, err
 		}
-		now, err := c.unseal(app.Key(), app.Config)
+		now, err := c.Unseal(app.Key(), app.Config)
 		if err != nil {
 			return nil, err
 		}
 		seen := map[string]bool{}
 		for release := range st.Releases(name) {
-			config, err := c.unseal(app.Key(), release.Config)
+			config, err := c.Unseal(app.Key(), release.Config)
 			if err != nil {
 				return nil, err
 			}
 			changed := change.in(config)
-			sealed, err := c.seal(app.Key(), changed)
+			sealed, err := c.Seal(app.Key(), changed)
 			if err != nil {
 				return nil, err
 			}
@@ -133,12 +134,12 @@ func renewedValues(c *control, st *cluster.State, apps []cluster.AppName, change
 // loginChange holds two logins as URLs have them: USER:PASSWORD.
 type loginChange struct{ old, next string }
 
-func changeOfLogin(c *control, old, next cluster.Login) (loginChange, error) {
-	from, err := c.sealer.Open(old.Password, loginPurpose)
+func changeOfLogin(c *control.Plane, old, next cluster.Login) (loginChange, error) {
+	from, err := c.Sealer.Open(old.Password, loginPurpose)
 	if err != nil {
 		return loginChange{}, err
 	}
-	to, err := c.sealer.Open(next.Password, loginPurpose)
+	to, err := c.Sealer.Open(next.Password, loginPurpose)
 	return loginChange{old.User + ":" + string(from), next.User + ":" + string(to)}, err
 }
 

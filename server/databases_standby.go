@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/services"
 	"paas/services/failover"
 	"paas/store/command"
@@ -18,8 +19,8 @@ import (
 
 // ChangeStandby implements api.DatabaseService.
 func (s *databaseService) ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress)) (*api.DeployResult, error) {
-	return s.task(ctx, name, send, "the standby was not changed", func(r *report) (string, error) {
-		app, _, err := serviceIn(s.store.State(), name)
+	return s.RunTask(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
+		app, _, err := serviceIn(s.Store.State(), name)
 		switch {
 		case err != nil:
 			return "", err
@@ -43,7 +44,7 @@ func (s *databaseService) ChangeStandby(ctx context.Context, name cluster.AppNam
 }
 
 // removeStandby waits for the primary to confirm the removal, unless the primary does not run.
-func (s *databaseService) removeStandby(ctx context.Context, r *report, app *cluster.App, acceptLoss bool) (string, error) {
+func (s *databaseService) removeStandby(ctx context.Context, r *control.Report, app *cluster.App, acceptLoss bool) (string, error) {
 	w := s.watcherOf(app.Name)
 	primaryRuns := func(app *cluster.App) bool {
 		return s.reachable(app, app.Service.Process()) && w.View().Primary.Status.State != failover.Empty
@@ -51,7 +52,7 @@ func (s *databaseService) removeStandby(ctx context.Context, r *report, app *clu
 	if err := failover.MayRemove(app.Name, app.Pair, primaryRuns(app), acceptLoss); err != nil {
 		return "", err
 	}
-	r.step("Telling the primary to continue alone")
+	r.Step("Telling the primary to continue alone")
 	if app.Pair.Phase != cluster.PairEnding {
 		if err := s.movePair(ctx, app, failover.Step{Phase: cluster.PairEnding, After: w.View().NewestOrder()}); err != nil {
 			return "", err
@@ -59,7 +60,7 @@ func (s *databaseService) removeStandby(ctx context.Context, r *report, app *clu
 	}
 	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, time.Minute))
 	defer cancel()
-	now, err := awaitApp(patient, s.deployer.control, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
+	now, err := awaitApp(patient, s.deployer.Plane, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
 	switch {
 	case err != nil && !errors.Is(err, context.DeadlineExceeded):
 		return "", err
@@ -72,8 +73,8 @@ func (s *databaseService) removeStandby(ctx context.Context, r *report, app *clu
 }
 
 // awaitApp waits until done accepts an app.
-func awaitApp(ctx context.Context, c *control, name cluster.AppName, done func(*cluster.App) bool) (app *cluster.App, err error) {
-	err = c.until(ctx, func(st *cluster.State) (ok bool, err error) {
+func awaitApp(ctx context.Context, c *control.Plane, name cluster.AppName, done func(*cluster.App) bool) (app *cluster.App, err error) {
+	err = c.Until(ctx, func(st *cluster.State) (ok bool, err error) {
 		app, err = st.App(name)
 		return err == nil && done(app), err
 	})
@@ -91,8 +92,8 @@ func standbyKnown(recipe *services.Recipe, action string) error {
 	return nil
 }
 
-func (s *databaseService) addStandby(ctx context.Context, r *report, name cluster.AppName, in api.ChangeStandby) error {
-	st := s.store.State()
+func (s *databaseService) addStandby(ctx context.Context, r *control.Report, name cluster.AppName, in api.ChangeStandby) error {
+	st := s.Store.State()
 	app, recipe, err := serviceIn(st, name)
 	if err == nil {
 		err = standbyKnown(recipe, in.Action)
@@ -104,13 +105,13 @@ func (s *databaseService) addStandby(ctx context.Context, r *report, name cluste
 	if err != nil {
 		return err
 	}
-	if _, err := s.store.Propose(ctx, command.SetStandby{By: s.by(ctx), App: name, Node: node, Sync: in.Action == api.StandbySync}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetStandby{By: s.By(ctx), App: name, Node: node, Sync: in.Action == api.StandbySync}); err != nil {
 		return err
 	}
 	if servers := slices.DeleteFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool { return !n.Server }); len(servers) < 3 {
-		r.warn("with fewer than three servers, the database stops when a server is lost that runs its primary or its standby")
+		r.Warn("with fewer than three servers, the database stops when a server is lost that runs its primary or its standby")
 	}
-	r.step("Waiting for the standby on %s to catch up", nodeName(st, node))
+	r.Step("Waiting for the standby on %s to catch up", control.NodeName(st, node))
 	return s.awaitInStep(ctx, name)
 }
 
@@ -119,7 +120,7 @@ var errNoPair = errors.New("the service has no standby")
 // awaitInStep waits until a standby can take over, or cannot ever.
 func (s *databaseService) awaitInStep(ctx context.Context, name cluster.AppName) error {
 	for {
-		st := s.store.State()
+		st := s.Store.State()
 		app, err := st.App(name)
 		switch v := s.watcherOf(name).View(); {
 		case err != nil:
@@ -134,7 +135,7 @@ func (s *databaseService) awaitInStep(ctx context.Context, name cluster.AppName)
 				WithHint(fmt.Sprintf("serve that data: paas services fail-over %s --accept-loss\n"+
 					"or give it up: paas services standby %[1]s off; paas volumes destroy %s -a %[1]s", name, app.Service.StandbyVolume()))
 		}
-		if err := s.newer(ctx, st, time.Second); err != nil {
+		if err := s.AwaitChange(ctx, st, time.Second); err != nil {
 			return err
 		}
 	}
@@ -144,14 +145,14 @@ func (s *databaseService) awaitInStep(ctx context.Context, name cluster.AppName)
 func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node cluster.NodeID, err error) {
 	release, err := st.Release(app.Name, app.Current)
 	if err == nil && asked != "" {
-		node, err = nodeNamed(st, asked)
+		node, err = control.NodeNamed(st, asked)
 	}
 	if err != nil {
 		return "", err
 	}
 	if left, err := st.Volume(app.Name, app.Service.StandbyVolume()); err == nil {
 		if n, err := st.Node(left.Node); err != nil || n.State != cluster.NodeUp || node != "" && node != n.ID {
-			return "", cluster.Conflict("standby", "the standby was not changed").Because("its data is on %s, which is down or not the node that you named", nodeName(st, left.Node)).
+			return "", cluster.Conflict("standby", "the standby was not changed").Because("its data is on %s, which is down or not the node that you named", control.NodeName(st, left.Node)).
 				WithHint(fmt.Sprintf("give that up first: paas services standby %s off; paas volumes destroy %s -a %[1]s", app.Name, left.Name))
 		}
 		node = left.Node

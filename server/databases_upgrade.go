@@ -10,14 +10,15 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 )
 
 // UpgradeService implements api.DatabaseService.
 func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress)) (*api.DeployResult, error) {
-	return s.task(ctx, name, send, "the upgrade did not go on; the same service serves as before", func(r *report) (string, error) {
-		app, recipe, err := serviceIn(s.store.State(), name)
+	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before", func(r *control.Report) (string, error) {
+		app, recipe, err := serviceIn(s.Store.State(), name)
 		switch {
 		case err != nil:
 			return "", err
@@ -36,19 +37,19 @@ func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppNa
 		if in.Action == api.UpgradeSwitch {
 			return s.switchUpgrade(ctx, r, serving, following)
 		}
-		r.step("Ending the replication between %s and %s", serving, following)
+		r.Step("Ending the replication between %s and %s", serving, following)
 		if app.Upgrade.Phase != cluster.UpgradeEnding {
 			if err := s.moveUpgrade(ctx, serving, cluster.UpgradeFollowing, cluster.UpgradeEnding); err != nil {
 				return "", err
 			}
 		}
-		_, err = awaitApp(ctx, s.deployer.control, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
+		_, err = awaitApp(ctx, s.deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
 		return fmt.Sprintf("%s serves alone; to remove the other one: paas services destroy %s", serving, following), err
 	})
 }
 
 func (s *databaseService) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {
-	_, err := s.store.Propose(ctx, command.MoveUpgrade{By: s.by(ctx), App: name, From: from, To: to})
+	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: name, From: from, To: to})
 	return err
 }
 
@@ -86,7 +87,7 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 	return wish, app.NoUpgrade(refusal)
 }
 
-func (s *databaseService) beginUpgrade(ctx context.Context, r *report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (string, error) {
+func (s *databaseService) beginUpgrade(ctx context.Context, r *control.Report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (string, error) {
 	wish, err := successorOf(ctx, app, recipe, in)
 	if err == nil {
 		err = s.scripts.call(ctx, app.Name, services.Upgradable)
@@ -97,7 +98,7 @@ func (s *databaseService) beginUpgrade(ctx context.Context, r *report, app *clus
 	old, next, care := app.Name, wish.Name, s.careOf(app.Name)
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
-	wish.Plan = planNameOf(s.store.State(), old)
+	wish.Plan = planNameOf(s.Store.State(), old)
 	j, err := s.creation(ctx, r, wish, app)
 	if err != nil {
 		return "", err
@@ -106,12 +107,12 @@ func (s *databaseService) beginUpgrade(ctx context.Context, r *report, app *clus
 		j.failed()
 		return "", err
 	}
-	if _, err := s.store.Propose(ctx, command.BeginUpgrade{By: s.by(ctx), App: old, New: next}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.BeginUpgrade{By: s.By(ctx), App: old, New: next}); err != nil {
 		return "", err
 	}
-	r.step("Copying %s to %s", old, next)
+	r.Step("Copying %s to %s", old, next)
 	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""}, {next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
-		r.warn(fmt.Sprintf("%s stays with its log; before the next attempt: paas services destroy %[1]s", next))
+		r.Warn(fmt.Sprintf("%s stays with its log; before the next attempt: paas services destroy %[1]s", next))
 		return "", err
 	}
 	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas services upgrade %[2]s --switch", next, old), s.moveUpgrade(ctx, old, cluster.UpgradeCopying, cluster.UpgradeFollowing)
@@ -120,15 +121,15 @@ func (s *databaseService) beginUpgrade(ctx context.Context, r *report, app *clus
 // switchTime limits the pause of a switch that does not succeed.
 const switchTime = 15 * time.Second
 
-func (s *databaseService) switchUpgrade(ctx context.Context, r *report, from, to cluster.AppName) (string, error) {
+func (s *databaseService) switchUpgrade(ctx context.Context, r *control.Report, from, to cluster.AppName) (string, error) {
 	care := s.careOf(from)
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
-	r.step("Waiting for %s to catch up", to)
+	r.Step("Waiting for %s to catch up", to)
 	if err := s.scripts.call(ctx, from, services.Drain, "60"); err != nil {
 		return "", err
 	}
-	r.step("Switching from %s to %s", from, to)
+	r.Step("Switching from %s to %s", from, to)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), switchTime)
 	defer cancel()
 	began := time.Now()
@@ -138,7 +139,7 @@ func (s *databaseService) switchUpgrade(ctx context.Context, r *report, from, to
 	if err := s.take(ctx, []upgradeStep{{from, services.Close, ""}, {from, services.Upgradable, ""}, {from, services.Drain, "3"}, {to, services.Takeover, ""}}); err != nil {
 		return "", err
 	}
-	_, err := s.store.Propose(ctx, command.MoveUpgrade{By: s.by(ctx), App: from, From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true})
+	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: from, From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true})
 	return fmt.Sprintf("%s serves the apps after a pause of %.1f s; --switch goes back, and --finish allows changes of the schema again", to, time.Since(began).Seconds()), err
 }
 
@@ -149,7 +150,7 @@ func (s *databaseService) settleUpgrade(ctx context.Context, name cluster.AppNam
 		return nil
 	}
 	defer care.upgrading.Unlock()
-	app, err := s.store.State().App(name)
+	app, err := s.Store.State().App(name)
 	if err != nil || app.Upgrade == nil {
 		return err
 	}

@@ -15,6 +15,7 @@ import (
 	"paas/builder"
 	"paas/builder/source"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 )
@@ -26,7 +27,7 @@ import (
 // Until CreateRelease the work is its caller's: who goes away cancels it, and
 // nothing is left. From then on the deployment is the cluster's, watched or not.
 type deployer struct {
-	*control
+	*control.Plane
 	images    Images
 	copies    *imageCopies
 	queue     *queue
@@ -97,7 +98,7 @@ func (d *deployer) DeploySource(ctx context.Context, app cluster.AppName, in api
 	if _, err := wishOf(in.Canary, nil); err != nil {
 		return nil, err
 	}
-	return d.deploy(ctx, newReport(send), job{app: app, commit: in.Commit, description: plain(in.Description), canary: in.Canary, appFolder: in.AppFolder, renew: renewal(in.Fresh),
+	return d.deploy(ctx, control.NewReport(send), job{app: app, commit: in.Commit, description: control.PlainLine(in.Description), canary: in.Canary, appFolder: in.AppFolder, renew: renewal(in.Fresh),
 		unpack: func(ctx context.Context, dir string) error {
 			return source.Unpack(ctx, in.Archive, dir, source.Limits{})
 		}})
@@ -119,7 +120,7 @@ func (d *deployer) DeployImage(ctx context.Context, app cluster.AppName, in api.
 	if _, err := wishOf(in.Canary, nil); err != nil {
 		return nil, err
 	}
-	return d.deploy(ctx, newReport(send), job{app: app, image: in.Image, description: "Deploy " + in.Image, canary: in.Canary, renew: renewal(in.Fresh)})
+	return d.deploy(ctx, control.NewReport(send), job{app: app, image: in.Image, description: "Deploy " + in.Image, canary: in.Canary, renew: renewal(in.Fresh)})
 }
 
 // renewal returns the time since which the base images of a deploy must have been renewed.
@@ -132,7 +133,7 @@ func renewal(fresh bool) time.Time {
 
 // Deployments implements api.DeployService.
 func (d *deployer) Deployments(ctx context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
-	st, _, err := d.app(ctx, app)
+	st, _, err := d.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -146,7 +147,7 @@ func (d *deployer) Deployments(ctx context.Context, app cluster.AppName) ([]clus
 
 // CancelDeployment implements api.DeployService.
 func (d *deployer) CancelDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
-	st, err := d.read(ctx)
+	st, err := d.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -157,8 +158,8 @@ func (d *deployer) CancelDeployment(ctx context.Context, app cluster.AppName, id
 	if x.State.Ended() {
 		return cluster.Conflict("ended", "deployment %s cannot be cancelled", id).Because("it has %s already", x.State)
 	}
-	by := d.by(ctx)
-	_, err = d.store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
+	by := d.By(ctx)
+	_, err = d.Store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
 		Deployments: []cluster.DeploymentUpdate{{ID: id, State: cluster.DeploymentCancelled,
 			Failure: &cluster.Failure{Code: "cancelled", Message: "cancelled by " + by.Actor}}}}})
 	return err
@@ -174,32 +175,32 @@ func deploymentOf(st *cluster.State, app cluster.AppName, id cluster.DeploymentI
 }
 
 // deploy runs a job to its end and tells it, good or bad.
-func (d *deployer) deploy(ctx context.Context, r *report, j job) (*api.DeployResult, error) {
+func (d *deployer) deploy(ctx context.Context, r *control.Report, j job) (*api.DeployResult, error) {
 	res, err := d.run(ctx, r, j)
 	if err != nil {
 		e := d.classify(ctx, j.app, err)
 		if j.failed != nil {
 			j.failed()
 		}
-		r.failed(e, logOf(err))
+		r.Failed(e, logOf(err))
 		return res, e
 	}
 	text := "nothing was released: the new image holds the same"
 	if res.Release != 0 {
 		text = d.lives(j.app, res.Release)
 	}
-	r.done(text, res)
+	r.Done(text, res)
 	return res, nil
 }
 
-func (d *deployer) run(ctx context.Context, r *report, j job) (*api.DeployResult, error) {
-	if _, _, err := d.app(ctx, j.app); err != nil {
+func (d *deployer) run(ctx context.Context, r *control.Report, j job) (*api.DeployResult, error) {
+	if _, _, err := d.FindApp(ctx, j.app); err != nil {
 		return nil, err
 	}
 	if err := d.room(); err != nil {
 		return nil, err
 	}
-	leave, err := d.turn(ctx, r, j.app, "a deploy by "+d.by(ctx).Actor)
+	leave, err := d.turn(ctx, r, j.app, "a deploy by "+d.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}
@@ -208,7 +209,7 @@ func (d *deployer) run(ctx context.Context, r *report, j job) (*api.DeployResult
 	} else {
 		j.hold(leave)
 	}
-	st, app, err := d.app(ctx, j.app) // it may have been destroyed meanwhile
+	st, app, err := d.FindApp(ctx, j.app) // it may have been destroyed meanwhile
 	if err != nil {
 		return nil, err
 	}
@@ -229,12 +230,12 @@ func (d *deployer) run(ctx context.Context, r *report, j job) (*api.DeployResult
 	}
 	defer d.discard(dir)
 
-	res := &api.DeployResult{App: j.app, URL: d.appURL(st, j.app)}
+	res := &api.DeployResult{App: j.app, URL: d.AppURL(st, j.app)}
 	if err := d.makeRelease(ctx, r, j, app, dir, res); err != nil || res.Release == 0 {
 		return res, err
 	}
-	if losesWeb(d.store.State(), j.app, res.Release, app.Current) {
-		r.warn(fmt.Sprintf("%s has no web process any more: nothing will answer at %s; to have it back: paas rollback %s -a %s", res.Release, res.URL, app.Current, j.app))
+	if losesWeb(d.Store.State(), j.app, res.Release, app.Current) {
+		r.Warn(fmt.Sprintf("%s has no web process any more: nothing will answer at %s; to have it back: paas rollback %s -a %s", res.Release, res.URL, app.Current, j.app))
 	}
 	if err := d.watch(ctx, r, j.app, res.Deployment); err != nil {
 		return res, err
@@ -245,21 +246,21 @@ func (d *deployer) run(ctx context.Context, r *report, j job) (*api.DeployResult
 	if app.Service != nil { // its standby's process type is idle on purpose
 		return res, nil
 	}
-	for _, t := range idleTypes(d.store.State(), j.app, res.Release, app.Current) {
-		r.warn(fmt.Sprintf("%s has no replica yet; start one: paas scale %s=1 -a %s", t, t, j.app))
+	for _, t := range idleTypes(d.Store.State(), j.app, res.Release, app.Current) {
+		r.Warn(fmt.Sprintf("%s has no replica yet; start one: paas scale %s=1 -a %s", t, t, j.app))
 	}
 	return res, nil
 }
 
 // makeRelease builds and creates the release, unless its image serves already. Between the two no release names
 // the image; the builder keeps what it has just built.
-func (d *deployer) makeRelease(ctx context.Context, r *report, j job, app *cluster.App, dir string, res *api.DeployResult) error {
+func (d *deployer) makeRelease(ctx context.Context, r *control.Report, j job, app *cluster.App, dir string, res *api.DeployResult) error {
 	id, made, err := d.build(ctx, r, j, app, dir)
 	res.Build = id
 	if err != nil {
 		return err
 	}
-	made.Processes = storableTraffic(d.store.State(), r, made.Processes)
+	made.Processes = storableTraffic(d.Store.State(), r, made.Processes)
 	if err := ctx.Err(); err != nil {
 		return context.Cause(ctx)
 	}
@@ -288,11 +289,11 @@ func (d *deployer) makeRelease(ctx context.Context, r *report, j job, app *clust
 }
 
 // receive unpacks the job's source into a directory of its own; "" for images.
-func (d *deployer) receive(ctx context.Context, r *report, j job) (dir string, err error) {
+func (d *deployer) receive(ctx context.Context, r *control.Report, j job) (dir string, err error) {
 	if j.unpack == nil {
 		return "", nil
 	}
-	defer r.timed("receive")()
+	defer r.Timed("receive")()
 	if dir, err = d.sourceDir(); err != nil {
 		return "", err
 	}
@@ -304,7 +305,9 @@ func (d *deployer) receive(ctx context.Context, r *report, j job) (dir string, e
 }
 
 // room refuses builds while a disk of this host is full.
-func (d *deployer) room() error { return d.spaces.room(d.self, nodeName(d.store.State(), d.self)) }
+func (d *deployer) room() error {
+	return d.spaces.room(d.Self, control.NodeName(d.Store.State(), d.Self))
+}
 
 // sourceDir makes a directory for a source; discard must follow.
 func (d *deployer) sourceDir() (string, error) {
@@ -329,7 +332,7 @@ func (d *deployer) sweepSources() error {
 	var errs []error
 	for _, dir := range all {
 		if !d.sources[dir] {
-			errs = append(errs, removeTree(dir))
+			errs = append(errs, control.RemoveTree(dir))
 		}
 	}
 	return errors.Join(errs...)
@@ -345,18 +348,18 @@ func (d *deployer) discard(dir string) {
 		defer d.mu.Unlock()
 		delete(d.sources, dir)
 	}()
-	if err := removeTree(dir); err != nil {
-		d.log.Warn("source of a build was not removed, the next start does it", "err", err)
+	if err := control.RemoveTree(dir); err != nil {
+		d.Log.Warn("source of a build was not removed, the next start does it", "err", err)
 	}
 }
 
 // release proposes the release. From here on the deployment does not depend on
 // its caller, so the proposal does not either.
 func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id cluster.BuildID, made *builder.Result) (command.Outcome, error) {
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
-		if _, err := d.store.Propose(ctx, command.UpdateApp{By: d.by(ctx), Name: j.app, DeployBranch: &b}); err != nil {
+		if _, err := d.Store.Propose(ctx, command.UpdateApp{By: d.By(ctx), Name: j.app, DeployBranch: &b}); err != nil {
 			return command.Outcome{}, err
 		}
 	}
@@ -366,7 +369,7 @@ func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id clus
 			defaults[key] = v
 		}
 	}
-	sealed, err := d.seal(app.Key(), defaults)
+	sealed, err := d.Seal(app.Key(), defaults)
 	if err != nil {
 		return command.Outcome{}, err
 	}
@@ -374,19 +377,19 @@ func (d *deployer) release(ctx context.Context, j job, app *cluster.App, id clus
 	if err != nil {
 		return command.Outcome{}, err
 	}
-	release := command.CreateRelease{By: d.by(ctx), App: j.app, Description: describe(j), Build: id,
+	release := command.CreateRelease{By: d.By(ctx), App: j.app, Description: describe(j), Build: id,
 		Commit: j.commit, Image: made.Image, Processes: made.Processes, Rollout: made.Rollout,
 		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.push, Canary: canary, Pushed: j.kept, Prebuilt: j.image}
 	if app.Service != nil {
-		if err := asService(d.control, &release, app, *j.plan, j.peerPassword); err != nil {
+		if err := asService(d.Plane, &release, app, *j.plan, j.peerPassword); err != nil {
 			return command.Outcome{}, err
 		}
 	}
-	out, err := d.store.Propose(ctx, release)
+	out, err := d.Store.Propose(ctx, release)
 	if err != nil {
 		return out, err
 	}
-	d.log.Info("release created", "app", string(j.app), "release", out.Release.String(), slog.String("deployment", string(out.Deployment)))
+	d.Log.Info("release created", "app", string(j.app), "release", out.Release.String(), slog.String("deployment", string(out.Deployment)))
 	return out, nil
 }
 

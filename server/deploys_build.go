@@ -9,6 +9,7 @@ import (
 
 	"paas/builder"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -19,7 +20,7 @@ var hashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
 // build makes the job's image. Whatever happens, the build it recorded ends.
-func (d *deployer) build(ctx context.Context, r *report, j job, app *cluster.App, dir string) (cluster.BuildID, *builder.Result, error) {
+func (d *deployer) build(ctx context.Context, r *control.Report, j job, app *cluster.App, dir string) (cluster.BuildID, *builder.Result, error) {
 	out, err := d.startBuild(ctx, j)
 	if err != nil {
 		return "", nil, err
@@ -46,32 +47,32 @@ func (d *deployer) startBuild(ctx context.Context, j job) (command.Outcome, erro
 	if ctx.Err() != nil {
 		return command.Outcome{}, context.Cause(ctx)
 	}
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	return d.store.Propose(ctx, command.StartBuild{By: d.by(ctx), App: j.app, Commit: j.commit, Node: d.self})
+	return d.Store.Propose(ctx, command.StartBuild{By: d.By(ctx), App: j.app, Commit: j.commit, Node: d.Self})
 }
 
-func recordPhases(r *report, result *builder.Result, total time.Duration) {
+func recordPhases(r *control.Report, result *builder.Result, total time.Duration) {
 	push := result.Phases["push"]
-	r.phase("push", push)
-	r.phase("build", max(0, total-push))
+	r.Phase("push", push)
+	r.Phase("build", max(0, total-push))
 }
 
 // buildLogged runs the builder with its output going to the build's log and to
 // the one who deploys.
-func (d *deployer) buildLogged(ctx context.Context, r *report, j job, app *cluster.App, id cluster.BuildID, dir string) (*builder.Result, error) {
+func (d *deployer) buildLogged(ctx context.Context, r *control.Report, j job, app *cluster.App, id cluster.BuildID, dir string) (*builder.Result, error) {
 	log, err := d.logs.create(buildLogName(id), "app", string(app.Name), "build", string(id))
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	lines := &lineWriter{line: r.line}
-	defer lines.flush()
+	lines := &control.LineWriter{Line: r.Line}
+	defer lines.Flush()
 	keys := make(map[string]bool, len(app.Config))
 	for k := range app.Config {
 		keys[k] = true
 	}
-	config, err := d.unseal(app.Key(), app.Config)
+	config, err := d.Unseal(app.Key(), app.Config)
 	if err != nil {
 		return nil, err
 	}
@@ -79,19 +80,19 @@ func (d *deployer) buildLogged(ctx context.Context, r *report, j job, app *clust
 	if j.appFolder {
 		folder = ""
 	}
-	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, plain(text)) } // a log never fails its build
+	say := func(mark, text string) { _, _ = fmt.Fprintf(log, "%s %s\n", mark, control.PlainLine(text)) } // a log never fails its build
 	if had := d.imageForRestore(ctx, j, app); had != nil {
 		say("----->", had.Reason)
 		return had, nil
 	}
 	result, err := d.images.Build(ctx, builder.Request{App: j.app, Key: app.Key(), Dir: dir, Folder: folder, Image: j.image, Keys: keys, Config: config, Renew: j.renew, Before: j.serves,
 		Log:  io.MultiWriter(log, lines),
-		Step: func(text string) { say("----->", text); r.step("%s", text) },
-		Warn: func(text string) { say(" !    ", text); r.warn(text) },
+		Step: func(text string) { say("----->", text); r.Step("%s", text) },
+		Warn: func(text string) { say(" !    ", text); r.Warn(text) },
 	})
 	if err != nil {
 		err = whyEnded(ctx, id, err)
-		say(" !    ", oneLine(err))
+		say(" !    ", control.ErrorLine(err))
 	}
 	return result, err
 }
@@ -127,12 +128,12 @@ func (d *deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *
 	case cancelled(err):
 		cmd.State, cmd.Failure = cluster.BuildCancelled, "cancelled"
 	default:
-		cmd.State, cmd.Failure = cluster.BuildFailed, oneLine(err)
+		cmd.State, cmd.Failure = cluster.BuildFailed, control.ErrorLine(err)
 	}
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	cmd.By = d.by(ctx)
-	if _, ferr := d.store.Propose(ctx, cmd); ferr != nil {
+	cmd.By = d.By(ctx)
+	if _, ferr := d.Store.Propose(ctx, cmd); ferr != nil {
 		if cluster.KindOf(ferr) == cluster.KindNotFound {
 			return cluster.Conflict("destroying", "app was destroyed while it was being built")
 		}
@@ -176,17 +177,17 @@ func (d *deployer) cancelBuild(id cluster.BuildID) bool {
 // interrupted ends all builds under way: only a leader builds, this one has not begun
 // to, and what others did went with their lead.
 func (d *deployer) interrupted(ctx context.Context, began time.Time) error {
-	st := d.store.State()
+	st := d.Store.State()
 	for app := range st.Apps() {
 		for b := range st.Builds(app.Name) {
 			if b.State.Ended() {
 				continue
 			}
 			why := "the server that built it lost the lead"
-			if b.Node == d.self && b.CreatedAt.Before(began) {
+			if b.Node == d.Self && b.CreatedAt.Before(began) {
 				why = "interrupted by a restart of the server"
 			}
-			_, err := d.store.Propose(ctx, command.FinishBuild{By: platform(), ID: b.ID, State: cluster.BuildFailed, Failure: why})
+			_, err := d.Store.Propose(ctx, command.FinishBuild{By: control.Platform(), ID: b.ID, State: cluster.BuildFailed, Failure: why})
 			if err != nil && cluster.KindOf(err) != cluster.KindNotFound {
 				return err
 			}

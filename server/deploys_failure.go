@@ -19,13 +19,13 @@ func (d *deployer) classify(ctx context.Context, app cluster.AppName, err error)
 	switch {
 	case errors.As(err, &e):
 		if e.Kind == cluster.KindInternal {
-			d.log.Error("deploy met an internal error", "app", string(app), "err", errors.Join(err, e.Err))
+			d.Log.Error("deploy met an internal error", "app", string(app), "err", errors.Join(err, e.Err))
 		}
 		return e
 	case ctx.Err() != nil:
 		return errDeployCancelled.Wrap(err)
 	}
-	d.log.Error("deploy met an internal error", "app", string(app), "err", err)
+	d.Log.Error("deploy met an internal error", "app", string(app), "err", err)
 	return cluster.Errorf(cluster.KindInternal, "internal", "the deploy met an internal error").
 		Because("the server's log says more").Wrap(err)
 }

@@ -11,6 +11,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -44,7 +45,7 @@ func (r *releaser) Run(ctx context.Context) error {
 	ended := make(chan cluster.DeploymentID) // sent by each command's goroutine, once
 	defer func() { _ = g.Wait() }()          // the commands report to the state, not here
 	for {
-		st := r.store.State()
+		st := r.Store.State()
 		want := releasing(st)
 		for id, cancel := range running {
 			if want[id] == nil {
@@ -68,11 +69,11 @@ func (r *releaser) Run(ctx context.Context) error {
 			})
 		}
 		select {
-		case <-r.store.Changed(st.Index()):
+		case <-r.Store.Changed(st.Index()):
 		case id := <-ended:
 			delete(running, id)
 			// If its end was not recorded the next look tries again, without hurry.
-			if releasing(r.store.State())[id] != nil && wait.Sleep(ctx, time.Second) != nil {
+			if releasing(r.Store.State())[id] != nil && wait.Sleep(ctx, time.Second) != nil {
 				return nil
 			}
 		case <-ctx.Done():
@@ -113,12 +114,12 @@ func (r *releaser) conduct(ctx context.Context, x *cluster.Deployment) {
 	if failure != nil {
 		update.State, update.Failure = cluster.DeploymentFailed, failure
 	}
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	st := r.store.State()
-	_, err := r.store.Propose(ctx, command.ApplyPlan{By: platform(), Plan: cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{update}}})
+	st := r.Store.State()
+	_, err := r.Store.Propose(ctx, command.ApplyPlan{By: control.Platform(), Plan: cluster.Plan{Index: st.Index(), Deployments: []cluster.DeploymentUpdate{update}}})
 	if err != nil {
-		r.log.Warn("end of a release command was not recorded", "app", string(x.App), "deployment", string(x.ID), "err", err)
+		r.Log.Warn("end of a release command was not recorded", "app", string(x.App), "deployment", string(x.ID), "err", err)
 	}
 }
 
@@ -130,7 +131,7 @@ func (r *releaser) begin(ctx context.Context, x *cluster.Deployment) (begun bool
 	if !x.CommandAt.IsZero() {
 		return false, interrupted
 	}
-	_, err := r.store.Propose(ctx, command.BeginCommand{By: platform(), Deployment: x.ID})
+	_, err := r.Store.Propose(ctx, command.BeginCommand{By: control.Platform(), Deployment: x.ID})
 	var e *cluster.Error
 	if errors.As(err, &e) && e.Code == command.CodeCommandBegun {
 		return false, interrupted
@@ -148,23 +149,23 @@ func (r *releaser) attempt(ctx context.Context, x *cluster.Deployment) *cluster.
 		return fail(codeReleaseInterrupted, "the release command was interrupted by a restart of the server")
 	}
 	if err != nil {
-		r.log.Error("log of a release command cannot be written", "app", string(x.App), "err", err)
+		r.Log.Error("log of a release command cannot be written", "app", string(x.App), "err", err)
 		return fail(codeReleaseFailed, "the release command was not run: the server cannot write its log")
 	}
 	defer log.Close()
 	in, node, calls, end, err := r.place(ctx, x)
 	if err != nil {
-		return fail(codeReleaseFailed, "the release command was not run: %s", oneLine(err))
+		return fail(codeReleaseFailed, "the release command was not run: %s", control.ErrorLine(err))
 	}
 	defer end()
-	code, err := calls.Run(ctx, *in, &outputTerminal{out: log})
+	code, err := calls.Run(ctx, *in, &control.OutputTerminal{Out: log})
 	f := fail(codeReleaseFailed, "the release command exited with code %d", code)
 	f.Node, f.ExitCode = node, code
 	switch {
 	case cluster.KindOf(err) == cluster.KindUnavailable: // it may go on, or be done
-		f.Code, f.Message = codeReleaseInterrupted, "it is not known how the release command ended: "+oneLine(err)
+		f.Code, f.Message = codeReleaseInterrupted, "it is not known how the release command ended: "+control.ErrorLine(err)
 	case err != nil:
-		f.Message = "the release command did not run to its end: " + oneLine(err)
+		f.Message = "the release command did not run to its end: " + control.ErrorLine(err)
 	case code == 0:
 		return nil
 	}
@@ -221,7 +222,7 @@ func (r *releaser) requestInTurn(ctx context.Context, x *cluster.Deployment) (in
 // request is the release process of the deployment's release, on a node that has
 // room for it, which is given back by end.
 func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node cluster.NodeID, end func(), err error) {
-	st := r.store.State()
+	st := r.Store.State()
 	rel, err := st.Release(x.App, x.Release)
 	if err != nil {
 		return nil, "", nil, err
@@ -244,12 +245,12 @@ func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node clu
 }
 
 // storableTraffic returns processes without an opt-in to the cache while older servers could not read it.
-func storableTraffic(st *cluster.State, r *report, all map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
+func storableTraffic(st *cluster.State, r *control.Report, all map[cluster.ProcessType]cluster.Process) map[cluster.ProcessType]cluster.Process {
 	web := all[cluster.ProcessWeb]
 	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
 		return all
 	}
-	r.warn(cacheTooEarly + "deploy again then")
+	r.Warn(cacheTooEarly + "deploy again then")
 	rules := *web.Traffic
 	rules.Cached = false
 	web.Traffic, all = &rules, cluster.CloneConfig(all)

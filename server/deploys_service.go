@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 )
@@ -46,20 +47,20 @@ func roomForRollback(st *cluster.State, c command.Rollback) error {
 }
 
 // asService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
-func asService(c *control, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
+func asService(c *control.Plane, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {
 		return err
 	}
 	release.Processes, release.Rollout = recipe.Release(*app.Service, plan)
-	release.DefaultConfig, err = c.seal(app.Key(), map[string]cluster.Redacted{services.PeerPassword: cmp.Or(peerPassword, identity.NewSecret())})
+	release.DefaultConfig, err = c.Seal(app.Key(), map[string]cluster.Redacted{services.PeerPassword: cmp.Or(peerPassword, identity.NewSecret())})
 	return err
 }
 
 // imageForRestore returns the newest image of a service's kind and version that the cluster has, if the job restores
 // that service from a backup. A restore must not depend on a registry. It returns nil if the image has to be pulled.
 func (d *deployer) imageForRestore(ctx context.Context, j job, app *cluster.App) *builder.Result {
-	st := d.store.State()
+	st := d.Store.State()
 	if app.Service == nil {
 		return nil
 	}

@@ -56,7 +56,7 @@ func (d *devices) StartDevice(ctx context.Context, in api.StartDevice) (*api.Sta
 		code = deviceCode()
 	}
 	d.all[code] = x
-	return &api.StartedDevice{Secret: cluster.Redacted(text), Code: code, URL: d.dashboardURL() + "/device?code=" + code, ExpiresAt: x.until}, nil
+	return &api.StartedDevice{Secret: cluster.Redacted(text), Code: code, URL: d.DashboardURL() + "/device?code=" + code, ExpiresAt: x.until}, nil
 }
 
 // deviceCode draws eight letters: "BCDF-GHJK".

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
+	"paas/server/control"
 	"paas/server/zones"
 	"paas/store/command"
 )
@@ -35,18 +36,18 @@ func wildcardOf(st *cluster.State) cluster.Hostname {
 
 // zoneAccount opens the cluster's account at a DNS provider.
 func (c *certManager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
-	secret, err := c.sealer.Open(a.Secret, dnsSecretPurpose)
+	secret, err := c.Sealer.Open(a.Secret, dnsSecretPurpose)
 	if err != nil {
 		return nil, err
 	}
-	guard := c.guard(true)
+	guard := c.Guard(true)
 	web := guard.Web(&http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}, DisableKeepAlives: true}, 10*time.Second)
 	return zones.Open(a, cluster.Redacted(secret), zones.Config{HTTP: web, Guard: guard})
 }
 
 // DNSAccount implements api.CertificateService.
 func (s *certificateService) DNSAccount(ctx context.Context) (*api.DNSAccountInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +68,7 @@ func (s *certificateService) DNSAccount(ctx context.Context) (*api.DNSAccountInf
 
 // SetDNSAccount implements api.CertificateService.
 func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAccount) (*api.DNSAccountInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +87,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	case s.cfg.ACME.Directory == "":
 		return nil, no.Because("the servers order no public certificates").WithHint("start them with --acme-email ops@example.com")
 	}
-	if a.Secret, err = s.sealer.Seal([]byte(in.Secret.Reveal()), dnsSecretPurpose); err != nil {
+	if a.Secret, err = s.Sealer.Seal([]byte(in.Secret.Reveal()), dnsSecretPurpose); err != nil {
 		return nil, err
 	}
 	if a.OrderKey, err = s.newOrderKey(st); err != nil {
@@ -95,7 +96,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	if err := s.tryAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
 		return nil, no.Because("%v", err).WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) + ", then set it again")
 	}
-	if _, err := s.store.Propose(ctx, command.SetDNSAccount{By: s.by(ctx), Account: a}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetDNSAccount{By: s.By(ctx), Account: a}); err != nil {
 		return nil, err
 	}
 	return s.DNSAccount(ctx)
@@ -110,7 +111,7 @@ func (c *certManager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	if err != nil {
 		return cluster.Secret{}, err
 	}
-	return c.sealer.Seal(text, orderKeyPurpose)
+	return c.Sealer.Seal(text, orderKeyPurpose)
 }
 
 // tryAccount writes a record at the place of the proof, and removes it again.
@@ -127,20 +128,20 @@ func (s *certificateService) tryAccount(ctx context.Context, a *cluster.DNSAccou
 	if err := account.Add(ctx, zone, r); err != nil {
 		return err
 	}
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	return account.Remove(ctx, zone, r)
 }
 
 // RemoveDNSAccount implements api.CertificateService.
 func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}
 	if st.DNSAccount() == nil {
 		return cluster.NotFound("dns_account", "the cluster has no DNS account").WithHint("set one: paas certs dns set cloudflare --secret -")
 	}
-	_, err = s.store.Propose(ctx, command.RemoveDNSAccount{By: s.by(ctx)})
+	_, err = s.Store.Propose(ctx, command.RemoveDNSAccount{By: s.By(ctx)})
 	return err
 }

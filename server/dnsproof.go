@@ -16,6 +16,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/issuance"
+	"paas/server/control"
 	"paas/server/zones"
 )
 
@@ -145,7 +146,7 @@ func (p *proof) CleanUp(ctx context.Context, c acme.Challenge) error {
 	if p.zone == "" {
 		return nil
 	}
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	return p.account.Remove(ctx, p.zone, proofRecord(c))
 }

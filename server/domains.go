@@ -18,7 +18,7 @@ type domainService struct{ *certManager }
 
 // Domains implements api.DomainService.
 func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]api.DomainInfo, error) {
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -71,7 +71,7 @@ func (s *domainService) AddDomain(ctx context.Context, name cluster.AppName, in 
 	if err := host.ValidateRoute(); err != nil {
 		return nil, err
 	}
-	st, _, err := s.app(ctx, name)
+	st, _, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -80,10 +80,10 @@ func (s *domainService) AddDomain(ctx context.Context, name cluster.AppName, in 
 	if host == st.Settings().Domain || (under && !strings.Contains(label, ".")) {
 		return nil, reserved(st, name, host, label)
 	}
-	if _, err := s.store.Propose(ctx, command.AddDomain{By: s.by(ctx), Host: host, App: name, Redirect: cmp.Or(written(in.Redirect), in.Redirect)}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.AddDomain{By: s.By(ctx), Host: host, App: name, Redirect: cmp.Or(written(in.Redirect), in.Redirect)}); err != nil {
 		return nil, err
 	}
-	st = s.store.State()
+	st = s.Store.State()
 	d, err := st.Domain(host)
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func reserved(st *cluster.State, name cluster.AppName, host cluster.Hostname, la
 
 // RemoveDomain implements api.DomainService.
 func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, host cluster.Hostname) error {
-	st, _, err := s.app(ctx, name)
+	st, _, err := s.FindApp(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -119,7 +119,7 @@ func (s *domainService) RemoveDomain(ctx context.Context, name cluster.AppName, 
 	if d, err := st.Domain(host); err != nil || d.App != name {
 		return noDomain(st, name, host)
 	}
-	_, err = s.store.Propose(ctx, command.RemoveDomain{By: s.by(ctx), Host: host, App: name})
+	_, err = s.Store.Propose(ctx, command.RemoveDomain{By: s.By(ctx), Host: host, App: name})
 	return err
 }
 

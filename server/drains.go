@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/drain"
 	"paas/store/command"
 	"paas/telemetry"
@@ -29,8 +30,8 @@ const (
 
 // drainService sends on what hosts gave to this server, and implements api.DrainService.
 type drainService struct {
-	*control
-	peers *peering
+	*control.Plane
+	peers *control.Peering
 
 	mu    sync.RWMutex
 	pumps map[cluster.DrainName]*runningDrain // guarded by mu
@@ -46,8 +47,8 @@ type runningDrain struct {
 	stop context.CancelFunc
 }
 
-func newDrainService(c *control, p *peering) *drainService {
-	return &drainService{control: c, peers: p, pumps: map[cluster.DrainName]*runningDrain{}, unusable: map[cluster.DrainName]time.Time{}}
+func newDrainService(c *control.Plane, p *control.Peering) *drainService {
+	return &drainService{Plane: c, peers: p, pumps: map[cluster.DrainName]*runningDrain{}, unusable: map[cluster.DrainName]time.Time{}}
 }
 
 // Run keeps a pump for each drain until ctx ends.
@@ -55,9 +56,9 @@ func (s *drainService) Run(ctx context.Context) error {
 	var running sync.WaitGroup
 	defer running.Wait()
 	for {
-		st := s.store.State()
+		st := s.Store.State()
 		s.settle(ctx, st, &running)
-		if s.newer(ctx, st, time.Hour) != nil {
+		if s.AwaitChange(ctx, st, time.Hour) != nil {
 			return nil
 		}
 	}
@@ -80,13 +81,13 @@ func (s *drainService) settle(ctx context.Context, st *cluster.State, running *s
 		target, err := s.target(d)
 		if err != nil {
 			if !s.unusable[d.Name].Equal(d.CreatedAt) {
-				s.log.Error("a drain cannot be used", "drain", string(d.Name), "err", err)
+				s.Log.Error("a drain cannot be used", "drain", string(d.Name), "err", err)
 				s.unusable[d.Name] = d.CreatedAt
 			}
 			continue
 		}
 		ctx, stop := context.WithCancel(ctx)
-		r := &runningDrain{name: d.Name, born: d.CreatedAt, pump: drain.NewPump(target, s.log.With("drain", string(d.Name))), stop: stop}
+		r := &runningDrain{name: d.Name, born: d.CreatedAt, pump: drain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
 		s.pumps[d.Name] = r
 		running.Go(func() { r.pump.Run(ctx) })
 	}
@@ -97,7 +98,7 @@ func drainPurpose(name cluster.DrainName) string { return "drain/" + string(name
 
 // target opens what a drain sends to. The caller closes it.
 func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
-	text, err := s.sealer.Open(d.Target, drainPurpose(d.Name))
+	text, err := s.Sealer.Open(d.Target, drainPurpose(d.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -105,7 +106,7 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	if err := json.Unmarshal(text, &t); err != nil {
 		return nil, errors.New("read the target of a drain: it is damaged") // err may repeat a part of it
 	}
-	return drain.New(&t, s.guard(d.Inside))
+	return drain.New(&t, s.Guard(d.Inside))
 }
 
 // current returns the record of the drain in st, which has its app's present name; nil if it was removed.
@@ -120,7 +121,7 @@ func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
 func (s *drainService) take(streams []cluster.OutputStream) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	st := s.store.State()
+	st := s.Store.State()
 	for _, r := range s.pumps { // each has its own queue: order does not matter
 		d := r.current(st)
 		if d == nil || d.Measures() {
@@ -154,7 +155,7 @@ func (s *drainService) take(streams []cluster.OutputStream) {
 func (s *drainService) measured(moments []telemetry.Moment) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	st := s.store.State()
+	st := s.Store.State()
 	for _, r := range s.pumps { // each has its own queue: order does not matter
 		d := r.current(st)
 		if d == nil || !d.Measures() {
@@ -197,14 +198,14 @@ func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.
 	all := s.states()
 	var mu sync.Mutex
 	var g errgroup.Group
-	for _, id := range s.otherServers() {
-		if id == s.self {
+	for _, id := range s.OtherServers() {
+		if id == s.Self {
 			continue
 		}
 		g.Go(func() error {
 			theirs, err := s.statesOf(ctx, id)
 			if err != nil {
-				s.log.Debug("a server did not say what became of drains", "server", id, "err", err)
+				s.Log.Debug("a server did not say what became of drains", "server", id, "err", err)
 			}
 			mu.Lock()
 			defer mu.Unlock()
@@ -219,7 +220,7 @@ func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.
 }
 
 func (s *drainService) statesOf(ctx context.Context, id cluster.NodeID) (all map[cluster.DrainName]api.DrainState, err error) {
-	resp, err := s.peers.ask(ctx, id, http.MethodGet, "/drains", nil)
+	resp, err := s.peers.Request(ctx, id, http.MethodGet, "/drains", nil)
 	if err != nil {
 		return nil, err
 	}
@@ -229,7 +230,7 @@ func (s *drainService) statesOf(ctx context.Context, id cluster.NodeID) (all map
 
 // Drains implements api.DrainService.
 func (s *drainService) Drains(ctx context.Context) ([]api.DrainInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -269,7 +270,7 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	if end.Protocol == cluster.DrainNDJSON {
 		t.Key = identity.NewSecret().Reveal()
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -281,13 +282,13 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	if err != nil {
 		return nil, err
 	}
-	if d.Target, err = s.sealer.Seal(text, drainPurpose(d.Name)); err != nil {
+	if d.Target, err = s.Sealer.Seal(text, drainPurpose(d.Name)); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, command.AddDrain{By: s.by(ctx), Drain: d}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.AddDrain{By: s.By(ctx), Drain: d}); err != nil {
 		return nil, err
 	}
-	made, err := s.store.State().Drain(d.Name)
+	made, err := s.Store.State().Drain(d.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -323,7 +324,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	defer cancel()
 	now := time.Now()
 	line := drain.Line{Labels: []string{"source", string(cluster.OutputPlatform)}, OutputLine: cluster.OutputLine{At: now.UnixNano(),
-		Text: "drain " + string(name) + " was tested by " + s.by(ctx).Actor, Fields: []string{"level", "info"}}}
+		Text: "drain " + string(name) + " was tested by " + s.By(ctx).Actor, Fields: []string{"level", "info"}}}
 	if d.App != "" {
 		line.Labels = append(line.Labels, "app", string(d.App))
 	}
@@ -343,7 +344,7 @@ func (s *drainService) RemoveDrain(ctx context.Context, name cluster.DrainName) 
 	if _, err := s.own(ctx, name); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, command.RemoveDrain{By: s.by(ctx), Name: name})
+	_, err := s.Store.Propose(ctx, command.RemoveDrain{By: s.By(ctx), Name: name})
 	return err
 }
 
@@ -352,7 +353,7 @@ func (s *drainService) own(ctx context.Context, name cluster.DrainName) (*cluste
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}

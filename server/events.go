@@ -5,17 +5,18 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // eventsShown is how many events a list has if nobody says how many.
 const eventsShown = 50
 
 // eventService implements api.EventService.
-type eventService struct{ *control }
+type eventService struct{ *control.Plane }
 
 // Events implements api.EventService.
 func (s *eventService) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +30,7 @@ func (s *eventService) Events(ctx context.Context, app cluster.AppName, limit in
 		}
 	}
 	if app != "" && len(out) == 0 { // an app that was destroyed has events; one that never was has a typo
-		if _, _, err := s.app(ctx, app); err != nil {
+		if _, _, err := s.FindApp(ctx, app); err != nil {
 			return nil, err
 		}
 	}
@@ -39,13 +40,13 @@ func (s *eventService) Events(ctx context.Context, app cluster.AppName, limit in
 // FollowEvents implements api.EventService.
 func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, since uint64, send func(cluster.Event) error) error {
 	sees := sight(ctx, app)
-	if gap, ok := lost(s.store.State(), since); ok {
+	if gap, ok := lost(s.Store.State(), since); ok {
 		if err := send(gap); err != nil {
 			return err
 		}
 	}
 	for {
-		st := s.store.State()
+		st := s.Store.State()
 		for e := range st.EventsSince(since) {
 			since = e.Index
 			if !sees(st, e) {
@@ -57,7 +58,7 @@ func (s *eventService) FollowEvents(ctx context.Context, app cluster.AppName, si
 		}
 		since = max(since, st.Index())
 		select {
-		case <-s.store.Changed(st.Index()):
+		case <-s.Store.Changed(st.Index()):
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}

@@ -16,7 +16,7 @@ func TestExpiryOfPublicCertificates(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	sealer, d := p.sealer, p.store.State().Draft(100)
+	sealer, d := p.Sealer, p.Store.State().Draft(100)
 	put := func(key, text string) {
 		t.Helper()
 		sealed, err := sealer.Seal([]byte(text), filePurpose(key))

@@ -56,14 +56,14 @@ func namingSelf(self cluster.NodeID, next http.Handler) http.Handler {
 func (e *exposition) of(ref string) (all []cluster.Reading, err error) {
 	var n *cluster.Node
 	if ref != "" {
-		if n, err = e.store.State().FindNode(ref); err != nil { // its reason would name other hosts
+		if n, err = e.Store.State().FindNode(ref); err != nil { // its reason would name other hosts
 			return nil, cluster.NotFound("node", "there is not one host that is called %.60q", ref).WithHint("name it by its ID: paas nodes --json")
 		}
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if n != nil {
-		return append(slices.Clone(e.newest[n.ID]), belonging(e.newest[""], n, e.self)...), nil
+		return append(slices.Clone(e.newest[n.ID]), belonging(e.newest[""], n, e.Self)...), nil
 	}
 	for _, readings := range e.newest {
 		all = append(all, readings...)

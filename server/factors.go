@@ -49,7 +49,7 @@ func (s *peopleService) caller(ctx context.Context, message string) (*cluster.Us
 		return nil, cluster.Errorf(cluster.KindForbidden, "no_person", "%s", message).Because("this token is no person's login").
 			WithHint("log in as yourself: an owner sends you an invitation with paas users invite NAME")
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +86,7 @@ func (s *peopleService) StartCodes(ctx context.Context) (*api.StartedCodes, erro
 	if err != nil {
 		return nil, err
 	}
-	issuer := "paas " + string(s.store.State().Settings().Domain)
+	issuer := "paas " + string(s.Store.State().Settings().Domain)
 	return &api.StartedCodes{Key: cluster.Redacted(key.Text()), URL: cluster.Redacted(key.URL(issuer, string(u.Name))), Ticket: text, ExpiresAt: until}, nil
 }
 
@@ -108,7 +108,7 @@ func (s *peopleService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*a
 	if made.User != u.Name || step == 0 {
 		return nil, wrongCode(cluster.KindForbidden, "nothing is changed").WithHint("type what the app shows now; if it is always wrong, set the clock of its device")
 	}
-	sealed, err := s.sealer.Seal(made.Key, codesPurpose(u.Name))
+	sealed, err := s.Sealer.Seal(made.Key, codesPurpose(u.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func wrongCode(kind cluster.Kind, message string) *cluster.Error {
 func (s *peopleService) setCodes(ctx context.Context, u *cluster.User, p cluster.Proof, c *cluster.Codes) (*api.RecoveryCodes, error) {
 	codes, hashes := identity.NewRecoveryCodes()
 	c.Recovery = hashes
-	if _, err := s.store.Propose(ctx, command.SetCodes{By: s.by(ctx), Name: u.Name, Proof: p, Codes: c}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetCodes{By: s.By(ctx), Name: u.Name, Proof: p, Codes: c}); err != nil {
 		return nil, err
 	}
 	out := &api.RecoveryCodes{}
@@ -158,7 +158,7 @@ func (s *peopleService) TurnOffCodes(ctx context.Context, in api.Code) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, command.SetCodes{By: s.by(ctx), Name: u.Name, Proof: p})
+	_, err = s.Store.Propose(ctx, command.SetCodes{By: s.By(ctx), Name: u.Name, Proof: p})
 	return err
 }
 
@@ -183,7 +183,7 @@ func (s *peopleService) proven(ctx context.Context, code cluster.Redacted) (*clu
 
 // proofOf returns what a code of a person proves; nil if it is wrong.
 func (s *peopleService) proofOf(u *cluster.User, typed cluster.Redacted) (*cluster.Proof, error) {
-	key, err := s.sealer.Open(u.Codes.Secret, codesPurpose(u.Name))
+	key, err := s.Sealer.Open(u.Codes.Secret, codesPurpose(u.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -214,14 +214,14 @@ func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession)
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
 	}
-	if err := s.awaitState(ctx); err != nil {
+	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
 	var shown rightPassword
 	if err := s.redeem(ticketFactor, in.Ticket, &shown); err != nil {
 		return nil, err
 	}
-	u, err := s.store.State().User(shown.User)
+	u, err := s.Store.State().User(shown.User)
 	if err != nil || u.Codes == nil || shown.User != in.User || subtle.ConstantTimeCompare(shown.Hash, passwordMark(u)) != 1 {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "you are not logged in").Because("the login was changed in the meantime").
 			WithHint("begin again with the password")
@@ -231,7 +231,7 @@ func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession)
 		return nil, err
 	}
 	if p == nil {
-		if _, err := s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: "user.wrongcode", Target: string(u.Name), Text: "wrong code after the right password of " + string(u.Name)}); err != nil {
+		if _, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "user.wrongcode", Target: string(u.Name), Text: "wrong code after the right password of " + string(u.Name)}); err != nil {
 			return nil, err
 		}
 		return nil, wrongCode(cluster.KindUnauthenticated, "you are not logged in").WithHint("type what the app shows now, or a recovery code")
@@ -246,7 +246,7 @@ func (s *peopleService) ResetLogin(ctx context.Context, name cluster.UserName) (
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, command.ResetLogin{By: s.by(ctx), Name: name, Keep: api.ActorFrom(ctx).Token}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.ResetLogin{By: s.By(ctx), Name: name, Keep: api.ActorFrom(ctx).Token}); err != nil {
 		return nil, err
 	}
 	return s.InviteUser(ctx, name)

@@ -7,6 +7,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // fleetConfig configures a Fleet.
@@ -18,13 +19,13 @@ type fleetConfig struct {
 }
 
 // newFleet returns a Fleet. It starts nothing.
-func newFleet(p *control, c fleetConfig) *fleet {
+func newFleet(p *control.Plane, c fleetConfig) *fleet {
 	if c.Samples == nil {
 		c.Samples = func(cluster.NodeID, []cluster.Reading, time.Time) {}
 	}
 	return &fleet{
-		control: p, welcome: c.Welcome, measured: c.Samples,
-		assign: newAssigner(p), crashLogs: newEvidence(), spaces: newSpaces(p.self), lives: newLives(), loads: newLoads(),
+		Plane: p, welcome: c.Welcome, measured: c.Samples,
+		assign: newAssigner(p), crashLogs: newEvidence(), spaces: newSpaces(p.Self), lives: newLives(), loads: newLoads(),
 		canaries: newComparisons(), misfits: newMisfits(), oneOffs: &oneOffs{}, volumes: &volumeReports{},
 		routed:  make(chan struct{}, 1),
 		heard:   make(chan struct{}, 1),
@@ -35,25 +36,25 @@ func newFleet(p *control, c fleetConfig) *fleet {
 }
 
 // Part returns the loops and API services for nodes and scheduling.
-func (f *fleet) Part() part {
-	return part{
-		leading: []layer{
-			{name: "scheduler", run: (&planner{control: f.control, fleet: f}).Run},
-			{name: "assignments", run: f.assign.Run},
-			{name: "leases", run: f.leases},
-			{name: "space", run: (&diskWatch{f.control, f.spaces}).Run},
+func (f *fleet) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{
+			{Name: "scheduler", Run: (&planner{Plane: f.Plane, fleet: f}).Run},
+			{Name: "assignments", Run: f.assign.Run},
+			{Name: "leases", Run: f.leases},
+			{Name: "space", Run: (&diskWatch{f.Plane, f.spaces}).Run},
 		},
 		API: func(s *api.Services) {
-			s.Nodes, s.Usage = &nodeService{f.control, f}, &usageService{f.control, f.loads}
+			s.Nodes, s.Usage = &nodeService{f.Plane, f}, &usageService{f.Plane, f.loads}
 		},
 		Metrics: f.volumes.readings,
 	}
 }
 
 // DiskGuard returns the loop that calls trim when this server's disk fills, and stopBuilds when it is full.
-func (f *fleet) DiskGuard(stopBuilds func(cause *cluster.Error), trim func(context.Context) error) part {
-	guard := &ownDisk{control: f.control, spaces: f.spaces, stop: stopBuilds, trim: trim}
-	return part{always: []layer{{name: "own disk", run: guard.Run}}}
+func (f *fleet) DiskGuard(stopBuilds func(cause *cluster.Error), trim func(context.Context) error) control.Part {
+	guard := &ownDisk{Plane: f.Plane, spaces: f.spaces, stop: stopBuilds, trim: trim}
+	return control.Part{Always: []control.Loop{{Name: "own disk", Run: guard.Run}}}
 }
 
 // Assigner returns the source of each node's assignments and routes.

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -41,25 +42,25 @@ const (
 // passed on to it by the others, whole, with the caller's own credentials: it is the
 // leader that judges them.
 type forwarder struct {
-	*control
-	book  *book
+	*control.Plane
+	book  *control.AddressBook
 	local http.Handler
 	proxy *httputil.ReverseProxy
 }
 
-func newForwarder(c *control, b *book, local http.Handler, d *mesh.Dialer, log *slog.Logger) *forwarder {
-	t := d.Transport("http/1.1", peerDialTime)
+func newForwarder(c *control.Plane, b *control.AddressBook, local http.Handler, d *mesh.Dialer, log *slog.Logger) *forwarder {
+	t := d.Transport("http/1.1", control.PeerDialTime)
 	t.ResponseHeaderTimeout = 0 // a change may wait for its turn
-	f := &forwarder{control: c, book: b, local: local}
+	f := &forwarder{Plane: c, book: b, local: local}
 	f.proxy = &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.Out.URL.Scheme, r.Out.Host = "https", r.In.Host
 			r.Out.Header.Set(api.HeaderSource, r.In.RemoteAddr)
 		},
-		Transport:     &toLeader{control: c, transport: t},
+		Transport:     &toLeader{Plane: c, transport: t},
 		FlushInterval: -1, // answers are streams
 		ModifyResponse: func(resp *http.Response) error {
-			leader, err := c.store.State().Node(cluster.NodeID(resp.Request.URL.Host))
+			leader, err := c.Store.State().Node(cluster.NodeID(resp.Request.URL.Host))
 			if err != nil {
 				return nil // it has not registered yet
 			}
@@ -73,8 +74,8 @@ func newForwarder(c *control, b *book, local http.Handler, d *mesh.Dialer, log *
 
 // ServeHTTP implements http.Handler.
 func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	id, role, node := peerOf(r)
-	passed := node && role == identity.RoleServer && !f.book.refuses(id)
+	id, role, node := control.PeerOf(r)
+	passed := node && role == identity.RoleServer && !f.book.IsRemoved(id)
 	source := r.Header.Get(api.HeaderSource)
 	r.Header.Del(api.HeaderSource)
 	if source != "" && r.TLS == nil { // the dashboard's, in this process
@@ -89,11 +90,11 @@ func (f *forwarder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f.local.ServeHTTP(w, r)
 		return
 	}
-	at, err := f.helm(r.Context(), api.Patience(r, holdTime))
+	at, err := f.AwaitLeader(r.Context(), api.Patience(r, holdTime))
 	switch {
 	case err != nil:
 		refuse(w, r, err)
-	case at.tenure != nil:
+	case at.Term != nil:
 		f.lead(w, r)
 	default:
 		f.proxy.ServeHTTP(w, r)
@@ -121,7 +122,7 @@ func (f *forwarder) lead(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if body.read.Load() { // what is left of it alone is no request
-		refuse(w, r, errNotLeading)
+		refuse(w, r, control.ErrNotLeading)
 		return
 	}
 	body.attach(r)
@@ -141,7 +142,7 @@ func refuse(w http.ResponseWriter, r *http.Request, err error) {
 // asLeader serves what another server passed on, or says at once that it should look
 // for another leader.
 func (f *forwarder) asLeader(w http.ResponseWriter, r *http.Request) {
-	if tenure, _ := f.currentTerm(); tenure != nil {
+	if tenure, _ := f.CurrentTerm(); tenure != nil {
 		if r.Header.Get("Upgrade") != "" {
 			f.local.ServeHTTP(w, r)
 			return
@@ -156,7 +157,7 @@ func (f *forwarder) asLeader(w http.ResponseWriter, r *http.Request) {
 
 // toLeader is the forwarder's http.RoundTripper.
 type toLeader struct {
-	*control
+	*control.Plane
 	transport http.RoundTripper
 }
 
@@ -170,13 +171,13 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 	hold, cancel := context.WithTimeout(req.Context(), holdTime)
 	defer cancel()
 	for {
-		at, err := t.helm(hold, api.Patience(req, holdTime))
+		at, err := t.AwaitLeader(hold, api.Patience(req, holdTime))
 		if err != nil {
 			return nil, err
 		}
-		id := at.other
-		if at.tenure != nil {
-			id = t.self // it leads by now: the same way, through its own port
+		id := at.Other
+		if at.Term != nil {
+			id = t.Self // it leads by now: the same way, through its own port
 		}
 		late := lateTime
 		if safe(req.Method) {
@@ -199,11 +200,11 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 		if err == nil {
 			_ = resp.Body.Close() // it has none
 			if body.read.Load() { // it was slow to say so, and what it was sent is gone
-				return nil, unanswered(req, id, &mesh.NotSentError{Err: errNotLeading})
+				return nil, unanswered(req, id, &mesh.NotSentError{Err: control.ErrNotLeading})
 			}
 		}
 		if wait.Sleep(hold, holdPause) != nil {
-			return nil, unanswered(req, id, &mesh.NotSentError{Err: errors.Join(err, errNotLeading)})
+			return nil, unanswered(req, id, &mesh.NotSentError{Err: errors.Join(err, control.ErrNotLeading)})
 		}
 	}
 }
@@ -211,19 +212,19 @@ func (t *toLeader) RoundTrip(req *http.Request) (*http.Response, error) {
 // whileLeads returns ctx, ended as well when another server than at is known to lead for
 // the time late, or none is for holdTime: a leader that fell silent, with its host or its
 // network, will not answer what was passed to it. end frees it.
-func (t *toLeader) whileLeads(ctx context.Context, at helmsman, late time.Duration) (_ context.Context, end context.CancelFunc) {
+func (t *toLeader) whileLeads(ctx context.Context, at control.Leader, late time.Duration) (_ context.Context, end context.CancelFunc) {
 	ctx, end = context.WithCancel(ctx)
-	was := at.other
+	was := at.Other
 	go func() {
 		defer end()
 		for {
 			select {
-			case <-at.gone:
+			case <-at.Changed:
 			case <-ctx.Done():
 				return
 			}
-			now, err := t.helm(ctx, holdTime)
-			if err != nil || now.other != was {
+			now, err := t.AwaitLeader(ctx, holdTime)
+			if err != nil || now.Other != was {
 				_ = wait.Sleep(ctx, late) // its end is the same
 				return
 			}

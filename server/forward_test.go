@@ -24,7 +24,7 @@ func TestHalfABodyIsSentToNobody(t *testing.T) {
 		tries int
 	}{{"said at once", false, 2}, {"said late", true, 1}} {
 		tries := 0
-		to := &toLeader{control: newTestPlane(t), transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+		to := &toLeader{Plane: newTestPlane(t), transport: roundTripper(func(r *http.Request) (*http.Response, error) {
 			tries++
 			if tries == 1 {
 				if c.reads {

@@ -34,8 +34,8 @@ func TestATerminalThroughAFollowerEnds(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	h.await("the server leads", func() bool {
-		at, err := h.server.helm(t.Context(), holdTime)
-		return err == nil && at.tenure != nil
+		at, err := h.server.AwaitLeader(t.Context(), holdTime)
+		return err == nil && at.Term != nil
 	})
 	body := endedBody{make(chan struct{})}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -43,7 +43,7 @@ func TestATerminalThroughAFollowerEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	resp, err := (&toLeader{control: h.server.control, transport: switching{body}}).RoundTrip(req)
+	resp, err := (&toLeader{Plane: h.server.Plane, transport: switching{body}}).RoundTrip(req)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func (m *measurements) fill(ctx context.Context) error {
 		floor, known = newest, err == nil
 	}
 	if err := m.wasAway(floor); err != nil {
-		m.log.Warn("measurements of the time in which this server was away are not copied", "err", err)
+		m.Log.Warn("measurements of the time in which this server was away are not copied", "err", err)
 	}
 	for ctx.Err() == nil {
 		part, ok := m.newestPart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
@@ -65,7 +65,7 @@ func (m *measurements) fill(ctx context.Context) error {
 			continue
 		}
 		if err := m.copyFrom(ctx, part); err != nil {
-			m.log.Debug("a gap in the measurements waits", "err", err)
+			m.Log.Debug("a gap in the measurements waits", "err", err)
 			delay := fillPause
 			if errors.Is(err, telemetry.ErrFull) {
 				delay = historyPause
@@ -110,8 +110,8 @@ func (m *measurements) copyFrom(ctx context.Context, g gap) error {
 	var errs []error
 	var samples, lines int64
 	asked := 0
-	for _, id := range m.imageServers() {
-		if id == m.self {
+	for _, id := range m.NearestServers() {
+		if id == m.Self {
 			continue
 		}
 		n, err := m.copySamples(ctx, id, g)
@@ -129,13 +129,13 @@ func (m *measurements) copyFrom(ctx context.Context, g gap) error {
 		return errors.Join(errs...)
 	}
 	if samples+lines > 0 {
-		m.log.Info("missing measurements copied from other servers", "samples", samples, "lines", lines, "span", time.Duration(g.to-g.from)*time.Millisecond)
+		m.Log.Info("missing measurements copied from other servers", "samples", samples, "lines", lines, "span", time.Duration(g.to-g.from)*time.Millisecond)
 	}
 	return nil
 }
 
 func (m *measurements) copySamples(ctx context.Context, id cluster.NodeID, g gap) (int64, error) {
-	resp, err := m.peers.ask(ctx, id, http.MethodGet, fmt.Sprintf("/measurements?from=%d&to=%d", g.from, g.to), nil)
+	resp, err := m.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements?from=%d&to=%d", g.from, g.to), nil)
 	if err != nil {
 		return 0, err
 	}
@@ -149,7 +149,7 @@ func (m *measurements) copyLines(ctx context.Context, id cluster.NodeID, g gap) 
 		if err != nil {
 			return all, err
 		}
-		resp, err := m.peers.ask(ctx, id, http.MethodPost, "/measurements/search", bytes.NewReader(text))
+		resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements/search", bytes.NewReader(text))
 		if err != nil {
 			return all, err
 		}

@@ -15,6 +15,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -31,7 +32,7 @@ const (
 
 // gitServer serves the apps' repositories over smart HTTP.
 type gitServer struct {
-	*control
+	*control.Plane
 	repos    *git.Repositories
 	deployer *deployer
 	copies   *copier
@@ -80,11 +81,11 @@ func (g *gitServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // open returns the repository of an app that is not being destroyed.
 func (g *gitServer) open(ctx context.Context, name cluster.AppName) (string, *cluster.App, error) {
-	_, app, err := g.app(ctx, name)
+	_, app, err := g.FindApp(ctx, name)
 	if cluster.KindOf(err) == cluster.KindNotFound {
 		var e *cluster.Error
 		errors.As(err, &e)
-		if now := g.store.State().Called(name); now != name {
+		if now := g.Store.State().Called(name); now != name {
 			return "", nil, e.WithHint("lead the remote there: paas git remote -a " + string(now))
 		}
 		return "", nil, e.WithHint("make it with: paas apps create " + string(name))
@@ -102,7 +103,7 @@ func (g *gitServer) open(ctx context.Context, name cluster.AppName) (string, *cl
 // current makes sure that a repository is what was acknowledged, before it is served.
 func (g *gitServer) current(ctx context.Context, app *cluster.App, repo string) error {
 	var err error
-	if g.store.State().Repository(app.Name) == nil {
+	if g.Store.State().Repository(app.Name) == nil {
 		err = g.adopt(ctx, app, repo)
 	} else {
 		err = g.copies.align(ctx, app.Name)
@@ -116,7 +117,7 @@ func (g *gitServer) current(ctx context.Context, app *cluster.App, repo string) 
 
 // behind says that a repository lacks something that another server may have.
 func (g *gitServer) behind(app *cluster.App, err error) error {
-	g.log.Warn("a repository cannot be served yet", "app", string(app.Name), "err", err)
+	g.Log.Warn("a repository cannot be served yet", "app", string(app.Name), "err", err)
 	return cluster.Errorf(cluster.KindUnavailable, "git_behind", "the git history of %s is not complete on this server", app.Name).
 		Because("the servers that have the rest do not answer").WithHint("see which servers run with: paas nodes; then try again").Wrap(err)
 }
@@ -125,7 +126,7 @@ func (g *gitServer) behind(app *cluster.App, err error) error {
 func (g *gitServer) sweep() error {
 	keys := sync.OnceValue(func() map[cluster.AppKey]bool { // when the repositories are listed, not before
 		all := map[cluster.AppKey]bool{}
-		for app := range g.store.State().Apps() {
+		for app := range g.Store.State().Apps() {
 			all[app.Key()] = true
 		}
 		return all
@@ -137,7 +138,7 @@ func (g *gitServer) sweep() error {
 func (g *gitServer) refuse(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
-		g.log.Error("git request met an internal error", "err", err)
+		g.Log.Error("git request met an internal error", "err", err)
 		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: the server's log says more")
 	}
 	tellGit(w, e)
@@ -208,14 +209,14 @@ func (g *gitServer) receive(w http.ResponseWriter, r *http.Request, app *cluster
 		return
 	}
 	defer readRest(w, r)
-	tenure, _ := g.currentTerm()
+	tenure, _ := g.CurrentTerm()
 	if tenure == nil {
-		g.refuse(w, errNotLeading)
+		g.refuse(w, control.ErrNotLeading)
 		return
 	}
 	ctx, cancel := context.WithCancelCause(context.WithoutCancel(r.Context()))
 	defer cancel(nil)
-	defer context.AfterFunc(tenure, func() { cancel(errNotLeading) })() // what comes of it is the next leader's to say
+	defer context.AfterFunc(tenure, func() { cancel(control.ErrNotLeading) })() // what comes of it is the next leader's to say
 	p := &push{actor: api.ActorFrom(ctx), app: app.Name, repo: repo, gone: ctx.Done(), cancel: cancel, why: func() error { return context.Cause(ctx) }}
 	defer context.AfterFunc(r.Context(), p.hangUp)()
 	secret := g.expect(p)
@@ -225,7 +226,7 @@ func (g *gitServer) receive(w http.ResponseWriter, r *http.Request, app *cluster
 	out := answerTo(w, p.hangUp, func() error {
 		err := g.acknowledge(ctx, app, p)
 		if err != nil {
-			g.log.Warn("push not acknowledged", "app", string(p.app), "err", err)
+			g.Log.Warn("push not acknowledged", "app", string(p.app), "err", err)
 		}
 		return err
 	})
@@ -251,7 +252,7 @@ func (g *gitServer) serve(ctx context.Context, out *flushWriter, body io.Reader,
 	err := git.Run(ctx, cmd)
 	if err != nil && ctx.Err() == nil {
 		// What the user must know, git itself has said; this is for the operator.
-		g.log.Debug("git child ended", "err", err, "stderr", plain(stderr.String()))
+		g.Log.Debug("git child ended", "err", err, "stderr", control.PlainLine(stderr.String()))
 	}
 	switch {
 	case err == nil && !out.mute:
@@ -259,7 +260,7 @@ func (g *gitServer) serve(ctx context.Context, out *flushWriter, body io.Reader,
 		panic(http.ErrAbortHandler)
 	default:
 		reason, _, _ := strings.Cut(strings.TrimPrefix(stderr.String(), "fatal: "), "\n")
-		g.refuse(out.w, cluster.Invalid("git", "git did not take the request").Because("%.300s", plain(reason)))
+		g.refuse(out.w, cluster.Invalid("git", "git did not take the request").Because("%.300s", control.PlainLine(reason)))
 	}
 }
 

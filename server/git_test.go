@@ -316,7 +316,7 @@ func (h *host) deployment(app cluster.AppName) *cluster.Deployment {
 	h.t.Helper()
 	var last *cluster.Deployment
 	h.await("the deployment ends", func() bool {
-		for x := range h.server.store.State().Deployments(app) {
+		for x := range h.server.Store.State().Deployments(app) {
 			last = x
 		}
 		return last != nil && last.State.Ended()
@@ -375,7 +375,7 @@ func TestGitHangUpAfterTheReleaseRefusesWithTheDeploy(t *testing.T) {
 // active is the app's deployment under way.
 func (h *host) active(app cluster.AppName) cluster.DeploymentID {
 	h.t.Helper()
-	x := h.server.store.State().ActiveDeployment(app)
+	x := h.server.Store.State().ActiveDeployment(app)
 	if x == nil {
 		h.t.Fatal("no deployment is under way")
 	}

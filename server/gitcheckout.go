@@ -37,5 +37,5 @@ func (c *copier) recall(ctx context.Context, app *cluster.App, repo, commit stri
 		return err
 	}
 	defer leave()
-	return c.obtain(ctx, app, repo, []string{commit}, c.serversLeaderFirst()...)
+	return c.obtain(ctx, app, repo, []string{commit}, c.ServersLeaderFirst()...)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 	"paas/store/command"
 	"paas/wait"
@@ -27,9 +28,9 @@ import (
 // that was acknowledged. Where a server's refs are ahead of the state, a push was not
 // acknowledged: they go back.
 type copier struct {
-	*control
+	*control.Plane
 	git   *gitServer
-	peers *peering
+	peers *control.Peering
 	turns *queue // one change of a repository's copy at a time
 }
 
@@ -55,27 +56,27 @@ func wants(st *cluster.State, app *cluster.App) wanted {
 // Run aligns all repositories, whether this server leads or not, until ctx ends.
 func (c *copier) Run(ctx context.Context) error {
 	select {
-	case <-c.hasCaughtUp(): // an older state would have repositories removed
+	case <-c.CaughtUp(): // an older state would have repositories removed
 	case <-ctx.Done():
 		return nil
 	}
 	done := map[cluster.AppName]wanted{}
 	for failures := 0; ; {
-		st := c.store.State()
+		st := c.Store.State()
 		err := c.pass(ctx, st, done)
 		if ctx.Err() != nil {
 			return nil
 		}
 		if err != nil {
 			failures++
-			c.log.Warn("git repositories are not yet what they should be", "err", err)
+			c.Log.Warn("git repositories are not yet what they should be", "err", err)
 			if wait.Sleep(ctx, wait.Backoff(failures)) != nil {
 				return nil
 			}
 			continue
 		}
 		failures = 0
-		if c.newer(ctx, st, time.Hour) != nil {
+		if c.AwaitChange(ctx, st, time.Hour) != nil {
 			return nil
 		}
 	}
@@ -99,7 +100,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 		}
 		done[app.Name] = now
 		if err := c.git.repos.Compact(ctx, c.git.repos.Path(app.Key())); err != nil && ctx.Err() == nil { // no request waits for it
-			c.log.Warn("packs of a repository were not put together", "app", string(app.Name), "err", err)
+			c.Log.Warn("packs of a repository were not put together", "app", string(app.Name), "err", err)
 		}
 	}
 	before := len(done)
@@ -121,7 +122,7 @@ func (c *copier) align(ctx context.Context, name cluster.AppName) error {
 	if err != nil || record == nil {
 		return err
 	}
-	if _, err := os.Stat(c.git.repos.Path(app.Key())); err != nil && len(record.Refs) == 0 && wants(c.store.State(), app).promised == "" {
+	if _, err := os.Stat(c.git.repos.Path(app.Key())); err != nil && len(record.Refs) == 0 && wants(c.Store.State(), app).promised == "" {
 		return nil //nolint:nilerr // it is made when there is something to put into it
 	}
 	repo, err := c.git.repos.Open(ctx, app)
@@ -132,7 +133,7 @@ func (c *copier) align(ctx context.Context, name cluster.AppName) error {
 	if errors.Is(err, errDamaged) && ctx.Err() == nil { // a look that was broken off says nothing
 		err = c.renew(ctx, app, repo, err)
 	}
-	if errors.Is(err, errLost) && c.store.Leading() {
+	if errors.Is(err, errLost) && c.Store.Leading() {
 		if err := c.giveUp(ctx, app, repo, err); err != nil {
 			return err
 		}
@@ -143,7 +144,7 @@ func (c *copier) align(ctx context.Context, name cluster.AppName) error {
 
 // recorded is an app and its refs, if it is there to stay.
 func (c *copier) recorded(name cluster.AppName) (*cluster.App, *cluster.Repository, error) {
-	st := c.store.State()
+	st := c.Store.State()
 	app, err := st.App(name)
 	if err != nil || app.Destroying {
 		return nil, nil, nil //nolint:nilerr // its repository goes with it
@@ -172,10 +173,10 @@ func (c *copier) follow(ctx context.Context, app *cluster.App, repo string) erro
 	}
 	moves := git.Differences(refs, record, owned)
 	tips := tipsOf(moves)
-	if tip := wants(c.store.State(), now).promised; tip != "" {
+	if tip := wants(c.Store.State(), now).promised; tip != "" {
 		tips = append(tips, tip)
 	}
-	if err := c.obtain(ctx, app, repo, tips, c.serversLeaderFirst()...); err != nil {
+	if err := c.obtain(ctx, app, repo, tips, c.ServersLeaderFirst()...); err != nil {
 		return err
 	}
 	err = c.git.repos.MoveRefs(ctx, repo, moves)
@@ -252,7 +253,7 @@ func (c *copier) renew(ctx context.Context, app *cluster.App, repo string, why e
 	if len(c.git.claims(repo)) > 0 {
 		return why // pushes under way would lose their ground
 	}
-	c.log.Warn("a repository is damaged, it is copied anew", "app", string(app.Name), "err", why)
+	c.Log.Warn("a repository is damaged, it is copied anew", "app", string(app.Name), "err", why)
 	dir, err := os.MkdirTemp(c.git.tmp, "repository-")
 	if err != nil {
 		return fmt.Errorf("make a directory for a copy: %w", err)
@@ -280,7 +281,7 @@ func (c *copier) giveUp(ctx context.Context, app *cluster.App, repo string, why 
 		return errors.Join(why, err)
 	}
 	var moves []cluster.RefMove
-	for _, m := range git.Differences(refs, c.store.State().Repository(app.Name), c.git.claims(repo)) {
+	for _, m := range git.Differences(refs, c.Store.State().Repository(app.Name), c.git.claims(repo)) {
 		if m.New != "" && !c.git.repos.Complete(ctx, repo, []string{m.New}) {
 			moves = append(moves, cluster.RefMove{Name: m.Name, Old: m.New, New: m.Old})
 		}
@@ -288,11 +289,11 @@ func (c *copier) giveUp(ctx context.Context, app *cluster.App, repo string, why 
 	if len(moves) == 0 {
 		return why // the deployment under way has no way back into git: it is told when it ends
 	}
-	if _, err := c.store.Propose(ctx, command.MoveRefs{By: platform(), App: app.Name, Born: app.CreatedAt, Moves: moves}); err != nil {
+	if _, err := c.Store.Propose(ctx, command.MoveRefs{By: control.Platform(), App: app.Name, Born: app.CreatedAt, Moves: moves}); err != nil {
 		return err
 	}
-	c.log.Error("git history was lost, no server has it; push it again", "app", string(app.Name), "refs", len(moves), "err", why)
-	_, err = c.store.Propose(ctx, command.Audit{By: platform(), Action: "git.lost", App: app.Name, Target: string(app.Name),
+	c.Log.Error("git history was lost, no server has it; push it again", "app", string(app.Name), "refs", len(moves), "err", why)
+	_, err = c.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "git.lost", App: app.Name, Target: string(app.Name),
 		Text: fmt.Sprintf("%d branches or tags went back: no server has what was pushed to them", len(moves))})
 	return err
 }

@@ -158,13 +158,13 @@ func TestLeadChangesDuringAPush(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.await("the push rolls out", func() bool { return strings.Contains(out.String(), "Rolling out v1") })
-	if err := g[first].server.store.Step(t.Context()); err != nil {
+	if err := g[first].server.Store.Step(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if err := push.Wait(); err == nil {
 		t.Errorf("a server that does not lead acknowledged a push:\n%s", out)
 	}
-	g.await("another leads", func() bool { now, _ := g[first].server.currentTerm(); return now == nil })
+	g.await("another leads", func() bool { now, _ := g[first].server.CurrentTerm(); return now == nil })
 	next, _ := g.leader()
 	if refs := c.refs(); refs != "" {
 		t.Errorf("the branch moved before its release served: %s", refs)

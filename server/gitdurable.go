@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"paas/identity"
+	"paas/server/control"
 )
 
 // accept notes what a push was granted. git moves the refs after that and tells the
@@ -47,7 +48,7 @@ func (p *push) settle() error {
 	for _, u := range p.granted() {
 		for dir := filepath.Dir(u.Name); ; dir = filepath.Dir(dir) { // a ref's folders may be new
 			if err := syncOnce(done, filepath.Join(p.repo, dir)); err != nil {
-				return fmt.Errorf("keep %s: %w", plain(u.Name), err)
+				return fmt.Errorf("keep %s: %w", control.PlainLine(u.Name), err)
 			}
 			if !strings.Contains(dir, "/") {
 				break

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/api"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -60,7 +61,7 @@ func GitHook(args []string, stdin io.Reader, stdout io.Writer) int {
 	}
 	code, err := runHook(stdin, stdout)
 	if err != nil {
-		_, _ = fmt.Fprintf(stdout, " !     the push was not deployed: %s\n", plain(err.Error()))
+		_, _ = fmt.Fprintf(stdout, " !     the push was not deployed: %s\n", control.PlainLine(err.Error()))
 		return 1
 	}
 	return code
@@ -178,7 +179,7 @@ func (h *hookServer) Run(ctx context.Context) error {
 				return nil
 			}
 			if err != nil { // out of file descriptors: the hook refuses its push
-				h.git.log.Warn("git hook was not accepted", "err", err)
+				h.git.Log.Warn("git hook was not accepted", "err", err)
 				_ = wait.Sleep(ctx, 100*time.Millisecond) // the next Accept sees the end
 				continue
 			}
@@ -215,7 +216,7 @@ func (h *hookServer) answer(ctx context.Context, conn net.Conn) {
 	}
 	p, done := h.git.expected(req.Push)
 	if p == nil {
-		h.git.log.Warn("git hook of an unknown push was refused")
+		h.git.Log.Warn("git hook of an unknown push was refused")
 		return
 	}
 	defer done()

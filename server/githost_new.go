@@ -4,13 +4,14 @@ import (
 	"context"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 )
 
 // gitConfig configures a Host.
 type gitConfig struct {
 	Deployer *deployer
-	Peers    *peering
+	Peers    *control.Peering
 	// Dir holds the repositories, and HookDir the hook that git runs before it accepts a push.
 	Dir, HookDir, TempDir string
 	// Socket is the path at which the hook reaches the server.
@@ -18,28 +19,28 @@ type gitConfig struct {
 }
 
 // newGitServer returns a Host, and opens the socket of its hook. Call RunHooks or Close.
-func newGitServer(p *control, c gitConfig) (*gitServer, error) {
+func newGitServer(p *control.Plane, c gitConfig) (*gitServer, error) {
 	listener, path, remove, err := listenHooks(c.Socket)
 	if err != nil {
 		return nil, err
 	}
 	g := &gitServer{
-		control: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
-		repos: &git.Repositories{Dir: c.Dir, Hooks: c.HookDir, Log: p.log},
+		Plane: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
+		repos: &git.Repositories{Dir: c.Dir, Hooks: c.HookDir, Log: p.Log},
 	}
-	g.copies = &copier{control: p, git: g, peers: c.Peers, turns: newQueue()}
+	g.copies = &copier{Plane: p, git: g, peers: c.Peers, turns: newQueue()}
 	g.hooks = &hookServer{git: g, listen: listener, remove: remove}
 	return g, nil
 }
 
 // Part returns the loop and the routes that replicate repositories between servers.
-func (g *gitServer) Part() part {
-	return part{
-		always: []layer{{name: "copies", run: g.copies.Run}},
-		routes: []peerRoute{
-			serverRoute("POST /git/{app}/pack", g.copies.servePack),
-			serverRoute("POST /git/{app}/copy", g.copies.serveCopy),
-			serverRoute("POST /git/{app}/large", g.copies.serveLarge),
+func (g *gitServer) Part() control.Part {
+	return control.Part{
+		Always: []control.Loop{{Name: "copies", Run: g.copies.Run}},
+		Routes: []control.PeerRoute{
+			control.ServerRoute("POST /git/{app}/pack", g.copies.servePack),
+			control.ServerRoute("POST /git/{app}/copy", g.copies.serveCopy),
+			control.ServerRoute("POST /git/{app}/large", g.copies.serveLarge),
 		},
 	}
 }

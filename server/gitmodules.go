@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -31,9 +32,9 @@ func (g *gitServer) wholeTree(ctx context.Context, app *cluster.App, repo, commi
 func missingModules(app cluster.AppName, modules []git.Module) *cluster.Error {
 	var named []string
 	for _, m := range modules[:min(namedModules, len(modules))] {
-		text := fmt.Sprintf("%s (commit %.7s", plain(m.Path), m.Commit)
+		text := fmt.Sprintf("%s (commit %.7s", control.PlainLine(m.Path), m.Commit)
 		if m.URL != "" {
-			text += " of " + plain(withoutUser(m.URL))
+			text += " of " + control.PlainLine(withoutUser(m.URL))
 		}
 		named = append(named, text+")")
 	}

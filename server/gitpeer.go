@@ -16,6 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -86,7 +87,7 @@ func (c *copier) servePack(w http.ResponseWriter, r *http.Request) {
 	repo := c.git.repos.Path(key)
 	known, err := c.knows(r.Context(), repo, in)
 	if err != nil {
-		http.Error(w, plain(err.Error()), http.StatusInternalServerError)
+		http.Error(w, control.PlainLine(err.Error()), http.StatusInternalServerError)
 		return
 	}
 	out := json.NewEncoder(w)
@@ -96,7 +97,7 @@ func (c *copier) servePack(w http.ResponseWriter, r *http.Request) {
 	}
 	ends, err := git.Shallow(repo)
 	if err != nil {
-		http.Error(w, plain(err.Error()), http.StatusInternalServerError)
+		http.Error(w, control.PlainLine(err.Error()), http.StatusInternalServerError)
 		return
 	}
 	if out.Encode(packHead{Shallow: ends, Large: git.HasAnyLarge(repo)}) != nil {
@@ -107,7 +108,7 @@ func (c *copier) servePack(w http.ResponseWriter, r *http.Request) {
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = strings.NewReader(strings.Join(known, "\n")+"\n"), w, &stderr
 	if err := git.Run(r.Context(), cmd); err != nil {
 		if r.Context().Err() == nil {
-			c.log.Warn("objects were not given to another server", "app", string(key), "err", err, "stderr", plain(stderr.String()))
+			c.Log.Warn("objects were not given to another server", "app", string(key), "err", err, "stderr", control.PlainLine(stderr.String()))
 		}
 		panic(http.ErrAbortHandler) // half a pack must not look like a whole one
 	}
@@ -158,7 +159,7 @@ func (c *copier) fetch(ctx context.Context, from cluster.NodeID, app *cluster.Ap
 	}
 	alive := time.AfterFunc(copyStall, cancel)
 	defer alive.Stop()
-	resp, err := c.peers.ask(ctx, from, http.MethodPost, "/git/"+string(app.Key())+"/pack", bytes.NewReader(body))
+	resp, err := c.peers.Request(ctx, from, http.MethodPost, "/git/"+string(app.Key())+"/pack", bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -201,7 +202,7 @@ func (c *copier) take(ctx context.Context, repo string, head packHead, pack io.R
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		return fmt.Errorf("%w: index-pack: %w: %.300s", errDamaged, err, plain(stderr.String()))
+		return fmt.Errorf("%w: index-pack: %w: %.300s", errDamaged, err, control.PlainLine(stderr.String()))
 	}
 	if err := git.SetShallow(repo, head.Shallow); err != nil {
 		return err
@@ -238,7 +239,7 @@ func (l *livelyReader) Read(p []byte) (int, error) {
 func (c *copier) serveCopy(w http.ResponseWriter, r *http.Request) {
 	var in copyRequest
 	name, err := readPeerRequest[cluster.AppName](r, &in)
-	peer := callerOf(r)
+	peer := control.CallerOf(r)
 	if err != nil || peer.ID == "" || !allHashes(in.Tips...) || len(in.Tips) == 0 {
 		http.Error(w, "bad request", http.StatusBadRequest)
 		return
@@ -247,9 +248,9 @@ func (c *copier) serveCopy(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	if err := c.copyFrom(ctx, peer.ID, name, in); err != nil {
 		if ctx.Err() == nil {
-			c.log.Warn("objects of a push were not copied", "app", string(name), "node", string(peer.ID), "err", err)
+			c.Log.Warn("objects of a push were not copied", "app", string(name), "node", string(peer.ID), "err", err)
 		}
-		http.Error(w, plain(err.Error()), http.StatusConflict)
+		http.Error(w, control.PlainLine(err.Error()), http.StatusConflict)
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
@@ -258,7 +259,7 @@ func (c *copier) serveCopy(w http.ResponseWriter, r *http.Request) {
 func (c *copier) copyFrom(ctx context.Context, from cluster.NodeID, name cluster.AppName, in copyRequest) error {
 	waiting, cancel := context.WithTimeout(ctx, indexTime)
 	defer cancel()
-	if err := c.until(waiting, func(st *cluster.State) (bool, error) { return st.Index() >= in.Index, nil }); err != nil {
+	if err := c.Until(waiting, func(st *cluster.State) (bool, error) { return st.Index() >= in.Index, nil }); err != nil {
 		return fmt.Errorf("wait for the state: %w", err)
 	}
 	leave, err := c.turns.enter(ctx, name, "a copy", func(string) {})
@@ -266,7 +267,7 @@ func (c *copier) copyFrom(ctx context.Context, from cluster.NodeID, name cluster
 		return err
 	}
 	defer leave()
-	app, err := c.store.State().App(name)
+	app, err := c.Store.State().App(name)
 	if err != nil {
 		return err
 	}

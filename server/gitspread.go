@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 	"paas/store/command"
 )
@@ -19,43 +20,43 @@ import (
 // behind them, this server included, which holds them already. What the state says
 // of them from then on survives the loss of any minority.
 func (c *copier) spread(ctx context.Context, app *cluster.App, tips []string) error {
-	group := c.voters()
-	if group.wanting() <= 0 || len(tips) == 0 {
+	group := c.Voters()
+	if group.Needed() <= 0 || len(tips) == 0 {
 		return nil // the others come for it by themselves
 	}
-	body, err := json.Marshal(copyRequest{Index: c.store.State().Index(), Born: app.CreatedAt, Tips: tips, Large: git.HasAnyLarge(c.git.repos.Path(app.Key()))})
+	body, err := json.Marshal(copyRequest{Index: c.Store.State().Index(), Born: app.CreatedAt, Tips: tips, Large: git.HasAnyLarge(c.git.repos.Path(app.Key()))})
 	if err != nil {
 		return fmt.Errorf("encode request: %w", err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyTime)
 	defer cancel() // who is slower comes for it by itself
-	answers := make(chan error, len(group.others))
-	for _, id := range group.others {
+	answers := make(chan error, len(group.Others))
+	for _, id := range group.Others {
 		go func() { answers <- c.tell(ctx, id, app.Name, body) }()
 	}
 	held, errs := 0, []string{}
-	for range group.others {
+	for range group.Others {
 		if err := <-answers; err != nil {
 			errs = append(errs, err.Error())
 		} else {
 			held++
 		}
-		if held >= group.wanting() {
+		if held >= group.Needed() {
 			return nil
 		}
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	c.log.Warn("a push did not reach a majority of the servers", "app", string(app.Name), "err", strings.Join(errs, "; "))
+	c.Log.Warn("a push did not reach a majority of the servers", "app", string(app.Name), "err", strings.Join(errs, "; "))
 	return cluster.Errorf(cluster.KindUnavailable, "git_copies", "the push was not kept").
-		Because("%d of %d servers have to hold it, %d can", cluster.Majority(group.all()), group.all(), held+group.self).
+		Because("%d of %d servers have to hold it, %d can", cluster.Majority(group.Count()), group.Count(), held+group.Self).
 		WithHint("see which servers run with: paas nodes; then push again")
 }
 
 // tell asks a server to hold what this one has.
 func (c *copier) tell(ctx context.Context, id cluster.NodeID, app cluster.AppName, body []byte) error {
-	resp, err := c.peers.ask(ctx, id, http.MethodPost, "/git/"+string(app)+"/copy", bytes.NewReader(body))
+	resp, err := c.peers.Request(ctx, id, http.MethodPost, "/git/"+string(app)+"/copy", bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -100,7 +101,7 @@ func (g *gitServer) acknowledge(ctx context.Context, app *cluster.App, p *push) 
 		return err
 	}
 	var moves []cluster.RefMove
-	record := g.store.State().Repository(app.Name)
+	record := g.Store.State().Repository(app.Name)
 	for _, u := range granted {
 		m := u.move()
 		if refs[m.Name] == m.New && record.Hash(m.Name) != m.New { // git has moved it, or says next why not
@@ -110,9 +111,9 @@ func (g *gitServer) acknowledge(ctx context.Context, app *cluster.App, p *push) 
 	if len(moves) == 0 {
 		return nil
 	}
-	ctx, cancel := aside(api.WithActor(ctx, p.actor))
+	ctx, cancel := control.CleanupContext(api.WithActor(ctx, p.actor))
 	defer cancel()
-	_, err = g.store.Propose(ctx, command.MoveRefs{By: g.by(ctx), App: app.Name, Born: app.CreatedAt, Moves: moves})
+	_, err = g.Store.Propose(ctx, command.MoveRefs{By: g.By(ctx), App: app.Name, Born: app.CreatedAt, Moves: moves})
 	return err
 }
 
@@ -125,7 +126,7 @@ func (g *gitServer) adopt(ctx context.Context, app *cluster.App, repo string) er
 	var moves []cluster.RefMove
 	for _, m := range git.Differences(nil, recordOf(app.Name, refs), nil) {
 		if err := m.Validate(); err != nil {
-			g.log.Warn("a ref cannot be kept", "app", string(app.Name), "err", err)
+			g.Log.Warn("a ref cannot be kept", "app", string(app.Name), "err", err)
 			continue
 		}
 		moves = append(moves, m)
@@ -133,7 +134,7 @@ func (g *gitServer) adopt(ctx context.Context, app *cluster.App, repo string) er
 	if err := g.copies.spread(ctx, app, tipsOf(moves)); err != nil {
 		return err
 	}
-	_, err = g.store.Propose(ctx, command.MoveRefs{By: platform(), App: app.Name, Born: app.CreatedAt, Moves: moves})
+	_, err = g.Store.Propose(ctx, command.MoveRefs{By: control.Platform(), App: app.Name, Born: app.CreatedAt, Moves: moves})
 	return err
 }
 

@@ -242,7 +242,7 @@ func (h *host) await(what string, cond func() bool) {
 	h.t.Helper()
 	deadline := time.After(longEnough)
 	for {
-		changed := h.server.store.Changed(h.server.store.State().Index())
+		changed := h.server.Store.Changed(h.server.Store.State().Index())
 		if cond() {
 			return
 		}

@@ -92,7 +92,7 @@ func (m *measurements) inherit(ctx context.Context) (more bool) {
 		rest = time.Since(began)
 	}
 	if err != nil {
-		m.log.Debug("older measurements wait to be copied", "err", err)
+		m.Log.Debug("older measurements wait to be copied", "err", err)
 		rest = historyPause
 	}
 	return wait.Sleep(ctx, rest) == nil
@@ -102,8 +102,8 @@ func (m *measurements) inherit(ctx context.Context) (more bool) {
 // answers.
 func (m *measurements) copyHistory(ctx context.Context, h *history) error {
 	var errs []error
-	for _, id := range m.imageServers() {
-		if id == m.self {
+	for _, id := range m.NearestServers() {
+		if id == m.Self {
 			continue
 		}
 		var err error
@@ -125,7 +125,7 @@ func (m *measurements) copyHistory(ctx context.Context, h *history) error {
 
 // copyBlock copies the newest block of metrics that is missing.
 func (m *measurements) copyBlock(ctx context.Context, id cluster.NodeID, h *history) error {
-	resp, err := m.peers.ask(ctx, id, http.MethodGet, fmt.Sprintf("/measurements/block?before=%d", h.Metrics), nil)
+	resp, err := m.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements/block?before=%d", h.Metrics), nil)
 	if err != nil {
 		return err
 	}

@@ -80,7 +80,7 @@ func (h *host) populate(n int) {
 	}
 	h.eventually("all are up", func() bool {
 		up := 0
-		for x := range h.server.store.State().Nodes() {
+		for x := range h.server.Store.State().Nodes() {
 			if x.State == cluster.NodeUp {
 				up++
 			}
@@ -101,7 +101,7 @@ func (h *host) scaleTo(app cluster.AppName, n int) {
 func (h *host) allRun(app cluster.AppName, n int) {
 	h.t.Helper()
 	h.eventually(fmt.Sprintf("%d replicas run", n), func() bool {
-		well, st := 0, h.server.store.State()
+		well, st := 0, h.server.Store.State()
 		current, _ := st.App(app)
 		for a := range st.AllocationsOf(app) {
 			if a.Desired == cluster.DesiredRun && a.Observed.State == cluster.AllocationHealthy && a.Release == current.Current {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -31,9 +32,9 @@ const (
 // imageCopies brings images to the other servers. A release names an image only once a
 // majority of the servers has it: whoever leads next can run it.
 type imageCopies struct {
-	*control
+	*control.Plane
 	images Images
-	peers  *peering
+	peers  *control.Peering
 }
 
 // ensured is how a copy ended, as servers say it to each other.
@@ -59,7 +60,7 @@ func (c *imageCopies) serveEnsure(w http.ResponseWriter, r *http.Request) {
 		case err := <-done:
 			var end ensured
 			if err != nil {
-				end.Failure = plain(err.Error())
+				end.Failure = control.PlainLine(err.Error())
 			}
 			_ = json.NewEncoder(w).Encode(end) // who left asks again
 			return
@@ -80,7 +81,7 @@ func (c *imageCopies) ensureOn(ctx context.Context, node cluster.NodeID, image c
 	defer cancel()
 	stalled := time.AfterFunc(imageStall, cancel)
 	defer stalled.Stop()
-	resp, err := c.peers.ask(ctx, node, http.MethodPost, "/images/ensure", bytes.NewReader(body))
+	resp, err := c.peers.Request(ctx, node, http.MethodPost, "/images/ensure", bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -121,22 +122,22 @@ type copied struct {
 
 // spread copies an image of this server to the others and returns when a majority of
 // those that vote has it. The rest goes on meanwhile, and gets it once a release names it.
-func (c *imageCopies) spread(ctx context.Context, r *report, image cluster.Image) error {
-	group := c.voters()
-	if group.wanting() <= 0 {
+func (c *imageCopies) spread(ctx context.Context, r *control.Report, image cluster.Image) error {
+	group := c.Voters()
+	if group.Needed() <= 0 {
 		return nil
 	}
-	defer r.timed("copy")()
+	defer r.Timed("copy")()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	ends := make(chan copied, len(group.others)) // nobody waits for the last ones
-	for _, id := range group.others {
+	ends := make(chan copied, len(group.Others)) // nobody waits for the last ones
+	for _, id := range group.Others {
 		go func() { ends <- copied{id, c.insist(ctx, id, image)} }()
 	}
 	have, failed := 0, map[cluster.NodeID]error{}
-	for have < group.wanting() {
-		if len(group.others)-len(failed) < group.wanting() {
-			return c.tooFew(image, have+group.self, group.all(), failed)
+	for have < group.Needed() {
+		if len(group.Others)-len(failed) < group.Needed() {
+			return c.tooFew(image, have+group.Self, group.Count(), failed)
 		}
 		select {
 		case end := <-ends:
@@ -149,7 +150,7 @@ func (c *imageCopies) spread(ctx context.Context, r *report, image cluster.Image
 			return context.Cause(ctx)
 		}
 	}
-	r.step("Image is on %d of %d servers", have+group.self, group.all())
+	r.Step("Image is on %d of %d servers", have+group.Self, group.Count())
 	return nil
 }
 
@@ -170,10 +171,10 @@ func (c *imageCopies) insist(ctx context.Context, node cluster.NodeID, image clu
 
 // tooFew says which servers did not take the image, and why.
 func (c *imageCopies) tooFew(image cluster.Image, have, voters int, failed map[cluster.NodeID]error) error {
-	st := c.store.State()
+	st := c.Store.State()
 	var why []string
 	for _, id := range slices.Sorted(maps.Keys(failed)) {
-		why = append(why, fmt.Sprintf("%s: %v", nodeName(st, id), failed[id]))
+		why = append(why, fmt.Sprintf("%s: %v", control.NodeName(st, id), failed[id]))
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "image_copies", "the image is on %d of %d servers only, and nothing was released", have, voters).
 		Because("%s", strings.Join(why, "; ")).
@@ -184,7 +185,7 @@ func (c *imageCopies) tooFew(image cluster.Image, have, voters int, failed map[c
 // holder keeps this server's images what the state says: it copies those that are
 // missing and drops those that no release names. It runs on every server.
 type holder struct {
-	*control
+	*control.Plane
 	images Images
 }
 
@@ -192,7 +193,7 @@ type holder struct {
 // nothing.
 func (h *holder) Run(ctx context.Context) error {
 	select {
-	case <-h.hasCaughtUp():
+	case <-h.CaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
@@ -201,7 +202,7 @@ func (h *holder) Run(ctx context.Context) error {
 	defer rest.Stop()
 	due, rested := false, false
 	for {
-		st := h.store.State()
+		st := h.Store.State()
 		if named := namedImages(st); st.Bootstrapped() && (kept == nil || !maps.Equal(named, kept)) {
 			kept, due = named, true
 			h.images.Hold(named) // what is missing is copied at once
@@ -209,12 +210,12 @@ func (h *holder) Run(ctx context.Context) error {
 		if due && rested {
 			due, rested = false, false
 			if err := h.images.Retain(ctx, kept); err != nil && ctx.Err() == nil {
-				h.log.Warn("old images were not dropped, the builder tries again", "err", err)
+				h.Log.Warn("old images were not dropped, the builder tries again", "err", err)
 			}
 			rest.Reset(retainPause)
 		}
 		select {
-		case <-h.store.Changed(st.Index()):
+		case <-h.Store.Changed(st.Index()):
 		case <-rest.C:
 			rested = true
 		case <-ctx.Done():

@@ -82,7 +82,7 @@ func (h *host) has(image cluster.Image) bool {
 // imageOf is the image of an app's newest release.
 func (h *host) imageOf(app cluster.AppName) cluster.Image {
 	h.t.Helper()
-	st := h.server.store.State()
+	st := h.server.Store.State()
 	a, err := st.App(app)
 	if err != nil {
 		h.t.Fatal(err)

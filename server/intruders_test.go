@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -49,7 +50,7 @@ func (h *host) intruders() []intruder {
 	}
 	for _, role := range []identity.Role{identity.RoleServer, identity.RoleAgent} {
 		removed := h.member(role)
-		if _, err := h.server.store.Propose(h.t.Context(), command.RemoveNode{By: platform(), ID: removed.ID, Until: time.Now().Add(time.Hour)}); err != nil {
+		if _, err := h.server.Store.Propose(h.t.Context(), command.RemoveNode{By: control.Platform(), ID: removed.ID, Until: time.Now().Add(time.Hour)}); err != nil {
 			h.t.Fatal(err)
 		}
 		all = append(all, intruder{fmt.Sprintf("a foreign %s", role), issue(foreign, role, time.Now()), nil},
@@ -161,7 +162,7 @@ func (h *host) get(path string) *http.Request {
 func (h *host) awaitRoster(cond func(*cluster.Roster) bool) {
 	h.t.Helper()
 	h.await("the roster is known at the port", func() bool {
-		return cond(h.server.book.snapshot())
+		return cond(h.server.book.Roster())
 	})
 }
 
@@ -173,12 +174,12 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 	n := h.member(identity.RoleAgent)
 	dial := func() (*mesh.AgentSession, error) {
 		d := &mesh.Dialer{Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
-		conn, err := d.Dial(t.Context(), h.server.self, mesh.ALPNSession)
+		conn, err := d.Dial(t.Context(), h.server.Self, mesh.ALPNSession)
 		if err != nil {
 			return nil, err
 		}
 		return mesh.NewAgentSession(t.Context(), mesh.SessionConfig{Conn: conn, Hello: mesh.Hello{Node: cluster.Node{ID: n.ID, Name: "new", Zone: "b", Server: true}},
-			Calls: h.agent, Logger: h.server.log})
+			Calls: h.agent, Logger: h.server.Log})
 	}
 	s, err := dial()
 	if err != nil {
@@ -201,7 +202,7 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 	if err != nil || !fresh.NotAfter().After(n.NotAfter().Add(-time.Minute)) {
 		t.Fatalf("renewed %v, %v", fresh, err)
 	}
-	if rec, err := h.server.store.State().Node(n.ID); err != nil || rec.Server {
+	if rec, err := h.server.Store.State().Node(n.ID); err != nil || rec.Server {
 		t.Errorf("an agent said that it is a server, and its record is %+v, %v", rec, err)
 	}
 	if _, err := s.RenewCertificate(t.Context(), []byte("nonsense")); cluster.KindOf(err) != cluster.KindInvalid {
@@ -209,7 +210,7 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 	}
 
 	began := time.Now()
-	if _, err := h.server.store.Propose(t.Context(), command.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
+	if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
 		t.Fatal(err)
 	}
 	select {

@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/issuance"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -105,12 +106,12 @@ func (s *certManager) recall(st *cluster.State, key string, into any) {
 	if !ok {
 		return
 	}
-	b, err := s.sealer.Open(f.Value, filePurpose(key))
+	b, err := s.Sealer.Open(f.Value, filePurpose(key))
 	if err == nil {
 		err = json.Unmarshal(b, into)
 	}
 	if err != nil {
-		s.log.Warn("certificate orders not read", "key", key, "err", err)
+		s.Log.Warn("certificate orders not read", "key", key, "err", err)
 	}
 }
 
@@ -120,11 +121,11 @@ func (s *certManager) keep(ctx context.Context, key string, value any) error {
 	if err != nil {
 		return err
 	}
-	sealed, err := s.sealer.Seal(b, filePurpose(key))
+	sealed, err := s.Sealer.Seal(b, filePurpose(key))
 	if err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, command.PutFile{By: platform(), Key: key, Value: sealed})
+	_, err = s.Store.Propose(ctx, command.PutFile{By: control.Platform(), Key: key, Value: sealed})
 	return err
 }
 

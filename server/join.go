@@ -21,6 +21,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -130,7 +131,7 @@ func (s *Server) serveTrust(w http.ResponseWriter, _ *http.Request) {
 	settings, err := os.ReadFile(s.layout.settings())
 	key, errKey := os.ReadFile(s.layout.sealKey())
 	if err = errors.Join(err, errKey); err != nil {
-		s.log.Error("a new server was not told the cluster's keys", "err", err)
+		s.Log.Error("a new server was not told the cluster's keys", "err", err)
 		http.Error(w, "the keys cannot be read", http.StatusInternalServerError)
 		return
 	}
@@ -145,7 +146,7 @@ func fetchTrust(ctx context.Context, n *identity.Node, r *cluster.Roster, also [
 		all := slices.DeleteFunc(slices.Concat([]string{m.Address}, also), func(a string) bool { return a == "" })
 		return slices.Compact(all)
 	}}
-	client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, peerDialTime)}
+	client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, control.PeerDialTime)}
 	defer client.CloseIdleConnections()
 	var last error
 	for range trustTries {

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/heldport"
+	"paas/server/control"
 )
 
 func TestServerThatJoinsMayBeCutOffAnywhere(t *testing.T) {
@@ -107,13 +108,13 @@ func TestServerDoesNotStartFromAnAgentsDirectory(t *testing.T) {
 func TestOnlyServersGetTheClustersKeys(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	self, err := h.server.store.State().Node(h.server.self)
+	self, err := h.server.Store.State().Node(h.server.Self)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ask := func(n *identity.Node) (int, error) {
 		d := &mesh.Dialer{Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
-		client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, peerDialTime)}
+		client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, control.PeerDialTime)}
 		defer client.CloseIdleConnections()
 		res, err := client.Get("https://" + string(self.ID) + "/trust")
 		if err != nil {

@@ -10,6 +10,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -21,7 +22,7 @@ const (
 // joinService implements api.JoinService: it lets hosts in, and signs their
 // certificates.
 type joinService struct {
-	*control
+	*control.Plane
 	authority *identity.Authority
 	alone     bool // no other node can join
 }
@@ -54,9 +55,9 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 // create draws a join string's secret and stores its hash.
 func (s *joinService) create(ctx context.Context, in api.CreateJoin) (*api.NewJoin, error) {
 	id, secret, hash := identity.NewJoinSecret()
-	by := s.by(ctx)
+	by := s.By(ctx)
 	j := cluster.Join{ID: id, Hash: hash, Server: in.Role == identity.RoleServer, CreatedAt: by.At, CreatedBy: by.Actor, ExpiresAt: by.At.Add(in.TTL)}
-	if _, err := s.store.Propose(ctx, command.CreateJoin{By: by, Join: j}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.CreateJoin{By: by, Join: j}); err != nil {
 		return nil, err
 	}
 	text := identity.JoinString{Addresses: s.servers(), Fingerprint: s.authority.Fingerprint(), ID: id, Secret: secret}
@@ -67,9 +68,9 @@ func (s *joinService) create(ctx context.Context, in api.CreateJoin) (*api.NewJo
 // lets a host in, and one may be down just then.
 func (s *joinService) servers() []string {
 	const most = 5
-	all := []string{s.address()}
-	for n := range s.store.State().Nodes() {
-		if n.Server && n.ID != s.self && n.Address != "" && n.State == cluster.NodeUp && len(all) < most {
+	all := []string{s.Address()}
+	for n := range s.Store.State().Nodes() {
+		if n.Server && n.ID != s.Self && n.Address != "" && n.State == cluster.NodeUp && len(all) < most {
 			all = append(all, n.Address)
 		}
 	}
@@ -78,7 +79,7 @@ func (s *joinService) servers() []string {
 
 // Joins implements api.JoinService.
 func (s *joinService) Joins(ctx context.Context) ([]cluster.Join, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func (s *joinService) Joins(ctx context.Context) ([]cluster.Join, error) {
 
 // RevokeJoin implements api.JoinService.
 func (s *joinService) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
-	_, err := s.store.Propose(ctx, command.RevokeJoin{By: s.by(ctx), ID: id})
+	_, err := s.Store.Propose(ctx, command.RevokeJoin{By: s.By(ctx), ID: id})
 	return err
 }
 
@@ -102,10 +103,10 @@ func noJoin() *cluster.Join { return &cluster.Join{Hash: make([]byte, sha256.Siz
 // Join implements api.JoinService. Who does not hold the secret learns nothing but
 // that; who does is told what is wrong.
 func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined, error) {
-	if err := s.awaitState(ctx); err != nil {
+	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
-	j, err := s.store.State().Join(in.ID)
+	j, err := s.Store.State().Join(in.ID)
 	if err != nil {
 		j = noJoin()
 	}
@@ -125,7 +126,7 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 		return nil, err
 	}
 	now := time.Now().UTC()
-	out, err := s.store.Propose(ctx, command.RedeemJoin{By: command.By{Actor: "join " + string(j.ID), At: now}, ID: j.ID, Key: key, Node: n})
+	out, err := s.Store.Propose(ctx, command.RedeemJoin{By: command.By{Actor: "join " + string(j.ID), At: now}, ID: j.ID, Key: key, Node: n})
 	if err != nil {
 		return nil, err
 	}
@@ -133,8 +134,8 @@ func (s *joinService) Join(ctx context.Context, in api.JoinRequest) (*api.Joined
 	if err != nil {
 		return nil, err
 	}
-	s.log.Info("host joined", "node", string(out.Node), "name", in.Name, "role", in.Role.String())
-	st := s.store.State()
+	s.Log.Info("host joined", "node", string(out.Node), "name", in.Name, "role", in.Role.String())
+	st := s.Store.State()
 	return &api.Joined{Node: out.Node, Chain: string(chain), Cluster: st.Settings().ID, Domain: st.Settings().Domain, Roster: *st.Roster()}, nil
 }
 
@@ -144,8 +145,8 @@ func (s *joinService) addressTaken(j *cluster.Join, address string) error {
 	if address == "" || j.Used() {
 		return nil
 	}
-	for n := range s.store.State().Nodes() {
-		if n.Address == address && (n.State == cluster.NodeUp || n.ID == s.self) {
+	for n := range s.Store.State().Nodes() {
+		if n.Address == address && (n.State == cluster.NodeUp || n.ID == s.Self) {
 			return cluster.Conflict("address_taken", "this host does not join the cluster").Because("%s is the address of node %s, which is up", address, n.Name).
 				WithHint("give the address of this host that all others reach: --advertise IP; the join string is still good\nif this host was node " + n.Name + " until a moment ago, try again in some seconds")
 		}
@@ -157,7 +158,7 @@ func (s *joinService) addressTaken(j *cluster.Join, address string) error {
 // certificate says, and for no node that the cluster does not know. Servers have the
 // authority's key and renew their own.
 func (s *joinService) renew(ctx context.Context, node mesh.Peer, csr []byte) ([]byte, error) {
-	st, err := s.store.Read(ctx)
+	st, err := s.Store.Read(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -203,17 +204,17 @@ func (s *joinService) first(ctx context.Context) (forServer, forAgent *api.NewJo
 	if s.alone {
 		return nil, nil, nil
 	}
-	st, err := s.store.Read(ctx)
+	st, err := s.Store.Read(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	for n := range st.Nodes() {
-		if n.ID != s.self {
+		if n.ID != s.Self {
 			return nil, nil, nil
 		}
 	}
 	for j := range st.Joins() {
-		if !j.Used() && j.CreatedBy == platform().Actor { // shown by a start before this one
+		if !j.Used() && j.CreatedBy == control.Platform().Actor { // shown by a start before this one
 			if err := s.RevokeJoin(ctx, j.ID); err != nil {
 				return nil, nil, err
 			}

@@ -59,7 +59,7 @@ func TestHostJoinsOnceAndGetsALostAnswerAgain(t *testing.T) {
 		if n.Role != role || n.AuthorityPEM() != h.server.CAPEM() {
 			t.Errorf("joined as %s of another authority", n)
 		}
-		rec, err := h.server.store.State().Node(n.ID)
+		rec, err := h.server.Store.State().Node(n.ID)
 		if err != nil || rec.Name != "new" || rec.Zone != "b" || rec.Server != (role == identity.RoleServer) || rec.Labels["disk"] != "ssd" || rec.State != cluster.NodeUnknown {
 			t.Errorf("its record is %+v, %v", rec, err)
 		}
@@ -180,7 +180,7 @@ func (h *host) expiredJoin() identity.JoinString {
 	j := h.joinString(identity.RoleAgent)
 	id, secret, hash := identity.NewJoinSecret()
 	past := time.Now().UTC().Add(-2 * time.Hour)
-	if _, err := h.server.store.Propose(h.t.Context(), command.CreateJoin{By: command.By{Actor: "tester", At: past},
+	if _, err := h.server.Store.Propose(h.t.Context(), command.CreateJoin{By: command.By{Actor: "tester", At: past},
 		Join: cluster.Join{ID: id, Hash: hash, ExpiresAt: past.Add(time.Hour)}}); err != nil {
 		h.t.Fatal(err)
 	}
@@ -213,7 +213,7 @@ func TestJoinStringsAreMadeWithinLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	export, err := codec.Export(h.server.store.State())
+	export, err := codec.Export(h.server.Store.State())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -288,7 +288,7 @@ func listenPlain(t testing.TB) string {
 // TestAHostForItselfMakesNoJoinString: nobody could ever use one of "paas up".
 func TestAHostForItselfMakesNoJoinString(t *testing.T) {
 	t.Parallel()
-	alone := &joinService{control: newTestPlane(t), alone: true}
+	alone := &joinService{Plane: newTestPlane(t), alone: true}
 	_, err := alone.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
 	wantKind(t, err, cluster.KindConflict, "alone")
 	forServer, forAgent, err := alone.first(t.Context())

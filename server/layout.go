@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -66,7 +67,7 @@ func (l layout) clean() error {
 		return err
 	}
 	for _, dir := range left {
-		if err := removeTree(dir); err != nil {
+		if err := control.RemoveTree(dir); err != nil {
 			return fmt.Errorf("empty %s: %w", l.tmp(), err)
 		}
 	}

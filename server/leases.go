@@ -6,6 +6,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -33,7 +34,7 @@ func (f *fleet) leases(ctx context.Context) error {
 			failures++
 			next = time.Now().Add(wait.Backoff(failures))
 			if ctx.Err() == nil {
-				f.log.Warn("state of a node was not recorded", "err", err)
+				f.Log.Warn("state of a node was not recorded", "err", err)
 			}
 		} else {
 			failures = 0
@@ -65,7 +66,7 @@ func leaseOf(timeout, calm time.Duration) time.Duration {
 func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 	ends := heard.Add(lease)
 	if chance := awake.Add(mesh.HeartbeatInterval); chance.After(ends) {
-		return earlier(chance, ends.Add(mostExcused))
+		return control.Earlier(chance, ends.Add(mostExcused))
 	}
 	return ends
 }
@@ -73,33 +74,33 @@ func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 // judge records each node whose state changed and says when to look again.
 func (f *fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (next time.Time, err error) {
 	next = now.Add(time.Hour)
-	st := f.store.State()
+	st := f.Store.State()
 	f.forgetStrangers(st)
-	lease := leaseOf(f.store.Timeouts())
+	lease := leaseOf(f.Store.Timeouts())
 	for n := range st.Nodes() {
 		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
 		if arrives := n.StateAt.Add(mesh.NodeLease); n.State == cluster.NodeUnknown && ends.Before(arrives) && now.Before(arrives) {
-			next = earlier(next, arrives) // it has just joined, and is on its way
+			next = control.Earlier(next, arrives) // it has just joined, and is on its way
 			continue
 		}
 		state := cluster.NodeDown
 		if now.Before(ends) {
-			state, next = cluster.NodeUp, earlier(next, ends)
+			state, next = cluster.NodeUp, control.Earlier(next, ends)
 			if check := ends.Add(-leaseCheck); now.Before(check) {
-				next = earlier(next, check)
+				next = control.Earlier(next, check)
 			}
 		}
 		if n.State == state {
 			continue
 		}
-		if _, err := f.store.Propose(ctx, command.SetNodeState{By: platform(), ID: n.ID, State: state}); err != nil {
+		if _, err := f.Store.Propose(ctx, command.SetNodeState{By: control.Platform(), ID: n.ID, State: state}); err != nil {
 			return next, err
 		}
 		if state == cluster.NodeDown {
 			f.forgetRouter(n.ID)
-			f.log.Warn("node is down", "node", n.Name, "silent", lease.String())
+			f.Log.Warn("node is down", "node", n.Name, "silent", lease.String())
 		} else {
-			f.log.Info("node is up", "node", n.Name)
+			f.Log.Info("node is up", "node", n.Name)
 		}
 	}
 	return next, nil
@@ -123,11 +124,11 @@ type tenureStart struct {
 // inherit makes the start of a tenure. Nobody else's silence was heard before it; the
 // leader's was.
 func (f *fleet) inherit(now time.Time) tenureStart {
-	id, heard := f.store.Predecessor()
+	id, heard := f.Store.Predecessor()
 	if earliest := now.Add(-headStart); heard.Before(earliest) {
 		heard = earliest
 	}
-	return tenureStart{at: now, predecessor: id, heard: earlier(heard, now)}
+	return tenureStart{at: now, predecessor: id, heard: control.Earlier(heard, now)}
 }
 
 // doubt is until when a node that was up has the benefit of the doubt.

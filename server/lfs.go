@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -63,7 +64,7 @@ func (g *gitServer) serveLarge(w http.ResponseWriter, r *http.Request, name clus
 }
 
 func (g *gitServer) answerLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) error {
-	_, app, err := g.app(r.Context(), name)
+	_, app, err := g.FindApp(r.Context(), name)
 	if err != nil {
 		return err
 	}
@@ -87,7 +88,7 @@ func (g *gitServer) answerLarge(w http.ResponseWriter, r *http.Request, name clu
 func (g *gitServer) refuseLarge(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
-		g.log.Error("git-lfs request met an internal error", "err", err)
+		g.Log.Error("git-lfs request met an internal error", "err", err)
 		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: the server's log says more")
 	}
 	text := e.Error()
@@ -96,7 +97,7 @@ func (g *gitServer) refuseLarge(w http.ResponseWriter, err error) {
 	}
 	w.Header().Set("Content-Type", largeType)
 	w.WriteHeader(api.StatusOf(e.Kind))
-	_ = json.NewEncoder(w).Encode(map[string]string{"message": plain(text)}) // the client is gone: nothing to do about it
+	_ = json.NewEncoder(w).Encode(map[string]string{"message": control.PlainLine(text)}) // the client is gone: nothing to do about it
 }
 
 // batch says for each file what is to be done about it.

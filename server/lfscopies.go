@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -42,7 +43,7 @@ func (c *copier) serveLarge(w http.ResponseWriter, r *http.Request) {
 			all, err = git.ListLarge(repo)
 		}
 		if err != nil {
-			http.Error(w, plain(err.Error()), http.StatusInternalServerError)
+			http.Error(w, control.PlainLine(err.Error()), http.StatusInternalServerError)
 			return
 		}
 		_ = json.NewEncoder(w).Encode(all) // who asked is gone: nothing to do about it
@@ -71,7 +72,7 @@ func (c *copier) askLarge(ctx context.Context, from cluster.NodeID, app *cluster
 	}
 	alive := time.AfterFunc(copyStall, cancel)
 	defer alive.Stop()
-	resp, err := c.peers.ask(ctx, from, http.MethodPost, "/git/"+string(app.Key())+"/large", bytes.NewReader(body))
+	resp, err := c.peers.Request(ctx, from, http.MethodPost, "/git/"+string(app.Key())+"/large", bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (c *copier) alignLarge(ctx context.Context, app *cluster.App) error {
 		return nil
 	}
 	var errs []error
-	for _, from := range c.serversLeaderFirst() {
+	for _, from := range c.ServersLeaderFirst() {
 		err := c.followLarge(ctx, from, app, repo)
 		if err == nil {
 			return nil
@@ -97,7 +98,7 @@ func (c *copier) alignLarge(ctx context.Context, app *cluster.App) error {
 	}
 	err := errors.Join(errs...)
 	if errors.Is(err, git.ErrOtherFile) { // it would be as damaged the next time
-		c.log.Warn("files of Git LFS were not copied", "app", string(app.Name), "err", err)
+		c.Log.Warn("files of Git LFS were not copied", "app", string(app.Name), "err", err)
 		return nil
 	}
 	return err
@@ -135,7 +136,7 @@ func (c *copier) needLarge(ctx context.Context, app *cluster.App, repo, id strin
 	if git.HasLarge(repo, id) {
 		return true
 	}
-	for _, from := range c.serversLeaderFirst() {
+	for _, from := range c.ServersLeaderFirst() {
 		if c.fetchLarge(ctx, from, app, repo, id) == nil {
 			return true
 		}

@@ -365,7 +365,7 @@ func TestSettleOfOneTypeWaitsForNoOther(t *testing.T) {
 	if err := h.client.Settle(ctx, "blog", []cluster.ProcessType{"web"}, func(api.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	for a := range h.server.store.State().AllocationsOf("blog") {
+	for a := range h.server.Store.State().AllocationsOf("blog") {
 		if healthy := a.Observed.State == cluster.AllocationHealthy; healthy != (a.Type == "web") {
 			t.Errorf("%s is %s", a.Instance(), a.Observed.State)
 		}
@@ -497,7 +497,7 @@ func TestRestartEndsBuilds(t *testing.T) {
 	h.createApp("blog")
 	h.images.building = make(chan string, 1)
 	// A build that the server could not end: its process was killed.
-	_, err := h.server.store.Propose(t.Context(), startBuild(h, "blog"))
+	_, err := h.server.Store.Propose(t.Context(), startBuild(h, "blog"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -34,12 +34,12 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 			return nil, err
 		}
 		variable := cmp.Or(in.Variable, link.Variable, usual)
-		config, err := s.unseal(app.Key(), app.Config)
+		config, err := s.Unseal(app.Key(), app.Config)
 		if err != nil || link.Variable == variable && config[variable] == url {
 			return nil, err
 		}
-		sealed, err := s.seal(app.Key(), map[string]cluster.Redacted{variable: url})
-		return command.LinkApp{By: s.by(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable], Replace: in.Replace || config[variable] == url}, err
+		sealed, err := s.Seal(app.Key(), map[string]cluster.Redacted{variable: url})
+		return command.LinkApp{By: s.By(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable], Replace: in.Replace || config[variable] == url}, err
 	})
 }
 
@@ -59,7 +59,7 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 	if err != nil {
 		return "", "", err
 	}
-	url, err = serviceURL(s.deployer.control, to, recipe, host)
+	url, err = serviceURL(s.deployer.Plane, to, recipe, host)
 	return recipe.Variable, url, err
 }
 
@@ -69,6 +69,6 @@ func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api
 		return nil, err
 	}
 	return s.change(ctx, name, "an unlink", func(*cluster.State, *cluster.App) (command.Command, error) {
-		return command.UnlinkApp{By: s.by(ctx), App: name, To: to}, nil
+		return command.UnlinkApp{By: s.By(ctx), App: name, To: to}, nil
 	})
 }

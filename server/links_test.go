@@ -39,7 +39,7 @@ func TestAServiceThatCannotRunLeavesNothing(t *testing.T) {
 		if _, err := h.client.CreateService(t.Context(), wish, nil); cluster.KindOf(err) != kind {
 			t.Errorf("%+v: %v", wish, err)
 		}
-		if st := h.server.store.State(); len(slices.Collect(st.Apps()))+len(slices.Collect(st.Volumes())) > 0 {
+		if st := h.server.Store.State(); len(slices.Collect(st.Apps()))+len(slices.Collect(st.Volumes())) > 0 {
 			t.Errorf("%+v left an app or a volume", wish)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store"
 	"paas/wait"
 )
@@ -28,8 +29,8 @@ const (
 
 // front is the server's side of the one port between hosts.
 type front struct {
-	*control
-	book     *book
+	*control.Plane
+	book     *control.AddressBook
 	listener net.Listener
 	web      *mesh.Handover // connections of people's clients, and of the dashboard
 	// node returns the newest identity: certificates are renewed while it runs.
@@ -37,7 +38,7 @@ type front struct {
 	handler  http.Handler
 	sessions *mesh.SessionServer
 	dialer   *mesh.Dialer
-	peers    *peering
+	peers    *control.Peering
 	raft     *store.Transport // nil: this server is alone for good
 	// tunnel serves routers of other hosts that want a container of this one; nil if
 	// no container runs here.
@@ -53,7 +54,7 @@ func (f *front) Run(ctx context.Context) error {
 	web := f.web
 	late, endLate := context.WithCancel(context.WithoutCancel(ctx))
 	defer endLate()
-	port := mesh.NewPort(mesh.PortConfig{Listener: f.listener, Node: f.node, Refused: f.book.refuses, Logger: f.log, Protocols: f.protocols(late, web)})
+	port := mesh.NewPort(mesh.PortConfig{Listener: f.listener, Node: f.node, Refused: f.book.IsRemoved, Logger: f.log, Protocols: f.protocols(late, web)})
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return f.serveHTTP(ctx, web) })
 	g.Go(func() error { return port.Accept(ctx) })
@@ -75,7 +76,7 @@ func (f *front) protocols(ctx context.Context, web *mesh.Handover) []mesh.Protoc
 		{ALPN: []string{mesh.ALPNWeb}, Roles: both, Serve: func(conn *tls.Conn, _ mesh.Peer) { web.Give(routerConn{conn}) }},
 		{ALPN: []string{mesh.ALPNSession}, Roles: both, Serve: func(conn *tls.Conn, peer mesh.Peer) { f.serveSession(ctx, conn, peer) }},
 		{ALPN: []string{mesh.ALPNRelay}, Roles: server, Serve: func(conn *tls.Conn, peer mesh.Peer) { f.serveRelay(ctx, conn, peer) }},
-		{ALPN: []string{mesh.ALPNPeer}, Roles: both, Serve: f.peers.serve},
+		{ALPN: []string{mesh.ALPNPeer}, Roles: both, Serve: f.peers.Serve},
 	}
 	if f.raft != nil {
 		all = append(all, mesh.Protocol{ALPN: []string{mesh.ALPNRaft}, Roles: server, Serve: f.serveRaft})
@@ -88,16 +89,16 @@ func (f *front) protocols(ctx context.Context, web *mesh.Handover) []mesh.Protoc
 
 // serveRaft gives Raft another server's connection.
 func (f *front) serveRaft(conn *tls.Conn, peer mesh.Peer) {
-	f.book.called(peer.ID, conn.RemoteAddr())
+	f.book.NoteCaller(peer.ID, conn.RemoteAddr())
 	f.raft.Hand(conn)
 }
 
 // followRoster keeps the book, and closes the connections of who was removed.
 func (f *front) followRoster(ctx context.Context, port *mesh.Port) error {
 	for failures := 0; ; {
-		st := f.store.State()
+		st := f.Store.State()
 		var again <-chan time.Time
-		if f.book.update(st.Roster()) {
+		if f.book.Update(st.Roster()) {
 			failures = 0
 		} else {
 			failures++
@@ -105,7 +106,7 @@ func (f *front) followRoster(ctx context.Context, port *mesh.Port) error {
 		}
 		port.Expel()
 		select {
-		case <-f.store.Changed(st.Index()):
+		case <-f.Store.Changed(st.Index()):
 		case <-again:
 		case <-ctx.Done():
 			return nil

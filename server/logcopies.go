@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -28,9 +29,9 @@ var logNameRE = cluster.Pattern(`^(b-[0-9]{1,20}\.log|d-[0-9]{1,20}\.release\.lo
 // logCopier brings the logs of builds and release commands that ended to this
 // server's disk. They are made where the leader is; whoever leads next can show them.
 type logCopier struct {
-	*control
+	*control.Plane
 	logs  *buildLogs
-	peers *peering
+	peers *control.Peering
 	tmp   string
 }
 
@@ -83,13 +84,13 @@ func endedLogs(st *cluster.State) []endedLog {
 // Run copies until ctx ends.
 func (c *logCopier) Run(ctx context.Context) error {
 	select {
-	case <-c.hasCaughtUp():
+	case <-c.CaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
 	settled := map[string]bool{} // here, or nowhere
 	for failures := 0; ; {
-		st := c.store.State()
+		st := c.Store.State()
 		delay := time.Hour
 		if c.pass(ctx, endedLogs(st), settled) {
 			failures = 0
@@ -98,7 +99,7 @@ func (c *logCopier) Run(ctx context.Context) error {
 			delay = logAgain
 			_ = wait.Sleep(ctx, wait.Backoff(failures)) // newer sees the end
 		}
-		if c.newer(ctx, st, delay) != nil {
+		if c.AwaitChange(ctx, st, delay) != nil {
 			return nil
 		}
 	}
@@ -113,7 +114,7 @@ func (c *logCopier) pass(ctx context.Context, all []endedLog, settled map[string
 			continue
 		}
 		if _, err := c.bring(ctx, l, silent); err != nil {
-			c.log.Debug("log was not copied yet", "log", l.name, "err", err)
+			c.Log.Debug("log was not copied yet", "log", l.name, "err", err)
 			done = false
 			continue
 		}
@@ -131,7 +132,7 @@ func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.No
 	if _, err := os.Stat(c.logs.path(l.name)); err == nil {
 		return true, nil
 	}
-	from := c.serversLeaderFirst()
+	from := c.ServersLeaderFirst()
 	if i := slices.Index(from, l.node); i > 0 {
 		from[0], from[i] = from[i], from[0]
 	}
@@ -157,7 +158,7 @@ func (c *logCopier) bring(ctx context.Context, l endedLog, silent map[cluster.No
 func (c *logCopier) fetch(ctx context.Context, from cluster.NodeID, name string) (found bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, logTime)
 	defer cancel()
-	resp, err := c.peers.ask(ctx, from, http.MethodGet, "/logs/"+name, nil)
+	resp, err := c.peers.Request(ctx, from, http.MethodGet, "/logs/"+name, nil)
 	if err != nil {
 		return false, err
 	}
@@ -185,7 +186,7 @@ func (c *logCopier) need(ctx context.Context, l endedLog, of string) error {
 	if _, err := c.bring(ctx, l, map[cluster.NodeID]bool{}); err != nil {
 		why := "the server that wrote it does not answer"
 		if l.node != "" {
-			why = "node " + nodeName(c.store.State(), l.node) + " wrote it and does not answer"
+			why = "node " + control.NodeName(c.Store.State(), l.node) + " wrote it and does not answer"
 		}
 		return cluster.Errorf(cluster.KindUnavailable, "log_away", "the log of %s cannot be shown", of).Because("%s", why).
 			WithHint("see which servers run with: paas nodes; then try again").Wrap(err)

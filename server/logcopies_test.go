@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -45,19 +46,19 @@ func TestBuildEndsWithTheLeadOfItsServer(t *testing.T) {
 	}()
 	<-g[first].images.building
 	var id cluster.BuildID
-	for b := range g[first].server.store.State().Builds("blog") {
+	for b := range g[first].server.Store.State().Builds("blog") {
 		id = b.ID
 	}
 	// One that its server has no time to end.
-	silent, err := g[first].server.store.Propose(t.Context(), command.StartBuild{By: platform(), App: "blog", Node: g[first].server.self})
+	silent, err := g[first].server.Store.Propose(t.Context(), command.StartBuild{By: control.Platform(), App: "blog", Node: g[first].server.Self})
 	if err != nil {
 		t.Fatal(err)
 	}
 	g[first].stop()
 	h := g.left(first)
 	g.await("the builds have ended", func() bool {
-		b, err := h.server.store.State().Build(silent.Build)
-		other, err2 := h.server.store.State().Build(id)
+		b, err := h.server.Store.State().Build(silent.Build)
+		other, err2 := h.server.Store.State().Build(id)
 		return err == nil && err2 == nil && b.State == cluster.BuildFailed && b.Failure == "the server that built it lost the lead" && other.State.Ended()
 	})
 	var text bytes.Buffer
@@ -95,7 +96,7 @@ func TestReleaseCommandRunsOncePerCluster(t *testing.T) {
 	h := g.left(first)
 	var x *cluster.Deployment
 	g.await("the deployment ends", func() bool {
-		for x = range h.server.store.State().Deployments("blog") {
+		for x = range h.server.Store.State().Deployments("blog") {
 		}
 		return x != nil && x.Release == 2 && x.State.Ended() // a follower may still be at v1
 	})

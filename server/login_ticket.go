@@ -27,7 +27,7 @@ func (c *tokenService) issue(purpose string, content any, until time.Time) (clus
 	if err != nil {
 		return "", fmt.Errorf("write ticket for %s: %w", purpose, err)
 	}
-	sealed, err := c.sealer.Seal(plain, "ticket/"+purpose)
+	sealed, err := c.Sealer.Seal(plain, "ticket/"+purpose)
 	if err != nil {
 		return "", err
 	}
@@ -43,7 +43,7 @@ func (c *tokenService) redeem(purpose string, text cluster.Redacted, content any
 	if err != nil {
 		return void
 	}
-	plain, err := c.sealer.Open(cluster.Secret{Key: c.sealer.KeyID(), Box: box}, "ticket/"+purpose)
+	plain, err := c.Sealer.Open(cluster.Secret{Key: c.Sealer.KeyID(), Box: box}, "ticket/"+purpose)
 	if err != nil {
 		return void
 	}

@@ -13,6 +13,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -29,13 +30,13 @@ const (
 // logService implements api.LogService: it asks the nodes of the app's replicas
 // and merges what they say.
 type logService struct {
-	*control
+	*control.Plane
 	node func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
 // Logs implements api.LogService.
 func (s *logService) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.LogLine) error) error {
-	st, app, err := s.app(ctx, in.App)
+	st, app, err := s.FindApp(ctx, in.App)
 	if err != nil {
 		return err
 	}
@@ -86,9 +87,9 @@ func known(st *cluster.State, app *cluster.App, in mesh.LogsRequest) error {
 		here = here || a.Type == t
 	}
 	if t != "" && t != cluster.ProcessRelease && !here {
-		if err := scalable(st, app, t); err != nil {
+		if err := control.CheckProcessType(st, app, t); err != nil {
 			var e *cluster.Error
-			if errors.As(err, &e) && e.Code == "process_type" && e.Kind == cluster.KindNotFound && e.Hint == addType {
+			if errors.As(err, &e) && e.Code == "process_type" && e.Kind == cluster.KindNotFound && e.Hint == control.AddTypeHint {
 				return e.WithHint("see what runs: paas ps -a " + string(app.Name))
 			}
 			return err
@@ -125,7 +126,7 @@ func (s *logService) ask(ctx context.Context, node cluster.NodeID, in mesh.LogsR
 // absent announces a replica that could not be asked.
 func (s *logService) absent(st *cluster.State, a *cluster.Allocation, err error) mesh.LogLine {
 	return mesh.LogLine{At: time.Now().UTC(), Instance: a.Instance(), Source: "paas",
-		Text: fmt.Sprintf("the output of %s on %s cannot be read now: %s", a.Instance(), nodeName(st, a.Node), oneLine(err))}
+		Text: fmt.Sprintf("the output of %s on %s cannot be read now: %s", a.Instance(), control.NodeName(st, a.Node), control.ErrorLine(err))}
 }
 
 // follow sends the lines of all chosen replicas, new ones included, until ctx
@@ -137,7 +138,7 @@ func (s *logService) follow(ctx context.Context, in mesh.LogsRequest, send func(
 	g.Go(func() error {
 		known := map[cluster.AllocationID]context.CancelFunc{}
 		for {
-			st := s.store.State()
+			st := s.Store.State()
 			if _, err := st.App(in.App); err != nil {
 				return err
 			}
@@ -163,7 +164,7 @@ func (s *logService) follow(ctx context.Context, in mesh.LogsRequest, send func(
 			}
 			in.Lines = max(in.Lines, logsLines) // of replicas that come later nothing is old
 			select {
-			case <-s.store.Changed(st.Index()):
+			case <-s.Store.Changed(st.Index()):
 			case <-ctx.Done():
 				for _, cancel := range known {
 					cancel()
@@ -191,7 +192,7 @@ func (s *logService) followOne(ctx context.Context, in mesh.LogsRequest, a *clus
 			in.Lines = max(in.Lines, logsLines) // what is printed while a session is broken
 			return lines.add(ctx, l)
 		})
-		st := s.store.State()
+		st := s.Store.State()
 		if now, gone := st.Allocation(a.ID); gone != nil || !now.Live() || ctx.Err() != nil {
 			return
 		}

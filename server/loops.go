@@ -8,18 +8,19 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
 
 // leader runs what only the leading server does.
 type leader struct {
-	*control
+	*control.Plane
 	trust    *trust
 	layout   layout
 	deployer *deployer
 	fleet    *fleet
-	loops    []layer
+	loops    []control.Loop
 	began    time.Time // of this process
 }
 
@@ -33,7 +34,7 @@ type term struct {
 // Run starts the loops when this server begins to lead and ends them when it
 // stops, until ctx ends or a loop meets what it cannot mend.
 func (l *leader) Run(ctx context.Context) error {
-	changes := l.store.LeaderChanges()
+	changes := l.Store.LeaderChanges()
 	var now *term
 	var ended <-chan error // of now; nil while not leading
 	end := func() error {
@@ -89,7 +90,7 @@ func (l *leader) serve(ctx context.Context) error {
 		if cluster.KindOf(err) != cluster.KindUnavailable {
 			return err
 		}
-		l.log.Warn("the leader's work has not begun yet", "err", err)
+		l.Log.Warn("the leader's work has not begun yet", "err", err)
 		_ = wait.Sleep(ctx, wait.Backoff(failures)) // prepare sees the end
 	}
 }
@@ -99,9 +100,9 @@ func (l *leader) serve(ctx context.Context) error {
 func (l *leader) preside(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer l.beginTerm(ctx)()
+	defer l.BeginTerm(ctx)()
 	err := l.runLoops(ctx)
-	l.deployer.stopBuilds(errNotLeading)
+	l.deployer.stopBuilds(control.ErrNotLeading)
 	return err
 }
 
@@ -109,8 +110,8 @@ func (l *leader) runLoops(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	for _, loop := range l.loops {
 		g.Go(func() error {
-			if err := loop.run(ctx); err != nil {
-				return fmt.Errorf("%s: %w", loop.name, err)
+			if err := loop.Run(ctx); err != nil {
+				return fmt.Errorf("%s: %w", loop.Name, err)
 			}
 			return nil
 		})
@@ -121,12 +122,12 @@ func (l *leader) runLoops(ctx context.Context) error {
 // prepare makes the cluster if there is none, and mends what a process before
 // this one left unfinished.
 func (l *leader) prepare(ctx context.Context) error {
-	st := l.store.State()
+	st := l.Store.State()
 	if !st.Bootstrapped() {
-		if _, err := l.store.Propose(ctx, command.Bootstrap{By: platform(), Settings: l.trust.settings}); err != nil {
+		if _, err := l.Store.Propose(ctx, command.Bootstrap{By: control.Platform(), Settings: l.trust.settings}); err != nil {
 			return fmt.Errorf("bootstrap cluster: %w", err)
 		}
-		l.log.Info("cluster created", "cluster", string(l.trust.settings.ID))
+		l.Log.Info("cluster created", "cluster", string(l.trust.settings.ID))
 	} else if st.Settings().ID != l.trust.settings.ID {
 		return fmt.Errorf("the state is of cluster %s, the identity of %s: the data directory is mixed up", st.Settings().ID, l.trust.settings.ID)
 	}

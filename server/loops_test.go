@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store"
 	"paas/wait"
 )
@@ -20,20 +21,20 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := newControl(controlConfig{Store: state, Self: testNode, Log: slog.New(slog.NewTextHandler(log, nil))})
+	c := control.New(control.Config{Store: state, Self: testNode, Log: slog.New(slog.NewTextHandler(log, nil))})
 	nodes := newFleet(c, fleetConfig{})
-	if err := c.store.Bootstrap(); err != nil {
+	if err := c.Store.Bootstrap(); err != nil {
 		t.Fatal(err)
 	}
 	ran := make(chan struct{})
-	l := &leader{control: c, deployer: newDeployer(c, deployConfig{Fleet: nodes}), fleet: nodes, layout: layout{t.TempDir()},
+	l := &leader{Plane: c, deployer: newDeployer(c, deployConfig{Fleet: nodes}), fleet: nodes, layout: layout{t.TempDir()},
 		trust: &trust{settings: cluster.Settings{ID: "00000000000000cc", Domain: "localhost"}},
-		loops: []layer{{name: "work", run: func(ctx context.Context) error { close(ran); <-ctx.Done(); return nil }}}}
+		loops: []control.Loop{{Name: "work", Run: func(ctx context.Context) error { close(ran); <-ctx.Done(); return nil }}}}
 	ctx, cancel := context.WithCancel(t.Context())
 	served, stopped := make(chan error, 1), make(chan error, 1)
 	go func() { served <- l.serve(ctx) }()
 	awaitText(t, log, "has not begun yet") // nobody takes writes
-	go func() { stopped <- c.store.Run(ctx) }()
+	go func() { stopped <- c.Store.Run(ctx) }()
 	select {
 	case <-ran:
 	case <-time.After(longEnough):

@@ -12,7 +12,7 @@ import (
 // findImage refuses to go back to a release whose image no server has, as after a restored backup:
 // it would only fail later.
 func (s *releaseService) findImage(ctx context.Context, c command.Rollback) error {
-	st := s.store.State()
+	st := s.Store.State()
 	rel, err := c.Target(st)
 	if err != nil || rel.Image.Repository == "" {
 		return nil //nolint:nilerr // the change itself says why it is refused

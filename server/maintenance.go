@@ -10,7 +10,7 @@ import (
 
 // SetMaintenance implements api.TrafficService.
 func (s *trafficService) SetMaintenance(ctx context.Context, name cluster.AppName, in api.SetMaintenance) (*api.AppInfo, error) {
-	if _, _, err := s.app(ctx, name); err != nil {
+	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
 	if in.Page != "" {
@@ -18,8 +18,8 @@ func (s *trafficService) SetMaintenance(ctx context.Context, name cluster.AppNam
 			return nil, err
 		}
 	}
-	if _, err := s.store.Propose(ctx, command.SetMaintenance{By: s.by(ctx), App: name, On: in.On, Page: in.Page}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetMaintenance{By: s.By(ctx), App: name, On: in.On, Page: in.Page}); err != nil {
 		return nil, err
 	}
-	return (&appService{control: s.control}).App(ctx, name)
+	return (&appService{Plane: s.Plane}).App(ctx, name)
 }

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/telemetry"
 	"paas/wait"
 )
@@ -37,8 +38,8 @@ const (
 // measurements keeps what hosts measured. The leader collects it and hands it to every
 // server; each one keeps its own copy, and fills what it missed from the others.
 type measurements struct {
-	*control
-	peers   *peering
+	*control.Plane
+	peers   *control.Peering
 	stores  *telemetry.Process                       // nil: this server keeps none
 	kept    func([]cluster.OutputStream)             // is told of lines that were given to the stores
 	sendOn  func([]telemetry.Moment)                 // is told of measurements while this server leads
@@ -66,7 +67,7 @@ type measurements struct {
 
 // heard takes what a host measured.
 func (m *measurements) heard(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
-	st := m.store.State()
+	st := m.Store.State()
 	n, err := st.Node(node)
 	if err != nil {
 		return // it was removed
@@ -97,7 +98,7 @@ func (m *measurements) collect(ctx context.Context) error {
 		now := time.Now()
 		if now.Sub(own) >= cluster.ReadingInterval-batchEvery/2 {
 			own = now
-			m.readState(m.store.State(), now)
+			m.readState(m.Store.State(), now)
 		}
 		m.handOut(ctx, m.batch(now))
 	}
@@ -106,7 +107,7 @@ func (m *measurements) collect(ctx context.Context) error {
 
 // readState adds what the state says, and forgets hosts that were removed or are down.
 func (m *measurements) readState(st *cluster.State, now time.Time) {
-	readings := stateReadings(st, m.self)
+	readings := stateReadings(st, m.Self)
 	for _, source := range m.sources {
 		readings = append(readings, source(st)...)
 	}
@@ -141,7 +142,7 @@ func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 	}
 	var text bytes.Buffer
 	if err := b.Encode(&text); err != nil {
-		m.log.Error("measurements could not be encoded and are lost", "err", err)
+		m.Log.Error("measurements could not be encoded and are lost", "err", err)
 		return
 	}
 	m.take(b, text.Bytes())
@@ -151,17 +152,17 @@ func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 	ctx, cancel := context.WithTimeout(ctx, handTime)
 	defer cancel()
 	var g errgroup.Group
-	for _, id := range m.otherServers() {
-		if id == m.self {
+	for _, id := range m.OtherServers() {
+		if id == m.Self {
 			continue
 		}
 		g.Go(func() error {
-			resp, err := m.peers.ask(ctx, id, http.MethodPost, "/measurements", bytes.NewReader(text.Bytes()))
+			resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements", bytes.NewReader(text.Bytes()))
 			if err == nil {
 				err = resp.Body.Close()
 			}
 			if err != nil {
-				m.log.Debug("a server did not take measurements", "server", id, "err", err)
+				m.Log.Debug("a server did not take measurements", "server", id, "err", err)
 			}
 			return nil
 		})
@@ -199,7 +200,7 @@ func (m *measurements) take(b *telemetry.Batch, text []byte) {
 func (m *measurements) keep(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := m.hand(ctx); err != nil {
-			m.log.Debug("measurements wait", "err", err)
+			m.Log.Debug("measurements wait", "err", err)
 			_ = wait.Sleep(ctx, time.Second) // its end is the loop's
 			continue
 		}

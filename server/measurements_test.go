@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"paas/server/control"
 	"paas/telemetry"
 )
 
@@ -101,10 +102,10 @@ func measurementsWith(t *testing.T, serve http.HandlerFunc) *measurements {
 	srv := &http.Server{Handler: serve}
 	go srv.Serve(socket)
 	t.Cleanup(func() { _, _ = srv.Close(), stores.Close() })
-	return newCollector(t, &control{log: slog.New(slog.DiscardHandler)}, observeConfig{Dir: dir, Stores: stores})
+	return newCollector(t, &control.Plane{Log: slog.New(slog.DiscardHandler)}, observeConfig{Dir: dir, Stores: stores})
 }
 
-func newCollector(t *testing.T, p *control, c observeConfig) *measurements {
+func newCollector(t *testing.T, p *control.Plane, c observeConfig) *measurements {
 	t.Helper()
 	o, err := newObserver(p, c)
 	if err != nil {

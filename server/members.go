@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
 	"paas/wait"
@@ -23,22 +24,22 @@ const memberTries = 2 * time.Second
 // learners and vote once they have what the leader has; those that were removed go.
 // A server that is only down stays: majorities are of all servers, dead or alive.
 type members struct {
-	*control
-	peers *peering
+	*control.Plane
+	peers *control.Peering
 }
 
 // Run works while this server leads.
 func (m *members) Run(ctx context.Context) error {
 	failures := 0
 	for {
-		st := m.store.State()
+		st := m.Store.State()
 		pending, err := m.pass(ctx, st)
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil:
 			failures++
-			m.log.Warn("the group of servers is not yet what it should be", "err", err)
+			m.Log.Warn("the group of servers is not yet what it should be", "err", err)
 		default:
 			failures = 0
 		}
@@ -49,7 +50,7 @@ func (m *members) Run(ctx context.Context) error {
 		if failures > 0 && wait.Sleep(ctx, wait.Backoff(failures)) == nil {
 			continue
 		}
-		if m.newer(ctx, st, pace) != nil {
+		if m.AwaitChange(ctx, st, pace) != nil {
 			return nil
 		}
 	}
@@ -59,10 +60,10 @@ func (m *members) Run(ctx context.Context) error {
 // votes once it has all that was committed when it was asked. pending says that one is
 // on its way.
 func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, err error) {
-	have := m.store.Servers()
+	have := m.Store.Servers()
 	roster := st.Roster()
 	waiting := slices.DeleteFunc(roster.Servers(), func(n cluster.Member) bool { return have[n.ID] == store.Voter })
-	want := m.store.Applied()
+	want := m.Store.Applied()
 	at := m.positions(ctx, waiting)
 	var errs []error
 	for _, n := range waiting {
@@ -71,19 +72,19 @@ func (m *members) pass(ctx context.Context, st *cluster.State) (pending bool, er
 		switch {
 		case !answers: // it starts, or is down: it is asked again
 		case !in:
-			m.log.Info("server comes into the group", "node", n.Name)
-			errs = append(errs, m.store.AddServer(ctx, n.ID, store.Learner))
+			m.Log.Info("server comes into the group", "node", n.Name)
+			errs = append(errs, m.Store.AddServer(ctx, n.ID, store.Learner))
 		case applied >= want:
-			m.log.Info("server votes from now on", "node", n.Name)
-			errs = append(errs, m.store.AddServer(ctx, n.ID, store.Voter))
+			m.Log.Info("server votes from now on", "node", n.Name)
+			errs = append(errs, m.Store.AddServer(ctx, n.ID, store.Voter))
 		}
 	}
 	for id := range have {
-		if _, known := roster.Member(id); known || id == m.self && !roster.Refuses(id) {
+		if _, known := roster.Member(id); known || id == m.Self && !roster.Refuses(id) {
 			continue
 		}
-		m.log.Info("server leaves the group", "node", string(id))
-		errs = append(errs, m.store.RemoveServer(ctx, id))
+		m.Log.Info("server leaves the group", "node", string(id))
+		errs = append(errs, m.Store.RemoveServer(ctx, id))
 	}
 	errs = append(errs, m.upgrade(ctx, st))
 	return len(waiting) > 0, errors.Join(errs...)
@@ -106,7 +107,7 @@ func (m *members) upgrade(ctx context.Context, st *cluster.State) error {
 	if servers == 0 {
 		return nil // this server's own agent has yet to say hello
 	}
-	_, err := m.store.Propose(ctx, command.RaiseFeatureLevel{By: platform(), Level: cluster.FeatureLevel})
+	_, err := m.Store.Propose(ctx, command.RaiseFeatureLevel{By: control.Platform(), Level: cluster.FeatureLevel})
 	return err
 }
 
@@ -121,7 +122,7 @@ func (m *members) positions(ctx context.Context, list []cluster.Member) map[clus
 	at := map[cluster.NodeID]uint64{} // guarded by mu
 	for _, n := range list {
 		asking.Go(func() {
-			applied, err := m.peers.positionOf(ctx, n.ID)
+			applied, err := m.peers.PositionOf(ctx, n.ID)
 			if err != nil {
 				return
 			}

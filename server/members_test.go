@@ -12,18 +12,19 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // others are peers of h that nobody else knows: a book of their own says where.
-func (h *host) others(members ...cluster.Member) *peering {
+func (h *host) others(members ...cluster.Member) *control.Peering {
 	h.t.Helper()
 	log := slog.New(slog.DiscardHandler)
-	b, err := openBook(filepath.Join(h.t.TempDir(), "roster"), h.server.self, log)
+	b, err := control.OpenAddressBook(filepath.Join(h.t.TempDir(), "roster"), h.server.Self, log)
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	b.update(&cluster.Roster{Members: members})
-	return newPeering(b, &mesh.Dialer{Node: h.server.node.Load, Addresses: b.addresses}, nil, log)
+	b.Update(&cluster.Roster{Members: members})
+	return control.NewPeering(b, &mesh.Dialer{Node: h.server.node.Load, Addresses: b.Addresses}, nil, log)
 }
 
 // silentServers are n servers that take connections and say nothing, until whoever
@@ -62,7 +63,7 @@ func TestSilentServersAreAskedTogether(t *testing.T) {
 	defer cancel()
 	done := make(chan int, 1)
 	go func() {
-		m := &members{h.server.control, h.others(list...)}
+		m := &members{h.server.Plane, h.others(list...)}
 		done <- len(m.positions(ctx, list))
 	}()
 	for range list {

@@ -36,7 +36,7 @@ func (s *metricsService) Metrics(ctx context.Context, q api.MetricsQuery) ([]api
 		if err := api.ActorFrom(ctx).Need(cluster.RoleViewer, q.App); err != nil {
 			return nil, err
 		}
-		st, app, err := s.app(ctx, q.App)
+		st, app, err := s.FindApp(ctx, q.App)
 		if err != nil {
 			return nil, err
 		}
@@ -151,7 +151,7 @@ const maxBeginnings = 500
 // beginnings returns the values of telemetry.AppsSince that hide what earlier apps left under the names in only. With
 // nil they cover the names, current or former, that were taken last.
 func (s *metricsService) beginnings(only []string) (values []string) {
-	st := s.store.State()
+	st := s.Store.State()
 	var names []cluster.AppName
 	for _, name := range only {
 		if name != noApp {

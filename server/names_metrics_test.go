@@ -9,6 +9,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/telemetry"
 )
@@ -46,12 +47,12 @@ func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 	t.Parallel()
 	p := newTestPlane(t)
 	testApp(t, p, "blog")
-	testPropose(t, p, command.RegisterNode{By: platform(), Node: cluster.Node{ID: p.self, Name: "h1", Zone: "a"}})
-	st := p.store.State()
+	testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a"}})
+	st := p.Store.State()
 	m, labels := newCollector(t, p, observeConfig{}), []string{"app", "blog"}
-	m.heard(m.self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
+	m.heard(m.Self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
 		{Labels: labels, Values: []float64{2}, Born: st.BornOf("blog")}, {Labels: labels, Values: []float64{3}}}, time.Now())
-	if got := m.newest[m.self]; len(got) != 2 || got[0].Values[0] != 2 || got[1].Values[0] != 3 {
+	if got := m.newest[m.Self]; len(got) != 2 || got[0].Values[0] != 2 || got[1].Values[0] != 3 {
 		t.Errorf("got %+v", got)
 	}
 	if routes := st.Routes().Routes; !slices.ContainsFunc(routes, func(r cluster.Route) bool { return r.App == "blog" && r.Born == st.BornOf("blog") }) {
@@ -68,8 +69,8 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 		asked <- r.URL.Query()[telemetry.AppsSince]
 		_, _ = w.Write([]byte("{}"))
 	})}
-	s.control = p
-	all := asPlatform(t.Context())
+	s.Plane = p
+	all := control.AsPlatform(t.Context())
 	own := api.WithActor(t.Context(), api.Actor{Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog"}})
 	prometheus := httptest.NewRequest(http.MethodGet, "/api/v1/series?"+telemetry.AppsSince+"=blog.0", nil)
 	for name, read := range map[string]func(){
@@ -118,7 +119,7 @@ func TestEventCountsEndWithTheName(t *testing.T) {
 func TestEventsBeforeAnAppsCreationAreNotItsOwn(t *testing.T) {
 	p := newTestPlane(t)
 	app := testApp(t, p, "blog")
-	if !inherited(p.store.State(), &cluster.Event{App: "blog", At: app.CreatedAt.Add(-time.Second)}) {
+	if !inherited(p.Store.State(), &cluster.Event{App: "blog", At: app.CreatedAt.Add(-time.Second)}) {
 		t.Error("an event that an older server left is taken for the new app's")
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // A drain of an app follows a rename, and gets nothing of a new app with the old name.
@@ -66,7 +67,7 @@ func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 	first := make(chan error, 1)
 	var running sync.WaitGroup
 	defer running.Wait()
-	firstCtx, endFirst := context.WithCancel(asPlatform(t.Context()))
+	firstCtx, endFirst := context.WithCancel(control.AsPlatform(t.Context()))
 	defer endFirst()
 	running.Go(func() { _, err := databases.CreateService(firstCtx, in, func(api.Progress) {}); first <- err })
 	select {
@@ -77,7 +78,7 @@ func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	waited := false
-	_, err := databases.CreateService(asPlatform(ctx), in, func(p api.Progress) {
+	_, err := databases.CreateService(control.AsPlatform(ctx), in, func(p api.Progress) {
 		if strings.HasPrefix(p.Text, "Waiting for") {
 			waited = true
 			interrupt()
@@ -86,7 +87,7 @@ func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 	if !waited {
 		t.Fatalf("the second one did not wait: %v", err)
 	}
-	if app, err := h.server.store.State().App("db"); err != nil || app.Destroying || len(first) > 0 {
+	if app, err := h.server.Store.State().App("db"); err != nil || app.Destroying || len(first) > 0 {
 		t.Errorf("the service that the first command is creating was destroyed: %v", err)
 	}
 }

@@ -4,12 +4,14 @@ import (
 	"context"
 
 	"golang.org/x/sync/errgroup"
+
+	"paas/server/control"
 )
 
 // nest runs layers inside one another: when ctx ends, the last one ends first,
 // and each of the others only when everything inside it is gone. A layer that
 // ends by itself takes those inside it along, then those around it.
-func nest(ctx context.Context, layers ...layer) error {
+func nest(ctx context.Context, layers ...control.Loop) error {
 	if len(layers) == 0 {
 		<-ctx.Done()
 		return nil
@@ -21,7 +23,7 @@ func nest(ctx context.Context, layers ...layer) error {
 	var g errgroup.Group
 	g.Go(func() error {
 		defer cancel()
-		return layers[0].run(outer)
+		return layers[0].Run(outer)
 	})
 	g.Go(func() error {
 		defer stop()

@@ -9,6 +9,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -17,7 +18,7 @@ import (
 // mesh.NodeEvents. What routers acknowledge and when a node was last heard is
 // memory; only what changes in the cluster goes through the store.
 type fleet struct {
-	*control
+	*control.Plane
 	welcome   func() mesh.Welcome
 	assign    *assigner
 	crashLogs *evidence
@@ -50,12 +51,12 @@ func (f *fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	f.volumes.heard(n.ID, nil)
 	now := time.Now().UTC()
 	by := command.By{Actor: "agent " + n.Name, At: now}
-	known, err := f.store.State().Node(n.ID)
+	known, err := f.Store.State().Node(n.ID)
 	if err != nil || !sameReport(known, &n) {
 		if err != nil {
 			n.CreatedAt = now
 		}
-		if _, err := f.store.Propose(ctx, command.RegisterNode{By: by, Node: n}); err != nil {
+		if _, err := f.Store.Propose(ctx, command.RegisterNode{By: by, Node: n}); err != nil {
 			return mesh.Welcome{}, err
 		}
 	}
@@ -75,7 +76,7 @@ func sameReport(a, b *cluster.Node) bool {
 
 // NodeObserved implements mesh.NodeEvents.
 func (f *fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
-	by := command.By{Actor: "agent " + nodeName(f.store.State(), node), At: time.Now().UTC()}
+	by := command.By{Actor: "agent " + control.NodeName(f.Store.State(), node), At: time.Now().UTC()}
 	if err := f.observe(ctx, by, node, news.Observed); err != nil {
 		return err
 	}
@@ -84,19 +85,19 @@ func (f *fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 
 // lose proposes the end of destroyed volumes that nothing is left of.
 func (f *fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
-	awaited := slices.ContainsFunc(f.store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
+	awaited := slices.ContainsFunc(f.Store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
 	if !awaited {
 		return nil
 	}
-	f.volumes.removed(f.store.State(), node, gone)
-	_, err := f.store.Propose(ctx, command.ForgetVolumes{By: by, Node: node, Volumes: gone})
+	f.volumes.removed(f.Store.State(), node, gone)
+	_, err := f.Store.Propose(ctx, command.ForgetVolumes{By: by, Node: node, Volumes: gone})
 	return err
 }
 
 // observe proposes what is new. Evidence is kept first: whoever sees the
 // observation in the state finds it.
 func (f *fleet) observe(ctx context.Context, by command.By, node cluster.NodeID, observed []mesh.Observed) error {
-	st := f.store.State()
+	st := f.Store.State()
 	var own []mesh.Observed
 	var news []command.AllocationObservation
 	for _, o := range observed {
@@ -113,7 +114,7 @@ func (f *fleet) observe(ctx context.Context, by command.By, node cluster.NodeID,
 	if len(news) == 0 {
 		return nil
 	}
-	_, err := f.store.Propose(ctx, command.Observe{By: by, Node: node, Observations: news})
+	_, err := f.Store.Propose(ctx, command.Observe{By: by, Node: node, Observations: news})
 	return err
 }
 
@@ -128,7 +129,7 @@ func sameObservation(a, b cluster.Observation) bool {
 
 // NodeRouter implements mesh.NodeEvents.
 func (f *fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error {
-	if n, err := f.store.State().Node(status.Node); err != nil || !n.Router {
+	if n, err := f.Store.State().Node(status.Node); err != nil || !n.Router {
 		return nil // it has none: its word would hold up drains
 	}
 	f.mu.Lock()
@@ -187,10 +188,10 @@ func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	if says.Readings != nil {
 		f.measured(node, says.Readings, time.Now())
 	}
-	if says.Space != nil && node != f.self { // this host's own agent says it without a session
+	if says.Space != nil && node != f.Self { // this host's own agent says it without a session
 		f.spaces.measured(node, says.Space)
 	}
-	if n, err := f.store.State().Node(node); err == nil && n.State != cluster.NodeUp {
+	if n, err := f.Store.State().Node(node); err == nil && n.State != cluster.NodeUp {
 		wait.Notify(f.heard)
 	}
 }
@@ -202,7 +203,7 @@ func (f *fleet) NodeLeft(cluster.NodeID) {}
 // NodeDesired implements mesh.NodeEvents.
 func (f *fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.Indexes) (mesh.Desired, error) {
 	for {
-		all, changed, err := f.assign.desired(f.store.State(), node)
+		all, changed, err := f.assign.desired(f.Store.State(), node)
 		if err != nil {
 			return mesh.Desired{}, err
 		}

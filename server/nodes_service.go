@@ -9,19 +9,20 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
 )
 
 // nodeService implements api.NodeService.
 type nodeService struct {
-	*control
+	*control.Plane
 	fleet *fleet
 }
 
 // Nodes implements api.NodeService: by name.
 func (s *nodeService) Nodes(ctx context.Context) ([]api.NodeInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +45,9 @@ func (s *nodeService) Nodes(ctx context.Context) ([]api.NodeInfo, error) {
 
 // info is a node without what is reserved on it.
 func (s *nodeService) info(n *cluster.Node) api.NodeInfo {
-	leader, led := s.store.Leader()
+	leader, led := s.Store.Leader()
 	known := *n
-	known.State = s.stateOf(n)
+	known.State = s.NodeState(n)
 	return api.NodeInfo{Node: known, Leader: led && n.ID == leader, LastHeard: s.fleet.heardAt(n.ID), Space: s.fleet.spaces.of(n.ID)}
 }
 
@@ -62,7 +63,7 @@ func reserve(n *api.NodeInfo, st *cluster.State, a *cluster.Allocation) {
 
 // find returns the node that a person means.
 func (s *nodeService) find(ctx context.Context, ref string) (*cluster.State, *cluster.Node, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -121,20 +122,20 @@ func (s *nodeService) UpdateNode(ctx context.Context, ref string, in api.UpdateN
 	}
 	var changes []command.Command
 	if len(in.SetLabels)+len(in.UnsetLabels) > 0 {
-		changes = append(changes, command.LabelNode{By: s.by(ctx), ID: n.ID, Set: in.SetLabels, Unset: in.UnsetLabels})
+		changes = append(changes, command.LabelNode{By: s.By(ctx), ID: n.ID, Set: in.SetLabels, Unset: in.UnsetLabels})
 	}
 	if in.Schedule != cluster.ScheduleUnknown {
-		changes = append(changes, command.ScheduleNode{By: s.by(ctx), ID: n.ID, Schedule: in.Schedule})
+		changes = append(changes, command.ScheduleNode{By: s.By(ctx), ID: n.ID, Schedule: in.Schedule})
 	}
 	if len(changes) == 0 {
 		return nil, cluster.Invalid("node", "nothing of node %s is to be changed", n.Name).WithHint("say what: paas nodes cordon, drain, uncordon or label")
 	}
 	for _, c := range changes {
-		if _, err := s.store.Propose(ctx, c); err != nil {
+		if _, err := s.Store.Propose(ctx, c); err != nil {
 			return nil, err
 		}
 	}
-	st := s.store.State()
+	st := s.Store.State()
 	if n, err = st.Node(n.ID); err != nil {
 		return nil, err
 	}
@@ -147,13 +148,13 @@ func (s *nodeService) RemoveNode(ctx context.Context, ref string, in api.RemoveN
 	if err != nil {
 		return nil, err
 	}
-	if err := keepsQuorum(st, s.store.Servers(), n); err != nil {
+	if err := keepsQuorum(st, s.Store.Servers(), n); err != nil {
 		return nil, err
 	}
-	by := s.by(ctx)
+	by := s.By(ctx)
 	// A certificate that was signed a moment ago by another leader's clock counts, too.
 	until := by.At.Add(identity.NodeLife + identity.NodeSkew)
-	if _, err := s.store.Propose(ctx, command.RemoveNode{By: by, ID: n.ID, Until: until, Force: in.Force}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.RemoveNode{By: by, ID: n.ID, Until: until, Force: in.Force}); err != nil {
 		return nil, err
 	}
 	info := s.info(n)
@@ -193,25 +194,25 @@ func (s *nodeService) WatchDrain(ctx context.Context, ref string, send func(api.
 	if err != nil {
 		return err
 	}
-	w := &drainWatch{nodeService: s, r: newReport(send), id: n.ID, told: map[cluster.AllocationID]api.InstanceNews{}}
+	w := &drainWatch{nodeService: s, r: control.NewReport(send), id: n.ID, told: map[cluster.AllocationID]api.InstanceNews{}}
 	return w.run(ctx)
 }
 
 // drainWatch tells one caller how a node empties.
 type drainWatch struct {
 	*nodeService
-	r    *report
+	r    *control.Report
 	id   cluster.NodeID
 	told map[cluster.AllocationID]api.InstanceNews
 }
 
 func (w *drainWatch) run(ctx context.Context) error {
 	for {
-		st := w.store.State()
+		st := w.Store.State()
 		_, changed := w.fleet.misfits.of("")
 		n, err := st.Node(w.id)
 		if err != nil {
-			w.r.done("The node was removed", nil)
+			w.r.Done("The node was removed", nil)
 			return nil
 		}
 		if !n.Draining {
@@ -227,7 +228,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			return unmoved(st, d)
 		}
 		select {
-		case <-w.store.Changed(st.Index()):
+		case <-w.Store.Changed(st.Index()):
 		case <-changed:
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -241,17 +242,17 @@ func (w *drainWatch) tell(st *cluster.State, d *api.NodeDetail) {
 	for i := range d.Replicas {
 		a := &d.Replicas[i].Allocation
 		left[a.ID] = true
-		news := newsOf(st, a)
+		news := control.ReplicaStatus(st, a)
 		if was, known := w.told[a.ID]; known && was.Word() == news.Word() && was.Reason == news.Reason {
 			continue
 		}
 		w.told[a.ID] = news
-		w.r.tell(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: string(a.App) + " " + text(news)})
+		w.r.Send(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: string(a.App) + " " + control.ReplicaText(news)})
 	}
 	for id, news := range w.told {
 		if !left[id] {
 			news.State = cluster.AllocationStopped
-			w.r.tell(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: text(news)})
+			w.r.Send(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: control.ReplicaText(news)})
 			delete(w.told, id)
 		}
 	}
@@ -259,9 +260,9 @@ func (w *drainWatch) tell(st *cluster.State, d *api.NodeDetail) {
 
 func (w *drainWatch) end(n *cluster.Node) {
 	if c := w.fleet.oneOffs.on(n.ID); c > 0 {
-		w.r.warn(plural(c, "one-off process", "one-off processes") + " that somebody runs there will be cut off when the node goes")
+		w.r.Warn(control.Plural(c, "one-off process", "one-off processes") + " that somebody runs there will be cut off when the node goes")
 	}
-	w.r.done("Node "+n.Name+" is empty", nil)
+	w.r.Done("Node "+n.Name+" is empty", nil)
 }
 
 // stuck reports whether nothing that is left on a draining node moves: each replica
@@ -296,7 +297,7 @@ func unmoved(st *cluster.State, d *api.NodeDetail) error {
 	case len(held) > 0:
 		hint += "; to move those with a volume:\n" + strings.Join(held, "\n")
 	}
-	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s can go nowhere", plural(len(d.Replicas), "replica", "replicas"), d.Name).
+	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s can go nowhere", control.Plural(len(d.Replicas), "replica", "replicas"), d.Name).
 		Because("%s", whyEach(d.Replicas)).
 		WithHint(hint + "\ngive up with: paas nodes uncordon " + d.Name)
 }

@@ -16,6 +16,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -31,7 +32,7 @@ func TestNodeGoesDownAndComesBack(t *testing.T) {
 		}
 		return nodes[0].State
 	}
-	began := h.server.fleet.heardAt(h.server.self) // the lease runs from the last heartbeat
+	began := h.server.fleet.heardAt(h.server.Self) // the lease runs from the last heartbeat
 	h.stopAgent()
 	h.await("the node is down", func() bool { return state() == cluster.NodeDown })
 	if took := time.Since(began); took < mesh.NodeLease || took > mesh.NodeLease+20*time.Second {
@@ -57,7 +58,7 @@ func TestSilentReplicasAreListed(t *testing.T) {
 		}
 		return list.Allocations[0]
 	}
-	id, index := listed().ID, h.server.store.State().Index()
+	id, index := listed().ID, h.server.Store.State().Index()
 	report := func(silent map[cluster.AllocationID]time.Time) {
 		if err := h.session().ReportRouter(cluster.RouterStatus{Index: index, Silent: silent}); err != nil {
 			t.Fatal(err)
@@ -81,9 +82,9 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 	if err := h.client.Settle(t.Context(), "blog", nil, func(api.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	a := newAssigner(h.server.control)
+	a := newAssigner(h.server.Plane)
 	look := func() (*mesh.AssignmentSet, *cluster.RouteTable) {
-		all, _, err := a.desired(h.server.store.State(), h.server.self)
+		all, _, err := a.desired(h.server.Store.State(), h.server.Self)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,7 +129,7 @@ func TestCertificateStorage(t *testing.T) {
 	if keys, err := s.ListFiles(ctx, "acme/"); err != nil || len(keys) != 1 {
 		t.Errorf("%v %v", keys, err)
 	}
-	f, _ := h.server.store.State().File("acme/key.pem")
+	f, _ := h.server.Store.State().File("acme/key.pem")
 	if bytes.Contains(f.Value.Box, []byte("canary")) {
 		t.Error("the state holds plaintext")
 	}
@@ -283,7 +284,7 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 	h := newHost(t)
 	f := h.server.fleet
 	n := cluster.Node{ID: "0000000000000001", Name: "gone", Zone: "a", Router: true}
-	if _, err := h.server.store.Propose(t.Context(), command.RegisterNode{By: platform(), Node: n}); err != nil {
+	if _, err := h.server.Store.Propose(t.Context(), command.RegisterNode{By: control.Platform(), Node: n}); err != nil {
 		t.Fatal(err)
 	}
 	h.await("the router is heard", func() bool { // a pass over the state before forgets it as a stranger
@@ -293,7 +294,7 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 		}
 		return len(f.silent()) == 1
 	})
-	if _, err := h.server.store.Propose(t.Context(), command.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true}); err != nil {
+	if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true}); err != nil {
 		t.Fatal(err)
 	}
 	h.await("nothing is left of it", func() bool { return len(f.silent()) == 0 && f.heardAt(n.ID).IsZero() })
@@ -311,13 +312,13 @@ func TestNobodySpeaksForAnotherHostsReplicas(t *testing.T) {
 		t.Fatalf("%+v, %v", list, err)
 	}
 	id, f := list.Allocations[0].ID, h.server.fleet
-	for want, node := range []cluster.NodeID{"0000000000000001", h.server.self} {
+	for want, node := range []cluster.NodeID{"0000000000000001", h.server.Self} {
 		said := mesh.Observed{ID: id, Observation: list.Allocations[0].Observed, Log: []string{"words"}}
 		if err := f.NodeObserved(t.Context(), node, mesh.News{Observed: []mesh.Observed{said}}); err != nil {
 			t.Fatal(err)
 		}
 		if got := len(f.CrashLogs().of(t.Context(), node, id)); got != want {
-			t.Errorf("node %s said something of a replica of %s: %d lines are kept, want %d", node, h.server.self, got, want)
+			t.Errorf("node %s said something of a replica of %s: %d lines are kept, want %d", node, h.server.Self, got, want)
 		}
 	}
 }
@@ -331,7 +332,7 @@ func TestARolloutThatNobodyLedIsNotLate(t *testing.T) {
 	h.mustDeploy("blog", procfile("web: ok\n"))
 	h.mustDeploy("blog", procfile("web: ok # again\n"))
 	hourAgo := command.By{Actor: "tester", At: time.Now().Add(-time.Hour).UTC()}
-	if _, err := h.server.store.Propose(t.Context(), command.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
+	if _, err := h.server.Store.Propose(t.Context(), command.Rollback{By: hourAgo, App: "blog", To: 1}); err != nil {
 		t.Fatal(err)
 	}
 	if x := h.deployment("blog"); x.State != cluster.DeploymentSucceeded {

@@ -10,12 +10,13 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/telemetry"
 )
 
 // observeConfig configures an Observer.
 type observeConfig struct {
-	Peers *peering
+	Peers *control.Peering
 	// Stores is the process that stores metrics and logs in Dir; nil if this server stores none.
 	Stores *telemetry.Process
 	Dir    string
@@ -31,10 +32,10 @@ type observer struct {
 }
 
 // newObserver returns an Observer. It starts nothing.
-func newObserver(p *control, c observeConfig) (*observer, error) {
+func newObserver(p *control.Plane, c observeConfig) (*observer, error) {
 	drains := newDrainService(p, c.Peers)
 	m := &measurements{
-		control: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, kept: drains.take, sendOn: drains.measured,
+		Plane: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, kept: drains.take, sendOn: drains.measured,
 		oldest:   time.Now().Add(-fillLimit).UnixMilli(),
 		newest:   map[cluster.NodeID][]cluster.Reading{},
 		happened: map[cluster.AppName]map[string]int{},
@@ -50,22 +51,22 @@ func newObserver(p *control, c observeConfig) (*observer, error) {
 }
 
 // Part returns the loops, routes and API services for metrics, logs, drains and events.
-func (o *observer) Part() part {
+func (o *observer) Part() control.Part {
 	m := o.collector
-	p := part{
-		leading: []layer{{name: "measurements", run: m.collect}, {name: "audit trail", run: m.trail}},
-		always:  []layer{{name: "drains", run: o.drains.Run}},
-		routes:  []peerRoute{serverRoute("GET /drains", o.drains.serveStates), nodeRoute("POST /output", m.serveOutput)},
+	p := control.Part{
+		Leading: []control.Loop{{Name: "measurements", Run: m.collect}, {Name: "audit trail", Run: m.trail}},
+		Always:  []control.Loop{{Name: "drains", Run: o.drains.Run}},
+		Routes:  []control.PeerRoute{control.ServerRoute("GET /drains", o.drains.serveStates), control.NodeRoute("POST /output", m.serveOutput)},
 		API: func(s *api.Services) {
 			s.Metrics, s.Output, s.Drains = o.Metrics(), &outputService{m}, o.drains
-			s.Logs, s.Events, s.Changes = &logService{m.control, o.node}, &eventService{m.control}, &changeService{m.control}
+			s.Logs, s.Events, s.Changes = &logService{m.Plane, o.node}, &eventService{m.Plane}, &changeService{m.Plane}
 		},
 	}
 	if m.stores != nil {
-		p.always = append(p.always, layer{name: "measurement stores", run: m.stores.Run},
-			layer{name: "measurements' copy", run: m.keep}, layer{name: "gaps", run: m.fill})
+		p.Always = append(p.Always, control.Loop{Name: "measurement stores", Run: m.stores.Run},
+			control.Loop{Name: "measurements' copy", Run: m.keep}, control.Loop{Name: "gaps", Run: m.fill})
 	}
-	p.always = append(p.always, layer{name: "own output", run: m.keepNotes})
+	p.Always = append(p.Always, control.Loop{Name: "own output", Run: m.keepNotes})
 	for pattern, serve := range map[string]http.HandlerFunc{
 		"POST /measurements":        m.serveBatch,
 		"GET /measurements":         m.serveCopy,
@@ -77,7 +78,7 @@ func (o *observer) Part() part {
 		if m.stores == nil {
 			serve = serveNothing
 		}
-		p.routes = append(p.routes, serverRoute(pattern, serve))
+		p.Routes = append(p.Routes, control.ServerRoute(pattern, serve))
 	}
 	return p
 }
@@ -94,7 +95,7 @@ func (o *observer) AddSamples(node cluster.NodeID, samples []cluster.Reading, no
 
 // AddLogs stores a batch of log lines from this server's own agent.
 func (o *observer) AddLogs(ctx context.Context, lines []byte) error {
-	return o.collector.takeOutput(ctx, o.collector.self, lines)
+	return o.collector.takeOutput(ctx, o.collector.Self, lines)
 }
 
 // LogWriter returns a writer whose lines are stored with labels. It is not safe for concurrent use.

@@ -20,6 +20,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/telemetry"
 )
 
@@ -33,7 +34,7 @@ const (
 
 // serveOutput takes what another host's replicas print.
 func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
-	peer := callerOf(r)
+	peer := control.CallerOf(r)
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxOutput))
 	if err == nil {
 		err = m.takeOutput(r.Context(), peer.ID, lines)
@@ -55,7 +56,7 @@ func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, line
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return cluster.Invalid("output", "the output cannot be read").Wrap(err)
 	}
-	st := m.store.State()
+	st := m.Store.State()
 	for i := range streams {
 		attribute(st, &streams[i])
 		if n, err := st.Node(node); err == nil {
@@ -118,7 +119,7 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 	}
 	ctx, cancel := context.WithTimeout(ctx, handTime)
 	defer cancel()
-	servers := append([]cluster.NodeID{m.self}, slices.DeleteFunc(m.otherServers(), func(id cluster.NodeID) bool { return id == m.self })...)
+	servers := append([]cluster.NodeID{m.Self}, slices.DeleteFunc(m.OtherServers(), func(id cluster.NodeID) bool { return id == m.Self })...)
 	errs := make([]error, len(servers))
 	var g errgroup.Group
 	for i, id := range servers {
@@ -148,13 +149,13 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 
 // giveOutput gives lines to one server's stores. errNoStores says that it has none.
 func (m *measurements) giveOutput(ctx context.Context, id cluster.NodeID, text []byte) error {
-	if id == m.self {
+	if id == m.Self {
 		if m.stores == nil {
 			return errNoStores
 		}
 		return m.stores.WriteLines(ctx, bytes.NewReader(text))
 	}
-	resp, err := m.peers.ask(ctx, id, http.MethodPost, "/measurements/lines", bytes.NewReader(text))
+	resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements/lines", bytes.NewReader(text))
 	if err != nil {
 		return withoutStores(err)
 	}
@@ -227,11 +228,11 @@ func (m *measurements) askAny(ctx context.Context, q telemetry.Question, path st
 		}
 		errs[0] = err
 	}
-	for _, id := range m.imageServers() {
-		if id == m.self || ctx.Err() != nil {
+	for _, id := range m.NearestServers() {
+		if id == m.Self || ctx.Err() != nil {
 			continue
 		}
-		resp, err := m.peers.ask(ctx, id, q.Method, path, bytes.NewReader(body))
+		resp, err := m.peers.Request(ctx, id, q.Method, path, bytes.NewReader(body))
 		if err != nil {
 			errs = append(errs, withoutStores(err))
 			continue
@@ -271,7 +272,7 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 	if err := q.Validate(); err != nil {
 		return err
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}

@@ -74,7 +74,7 @@ type passkeyHolder struct {
 
 // holderOf gives a person an ID that says nothing about them to those who find their device.
 func (s *peopleService) holderOf(u *cluster.User, host string) passkeyHolder {
-	sum := sha256.Sum256([]byte("passkeys/" + string(s.store.State().Settings().ID) + "/" + string(u.Name)))
+	sum := sha256.Sum256([]byte("passkeys/" + string(s.Store.State().Settings().ID) + "/" + string(u.Name)))
 	return passkeyHolder{u, sum[:], host}
 }
 
@@ -136,7 +136,7 @@ func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
 	}
-	if err := s.awaitState(ctx); err != nil {
+	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
 	q, err := s.answered(ticketLogin, in.PasskeyAnswer)
@@ -169,7 +169,7 @@ func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api
 
 // ownerOf returns the person with a passkey, or nil.
 func (s *peopleService) ownerOf(id []byte) *cluster.User {
-	for u := range s.store.State().Users() {
+	for u := range s.Store.State().Users() {
 		if u.Passkey(id) >= 0 {
 			return u
 		}
@@ -225,7 +225,7 @@ func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error
 	if err != nil {
 		return refused.Wrap(err)
 	}
-	_, err = s.store.Propose(ctx, command.AddPasskey{By: s.by(ctx), Name: u.Name,
+	_, err = s.Store.Propose(ctx, command.AddPasskey{By: s.By(ctx), Name: u.Name,
 		Passkey: cluster.Passkey{ID: made.ID, Name: in.Name, Host: q.host, PublicKey: made.PublicKey, Synced: made.Flags.BackupEligible}})
 	return err
 }
@@ -243,6 +243,6 @@ func (s *peopleService) RemovePasskey(ctx context.Context, id string) error {
 	if err != nil {
 		return cluster.Invalid("passkey", "no passkey is removed").Because("this is no passkey's ID")
 	}
-	_, err = s.store.Propose(ctx, command.RemovePasskey{By: s.by(ctx), Name: u.Name, ID: raw})
+	_, err = s.Store.Propose(ctx, command.RemovePasskey{By: s.By(ctx), Name: u.Name, ID: raw})
 	return err
 }

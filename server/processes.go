@@ -10,12 +10,13 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // processService implements api.ProcessService.
 type processService struct {
-	*control
+	*control.Plane
 	deployer *deployer
 	fleet    *fleet
 	// scaling makes reading quantities and writing new ones one step.
@@ -24,7 +25,7 @@ type processService struct {
 
 // Processes implements api.ProcessService.
 func (s *processService) Processes(ctx context.Context, name cluster.AppName) (*api.ProcessList, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -56,7 +57,7 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 	list.Unplaced = stranded(st, app.Name, misfits)
 	silent := s.fleet.silent()
 	for a := range st.AllocationsOf(app.Name) {
-		info := api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: nodeName(st, a.Node)}
+		info := api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: control.NodeName(st, a.Node)}
 		if n, err := st.Node(a.Node); err == nil {
 			info.Zone = n.Zone
 		}
@@ -78,7 +79,7 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api.Scale) (*api.ProcessList, error) {
 	s.scaling.Lock()
 	defer s.scaling.Unlock()
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -89,10 +90,10 @@ func (s *processService) Scale(ctx context.Context, name cluster.AppName, in api
 	if err := fits(st, app, quantities); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, command.Scale{By: s.by(ctx), App: name, Quantities: quantities}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.Scale{By: s.By(ctx), App: name, Quantities: quantities}); err != nil {
 		return nil, err
 	}
-	st = s.store.State()
+	st = s.Store.State()
 	if app, err = st.App(name); err != nil {
 		return nil, err
 	}
@@ -106,7 +107,7 @@ func scaled(st *cluster.State, app *cluster.App, in api.Scale) (map[cluster.Proc
 	}
 	out := map[cluster.ProcessType]int{}
 	for _, c := range in.Changes {
-		if err := scalable(st, app, c.Type); err != nil {
+		if err := control.CheckProcessType(st, app, c.Type); err != nil {
 			return nil, err
 		}
 		n := c.Quantity
@@ -159,12 +160,12 @@ func fits(st *cluster.State, app *cluster.App, quantities map[cluster.ProcessTyp
 
 // Restart implements api.ProcessService.
 func (s *processService) Restart(ctx context.Context, name cluster.AppName, in api.Restart) error {
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return err
 	}
 	for _, t := range in.Types {
-		if err := scalable(st, app, t); err != nil {
+		if err := control.CheckProcessType(st, app, t); err != nil {
 			return err
 		}
 	}
@@ -175,7 +176,7 @@ func (s *processService) Restart(ctx context.Context, name cluster.AppName, in a
 	if err := restartable(st, app, in.Types); err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, command.Restart{By: s.by(ctx), App: name, Types: in.Types})
+	_, err = s.Store.Propose(ctx, command.Restart{By: s.By(ctx), App: name, Types: in.Types})
 	return err
 }
 

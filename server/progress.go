@@ -9,13 +9,14 @@ import (
 	"paas/api"
 	people "paas/builder/plain"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // watcher tells one caller how one deployment goes: it compares each state with
 // what it told last, so it can begin at any time and miss any number of states.
 type watcher struct {
 	*deployer
-	r   *report
+	r   *control.Report
 	app cluster.AppName
 	id  cluster.DeploymentID
 
@@ -31,13 +32,13 @@ type watcher struct {
 	again                 <-chan time.Time
 
 	output *logReader // of the release command; nil if there is none
-	lines  lineWriter
+	lines  control.LineWriter
 	grown  <-chan struct{}
 }
 
 // WatchDeployment implements api.DeployService.
 func (d *deployer) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, send func(api.Progress)) error {
-	st, err := d.read(ctx)
+	st, err := d.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -45,19 +46,19 @@ func (d *deployer) WatchDeployment(ctx context.Context, app cluster.AppName, id 
 	if err != nil {
 		return err
 	}
-	r := newReport(send)
+	r := control.NewReport(send)
 	if err := d.watch(ctx, r, app, id); err != nil {
 		e := d.classify(ctx, app, err)
-		r.failed(e, logOf(err))
+		r.Failed(e, logOf(err))
 		return e
 	}
-	r.done(d.lives(app, x.Release), &api.DeployResult{App: app, Release: x.Release, Deployment: id, URL: d.appURL(st, app)})
+	r.Done(d.lives(app, x.Release), &api.DeployResult{App: app, Release: x.Release, Deployment: id, URL: d.AppURL(st, app)})
 	return nil
 }
 
 // lives is the last word on a release that went live, with what may still end that.
 func (d *deployer) lives(name cluster.AppName, v cluster.ReleaseVersion) string {
-	text, st := v.String()+" is live", d.store.State()
+	text, st := v.String()+" is live", d.Store.State()
 	if app, err := st.App(name); err == nil && app.Current == v {
 		if x := st.OnTrial(app, time.Now()); x != nil {
 			text += fmt.Sprintf("; if it crashes within %s, %s returns", people.Duration(cluster.TrialTime), x.From)
@@ -68,12 +69,12 @@ func (d *deployer) lives(name cluster.AppName, v cluster.ReleaseVersion) string 
 
 // watch reports until the deployment ends; its error is the deployment's, with
 // the evidence.
-func (d *deployer) watch(ctx context.Context, r *report, app cluster.AppName, id cluster.DeploymentID) error {
+func (d *deployer) watch(ctx context.Context, r *control.Report, app cluster.AppName, id cluster.DeploymentID) error {
 	w := &watcher{deployer: d, r: r, app: app, id: id, told: map[cluster.AllocationID]api.InstanceNews{},
-		lines: lineWriter{line: r.line}}
+		lines: control.LineWriter{Line: r.Line}}
 	defer w.close()
 	for {
-		st := d.store.State()
+		st := d.Store.State()
 		x, err := deploymentOf(st, app, id)
 		if err != nil {
 			return cluster.Errorf(cluster.KindRolloutFailed, "cancelled", "the deployment ended with its app").Because("app %s was destroyed", app)
@@ -85,7 +86,7 @@ func (d *deployer) watch(ctx context.Context, r *report, app cluster.AppName, id
 			return w.outcome(ctx, st, x)
 		}
 		select {
-		case <-d.store.Changed(st.Index()):
+		case <-d.Store.Changed(st.Index()):
 		case <-w.tellMisfits(st, x):
 		case <-w.grown:
 		case <-w.again:
@@ -120,7 +121,7 @@ func (w *watcher) tell(st *cluster.State, x *cluster.Deployment) error {
 	w.tellCeded(st, x)
 	for _, a := range instances(st, w.app) {
 		was, known := w.told[a.ID]
-		news := newsOf(st, a)
+		news := control.ReplicaStatus(st, a)
 		if known && was == news {
 			continue
 		}
@@ -131,7 +132,7 @@ func (w *watcher) tell(st *cluster.State, x *cluster.Deployment) error {
 		// What other releases' replicas did before, and those of neither side ever
 		// do, is not this deployment's news.
 		if a.Release == x.Release || known && (a.Release == x.From || x.ID == "") {
-			w.r.tell(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: text(news)})
+			w.r.Send(api.Progress{Kind: api.ProgressInstance, Instance: &news, Text: control.ReplicaText(news)})
 		}
 	}
 	if !w.tellCanary(st, x) {
@@ -152,7 +153,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 	}
 	if now != w.waits {
 		w.waits = now
-		w.r.tell(api.Progress{Kind: api.ProgressWaiting, Text: api.PlainText(now)})
+		w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: api.PlainText(now)})
 	}
 }
 
@@ -181,7 +182,7 @@ func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan s
 			w.stuck = map[cluster.ProcessType]bool{}
 		}
 		w.stuck[u.Type] = true
-		w.r.warn(fmt.Sprintf("%s.%d fits nowhere yet: %s%s", u.Type, u.Slot, strings.Join(u.Reasons, "; "), wait))
+		w.r.Warn(fmt.Sprintf("%s.%d fits nowhere yet: %s%s", u.Type, u.Slot, strings.Join(u.Reasons, "; "), wait))
 		wait = ""
 	}
 	return changed
@@ -206,7 +207,7 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 		if app.Quantity(a.Type) == 1 {
 			text = fmt.Sprintf("no room for a second replica: stopping %s first; it is back when the new one is healthy", a.Instance())
 		}
-		w.r.warn(text)
+		w.r.Warn(text)
 	}
 }
 
@@ -228,7 +229,7 @@ func cedes(st *cluster.State, x *cluster.Deployment, a *cluster.Allocation) bool
 func (w *watcher) turn(st *cluster.State, x *cluster.Deployment) {
 	phase := map[cluster.DeploymentState]string{cluster.DeploymentReleasing: "release", cluster.DeploymentRolling: "rollout"}
 	if name := phase[w.state]; name != "" {
-		w.r.phase(name, time.Since(w.since))
+		w.r.Phase(name, time.Since(w.since))
 	}
 	w.state, w.since = x.State, time.Now()
 	switch x.State {
@@ -243,7 +244,7 @@ func (w *watcher) turn(st *cluster.State, x *cluster.Deployment) {
 // begin tells of a step of the deployment, and which one it is: from here on it
 // goes its way whoever hangs up.
 func (w *watcher) begin(x *cluster.Deployment, step string) {
-	w.r.tell(api.Progress{Kind: api.ProgressStep, Text: step,
+	w.r.Send(api.Progress{Kind: api.ProgressStep, Text: step,
 		Result: &api.DeployResult{App: x.App, Release: x.Release, Deployment: x.ID}})
 }
 
@@ -261,7 +262,7 @@ func (w *watcher) tellOutput() error {
 		if len(data) == 0 {
 			if ended {
 				w.grown = nil
-				w.lines.flush()
+				w.lines.Flush()
 			}
 			return nil
 		}
@@ -299,7 +300,7 @@ func (w *watcher) tellRules(st *cluster.State, x *cluster.Deployment) {
 	}
 	for e := range st.EventsSince(x.Index - 1) {
 		if e.App == x.App && e.Action == "traffic.set" && e.Target == x.Release.String() {
-			w.r.warn(e.Text)
+			w.r.Warn(e.Text)
 		}
 	}
 }
@@ -307,7 +308,7 @@ func (w *watcher) tellRules(st *cluster.State, x *cluster.Deployment) {
 // tellStopped says that a release is ready and does not serve, because the app was stopped.
 func (w *watcher) tellStopped(st *cluster.State, x *cluster.Deployment) {
 	if app, err := st.App(x.App); err == nil && app.Stops(cluster.ProcessWeb) {
-		w.r.warn(fmt.Sprintf("%s is stopped, and visitors see that; %s serves after: paas ps start -a %[1]s", x.App, x.Release))
+		w.r.Warn(fmt.Sprintf("%s is stopped, and visitors see that; %s serves after: paas ps start -a %[1]s", x.App, x.Release))
 	}
 }
 

@@ -17,7 +17,7 @@ func providerPurpose(issuer string) string { return "provider/" + issuer }
 
 // Provider implements api.ProviderService.
 func (s *peopleService) Provider(ctx context.Context) (*api.ProviderInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -54,8 +54,8 @@ func (s *peopleService) redirects(st *cluster.State) []string {
 		}
 		add(base)
 	}
-	add(s.dashboardURL())
-	for _, address := range s.serverAddresses() {
+	add(s.DashboardURL())
+	for _, address := range s.ServerAddresses() {
 		add("https://" + address)
 	}
 	return all
@@ -63,7 +63,7 @@ func (s *peopleService) redirects(st *cluster.State) []string {
 
 // SetProvider implements api.ProviderService.
 func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*api.ProviderInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,13 +90,13 @@ func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*a
 	old := st.Provider()
 	switch {
 	case in.ClientSecret != "":
-		if p.ClientSecret, err = s.sealer.Seal([]byte(in.ClientSecret.Reveal()), providerPurpose(p.Issuer)); err != nil {
+		if p.ClientSecret, err = s.Sealer.Seal([]byte(in.ClientSecret.Reveal()), providerPurpose(p.Issuer)); err != nil {
 			return nil, err
 		}
 	case old != nil && old.Issuer == p.Issuer && old.ClientID == p.ClientID:
 		p.ClientSecret = old.ClientSecret
 	}
-	if _, err := s.store.Propose(ctx, command.SetProvider{By: s.by(ctx), Provider: p}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetProvider{By: s.By(ctx), Provider: p}); err != nil {
 		return nil, err
 	}
 	return s.Provider(ctx)
@@ -124,13 +124,13 @@ func providerName(issuer string) string {
 
 // RemoveProvider implements api.ProviderService.
 func (s *peopleService) RemoveProvider(ctx context.Context) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}
 	if _, err := providerOf(st); err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, command.RemoveProvider{By: s.by(ctx)})
+	_, err = s.Store.Propose(ctx, command.RemoveProvider{By: s.By(ctx)})
 	return err
 }

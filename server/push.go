@@ -13,6 +13,7 @@ import (
 	"paas/builder/source"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/git"
 )
 
@@ -136,10 +137,10 @@ func (g *gitServer) leave(ctx context.Context, secret string, p *push) {
 	g.mu.Unlock()
 	p.answering.Wait() // none may be about to make its release
 	g.forget(secret, p)
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if err := g.copies.align(ctx, p.app); err != nil && ctx.Err() == nil {
-		g.log.Warn("a repository is not what the state says, who comes next makes it so", "app", string(p.app), "err", err)
+		g.Log.Warn("a repository is not what the state says, who comes next makes it so", "app", string(p.app), "err", err)
 	}
 	p.end()
 }
@@ -156,7 +157,7 @@ func (g *gitServer) forget(secret string, p *push) {
 		}
 	}
 	if err := git.Tidy(p.repo); err != nil {
-		g.log.Warn("what a push left was not removed, the next one does it", "app", string(p.app), "err", err)
+		g.Log.Warn("what a push left was not removed, the next one does it", "app", string(p.app), "err", err)
 	}
 }
 
@@ -179,11 +180,11 @@ func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell fu
 		tell(api.Progress{Kind: api.ProgressFailed, Error: e})
 		return e
 	}
-	_, app, err := g.app(ctx, p.app)
+	_, app, err := g.FindApp(ctx, p.app)
 	if err != nil {
 		return refuse(g.deployer.classify(ctx, p.app, err))
 	}
-	v := judge(app, g.store.State().Repository(p.app), in.Updates, in.Options)
+	v := judge(app, g.Store.State().Repository(p.app), in.Updates, in.Options)
 	if v.refusal != nil {
 		return refuse(v.refusal)
 	}
@@ -201,7 +202,7 @@ func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell fu
 		return nil
 	}
 	move := v.deploy.move()
-	_, err = g.deployer.deploy(ctx, newReport(tell), job{app: p.app, commit: v.deploy.New, kept: true, push: &move, hold: p.hold, description: v.wish.message, canary: v.wish.canary,
+	_, err = g.deployer.deploy(ctx, control.NewReport(tell), job{app: p.app, commit: v.deploy.New, kept: true, push: &move, hold: p.hold, description: v.wish.message, canary: v.wish.canary,
 		keep: func() error {
 			if err := g.keepPush(ctx, app, p.repo, in); err != nil {
 				return err
@@ -232,15 +233,15 @@ func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell fu
 // unmoved refuses a push whose branch moved while it waited for its turn: git
 // would refuse it too, but only after the deploy.
 func (g *gitServer) unmoved(p *push, u *refUpdate) error {
-	now := g.store.State().Repository(p.app).Hash(u.Name)
+	now := g.Store.State().Repository(p.app).Hash(u.Name)
 	if now == u.New {
 		return cluster.Conflict("deployed_meanwhile", "there is nothing left to deploy").
-			Because("an earlier push brought %.7s to %s while this one waited", now, plain(strings.TrimPrefix(u.Name, "refs/heads/"))).
+			Because("an earlier push brought %.7s to %s while this one waited", now, control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/"))).
 			WithHint("see what serves with: paas releases -a " + string(p.app))
 	}
 	if now != u.move().Old {
 		return cluster.Conflict("branch_moved", "the push was not deployed").
-			Because("%s moved to %.7s while the push waited", plain(strings.TrimPrefix(u.Name, "refs/heads/")), cmp.Or(now, "nothing")).
+			Because("%s moved to %.7s while the push waited", control.PlainLine(strings.TrimPrefix(u.Name, "refs/heads/")), cmp.Or(now, "nothing")).
 			WithHint("fetch, merge, and push again")
 	}
 	return nil
@@ -265,11 +266,11 @@ func (g *gitServer) rehearse(ctx context.Context, repo string, quarantined []str
 	}
 	for _, u := range updates {
 		if strings.HasPrefix(u.Name, "refs/heads/") && !u.deletes() && g.repos.IsTag(ctx, repo, env, u.New) {
-			return tagForBranch(u, strings.TrimPrefix(u.Name, "refs/heads/")).Because("%s takes a commit, and an annotated tag is an object of its own", plain(u.Name))
+			return tagForBranch(u, strings.TrimPrefix(u.Name, "refs/heads/")).Because("%s takes a commit, and an annotated tag is an object of its own", control.PlainLine(u.Name))
 		}
 	}
 	return cluster.Conflict("ref", "the push was not deployed").
-		Because("git would not store it: %s", plain(strings.ReplaceAll(refusal, repo+"/", ""))).
+		Because("git would not store it: %s", control.PlainLine(strings.ReplaceAll(refusal, repo+"/", ""))).
 		WithHint("see what is stored with: git ls-remote paas")
 }
 

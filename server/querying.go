@@ -50,7 +50,7 @@ func (a *autoscaler) ask(ctx context.Context) error {
 		var mu sync.Mutex
 		var g errgroup.Group
 		g.SetLimit(queriesAtOnce)
-		for app := range a.store.State().Apps() {
+		for app := range a.Store.State().Apps() {
 			for t, policy := range app.Autoscale {
 				if policy.Query == "" {
 					continue
@@ -60,7 +60,7 @@ func (a *autoscaler) ask(ctx context.Context) error {
 					x := answer{policy.Query, 0, time.Now()}
 					var err error
 					if x.value, err = a.metrics.Number(ctx, app.Name, policy.Query); err != nil {
-						a.log.Debug("a query that decides over replicas has no answer", "app", app.Name, "type", t, "err", err)
+						a.Log.Debug("a query that decides over replicas has no answer", "app", app.Name, "type", t, "err", err)
 						a.answers.mu.Lock()
 						x = a.answers.all[key]
 						a.answers.mu.Unlock()

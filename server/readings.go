@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // stateReadings derives measurements from the cluster's state: hosts, servers and replicas.
@@ -13,11 +14,11 @@ func stateReadings(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 	servers, up := 0, 0
 	for n := range st.Nodes() {
 		r := cluster.Reading{Labels: []string{"node", n.Name, "zone", string(n.Zone)}}
-		r.Add(cluster.MetricNodeUp, truth(n.State == cluster.NodeUp))
+		r.Add(cluster.MetricNodeUp, control.BoolValue(n.State == cluster.NodeUp))
 		if n.Server {
-			r.Add(cluster.MetricRaftLeader, truth(n.ID == leader))
+			r.Add(cluster.MetricRaftLeader, control.BoolValue(n.ID == leader))
 			servers++
-			up += int(truth(n.State == cluster.NodeUp))
+			up += int(control.BoolValue(n.State == cluster.NodeUp))
 		}
 		all = append(all, r)
 	}
@@ -105,7 +106,7 @@ func appReadings(st *cluster.State, app *cluster.App) []cluster.Reading {
 	for _, a := range ends { // each replica once: order does not matter
 		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}}
 		r.Add(cluster.MetricInstanceRestarts, float64(a.Observed.Restarts))
-		r.Add(cluster.MetricInstanceOutOfMemory, truth(a.Observed.OOM))
+		r.Add(cluster.MetricInstanceOutOfMemory, control.BoolValue(a.Observed.OOM))
 		all = append(all, r)
 	}
 	for t := range release.Processes {

@@ -5,11 +5,12 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // TestEventsAreCounted by app and action, from when the server began to lead.
 func TestEventsAreCounted(t *testing.T) {
-	m := newCollector(t, &control{}, observeConfig{})
+	m := newCollector(t, &control.Plane{}, observeConfig{})
 	m.count([]*cluster.Event{{App: "blog", Action: "deployment.failed"}, {App: "blog", Action: "deployment.failed"}, {Action: "node.joined"}})
 	got := map[string]float64{}
 	for _, r := range m.eventReadings() {

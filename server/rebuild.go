@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 )
 
@@ -17,19 +18,19 @@ func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api
 		since = now
 	}
 	resolve := func(app *cluster.App) (job, error) { return s.again(app, since) }
-	_, app, err := s.app(ctx, name)
+	_, app, err := s.FindApp(ctx, name)
 	if err == nil {
 		_, err = resolve(app) // what cannot be built again does not wait for its turn
 	}
 	if err != nil {
 		return nil, err
 	}
-	return s.deploy(ctx, newReport(send), job{app: name, resolve: resolve})
+	return s.deploy(ctx, control.NewReport(send), job{app: name, resolve: resolve})
 }
 
 // again is the job that builds anew what serves now.
 func (s *buildService) again(app *cluster.App, since time.Time) (job, error) {
-	st := s.store.State()
+	st := s.Store.State()
 	if app.Current == 0 {
 		return job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
 	}

@@ -51,7 +51,7 @@ func TestRebuildReleasesWhatTheBaseImageGot(t *testing.T) {
 	if err != nil || len(builds) != 3 || len(builds[0].Bases) != 1 || builds[0].Bases[0].Digest != "sha256:fixed" {
 		t.Errorf("builds: %+v %v", builds, err)
 	}
-	if record := h.server.store.State().Repository("blog"); record.Hash("refs/heads/main") != commit {
+	if record := h.server.Store.State().Repository("blog"); record.Hash("refs/heads/main") != commit {
 		t.Errorf("a rebuild moved the branch: %+v", record)
 	}
 	contains(t, c.must("push", "paas", "main"), "up-to-date")

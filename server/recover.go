@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
 )
@@ -113,11 +114,11 @@ func answering(ctx context.Context, n *identity.Node, servers []cluster.Member) 
 // Others are the other hosts of the cluster, as the server whose data directory is dir
 // knew them last.
 func Others(dir string, self cluster.NodeID) ([]cluster.Member, error) {
-	b, err := openBook(layout{dir}.roster(), self, slog.New(slog.DiscardHandler))
+	b, err := control.OpenAddressBook(layout{dir}.roster(), self, slog.New(slog.DiscardHandler))
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(b.snapshot().Members, func(m cluster.Member) bool { return m.ID == self }), nil
+	return slices.DeleteFunc(b.Roster().Members, func(m cluster.Member) bool { return m.ID == self }), nil
 }
 
 // dismiss removes the other servers from the cluster, if this one was recovered.
@@ -125,20 +126,20 @@ func (l *leader) dismiss(ctx context.Context) error {
 	if _, err := os.Stat(l.layout.recovered()); errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if group := l.store.Servers(); len(group) > 1 {
+	if group := l.Store.Servers(); len(group) > 1 {
 		// The host died after the mark and before the rest: the others are still in the
 		// group, and may serve. Removing them now would be the loss.
-		l.log.Warn("recovery was begun and did not happen; repeat it with no server running if it is still needed", "servers", len(group))
+		l.Log.Warn("recovery was begun and did not happen; repeat it with no server running if it is still needed", "servers", len(group))
 		return l.endRecovery()
 	}
-	for n := range l.store.State().Nodes() {
-		if !n.Server || n.ID == l.self {
+	for n := range l.Store.State().Nodes() {
+		if !n.Server || n.ID == l.Self {
 			continue
 		}
-		if _, err := l.store.Propose(ctx, command.RemoveNode{By: platform(), ID: n.ID, Until: time.Now().Add(identity.NodeLife).UTC(), Force: true}); err != nil {
+		if _, err := l.Store.Propose(ctx, command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(identity.NodeLife).UTC(), Force: true}); err != nil {
 			return fmt.Errorf("remove lost server %s: %w", n.ID, err)
 		}
-		l.log.Warn("server was removed: this one was recovered without it", "node", n.Name)
+		l.Log.Warn("server was removed: this one was recovered without it", "node", n.Name)
 	}
 	return l.endRecovery()
 }

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 )
 
 const (
@@ -40,23 +41,23 @@ type relayed struct {
 // one that does. When the lead changes the session ends, and the agent comes anew.
 func (f *front) serveSession(ctx context.Context, conn net.Conn, peer mesh.Peer) {
 	defer conn.Close()
-	at, err := f.helm(ctx, relayHold)
+	at, err := f.AwaitLeader(ctx, relayHold)
 	if err != nil {
 		f.log.Debug("session found no leader", "node", string(peer.ID), "err", err)
 		return
 	}
-	if at.tenure == nil {
+	if at.Term == nil {
 		if err := f.relay(ctx, conn, peer, at); err != nil && ctx.Err() == nil {
-			f.log.Debug("session was not passed on", "node", string(peer.ID), "leader", string(at.other), "err", err)
+			f.log.Debug("session was not passed on", "node", string(peer.ID), "leader", string(at.Other), "err", err)
 		}
 		return
 	}
-	f.lead(ctx, at.tenure, conn, peer)
+	f.lead(ctx, at.Term, conn, peer)
 }
 
 // lead serves a session as the leader.
 func (f *front) lead(ctx, tenure context.Context, conn net.Conn, peer mesh.Peer) {
-	ctx, end := during(ctx, tenure)
+	ctx, end := control.DuringTerm(ctx, tenure)
 	defer end()
 	if err := f.sessions.Serve(ctx, conn, peer); err != nil && ctx.Err() == nil {
 		f.log.Info("session ended", "node", string(peer.ID), "err", err)
@@ -65,10 +66,10 @@ func (f *front) lead(ctx, tenure context.Context, conn net.Conn, peer mesh.Peer)
 
 // relay passes a session's bytes on to the leader, until either side ends it or
 // another server leads.
-func (f *front) relay(ctx context.Context, conn net.Conn, peer mesh.Peer, at helmsman) error {
+func (f *front) relay(ctx context.Context, conn net.Conn, peer mesh.Peer, at control.Leader) error {
 	opening, cancel := context.WithTimeout(ctx, relayOpening)
 	defer cancel()
-	to, err := f.dialer.Dial(opening, at.other, mesh.ALPNRelay)
+	to, err := f.dialer.Dial(opening, at.Other, mesh.ALPNRelay)
 	if err != nil {
 		return err
 	}
@@ -87,8 +88,8 @@ func (f *front) relay(ctx context.Context, conn net.Conn, peer mesh.Peer, at hel
 	copying.Go(func() { pass(conn, to) })
 	select {
 	case err = <-done:
-	case <-at.gone:
-		err = errNotLeading
+	case <-at.Changed:
+		err = control.ErrNotLeading
 	case <-ctx.Done():
 		err = ctx.Err()
 	}
@@ -105,8 +106,8 @@ func (f *front) serveRelay(ctx context.Context, conn *tls.Conn, from mesh.Peer) 
 		f.log.Warn("relayed session was refused", "node", string(from.ID), "err", err)
 		return
 	}
-	tenure, _ := f.currentTerm()
-	if tenure == nil || f.book.refuses(r.Node) {
+	tenure, _ := f.CurrentTerm()
+	if tenure == nil || f.book.IsRemoved(r.Node) {
 		return // the other server looks for the leader again
 	}
 	f.lead(ctx, tenure, conn, mesh.Peer{ID: r.Node, Role: r.Role})

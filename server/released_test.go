@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/released"
 	"paas/server/archive"
+	"paas/server/control"
 	"paas/store"
 )
 
@@ -31,11 +32,11 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	book, err := openBook(l.roster(), identity.node.ID, slog.New(slog.DiscardHandler))
+	book, err := control.OpenAddressBook(l.roster(), identity.node.ID, slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m, ok := book.snapshot().Member(identity.node.ID); !ok || m.Name != "one" || identity.settings.Domain != "apps.example.test" {
+	if m, ok := book.Roster().Member(identity.node.ID); !ok || m.Name != "one" || identity.settings.Domain != "apps.example.test" {
 		t.Errorf("this host is %+v (%t) of %s", m, ok, identity.settings.Domain)
 	}
 	st := releasedState(t, l, identity.node.ID)
@@ -45,7 +46,7 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	}
 	config := map[string]string{}
 	for key, sealed := range app.Config {
-		value, err := identity.sealer.Open(sealed, configPurpose("blog", key))
+		value, err := identity.sealer.Open(sealed, control.ConfigPurpose("blog", key))
 		if err != nil {
 			t.Errorf("config %s: %v", key, err)
 		}
@@ -89,7 +90,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 	if err != nil || len(password) == 0 {
 		t.Errorf("the password of kv: %v", err)
 	}
-	opens(shop.Config["REDIS_URL"], configPurpose(shop.Key(), "REDIS_URL"), string(password)+"@kv.internal")
+	opens(shop.Config["REDIS_URL"], control.ConfigPurpose(shop.Key(), "REDIS_URL"), string(password)+"@kv.internal")
 }
 
 // checkReleasedDataBackups reads the backups of a service and of a plain volume.

@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -15,14 +16,14 @@ const releasesShown = 15
 
 // releaseService implements api.ReleaseService.
 type releaseService struct {
-	*control
+	*control.Plane
 	deployer *deployer
 	copies   *logCopier
 }
 
 // Releases implements api.ReleaseService.
 func (s *releaseService) Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +40,7 @@ func (s *releaseService) Releases(ctx context.Context, app cluster.AppName, limi
 
 // Release implements api.ReleaseService.
 func (s *releaseService) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -48,31 +49,31 @@ func (s *releaseService) Release(ctx context.Context, app cluster.AppName, v clu
 
 // Rollback implements api.ReleaseService.
 func (s *releaseService) Rollback(ctx context.Context, app cluster.AppName, in api.Rollback) (*api.DeployResult, error) {
-	if _, _, err := s.app(ctx, app); err != nil {
+	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
-	leave, err := s.deployer.turn(ctx, newReport(nil), app, "a rollback by "+s.by(ctx).Actor)
+	leave, err := s.deployer.turn(ctx, control.NewReport(nil), app, "a rollback by "+s.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	change := command.Rollback{By: s.by(ctx), App: app, To: in.To, Again: in.Again}
+	change := command.Rollback{By: s.By(ctx), App: app, To: in.To, Again: in.Again}
 	if err := s.findImage(ctx, change); err != nil {
 		return nil, err
 	}
-	if err := roomForRollback(s.store.State(), change); err != nil {
+	if err := roomForRollback(s.Store.State(), change); err != nil {
 		return nil, err
 	}
-	out, err := s.store.Propose(ctx, change)
+	out, err := s.Store.Propose(ctx, change)
 	if err != nil {
 		return nil, err
 	}
-	return &api.DeployResult{App: app, Release: out.Release, Deployment: out.Deployment, URL: s.appURL(s.store.State(), app)}, nil
+	return &api.DeployResult{App: app, Release: out.Release, Deployment: out.Deployment, URL: s.AppURL(s.Store.State(), app)}, nil
 }
 
 // ReleaseOutput implements api.ReleaseService.
 func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return err
 	}
@@ -87,9 +88,9 @@ func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName,
 		}
 	}
 	return s.deployer.logs.follow(ctx, name, w, func() (bool, <-chan struct{}) {
-		st := s.store.State()
+		st := s.Store.State()
 		x, err := st.Deployment(x.ID)
-		return err != nil || x.State != cluster.DeploymentReleasing, s.store.Changed(st.Index())
+		return err != nil || x.State != cluster.DeploymentReleasing, s.Store.Changed(st.Index())
 	})
 }
 

@@ -44,7 +44,7 @@ func (s *Server) ledByNobody(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, removalTime)
 	defer cancel()
 	for {
-		id, changed := s.store.FollowLeader()
+		id, changed := s.Store.FollowLeader()
 		var vacant <-chan time.Time
 		if id == "" {
 			vacant = time.After(leaderless)

@@ -15,15 +15,15 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	if err := in.Name.Validate(); err != nil {
 		return nil, err
 	}
-	if _, _, err := s.app(ctx, name); err != nil {
+	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
-	if leftData(s.store.State(), in.Name) && !api.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
+	if leftData(s.Store.State(), in.Name) && !api.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
 		return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", name).
 			Because("it would get the volumes or backups that an earlier app %s left", in.Name).WithHint("choose another name, or ask a developer of the whole cluster")
 	}
 	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
-	leave, err := s.deployer.tryTurn(name, "a rename by "+s.by(ctx).Actor, busy)
+	leave, err := s.deployer.tryTurn(name, "a rename by "+s.By(ctx).Actor, busy)
 	if err != nil {
 		return nil, err
 	}
@@ -31,10 +31,10 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	if err := s.noRuns(ctx, name, busy); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, command.RenameApp{By: s.by(ctx), Name: name, To: in.Name}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.RenameApp{By: s.By(ctx), Name: name, To: in.Name}); err != nil {
 		return nil, err
 	}
-	s.log.Info("app renamed", "app", string(in.Name), "before", string(name))
+	s.Log.Info("app renamed", "app", string(in.Name), "before", string(name))
 	return s.App(ctx, in.Name)
 }
 

@@ -14,7 +14,7 @@ func TestARenameTakesNoDataOfOthers(t *testing.T) {
 	h.createApp("blog")
 	h.createApp("shop")
 	by := command.By{Actor: "ann", At: time.Now()}
-	if _, err := h.server.store.Propose(t.Context(), command.CreateVolume{By: by, App: "shop", Name: "orders"}); err != nil {
+	if _, err := h.server.Store.Propose(t.Context(), command.CreateVolume{By: by, App: "shop", Name: "orders"}); err != nil {
 		t.Fatal(err)
 	}
 	if err := h.client.DestroyApp(t.Context(), "shop", "shop"); err != nil {

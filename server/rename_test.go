@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // TestRenamedAppKeepsWhatItHas looks at all that lies under an app's name on disks and in seals.
@@ -89,7 +90,7 @@ func TestRenameWaitsForNothing(t *testing.T) {
 	h := newHost(t)
 	h.createApp("blog")
 	h.mustDeploy("blog", procfile("web: ok\n"))
-	leave, err := h.server.leader.deployer.turn(t.Context(), newReport(nil), "blog", "a deploy by ada")
+	leave, err := h.server.leader.deployer.turn(t.Context(), control.NewReport(nil), "blog", "a deploy by ada")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func TestServerThatWasAwayFindsRenamedRepositories(t *testing.T) {
 	three := other.commit(procfile("web: ok\n"))
 	other.must("push", "paas", "main")
 	away.start()
-	st := leader.server.store.State()
+	st := leader.server.Store.State()
 	g.awaitCopies(cluster.AppName(st.KeyOf("weblog")), "refs/heads/main", two)
 	g.awaitCopies(cluster.AppName(st.KeyOf("blog")), "refs/heads/main", three)
 }

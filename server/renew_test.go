@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"paas/identity"
+	"paas/server/control"
 )
 
 // TestCertificateIsRenewed: at two thirds of its life, and in the file too, so that
@@ -20,7 +21,7 @@ func TestCertificateIsRenewed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s := &Server{control: &control{log: slog.New(slog.DiscardHandler)}, layout: l, trust: trust}
+		s := &Server{Plane: &control.Plane{Log: slog.New(slog.DiscardHandler)}, layout: l, trust: trust}
 		s.node.Store(trust.node)
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)

@@ -17,6 +17,7 @@ import (
 	"paas/builder/registry"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/git"
 	"paas/store"
 )
@@ -86,7 +87,7 @@ func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.
 		err = next.moveTo(dir)
 	}
 	if err != nil {
-		err = errors.Join(err, removeTree(next.dir))
+		err = errors.Join(err, control.RemoveTree(next.dir))
 		if absent {
 			_ = os.Remove(dir) // unless something was put there meanwhile
 		}
@@ -191,7 +192,7 @@ func (b *openedBackup) count(v *Verified, images map[string]bool) {
 
 // restore fills the directory l with all of the backup.
 func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error) {
-	if err := removeTree(l.dir); err != nil {
+	if err := control.RemoveTree(l.dir); err != nil {
 		return nil, fmt.Errorf("remove what a restore left: %w", err)
 	}
 	if err := l.make(); err != nil {
@@ -234,7 +235,7 @@ func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Reposit
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stderr = repo, pack, &stderr
 	if err := git.Run(ctx, cmd); err != nil {
-		return errors.Join(fmt.Errorf("restore the repository of %s: git index-pack: %w: %.300s", h.App, err, plain(stderr.String())), context.Cause(ctx))
+		return errors.Join(fmt.Errorf("restore the repository of %s: git index-pack: %w: %.300s", h.App, err, control.PlainLine(stderr.String())), context.Cause(ctx))
 	}
 	if err := git.SetShallow(repo, h.Shallow); err != nil {
 		return err
@@ -263,7 +264,7 @@ func (l layout) moveTo(dir string) error {
 	for i, name := range append(names, last) {
 		if err := os.Rename(filepath.Join(l.dir, name), filepath.Join(dir, name)); err != nil {
 			for _, moved := range names[:i] {
-				err = errors.Join(err, removeTree(filepath.Join(dir, moved)))
+				err = errors.Join(err, control.RemoveTree(filepath.Join(dir, moved)))
 			}
 			return fmt.Errorf("restore backup: %w", err)
 		}

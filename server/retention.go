@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"paas/server/control"
 	"paas/wait"
 )
 
@@ -12,7 +13,7 @@ import (
 // repositories and logs. It looks at the newest state only, so it repairs what a
 // crash left.
 type keeper struct {
-	*control
+	*control.Plane
 	deployer *deployer
 	git      *gitServer
 }
@@ -21,18 +22,18 @@ type keeper struct {
 // disk: an older one does not name what came after it.
 func (k *keeper) Run(ctx context.Context) error {
 	select {
-	case <-k.hasCaughtUp():
+	case <-k.CaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
 	for {
-		st := k.store.State()
+		st := k.Store.State()
 		delay := time.Hour
 		if err := k.sweep(ctx); err != nil && ctx.Err() == nil {
-			k.log.Warn("what destroyed apps left was not removed", "err", err)
+			k.Log.Warn("what destroyed apps left was not removed", "err", err)
 			delay = time.Minute
 		}
-		if k.newer(ctx, st, delay) != nil || wait.Sleep(ctx, retainPause) != nil {
+		if k.AwaitChange(ctx, st, delay) != nil || wait.Sleep(ctx, retainPause) != nil {
 			return nil
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -76,7 +77,7 @@ func (r *runs) StartRun(ctx context.Context, app cluster.AppName, in api.StartRu
 	conduct := func(ctx context.Context) {
 		defer p.end()
 		ctx, end := r.begin(ctx, p.info)
-		code, err := p.calls.Run(ctx, p.in, &outputTerminal{out: io.Discard}) // the agent keeps what it prints
+		code, err := p.calls.Run(ctx, p.in, &control.OutputTerminal{Out: io.Discard}) // the agent keeps what it prints
 		text := endOfRun(ctx, p.info.Instance, code, err)
 		end()
 		r.tellEnd(ctx, &p.info, text)
@@ -98,7 +99,7 @@ func endOfRun(ctx context.Context, instance string, code int, err error) string 
 	case ctx.Err() != nil:
 		return instance + " was ended: its server gave up the lead"
 	case err != nil:
-		return instance + " did not run to its end: " + oneLine(err)
+		return instance + " did not run to its end: " + control.ErrorLine(err)
 	case code == 127:
 		return instance + " did not run: the image has no such program"
 	}
@@ -107,16 +108,16 @@ func endOfRun(ctx context.Context, instance string, code int, err error) string 
 
 // tellEnd records the end of a command that runs detached.
 func (r *runs) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	if _, err := r.store.Propose(ctx, command.Audit{By: platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
-		r.log.Warn("end of a one-off command was not recorded", "app", string(run.App), "instance", run.Instance, "err", err)
+	if _, err := r.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
+		r.Log.Warn("end of a one-off command was not recorded", "app", string(run.App), "instance", run.Instance, "err", err)
 	}
 }
 
 // Runs implements api.RunService.
 func (r *runs) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
-	if _, _, err := r.app(ctx, app); err != nil {
+	if _, _, err := r.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
 	r.mu.Lock()
@@ -132,7 +133,7 @@ func (r *runs) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, 
 
 // StopRun implements api.RunService.
 func (r *runs) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
-	if _, _, err := r.app(ctx, app); err != nil {
+	if _, _, err := r.FindApp(ctx, app); err != nil {
 		return err
 	}
 	r.mu.Lock()
@@ -157,8 +158,8 @@ func (r *runs) StopRun(ctx context.Context, app cluster.AppName, instance string
 
 // runInfo describes a one-off command that begins now.
 func (s *terminalService) runInfo(ctx context.Context, st *cluster.State, a *mesh.Assignment, node cluster.NodeID) api.OneOffRun {
-	return api.OneOffRun{Instance: a.Instance(), App: a.App, Release: a.Release, NodeName: nodeName(st, node),
-		StartedAt: time.Now().UTC(), StartedBy: s.by(ctx).Actor}
+	return api.OneOffRun{Instance: a.Instance(), App: a.App, Release: a.Release, NodeName: control.NodeName(st, node),
+		StartedAt: time.Now().UTC(), StartedBy: s.By(ctx).Actor}
 }
 
 // runsConfig configures a Runner.
@@ -170,16 +171,16 @@ type runsConfig struct {
 }
 
 // newRuns returns a Runner. It starts nothing.
-func newRuns(p *control, c runsConfig) *runs {
+func newRuns(p *control.Plane, c runsConfig) *runs {
 	r := &runs{detached: make(chan func(context.Context))}
-	r.terminalService = &terminalService{control: p, assign: c.Assigner, oneOffs: c.OneOffs, node: c.Node, runs: r}
+	r.terminalService = &terminalService{Plane: p, assign: c.Assigner, oneOffs: c.OneOffs, node: c.Node, runs: r}
 	return r
 }
 
 // Part returns the loop of detached commands, and the API services for terminals and one-off commands.
-func (r *runs) Part() part {
-	return part{
-		leading: []layer{{name: "one-off commands", run: r.Run}},
+func (r *runs) Part() control.Part {
+	return control.Part{
+		Leading: []control.Loop{{Name: "one-off commands", Run: r.Run}},
 		API:     func(s *api.Services) { s.Terminals, s.Runs = r.terminalService, r },
 	}
 }

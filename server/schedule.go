@@ -7,6 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -17,7 +18,7 @@ const scheduleInterval = 10 * time.Millisecond
 
 // planner is the scheduler's loop: newest state → Compute → ApplyPlan.
 type planner struct {
-	*control
+	*control.Plane
 	fleet *fleet
 }
 
@@ -30,7 +31,7 @@ func (p *planner) Run(ctx context.Context) error {
 	began := time.Now()
 	w := watchBegun(began)
 	for {
-		st := p.store.State()
+		st := p.Store.State()
 		now := time.Now()
 		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.statuses(), Fetched: p.fleet.fetches(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
 			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.of(st)})
@@ -45,10 +46,10 @@ func (p *planner) Run(ctx context.Context) error {
 				futile = 0
 			}
 			last = plan
-			if _, err := p.store.Propose(ctx, command.ApplyPlan{By: command.By{Actor: "scheduler", At: time.Now().UTC()}, Plan: plan}); err != nil {
+			if _, err := p.Store.Propose(ctx, command.ApplyPlan{By: command.By{Actor: "scheduler", At: time.Now().UTC()}, Plan: plan}); err != nil {
 				futile++
 				if ctx.Err() == nil {
-					p.log.Warn("plan was not committed", "err", err)
+					p.Log.Warn("plan was not committed", "err", err)
 				}
 			}
 			delay = scheduleInterval
@@ -102,7 +103,7 @@ func (p *planner) wait(ctx context.Context, st *cluster.State, atMost time.Durat
 	t := time.NewTimer(atMost)
 	defer t.Stop()
 	select {
-	case <-p.store.Changed(st.Index()):
+	case <-p.Store.Changed(st.Index()):
 	case <-p.fleet.routed:
 	case <-t.C:
 	case <-ctx.Done():

@@ -12,12 +12,13 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/services"
 )
 
 // scripts runs the scripts of recipes, and copies of volumes, on the hosts that have the data.
 type scripts struct {
-	*control
+	*control.Plane
 	sessions *mesh.SessionServer
 	oneOffs  *oneOffs
 }
@@ -50,7 +51,7 @@ func (s scripts) call(ctx context.Context, app cluster.AppName, name services.Sc
 
 // inPrimary runs a script in a service's primary, and returns its result.
 func (s scripts) inPrimary(ctx context.Context, name cluster.AppName, run script) (string, error) {
-	st := s.store.State()
+	st := s.Store.State()
 	app, _, err := serviceIn(st, name)
 	if err != nil {
 		return "", err
@@ -64,7 +65,7 @@ func (s scripts) inPrimary(ctx context.Context, name cluster.AppName, run script
 
 // inMember runs a script in a container of a service. One that the recipe lacks does nothing.
 func (s scripts) inMember(ctx context.Context, a *cluster.Allocation, run script) (string, error) {
-	app, recipe, err := serviceIn(s.store.State(), a.App)
+	app, recipe, err := serviceIn(s.Store.State(), a.App)
 	if err != nil || !recipe.Has(run.name) {
 		return "", err
 	}
@@ -112,7 +113,7 @@ func (s scripts) readVolume(ctx context.Context, v *cluster.Volume, to io.Writer
 	if !v.Written {
 		return fmt.Errorf("volume %s has no data yet", v.Name)
 	}
-	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.store.State().RefOf(v).Mount}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
+	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.Store.State().RefOf(v).Mount}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
 }
 
 // piped lets consume read what produce writes. It returns the error of the one that failed first.

@@ -20,7 +20,7 @@ const (
 // another one tells it where it is, and learns who answers.
 func (s *Server) search(ctx context.Context) error {
 	for {
-		id, changed := s.store.FollowLeader()
+		id, changed := s.Store.FollowLeader()
 		if id != "" {
 			select {
 			case <-changed:
@@ -45,11 +45,11 @@ func (s *Server) callAll(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, searchInterval)
 	defer cancel()
 	var calls sync.WaitGroup
-	for _, id := range s.otherServers() {
+	for _, id := range s.OtherServers() {
 		calls.Go(func() {
-			resp, err := s.peers.ask(ctx, id, http.MethodGet, "/position", nil)
+			resp, err := s.peers.Request(ctx, id, http.MethodGet, "/position", nil)
 			if err != nil {
-				s.log.Debug("server was not found", "node", string(id), "err", err)
+				s.Log.Debug("server was not found", "node", string(id), "err", err)
 				return
 			}
 			_ = resp.Body.Close() // that it answered is what counts

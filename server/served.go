@@ -54,14 +54,14 @@ func (s *domainService) leaf(st *cluster.State, key string) *x509.Certificate {
 	if !ok {
 		return nil
 	}
-	text, err := s.sealer.Open(f.Value, filePurpose(key))
+	text, err := s.Sealer.Open(f.Value, filePurpose(key))
 	if err == nil {
 		var leaf *x509.Certificate
 		if leaf, err = identity.ParseCertificate(text); err == nil {
 			return leaf
 		}
 	}
-	s.log.Warn("certificate not read", "key", key, "err", err)
+	s.Log.Warn("certificate not read", "key", key, "err", err)
 	return nil
 }
 

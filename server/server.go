@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/server/git"
 	"paas/store"
 	"paas/wait"
@@ -23,25 +24,25 @@ import (
 
 // Server is the control plane of one host.
 type Server struct {
-	*control
+	*control.Plane
 	trust     *trust
 	node      atomic.Pointer[identity.Node] // renewed while the server runs
 	sans      sans
 	listener  net.Listener
 	dialer    *mesh.Dialer
 	raft      *store.Transport // nil: this server is alone for good
-	peers     *peering
+	peers     *control.Peering
 	images    Images
 	leader    *leader
 	cfg       Config
 	layout    layout
-	book      *book
+	book      *control.AddressBook
 	fleet     *fleet
 	auth      *authService
 	observer  *observer
 	data      *databaseService
 	git       *gitServer
-	always    []layer // the features' loops that run on every server
+	always    []control.Loop // the features' loops that run on every server
 	front     *front
 	joins     *joinService
 	ready     chan struct{} // closed by Run when it leads and serves, once
@@ -98,10 +99,10 @@ func (s *Server) open(c Config, now time.Time) error {
 	log := c.Logger.With("component", "server")
 	s.cfg, s.layout = c, l
 	self := s.trust.node.ID
-	if s.book, err = openBook(l.roster(), self, log); err != nil {
+	if s.book, err = control.OpenAddressBook(l.roster(), self, log); err != nil {
 		return err
 	}
-	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.meet}
+	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.Meet}
 	if !c.Alone {
 		s.raft = store.NewTransport(self, raftPeers{s.dialer})
 	}
@@ -110,7 +111,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	if err != nil {
 		return err
 	}
-	s.control = newControl(controlConfig{
+	s.Plane = control.New(control.Config{
 		Store: state, Sealer: s.trust.sealer, Log: log, Self: self, Zone: c.Zone, Book: s.book, Alone: c.Alone,
 		Address: publicAddress(public.String(), s.listener.Addr()), WebPorts: c.webPorts(),
 		NodePorts: s.portsBetweenHosts, CaughtUp: s.allApplied,
@@ -124,23 +125,23 @@ func (s *Server) open(c Config, now time.Time) error {
 func (s *Server) bootstrap() error {
 	_, err := os.Stat(s.layout.joined())
 	if errors.Is(err, fs.ErrNotExist) {
-		return s.store.Bootstrap()
+		return s.Store.Bootstrap()
 	}
 	return err
 }
 
 // addressesOf returns the addresses at which a node may be, for this server its own listener's.
 func (s *Server) addressesOf(id cluster.NodeID) []string {
-	if id == s.self {
+	if id == s.Self {
 		return []string{publicAddress("127.0.0.1", s.listener.Addr())}
 	}
-	return s.book.addresses(id)
+	return s.book.Addresses(id)
 }
 
 // portsBetweenHosts lists where hosts listen for each other, and this server's registry.
 func (s *Server) portsBetweenHosts() (all []netip.AddrPort) {
 	addresses := []string{publicAddress("127.0.0.1", s.listener.Addr()), s.Registry().Address}
-	for n := range s.store.State().Nodes() {
+	for n := range s.Store.State().Nodes() {
 		addresses = append(addresses, n.Address)
 	}
 	for _, text := range addresses {
@@ -160,10 +161,10 @@ func (p raftPeers) Dial(ctx context.Context, id cluster.NodeID) (net.Conn, error
 }
 
 // Meet notes that another host answers at an address.
-func (s *Server) Meet(id cluster.NodeID, address string) { s.book.meet(id, address) }
+func (s *Server) Meet(id cluster.NodeID, address string) { s.book.Meet(id, address) }
 
 // Measured takes how full this host's file systems are, whenever they were measured.
-func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().measured(s.self, all) }
+func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().measured(s.Self, all) }
 
 // ServeTunnels gives the port's tunnels to serve: connections of other hosts' routers
 // to containers of this one. It is called before Run, if at all.
@@ -173,7 +174,7 @@ func (s *Server) ServeTunnels(serve func(ctx context.Context, conn *tls.Conn, fr
 
 // welcome tells agents of the cluster.
 func (s *Server) welcome() mesh.Welcome {
-	return mesh.Welcome{Cluster: s.trust.settings.ID, Domain: s.store.State().Settings().Domain, ACME: s.cfg.ACME}
+	return mesh.Welcome{Cluster: s.trust.settings.ID, Domain: s.Store.State().Settings().Domain, ACME: s.cfg.ACME}
 }
 
 // Registry is where this host's Docker Engine gets images: this server's own registry,
@@ -196,20 +197,20 @@ func (s *Server) Registry() cluster.RegistryEndpoint {
 //	store     last: everything above writes to it
 func (s *Server) Run(ctx context.Context) error {
 	s.started.Store(true)
-	err := nest(ctx, slices.Concat([]layer{
-		{name: "store", run: s.store.Run},
-		{name: "images", run: s.images.Run},
-	}, s.always, []layer{
-		{name: "leader", run: s.leader.Run},
-		{name: "certificate", run: s.renew},
-		{name: "search", run: s.search},
-		{name: "hooks", run: s.git.RunHooks},
-		{name: "catching up", run: s.catchUp},
-		{name: "removal", run: s.awaitRemoval},
-		{name: "ready", run: s.announce},
-		{name: "front", run: s.front.Run},
-		{name: "step down", run: s.stepDown},
-		{name: "pushes", run: s.git.Run},
+	err := nest(ctx, slices.Concat([]control.Loop{
+		{Name: "store", Run: s.Store.Run},
+		{Name: "images", Run: s.images.Run},
+	}, s.always, []control.Loop{
+		{Name: "leader", Run: s.leader.Run},
+		{Name: "certificate", Run: s.renew},
+		{Name: "search", Run: s.search},
+		{Name: "hooks", Run: s.git.RunHooks},
+		{Name: "catching up", Run: s.catchUp},
+		{Name: "removal", Run: s.awaitRemoval},
+		{Name: "ready", Run: s.announce},
+		{Name: "front", Run: s.front.Run},
+		{Name: "step down", Run: s.stepDown},
+		{Name: "pushes", Run: s.git.Run},
 	})...)
 	if err != nil {
 		return fmt.Errorf("run server: %w", err)
@@ -225,8 +226,8 @@ func (s *Server) stepDown(ctx context.Context) error {
 	<-ctx.Done()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTime)
 	defer cancel()
-	if err := s.store.Step(ctx); err != nil {
-		s.log.Warn("no other server took the lead; they will elect one", "err", err)
+	if err := s.Store.Step(ctx); err != nil {
+		s.Log.Warn("no other server took the lead; they will elect one", "err", err)
 	}
 	return nil
 }
@@ -235,12 +236,12 @@ func (s *Server) stepDown(ctx context.Context) error {
 // have; the port is open all the while.
 func (s *Server) announce(ctx context.Context) error {
 	select {
-	case <-s.hasCaughtUp():
+	case <-s.CaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
 	close(s.ready)
-	s.log.Info("server is ready", "address", s.address(), "node", s.cfg.Name)
+	s.Log.Info("server is ready", "address", s.Address(), "node", s.cfg.Name)
 	<-ctx.Done()
 	return nil
 }
@@ -260,11 +261,11 @@ func (s *Server) renew(ctx context.Context) error {
 		}
 		fresh, err := s.trust.issueNode(s.layout, n.ID, s.sans, time.Now())
 		if err != nil {
-			s.log.Error("certificate was not renewed", "err", err)
+			s.Log.Error("certificate was not renewed", "err", err)
 			continue
 		}
 		s.node.Store(fresh)
-		s.log.Info("certificate renewed", "until", fresh.NotAfter())
+		s.Log.Info("certificate renewed", "until", fresh.NotAfter())
 	}
 	return nil
 }
@@ -287,8 +288,8 @@ func (s *Server) Close() error {
 		end()
 		errs = append(errs, s.images.Run(ended)) // it closes its own listener when it ends
 	}
-	if s.control != nil {
-		errs = append(errs, s.store.Close())
+	if s.Plane != nil {
+		errs = append(errs, s.Store.Close())
 	}
 	return errors.Join(errs...)
 }
@@ -303,7 +304,7 @@ func (s *Server) Node() *identity.Node { return s.node.Load() }
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
 // Address is the listener's host:port as others reach it.
-func (s *Server) Address() string { return s.address() }
+func (s *Server) Address() string { return s.Plane.Address() }
 
 // CAPEM is the certificate of the authority that signs nodes and the API.
 func (s *Server) CAPEM() string { return s.trust.authority.CertificatePEM() }

@@ -28,14 +28,14 @@ func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, 
 	}
 	t := cluster.Token{ID: id, Hash: hash, Name: in.Name, Scope: actor.Scope, Apps: actor.Apps, Session: in.Session,
 		CreatedAt: now, CreatedBy: actor.Name, ExpiresAt: now.Add(life)}
-	if _, err := s.store.Propose(ctx, command.ExchangeToken{By: s.by(ctx), Once: actor.Token, Token: t}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.ExchangeToken{By: s.By(ctx), Once: actor.Token, Token: t}); err != nil {
 		return nil, err
 	}
-	made, err := s.store.State().Token(id) // the one-time token may have bounded it
+	made, err := s.Store.State().Token(id) // the one-time token may have bounded it
 	if err != nil {
 		return nil, err
 	}
-	return &api.NewToken{Token: inEffect(s.store.State(), made), Text: text}, nil
+	return &api.NewToken{Token: inEffect(s.Store.State(), made), Text: text}, nil
 }
 
 // CreateLoginLink implements api.SessionService.
@@ -49,7 +49,7 @@ func (s *tokenService) CreateLoginLink(ctx context.Context) (*api.LoginLink, err
 
 // onceFor makes a one-time token with the rights of ctx's own token.
 func (s *tokenService) onceFor(ctx context.Context, life time.Duration) (*api.NewToken, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,9 +79,9 @@ func (s *tokenService) link(ctx context.Context, t cluster.Token, life time.Dura
 }
 
 func (s *tokenService) linkWith(made *api.NewToken) *api.LoginLink {
-	link := &api.LoginLink{URL: s.dashboardURL() + "/enter?token=" + made.Text, ExpiresAt: made.ExpiresAt}
-	if authority, err := identity.Fingerprint(s.store.State().Settings().CACertificate); err == nil {
-		link.Command = fmt.Sprintf("paas login https://%s --ca-fingerprint %s --token %s", s.address(), authority, made.Text)
+	link := &api.LoginLink{URL: s.DashboardURL() + "/enter?token=" + made.Text, ExpiresAt: made.ExpiresAt}
+	if authority, err := identity.Fingerprint(s.Store.State().Settings().CACertificate); err == nil {
+		link.Command = fmt.Sprintf("paas login https://%s --ca-fingerprint %s --token %s", s.Address(), authority, made.Text)
 	}
 	return link
 }

@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 )
 
 // settling is the wait until what runs of an app is what is wanted.
@@ -24,36 +25,36 @@ type settling struct {
 
 // Settle waits until the replicas of an app are as desired, and reports their progress.
 func (s *deployer) Settle(ctx context.Context, name cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return err
 	}
 	for _, t := range types {
-		if err := scalable(st, app, t); err != nil {
+		if err := control.CheckProcessType(st, app, t); err != nil {
 			return err
 		}
 	}
-	r := newReport(send)
+	r := control.NewReport(send)
 	watch := &watcher{deployer: s, r: r, app: name, told: map[cluster.AllocationID]api.InstanceNews{}}
 	w := &settling{deployer: s, app: name, types: types, before: map[cluster.AllocationID]bool{}}
-	for a := range s.store.State().AllocationsOf(name) {
-		watch.told[a.ID] = newsOf(s.store.State(), a)
+	for a := range s.Store.State().AllocationsOf(name) {
+		watch.told[a.ID] = control.ReplicaStatus(s.Store.State(), a)
 		w.before[a.ID] = a.Observed.State >= cluster.AllocationHealthy
 	}
 	if err := w.run(ctx, watch); err != nil {
 		if ctx.Err() == nil {
-			r.failed(s.classify(ctx, name, err), logOf(err))
+			r.Failed(s.classify(ctx, name, err), logOf(err))
 		}
 		return err
 	}
-	r.done("Settled", nil)
+	r.Done("Settled", nil)
 	return nil
 }
 
 // run ends when all is as it is wanted, or when it cannot become so without help.
 func (w *settling) run(ctx context.Context, watch *watcher) error {
 	for {
-		st := w.store.State()
+		st := w.Store.State()
 		app, err := st.App(w.app)
 		if err != nil {
 			return err
@@ -68,7 +69,7 @@ func (w *settling) run(ctx context.Context, watch *watcher) error {
 		if err := w.hopeless(ctx, st); err != nil {
 			return err
 		}
-		if err := w.newer(ctx, st, again); err != nil {
+		if err := w.AwaitChange(ctx, st, again); err != nil {
 			return err
 		}
 	}

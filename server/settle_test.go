@@ -50,7 +50,7 @@ func TestTheWaitForWhatDoesNotStartEnds(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() { _, err := h.settle("blog"); ended <- err }()
 	h.await("the slow one starts", func() bool {
-		for a := range h.server.store.State().AllocationsOf("blog") {
+		for a := range h.server.Store.State().AllocationsOf("blog") {
 			if a.Type == "slow" && a.Observed.State == cluster.AllocationStarting {
 				return true
 			}
@@ -73,7 +73,7 @@ func TestARestartWithoutRoomIsNotDone(t *testing.T) {
 	h.mustDeploy("blog", procfile("web: ok\n"))
 	drain := func(s cluster.NodeSchedule) {
 		t.Helper()
-		if _, err := h.client.UpdateNode(ctx, string(h.server.self), api.UpdateNode{Schedule: s}); err != nil {
+		if _, err := h.client.UpdateNode(ctx, string(h.server.Self), api.UpdateNode{Schedule: s}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -92,11 +92,11 @@ func TestARestartWithoutRoomIsNotDone(t *testing.T) {
 	if _, err := h.settle("blog"); err != nil {
 		t.Fatal(err)
 	}
-	app, err := h.server.store.State().App("blog")
+	app, err := h.server.Store.State().App("blog")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for a := range h.server.store.State().AllocationsOf("blog") {
+	for a := range h.server.Store.State().AllocationsOf("blog") {
 		if a.Desired == cluster.DesiredRun && a.Generation != app.Generation["web"] {
 			t.Errorf("%s is of before the restart", a.ID)
 		}
@@ -117,7 +117,7 @@ func TestADeployWithoutRoomSaysOnceHowLongItWaits(t *testing.T) {
 	if _, err := h.settle("blog"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.client.UpdateNode(ctx, string(h.server.self), api.UpdateNode{Schedule: cluster.ScheduleDraining}); err != nil {
+	if _, err := h.client.UpdateNode(ctx, string(h.server.Self), api.UpdateNode{Schedule: cluster.ScheduleDraining}); err != nil {
 		t.Fatal(err)
 	}
 	n, ended := &news{}, make(chan error, 1)
@@ -131,7 +131,7 @@ func TestADeployWithoutRoomSaysOnceHowLongItWaits(t *testing.T) {
 	if got := strings.Count(n.String(), "the rollout waits for room for 3m,"); got != 1 {
 		t.Errorf("told %d times how long it waits:\n%s", got, n)
 	}
-	if _, err := h.client.UpdateNode(ctx, string(h.server.self), api.UpdateNode{Schedule: cluster.ScheduleOpen}); err != nil {
+	if _, err := h.client.UpdateNode(ctx, string(h.server.Self), api.UpdateNode{Schedule: cluster.ScheduleOpen}); err != nil {
 		t.Fatal(err)
 	}
 	if err := <-ended; err != nil {

@@ -18,7 +18,7 @@ const ticketProvider = "sign-in"
 
 // SignInWays implements api.SignInService.
 func (s *peopleService) SignInWays(ctx context.Context) (*api.SignInWays, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (s *peopleService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*a
 		return nil, cluster.Invalid("redirect", "the login cannot begin").Because("the browser would not come back to the dashboard with TLS").
 			WithHint("open the dashboard at its address with https://")
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").
 			Because("this login was not begun here, or took longer than %d minutes; begin again", signin.QuestionLife/time.Minute).Wrap(err)
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (
 	}
 	secret := ""
 	if len(p.ClientSecret.Box) > 0 {
-		plain, err := s.sealer.Open(p.ClientSecret, providerPurpose(p.Issuer))
+		plain, err := s.Sealer.Open(p.ClientSecret, providerPurpose(p.Issuer))
 		if err != nil {
 			return nil, err
 		}
@@ -106,15 +106,15 @@ func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster
 	ctx = api.WithActor(ctx, api.Actor{Name: string(name), User: name})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
-	c := command.SignIn{By: s.by(ctx), Name: name, Account: account, Rights: rights, Groups: who.Groups,
+	c := command.SignIn{By: s.By(ctx), Name: name, Account: account, Rights: rights, Groups: who.Groups,
 		Token: cluster.Token{ID: id, Hash: hash, Name: browser, Scope: cluster.ScopeAdmin, User: name, Session: true, CreatedAt: now, CreatedBy: string(name), ExpiresAt: now.Add(p.Session)}}
 	if cluster.ValidateLine("full name", who.Name) == nil {
 		c.FullName = who.Name
 	}
-	if _, err := s.store.Propose(ctx, c); err != nil {
+	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
-	st = s.store.State()
+	st = s.Store.State()
 	made, err := st.Token(id)
 	if err != nil { // the last role is gone, which is written down now
 		return nil, noRole(st, p, who)

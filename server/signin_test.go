@@ -149,7 +149,7 @@ func (h *host) use(p *testProvider, change func(*api.SetProvider)) *api.Provider
 }
 
 func (h *host) role(name cluster.UserName) string {
-	u, err := h.server.store.State().User(name)
+	u, err := h.server.Store.State().User(name)
 	if err != nil {
 		return "unknown"
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -84,7 +85,7 @@ const (
 
 // diskWatch tells of disks that fill and of those that were freed, once each.
 type diskWatch struct {
-	*control
+	*control.Plane
 	spaces *spaces
 }
 
@@ -120,7 +121,7 @@ func (w *diskWatch) Run(ctx context.Context) error {
 // ownDisk does what a server can for its own host's disk when that fills: caches go
 // first, then builds, volumes never. It needs no leader.
 type ownDisk struct {
-	*control
+	*control.Plane
 	spaces *spaces
 	// stop ends the builds under way here; trim drops what can be made again.
 	stop func(cause *cluster.Error)
@@ -131,13 +132,13 @@ type ownDisk struct {
 // the disk: an older one does not name what came after it.
 func (w *ownDisk) Run(ctx context.Context) error {
 	select {
-	case <-w.hasCaughtUp():
+	case <-w.CaughtUp():
 	case <-ctx.Done():
 		return nil
 	}
 	for trimmed := (time.Time{}); ; {
 		var again <-chan time.Time // a disk with room asks for nothing
-		worst := w.spaces.worst(w.self)
+		worst := w.spaces.worst(w.Self)
 		if worst.Level == cluster.SpaceFull {
 			w.stop(w.stopped(worst))
 		}
@@ -161,7 +162,7 @@ func (w *ownDisk) Run(ctx context.Context) error {
 
 // stopped is why builds ended.
 func (w *ownDisk) stopped(s cluster.Space) *cluster.Error {
-	name := nodeName(w.store.State(), w.self)
+	name := control.NodeName(w.Store.State(), w.Self)
 	return cluster.Errorf(cluster.KindUnplaceable, codeDiskFull, "the build was stopped").
 		Because("the disk of node %s at %s became %s", name, s.Path, s).WithHint(freeSpace)
 }
@@ -169,7 +170,7 @@ func (w *ownDisk) stopped(s cluster.Space) *cluster.Error {
 // tell logs and records each level that changed since it was told. A disk that is
 // full may take no record: then that is tried again.
 func (w *diskWatch) tell(ctx context.Context, told map[spaceKey]toldLevels) error {
-	for n := range w.store.State().Nodes() {
+	for n := range w.Store.State().Nodes() {
 		for _, s := range w.spaces.of(n.ID) {
 			key := spaceKey{n.ID, s.Path}
 			known := told[key]
@@ -182,7 +183,7 @@ func (w *diskWatch) tell(ctx context.Context, told map[spaceKey]toldLevels) erro
 				continue
 			}
 			text := fmt.Sprintf("disk of node %s at %s is %s", n.Name, s.Path, s)
-			if _, err := w.store.Propose(ctx, command.Audit{By: platform(), Action: "disk." + s.Level.String(), Target: n.Name, Text: text}); err != nil {
+			if _, err := w.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "disk." + s.Level.String(), Target: n.Name, Text: text}); err != nil {
 				return err
 			}
 			known.recorded = s.Level
@@ -196,11 +197,11 @@ func (w *diskWatch) logLevel(n *cluster.Node, s cluster.Space, was cluster.Space
 	attrs := []any{"node", n.Name, "path", s.Path, "level", s.Level.String(), "used", s.String()}
 	switch {
 	case s.Level < was:
-		w.log.Info("disk was freed", attrs...)
+		w.Log.Info("disk was freed", attrs...)
 	case s.Level == cluster.SpaceFull:
-		w.log.Error("disk is full, nothing is built until it is freed", attrs...)
+		w.Log.Error("disk is full, nothing is built until it is freed", attrs...)
 	default:
-		w.log.Warn("disk is filling up", attrs...)
+		w.Log.Warn("disk is filling up", attrs...)
 	}
 }
 
@@ -208,6 +209,6 @@ func (w *ownDisk) tryTrim(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, trimTime)
 	defer cancel()
 	if err := w.trim(ctx); err != nil {
-		w.log.Warn("caches were not trimmed, the next round tries again", "err", err)
+		w.Log.Warn("caches were not trimmed, the next round tries again", "err", err)
 	}
 }

@@ -22,7 +22,7 @@ func (h *host) measured(freeGB int64) {
 
 // diskEvents are the audit's lines of disks.
 func (h *host) diskEvents() (actions []string) {
-	for e := range h.server.store.State().EventsSince(0) {
+	for e := range h.server.Store.State().EventsSince(0) {
 		if strings.HasPrefix(e.Action, "disk.") {
 			actions = append(actions, e.Action)
 		}
@@ -106,7 +106,7 @@ func TestFullDiskStopsTheBuildUnderWay(t *testing.T) {
 	if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "96% full") {
 		t.Errorf("got %v", err)
 	}
-	for b := range h.server.store.State().Builds("blog") {
+	for b := range h.server.Store.State().Builds("blog") {
 		if b.State != cluster.BuildFailed || !strings.Contains(b.Failure, "96% full") {
 			t.Errorf("build: got %s, %q", b.State, b.Failure)
 		}

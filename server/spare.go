@@ -50,7 +50,7 @@ func (m *measurements) missUnkept() {
 	}
 	if oldest := now.Add(-fillLimit).UnixMilli(); from < oldest {
 		if err := m.lacks(from, oldest); err != nil {
-			m.log.Warn("lines of the time in which nothing could be stored are not copied", "err", err)
+			m.Log.Warn("lines of the time in which nothing could be stored are not copied", "err", err)
 		}
 		from = oldest
 	}

@@ -5,24 +5,25 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // Stop implements api.ProcessService.
 func (s *processService) Stop(ctx context.Context, name cluster.AppName, in api.Stop) (*api.ProcessList, error) {
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range in.Types {
-		if err := scalable(st, app, t); err != nil && !app.Stops(t) {
+		if err := control.CheckProcessType(st, app, t); err != nil && !app.Stops(t) {
 			return nil, err
 		}
 	}
-	if _, err := s.store.Propose(ctx, command.Stop{By: s.by(ctx), App: name, Types: in.Types, Start: in.Start}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.Stop{By: s.By(ctx), App: name, Types: in.Types, Start: in.Start}); err != nil {
 		return nil, err
 	}
-	st = s.store.State()
+	st = s.Store.State()
 	if app, err = st.App(name); err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -19,7 +20,7 @@ const processRun cluster.ProcessType = "run"
 
 // terminalService implements api.TerminalService.
 type terminalService struct {
-	*control
+	*control.Plane
 	oneOffs   *oneOffs
 	assign    *assigner
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
@@ -56,7 +57,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 	if err := checkRun(in); err != nil {
 		return nil, err
 	}
-	st, app, err := s.app(ctx, in.App)
+	st, app, err := s.FindApp(ctx, in.App)
 	if err != nil {
 		return nil, err
 	}
@@ -127,7 +128,7 @@ func programOf(command []string) string {
 
 // audit leaves a trace of who did what where.
 func (s *terminalService) audit(ctx context.Context, action, what string, app cluster.AppName, instance string) error {
-	_, err := s.store.Propose(ctx, command.Audit{By: s.by(ctx), Action: action, App: app, Target: instance, Text: what + " " + instance})
+	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: action, App: app, Target: instance, Text: what + " " + instance})
 	return err
 }
 
@@ -168,7 +169,7 @@ func (s *terminalService) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.
 
 // replica finds a running instance and the node that it is on.
 func (s *terminalService) replica(ctx context.Context, app cluster.AppName, name string) (*cluster.Allocation, mesh.NodeCalls, error) {
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, nil, err
 	}

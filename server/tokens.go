@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -30,7 +31,7 @@ const (
 )
 
 // tokenService implements api.TokenService, and what of api.SessionService needs no password.
-type tokenService struct{ *control }
+type tokenService struct{ *control.Plane }
 
 // CreateToken implements api.TokenService.
 func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*api.NewToken, error) {
@@ -47,7 +48,7 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 		return nil, cluster.Invalid("ttl", "a token cannot last %s", inDays(in.TTL)).Because("it lasts 1 minute to 366 days").
 			WithHint("name a shorter time: paas token create NAME --ttl 366d")
 	}
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func inDays(d time.Duration) string {
 }
 
 func tokenName(name string) error {
-	if name == "" || utf8.RuneCountInString(name) > 64 || plain(name) != name || strings.ContainsRune(name, utf8.RuneError) {
+	if name == "" || utf8.RuneCountInString(name) > 64 || control.PlainLine(name) != name || strings.ContainsRune(name, utf8.RuneError) {
 		return cluster.Invalid("token_name", "the token's name is not valid").Because("a name is 1 to 64 printable characters").
 			WithHint("name it after who uses it: paas token create --name ci")
 	}
@@ -91,7 +92,7 @@ func tokenName(name string) error {
 func (s *tokenService) create(ctx context.Context, t cluster.Token) (*api.NewToken, error) {
 	text, id, hash := identity.NewToken()
 	t.ID, t.Hash = id, hash
-	if _, err := s.store.Propose(ctx, command.CreateToken{By: s.by(ctx), Token: t}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.CreateToken{By: s.By(ctx), Token: t}); err != nil {
 		return nil, err
 	}
 	return &api.NewToken{Token: t, Text: text}, nil
@@ -99,7 +100,7 @@ func (s *tokenService) create(ctx context.Context, t cluster.Token) (*api.NewTok
 
 // Tokens implements api.TokenService.
 func (s *tokenService) Tokens(ctx context.Context) ([]cluster.Token, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -129,7 +130,7 @@ func inEffect(st *cluster.State, t *cluster.Token) cluster.Token {
 
 // RevokeToken implements api.TokenService.
 func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) erro
 }
 
 func (s *tokenService) revoke(ctx context.Context, id cluster.TokenID) error {
-	_, err := s.store.Propose(ctx, command.RevokeToken{By: s.by(ctx), ID: id})
+	_, err := s.Store.Propose(ctx, command.RevokeToken{By: s.By(ctx), ID: id})
 	return err
 }
 
@@ -164,7 +165,7 @@ func (s *tokenService) admin(ctx context.Context, name string) (string, error) {
 // once makes the first admin's one-time login; "" when there is an admin already, unless the cluster was just restored.
 // A login that was shown before and never used is void from then on.
 func (s *tokenService) once(ctx context.Context) (string, error) {
-	st, err := s.store.Read(ctx)
+	st, err := s.Store.Read(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -208,11 +209,11 @@ func reachable(st *cluster.State, now time.Time) bool {
 // forget drops tokens that expired long ago, while this server leads.
 func (s *tokenService) forget(ctx context.Context) error {
 	for {
-		st := s.store.State()
+		st := s.Store.State()
 		ids := forgettable(st, time.Now().Add(-expiredKept))
 		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelPeople {
-			if _, err := s.store.Propose(ctx, command.ForgetTokens{By: platform(), IDs: ids}); err != nil && ctx.Err() == nil {
-				s.log.Warn("expired tokens stay for another hour", "err", err)
+			if _, err := s.Store.Propose(ctx, command.ForgetTokens{By: control.Platform(), IDs: ids}); err != nil && ctx.Err() == nil {
+				s.Log.Warn("expired tokens stay for another hour", "err", err)
 			}
 		}
 		if wait.Sleep(ctx, forgetEvery) != nil {

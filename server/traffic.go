@@ -11,18 +11,19 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // trafficService implements api.TrafficService.
 type trafficService struct {
-	*control
+	*control.Plane
 	passwords *identity.Passwords
 }
 
 // Traffic implements api.TrafficService.
 func (s *trafficService) Traffic(ctx context.Context, name cluster.AppName) (*api.TrafficInfo, error) {
-	_, app, err := s.app(ctx, name)
+	_, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -54,7 +55,7 @@ func (s *trafficService) ChangeTraffic(ctx context.Context, name cluster.AppName
 
 // changeTraffic fails with the code traffic_changed if another change comes first.
 func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
-	st, app, err := s.app(ctx, name)
+	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +73,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			return nil, err
 		}
 	}
-	if _, err := s.store.Propose(ctx, command.SetTraffic{By: s.by(ctx), App: name, Rules: &info.TrafficRules, Instead: &was}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetTraffic{By: s.By(ctx), App: name, Rules: &info.TrafficRules, Instead: &was}); err != nil {
 		return nil, err
 	}
 	info.Notes = notesOn(ctx, st, app, info, was)

@@ -42,7 +42,7 @@ func (m *measurements) keepNotes(ctx context.Context) error {
 			continue
 		}
 		if err := m.keepOutput(ctx, joinedStreams(notes)); err != nil {
-			m.log.Debug("lines of builds wait", "err", err)
+			m.Log.Debug("lines of builds wait", "err", err)
 			m.mu.Lock()
 			m.notes = append(notes, m.notes...)
 			m.notes = m.notes[max(0, len(m.notes)-maxNotes):]
@@ -77,7 +77,7 @@ func (m *measurements) trail(ctx context.Context) error {
 		}
 		if err != nil && ctx.Err() == nil {
 			failures++
-			m.log.Debug("the audit trail waits", "err", err)
+			m.Log.Debug("the audit trail waits", "err", err)
 			_ = wait.Sleep(ctx, wait.Backoff(failures)) // its end is the loop's
 		}
 	}
@@ -93,7 +93,7 @@ func (m *measurements) lastEvent(ctx context.Context) (index uint64, err error) 
 			return err
 		})
 		if errors.Is(err, errNoStores) { // only drains want events, and only new ones
-			return m.store.State().Index(), nil
+			return m.Store.State().Index(), nil
 		}
 		if err != nil {
 			return 0, err
@@ -104,7 +104,7 @@ func (m *measurements) lastEvent(ctx context.Context) (index uint64, err error) 
 
 func (m *measurements) trailFrom(ctx context.Context, last uint64) error {
 	for {
-		st := m.store.State()
+		st := m.Store.State()
 		var lines []cluster.OutputStream
 		var events []*cluster.Event
 		for e := range st.EventsSince(last) {
@@ -114,7 +114,7 @@ func (m *measurements) trailFrom(ctx context.Context, last uint64) error {
 			lines, events = append(lines, eventLines(e)...), append(events, e)
 		}
 		if len(lines) == 0 {
-			if err := m.newer(ctx, st, time.Hour); err != nil {
+			if err := m.AwaitChange(ctx, st, time.Hour); err != nil {
 				return err
 			}
 			continue

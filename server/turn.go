@@ -6,16 +6,17 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // turn waits until the app has no other change before this one and no deployment that
 // goes on. It tells what it waits for, and the command that ends that.
-func (d *deployer) turn(ctx context.Context, r *report, app cluster.AppName, what string) (leave func(), err error) {
+func (d *deployer) turn(ctx context.Context, r *control.Report, app cluster.AppName, what string) (leave func(), err error) {
 	t := d.queue.join(app, what)
 	told := ""
 	for {
-		st := d.store.State()
+		st := d.Store.State()
 		ahead := d.queue.ahead(app, t)
 		if ahead == nil && st.ActiveDeployment(app) == nil {
 			return func() { d.queue.leave(app, t) }, nil
@@ -23,14 +24,14 @@ func (d *deployer) turn(ctx context.Context, r *report, app cluster.AppName, wha
 		id, wait := waitOf(st, app, ahead, time.Now())
 		if id != told {
 			told = id
-			r.step("Waiting for %s", wait.What)
+			r.Step("Waiting for %s", wait.What)
 			if wait.Cancel != "" {
-				r.line("to end it: " + wait.Cancel)
+				r.Line("to end it: " + wait.Cancel)
 			}
 		}
 		select {
 		case <-t.news:
-		case <-d.store.Changed(st.Index()):
+		case <-d.Store.Changed(st.Index()):
 		case <-ctx.Done():
 			d.queue.leave(app, t)
 			return nil, context.Cause(ctx)
@@ -41,24 +42,24 @@ func (d *deployer) turn(ctx context.Context, r *report, app cluster.AppName, wha
 // change waits for the app's turn, and proposes the command that decide makes of the app as the change
 // before left it. No command means that nothing has to change.
 func (d *deployer) change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error)) (*api.DeployResult, error) {
-	if _, _, err := d.app(ctx, name); err != nil {
+	if _, _, err := d.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
-	leave, err := d.turn(ctx, newReport(nil), name, what+" by "+d.by(ctx).Actor)
+	leave, err := d.turn(ctx, control.NewReport(nil), name, what+" by "+d.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	st, app, err := d.app(ctx, name)
+	st, app, err := d.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
-	res := &api.DeployResult{App: name, URL: d.appURL(st, name)}
+	res := &api.DeployResult{App: name, URL: d.AppURL(st, name)}
 	cmd, err := decide(st, app)
 	if err != nil || cmd == nil {
 		return res, err
 	}
-	out, err := d.store.Propose(ctx, cmd)
+	out, err := d.Store.Propose(ctx, cmd)
 	res.Release, res.Deployment = out.Release, out.Deployment
 	return res, err
 }
@@ -85,7 +86,7 @@ func waitOf(st *cluster.State, app cluster.AppName, ahead *ticket, now time.Time
 // reason and a hint.
 func (d *deployer) tryTurn(app cluster.AppName, what string, busy *cluster.Error) (leave func(), err error) {
 	t := d.queue.join(app, what)
-	st, ahead := d.store.State(), d.queue.ahead(app, t)
+	st, ahead := d.Store.State(), d.queue.ahead(app, t)
 	if ahead == nil && st.ActiveDeployment(app) == nil {
 		return func() { d.queue.leave(app, t) }, nil
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -21,20 +22,20 @@ const (
 // unused deletes public certificates, their keys and the records of their orders once no app needs
 // them any more.
 type unused struct {
-	*control
+	*control.Plane
 	since map[string]time.Time // by place in the certificate storage
 }
 
-func newUnused(c *control) *unused { return &unused{c, map[string]time.Time{}} }
+func newUnused(c *control.Plane) *unused { return &unused{c, map[string]time.Time{}} }
 
 // Run looks until ctx ends.
 func (u *unused) Run(ctx context.Context) error {
 	again := time.NewTicker(unusedLook)
 	defer again.Stop()
 	for {
-		for _, place := range u.find(u.store.State(), time.Now()) {
-			if _, err := u.store.Propose(ctx, command.DeleteFile{By: platform(), Key: place}); err != nil && ctx.Err() == nil {
-				u.log.Warn("unused certificate not deleted", "key", place, "err", err)
+		for _, place := range u.find(u.Store.State(), time.Now()) {
+			if _, err := u.Store.Propose(ctx, command.DeleteFile{By: control.Platform(), Key: place}); err != nil && ctx.Err() == nil {
+				u.Log.Warn("unused certificate not deleted", "key", place, "err", err)
 			}
 		}
 		select {

@@ -13,7 +13,7 @@ func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	t.Parallel()
 	p := newTestPlane(t)
 	testApp(t, p, "shop")
-	d := p.store.State().Draft(1 << 20)
+	d := p.Store.State().Draft(1 << 20)
 	for _, host := range []cluster.Hostname{"shop.example.com", "brief.example.com"} {
 		d.PutDomain(cluster.Domain{Host: host, App: "shop"})
 	}

@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // usageTime is the time that people see the mean of.
@@ -15,13 +16,13 @@ const usageTime = 5 * time.Second
 
 // usageService implements api.UsageService.
 type usageService struct {
-	*control
+	*control.Plane
 	loads *loads
 }
 
 // Usage implements api.UsageService.
 func (s *usageService) Usage(ctx context.Context, app cluster.AppName) (*api.Usage, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -53,7 +54,7 @@ func (l *loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 		if !seen(a.App) {
 			continue
 		}
-		r := api.ReplicaUsageNow{App: a.App, Instance: a.Instance(), Node: nodeName(st, a.Node), CPUMilli: int64(used[0]), MemoryBytes: int64(used[1])}
+		r := api.ReplicaUsageNow{App: a.App, Instance: a.Instance(), Node: control.NodeName(st, a.Node), CPUMilli: int64(used[0]), MemoryBytes: int64(used[1])}
 		if rel, err := st.Release(a.App, a.Release); err == nil {
 			r.LimitBytes = rel.Processes[a.Type].MemoryBytes
 		}
@@ -71,7 +72,7 @@ func (l *loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 	}
 	for n := range st.Nodes() {
 		if used := mean(recent(l.hosts[n.ID], now, usageTime), func(h hostLoad) (float64, float64) { return h.cpu, h.memory }); hosts && used != nil {
-			out.Hosts = append(out.Hosts, api.HostUsage{Name: nodeName(st, n.ID), Zone: n.Zone, CPUPercent: used[0], MemoryPercent: used[1], Replicas: on[n.ID]})
+			out.Hosts = append(out.Hosts, api.HostUsage{Name: control.NodeName(st, n.ID), Zone: n.Zone, CPUPercent: used[0], MemoryPercent: used[1], Replicas: on[n.ID]})
 		}
 	}
 	slices.SortFunc(out.Hosts, func(a, b api.HostUsage) int {

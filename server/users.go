@@ -25,7 +25,7 @@ type peopleService struct {
 
 // Users implements api.UserService.
 func (s *peopleService) Users(ctx context.Context) ([]api.UserInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +66,7 @@ func (s *peopleService) CreateUser(ctx context.Context, in api.CreateUser) (*api
 		return nil, cluster.Invalid("role", "user %s is not made", in.Name).Because("they could do nothing").
 			WithHint("give a role: paas users invite " + string(in.Name) + " --role developer")
 	}
-	return s.change(ctx, in.Name, command.CreateUser{By: s.by(ctx), User: u})
+	return s.change(ctx, in.Name, command.CreateUser{By: s.By(ctx), User: u})
 }
 
 // UpdateUser implements api.UserService.
@@ -74,15 +74,15 @@ func (s *peopleService) UpdateUser(ctx context.Context, name cluster.UserName, i
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, command.UpdateUser{By: s.by(ctx), Name: name, FullName: in.FullName, Role: in.Role, Apps: in.Apps, Unlink: in.Unlink})
+	return s.change(ctx, name, command.UpdateUser{By: s.By(ctx), Name: name, FullName: in.FullName, Role: in.Role, Apps: in.Apps, Unlink: in.Unlink})
 }
 
 // change proposes c and shows the person after it.
 func (s *peopleService) change(ctx context.Context, name cluster.UserName, c command.Command) (*api.UserInfo, error) {
-	if _, err := s.store.Propose(ctx, c); err != nil {
+	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
-	st := s.store.State()
+	st := s.Store.State()
 	u, err := st.User(name)
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func (s *peopleService) RemoveUser(ctx context.Context, name cluster.UserName) e
 	if err := name.Validate(); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, command.RemoveUser{By: s.by(ctx), Name: name})
+	_, err := s.Store.Propose(ctx, command.RemoveUser{By: s.By(ctx), Name: name})
 	return err
 }
 
@@ -113,10 +113,10 @@ func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession)
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
 	}
-	if err := s.awaitState(ctx); err != nil {
+	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
-	st := s.store.State()
+	st := s.Store.State()
 	right, err := s.passwords.Matches(ctx, st.PasswordOf(in.User), in.Password)
 	if err != nil {
 		return nil, err
@@ -146,10 +146,10 @@ func (s *peopleService) session(ctx context.Context, user cluster.UserName, name
 	now := time.Now().UTC()
 	t := cluster.Token{ID: id, Hash: hash, Name: name, Scope: cluster.ScopeAdmin, User: user, Session: true,
 		CreatedAt: now, CreatedBy: string(user), ExpiresAt: now.Add(sessionLife)}
-	if _, err := s.store.Propose(ctx, logIn(s.by(ctx), t)); err != nil {
+	if _, err := s.Store.Propose(ctx, logIn(s.By(ctx), t)); err != nil {
 		return nil, err
 	}
-	return &api.NewToken{Token: inEffect(s.store.State(), &t), Text: text}, nil
+	return &api.NewToken{Token: inEffect(s.Store.State(), &t), Text: text}, nil
 }
 
 // ChangePassword implements api.SessionService.
@@ -175,7 +175,7 @@ func (s *peopleService) ChangePassword(ctx context.Context, in api.ChangePasswor
 	if err != nil {
 		return err
 	}
-	_, err = s.store.Propose(ctx, command.SetPassword{By: s.by(ctx), Name: u.Name, Hash: hash, Keep: actor.Token})
+	_, err = s.Store.Propose(ctx, command.SetPassword{By: s.By(ctx), Name: u.Name, Hash: hash, Keep: actor.Token})
 	return err
 }
 

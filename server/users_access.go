@@ -13,7 +13,7 @@ import (
 
 // Access implements api.AccessService.
 func (s *peopleService) Access(ctx context.Context, name cluster.AppName) ([]api.Access, error) {
-	st, _, err := s.app(ctx, name)
+	st, _, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -62,5 +62,5 @@ func (s *peopleService) setRole(ctx context.Context, app cluster.AppName, name c
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, command.UpdateUser{By: s.by(ctx), Name: name, Apps: map[cluster.AppName]cluster.Role{app: role}})
+	return s.change(ctx, name, command.UpdateUser{By: s.By(ctx), Name: name, Apps: map[cluster.AppName]cluster.Role{app: role}})
 }

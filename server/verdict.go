@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"paas/cluster"
+	"paas/server/control"
 )
 
 // refUpdate is one line of what git is about to accept.
@@ -63,14 +64,14 @@ func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, op
 		switch {
 		case u.deletes():
 		case isTag:
-			store(sourceOf(tag, u.New)+"^{}", "Tag %s is stored, not deployed: %s deploys from %s", plain(tag), app.Name, deployBranches(app))
+			store(sourceOf(tag, u.New)+"^{}", "Tag %s is stored, not deployed: %s deploys from %s", control.PlainLine(tag), app.Name, deployBranches(app))
 		case !isBranch:
 		case app.Deploys(branch) && v.deploy == nil:
 			v.deploy = &updates[i]
 		case app.Deploys(branch):
-			store("", "Branch %s is stored, not deployed: one push makes one deploy", plain(branch))
+			store("", "Branch %s is stored, not deployed: one push makes one deploy", control.PlainLine(branch))
 		default:
-			store(sourceOf(branch, u.New), "Branch %s is stored, not deployed: %s deploys from %s", plain(branch), app.Name, deployBranches(app))
+			store(sourceOf(branch, u.New), "Branch %s is stored, not deployed: %s deploys from %s", control.PlainLine(branch), app.Name, deployBranches(app))
 		}
 	}
 	if v.deploy != nil {
@@ -96,7 +97,7 @@ func (u refUpdate) unfit(app *cluster.App) *cluster.Error {
 		return unfit
 	}
 	if branch, isBranch := strings.CutPrefix(u.Name, "refs/heads/"); isBranch && u.deletes() && app.Deploys(branch) {
-		return cluster.Conflict("deploy_branch", "branch %s cannot be deleted", plain(branch)).
+		return cluster.Conflict("deploy_branch", "branch %s cannot be deleted", control.PlainLine(branch)).
 			Because("app %s is deployed from it", app.Name).
 			WithHint("to stop the app: paas scale web=0 -a " + string(app.Name))
 	}
@@ -170,12 +171,12 @@ func wishOfPush(app cluster.AppName, options []string) (pushWish, *cluster.Error
 		var err error
 		switch key {
 		case "message":
-			w.message, err = plain(value), checkDescription(value)
+			w.message, err = control.PlainLine(value), checkDescription(value)
 		case "canary":
 			w.canary = value
 			_, err = wishOf(value, nil)
 		default:
-			e := cluster.Invalid("push_option", "push option %.60q is not known", plain(key)).
+			e := cluster.Invalid("push_option", "push option %.60q is not known", control.PlainLine(key)).
 				Because("there are message=TEXT and canary=SHARE, as in: git push -o canary=10%% paas %s", "main")
 			if cluster.ValidateConfigKey(key) == nil && key == strings.ToUpper(key) {
 				return w, e.WithHint("to set an environment variable: paas config set " + key + "=VALUE -a " + string(app))

@@ -6,12 +6,13 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // volumeService implements api.VolumeService.
 type volumeService struct {
-	*control
+	*control.Plane
 	volumes *volumeReports
 }
 
@@ -21,7 +22,7 @@ const removalWait = 10 * time.Second
 
 // Volumes implements api.VolumeService.
 func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]api.VolumeInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +50,7 @@ func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeIn
 		in.Restoring = x.Inherited.Volume == v.ID
 	}
 	if v.Node != "" {
-		in.NodeName = nodeName(st, v.Node)
+		in.NodeName = control.NodeName(st, v.Node)
 		n, err := st.Node(v.Node)
 		in.NodeGone, in.NodeDown = err != nil, err == nil && n.State == cluster.NodeDown
 	}
@@ -63,7 +64,7 @@ func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeIn
 
 // Volume implements api.VolumeService.
 func (s *volumeService) Volume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) (*api.VolumeInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -88,7 +89,7 @@ func noVolume(st *cluster.State, app cluster.AppName, err error) error {
 
 // CreateVolume implements api.VolumeService.
 func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, in api.CreateVolume) (*api.VolumeInfo, error) {
-	st, _, err := s.app(ctx, app)
+	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -97,11 +98,11 @@ func (s *volumeService) CreateVolume(ctx context.Context, app cluster.AppName, i
 	}
 	var node cluster.NodeID
 	if in.Node != "" {
-		if node, err = nodeNamed(st, in.Node); err != nil {
+		if node, err = control.NodeNamed(st, in.Node); err != nil {
 			return nil, err
 		}
 	}
-	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.by(ctx), App: app, Name: in.Name, Node: node})
+	return s.change(ctx, app, in.Name, command.CreateVolume{By: s.By(ctx), App: app, Name: in.Name, Node: node})
 }
 
 // change proposes c and returns the volume after it.
@@ -110,13 +111,13 @@ func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cl
 	if _, replaces := c.(command.AcceptVolumeLoss); replaces {
 		role = cluster.RoleOperator
 	}
-	if err := mayUseVolume(ctx, s.store.State(), role, app, name); err != nil {
+	if err := mayUseVolume(ctx, s.Store.State(), role, app, name); err != nil {
 		return nil, err
 	}
-	if _, err := s.store.Propose(ctx, c); err != nil {
+	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
-	st := s.store.State()
+	st := s.Store.State()
 	v, err := st.Volume(app, name)
 	if err != nil {
 		return nil, err
@@ -126,27 +127,27 @@ func (s *volumeService) change(ctx context.Context, app cluster.AppName, name cl
 
 // AttachVolume implements api.VolumeService.
 func (s *volumeService) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AttachVolume) (*api.VolumeInfo, error) {
-	if _, _, err := s.app(ctx, app); err != nil {
+	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
 	if in.Process == "" {
 		in.Process = cluster.ProcessWeb
 	}
-	return s.change(ctx, app, name, command.AttachVolume{By: s.by(ctx), App: app, Name: name, Process: in.Process, Path: in.Path})
+	return s.change(ctx, app, name, command.AttachVolume{By: s.By(ctx), App: app, Name: name, Process: in.Process, Path: in.Path})
 }
 
 // DetachVolume implements api.VolumeService.
 func (s *volumeService) DetachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName) error {
-	if _, _, err := s.app(ctx, app); err != nil {
+	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return err
 	}
-	_, err := s.store.Propose(ctx, command.DetachVolume{By: s.by(ctx), App: app, Name: name})
+	_, err := s.Store.Propose(ctx, command.DetachVolume{By: s.By(ctx), App: app, Name: name})
 	return err
 }
 
 // DestroyVolume implements api.VolumeService.
 func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, name, confirm cluster.VolumeName) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -161,10 +162,10 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 		return cluster.Invalid("confirm", "volume %s is not destroyed", name).Because("the confirmation is not its name").
 			WithHint("repeat the name: paas volumes destroy " + string(name) + " -a " + string(app) + " --confirm " + string(name))
 	}
-	if _, err := s.store.Propose(ctx, command.DestroyVolume{By: s.by(ctx), App: app, Name: name}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.DestroyVolume{By: s.By(ctx), App: app, Name: name}); err != nil {
 		return err
 	}
-	s.log.Info("volume destroyed", "app", string(app), "volume", string(v.ID))
+	s.Log.Info("volume destroyed", "app", string(app), "volume", string(v.ID))
 	if n, err := st.Node(v.Node); err != nil || n.State == cluster.NodeDown {
 		return nil // nobody is there to wait for
 	}
@@ -175,6 +176,6 @@ func (s *volumeService) DestroyVolume(ctx context.Context, app cluster.AppName, 
 func (s *volumeService) awaitRemoval(ctx context.Context, app cluster.AppName, id cluster.VolumeID) error {
 	waiting, cancel := context.WithTimeout(ctx, removalWait)
 	defer cancel()
-	_ = s.until(waiting, func(st *cluster.State) (bool, error) { return st.VolumeByID(app, id) == nil, nil }) // the node continues anyway
+	_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.VolumeByID(app, id) == nil, nil }) // the node continues anyway
 	return ctx.Err()
 }

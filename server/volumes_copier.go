@@ -12,6 +12,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -24,7 +25,7 @@ const copyPatience = 2 * time.Minute
 
 // runCopies drives every copy in the state to its end, until ctx ends.
 func (s *databaseService) runCopies(ctx context.Context) error {
-	return forEach(ctx, s.control, func(st *cluster.State) (ids []cluster.CopyID) {
+	return control.ForEach(ctx, s.Plane, func(st *cluster.State) (ids []cluster.CopyID) {
 		for v := range st.Volumes() {
 			if v.Copy != nil {
 				ids = append(ids, v.Copy.ID)
@@ -36,27 +37,27 @@ func (s *databaseService) runCopies(ctx context.Context) error {
 
 // runCopy finishes a copy or rolls it back. ctx ends with the leader's term, and when the copy has left the state.
 func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
-	v := s.store.State().CopyTarget(id)
+	v := s.Store.State().CopyTarget(id)
 	if v == nil {
 		return
 	}
 	ctx = api.WithActor(ctx, api.Actor{Name: v.CreatedBy})
 	follower := s.archives.copies.takeFollower(id)
-	r := newReport(func(p api.Progress) { follower.send(ctx, p) })
+	r := control.NewReport(func(p api.Progress) { follower.send(ctx, p) })
 	result := s.retryCopy(ctx, r, id)
 	if result.err != nil && ctx.Err() != nil {
 		follower.end(copyResult{err: errCopyStopped})
 		return
 	}
 	if result.err != nil {
-		result.err = explained(result.err, "nothing was copied", v.App)
+		result.err = control.Explain(result.err, "nothing was copied", v.App)
 	}
-	for ; ctx.Err() == nil && s.store.State().CopyTarget(id) != nil; _ = wait.Sleep(ctx, time.Second) {
-		if endCopy(ctx, s.deployer.control, id, copyFailure(result.err)) == nil && s.store.State().CopyTarget(id) == nil {
+	for ; ctx.Err() == nil && s.Store.State().CopyTarget(id) != nil; _ = wait.Sleep(ctx, time.Second) {
+		if endCopy(ctx, s.deployer.Plane, id, copyFailure(result.err)) == nil && s.Store.State().CopyTarget(id) == nil {
 			break
 		}
 	}
-	result.phases = r.phaseTimes()
+	result.phases = r.PhaseTimes()
 	follower.end(result)
 }
 
@@ -65,25 +66,25 @@ func copyFailure(err error) string {
 	if e, ok := errors.AsType[*cluster.Error](err); ok {
 		return cmp.Or(e.Reason, e.Message)
 	}
-	return failureText(err)
+	return control.FailureText(err)
 }
 
-func endCopy(ctx context.Context, c *control, id cluster.CopyID, why string) error {
-	ctx, cancel := aside(ctx)
+func endCopy(ctx context.Context, c *control.Plane, id cluster.CopyID, why string) error {
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	_, err := c.store.Propose(ctx, command.EndCopy{By: c.by(ctx), ID: id, Why: why})
+	_, err := c.Store.Propose(ctx, command.EndCopy{By: c.By(ctx), ID: id, Why: why})
 	return err
 }
 
 // retryCopy repeats attempts that lost a connection, or whose app was renamed.
-func (s *databaseService) retryCopy(ctx context.Context, r *report, id cluster.CopyID) (result copyResult) {
+func (s *databaseService) retryCopy(ctx context.Context, r *control.Report, id cluster.CopyID) (result copyResult) {
 	for attempt := 1; ; attempt++ {
-		v := s.store.State().CopyTarget(id)
+		v := s.Store.State().CopyTarget(id)
 		if v == nil {
 			return copyResult{err: errCopyStopped}
 		}
 		result = s.attemptCopy(ctx, r, v)
-		now := s.store.State().CopyTarget(id)
+		now := s.Store.State().CopyTarget(id)
 		if result.err == nil || now == nil || attempt == cluster.MaxCopyAttempts ||
 			cluster.KindOf(result.err) != cluster.KindUnavailable && now.App == v.App {
 			return result
@@ -91,13 +92,13 @@ func (s *databaseService) retryCopy(ctx context.Context, r *report, id cluster.C
 		if wait.Sleep(ctx, time.Duration(attempt)*time.Second) != nil {
 			return result
 		}
-		r.warn("the copy was interrupted: " + failureText(result.err))
+		r.Warn("the copy was interrupted: " + control.FailureText(result.err))
 	}
 }
 
 // attemptCopy makes one attempt, which it stops as soon as the state shows an obstacle.
-func (s *databaseService) attemptCopy(ctx context.Context, r *report, v *cluster.Volume) (result copyResult) {
-	if err := s.store.State().CopyObstacle(v); err != nil {
+func (s *databaseService) attemptCopy(ctx context.Context, r *control.Report, v *cluster.Volume) (result copyResult) {
+	if err := s.Store.State().CopyObstacle(v); err != nil {
 		return copyResult{err: err}
 	}
 	ctx, expire := context.WithTimeoutCause(ctx, backupTimeLimit, fmt.Errorf("it took more than %.0f hours", backupTimeLimit.Hours()))
@@ -107,7 +108,7 @@ func (s *databaseService) attemptCopy(ctx context.Context, r *report, v *cluster
 	defer watcher.Wait()
 	defer cancel(nil)
 	watcher.Go(func() {
-		cancel(s.until(ctx, func(st *cluster.State) (bool, error) {
+		cancel(s.Until(ctx, func(st *cluster.State) (bool, error) {
 			if now := st.CopyTarget(v.Copy.ID); now != nil {
 				return false, st.CopyObstacle(now)
 			}
@@ -126,7 +127,7 @@ func (s *databaseService) attemptCopy(ctx context.Context, r *report, v *cluster
 }
 
 // copyFiles makes one attempt to move, clone or restore a volume.
-func (a *archives) copyFiles(ctx context.Context, r *report, v *cluster.Volume) copyResult {
+func (a *archives) copyFiles(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
 	backup, err := a.awaitCopyable(ctx, r, v)
 	if err != nil {
 		return copyResult{err: err}
@@ -137,19 +138,19 @@ func (a *archives) copyFiles(ctx context.Context, r *report, v *cluster.Volume) 
 		}
 	}
 	err = a.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return a.transfer(ctx, r, target, *v.Copy, backup) })
-	return copyResult{text: copiedText(a.store.State(), v, *v.Copy, backup), res: &api.DeployResult{App: v.App}, err: err}
+	return copyResult{text: copiedText(a.Store.State(), v, *v.Copy, backup), res: &api.DeployResult{App: v.App}, err: err}
 }
 
 // writeCopy calls write with an empty target, and marks that as complete if write succeeds. backup may be nil.
 func (c *archives) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
-	attempt := command.AttemptCopy{By: c.by(ctx), ID: v.Copy.ID}
+	attempt := command.AttemptCopy{By: c.By(ctx), ID: v.Copy.ID}
 	if backup != nil {
 		attempt.Moment = backup.moment
 	}
-	if _, err := c.store.Propose(ctx, attempt); err != nil {
+	if _, err := c.Store.Propose(ctx, attempt); err != nil {
 		return err
 	}
-	target := c.store.State().CopyTarget(v.Copy.ID)
+	target := c.Store.State().CopyTarget(v.Copy.ID)
 	if target == nil {
 		return errCopyStopped
 	}
@@ -157,16 +158,16 @@ func (c *archives) writeCopy(ctx context.Context, v *cluster.Volume, backup *res
 		return err
 	}
 	c.volumes.noteFilled(target.ID)
-	ctx, cancel := aside(ctx) // the command's own effect cancels ctx
+	ctx, cancel := control.CleanupContext(ctx) // the command's own effect cancels ctx
 	defer cancel()
-	_, err := c.store.Propose(ctx, command.FinishCopy{By: c.by(ctx), ID: v.Copy.ID, Volume: target.ID})
+	_, err := c.Store.Propose(ctx, command.FinishCopy{By: c.By(ctx), ID: v.Copy.ID, Volume: target.ID})
 	return err
 }
 
 // transfer writes the files of backup into target, or those of the copy's source if backup is nil.
-func (a *archives) transfer(ctx context.Context, r *report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) error {
-	st := a.store.State()
-	r.step("Copying %s to %s", c.From, nodeName(st, target.Node))
+func (a *archives) transfer(ctx context.Context, r *control.Report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) error {
+	st := a.Store.State()
+	r.Step("Copying %s to %s", c.From, control.NodeName(st, target.Node))
 	read := func(ctx context.Context, w io.Writer) error {
 		if backup != nil {
 			return backup.write(ctx, w)
@@ -186,7 +187,7 @@ func (a *archives) transfer(ctx context.Context, r *report, target *cluster.Volu
 // copiedText describes the result of a copy into target.
 func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) string {
 	if c.Kind == cluster.CopyMove {
-		return fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", c.From, nodeName(st, target.Node), target.Name)
+		return fmt.Sprintf("volume %s is on %s; its old data stays in volume %s", c.From, control.NodeName(st, target.Node), target.Name)
 	}
 	text := fmt.Sprintf("volume %s holds a copy of %s", target.Name, c.From)
 	if backup != nil {
@@ -197,9 +198,9 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 
 // awaitCopyable waits until the nodes of the copy into v are connected, and returns its backup if it has one. After a
 // change of the leader, nodes have to connect again, and the only copy of a new backup may be on the former leader.
-func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volume) (backup *restoration, err error) {
+func (a *archives) awaitCopyable(ctx context.Context, r *control.Report, v *cluster.Volume) (backup *restoration, err error) {
 	for began, reported := time.Now(), ""; ; {
-		st, delay := a.store.State(), 100*time.Millisecond
+		st, delay := a.Store.State(), 100*time.Millisecond
 		err = a.absentNode(st, v.Node, st.VolumeByID(v.App, v.Copy.Source))
 		if err == nil && v.Copy.Archive != "" && v.Incomplete {
 			backup, err = a.backupOf(ctx, *v.Copy)
@@ -215,7 +216,7 @@ func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volu
 		}
 		if why != reported {
 			reported = why
-			r.step("Waiting up to %s: %s", patience, why)
+			r.Step("Waiting up to %s: %s", patience, why)
 		}
 		if err := wait.Sleep(ctx, delay); err != nil {
 			return nil, err
@@ -227,7 +228,7 @@ func (a *archives) awaitCopyable(ctx context.Context, r *report, v *cluster.Volu
 func (a *archives) absentNode(st *cluster.State, target cluster.NodeID, source *cluster.Volume) error {
 	for _, id := range []cluster.NodeID{target, cmp.Or(source, &cluster.Volume{Node: target}).Node} {
 		if !a.connected(id) {
-			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", nodeName(st, id)).
+			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", control.NodeName(st, id)).
 				WithHint("see which nodes are up with: paas nodes")
 		}
 	}
@@ -236,10 +237,10 @@ func (a *archives) absentNode(st *cluster.State, target cluster.NodeID, source *
 
 // backupOf returns the backup that a copy restores. It never returns an older one in its place.
 func (a *archives) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restoration, error) {
-	if a.store.State().Archive(c.Archive) == nil {
+	if a.Store.State().Archive(c.Archive) == nil {
 		return nil, errors.New("the backup has expired")
 	}
-	k, err := a.keeper(asPlatform(ctx), c.Archive) // the request that began the copy has checked the right to it
+	k, err := a.keeper(control.AsPlatform(ctx), c.Archive) // the request that began the copy has checked the right to it
 	if err != nil {
 		return nil, err
 	}
@@ -261,17 +262,17 @@ func (a *archives) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restora
 }
 
 // awaitUnused waits until the replica that has the source of the move into v has stopped.
-func (a *archives) awaitUnused(ctx context.Context, r *report, v *cluster.Volume) error {
+func (a *archives) awaitUnused(ctx context.Context, r *control.Report, v *cluster.Volume) error {
 	for reported := false; ; reported = true {
-		st := a.store.State()
+		st := a.Store.State()
 		source := st.VolumeByID(v.App, v.Copy.Source)
 		if source == nil || st.HolderOf(source) == nil {
 			return nil
 		}
 		if !reported {
-			r.step("Stopping %s", source.Process)
+			r.Step("Stopping %s", source.Process)
 		}
-		if err := cmp.Or(a.absentNode(st, v.Node, source), a.newer(ctx, st, time.Second)); err != nil {
+		if err := cmp.Or(a.absentNode(st, v.Node, source), a.AwaitChange(ctx, st, time.Second)); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -39,7 +40,7 @@ func startCopy(h, other *host, app cluster.AppName, request func(context.Context
 		disk.with(func() { hangs = !disk.hang })
 		return hangs
 	})
-	for v := range h.server.store.State().VolumesOf(app) {
+	for v := range h.server.Store.State().VolumesOf(app) {
 		if v.Copy != nil {
 			p.target = v
 		}
@@ -110,10 +111,10 @@ func (p *pendingCopy) awaitEnd(event string) {
 	p.h.t.Helper()
 	p.h.await("the copy ends with: "+event, func() bool {
 		events, _ := p.h.client.Events(p.h.t.Context(), "", 200)
-		return p.h.server.store.State().CopyTarget(p.target.Copy.ID) == nil &&
+		return p.h.server.Store.State().CopyTarget(p.target.Copy.ID) == nil &&
 			slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.Contains(e.Text, event) })
 	})
-	if v := p.h.server.store.State().VolumeByID(p.target.App, p.target.ID); v != nil && (!v.Destroyed || v.Written) {
+	if v := p.h.server.Store.State().VolumeByID(p.target.App, p.target.ID); v != nil && (!v.Destroyed || v.Written) {
 		p.h.t.Errorf("the partial copy is %+v", v)
 	}
 }
@@ -154,7 +155,7 @@ func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
 	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", clone, nil); err != nil {
 		t.Fatal(err)
 	}
-	st := h.server.store.State()
+	st := h.server.Store.State()
 	h.server.fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
 	if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().missing(st, v) {
 		t.Errorf("the copy counts as missing; %v", err)
@@ -180,13 +181,13 @@ func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
 	t.Parallel()
 	p := startServiceRestore(t)
 	p.other.agent.disk.write(p.target.ID, "all files")
-	if _, err := p.h.server.store.Propose(t.Context(), command.FinishCopy{By: platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
+	if _, err := p.h.server.Store.Propose(t.Context(), command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
 		t.Fatal(err)
 	}
 	p.changeLeader()
-	p.h.await("the restore ends", func() bool { return p.h.server.store.State().CopyTarget(p.target.Copy.ID) == nil })
+	p.h.await("the restore ends", func() bool { return p.h.server.Store.State().CopyTarget(p.target.Copy.ID) == nil })
 	p.wantFiles("db2", p.target.Name)
-	if a := p.h.server.store.State().Member("db2", "valkey"); a == nil || !a.Holds(p.target.ID) {
+	if a := p.h.server.Store.State().Member("db2", "valkey"); a == nil || !a.Holds(p.target.ID) {
 		t.Errorf("the database is %+v, want one on volume %s", a, p.target.ID)
 	}
 }
@@ -200,8 +201,8 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
 	for _, full := range []bool{true, false} {
 		other.agent.disk.with(func() { other.agent.disk.full = full })
-		_, err := a.copyInRequest(t.Context(), newReport(nil), clone, nil)
-		v, gone := h.server.store.State().Volume("blog", "copy")
+		_, err := a.copyInRequest(t.Context(), control.NewReport(nil), clone, nil)
+		v, gone := h.server.Store.State().Volume("blog", "copy")
 		if (err != nil) != full || (gone != nil) != full || !full && (!v.Written || other.agent.disk.read(v.ID) != "all files") {
 			t.Errorf("disk full %t: %v, volume %+v", full, err, v)
 		}
@@ -213,7 +214,7 @@ func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
 	p := startServiceRestore(t)
 	p.interrupt()
 	p.awaitEnd("was rolled back: the command was interrupted")
-	p.h.await("the service is gone", func() bool { _, err := p.h.server.store.State().App("db2"); return err != nil })
+	p.h.await("the service is gone", func() bool { _, err := p.h.server.Store.State().App("db2"); return err != nil })
 }
 
 func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
@@ -227,7 +228,7 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 			p.wantError("another command cancelled it")
 		},
 		"web was started": func(p *pendingCopy) {
-			if _, err := p.h.server.store.Propose(p.h.t.Context(), command.Stop{By: platform(), App: "blog", Start: true}); err != nil {
+			if _, err := p.h.server.Store.Propose(p.h.t.Context(), command.Stop{By: control.Platform(), App: "blog", Start: true}); err != nil {
 				p.h.t.Fatal(err)
 			}
 			p.wantError("web was started")
@@ -271,7 +272,7 @@ func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {
 	h.agent.disk.write(lost.ID, "all files")
 	backUp(api.BackUpOn)
 	backUp(api.BackUpNow)
-	if _, err := h.server.store.Propose(ctx, command.AcceptVolumeLoss{By: platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
+	if _, err := h.server.Store.Propose(ctx, command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
 		t.Fatal(err)
 	}
 	h.awaitVolume("data", "starts empty", inUse)

@@ -9,29 +9,30 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // CopyVolume records a move, a clone or a restore, and follows it.
 func (a *archives) CopyVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress)) (*api.DeployResult, error) {
-	st, _, err := a.app(ctx, app)
+	st, _, err := a.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
-	r := newReport(send)
+	r := control.NewReport(send)
 	begin, backup, err := a.planCopy(ctx, r, app, name, in)
 	if err != nil {
-		return nil, explained(err, "nothing was copied", app)
+		return nil, control.Explain(err, "nothing was copied", app)
 	}
 	if st.Settings().FeatureLevel >= cluster.LevelRecovery || in.Action == api.CopyMove {
 		return a.followCopy(ctx, r, begin, func() {})
 	}
-	return a.task(ctx, app, send, "nothing was copied", func(r *report) (string, error) { return a.copyInRequest(ctx, r, begin, backup) })
+	return a.RunTask(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) { return a.copyInRequest(ctx, r, begin, backup) })
 }
 
 // planCopy checks a copy, and returns the command that begins it. backup is nil unless it is a restore.
-func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin command.BeginCopy, backup *restoration, err error) {
-	st := a.store.State()
+func (a *archives) planCopy(ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin command.BeginCopy, backup *restoration, err error) {
+	st := a.Store.State()
 	begin = command.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
 	source, err := copyable(st, app, name, in.Action)
 	if err != nil {
@@ -57,28 +58,28 @@ func (a *archives) planCopy(ctx context.Context, r *report, app cluster.AppName,
 }
 
 // copyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
-func (a *archives) copyInRequest(ctx context.Context, r *report, c command.BeginCopy, backup *restoration) (string, error) {
+func (a *archives) copyInRequest(ctx context.Context, r *control.Report, c command.BeginCopy, backup *restoration) (string, error) {
 	defer a.Filling(c.App, c.Name)()
-	if _, err := a.store.Propose(ctx, command.BeginVolume{By: a.by(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.BeginVolume{By: a.By(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
 		return "", err
 	}
-	target, err := a.store.State().Volume(c.App, c.Name)
+	target, err := a.Store.State().Volume(c.App, c.Name)
 	if err != nil {
 		return "", err
 	}
 	err = a.transfer(ctx, r, target, c.Copy, backup)
-	if now := a.store.State().VolumeByID(c.App, target.ID); now == nil || now.Destroyed {
+	if now := a.Store.State().VolumeByID(c.App, target.ID); now == nil || now.Destroyed {
 		return "", fmt.Errorf("volume %s was destroyed during the copy", c.Name)
 	}
-	ctx, cancel := aside(ctx)
+	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if err != nil {
-		_, _ = a.store.Propose(ctx, command.DestroyVolume{By: a.by(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
+		_, _ = a.Store.Propose(ctx, command.DestroyVolume{By: a.By(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
 		return "", err
 	}
 	a.volumes.noteFilled(target.ID)
-	_, err = a.store.Propose(ctx, command.FinishVolume{By: a.by(ctx), App: c.App, Name: c.Name})
-	return copiedText(a.store.State(), target, c.Copy, backup), err
+	_, err = a.Store.Propose(ctx, command.FinishVolume{By: a.By(ctx), App: c.App, Name: c.Name})
+	return copiedText(a.Store.State(), target, c.Copy, backup), err
 }
 
 // copyable returns the volume that is copied; nil for one that is gone and is restored.
@@ -109,7 +110,7 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 // nodeForCopy returns the node that was asked for, else that of the volume if it is up, else the freest one.
 func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node cluster.NodeID, err error) {
 	if in.Node != "" {
-		if node, err = nodeNamed(st, in.Node); err != nil {
+		if node, err = control.NodeNamed(st, in.Node); err != nil {
 			return "", err
 		}
 	}
@@ -129,7 +130,7 @@ func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node 
 func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) error {
 	refused := cluster.Conflict("volume_node", "volume %s was not moved", v.Name).WithHint("name another node with --node; see: paas nodes")
 	if node == "" || node == v.Node {
-		return refused.Because("it is on %s, and no other node is named", nodeName(st, v.Node))
+		return refused.Because("it is on %s, and no other node is named", control.NodeName(st, v.Node))
 	}
 	if app, err := st.App(v.App); err == nil && v.Attached() {
 		if reasons := scheduler.NoRoomFor(st, "", processesOf(st, v.App, app.Current)[v.Process], node); reasons != nil {
@@ -140,11 +141,11 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 }
 
 // rollBackCopy destroys the target of a copy if that is still incomplete, which also restarts what a move has stopped.
-func rollBackCopy(ctx context.Context, c *control, target *cluster.Volume) error {
-	v := c.store.State().VolumeByID(target.App, target.ID)
+func rollBackCopy(ctx context.Context, c *control.Plane, target *cluster.Volume) error {
+	v := c.Store.State().VolumeByID(target.App, target.ID)
 	if v == nil || !v.Incomplete || v.Destroyed {
 		return nil
 	}
-	_, err := c.store.Propose(ctx, command.RollBackCopy{By: c.by(ctx), App: v.App, ID: v.ID})
+	_, err := c.Store.Propose(ctx, command.RollBackCopy{By: c.By(ctx), App: v.App, ID: v.ID})
 	return err
 }

@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -49,31 +50,31 @@ func (f *copyFollower) end(result copyResult) {
 
 // followCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,
 // the copy is rolled back. If this server stops or loses the lead, the copy is left to the next leader.
-func (c *archives) followCopy(ctx context.Context, r *report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
-	term, _ := c.currentTerm()
+func (c *archives) followCopy(ctx context.Context, r *control.Report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
+	term, _ := c.CurrentTerm()
 	if term == nil {
-		return nil, errNotLeading
+		return nil, control.ErrNotLeading
 	}
 	id := cluster.CopyID(identity.NewID())
 	f := &copyFollower{progress: make(chan api.Progress), result: make(chan copyResult, 1), gone: make(chan struct{})}
 	c.copies.followers.Store(id, f)
 	defer c.copies.followers.Delete(id)
 	defer close(f.gone)
-	begin.By, begin.Copy.ID = c.by(ctx), id
-	lasting, cancel := aside(ctx) // an interrupt must not leave it open whether there is a copy to roll back
+	begin.By, begin.Copy.ID = c.By(ctx), id
+	lasting, cancel := control.CleanupContext(ctx) // an interrupt must not leave it open whether there is a copy to roll back
 	defer cancel()
-	if _, err := c.store.Propose(lasting, begin); err != nil {
+	if _, err := c.Store.Propose(lasting, begin); err != nil {
 		return nil, err
 	}
 	recorded()
 	v := &cluster.Volume{App: begin.App, Name: begin.Name, Copy: &begin.Copy}
-	r.step("Starting %s", v.Operation())
+	r.Step("Starting %s", v.Operation())
 	result := c.awaitCopy(ctx, term, r, f, id)
 	if result.err == nil {
 		for name, ms := range result.phases {
-			r.phase(name, time.Duration(ms)*time.Millisecond)
+			r.Phase(name, time.Duration(ms)*time.Millisecond)
 		}
-		r.done(result.text, result.res)
+		r.Done(result.text, result.res)
 		return result.res, nil
 	}
 	switch stopped := errors.Is(result.err, errCopyStopped); {
@@ -83,7 +84,7 @@ func (c *archives) followCopy(ctx context.Context, r *report, begin command.Begi
 			Because("the leader is changing, and the next one finishes it").
 			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))
 	case ctx.Err() != nil:
-		return nil, errors.Join(context.Cause(ctx), interruptCopy(ctx, c.control, id))
+		return nil, errors.Join(context.Cause(ctx), interruptCopy(ctx, c.Plane, id))
 	default:
 		result.err = cluster.Conflict("volume_used", "%s was rolled back", v.Operation()).Because("another command cancelled it").
 			WithHint("see: paas events -a " + string(v.App))
@@ -92,8 +93,8 @@ func (c *archives) followCopy(ctx context.Context, r *report, begin command.Begi
 }
 
 // interruptCopy rolls back the copy of a client that went away. A service that has its release starts anyway.
-func interruptCopy(ctx context.Context, c *control, id cluster.CopyID) error {
-	st := c.store.State()
+func interruptCopy(ctx context.Context, c *control.Plane, id cluster.CopyID) error {
+	st := c.Store.State()
 	if v := st.CopyTarget(id); v != nil && !v.Incomplete {
 		if app, err := st.App(v.App); err == nil && app.Latest != 0 {
 			return nil
@@ -103,18 +104,18 @@ func interruptCopy(ctx context.Context, c *control, id cluster.CopyID) error {
 }
 
 // awaitCopy passes the worker's progress on, and returns its result. That is errCopyStopped if ctx or term ends first.
-func (c *archives) awaitCopy(ctx, term context.Context, r *report, f *copyFollower, id cluster.CopyID) copyResult {
+func (c *archives) awaitCopy(ctx, term context.Context, r *control.Report, f *copyFollower, id cluster.CopyID) copyResult {
 	for {
-		st := c.store.State()
+		st := c.Store.State()
 		if st.CopyTarget(id) == nil && c.copies.takeFollower(id) != nil { // it ended before it had a worker
 			return copyResult{err: errCopyStopped}
 		}
 		select {
 		case p := <-f.progress:
-			r.tell(p)
+			r.Send(p)
 		case result := <-f.result:
 			return result
-		case <-c.store.Changed(st.Index()):
+		case <-c.Store.Changed(st.Index()):
 		case <-ctx.Done():
 			return copyResult{err: errCopyStopped}
 		case <-term.Done():

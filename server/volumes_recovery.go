@@ -12,22 +12,23 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scheduler"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 // keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
 func (c *archives) keepVolumes(ctx context.Context) error {
-	c.repeat(ctx, time.Second, "", "the records of volumes are not up to date", func(ctx context.Context) (err error) {
-		st := c.store.State()
+	c.Repeat(ctx, time.Second, "", "the records of volumes are not up to date", func(ctx context.Context) (err error) {
+		st := c.Store.State()
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {
 			return nil
 		}
 		for _, r := range c.volumes.holdings(st).Reattachments(st) {
-			err = errors.Join(err, reattach(ctx, c.control, r))
+			err = errors.Join(err, reattach(ctx, c.Plane, r))
 		}
 		for v := range st.Volumes() {
 			if c.copies.abandoned(v) {
-				err = errors.Join(err, rollBackCopy(ctx, c.control, v))
+				err = errors.Join(err, rollBackCopy(ctx, c.Plane, v))
 			}
 		}
 		return err
@@ -35,24 +36,24 @@ func (c *archives) keepVolumes(ctx context.Context) error {
 	return nil
 }
 
-func reattach(ctx context.Context, c *control, r scheduler.Reattachment) error {
+func reattach(ctx context.Context, c *control.Plane, r scheduler.Reattachment) error {
 	v := r.Volume
-	_, err := c.store.Propose(ctx, command.ReattachVolume{By: c.by(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
+	_, err := c.Store.Propose(ctx, command.ReattachVolume{By: c.By(ctx), App: v.App, ID: v.ID, From: v.Node, To: r.Node, Written: r.Written})
 	if err == nil {
-		c.log.Info("volume reattached", "app", string(v.App), "volume", string(v.ID), "node", string(r.Node))
+		c.Log.Info("volume reattached", "app", string(v.App), "volume", string(v.ID), "node", string(r.Node))
 	}
 	return err
 }
 
 // OrphanedVolumes lists the volumes that nodes have reported and the state does not place there.
 func (s *volumeService) OrphanedVolumes(ctx context.Context) ([]api.OrphanedVolume, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
 	out := []api.OrphanedVolume{}
 	for _, o := range s.volumes.holdings(st).Orphans(st) {
-		info := api.OrphanedVolume{HeldVolume: o.HeldVolume, Node: o.Node, NodeName: nodeName(st, o.Node)}
+		info := api.OrphanedVolume{HeldVolume: o.HeldVolume, Node: o.Node, NodeName: control.NodeName(st, o.Node)}
 		if o.CopyOf != nil {
 			info.CopyOf = s.info(st, o.CopyOf)
 		}
@@ -66,7 +67,7 @@ func (s *volumeService) orphan(st *cluster.State, id cluster.VolumeID, node stri
 	var on cluster.NodeID
 	err := id.Validate()
 	if err == nil && node != "" {
-		on, err = nodeNamed(st, node)
+		on, err = control.NodeNamed(st, node)
 	}
 	if err != nil {
 		return scheduler.Orphan{}, err
@@ -87,7 +88,7 @@ var temporarySuffixRE = cluster.Pattern(`-(standby|restore-[0-9a-f]{4})$`)
 
 // AdoptVolume gives an orphan a record, or points the record that it is a copy of to its node.
 func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in api.AdoptVolume) (*api.VolumeInfo, error) {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -98,18 +99,18 @@ func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in
 	v := o.CopyOf
 	if v == nil {
 		name := cmp.Or(in.Name, cluster.VolumeName(temporarySuffixRE().ReplaceAllString(string(o.Name), "")))
-		return s.change(ctx, in.App, name, command.AdoptVolume{By: s.by(ctx), App: in.App, Name: name, Node: o.Node, Held: o.HeldVolume})
+		return s.change(ctx, in.App, name, command.AdoptVolume{By: s.By(ctx), App: in.App, Name: name, Node: o.Node, Held: o.HeldVolume})
 	}
 	if in.App != v.App || cmp.Or(in.Name, v.Name) != v.Name {
 		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).Because("it is a copy of volume %s of app %s", v.Name, v.App).
 			WithHint(fmt.Sprintf("let that volume use this copy: paas volumes adopt %s -a %s --node %s", id, v.App, o.Node))
 	}
-	return s.change(ctx, v.App, v.Name, command.ReattachVolume{By: s.by(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
+	return s.change(ctx, v.App, v.Name, command.ReattachVolume{By: s.By(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
 }
 
 // DestroyOrphanedVolume removes an orphan from its node.
 func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string, confirm cluster.VolumeID) error {
-	st, err := s.read(ctx)
+	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err
 	}
@@ -121,16 +122,16 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 		return cluster.Invalid("confirm", "volume %s was not destroyed", id).Because("the confirmation is not its ID").
 			WithHint(fmt.Sprintf("repeat the ID: paas volumes destroy-orphan %s --confirm %[1]s", id))
 	}
-	if _, err := s.store.Propose(ctx, command.DestroyOrphan{By: s.by(ctx), Node: o.Node, Held: o.HeldVolume}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.DestroyOrphan{By: s.By(ctx), Node: o.Node, Held: o.HeldVolume}); err != nil {
 		return err
 	}
-	s.log.Info("orphaned volume destroyed", "volume", string(id), "node", string(o.Node))
+	s.Log.Info("orphaned volume destroyed", "volume", string(id), "node", string(o.Node))
 	return s.awaitRemoval(ctx, "", id)
 }
 
 // AcceptVolumeLoss replaces a volume with an empty one, if its node lacks the data or was removed.
 func (s *volumeService) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AcceptVolumeLoss) (*api.VolumeInfo, error) {
-	st, record, err := s.app(ctx, app)
+	st, record, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
 	}
@@ -157,5 +158,5 @@ func (s *volumeService) AcceptVolumeLoss(ctx context.Context, app cluster.AppNam
 		return nil, refused.Because("no node reports that its data is missing").
 			WithHint(fmt.Sprintf("see: paas volumes info %s -a %s", v.Name, app))
 	}
-	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.by(ctx), App: app, ID: v.ID, Archive: cluster.ArchiveID(identity.NewID())})
+	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.By(ctx), App: app, ID: v.ID, Archive: cluster.ArchiveID(identity.NewID())})
 }

@@ -9,6 +9,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/control"
 )
 
 // volumeReports holds the lists of volumes that nodes have reported to the leader. The zero value is ready for use,
@@ -106,7 +107,7 @@ func (m *volumeReports) readings(st *cluster.State) (all []cluster.Reading) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
 			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
-			r.Add(cluster.MetricVolumeMissing, truth(m.missing(st, v)))
+			r.Add(cluster.MetricVolumeMissing, control.BoolValue(m.missing(st, v)))
 			all = append(all, r)
 		}
 	}

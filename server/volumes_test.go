@@ -18,6 +18,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/heldport"
+	"paas/server/control"
 	"paas/services"
 	"paas/store/command"
 )
@@ -196,7 +197,7 @@ func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
 	h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
 	want := cluster.Reading{Labels: []string{"app", "blog", "volume", "data"}}
 	want.Add(cluster.MetricVolumeMissing, 1)
-	if got := h.server.fleet.Part().Metrics(h.server.store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
+	if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
 		t.Errorf("readings: %+v", got)
 	}
 	id := cluster.VolumeName(lost.ID)
@@ -219,7 +220,7 @@ func withTwoNodes(t *testing.T, process string, configure ...func(*host)) (h *ho
 	h.createApp("blog")
 	by := command.By{Actor: "ann", At: time.Now()}
 	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"}, command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
-		if _, err := h.server.store.Propose(t.Context(), c); err != nil {
+		if _, err := h.server.Store.Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -234,7 +235,7 @@ func withTwoNodes(t *testing.T, process string, configure ...func(*host)) (h *ho
 	other.startAgent()
 	t.Cleanup(other.stopAgent)
 	h.await("the other node is up", func() bool {
-		st := h.server.store.State()
+		st := h.server.Store.State()
 		n, err := st.Node(node.ID)
 		return err == nil && n.State == cluster.NodeUp && st.Settings().FeatureLevel >= cluster.LevelRecovery
 	})
@@ -258,12 +259,12 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 		t.Run(phase, func(t *testing.T) {
 			t.Parallel()
 			h, before, other := withTwoNodes(t, process)
-			var begin command.Command = command.BeginMove{By: platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
+			var begin command.Command = command.BeginMove{By: control.Platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
 			if phase == "cloning" {
-				begin = command.BeginVolume{By: platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
+				begin = command.BeginVolume{By: control.Platform(), App: "blog", Name: "copy", Node: other.agent.node.ID}
 			}
 			h.server.data.Backups().Filling("blog", "copy") // of a request that never ends
-			if _, err := h.server.store.Propose(t.Context(), begin); err != nil {
+			if _, err := h.server.Store.Propose(t.Context(), begin); err != nil {
 				t.Fatal(err)
 			}
 			h.awaitVolume("data", "is in that phase", func(v *api.VolumeInfo) bool { return (v.UsedBy == "") == (phase == "copying") })
@@ -271,7 +272,7 @@ func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 			h.restart()
 			h.agent.release("gate")
 			h.await("the copy is rolled back", func() bool {
-				st := h.server.store.State()
+				st := h.server.Store.State()
 				app, _ := st.App("blog")
 				_, gone := st.Volume("blog", "copy")
 				return app != nil && gone != nil && !app.Stops("web") && st.Member("blog", "web") != nil

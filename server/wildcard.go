@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/issuance"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -35,15 +36,15 @@ type wildcards struct {
 // Run looks at the certificate until ctx ends.
 func (w *wildcards) Run(ctx context.Context) error {
 	for {
-		st := w.store.State()
+		st := w.Store.State()
 		if err := w.look(ctx, st, time.Now()); err != nil && ctx.Err() == nil {
-			w.log.Warn("wildcard certificate not ordered", "host", string(wildcardOf(st)), "err", err)
+			w.Log.Warn("wildcard certificate not ordered", "host", string(wildcardOf(st)), "err", err)
 		}
 		wait := idleLook
-		if due := w.wildcardDue(w.store.State(), w.window.SelectedTime); !due.IsZero() {
+		if due := w.wildcardDue(w.Store.State(), w.window.SelectedTime); !due.IsZero() {
 			wait = min(wait, max(time.Until(due), time.Second))
 		}
-		if err := w.newer(ctx, st, wait); err != nil {
+		if err := w.AwaitChange(ctx, st, wait); err != nil {
 			return nil
 		}
 	}
@@ -84,7 +85,7 @@ func lateRenewal(notBefore, notAfter time.Time) time.Time {
 func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) error {
 	host := wildcardOf(st)
 	if old := st.Coverage()[host]; old != nil && old.Ordered && now.After(old.NotAfter) {
-		_, err := w.store.Propose(ctx, command.RemoveCertificate{By: platform(), ID: old.ID})
+		_, err := w.Store.Propose(ctx, command.RemoveCertificate{By: control.Platform(), ID: old.ID})
 		return err
 	}
 	w.ask(ctx, st.Coverage()[host], now)
@@ -100,11 +101,11 @@ func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) 
 	bounded, cancel := context.WithTimeout(ctx, orderTime)
 	defer cancel()
 	err := w.order(bounded, st, host)
-	after, cancel := aside(ctx)
+	after, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if err == nil {
-		w.log.Info("wildcard certificate ordered", "host", string(host))
-		_, err = w.store.Propose(after, command.DeleteFile{By: platform(), Key: key})
+		w.Log.Info("wildcard certificate ordered", "host", string(host))
+		_, err = w.Store.Propose(after, command.DeleteFile{By: control.Platform(), Key: key})
 		return err
 	}
 	var counted *unproven
@@ -136,7 +137,7 @@ func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Ti
 	defer cancel()
 	window, err := renewalInfo(ctx, w.cfg.ACME, leaf)
 	if err != nil {
-		w.log.Debug("authority does not say when to renew", "host", string(c.Names[0]), "err", err)
+		w.Log.Debug("authority does not say when to renew", "host", string(c.Names[0]), "err", err)
 		return
 	}
 	if window.SameWindow(w.window) {
@@ -155,7 +156,7 @@ func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.H
 	if err != nil {
 		return err
 	}
-	text, err := w.sealer.Open(a.OrderKey, orderKeyPurpose)
+	text, err := w.Sealer.Open(a.OrderKey, orderKeyPurpose)
 	if err != nil {
 		return err
 	}
@@ -171,7 +172,7 @@ func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.H
 	if err != nil {
 		return err
 	}
-	chain, err := orderByDNS(ctx, w.cfg.ACME, &proof{account: account, resolver: w.cfg.ACME.Resolver, log: w.log}, mine, key, string(host))
+	chain, err := orderByDNS(ctx, w.cfg.ACME, &proof{account: account, resolver: w.cfg.ACME.Resolver, log: w.Log}, mine, key, string(host))
 	if err != nil {
 		return err
 	}
@@ -180,9 +181,9 @@ func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.H
 		return err
 	}
 	up.Ordered = true
-	if up.Key, err = w.sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
+	if up.Key, err = w.Sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
 		return err
 	}
-	_, err = w.store.Propose(ctx, command.PutCertificate{By: platform(), Certificate: up.Certificate})
+	_, err = w.Store.Propose(ctx, command.PutCertificate{By: control.Platform(), Certificate: up.Certificate})
 	return err
 }

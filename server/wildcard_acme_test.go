@@ -94,7 +94,7 @@ func TestACMEWildcardByDNS(t *testing.T) {
 	if a.LastError != "" || !a.NextTry.Before(a.Expires) || a.NextTry.Before(a.CreatedAt.AddDate(0, 0, 50)) {
 		t.Errorf("after the order: %+v", a)
 	}
-	for _, rt := range h.server.store.State().Routes().Routes {
+	for _, rt := range h.server.Store.State().Routes().Routes {
 		if app := rt.App != ""; app != (rt.Certificate == a.Certificate) {
 			t.Errorf("%s is served with %q, want %s for apps alone", rt.Host, rt.Certificate, a.Certificate)
 		}

@@ -17,6 +17,7 @@ import (
 	"paas/scheduler"
 	"paas/scripts/await"
 	"paas/scripts/heldport"
+	"paas/server/control"
 	"paas/store/command"
 )
 
@@ -48,12 +49,12 @@ func (*fakeMetrics) UnknownMetrics(context.Context, string) ([]cluster.UnknownMe
 }
 
 // wantFiring lets time pass, and compares the rules that fire then.
-func wantFiring(t *testing.T, p *control, after time.Duration, want ...cluster.AlertName) {
+func wantFiring(t *testing.T, p *control.Plane, after time.Duration, want ...cluster.AlertName) {
 	t.Helper()
 	time.Sleep(after)
 	synctest.Wait()
 	var got []cluster.AlertName
-	for _, a := range firing(p.store.State()) {
+	for _, a := range firing(p.Store.State()) {
 		got = append(got, a.Rule)
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
@@ -68,10 +69,10 @@ func TestHealthyClusterHasNoAlerts(t *testing.T) {
 				p := newTestPlane(t)
 				for _, r := range cluster.DefaultAlertRules() {
 					if off && r.Name != cluster.AlertUnmeasured {
-						testPropose(t, p, command.SwitchAlertRule{By: platform(), Name: r.Name, Off: true})
+						testPropose(t, p, command.SwitchAlertRule{By: control.Platform(), Name: r.Name, Off: true})
 					}
 				}
-				testLoops(t, newAlerter(p, &fakeMetrics{}, nil).Part().leading...)
+				testLoops(t, newAlerter(p, &fakeMetrics{}, nil).Part().Leading...)
 				wantFiring(t, p, 10*time.Minute)
 			})
 		})
@@ -82,7 +83,7 @@ func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, m := newTestPlane(t), &fakeMetrics{}
 		m.nodeDown.Store(true)
-		testLoops(t, newAlerter(p, m, nil).Part().leading...)
+		testLoops(t, newAlerter(p, m, nil).Part().Leading...)
 		wantFiring(t, p, alertsEvery, "node-down")
 		m.unavailable.Store(true)
 		wantFiring(t, p, 5*time.Minute, "node-down")
@@ -95,7 +96,7 @@ func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
 func TestAlertConditionsFollowARename(t *testing.T) {
 	p := newTestPlane(t)
 	testApp(t, p, "blog")
-	testPropose(t, p, command.RenameApp{By: platform(), Name: "blog", To: "weblog"})
+	testPropose(t, p, command.RenameApp{By: control.Platform(), Name: "blog", To: "weblog"})
 	a := newAlerter(p, &fakeMetrics{series: func(q api.MetricsQuery) []api.Series {
 		return []api.Series{
 			{Labels: map[string]string{"app": "blog"}, Points: []api.Point{{At: q.Start, Value: 1}}},
@@ -119,7 +120,7 @@ func TestFailedTargetIsRetried(t *testing.T) {
 	p, m := newTestPlane(t), &fakeMetrics{}
 	m.nodeDown.Store(true)
 	a, now := newAlerter(p, m, nil), time.Now().UTC().Truncate(time.Second)
-	testLoops(t, a.Part().always...)
+	testLoops(t, a.Part().Always...)
 	targets := alertTargets{a.courier}
 	notify := func(url string) {
 		t.Helper()
@@ -139,7 +140,7 @@ func TestFailedTargetIsRetried(t *testing.T) {
 		t.Error("the target is retried immediately")
 	}
 	notify(webhook.URL)
-	await.True(t, "the notification is recorded", func() bool { return len(scheduler.AlertNews(p.store.State(), now)) == 0 })
+	await.True(t, "the notification is recorded", func() bool { return len(scheduler.AlertNews(p.Store.State(), now)) == 0 })
 	if n := received.Load(); n != 1 {
 		t.Errorf("the webhook got %d requests, want 1", n)
 	}

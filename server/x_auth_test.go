@@ -7,13 +7,14 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store/command"
 )
 
 func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 	s := &tokenService{newTestPlane(t)}
-	testApp(t, s.control, "blog")
-	testApp(t, s.control, "shop")
+	testApp(t, s.Plane, "blog")
+	testApp(t, s.Plane, "shop")
 	caller := api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
 	ctx := api.WithActor(t.Context(), caller)
 	for _, in := range []api.CreateToken{
@@ -32,7 +33,7 @@ func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 func TestNoTokenIsCheckedBeforeTheServerHasCaughtUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		caughtUp := make(chan struct{})
-		s := newAuth(newTestPlaneWith(t, controlConfig{CaughtUp: caughtUp}), authConfig{})
+		s := newAuth(newTestPlaneWith(t, control.Config{CaughtUp: caughtUp}), authConfig{})
 		token, err := s.NewAdminToken(t.Context(), "tester")
 		if err != nil {
 			t.Fatal(err)
@@ -54,13 +55,13 @@ func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 		token := cluster.Token{ID: "000000000001", Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead,
 			ExpiresAt: time.Now().Add(-expiredKept + 2*time.Hour)}
 		testPropose(t, p, command.CreateToken{By: command.By{Actor: "tester", At: token.ExpiresAt.Add(-time.Hour)}, Token: token})
-		testLoops(t, newAuth(p, authConfig{}).Part().leading...)
+		testLoops(t, newAuth(p, authConfig{}).Part().Leading...)
 		synctest.Wait()
-		if _, err := p.store.State().Token(token.ID); err != nil {
+		if _, err := p.Store.State().Token(token.ID); err != nil {
 			t.Errorf("the token was removed too early: %v", err)
 		}
 		time.Sleep(4 * time.Hour)
-		if _, err := p.store.State().Token(token.ID); err == nil {
+		if _, err := p.Store.State().Token(token.ID); err == nil {
 			t.Error("the token was not removed")
 		}
 	})

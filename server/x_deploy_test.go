@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/builder"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/store"
 	"paas/store/command"
 )
@@ -30,17 +31,17 @@ func (prunedImages) Build(ctx context.Context, _ builder.Request) (*builder.Resu
 	return nil, ctx.Err()
 }
 
-func newTestDeployer(t *testing.T, p *control, peers *peering) *deployer {
+func newTestDeployer(t *testing.T, p *control.Plane, peers *control.Peering) *deployer {
 	return newDeployer(p, deployConfig{
 		Images: prunedImages{}, Fleet: newFleet(p, fleetConfig{}), Peers: peers, LogDir: t.TempDir(), TempDir: t.TempDir(),
 	})
 }
 
 // failedBuild records a build of the app blog that failed on node.
-func failedBuild(t *testing.T, p *control, node cluster.NodeID) cluster.BuildID {
+func failedBuild(t *testing.T, p *control.Plane, node cluster.NodeID) cluster.BuildID {
 	t.Helper()
-	id := testPropose(t, p, command.StartBuild{By: platform(), App: "blog", Node: node}).Build
-	testPropose(t, p, command.FinishBuild{By: platform(), ID: id, State: cluster.BuildFailed, Failure: "lost"})
+	id := testPropose(t, p, command.StartBuild{By: control.Platform(), App: "blog", Node: node}).Build
+	testPropose(t, p, command.FinishBuild{By: control.Platform(), ID: id, State: cluster.BuildFailed, Failure: "lost"})
 	return id
 }
 
@@ -48,19 +49,19 @@ func TestLogOfAnUnreachableServerIsFetchedWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := newTestPlane(t)
 		away := cluster.Node{ID: "0000000000000001", Name: "away", Zone: "a", Server: true}
-		testPropose(t, p, command.RegisterNode{By: platform(), Node: away})
-		if err := p.store.AddServer(t.Context(), away.ID, store.Learner); err != nil {
+		testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: away})
+		if err := p.Store.AddServer(t.Context(), away.ID, store.Learner); err != nil {
 			t.Fatal(err)
 		}
 		testApp(t, p, "blog")
 		failedBuild(t, p, away.ID)
 		var dials atomic.Int32
 		dialer := &mesh.Dialer{Addresses: func(cluster.NodeID) []string { dials.Add(1); return nil }}
-		d := newTestDeployer(t, p, newPeering(nil, dialer, nil, p.log))
-		testLoops(t, layer{name: "log copies", run: d.logCopies.Run})
+		d := newTestDeployer(t, p, control.NewPeering(nil, dialer, nil, p.Log))
+		testLoops(t, control.Loop{Name: "log copies", Run: d.logCopies.Run})
 		for i := range 200 {
 			away.Name = "away-" + strconv.Itoa(i)
-			testPropose(t, p, command.RegisterNode{By: platform(), Node: away})
+			testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: away})
 			time.Sleep(5 * time.Millisecond)
 		}
 		if n := dials.Load(); n < 1 || n > 4 { // after 0, 100, 300 and 700 ms
@@ -72,11 +73,11 @@ func TestLogOfAnUnreachableServerIsFetchedWithBackoff(t *testing.T) {
 func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	p := newTestPlane(t)
 	testApp(t, p, "blog")
-	testPropose(t, p, command.RegisterNode{By: platform(), Node: cluster.Node{ID: p.self, Name: "h1", Zone: "a", Server: true}})
+	testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
 	d := newTestDeployer(t, p, nil)
 	var logs []string
 	for range keptLogs + 2 {
-		path := d.logs.path(buildLogName(failedBuild(t, p, p.self)))
+		path := d.logs.path(buildLogName(failedBuild(t, p, p.Self)))
 		if err := os.WriteFile(path, []byte(strings.Repeat("output\n", 1000)), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +137,7 @@ func TestCacheOptInWaitsForOlderServers(t *testing.T) {
 	for level, stored := range map[int]bool{cluster.LevelRecovery - 1: false, cluster.LevelRecovery: true} {
 		warned := false
 		st := (&cluster.Snapshot{Settings: cluster.Settings{FeatureLevel: level}}).State()
-		got := storableTraffic(st, newReport(func(api.Progress) { warned = true }), asked)[cluster.ProcessWeb].Traffic
+		got := storableTraffic(st, control.NewReport(func(api.Progress) { warned = true }), asked)[cluster.ProcessWeb].Traffic
 		if got.Cached != stored || !got.Sticky || warned == stored {
 			t.Errorf("level %d: %+v, warned %v", level, got, warned)
 		}
@@ -160,19 +161,19 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 	t.Parallel()
 	p := newTestPlane(t)
 	app, d := testApp(t, p, "blog"), newTestDeployer(t, p, nil)
-	testPropose(t, p, command.RegisterNode{By: platform(), Node: cluster.Node{ID: p.self, Name: "h1", Zone: "a", Server: true}})
+	testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
 	for range 50 {
 		ctx, hangUp := context.WithCancel(t.Context())
-		began := p.store.State().Index()
+		began := p.Store.State().Index()
 		go func() { // while the record of the build is on its way
-			<-p.store.Changed(began)
+			<-p.Store.Changed(began)
 			hangUp()
 		}()
-		_, _, err := d.build(ctx, newReport(func(api.Progress) {}), job{app: "blog", image: "blog:1"}, app, "")
+		_, _, err := d.build(ctx, control.NewReport(func(api.Progress) {}), job{app: "blog", image: "blog:1"}, app, "")
 		hangUp()
 		_ = err // it may have been quick enough
 	}
-	for b := range p.store.State().Builds("blog") {
+	for b := range p.Store.State().Builds("blog") {
 		if !b.State.Ended() {
 			t.Errorf("build %s is %s", b.ID, b.State)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control"
 )
 
 // TestUnusableDrainIsLoggedOnce: and once more when it was made anew.
@@ -19,7 +20,7 @@ func TestUnusableDrainIsLoggedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log bytes.Buffer
-	s := newDrainService(&control{sealer: sealer, log: slog.New(slog.NewTextHandler(&log, nil))}, nil)
+	s := newDrainService(&control.Plane{Sealer: sealer, Log: slog.New(slog.NewTextHandler(&log, nil))}, nil)
 	made := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	var running sync.WaitGroup
 	for i, at := range []time.Time{made, made, made, made.Add(time.Hour), made.Add(time.Hour)} {

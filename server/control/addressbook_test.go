@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"bytes"
@@ -17,21 +17,21 @@ import (
 func TestAListOfHostsIsNotReplacedByAnOlderOne(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "roster.json")
 	one, two := cluster.Member{ID: "1", Address: "10.0.0.1:7443", Server: true}, cluster.Member{ID: "2", Address: "10.0.0.2:7443", Server: true}
-	b, err := openBook(path, "1", slog.New(slog.DiscardHandler))
+	b, err := OpenAddressBook(path, "1", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
-	b.update(&cluster.Roster{Index: 20, Members: []cluster.Member{one, two}})
-	again, err := openBook(path, "1", b.log)
+	b.Update(&cluster.Roster{Index: 20, Members: []cluster.Member{one, two}})
+	again, err := OpenAddressBook(path, "1", b.log)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.update(&cluster.Roster{Index: 10, Members: []cluster.Member{one}})
-	if got := again.addresses("2"); !slices.Equal(got, []string{two.Address}) {
+	again.Update(&cluster.Roster{Index: 10, Members: []cluster.Member{one}})
+	if got := again.Addresses("2"); !slices.Equal(got, []string{two.Address}) {
 		t.Errorf("after a start from an older snapshot the other server is at %v", got)
 	}
-	again.update(&cluster.Roster{Index: 21, Members: []cluster.Member{one}})
-	if got := again.addresses("2"); len(got) != 0 {
+	again.Update(&cluster.Roster{Index: 21, Members: []cluster.Member{one}})
+	if got := again.Addresses("2"); len(got) != 0 {
 		t.Errorf("who left is still at %v", got)
 	}
 }
@@ -40,13 +40,13 @@ func TestAListOfHostsIsNotReplacedByAnOlderOne(t *testing.T) {
 func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
 	said := &bytes.Buffer{}
 	path := filepath.Join(t.TempDir(), "later", "roster")
-	b, err := openBook(path, "1", slog.New(slog.NewTextHandler(said, nil)))
+	b, err := OpenAddressBook(path, "1", slog.New(slog.NewTextHandler(said, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	r := &cluster.Roster{Members: []cluster.Member{{ID: "1", Address: "10.0.0.1:7443", Server: true}}}
 	for range 2 {
-		if b.update(r) {
+		if b.Update(r) {
 			t.Fatal("saved to where nothing can be")
 		}
 	}
@@ -56,37 +56,37 @@ func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
 	if err := os.Mkdir(filepath.Dir(path), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if !b.update(r) {
+	if !b.Update(r) {
 		t.Error("not saved once that is possible")
 	}
-	if again, err := openBook(path, "1", b.log); err != nil || !again.current.Same(r) {
+	if again, err := OpenAddressBook(path, "1", b.log); err != nil || !again.current.Same(r) {
 		t.Errorf("after a restart: %+v, %v", again.current, err)
 	}
 }
 
 // What is known of where a node was met goes with it, and with news of its address.
 func TestBookForgetsWhoWasMet(t *testing.T) {
-	b, err := openBook(t.TempDir()+"/roster.json", "1", slog.New(slog.DiscardHandler))
+	b, err := OpenAddressBook(t.TempDir()+"/roster.json", "1", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)
 	}
 	members := []cluster.Member{{ID: "1", Address: "10.0.0.1:7443", Server: true}, {ID: "2", Address: "10.0.0.2:7443", Server: true}, {ID: "3", Address: "10.0.0.3:7443", Server: true}}
-	b.update(&cluster.Roster{Members: members})
+	b.Update(&cluster.Roster{Members: members})
 	for _, id := range []cluster.NodeID{"2", "3"} {
-		b.meet(id, "10.0.9."+string(id)+":7443")
-		if got := b.addresses(id); len(got) != 2 {
+		b.Meet(id, "10.0.9."+string(id)+":7443")
+		if got := b.Addresses(id); len(got) != 2 {
 			t.Fatalf("%s is at %v", id, got)
 		}
 	}
-	b.update(&cluster.Roster{Members: members[:2], Removed: []cluster.NodeID{"3"}})
-	if got := b.addresses("2"); len(got) != 2 || got[0] != "10.0.9.2:7443" {
+	b.Update(&cluster.Roster{Members: members[:2], Removed: []cluster.NodeID{"3"}})
+	if got := b.Addresses("2"); len(got) != 2 || got[0] != "10.0.9.2:7443" {
 		t.Errorf("a member is at %v", got)
 	}
-	if got := b.addresses("3"); len(got) != 0 {
+	if got := b.Addresses("3"); len(got) != 0 {
 		t.Errorf("a removed node is at %v", got)
 	}
-	again, err := openBook(b.path, "1", b.log)
-	if err != nil || !again.refuses("3") || again.refuses("2") {
+	again, err := OpenAddressBook(b.path, "1", b.log)
+	if err != nil || !again.IsRemoved("3") || again.IsRemoved("2") {
 		t.Errorf("after a restart: %v", err)
 	}
 }

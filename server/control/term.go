@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"context"
@@ -40,17 +40,17 @@ func (t *tenure) now() (context.Context, <-chan struct{}) {
 	return t.ctx, t.changed
 }
 
-// beginTerm lets this server serve as the leader until ctx ends. end must be called then.
-func (c *control) beginTerm(ctx context.Context) (end func()) { return c.tenure.begin(ctx) }
+// BeginTerm lets this server serve as the leader until ctx ends. end must be called then.
+func (c *Plane) BeginTerm(ctx context.Context) (end func()) { return c.tenure.begin(ctx) }
 
-// currentTerm returns a context that ends with this server's term as leader, or nil if it does not lead. The channel
+// CurrentTerm returns a context that ends with this server's term as leader, or nil if it does not lead. The channel
 // is closed when that changes.
-func (c *control) currentTerm() (context.Context, <-chan struct{}) { return c.tenure.now() }
+func (c *Plane) CurrentTerm() (context.Context, <-chan struct{}) { return c.tenure.now() }
 
-// during returns ctx, ended by the tenure's end as well.
-func during(ctx, tenure context.Context) (context.Context, context.CancelFunc) {
+// DuringTerm returns ctx, ended by the tenure's end as well.
+func DuringTerm(ctx, tenure context.Context) (context.Context, context.CancelFunc) {
 	both, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(tenure, func() { cancel(errNotLeading) })
+	stop := context.AfterFunc(tenure, func() { cancel(ErrNotLeading) })
 	return both, func() {
 		stop()
 		cancel(nil)

@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"context"
@@ -19,41 +19,42 @@ import (
 	"paas/identity"
 )
 
-// peerDialTime bounds a connection to another server.
-const peerDialTime = 2 * time.Second
+// PeerDialTime bounds a connection to another server.
+const PeerDialTime = 2 * time.Second
 
-// peering is how hosts ask a server for what is no business of people: HTTP/1.1 with
+// Peering is how hosts ask a server for what is no business of people: HTTP/1.1 with
 // ALPN paas-peer/1 over the port between hosts. Each path says which roles may ask.
-type peering struct {
-	book   *book
+type Peering struct {
+	book   *AddressBook
 	client *http.Client
 	mux    *http.ServeMux
 	web    *mesh.Handover
 	log    *slog.Logger
 }
 
-func newPeering(b *book, d *mesh.Dialer, web *mesh.Handover, log *slog.Logger) *peering {
-	return &peering{book: b, client: &http.Client{Transport: d.Transport(mesh.ALPNPeer, peerDialTime)}, mux: http.NewServeMux(), web: web, log: log}
+// NewPeering returns a Peering that serves the connections of web. It starts nothing.
+func NewPeering(b *AddressBook, d *mesh.Dialer, web *mesh.Handover, log *slog.Logger) *Peering {
+	return &Peering{book: b, client: &http.Client{Transport: d.Transport(mesh.ALPNPeer, PeerDialTime)}, mux: http.NewServeMux(), web: web, log: log}
 }
 
-// transport returns the transport of requests to other servers.
-func (p *peering) transport() http.RoundTripper { return p.client.Transport }
+// Transport returns the transport of requests to other servers.
+func (p *Peering) Transport() http.RoundTripper { return p.client.Transport }
 
-// addRoute adds a route. It must be called before Run.
-func (p *peering) addRoute(r peerRoute) { p.handle(r.pattern, r.serve, r.roles...) }
+// AddRoute adds a route. It must be called before Run.
+func (p *Peering) AddRoute(r PeerRoute) { p.handle(r.pattern, r.serve, r.roles...) }
 
-// callerOf returns the node that sent a request to a route.
-func callerOf(r *http.Request) mesh.Peer {
+// CallerOf returns the node that sent a request to a route.
+func CallerOf(r *http.Request) mesh.Peer {
 	peer, _ := r.Context().Value(peerKey{}).(mesh.Peer)
 	return peer
 }
 
 // handle serves a pattern of http.ServeMux to nodes of the given roles. It is called
 // before Run.
-func (p *peering) handle(pattern string, h http.Handler, roles ...identity.Role) {
+func (p *Peering) handle(pattern string, h http.Handler, roles ...identity.Role) {
 	p.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		peer := callerOf(r)
-		if !slices.Contains(roles, peer.Role) || p.book.refuses(peer.ID) {
+		peer := CallerOf(r)
+		if !slices.Contains(roles, peer.Role) || p.book.IsRemoved(peer.ID) {
 			http.Error(w, "not for this node", http.StatusForbidden)
 			return
 		}
@@ -78,8 +79,8 @@ func (c *peerConn) Close() error {
 
 type peerKey struct{}
 
-// peerOf is the host that a request came from, if it came from one.
-func peerOf(r *http.Request) (cluster.NodeID, identity.Role, bool) {
+// PeerOf is the host that a request came from, if it came from one.
+func PeerOf(r *http.Request) (cluster.NodeID, identity.Role, bool) {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return "", identity.RoleNone, false
 	}
@@ -87,16 +88,16 @@ func peerOf(r *http.Request) (cluster.NodeID, identity.Role, bool) {
 	return id, role, err == nil
 }
 
-// serve is the port's.
-func (p *peering) serve(conn *tls.Conn, peer mesh.Peer) {
-	p.book.called(peer.ID, conn.RemoteAddr())
+// Serve is the port's.
+func (p *Peering) Serve(conn *tls.Conn, peer mesh.Peer) {
+	p.book.NoteCaller(peer.ID, conn.RemoteAddr())
 	held := &peerConn{Conn: conn, peer: peer, closed: make(chan struct{})}
 	p.web.Give(held)
 	<-held.closed // until then the port may have to close it: when the node is removed
 }
 
 // Run serves until ctx ends.
-func (p *peering) Run(ctx context.Context) error {
+func (p *Peering) Run(ctx context.Context) error {
 	srv := &http.Server{Handler: p.mux, ConnContext: func(ctx context.Context, conn net.Conn) context.Context {
 		return context.WithValue(ctx, peerKey{}, conn.(*peerConn).peer)
 	}, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute,
@@ -110,9 +111,9 @@ func (p *peering) Run(ctx context.Context) error {
 	return nil
 }
 
-// ask sends a request to another server; path begins with a slash. Whatever is no
+// Request sends a request to another server; path begins with a slash. Whatever is no
 // 2xx is an error, with the first words of the answer. The caller closes the body.
-func (p *peering) ask(ctx context.Context, node cluster.NodeID, method, path string, body io.Reader) (*http.Response, error) {
+func (p *Peering) Request(ctx context.Context, node cluster.NodeID, method, path string, body io.Reader) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+string(node)+path, body)
 	if err != nil {
 		return nil, err
@@ -134,16 +135,16 @@ type position struct {
 	Applied uint64 `json:"applied"`
 }
 
-// servePosition answers the leader, which wants to know whether a server that joined
+// ServePosition answers the leader, which wants to know whether a server that joined
 // has caught up.
-func (c *control) servePosition(w http.ResponseWriter, _ *http.Request) {
+func (c *Plane) ServePosition(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(position{c.store.Applied()}) // a leader that left asks again
+	_ = json.NewEncoder(w).Encode(position{c.Store.Applied()}) // a leader that left asks again
 }
 
-// positionOf asks a server how far it is.
-func (p *peering) positionOf(ctx context.Context, node cluster.NodeID) (uint64, error) {
-	resp, err := p.ask(ctx, node, http.MethodGet, "/position", nil)
+// PositionOf asks a server how far it is.
+func (p *Peering) PositionOf(ctx context.Context, node cluster.NodeID) (uint64, error) {
+	resp, err := p.Request(ctx, node, http.MethodGet, "/position", nil)
 	if err != nil {
 		return 0, err
 	}

@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"encoding/json"
@@ -15,11 +15,11 @@ import (
 	"paas/identity"
 )
 
-// book knows where the cluster's hosts are: what the state says, what the last run of
+// AddressBook knows where the cluster's hosts are: what the state says, what the last run of
 // this server wrote down, and who was met at an address since. It is how servers find
 // each other before there is a leader, with addresses that may have changed. It is
 // safe for concurrent use.
-type book struct {
+type AddressBook struct {
 	path string
 	self cluster.NodeID
 	log  *slog.Logger
@@ -31,9 +31,9 @@ type book struct {
 	met     map[cluster.NodeID]string // where a node answered that was listed elsewhere
 }
 
-// openBook reads what is at path; without it nobody is known.
-func openBook(path string, self cluster.NodeID, log *slog.Logger) (*book, error) {
-	b := &book{path: path, self: self, log: log, current: &cluster.Roster{}, met: map[cluster.NodeID]string{}}
+// OpenAddressBook reads what is at path; without it nobody is known.
+func OpenAddressBook(path string, self cluster.NodeID, log *slog.Logger) (*AddressBook, error) {
+	b := &AddressBook{path: path, self: self, log: log, current: &cluster.Roster{}, met: map[cluster.NodeID]string{}}
 	data, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b, nil
@@ -47,10 +47,10 @@ func openBook(path string, self cluster.NodeID, log *slog.Logger) (*book, error)
 	return b, nil
 }
 
-// update takes what the state says, and writes it down if it is news or was not saved
+// Update takes what the state says, and writes it down if it is news or was not saved
 // before; saved says that nothing is left to write. One at a time may call it. Nobody
 // waits for the disk meanwhile: each new connection asks the book.
-func (b *book) update(r *cluster.Roster) (saved bool) {
+func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
 	if !b.take(r) && !b.unsaved {
 		return true
 	}
@@ -68,7 +68,7 @@ func (b *book) update(r *cluster.Roster) (saved bool) {
 // take reports whether r is news. A server that has just started has the state of its
 // last snapshot until somebody leads, and that may know nobody who joined since: what
 // is older than the list is not news, or nobody would find anybody, and lead.
-func (b *book) take(r *cluster.Roster) bool {
+func (b *AddressBook) take(r *cluster.Roster) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if len(r.Members) == 0 || r.Index < b.current.Index || b.current.Same(r) {
@@ -84,8 +84,8 @@ func (b *book) take(r *cluster.Roster) bool {
 	return true
 }
 
-// addresses returns where a node may be, likeliest first.
-func (b *book) addresses(id cluster.NodeID) []string {
+// Addresses returns where a node may be, likeliest first.
+func (b *AddressBook) Addresses(id cluster.NodeID) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var all []string
@@ -98,8 +98,8 @@ func (b *book) addresses(id cluster.NodeID) []string {
 	return all
 }
 
-// meet notes that a node answers at an address.
-func (b *book) meet(id cluster.NodeID, address string) {
+// Meet notes that a node answers at an address.
+func (b *AddressBook) Meet(id cluster.NodeID, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	m, known := b.current.Member(id)
@@ -113,9 +113,9 @@ func (b *book) meet(id cluster.NodeID, address string) {
 	b.met[id] = address
 }
 
-// called notes that a node called from a host: it is likely to answer there, at the
+// NoteCaller notes that a node called from a host: it is likely to answer there, at the
 // port that it had before.
-func (b *book) called(id cluster.NodeID, from net.Addr) {
+func (b *AddressBook) NoteCaller(id cluster.NodeID, from net.Addr) {
 	host, _, err := net.SplitHostPort(from.String())
 	if err != nil {
 		return
@@ -124,19 +124,19 @@ func (b *book) called(id cluster.NodeID, from net.Addr) {
 	m, known := b.current.Member(id)
 	b.mu.Unlock()
 	if _, port, err := net.SplitHostPort(m.Address); known && err == nil {
-		b.meet(id, net.JoinHostPort(host, port))
+		b.Meet(id, net.JoinHostPort(host, port))
 	}
 }
 
-// refuses reports whether a node was removed from the cluster.
-func (b *book) refuses(id cluster.NodeID) bool {
+// IsRemoved reports whether a node was removed from the cluster.
+func (b *AddressBook) IsRemoved(id cluster.NodeID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.current.Refuses(id)
 }
 
 // servers are the other servers.
-func (b *book) servers() []cluster.NodeID {
+func (b *AddressBook) servers() []cluster.NodeID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var all []cluster.NodeID
@@ -149,7 +149,7 @@ func (b *book) servers() []cluster.NodeID {
 }
 
 // serverAddresses are where all servers are, this one too.
-func (b *book) serverAddresses() []string {
+func (b *AddressBook) serverAddresses() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	var all []string
@@ -161,8 +161,8 @@ func (b *book) serverAddresses() []string {
 	return all
 }
 
-// snapshot returns the newest roster.
-func (b *book) snapshot() *cluster.Roster {
+// Roster returns the newest roster.
+func (b *AddressBook) Roster() *cluster.Roster {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.current

@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"testing"
@@ -11,10 +11,10 @@ import (
 func TestVotersWantTheLeastMajority(t *testing.T) {
 	for others := range 6 {
 		for self := range 2 {
-			v := voters{others: make([]cluster.NodeID, others), self: self}
-			held := v.wanting() + self
-			if v.all() > 0 && (2*held <= v.all() || 2*(held-1) > v.all()) {
-				t.Errorf("%d others, %d here: %d of %d hold it", others, self, held, v.all())
+			v := voters{Others: make([]cluster.NodeID, others), Self: self}
+			held := v.Needed() + self
+			if v.Count() > 0 && (2*held <= v.Count() || 2*(held-1) > v.Count()) {
+				t.Errorf("%d others, %d here: %d of %d hold it", others, self, held, v.Count())
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"slices"
@@ -22,7 +22,7 @@ func TestPlain(t *testing.T) {
 		"über café":                      "über café",
 		"right\u202eto left\u2066hidden": "rightto lefthidden",
 	} {
-		if got := plain(in); got != want {
+		if got := PlainLine(in); got != want {
 			t.Errorf("plain(%q) = %q, want %q", in, got, want)
 		}
 	}
@@ -32,7 +32,7 @@ func FuzzPlain(f *testing.F) {
 	f.Add("\x1b[31mred\x1b[0m")
 	f.Add("\xff\xfe\r\x9b31m")
 	f.Fuzz(func(t *testing.T, in string) {
-		out := plain(in)
+		out := PlainLine(in)
 		if !utf8.ValidString(out) || len(out) > 3*maxLineBytes {
 			t.Errorf("%q → %q", in, out)
 		}
@@ -41,22 +41,22 @@ func FuzzPlain(f *testing.F) {
 				t.Errorf("%q → %q holds %U", in, out, r)
 			}
 		}
-		if plain(out) != out {
-			t.Errorf("plain is not settled: %q → %q", out, plain(out))
+		if PlainLine(out) != out {
+			t.Errorf("plain is not settled: %q → %q", out, PlainLine(out))
 		}
 	})
 }
 
 func TestLineWriter(t *testing.T) {
 	var got []string
-	w := lineWriter{line: func(s string) { got = append(got, s) }}
+	w := LineWriter{Line: func(s string) { got = append(got, s) }}
 	for _, piece := range []string{"on", "e\ntwo\n\nthr", "ee"} {
 		if n, err := w.Write([]byte(piece)); n != len(piece) || err != nil {
 			t.Fatal(n, err)
 		}
 	}
-	w.flush()
-	w.flush()
+	w.Flush()
+	w.Flush()
 	if !slices.Equal(got, []string{"one", "two", "", "three"}) {
 		t.Errorf("%q", got)
 	}

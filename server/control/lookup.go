@@ -1,4 +1,4 @@
-package server
+package control
 
 import (
 	"fmt"
@@ -10,23 +10,24 @@ import (
 	"paas/cluster"
 )
 
-func earlier(a, b time.Time) time.Time {
+// Earlier returns the earlier of two times.
+func Earlier(a, b time.Time) time.Time {
 	if b.Before(a) {
 		return b
 	}
 	return a
 }
 
-// nodeName names a node for people.
-func nodeName(st *cluster.State, id cluster.NodeID) string {
+// NodeName names a node for people.
+func NodeName(st *cluster.State, id cluster.NodeID) string {
 	if n, err := st.Node(id); err == nil && n.Name != "" {
 		return n.Name
 	}
 	return string(id)
 }
 
-// nodeNamed finds a node by its ID, or by its name if that is of one node only.
-func nodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
+// NodeNamed finds a node by its ID, or by its name if that is of one node only.
+func NodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 	var found []cluster.NodeID
 	var names []string
 	for n := range st.Nodes() {
@@ -50,8 +51,8 @@ func nodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 	return "", e.WithHint("list them with: paas nodes")
 }
 
-// scalable reports why t has no quantity.
-func scalable(st *cluster.State, app *cluster.App, t cluster.ProcessType) error {
+// CheckProcessType reports why t has no quantity.
+func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType) error {
 	if err := t.Validate(); err != nil {
 		return err
 	}
@@ -79,49 +80,53 @@ func scalable(st *cluster.State, app *cluster.App, t cluster.ProcessType) error 
 	if app.Service != nil {
 		return e.Because("it is a %s service", app.Service.Kind).WithHint("see what can be changed: paas services --help")
 	}
-	return e.WithHint(addType)
+	return e.WithHint(AddTypeHint)
 }
 
-// newsOf is an allocation as people hear of it.
-func newsOf(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
-	n := api.InstanceNews{Name: a.Instance(), Node: nodeName(st, a.Node), Release: a.Release,
-		State: a.Observed.State, Desired: a.Desired, Reason: plain(a.Observed.Reason), ExitCode: a.Observed.ExitCode}
+// ReplicaStatus is an allocation as people hear of it.
+func ReplicaStatus(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
+	n := api.InstanceNews{Name: a.Instance(), Node: NodeName(st, a.Node), Release: a.Release,
+		State: a.Observed.State, Desired: a.Desired, Reason: PlainLine(a.Observed.Reason), ExitCode: a.Observed.ExitCode}
 	if node, err := st.Node(a.Node); err == nil {
 		n.Zone = node.Zone
 	}
 	return n
 }
 
-func text(n api.InstanceNews) string {
+// ReplicaText formats the status of a replica as one line.
+func ReplicaText(n api.InstanceNews) string {
 	return fmt.Sprintf("%s %s %s on %s", n.Name, n.Release, n.Word(), n.Node)
 }
 
-func truth(is bool) float64 {
+// BoolValue returns 1 for true and 0 for false, as the value of a metric.
+func BoolValue(is bool) float64 {
 	if is {
 		return 1
 	}
 	return 0
 }
 
-// plural is a count with its noun.
-func plural(n int, one, many string) string {
+// Plural is a count with its noun.
+func Plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
 	}
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// stateOf is what is known of a node: of the others nothing, while nobody leads, as it
+// NodeState is what is known of a node: of the others nothing, while nobody leads, as it
 // is the leader who hears them.
-func (c *control) stateOf(n *cluster.Node) cluster.NodeState {
-	if _, led := c.store.Leader(); !led && n.ID != c.self {
+func (c *Plane) NodeState(n *cluster.Node) cluster.NodeState {
+	if _, led := c.Store.Leader(); !led && n.ID != c.Self {
 		return cluster.NodeUnknown
 	}
 	return n.State
 }
 
-// called returns the present name of an app that had another one.
-func (c *control) called(name cluster.AppName) cluster.AppName { return c.store.State().Called(name) }
+// CurrentName returns the present name of an app that had another one.
+func (c *Plane) CurrentName(name cluster.AppName) cluster.AppName {
+	return c.Store.State().Called(name)
+}
 
-// addType is the hint after the name of a process type that resembles none of the app's.
-const addType = "add it to the Procfile and deploy"
+// AddTypeHint is the hint after the name of a process type that resembles none of the app's.
+const AddTypeHint = "add it to the Procfile and deploy"

@@ -1,0 +1,47 @@
+package control
+
+import (
+	"context"
+	"net/http"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/identity"
+)
+
+// Part lists what a feature adds to a server. A feature joins with one line in Server.compose.
+type Part struct {
+	// Leading run concurrently while this server is the leader.
+	Leading []Loop
+	// Always run on every server. Each one ends before the loops that are listed before it, so it may use them.
+	Always []Loop
+	// Routes serve requests of other nodes.
+	Routes []PeerRoute
+	// API sets the feature's services; nil if it has none.
+	API func(*api.Services)
+	// Metrics returns the samples that the leader records for the feature; nil if it has none.
+	Metrics func(*cluster.State) []cluster.Reading
+}
+
+// PeerRoute is a route for nodes with certain roles.
+type PeerRoute struct {
+	pattern string // of http.ServeMux
+	serve   http.HandlerFunc
+	roles   []identity.Role
+}
+
+// ServerRoute returns a route that only other servers may call.
+func ServerRoute(pattern string, serve http.HandlerFunc) PeerRoute {
+	return PeerRoute{pattern, serve, []identity.Role{identity.RoleServer}}
+}
+
+// NodeRoute returns a route that servers and agents may call.
+func NodeRoute(pattern string, serve http.HandlerFunc) PeerRoute {
+	return PeerRoute{pattern, serve, []identity.Role{identity.RoleServer, identity.RoleAgent}}
+}
+
+// Loop is one part of a running server.
+type Loop struct {
+	Name string
+	Run  func(ctx context.Context) error
+}

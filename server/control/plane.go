@@ -1,0 +1,234 @@
+package control
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/netip"
+	"strconv"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/identity"
+	"paas/server/outgoing"
+	"paas/store"
+	"paas/store/command"
+)
+
+// CleanupTime bounds what is still written after the one who asked has gone.
+const CleanupTime = 10 * time.Second
+
+// Config describes a Plane. Only Store and Sealer are required.
+type Config struct {
+	Store  *store.Store
+	Sealer *identity.Sealer
+	Log    *slog.Logger
+	// Self and Zone are this server's.
+	Self cluster.NodeID
+	Zone string
+	// Book has the addresses of the other nodes.
+	Book *AddressBook
+	// Address is the host:port of this server's API in URLs.
+	Address string
+	// WebPorts are the router's ports in the URLs of apps.
+	WebPorts cluster.WebPorts
+	// Alone is set if no other node can join.
+	Alone bool
+	// NodePorts returns the addresses on which nodes listen for each other. Outgoing requests must not reach them.
+	NodePorts func() []netip.AddrPort
+	// CaughtUp is closed when this server has applied everything that was committed before it started.
+	CaughtUp <-chan struct{}
+}
+
+// Plane gives a feature access to the cluster state and to this server's place in the cluster. It holds no state of
+// any feature. It is safe for concurrent use.
+type Plane struct {
+	Store  *store.Store
+	Sealer *identity.Sealer
+	Log    *slog.Logger
+	Self   cluster.NodeID
+
+	config Config
+	tenure *tenure
+}
+
+// New returns a Plane. It starts nothing.
+func New(c Config) *Plane {
+	if c.Log == nil {
+		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Book == nil {
+		c.Book = &AddressBook{self: c.Self, log: c.Log, current: &cluster.Roster{}}
+	}
+	if c.NodePorts == nil {
+		c.NodePorts = func() []netip.AddrPort { return nil }
+	}
+	if c.CaughtUp == nil {
+		c.CaughtUp = c.Store.CaughtUp()
+	}
+	return &Plane{Store: c.Store, Sealer: c.Sealer, Log: c.Log, Self: c.Self, config: c, tenure: newTenure()}
+}
+
+// CaughtUp returns a channel that is closed when this server has applied everything that was committed before it
+// started. Until then its state may lack acknowledged writes.
+func (c *Plane) CaughtUp() <-chan struct{} { return c.config.CaughtUp }
+
+// Address returns the host:port of this server's API in URLs.
+func (c *Plane) Address() string { return c.config.Address }
+
+// Guard returns the policy for outgoing connections. private allows addresses in private networks.
+func (c *Plane) Guard(private bool) outgoing.Guard {
+	return outgoing.Guard{Inside: private, Ports: c.config.NodePorts}
+}
+
+// By says for the store who ctx acts for, and which request it is.
+func (c *Plane) By(ctx context.Context) command.By {
+	b := command.By{Actor: api.ActorFrom(ctx).Name, At: time.Now().UTC()}
+	if b.Actor == "" {
+		b.Actor = "paas"
+	}
+	if c.Store.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers do not know it
+		b.Source, b.Request = api.Address(ctx), api.RequestID(ctx)
+	}
+	return b
+}
+
+// AsPlatform returns ctx for what the control plane itself wants to know: it sees all.
+func AsPlatform(ctx context.Context) context.Context {
+	return api.WithActor(ctx, api.Actor{Name: "paas", Scope: cluster.ScopeAdmin})
+}
+
+// Platform is by for changes that no request asked for.
+func Platform() command.By { return command.By{Actor: "paas", At: time.Now().UTC()} }
+
+// ReadState returns a state that holds every acknowledged write, or the newest local
+// one if the caller asked for that.
+func (c *Plane) ReadState(ctx context.Context) (*cluster.State, error) {
+	if api.Stale(ctx) {
+		return c.Store.State(), nil
+	}
+	return c.Store.Read(ctx)
+}
+
+// FindApp returns an app with the state it is in. An app that is being destroyed is
+// none any more.
+func (c *Plane) FindApp(ctx context.Context, name cluster.AppName) (*cluster.State, *cluster.App, error) {
+	st, err := c.ReadState(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	app, err := st.App(name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if app.Destroying {
+		return nil, nil, cluster.Conflict("destroying", "app %s is being destroyed", name)
+	}
+	return st, app, nil
+}
+
+// Until waits for a state that done accepts. It is level-triggered: states may be
+// skipped.
+func (c *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, error)) error {
+	for {
+		st := c.Store.State()
+		if ok, err := done(st); ok || err != nil {
+			return err
+		}
+		select {
+		case <-c.Store.Changed(st.Index()):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// AwaitChange waits for a state after st, d at most, whichever comes first: either way it is
+// time for another look. An error means that ctx ended.
+func (c *Plane) AwaitChange(ctx context.Context, st *cluster.State, d time.Duration) error {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-c.Store.Changed(st.Index()):
+	case <-t.C:
+	case <-ctx.Done():
+	}
+	return context.Cause(ctx) // nil while it lasts
+}
+
+// CleanupContext returns a context that outlives ctx for a moment, with its actor: what
+// was begun is written down even if its caller waits no more.
+func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), CleanupTime)
+}
+
+// AppURL returns the address at which the app answers. That of a service is private, and has no scheme.
+func (c *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
+	if a, err := st.App(app); err == nil && a.Service != nil {
+		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
+	}
+	return c.config.WebPorts.URL(st.Settings().Host(app))
+}
+
+// DashboardURL returns the dashboard's address for browsers. They trust plain HTTP on their own
+// host, and no certificate of the cluster's.
+func (c *Plane) DashboardURL() string {
+	if c.config.Alone && c.Store.State().Settings().Domain == "localhost" {
+		return "http://localhost:" + strconv.Itoa(c.config.WebPorts.HTTP)
+	}
+	return "https://" + c.config.Address
+}
+
+// GitURL returns the address that the app is pushed to.
+func (c *Plane) GitURL(app cluster.AppName) string {
+	return fmt.Sprintf("https://%s/git/%s.git", c.config.Address, app)
+}
+
+// ConfigPurpose binds a sealed value to its app and key.
+func ConfigPurpose(app cluster.AppKey, key string) string {
+	return "config/" + string(app) + "/" + key
+}
+
+// Seal closes config values for one app.
+func (c *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (map[string]cluster.Secret, error) {
+	sealed := make(map[string]cluster.Secret, len(values))
+	for key, v := range values {
+		s, err := c.Sealer.Seal([]byte(v.Reveal()), ConfigPurpose(app, key))
+		if err != nil {
+			return nil, err
+		}
+		sealed[key] = s
+	}
+	return sealed, nil
+}
+
+// Unseal opens a release's or an app's config.
+func (c *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (map[string]cluster.Redacted, error) {
+	plain := make(map[string]cluster.Redacted, len(config))
+	for key, s := range config {
+		v, err := c.Sealer.Open(s, ConfigPurpose(app, key))
+		if err != nil {
+			return nil, err
+		}
+		plain[key] = cluster.Redacted(v)
+	}
+	return plain, nil
+}
+
+// authWait is how long a request that came before the state did may wait for it.
+const authWait = 10 * time.Second
+
+// AwaitCaughtUp returns when this server has applied what was committed before it
+// started.
+func (c *Plane) AwaitCaughtUp(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, authWait)
+	defer cancel()
+	select {
+	case <-c.CaughtUp():
+		return nil
+	case <-ctx.Done():
+		return cluster.Errorf(cluster.KindUnavailable, "starting", "the server cannot check tokens yet").
+			Because("it is starting and reads its state").WithHint("try again in a few seconds")
+	}
+}

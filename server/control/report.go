@@ -1,0 +1,175 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/api/mesh"
+	"paas/cluster"
+)
+
+// maxLineBytes bounds one line of output on its way to a person.
+const maxLineBytes = 16 << 10
+
+// Report tells one caller how their work goes. It is safe for concurrent use; the
+// caller's function is called by one goroutine at a time.
+type Report struct {
+	mu     sync.Mutex
+	send   func(api.Progress)
+	began  time.Time
+	phases map[string]int64 // milliseconds; guarded by mu
+}
+
+// NewReport returns a Report that calls send, which may be nil.
+func NewReport(send func(api.Progress)) *Report {
+	if send == nil {
+		send = func(api.Progress) {}
+	}
+	return &Report{send: send, began: time.Now(), phases: map[string]int64{}}
+}
+
+func (r *Report) Send(p api.Progress) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	p.At = time.Now().UTC()
+	r.send(p)
+}
+
+// Step announces the next step.
+func (r *Report) Step(format string, args ...any) {
+	r.Send(api.Progress{Kind: api.ProgressStep, Text: PlainLine(fmt.Sprintf(format, args...))})
+}
+
+// Line sends a line of output.
+func (r *Report) Line(text string) {
+	r.Send(api.Progress{Kind: api.ProgressLine, Text: PlainLine(text)})
+}
+
+// Warn sends a warning.
+func (r *Report) Warn(text string) {
+	r.Send(api.Progress{Kind: api.ProgressWarning, Text: PlainLine(text)})
+}
+
+// Phase adds to the time that a phase took.
+func (r *Report) Phase(name string, took time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.phases[name] += took.Milliseconds()
+}
+
+// PhaseTimes returns the milliseconds that each phase has taken.
+func (r *Report) PhaseTimes() map[string]int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return maps.Clone(r.phases)
+}
+
+// Timed measures a phase from now until the returned function is called.
+func (r *Report) Timed(name string) func() {
+	began := time.Now()
+	return func() { r.Phase(name, time.Since(began)) }
+}
+
+// Done is the last word of what worked.
+func (r *Report) Done(text string, res *api.DeployResult) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.send(api.Progress{At: time.Now().UTC(), Kind: api.ProgressDone, Text: text, Result: res,
+		Took: time.Since(r.began), Phase: r.phases})
+}
+
+// Failed is the last word of what did not.
+func (r *Report) Failed(e *cluster.Error, log []string) {
+	for i := range log {
+		log[i] = PlainLine(log[i])
+	}
+	r.Send(api.Progress{Kind: api.ProgressFailed, Error: e, Log: log, Took: time.Since(r.began)})
+}
+
+// PlainLine makes one bounded line of s, without anything that could do more than show
+// text.
+func PlainLine(s string) string {
+	if len(s) > maxLineBytes {
+		s = s[:maxLineBytes]
+	}
+	return api.OneLine(s)
+}
+
+// LineWriter cuts what is written into lines. It is safe for concurrent use.
+type LineWriter struct {
+	Line func(string)
+	mu   sync.Mutex
+	rest []byte // guarded by mu
+}
+
+func (w *LineWriter) Write(p []byte) (int, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	n := len(p)
+	for {
+		i := bytes.IndexByte(p, '\n')
+		if i < 0 {
+			break
+		}
+		w.Line(string(append(w.rest, p[:i]...)))
+		w.rest, p = w.rest[:0], p[i+1:]
+	}
+	w.rest = append(w.rest, p...)
+	if len(w.rest) > maxLineBytes { // an endless line is shown in pieces
+		w.Line(string(w.rest))
+		w.rest = w.rest[:0]
+	}
+	return n, nil
+}
+
+// Flush passes on a last line without an end.
+func (w *LineWriter) Flush() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.rest) > 0 {
+		w.Line(string(w.rest))
+		w.rest = nil
+	}
+}
+
+// ErrorLine is an error for people; what nobody classified stays ours.
+func ErrorLine(err error) string {
+	var e *cluster.Error
+	if errors.As(err, &e) && e.Kind != cluster.KindInternal {
+		return PlainLine(e.Error())
+	}
+	return "internal error: the server's log says more"
+}
+
+// OutputTerminal is a terminal that nobody sits at: no input, output to a writer.
+type OutputTerminal struct {
+	Out io.Writer
+	eof sync.Once
+}
+
+// Recv implements mesh.Terminal: the input ends at once.
+func (t *OutputTerminal) Recv(ctx context.Context) (mesh.Frame, error) {
+	first := false
+	t.eof.Do(func() { first = true })
+	if first {
+		return mesh.Frame{Kind: mesh.FrameEOF}, nil
+	}
+	<-ctx.Done()
+	return mesh.Frame{}, io.EOF
+}
+
+// Send implements mesh.Terminal.
+func (t *OutputTerminal) Send(_ context.Context, f mesh.Frame) error {
+	if f.Kind == mesh.FrameStdout || f.Kind == mesh.FrameStderr {
+		_, err := t.Out.Write(f.Data)
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package control
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"paas/cluster"
+	"paas/store"
+)
+
+// voters are the servers that vote, as one server sees them.
+type voters struct {
+	Others []cluster.NodeID // sorted
+	Self   int              // 1 if this server votes, too
+}
+
+// Voters returns the servers that vote in Raft.
+func (c *Plane) Voters() voters {
+	var v voters
+	for id, voting := range c.Store.Servers() {
+		switch {
+		case voting != store.Voter:
+		case id == c.Self:
+			v.Self = 1
+		default:
+			v.Others = append(v.Others, id)
+		}
+	}
+	slices.Sort(v.Others)
+	return v
+}
+
+func (v voters) Count() int { return len(v.Others) + v.Self }
+
+// Needed is how many of the others have to hold what this server holds, for a majority
+// to. What a majority holds survives the loss of any minority.
+func (v voters) Needed() int { return cluster.Majority(v.Count()) - v.Self }
+
+// NearestServers are the other servers, likeliest to have an image first: the leader
+// made it; after it those of this server's own zone.
+func (c *Plane) NearestServers() []cluster.NodeID {
+	leader, _ := c.Store.FollowLeader()
+	rank := map[cluster.NodeID]int{leader: -1}
+	for _, m := range c.Store.State().Roster().Servers() {
+		if m.ID != leader && m.Zone != c.config.Zone {
+			rank[m.ID] = 1
+		}
+	}
+	all := c.OtherServers()
+	slices.SortStableFunc(all, func(a, b cluster.NodeID) int { return cmp.Compare(rank[a], rank[b]) })
+	return all
+}
+
+// OtherServers returns the other servers in the address book.
+func (c *Plane) OtherServers() []cluster.NodeID { return c.config.Book.servers() }
+
+// ServerAddresses returns the addresses of all servers, including this one.
+func (c *Plane) ServerAddresses() []string { return c.config.Book.serverAddresses() }
+
+// ServersLeaderFirst returns the other members of the Raft group, the leader first.
+func (c *Plane) ServersLeaderFirst() []cluster.NodeID {
+	var all []cluster.NodeID
+	leader, _ := c.Store.Leader()
+	for id := range c.Store.Servers() {
+		if id != c.Self {
+			all = append(all, id)
+		}
+	}
+	slices.SortFunc(all, func(a, b cluster.NodeID) int {
+		if (a == leader) != (b == leader) {
+			if a == leader {
+				return -1
+			}
+			return 1
+		}
+		return strings.Compare(string(a), string(b))
+	})
+	return all
+}

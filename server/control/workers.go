@@ -1,0 +1,122 @@
+package control
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/cluster"
+	"paas/store/command"
+	"paas/wait"
+)
+
+// ForEach runs one worker for each key that the state has, until the key goes or ctx ends.
+func ForEach[K comparable](ctx context.Context, c *Plane, keys func(*cluster.State) []K, work func(context.Context, K)) error {
+	var all sync.WaitGroup
+	defer all.Wait()
+	running := map[K]context.CancelFunc{}
+	for {
+		st, wanted := c.Store.State(), map[K]bool{}
+		for _, key := range keys(st) {
+			if wanted[key] = true; running[key] == nil {
+				own, cancel := context.WithCancel(ctx)
+				running[key] = cancel
+				all.Go(func() { work(own, key) })
+			}
+		}
+		for key, cancel := range running {
+			if !wanted[key] {
+				cancel()
+				delete(running, key)
+			}
+		}
+		if c.AwaitChange(ctx, st, time.Hour) != nil || wait.Sleep(ctx, 50*time.Millisecond) != nil {
+			return nil
+		}
+	}
+}
+
+// ServicesWith returns keys for forEach: the services that have started and meet a condition.
+func ServicesWith(meets func(*cluster.App) bool) func(*cluster.State) []cluster.AppName {
+	return func(st *cluster.State) (names []cluster.AppName) {
+		for app := range st.Apps() {
+			if app.Service != nil && app.Current != 0 && !app.Destroying && meets(app) {
+				names = append(names, app.Name)
+			}
+		}
+		return names
+	}
+}
+
+// Repeat calls work with pauses until ctx ends, and logs the first of failures in a row.
+func (c *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {
+	for failed := false; ctx.Err() == nil; _ = wait.Sleep(ctx, every) {
+		err := work(ctx)
+		if err != nil && !failed && ctx.Err() == nil {
+			c.Log.Warn(message, "app", string(app), "err", err)
+		}
+		failed = err != nil
+	}
+}
+
+// RunTask runs long work on the data of an app, and reports its result. refusal says what did not happen if it fails.
+func (c *Plane) RunTask(ctx context.Context, app cluster.AppName, send func(api.Progress), refusal string, work func(*Report) (string, error)) (*api.DeployResult, error) {
+	if _, _, err := c.FindApp(ctx, app); err != nil {
+		return nil, err
+	}
+	r := NewReport(send)
+	text, err := work(r)
+	if err != nil {
+		return nil, Explain(err, refusal, app)
+	}
+	res := &api.DeployResult{App: app}
+	r.Done(text, res)
+	return res, nil
+}
+
+// Explain turns the failure of a script or of storage into an error for people.
+func Explain(err error, refusal string, app cluster.AppName) error {
+	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
+		return err
+	}
+	return cluster.Conflict("data_backup", "%s", refusal).Because("%s", FailureText(err)).WithHint("mend that and try again; more may be in: paas logs -a " + string(app))
+}
+
+// FailureText returns one line for people; "" for nil.
+func FailureText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return api.Excerpt(strings.ReplaceAll(err.Error(), "\n", "; "), 500)
+}
+
+// Audit records an event. If that fails, the log has it.
+func (c *Plane) Audit(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
+	text := fmt.Sprintf(format, args...)
+	_, err := c.Store.Propose(ctx, command.Audit{By: Platform(), Action: action, App: app, Target: string(volume), Text: text})
+	if err != nil && ctx.Err() == nil {
+		c.Log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
+	}
+}
+
+// RemoveTree removes dir, whatever rights its directories have.
+func RemoveTree(dir string) error {
+	err := os.RemoveAll(dir)
+	if !errors.Is(err, fs.ErrPermission) {
+		return err
+	}
+	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, _ error) error {
+		if e != nil && e.IsDir() {
+			_ = os.Chmod(path, 0o700) // RemoveAll tells if it was not enough
+		}
+		return nil
+	})
+	return os.RemoveAll(dir)
+}
