@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/scripts/heldport"
+	"paas/server/control/controltest"
 )
 
 // measuredNow answers queries as if one host were down, or not.
@@ -67,7 +68,7 @@ func hooked(t *testing.T) (url string, heard chan string) {
 func (h *host) watch(m measurer) *alerter {
 	h.t.Helper()
 	a := newAlerter(h.server.Plane, m, h.server.peers)
-	testLoops(h.t, a.Part().Always...)
+	controltest.Run(h.t, a.Part().Always...)
 	return a
 }
 

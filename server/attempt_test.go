@@ -14,12 +14,13 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control/controltest"
 )
 
 // A server may find out that it stopped leading when it has the request already. The next
 // leader gets all of it then, and the caller hears only from that one.
 func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
-	c := newTestPlane(t) // its store does not lead
+	c := controltest.New(t) // its store does not lead
 	local := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("Paas-First", "1")

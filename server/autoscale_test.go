@@ -7,10 +7,11 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control/controltest"
 )
 
 func TestLoadsAreMeansOfAllHosts(t *testing.T) {
-	st, l, at := testLoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
 	release, err := st.Release("blog", 1)
 	if err != nil {
 		t.Fatal(err)
@@ -21,8 +22,8 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 	}
 	for range 40 {
 		at = at.Add(time.Second)
-		l.heard("h1", testUsage("a-1", 400, 20), at)
-		l.heard("h2", testUsage("a-2", 200, 10), at)
+		l.heard("h1", controltest.Usage("a-1", 400, 20), at)
+		l.heard("h2", controltest.Usage("a-2", 200, 10), at)
 	}
 	got := l.of(st, "blog", "web", &process, at)
 	if got.Serving != 2 || math.Abs(got.CPU-60) > 1 || math.Abs(got.Requests-30) > 1 || math.Abs(got.Memory-50) > 1 || got.HostCPU != 50 || got.P95 != cluster.LatencyBound(10) {
@@ -30,15 +31,15 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 	}
 	for range 3 { // ten times the load, all at once
 		at = at.Add(time.Second)
-		l.heard("h1", testUsage("a-1", 400, 200), at)
-		l.heard("h2", testUsage("a-2", 200, 100), at)
+		l.heard("h1", controltest.Usage("a-1", 400, 200), at)
+		l.heard("h2", controltest.Usage("a-2", 200, 100), at)
 	}
 	if got := l.of(st, "blog", "web", &process, at); math.Abs(got.Requests-300) > 1 || math.Abs(got.CPU-60) > 1 {
 		t.Errorf("after a steep rise: %+v, want 300 requests/s and the same CPU", got)
 	}
 	for range 6 { // one router is silent: what it sends is unknown
 		at = at.Add(time.Second)
-		l.heard("h1", testUsage("a-1", 400, 20), at)
+		l.heard("h1", controltest.Usage("a-1", 400, 20), at)
 	}
 	if got := l.of(st, "blog", "web", &process, at); l.hearsRouters(st, at) || got.Serving != 1 {
 		t.Errorf("with a silent router: %+v", got)
@@ -52,27 +53,27 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 // TestLoadsOfSlowHosts: a host that stood still, or whose messages came all at once, has
 // no more load than it measured.
 func TestLoadsOfSlowHosts(t *testing.T) {
-	st, start := testLoadedState(t), time.Unix(1000, 0)
+	st, start := controltest.LoadedState(t), time.Unix(1000, 0)
 	for name, stall := range map[string]func(l *loads, at time.Time){
 		"one measurement of 10 s": func(l *loads, at time.Time) {
-			u := testUsage("a-1", 400, 200)
+			u := controltest.Usage("a-1", 400, 200)
 			u.For = 10 * time.Second
 			l.heard("h1", u, at)
 		},
 		"ten messages at once": func(l *loads, at time.Time) {
 			for range 10 {
-				l.heard("h1", testUsage("a-1", 400, 20), at)
+				l.heard("h1", controltest.Usage("a-1", 400, 20), at)
 			}
 		},
 	} {
 		l, at := newLoads(), start
 		for range 40 {
 			at = at.Add(time.Second)
-			l.heard("h1", testUsage("a-1", 400, 20), at)
-			l.heard("h2", testUsage("a-2", 0, 0), at)
+			l.heard("h1", controltest.Usage("a-1", 400, 20), at)
+			l.heard("h2", controltest.Usage("a-2", 0, 0), at)
 		}
 		at = at.Add(10 * time.Second)
-		l.heard("h2", testUsage("a-2", 0, 0), at)
+		l.heard("h2", controltest.Usage("a-2", 0, 0), at)
 		stall(l, at)
 		if got := l.of(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 || math.Abs(got.CPU-40) > 1 {
 			t.Errorf("%s: %+v, want 20 requests/s at most and 40 %% of a processor", name, got)
@@ -86,7 +87,7 @@ func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 	for range 60 {
 		for i := range 300 {
 			at = at.Add(time.Second / 300)
-			l.heard(cluster.NodeID(fmt.Sprint(i)), testUsage("a-1", 0, 2), at)
+			l.heard(cluster.NodeID(fmt.Sprint(i)), controltest.Usage("a-1", 0, 2), at)
 		}
 	}
 	if n := len(l.traffic["blog"]); n > int(calmTime/trafficStep) {
@@ -101,7 +102,7 @@ func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 
 // TestLoadsOfARollout: a release that takes a whole processor to start is no busier.
 func TestLoadsOfARollout(t *testing.T) {
-	st, l, at := testLoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
 	next := cluster.Allocation{ID: "a-3", App: "blog", Type: "web", Slot: 1, Attempt: 2, Release: 2, Node: "h1",
 		Desired: cluster.DesiredRun, Observed: cluster.Observation{State: cluster.AllocationStarting}}
 	check := func(when string, serving int, cpu float64) {
@@ -115,9 +116,9 @@ func TestLoadsOfARollout(t *testing.T) {
 	seconds := func(n int, milli int64) {
 		for range n {
 			at = at.Add(time.Second)
-			l.heard("h1", testUsage("a-1", 100, 0), at)
-			l.heard("h2", testUsage("a-2", 100, 0), at)
-			l.heard("h1", testUsage("a-3", milli, 0), at)
+			l.heard("h1", controltest.Usage("a-1", 100, 0), at)
+			l.heard("h2", controltest.Usage("a-2", 100, 0), at)
+			l.heard("h1", controltest.Usage("a-3", milli, 0), at)
 		}
 	}
 	seconds(30, 1000)
@@ -131,9 +132,9 @@ func TestLoadsOfARollout(t *testing.T) {
 }
 
 func TestUsageShowsWhatMayBeSeen(t *testing.T) {
-	st, l, at := testLoadedState(t), newLoads(), time.Unix(1000, 0)
-	l.heard("h1", testUsage("a-1", 400, 20), at)
-	l.heard("h2", testUsage("a-2", 500, 10), at)
+	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
+	l.heard("h1", controltest.Usage("a-1", 400, 20), at)
+	l.heard("h2", controltest.Usage("a-2", 500, 10), at)
 	all := l.usage(st, at, true, func(cluster.AppName) bool { return true })
 	if len(all.Hosts) != 2 || all.Hosts[0].Replicas != 1 || len(all.Apps) != 1 || all.Apps[0].CPUMilli != 900 || all.Apps[0].Requests != 6 {
 		t.Errorf("usage = %+v", all)

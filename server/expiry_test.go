@@ -6,12 +6,13 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/control/controltest"
 )
 
 // TestExpiryOfPublicCertificates reads them where routers put them.
 func TestExpiryOfPublicCertificates(t *testing.T) {
 	t.Parallel()
-	p := newTestPlane(t)
+	p := controltest.New(t)
 	authority, err := identity.NewAuthority("test", time.Now())
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/heldport"
+	"paas/server/control/controltest"
 	"paas/store/codec"
 	"paas/store/command"
 )
@@ -288,7 +289,7 @@ func listenPlain(t testing.TB) string {
 // TestAHostForItselfMakesNoJoinString: nobody could ever use one of "paas up".
 func TestAHostForItselfMakesNoJoinString(t *testing.T) {
 	t.Parallel()
-	alone := &joinService{Plane: newTestPlane(t), alone: true}
+	alone := &joinService{Plane: controltest.New(t), alone: true}
 	_, err := alone.CreateJoin(t.Context(), api.CreateJoin{Role: identity.RoleAgent})
 	wantKind(t, err, cluster.KindConflict, "alone")
 	forServer, forAgent, err := alone.first(t.Context())

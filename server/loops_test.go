@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/control/controltest"
 	"paas/store"
 	"paas/wait"
 )
@@ -17,11 +18,11 @@ import (
 // tell it again that it leads.
 func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	log := &syncBuffer{}
-	state, err := store.Open(store.Config{Dir: t.TempDir(), Node: testNode})
+	state, err := store.Open(store.Config{Dir: t.TempDir(), Node: controltest.NodeID})
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := control.New(control.Config{Store: state, Self: testNode, Log: slog.New(slog.NewTextHandler(log, nil))})
+	c := control.New(control.Config{Store: state, Self: controltest.NodeID, Log: slog.New(slog.NewTextHandler(log, nil))})
 	nodes := newFleet(c, fleetConfig{})
 	if err := c.Store.Bootstrap(); err != nil {
 		t.Fatal(err)

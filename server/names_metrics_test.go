@@ -10,6 +10,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/control/controltest"
 	"paas/store/command"
 	"paas/telemetry"
 )
@@ -45,9 +46,9 @@ func TestSpooledLinesStayWithTheirApp(t *testing.T) {
 
 func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 	t.Parallel()
-	p := newTestPlane(t)
-	testApp(t, p, "blog")
-	testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a"}})
+	p := controltest.New(t)
+	controltest.CreateApp(t, p, "blog")
+	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a"}})
 	st := p.Store.State()
 	m, labels := newCollector(t, p, observeConfig{}), []string{"app", "blog"}
 	m.heard(m.Self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
@@ -62,8 +63,8 @@ func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 
 func TestMetricsBeginWithTheApp(t *testing.T) {
 	t.Parallel()
-	p := newTestPlane(t)
-	app := testApp(t, p, "blog")
+	p := controltest.New(t)
+	app := controltest.CreateApp(t, p, "blog")
 	asked := make(chan []string, 1)
 	s := &metricsService{measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.URL.Query()[telemetry.AppsSince]
@@ -117,8 +118,8 @@ func TestEventCountsEndWithTheName(t *testing.T) {
 }
 
 func TestEventsBeforeAnAppsCreationAreNotItsOwn(t *testing.T) {
-	p := newTestPlane(t)
-	app := testApp(t, p, "blog")
+	p := controltest.New(t)
+	app := controltest.CreateApp(t, p, "blog")
 	if !inherited(p.Store.State(), &cluster.Event{App: "blog", At: app.CreatedAt.Add(-time.Second)}) {
 		t.Error("an event that an older server left is taken for the new app's")
 	}

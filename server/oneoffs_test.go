@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"paas/cluster"
+	"paas/server/control/controltest"
 )
 
 // TestOneOffsTakeRoomFromEachOther: ten commands at once must not be started where
@@ -25,7 +26,7 @@ func TestOneOffsTakeRoomFromEachOther(t *testing.T) {
 	}
 	ended := o.next()
 	_, _, err := o.place(st, process, "amd64")
-	testWantError(t, err, cluster.KindUnplaceable, "unplaceable")
+	controltest.WantError(t, err, cluster.KindUnplaceable, "unplaceable")
 	if !strings.Contains(err.Error(), "224 MiB free, needs 400 MiB") {
 		t.Errorf("the error does not name the free memory: %v", err)
 	}

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control/controltest"
 )
 
 // TestUnusedCertificatesAreDeleted: a day after no app needs them, with all that belongs to them.
 func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	t.Parallel()
-	p := newTestPlane(t)
-	testApp(t, p, "shop")
+	p := controltest.New(t)
+	controltest.CreateApp(t, p, "shop")
 	d := p.Store.State().Draft(1 << 20)
 	for _, host := range []cluster.Hostname{"shop.example.com", "brief.example.com"} {
 		d.PutDomain(cluster.Domain{Host: host, App: "shop"})

@@ -18,6 +18,7 @@ import (
 	"paas/scripts/await"
 	"paas/scripts/heldport"
 	"paas/server/control"
+	"paas/server/control/controltest"
 	"paas/store/command"
 )
 
@@ -66,13 +67,13 @@ func TestHealthyClusterHasNoAlerts(t *testing.T) {
 	for name, off := range map[string]bool{"default rules": false, "other rules off": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				p := newTestPlane(t)
+				p := controltest.New(t)
 				for _, r := range cluster.DefaultAlertRules() {
 					if off && r.Name != cluster.AlertUnmeasured {
-						testPropose(t, p, command.SwitchAlertRule{By: control.Platform(), Name: r.Name, Off: true})
+						controltest.Propose(t, p, command.SwitchAlertRule{By: control.Platform(), Name: r.Name, Off: true})
 					}
 				}
-				testLoops(t, newAlerter(p, &fakeMetrics{}, nil).Part().Leading...)
+				controltest.Run(t, newAlerter(p, &fakeMetrics{}, nil).Part().Leading...)
 				wantFiring(t, p, 10*time.Minute)
 			})
 		})
@@ -81,9 +82,9 @@ func TestHealthyClusterHasNoAlerts(t *testing.T) {
 
 func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, m := newTestPlane(t), &fakeMetrics{}
+		p, m := controltest.New(t), &fakeMetrics{}
 		m.nodeDown.Store(true)
-		testLoops(t, newAlerter(p, m, nil).Part().Leading...)
+		controltest.Run(t, newAlerter(p, m, nil).Part().Leading...)
 		wantFiring(t, p, alertsEvery, "node-down")
 		m.unavailable.Store(true)
 		wantFiring(t, p, 5*time.Minute, "node-down")
@@ -94,9 +95,9 @@ func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
 }
 
 func TestAlertConditionsFollowARename(t *testing.T) {
-	p := newTestPlane(t)
-	testApp(t, p, "blog")
-	testPropose(t, p, command.RenameApp{By: control.Platform(), Name: "blog", To: "weblog"})
+	p := controltest.New(t)
+	controltest.CreateApp(t, p, "blog")
+	controltest.Propose(t, p, command.RenameApp{By: control.Platform(), Name: "blog", To: "weblog"})
 	a := newAlerter(p, &fakeMetrics{series: func(q api.MetricsQuery) []api.Series {
 		return []api.Series{
 			{Labels: map[string]string{"app": "blog"}, Points: []api.Point{{At: q.Start, Value: 1}}},
@@ -117,10 +118,10 @@ func TestFailedTargetIsRetried(t *testing.T) {
 	var received atomic.Int32
 	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { received.Add(1) }))
 	defer webhook.Close()
-	p, m := newTestPlane(t), &fakeMetrics{}
+	p, m := controltest.New(t), &fakeMetrics{}
 	m.nodeDown.Store(true)
 	a, now := newAlerter(p, m, nil), time.Now().UTC().Truncate(time.Second)
-	testLoops(t, a.Part().Always...)
+	controltest.Run(t, a.Part().Always...)
 	targets := alertTargets{a.courier}
 	notify := func(url string) {
 		t.Helper()

@@ -8,13 +8,14 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/control/controltest"
 	"paas/store/command"
 )
 
 func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
-	s := &tokenService{newTestPlane(t)}
-	testApp(t, s.Plane, "blog")
-	testApp(t, s.Plane, "shop")
+	s := &tokenService{controltest.New(t)}
+	controltest.CreateApp(t, s.Plane, "blog")
+	controltest.CreateApp(t, s.Plane, "shop")
 	caller := api.Actor{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}}
 	ctx := api.WithActor(t.Context(), caller)
 	for _, in := range []api.CreateToken{
@@ -23,7 +24,7 @@ func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 		{Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"blog", "shop"}},
 	} {
 		_, err := s.CreateToken(ctx, in)
-		testWantError(t, err, cluster.KindForbidden, "scope")
+		controltest.WantError(t, err, cluster.KindForbidden, "scope")
 	}
 	if _, err := s.CreateToken(ctx, api.CreateToken{Name: "x", Scope: cluster.ScopeRead, Apps: caller.Apps}); err != nil {
 		t.Error(err)
@@ -33,14 +34,14 @@ func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 func TestNoTokenIsCheckedBeforeTheServerHasCaughtUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		caughtUp := make(chan struct{})
-		s := newAuth(newTestPlaneWith(t, control.Config{CaughtUp: caughtUp}), authConfig{})
+		s := newAuth(controltest.NewWith(t, control.Config{CaughtUp: caughtUp}), authConfig{})
 		token, err := s.NewAdminToken(t.Context(), "tester")
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, bearer := range []string{token, "paas_000000000000_wrong"} {
 			_, err := s.Authenticate(t.Context(), bearer)
-			testWantError(t, err, cluster.KindUnavailable, "starting")
+			controltest.WantError(t, err, cluster.KindUnavailable, "starting")
 		}
 		close(caughtUp)
 		if actor, err := s.Authenticate(t.Context(), token); err != nil || actor.Name != "tester" {
@@ -51,11 +52,11 @@ func TestNoTokenIsCheckedBeforeTheServerHasCaughtUp(t *testing.T) {
 
 func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newTestPlane(t)
+		p := controltest.New(t)
 		token := cluster.Token{ID: "000000000001", Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead,
 			ExpiresAt: time.Now().Add(-expiredKept + 2*time.Hour)}
-		testPropose(t, p, command.CreateToken{By: command.By{Actor: "tester", At: token.ExpiresAt.Add(-time.Hour)}, Token: token})
-		testLoops(t, newAuth(p, authConfig{}).Part().Leading...)
+		controltest.Propose(t, p, command.CreateToken{By: command.By{Actor: "tester", At: token.ExpiresAt.Add(-time.Hour)}, Token: token})
+		controltest.Run(t, newAuth(p, authConfig{}).Part().Leading...)
 		synctest.Wait()
 		if _, err := p.Store.State().Token(token.ID); err != nil {
 			t.Errorf("the token was removed too early: %v", err)
@@ -69,7 +70,7 @@ func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 
 func TestWaitingLoginsAreBounded(t *testing.T) {
 	t.Parallel()
-	d := &devices{tokenService: &tokenService{newTestPlane(t)}, all: map[string]*device{}}
+	d := &devices{tokenService: &tokenService{controltest.New(t)}, all: map[string]*device{}}
 	var first string
 	for i := range maxDevices + 10 {
 		x, err := d.StartDevice(t.Context(), api.StartDevice{Name: "x"})
@@ -96,7 +97,7 @@ func TestPasskeysNeedAName(t *testing.T) {
 			t.Errorf("%q: host %q, %v, want %q", origin, host, err, want)
 		}
 		if err != nil {
-			testWantError(t, err, cluster.KindInvalid, "origin")
+			controltest.WantError(t, err, cluster.KindInvalid, "origin")
 		} else if party.Config.RPID != want || len(party.Config.RPOrigins) != 1 || party.Config.RPOrigins[0] != origin {
 			t.Errorf("%q: %+v", origin, party.Config)
 		}

@@ -7,17 +7,18 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/server/control/controltest"
 )
 
 func TestAutoscalerFollowsLoad(t *testing.T) {
-	st, l := testLoadedState(t), newLoads()
+	st, l := controltest.LoadedState(t), newLoads()
 	a, at := newAutoscaler(nil, l, nil), time.Unix(1000, 0)
 	silent := false
 	decide := func(requests uint64) (want int) {
 		at = at.Add(time.Second)
-		l.heard("h1", testUsage("a-1", 10, requests), at)
+		l.heard("h1", controltest.Usage("a-1", 10, requests), at)
 		if !silent {
-			l.heard("h2", testUsage("a-2", 10, 0), at)
+			l.heard("h2", controltest.Usage("a-2", 10, 0), at)
 		}
 		want = 2
 		for _, c := range a.decide(st, at) {
@@ -53,14 +54,14 @@ func TestAutoscalerFollowsLoad(t *testing.T) {
 
 // TestNewPolicyWatchesFirst: replicas that a person started stay until less load has lasted.
 func TestNewPolicyWatchesFirst(t *testing.T) {
-	st, l, at := testLoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
 	a := newAutoscaler(nil, l, nil)
 	policy := cluster.Autoscale{Min: 1, Max: 9, CPUPercent: 70, DownWindow: 10 * time.Second}
 	seconds := func(n int) (changes int) {
 		for range n {
 			at = at.Add(time.Second)
-			l.heard("h1", testUsage("a-1", 10, 0), at)
-			l.heard("h2", testUsage("a-2", 10, 0), at)
+			l.heard("h1", controltest.Usage("a-1", 10, 0), at)
+			l.heard("h2", controltest.Usage("a-2", 10, 0), at)
 			changes += len(a.decide(st, at))
 		}
 		return changes
@@ -91,7 +92,7 @@ func TestNewPolicyWatchesFirst(t *testing.T) {
 
 // TestQuietAppsSleep: a request that a router holds wakes them, and nothing else does.
 func TestQuietAppsSleep(t *testing.T) {
-	st, l, at := testLoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
 	a := newAutoscaler(nil, l, nil)
 	n := 2
 	pass := func(requests uint64) int {
@@ -99,7 +100,7 @@ func TestQuietAppsSleep(t *testing.T) {
 		d.PutApp(cluster.App{Name: "blog", Current: 1, Formation: map[cluster.ProcessType]int{"web": n},
 			Autoscale: map[cluster.ProcessType]cluster.Autoscale{"web": {Max: 9, CPUPercent: 70, Idle: 20 * time.Second}}})
 		st, at = d.State(), at.Add(time.Second)
-		u := testUsage("a-1", 10, requests)
+		u := controltest.Usage("a-1", 10, requests)
 		if requests == 0 {
 			u.Traffic = nil
 		}
@@ -152,7 +153,7 @@ func TestAnswersGrowOld(t *testing.T) {
 
 // TestWhyNothingRuns: a policy may be left of a process type that a release took away.
 func TestWhyNothingRuns(t *testing.T) {
-	st := testLoadedState(t)
+	st := controltest.LoadedState(t)
 	found, err := st.App("blog")
 	if err != nil {
 		t.Fatal(err)

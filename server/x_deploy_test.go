@@ -17,6 +17,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/control/controltest"
 	"paas/store"
 	"paas/store/command"
 )
@@ -40,28 +41,28 @@ func newTestDeployer(t *testing.T, p *control.Plane, peers *control.Peering) *de
 // failedBuild records a build of the app blog that failed on node.
 func failedBuild(t *testing.T, p *control.Plane, node cluster.NodeID) cluster.BuildID {
 	t.Helper()
-	id := testPropose(t, p, command.StartBuild{By: control.Platform(), App: "blog", Node: node}).Build
-	testPropose(t, p, command.FinishBuild{By: control.Platform(), ID: id, State: cluster.BuildFailed, Failure: "lost"})
+	id := controltest.Propose(t, p, command.StartBuild{By: control.Platform(), App: "blog", Node: node}).Build
+	controltest.Propose(t, p, command.FinishBuild{By: control.Platform(), ID: id, State: cluster.BuildFailed, Failure: "lost"})
 	return id
 }
 
 func TestLogOfAnUnreachableServerIsFetchedWithBackoff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newTestPlane(t)
+		p := controltest.New(t)
 		away := cluster.Node{ID: "0000000000000001", Name: "away", Zone: "a", Server: true}
-		testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: away})
+		controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: away})
 		if err := p.Store.AddServer(t.Context(), away.ID, store.Learner); err != nil {
 			t.Fatal(err)
 		}
-		testApp(t, p, "blog")
+		controltest.CreateApp(t, p, "blog")
 		failedBuild(t, p, away.ID)
 		var dials atomic.Int32
 		dialer := &mesh.Dialer{Addresses: func(cluster.NodeID) []string { dials.Add(1); return nil }}
 		d := newTestDeployer(t, p, control.NewPeering(nil, dialer, nil, p.Log))
-		testLoops(t, control.Loop{Name: "log copies", Run: d.logCopies.Run})
+		controltest.Run(t, control.Loop{Name: "log copies", Run: d.logCopies.Run})
 		for i := range 200 {
 			away.Name = "away-" + strconv.Itoa(i)
-			testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: away})
+			controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: away})
 			time.Sleep(5 * time.Millisecond)
 		}
 		if n := dials.Load(); n < 1 || n > 4 { // after 0, 100, 300 and 700 ms
@@ -71,9 +72,9 @@ func TestLogOfAnUnreachableServerIsFetchedWithBackoff(t *testing.T) {
 }
 
 func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
-	p := newTestPlane(t)
-	testApp(t, p, "blog")
-	testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
+	p := controltest.New(t)
+	controltest.CreateApp(t, p, "blog")
+	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
 	d := newTestDeployer(t, p, nil)
 	var logs []string
 	for range keptLogs + 2 {
@@ -159,9 +160,9 @@ func TestHintOfWhatListensElsewhere(t *testing.T) {
 // A pusher can hang up at any moment: no build may go on for ever in the list.
 func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 	t.Parallel()
-	p := newTestPlane(t)
-	app, d := testApp(t, p, "blog"), newTestDeployer(t, p, nil)
-	testPropose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
+	p := controltest.New(t)
+	app, d := controltest.CreateApp(t, p, "blog"), newTestDeployer(t, p, nil)
+	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
 	for range 50 {
 		ctx, hangUp := context.WithCancel(t.Context())
 		began := p.Store.State().Index()

@@ -1,4 +1,4 @@
-package server
+package controltest
 
 import (
 	"testing"
@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// testLoadedState is a state with an app that has two healthy web replicas on two hosts with routers.
-func testLoadedState(t *testing.T) *cluster.State {
+// LoadedState is a state with an app that has two healthy web replicas on two hosts with routers.
+func LoadedState(t *testing.T) *cluster.State {
 	t.Helper()
 	d := (&cluster.State{}).Draft(1)
 	d.PutApp(cluster.App{Name: "blog", Current: 1, Formation: map[cluster.ProcessType]int{"web": 2},
@@ -22,9 +22,9 @@ func testLoadedState(t *testing.T) *cluster.State {
 	return d.State()
 }
 
-// testUsage makes a host's report for one second, in which its replica used that much processor
+// Usage makes a host's report for one second, in which its replica used that much processor
 // time and its router sent so many requests.
-func testUsage(id cluster.AllocationID, milli int64, requests uint64) *cluster.Usage {
+func Usage(id cluster.AllocationID, milli int64, requests uint64) *cluster.Usage {
 	return &cluster.Usage{For: time.Second, CPUPercent: 50, Replicas: []cluster.ReplicaUsage{{ID: id, CPUMilli: milli, MemoryBytes: 25 << 20}},
 		Traffic: []cluster.Traffic{{App: "blog", Requests: requests, InFlight: 1, Latencies: cluster.Latencies{10: requests}}}}
 }

@@ -1,4 +1,4 @@
-package server
+package controltest
 
 import (
 	"context"
@@ -15,30 +15,30 @@ import (
 	"paas/store/command"
 )
 
-// testNode is the ID of the server that New starts.
-const testNode = cluster.NodeID("aaaaaaaaaaaaaaaa")
+// NodeID is the ID of the server that New starts.
+const NodeID = cluster.NodeID("aaaaaaaaaaaaaaaa")
 
-// newTestPlane returns the Plane of a new cluster whose only server is the leader. It opens no socket, so it also runs
+// New returns the Plane of a new cluster whose only server is the leader. It opens no socket, so it also runs
 // in a synctest bubble. The store stops when the test ends.
-func newTestPlane(t testing.TB) *control.Plane {
+func New(t testing.TB) *control.Plane {
 	t.Helper()
-	return newTestPlaneWith(t, control.Config{})
+	return NewWith(t, control.Config{})
 }
 
-// newTestPlaneWith is like New with a Config. It sets Store, Sealer and Self.
-func newTestPlaneWith(t testing.TB, c control.Config) *control.Plane {
+// NewWith is like New with a Config. It sets Store, Sealer and Self.
+func NewWith(t testing.TB, c control.Config) *control.Plane {
 	t.Helper()
 	var err error
 	if c.Sealer, err = identity.NewSealer(identity.NewSealKey()); err != nil {
 		t.Fatal(err)
 	}
-	if c.Store, err = store.Open(store.Config{Dir: t.TempDir(), Node: testNode}); err != nil {
+	if c.Store, err = store.Open(store.Config{Dir: t.TempDir(), Node: NodeID}); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Store.Bootstrap(); err != nil {
 		t.Fatal(err)
 	}
-	c.Self = testNode
+	c.Self = NodeID
 	ctx, stop := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- c.Store.Run(ctx) }()
@@ -55,15 +55,15 @@ func newTestPlaneWith(t testing.TB, c control.Config) *control.Plane {
 	}
 	p := control.New(c)
 	t.Cleanup(p.BeginTerm(ctx))
-	testPropose(t, p, command.Bootstrap{By: control.Platform(), Settings: cluster.Settings{
+	Propose(t, p, command.Bootstrap{By: control.Platform(), Settings: cluster.Settings{
 		ID: "0123456789abcdef", Domain: "apps.example.com", FeatureLevel: cluster.FeatureLevel,
 		CAKey: cluster.Secret{Key: "k", Box: []byte("ca")},
 	}})
 	return p
 }
 
-// testPropose applies commands that must succeed, and returns the last outcome.
-func testPropose(t testing.TB, p *control.Plane, commands ...command.Command) (out command.Outcome) {
+// Propose applies commands that must succeed, and returns the last outcome.
+func Propose(t testing.TB, p *control.Plane, commands ...command.Command) (out command.Outcome) {
 	t.Helper()
 	for _, c := range commands {
 		var err error
@@ -74,10 +74,10 @@ func testPropose(t testing.TB, p *control.Plane, commands ...command.Command) (o
 	return out
 }
 
-// testApp creates an app and returns its record.
-func testApp(t testing.TB, p *control.Plane, name cluster.AppName) *cluster.App {
+// CreateApp creates an app and returns its record.
+func CreateApp(t testing.TB, p *control.Plane, name cluster.AppName) *cluster.App {
 	t.Helper()
-	testPropose(t, p, command.CreateApp{By: control.Platform(), Name: name})
+	Propose(t, p, command.CreateApp{By: control.Platform(), Name: name})
 	app, err := p.Store.State().App(name)
 	if err != nil {
 		t.Fatal(err)
@@ -85,8 +85,8 @@ func testApp(t testing.TB, p *control.Plane, name cluster.AppName) *cluster.App 
 	return app
 }
 
-// testLoops runs loops in the background until the test ends.
-func testLoops(t testing.TB, loops ...control.Loop) {
+// Run runs loops in the background until the test ends.
+func Run(t testing.TB, loops ...control.Loop) {
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	t.Cleanup(func() {
@@ -102,8 +102,8 @@ func testLoops(t testing.TB, loops ...control.Loop) {
 	}
 }
 
-// testWantError fails the test unless err is a cluster.Error of a kind and, unless code is "", with that code.
-func testWantError(t testing.TB, err error, kind cluster.Kind, code string) {
+// WantError fails the test unless err is a cluster.Error of a kind and, unless code is "", with that code.
+func WantError(t testing.TB, err error, kind cluster.Kind, code string) {
 	t.Helper()
 	if e, ok := errors.AsType[*cluster.Error](err); !ok || e.Kind != kind || code != "" && e.Code != code {
 		t.Fatalf("got error %v, want kind %s and code %q", err, kind, code)
