@@ -8,6 +8,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // appsConfig configures a Manager.
@@ -15,7 +16,7 @@ type appsConfig struct {
 	Deployer  *deployer
 	Git       *gitServer
 	Databases *databaseService
-	Fleet     *fleet
+	Fleet     *fleet.Fleet
 	Runs      api.RunService
 	// Passwords hashes the passwords of basic auth.
 	Passwords *identity.Passwords

@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
@@ -22,7 +23,7 @@ type archives struct {
 	peers      *control.Peering
 	local      archive.Folder
 	serverName string
-	volumes    *volumeReports
+	volumes    *fleet.VolumeReports
 	copies     copyTracker
 	// state describes the scheduled backups of the state; nil without a bucket, and on followers.
 	state atomic.Pointer[api.StateBackup]

@@ -71,7 +71,7 @@ func (r *restoration) checkDatabase(ctx context.Context) (string, error) {
 		return "", err
 	}
 	// It needs little of its limit, and has to fit on the smallest host.
-	node, end, err := r.oneOffs.place(st, cluster.Process{MemoryBytes: 128 << 20}, release.Image.Arch)
+	node, end, err := r.oneOffs.Place(st, cluster.Process{MemoryBytes: 128 << 20}, release.Image.Arch)
 	if err != nil {
 		return "", err
 	}

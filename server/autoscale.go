@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
@@ -23,7 +24,7 @@ const autoscaleEvery = time.Second
 // implements api.AutoscaleService.
 type autoscaler struct {
 	*control.Plane
-	loads   *loads
+	loads   *fleet.Loads
 	metrics querier
 	answers *answers
 
@@ -70,7 +71,7 @@ func (a *autoscaler) Run(ctx context.Context) error {
 			return nil
 		}
 		now := time.Now()
-		a.loads.sweep(now)
+		a.loads.Sweep(now)
 		for _, c := range a.decide(a.Store.State(), now) {
 			c.By = command.By{Actor: "autoscaler", At: now.UTC()}
 			if _, err := a.Store.Propose(ctx, c); err != nil && ctx.Err() == nil {
@@ -84,7 +85,7 @@ func (a *autoscaler) Run(ctx context.Context) error {
 func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known, routers := map[scaledType]bool{}, a.loads.hearsRouters(st, now)
+	known, routers := map[scaledType]bool{}, a.loads.HearsRouters(st, now)
 	for app := range st.Apps() {
 		release, err := st.Release(app.Name, app.Current)
 		if err != nil || app.Destroying {
@@ -120,7 +121,7 @@ func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []command
 func (a *autoscaler) want(st *cluster.State, key scaledType, process *cluster.Process, w *watch, routers bool, now time.Time) (int, string) {
 	policy := w.policy.At(now)
 	if key.of == cluster.ProcessWeb {
-		calls := a.loads.calls(key.app, now)
+		calls := a.loads.Calls(key.app, now)
 		if w.called.After(calls.Last) {
 			calls.Last = w.called
 		}
@@ -130,7 +131,7 @@ func (a *autoscaler) want(st *cluster.State, key scaledType, process *cluster.Pr
 		}
 		policy.Min = max(policy.Min, 1)
 	}
-	load := a.loads.of(st, key.app, key.of, process, now)
+	load := a.loads.Of(st, key.app, key.of, process, now)
 	if !routers {
 		load.Requests, load.InFlight = math.NaN(), math.NaN()
 	}
@@ -216,7 +217,7 @@ type querier interface {
 }
 
 // newAutoscaler returns an Autoscaler. It starts nothing.
-func newAutoscaler(p *control.Plane, l *loads, metrics querier) *autoscaler {
+func newAutoscaler(p *control.Plane, l *fleet.Loads, metrics querier) *autoscaler {
 	return &autoscaler{
 		Plane: p, loads: l, metrics: metrics,
 		answers: &answers{all: map[scaledType]answer{}}, watched: map[scaledType]*watch{},

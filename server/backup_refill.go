@@ -143,7 +143,7 @@ func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
 	if err != nil {
 		return fateOpen
 	}
-	return fateOf(st, v, a.volumes.knownHoldings(st), a.connected)
+	return fateOf(st, v, a.volumes.KnownHoldings(st), a.connected)
 }
 
 // settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.

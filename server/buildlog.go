@@ -13,6 +13,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // maxLogBytes bounds one log on disk; what comes later is dropped, and said so once.
@@ -218,10 +219,10 @@ func (b *buildLogs) lastLines(name string) []string {
 		return nil // it is evidence at best
 	}
 	defer f.Close()
-	if info, err := f.Stat(); err == nil && info.Size() > evidenceBytes {
-		_, _ = f.Seek(-evidenceBytes, io.SeekEnd) // else from the beginning, which is right too
+	if info, err := f.Stat(); err == nil && info.Size() > fleet.CrashLogBytes {
+		_, _ = f.Seek(-fleet.CrashLogBytes, io.SeekEnd) // else from the beginning, which is right too
 	}
-	data, err := io.ReadAll(io.LimitReader(f, evidenceBytes))
+	data, err := io.ReadAll(io.LimitReader(f, fleet.CrashLogBytes))
 	if err != nil {
 		return nil
 	}
@@ -229,5 +230,5 @@ func (b *buildLogs) lastLines(name string) []string {
 	split := control.LineWriter{Line: func(s string) { lines = append(lines, s) }}
 	_, _ = split.Write(data) // cannot fail
 	split.Flush()
-	return tail(lines, evidenceTold, evidenceBytes)
+	return fleet.Tail(lines, fleet.CrashLogLines, fleet.CrashLogBytes)
 }

@@ -9,6 +9,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store"
 	"paas/store/codec"
 )
@@ -16,7 +17,7 @@ import (
 // clusterService implements api.ClusterService.
 type clusterService struct {
 	*control.Plane
-	spaces *spaces
+	spaces *fleet.Spaces
 	saver  *saver
 	cfg    Config
 }
@@ -42,7 +43,7 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 		if n.Server {
 			out.Servers++
 		}
-		for _, x := range s.spaces.of(n.ID) {
+		for _, x := range s.spaces.Of(n.ID) {
 			if x.Level != cluster.SpaceAmple {
 				out.LowSpace = append(out.LowSpace, api.NodeSpace{Node: n.Name, Space: x})
 			}

@@ -10,6 +10,7 @@ import (
 	"paas/identity"
 	"paas/server/archive"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // compose builds the features and connects them.
@@ -68,9 +69,9 @@ func (s *Server) composeNodes(c Config) (domains *certManager, sessions *mesh.Se
 	if err != nil {
 		return nil, nil, err
 	}
-	s.fleet = newFleet(s.Plane, fleetConfig{Welcome: s.welcome, Samples: s.observer.AddSamples})
+	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.welcome, Samples: s.observer.AddSamples})
 	domains = newCertManager(s.Plane, certConfig{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
-		Edge: s.trust.edge, Routes: s.fleet.Assigner().routes})
+		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
 		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, Logger: c.Logger,
 	})

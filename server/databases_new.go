@@ -8,6 +8,7 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // databaseConfig configures a Manager.
@@ -15,8 +16,8 @@ type databaseConfig struct {
 	Deployer *deployer
 	Sessions *mesh.SessionServer
 	Peers    *control.Peering
-	OneOffs  *oneOffs
-	Volumes  *volumeReports
+	OneOffs  *fleet.OneOffs
+	Volumes  *fleet.VolumeReports
 	// Backups is the directory of this server's backups, and ServerName names that place for users.
 	Backups    archive.Folder
 	ServerName string

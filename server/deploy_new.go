@@ -7,12 +7,13 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // deployConfig configures a Deployer.
 type deployConfig struct {
 	Images Images
-	Fleet  *fleet
+	Fleet  *fleet.Fleet
 	Peers  *control.Peering
 	// Node returns the connection to a node's agent.
 	Node func(cluster.NodeID) (mesh.NodeCalls, error)
@@ -33,7 +34,7 @@ func newDeployer(p *control.Plane, c deployConfig) *deployer {
 		Plane: p, images: c.Images, logs: logs, tmp: c.TempDir, queue: newQueue(),
 		copies:    &imageCopies{Plane: p, images: c.Images, peers: c.Peers},
 		logCopies: &logCopier{Plane: p, logs: logs, peers: c.Peers, tmp: c.TempDir},
-		spaces:    f.Spaces(), evidence: f.CrashLogs(), canaries: f.Canaries(), misfits: f.Unplaced(), routers: f.statuses,
+		spaces:    f.Spaces(), evidence: f.CrashLogs(), canaries: f.Canaries(), misfits: f.Unplaced(), routers: f.RouterStatuses,
 		running: map[cluster.BuildID]context.CancelCauseFunc{},
 		sources: map[string]bool{},
 	}

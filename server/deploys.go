@@ -16,6 +16,7 @@ import (
 	"paas/builder/source"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/services"
 	"paas/store/command"
 )
@@ -32,10 +33,10 @@ type deployer struct {
 	copies    *imageCopies
 	queue     *queue
 	logs      *buildLogs
-	spaces    *spaces
-	evidence  *evidence
-	canaries  *comparisons
-	misfits   *misfits
+	spaces    *fleet.Spaces
+	evidence  *fleet.CrashLogs
+	canaries  *fleet.Canaries
+	misfits   *fleet.Unplaced
 	routers   func() map[cluster.NodeID]cluster.RouterStatus
 	tmp       string // holds the sources of running builds
 	releaser  *releaser
@@ -306,7 +307,7 @@ func (d *deployer) receive(ctx context.Context, r *control.Report, j job) (dir s
 
 // room refuses builds while a disk of this host is full.
 func (d *deployer) room() error {
-	return d.spaces.room(d.Self, control.NodeName(d.Store.State(), d.Self))
+	return d.spaces.CheckRoom(d.Self, control.NodeName(d.Store.State(), d.Self))
 }
 
 // sourceDir makes a directory for a source; discard must follow.

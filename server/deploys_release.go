@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -33,8 +34,8 @@ const (
 // so that no server begins it a second time.
 type releaser struct {
 	*deployer
-	assign  *assigner
-	oneOffs *oneOffs
+	assign  *fleet.Assigner
+	oneOffs *fleet.OneOffs
 	node    func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
@@ -206,7 +207,7 @@ func (r *releaser) reach(ctx context.Context, node cluster.NodeID) (mesh.NodeCal
 // requestInTurn is request, but waits while other one-off processes have the room.
 func (r *releaser) requestInTurn(ctx context.Context, x *cluster.Deployment) (in *mesh.RunRequest, node cluster.NodeID, end func(), err error) {
 	for {
-		ended := r.oneOffs.next()
+		ended := r.oneOffs.Next()
 		in, node, end, err = r.request(x)
 		if ended == nil || cluster.KindOf(err) != cluster.KindUnplaceable {
 			return in, node, end, err
@@ -231,11 +232,11 @@ func (r *releaser) request(x *cluster.Deployment) (in *mesh.RunRequest, node clu
 	if !ok {
 		return nil, "", nil, cluster.NotFound("process_type", "%s has no release command", x.Release)
 	}
-	node, end, err = r.oneOffs.place(st, process, rel.Image.Arch)
+	node, end, err = r.oneOffs.Place(st, process, rel.Image.Arch)
 	if err != nil {
 		return nil, "", nil, err
 	}
-	a, err := r.assign.oneOff(rel, cluster.ProcessRelease, 1, process)
+	a, err := r.assign.OneOff(rel, cluster.ProcessRelease, 1, process)
 	if err != nil {
 		end()
 		return nil, "", nil, err

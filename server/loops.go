@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 	"paas/wait"
 )
@@ -19,7 +20,7 @@ type leader struct {
 	trust    *trust
 	layout   layout
 	deployer *deployer
-	fleet    *fleet
+	fleet    *fleet.Fleet
 	loops    []control.Loop
 	began    time.Time // of this process
 }
@@ -137,6 +138,6 @@ func (l *leader) prepare(ctx context.Context) error {
 	if err := l.deployer.interrupted(ctx, l.began); err != nil {
 		return fmt.Errorf("end interrupted builds: %w", err)
 	}
-	l.fleet.forget()
+	l.fleet.Reset()
 	return nil
 }

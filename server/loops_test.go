@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/server/fleet"
 	"paas/store"
 	"paas/wait"
 )
@@ -23,7 +24,7 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := control.New(control.Config{Store: state, Self: controltest.NodeID, Log: slog.New(slog.NewTextHandler(log, nil))})
-	nodes := newFleet(c, fleetConfig{})
+	nodes := fleet.New(c, fleet.Config{})
 	if err := c.Store.Bootstrap(); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
@@ -32,7 +33,7 @@ func TestNodeGoesDownAndComesBack(t *testing.T) {
 		}
 		return nodes[0].State
 	}
-	began := h.server.fleet.heardAt(h.server.Self) // the lease runs from the last heartbeat
+	began := h.server.fleet.LastHeartbeat(h.server.Self) // the lease runs from the last heartbeat
 	h.stopAgent()
 	h.await("the node is down", func() bool { return state() == cluster.NodeDown })
 	if took := time.Since(began); took < mesh.NodeLease || took > mesh.NodeLease+20*time.Second {
@@ -82,9 +83,9 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 	if err := h.client.Settle(t.Context(), "blog", nil, func(api.Progress) {}); err != nil {
 		t.Fatal(err)
 	}
-	a := newAssigner(h.server.Plane)
+	a := fleet.NewAssigner(h.server.Plane)
 	look := func() (*mesh.AssignmentSet, *cluster.RouteTable) {
-		all, _, err := a.desired(h.server.Store.State(), h.server.Self)
+		all, _, err := a.Desired(h.server.Store.State(), h.server.Self)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -292,12 +293,12 @@ func TestARemovedNodeIsForgotten(t *testing.T) {
 		if err := f.NodeRouter(t.Context(), cluster.RouterStatus{Node: n.ID, Silent: map[cluster.AllocationID]time.Time{"a-1": time.Now()}}); err != nil {
 			t.Fatal(err)
 		}
-		return len(f.silent()) == 1
+		return len(f.SilentReplicas()) == 1
 	})
 	if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour), Force: true}); err != nil {
 		t.Fatal(err)
 	}
-	h.await("nothing is left of it", func() bool { return len(f.silent()) == 0 && f.heardAt(n.ID).IsZero() })
+	h.await("nothing is left of it", func() bool { return len(f.SilentReplicas()) == 0 && f.LastHeartbeat(n.ID).IsZero() })
 }
 
 // TestNobodySpeaksForAnotherHostsReplicas: last words of a replica count only if its
@@ -317,7 +318,7 @@ func TestNobodySpeaksForAnotherHostsReplicas(t *testing.T) {
 		if err := f.NodeObserved(t.Context(), node, mesh.News{Observed: []mesh.Observed{said}}); err != nil {
 			t.Fatal(err)
 		}
-		if got := len(f.CrashLogs().of(t.Context(), node, id)); got != want {
+		if got := len(f.CrashLogs().Of(t.Context(), node, id)); got != want {
 			t.Errorf("node %s said something of a replica of %s: %d lines are kept, want %d", node, h.server.Self, got, want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
@@ -18,7 +19,7 @@ import (
 type processService struct {
 	*control.Plane
 	deployer *deployer
-	fleet    *fleet
+	fleet    *fleet.Fleet
 	// scaling makes reading quantities and writing new ones one step.
 	scaling sync.Mutex
 }
@@ -53,9 +54,9 @@ func (s *processService) list(st *cluster.State, app *cluster.App) *api.ProcessL
 			list.Formation[t] = app.Scaled(t)
 		}
 	}
-	misfits, _ := s.fleet.Unplaced().of(app.Name)
-	list.Unplaced = stranded(st, app.Name, misfits)
-	silent := s.fleet.silent()
+	misfits, _ := s.fleet.Unplaced().Of(app.Name)
+	list.Unplaced = fleet.Stranded(st, app.Name, misfits)
+	silent := s.fleet.SilentReplicas()
 	for a := range st.AllocationsOf(app.Name) {
 		info := api.AllocationInfo{Allocation: *a, Instance: a.Instance(), NodeName: control.NodeName(st, a.Node)}
 		if n, err := st.Node(a.Node); err == nil {

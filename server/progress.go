@@ -10,6 +10,7 @@ import (
 	people "paas/builder/plain"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 )
 
 // watcher tells one caller how one deployment goes: it compares each state with
@@ -146,7 +147,7 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 	if x.State == cluster.DeploymentReleasing || x.State.Ended() && x.ID != "" {
 		return // its output says more; its end says all
 	}
-	unplaced, _ := w.misfits.of(w.app)
+	unplaced, _ := w.misfits.Of(w.app)
 	now := strings.Join(cluster.Waits(instances(st, w.app), x.Release, unplaced), "\n")
 	if now == "" && w.waits != "" {
 		now = "its replicas are healthy; routers learn of them, and old ones end"
@@ -161,8 +162,8 @@ func (w *watcher) tellWaits(st *cluster.State, x *cluster.Deployment) {
 // the deployment waits for room until its deadline. While something of the app ends it
 // may be what makes room. It returns when to look again.
 func (w *watcher) tellMisfits(st *cluster.State, x *cluster.Deployment) <-chan struct{} {
-	list, changed := w.misfits.of(w.app)
-	if x.State != cluster.DeploymentRolling || w.misfits.at() < x.Index {
+	list, changed := w.misfits.Of(w.app)
+	if x.State != cluster.DeploymentRolling || w.misfits.Index() < x.Index {
 		return changed
 	}
 	for a := range st.AllocationsOf(w.app) {
@@ -214,7 +215,7 @@ func (w *watcher) tellCeded(st *cluster.State, x *cluster.Deployment) {
 // cedes reports whether x ends a, which did well, and has no replica in its slot yet. What
 // has a volume always ends first.
 func cedes(st *cluster.State, x *cluster.Deployment, a *cluster.Allocation) bool {
-	if a.Release == x.Release || a.Desired == cluster.DesiredRun || a.DesiredAt.Before(x.CreatedAt) || len(a.Mounts) > 0 || succeeded(st, a) {
+	if a.Release == x.Release || a.Desired == cluster.DesiredRun || a.DesiredAt.Before(x.CreatedAt) || len(a.Mounts) > 0 || fleet.HasSuccessor(st, a) {
 		return false
 	}
 	r, err := st.Release(x.App, x.Release)
@@ -286,7 +287,7 @@ func (w *watcher) outcome(ctx context.Context, st *cluster.State, x *cluster.Dep
 		kind = cluster.KindUnplaceable
 	}
 	e := cluster.Errorf(kind, f.Code, "%s", headline(st, x)).Because("%s", f.Message).WithHint(hint(w.app, f))
-	log := w.evidence.of(ctx, f.Node, f.Allocation)
+	log := w.evidence.Of(ctx, f.Node, f.Allocation)
 	if f.Code == codeReleaseFailed {
 		log = w.logs.lastLines(releaseLogName(x.ID))
 	}

@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
@@ -164,8 +165,8 @@ func (s *terminalService) runInfo(ctx context.Context, st *cluster.State, a *mes
 
 // runsConfig configures a Runner.
 type runsConfig struct {
-	Assigner *assigner
-	OneOffs  *oneOffs
+	Assigner *fleet.Assigner
+	OneOffs  *fleet.OneOffs
 	// Node returns the connection to a node's agent.
 	Node func(cluster.NodeID) (mesh.NodeCalls, error)
 }

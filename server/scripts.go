@@ -13,6 +13,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/services"
 )
 
@@ -20,7 +21,7 @@ import (
 type scripts struct {
 	*control.Plane
 	sessions *mesh.SessionServer
-	oneOffs  *oneOffs
+	oneOffs  *fleet.OneOffs
 }
 
 // script is one run of a recipe's script. in and out may be nil.

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/server/git"
 	"paas/store"
 	"paas/wait"
@@ -37,7 +38,7 @@ type Server struct {
 	cfg       Config
 	layout    layout
 	book      *control.AddressBook
-	fleet     *fleet
+	fleet     *fleet.Fleet
 	auth      *authService
 	observer  *observer
 	data      *databaseService
@@ -164,7 +165,7 @@ func (p raftPeers) Dial(ctx context.Context, id cluster.NodeID) (net.Conn, error
 func (s *Server) Meet(id cluster.NodeID, address string) { s.book.Meet(id, address) }
 
 // Measured takes how full this host's file systems are, whenever they were measured.
-func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().measured(s.Self, all) }
+func (s *Server) Measured(all []cluster.Space) { s.fleet.Spaces().Record(s.Self, all) }
 
 // ServeTunnels gives the port's tunnels to serve: connections of other hosts' routers
 // to containers of this one. It is called before Run, if at all.

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
@@ -21,8 +22,8 @@ const processRun cluster.ProcessType = "run"
 // terminalService implements api.TerminalService.
 type terminalService struct {
 	*control.Plane
-	oneOffs   *oneOffs
-	assign    *assigner
+	oneOffs   *fleet.OneOffs
+	assign    *fleet.Assigner
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
 	runs      *runs
 	connected lately
@@ -67,7 +68,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 			Because("no release serves yet").WithHint("deploy it: git push paas main")
 	}
 	process := oneOffProcess(rel)
-	node, end, err := s.oneOffs.place(st, process, rel.Image.Arch)
+	node, end, err := s.oneOffs.Place(st, process, rel.Image.Arch)
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +81,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 	if err != nil {
 		return nil, err
 	}
-	a, err := s.assign.oneOff(rel, processRun, 1000+rand.IntN(9000), process)
+	a, err := s.assign.OneOff(rel, processRun, 1000+rand.IntN(9000), process)
 	if err != nil {
 		return nil, err
 	}

@@ -7,13 +7,14 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/fleet"
 	"paas/store/command"
 )
 
 // volumeService implements api.VolumeService.
 type volumeService struct {
 	*control.Plane
-	volumes *volumeReports
+	volumes *fleet.VolumeReports
 }
 
 // removalWait is how long a caller waits for a node to be rid of the data. What takes
@@ -45,7 +46,7 @@ func (s *volumeService) Volumes(ctx context.Context, name cluster.AppName) ([]ap
 
 // info returns a volume with its node, its user and its condition.
 func (s *volumeService) info(st *cluster.State, v *cluster.Volume) *api.VolumeInfo {
-	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.missing(st, v)}
+	in := &api.VolumeInfo{Volume: *v, Missing: s.volumes.Missing(st, v)}
 	if x := pendingArchive(st, v); x != nil {
 		in.Restoring = x.Inherited.Volume == v.ID
 	}

@@ -157,7 +157,7 @@ func (c *archives) writeCopy(ctx context.Context, v *cluster.Volume, backup *res
 	if err := write(target); err != nil {
 		return err
 	}
-	c.volumes.noteFilled(target.ID)
+	c.volumes.NoteFilled(target.ID)
 	ctx, cancel := control.CleanupContext(ctx) // the command's own effect cancels ctx
 	defer cancel()
 	_, err := c.Store.Propose(ctx, command.FinishCopy{By: c.By(ctx), ID: v.Copy.ID, Volume: target.ID})

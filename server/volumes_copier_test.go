@@ -157,7 +157,7 @@ func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
 	}
 	st := h.server.Store.State()
 	h.server.fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
-	if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().missing(st, v) {
+	if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().Missing(st, v) {
 		t.Errorf("the copy counts as missing; %v", err)
 	}
 }

@@ -77,7 +77,7 @@ func (a *archives) copyInRequest(ctx context.Context, r *control.Report, c comma
 		_, _ = a.Store.Propose(ctx, command.DestroyVolume{By: a.By(ctx), App: c.App, Name: c.Name}) // or keepVolumes does, after the upgrade
 		return "", err
 	}
-	a.volumes.noteFilled(target.ID)
+	a.volumes.NoteFilled(target.ID)
 	_, err = a.Store.Propose(ctx, command.FinishVolume{By: a.By(ctx), App: c.App, Name: c.Name})
 	return copiedText(a.Store.State(), target, c.Copy, backup), err
 }

@@ -23,7 +23,7 @@ func (c *archives) keepVolumes(ctx context.Context) error {
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {
 			return nil
 		}
-		for _, r := range c.volumes.holdings(st).Reattachments(st) {
+		for _, r := range c.volumes.Holdings(st).Reattachments(st) {
 			err = errors.Join(err, reattach(ctx, c.Plane, r))
 		}
 		for v := range st.Volumes() {
@@ -52,7 +52,7 @@ func (s *volumeService) OrphanedVolumes(ctx context.Context) ([]api.OrphanedVolu
 		return nil, err
 	}
 	out := []api.OrphanedVolume{}
-	for _, o := range s.volumes.holdings(st).Orphans(st) {
+	for _, o := range s.volumes.Holdings(st).Orphans(st) {
 		info := api.OrphanedVolume{HeldVolume: o.HeldVolume, Node: o.Node, NodeName: control.NodeName(st, o.Node)}
 		if o.CopyOf != nil {
 			info.CopyOf = s.info(st, o.CopyOf)
@@ -72,7 +72,7 @@ func (s *volumeService) orphan(st *cluster.State, id cluster.VolumeID, node stri
 	if err != nil {
 		return scheduler.Orphan{}, err
 	}
-	found := slices.DeleteFunc(s.volumes.holdings(st).Orphans(st), func(o scheduler.Orphan) bool { return o.ID != id || on != "" && o.Node != on })
+	found := slices.DeleteFunc(s.volumes.Holdings(st).Orphans(st), func(o scheduler.Orphan) bool { return o.ID != id || on != "" && o.Node != on })
 	if len(found) == 0 {
 		return scheduler.Orphan{}, cluster.NotFound("volume", "no orphaned volume %s", id).WithHint("list them with: paas volumes orphans")
 	}

@@ -8,17 +8,18 @@ import (
 
 	"paas/cluster"
 	"paas/server/control/controltest"
+	"paas/server/fleet"
 )
 
 func TestAutoscalerFollowsLoad(t *testing.T) {
-	st, l := controltest.LoadedState(t), newLoads()
+	st, l := controltest.LoadedState(t), fleet.NewLoads()
 	a, at := newAutoscaler(nil, l, nil), time.Unix(1000, 0)
 	silent := false
 	decide := func(requests uint64) (want int) {
 		at = at.Add(time.Second)
-		l.heard("h1", controltest.Usage("a-1", 10, requests), at)
+		l.Record("h1", controltest.Usage("a-1", 10, requests), at)
 		if !silent {
-			l.heard("h2", controltest.Usage("a-2", 10, 0), at)
+			l.Record("h2", controltest.Usage("a-2", 10, 0), at)
 		}
 		want = 2
 		for _, c := range a.decide(st, at) {
@@ -54,14 +55,14 @@ func TestAutoscalerFollowsLoad(t *testing.T) {
 
 // TestNewPolicyWatchesFirst: replicas that a person started stay until less load has lasted.
 func TestNewPolicyWatchesFirst(t *testing.T) {
-	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
 	a := newAutoscaler(nil, l, nil)
 	policy := cluster.Autoscale{Min: 1, Max: 9, CPUPercent: 70, DownWindow: 10 * time.Second}
 	seconds := func(n int) (changes int) {
 		for range n {
 			at = at.Add(time.Second)
-			l.heard("h1", controltest.Usage("a-1", 10, 0), at)
-			l.heard("h2", controltest.Usage("a-2", 10, 0), at)
+			l.Record("h1", controltest.Usage("a-1", 10, 0), at)
+			l.Record("h2", controltest.Usage("a-2", 10, 0), at)
 			changes += len(a.decide(st, at))
 		}
 		return changes
@@ -92,7 +93,7 @@ func TestNewPolicyWatchesFirst(t *testing.T) {
 
 // TestQuietAppsSleep: a request that a router holds wakes them, and nothing else does.
 func TestQuietAppsSleep(t *testing.T) {
-	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
 	a := newAutoscaler(nil, l, nil)
 	n := 2
 	pass := func(requests uint64) int {
@@ -104,8 +105,8 @@ func TestQuietAppsSleep(t *testing.T) {
 		if requests == 0 {
 			u.Traffic = nil
 		}
-		l.heard("h1", u, at)
-		l.heard("h2", &cluster.Usage{For: time.Second}, at)
+		l.Record("h1", u, at)
+		l.Record("h2", &cluster.Usage{For: time.Second}, at)
 		for _, c := range a.decide(st, at) {
 			n = c.Quantity
 		}
@@ -121,15 +122,15 @@ func TestQuietAppsSleep(t *testing.T) {
 			t.Fatalf("%d s after the last request: %d replicas", s+1, got)
 		}
 	}
-	l.recordWaiting("h1", []cluster.AppName{"shop"}, at)
+	l.RecordWaiting("h1", []cluster.AppName{"shop"}, at)
 	if got := pass(3); got != 0 { // the last replica answered these as it went
 		t.Errorf("%d replicas without a request that waits", got)
 	}
-	l.recordWaiting("h2", []cluster.AppName{"blog"}, at)
+	l.RecordWaiting("h2", []cluster.AppName{"blog"}, at)
 	if got := pass(0); got != 1 {
 		t.Errorf("%d replicas for a request that waits", got)
 	}
-	l.recordWaiting("h2", nil, at)
+	l.RecordWaiting("h2", nil, at)
 	for s := range 15 {
 		if got := pass(0); got != 1 {
 			t.Fatalf("%d s after it woke: %d replicas", s, got)
@@ -158,7 +159,7 @@ func TestWhyNothingRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, app := newAutoscaler(nil, newLoads(), nil), *found
+	a, app := newAutoscaler(nil, fleet.NewLoads(), nil), *found
 	if got := a.info(st, &app, "worker").Why; !strings.Contains(got, "v1 has no such process type") {
 		t.Errorf("a type that is gone: %q", got)
 	}

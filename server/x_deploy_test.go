@@ -18,6 +18,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/server/fleet"
 	"paas/store"
 	"paas/store/command"
 )
@@ -34,7 +35,7 @@ func (prunedImages) Build(ctx context.Context, _ builder.Request) (*builder.Resu
 
 func newTestDeployer(t *testing.T, p *control.Plane, peers *control.Peering) *deployer {
 	return newDeployer(p, deployConfig{
-		Images: prunedImages{}, Fleet: newFleet(p, fleetConfig{}), Peers: peers, LogDir: t.TempDir(), TempDir: t.TempDir(),
+		Images: prunedImages{}, Fleet: fleet.New(p, fleet.Config{}), Peers: peers, LogDir: t.TempDir(), TempDir: t.TempDir(),
 	})
 }
 

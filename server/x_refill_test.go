@@ -7,6 +7,7 @@ import (
 
 	"paas/cluster"
 	"paas/scheduler"
+	"paas/server/fleet"
 )
 
 func TestAVolumeIsPendingUntilItHasAnArchiveOfItsOwn(t *testing.T) {
@@ -80,7 +81,7 @@ func TestAVolumeIsRestoringUntilItIsReplaced(t *testing.T) {
 	d.PutApp(cluster.App{Name: "blog"})
 	d.PutVolume(lost)
 	d.PutArchive(cluster.Archive{ID: "first", App: "blog", Volume: "data"})
-	s, st := &volumeService{volumes: &volumeReports{}}, withInheritedArchives(d.State(), time.Unix(1e9, 0), 0)
+	s, st := &volumeService{volumes: &fleet.VolumeReports{}}, withInheritedArchives(d.State(), time.Unix(1e9, 0), 0)
 	refilled := lost
 	refilled.ID = "vol-2"
 	before, during, after := s.info(d.State(), &lost), s.info(st, &lost), s.info(st, &refilled)

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"errors"
@@ -117,7 +117,7 @@ func TestWhatAVolumeHoldsIsToldHowToLeave(t *testing.T) {
 }
 
 func TestReplicasOfADrainingNodeSayWhyTheyStay(t *testing.T) {
-	s := &nodeService{fleet: &fleet{misfits: newMisfits()}}
+	s := &nodeService{fleet: &Fleet{misfits: newMisfits()}}
 	s.fleet.misfits.planned(&cluster.Plan{Index: 1, Unplaced: []cluster.Unplaced{
 		{App: "blog", Type: "web", Slot: 1, Reasons: []string{"no node has 2 GB left"}}, {App: "blog", Type: "web", Slot: 2, Reasons: []string{"no node is in zone b"}}}})
 	replica := func(app cluster.AppName, slot int, change func(*cluster.Allocation)) *cluster.Allocation {

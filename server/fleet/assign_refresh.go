@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"maps"
@@ -20,7 +20,7 @@ type share struct {
 }
 
 // refresh takes over a newer state.
-func (a *assigner) refresh(st *cluster.State) {
+func (a *Assigner) refresh(st *cluster.State) {
 	if a.state != nil && st.Index() <= a.state.Index() {
 		return
 	}
@@ -46,7 +46,7 @@ func (a *assigner) refresh(st *cluster.State) {
 }
 
 // takeHosts is for nodes that came, went or changed.
-func (a *assigner) takeHosts() {
+func (a *Assigner) takeHosts() {
 	a.routers = map[cluster.NodeID]bool{}
 	for n := range a.state.Nodes() {
 		if n.Router {
@@ -68,7 +68,7 @@ func (a *assigner) takeHosts() {
 
 // takeApps takes over the apps that changed; all of them when nodes may have moved to
 // other zones.
-func (a *assigner) takeApps(moved bool) {
+func (a *Assigner) takeApps(moved bool) {
 	shares := make(map[cluster.AppName]*share, len(a.shares))
 	for app := range a.state.Apps() {
 		old, mark := a.shares[app.Name], a.state.MarkOf(app.Name)
@@ -89,7 +89,7 @@ func (a *assigner) takeApps(moved bool) {
 }
 
 // share looks at one app.
-func (a *assigner) share(app *cluster.App, mark cluster.Mark) *share {
+func (a *Assigner) share(app *cluster.App, mark cluster.Mark) *share {
 	s := &share{app: app, mark: mark, nodes: map[cluster.NodeID][]*cluster.Allocation{}, upstreams: a.state.Upstreams(app.Name)}
 	for x := range a.state.AllocationsOf(app.Name) {
 		s.nodes[x.Node] = append(s.nodes[x.Node], x)
@@ -101,7 +101,7 @@ func (a *assigner) share(app *cluster.App, mark cluster.Mark) *share {
 }
 
 // distribute gives nodes their parts of an app in place of those from before.
-func (a *assigner) distribute(app cluster.AppName, old, now *share) {
+func (a *Assigner) distribute(app cluster.AppName, old, now *share) {
 	for node, list := range now.nodes {
 		n := a.station(node)
 		if !sameAssignments(n.allocations[app], list) {
@@ -128,7 +128,7 @@ func sameAssignments(a, b []*cluster.Allocation) bool {
 }
 
 // takeVolumes takes over which volumes nodes should get rid of.
-func (a *assigner) takeVolumes() {
+func (a *Assigner) takeVolumes() {
 	destroyed := map[cluster.NodeID][]cluster.VolumeID{}
 	for v := range a.state.Volumes() {
 		if v.Destroyed && v.Node != "" {
@@ -144,7 +144,7 @@ func (a *assigner) takeVolumes() {
 }
 
 // dropEnvs forgets the configs of releases that are gone.
-func (a *assigner) dropEnvs() {
+func (a *Assigner) dropEnvs() {
 	for rel := range a.envs {
 		if now, err := a.state.Release(rel.App, rel.Version); err != nil || now != rel {
 			delete(a.envs, rel)
@@ -154,7 +154,7 @@ func (a *assigner) dropEnvs() {
 
 // takeRoutes replaces the table if it shows another picture, or if the scheduler may
 // wait for routers to acknowledge something newer than it, although it does not show.
-func (a *assigner) takeRoutes() {
+func (a *Assigner) takeRoutes() {
 	t := a.state.RoutesTo(func(app cluster.AppName) []cluster.Upstream {
 		if s := a.shares[app]; s != nil {
 			return s.upstreams

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"sync"
@@ -6,9 +6,9 @@ import (
 	"paas/cluster"
 )
 
-// comparisons keep what routers counted of apps with a canary. Routers tell all that they saw
+// Canaries keep what routers counted of apps with a canary. Routers tell all that they saw
 // since it began, so that a new leader knows it a second later.
-type comparisons struct {
+type Canaries struct {
 	mu   sync.Mutex
 	apps map[cluster.AppName]map[cluster.NodeID]*counted // guarded by mu
 }
@@ -16,12 +16,12 @@ type comparisons struct {
 // counted holds the counts of one router. One that restarts begins anew: before has the sum until then.
 type counted struct{ before, last cluster.Comparison }
 
-func newComparisons() *comparisons {
-	return &comparisons{apps: map[cluster.AppName]map[cluster.NodeID]*counted{}}
+func newComparisons() *Canaries {
+	return &Canaries{apps: map[cluster.AppName]map[cluster.NodeID]*counted{}}
 }
 
 // heard takes what the router of a host tells.
-func (c *comparisons) heard(node cluster.NodeID, all []cluster.Comparison) {
+func (c *Canaries) heard(node cluster.NodeID, all []cluster.Comparison) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, x := range all {
@@ -41,8 +41,8 @@ func (c *comparisons) heard(node cluster.NodeID, all []cluster.Comparison) {
 	}
 }
 
-// of sums up what was seen of the canaries that st has, and forgets all others.
-func (c *comparisons) of(st *cluster.State) map[cluster.AppName]cluster.Comparison {
+// Of sums up what was seen of the canaries that st has, and forgets all others.
+func (c *Canaries) Of(st *cluster.State) map[cluster.AppName]cluster.Comparison {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.apps) == 0 {
@@ -70,7 +70,7 @@ func (c *comparisons) of(st *cluster.State) map[cluster.AppName]cluster.Comparis
 }
 
 // forget drops everything: it was told to another leader's term.
-func (c *comparisons) forget() {
+func (c *Canaries) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	clear(c.apps)

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"fmt"
@@ -72,7 +72,7 @@ func BenchmarkDesired(b *testing.B) {
 	} {
 		b.Run(c.name, func(b *testing.B) {
 			st := largeCluster()
-			a := newAssigner(&control.Plane{})
+			a := NewAssigner(&control.Plane{})
 			waiting := make([]<-chan struct{}, 300)
 			tell(b, a, st, waiting)
 			told := 0
@@ -91,8 +91,8 @@ func BenchmarkDesired(b *testing.B) {
 }
 
 // tell asks for every node that is woken, and returns how many are.
-func tell(b *testing.B, a *assigner, st *cluster.State, waiting []<-chan struct{}) (told int) {
-	a.routes(st)
+func tell(b *testing.B, a *Assigner, st *cluster.State, waiting []<-chan struct{}) (told int) {
+	a.Routes(st)
 	for i := range waiting {
 		select {
 		case <-waiting[i]:
@@ -103,7 +103,7 @@ func tell(b *testing.B, a *assigner, st *cluster.State, waiting []<-chan struct{
 		}
 		told++
 		var err error
-		if _, waiting[i], err = a.desired(st, benchNode(i)); err != nil {
+		if _, waiting[i], err = a.Desired(st, benchNode(i)); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"fmt"
@@ -11,40 +11,40 @@ import (
 )
 
 func TestLoadsAreMeansOfAllHosts(t *testing.T) {
-	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), NewLoads(), time.Unix(1000, 0)
 	release, err := st.Release("blog", 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	process := release.Processes["web"]
-	if got := l.of(st, "blog", "web", &process, at); got.Serving != 0 || !math.IsNaN(got.CPU) || l.hearsRouters(st, at) {
+	if got := l.Of(st, "blog", "web", &process, at); got.Serving != 0 || !math.IsNaN(got.CPU) || l.HearsRouters(st, at) {
 		t.Errorf("before any host was heard: %+v", got)
 	}
 	for range 40 {
 		at = at.Add(time.Second)
-		l.heard("h1", controltest.Usage("a-1", 400, 20), at)
-		l.heard("h2", controltest.Usage("a-2", 200, 10), at)
+		l.Record("h1", controltest.Usage("a-1", 400, 20), at)
+		l.Record("h2", controltest.Usage("a-2", 200, 10), at)
 	}
-	got := l.of(st, "blog", "web", &process, at)
+	got := l.Of(st, "blog", "web", &process, at)
 	if got.Serving != 2 || math.Abs(got.CPU-60) > 1 || math.Abs(got.Requests-30) > 1 || math.Abs(got.Memory-50) > 1 || got.HostCPU != 50 || got.P95 != cluster.LatencyBound(10) {
 		t.Errorf("load = %+v, want 60 %% of a processor, 30 requests/s, 50 %% of a limit, hosts at 50 %%", got)
 	}
 	for range 3 { // ten times the load, all at once
 		at = at.Add(time.Second)
-		l.heard("h1", controltest.Usage("a-1", 400, 200), at)
-		l.heard("h2", controltest.Usage("a-2", 200, 100), at)
+		l.Record("h1", controltest.Usage("a-1", 400, 200), at)
+		l.Record("h2", controltest.Usage("a-2", 200, 100), at)
 	}
-	if got := l.of(st, "blog", "web", &process, at); math.Abs(got.Requests-300) > 1 || math.Abs(got.CPU-60) > 1 {
+	if got := l.Of(st, "blog", "web", &process, at); math.Abs(got.Requests-300) > 1 || math.Abs(got.CPU-60) > 1 {
 		t.Errorf("after a steep rise: %+v, want 300 requests/s and the same CPU", got)
 	}
 	for range 6 { // one router is silent: what it sends is unknown
 		at = at.Add(time.Second)
-		l.heard("h1", controltest.Usage("a-1", 400, 20), at)
+		l.Record("h1", controltest.Usage("a-1", 400, 20), at)
 	}
-	if got := l.of(st, "blog", "web", &process, at); l.hearsRouters(st, at) || got.Serving != 1 {
+	if got := l.Of(st, "blog", "web", &process, at); l.HearsRouters(st, at) || got.Serving != 1 {
 		t.Errorf("with a silent router: %+v", got)
 	}
-	l.sweep(at.Add(time.Minute))
+	l.Sweep(at.Add(time.Minute))
 	if len(l.hosts)+len(l.replicas)+len(l.traffic) != 0 {
 		t.Errorf("old measurements are kept: %+v", l)
 	}
@@ -54,28 +54,28 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 // no more load than it measured.
 func TestLoadsOfSlowHosts(t *testing.T) {
 	st, start := controltest.LoadedState(t), time.Unix(1000, 0)
-	for name, stall := range map[string]func(l *loads, at time.Time){
-		"one measurement of 10 s": func(l *loads, at time.Time) {
+	for name, stall := range map[string]func(l *Loads, at time.Time){
+		"one measurement of 10 s": func(l *Loads, at time.Time) {
 			u := controltest.Usage("a-1", 400, 200)
 			u.For = 10 * time.Second
-			l.heard("h1", u, at)
+			l.Record("h1", u, at)
 		},
-		"ten messages at once": func(l *loads, at time.Time) {
+		"ten messages at once": func(l *Loads, at time.Time) {
 			for range 10 {
-				l.heard("h1", controltest.Usage("a-1", 400, 20), at)
+				l.Record("h1", controltest.Usage("a-1", 400, 20), at)
 			}
 		},
 	} {
-		l, at := newLoads(), start
+		l, at := NewLoads(), start
 		for range 40 {
 			at = at.Add(time.Second)
-			l.heard("h1", controltest.Usage("a-1", 400, 20), at)
-			l.heard("h2", controltest.Usage("a-2", 0, 0), at)
+			l.Record("h1", controltest.Usage("a-1", 400, 20), at)
+			l.Record("h2", controltest.Usage("a-2", 0, 0), at)
 		}
 		at = at.Add(10 * time.Second)
-		l.heard("h2", controltest.Usage("a-2", 0, 0), at)
+		l.Record("h2", controltest.Usage("a-2", 0, 0), at)
 		stall(l, at)
-		if got := l.of(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 || math.Abs(got.CPU-40) > 1 {
+		if got := l.Of(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 || math.Abs(got.CPU-40) > 1 {
 			t.Errorf("%s: %+v, want 20 requests/s at most and 40 %% of a processor", name, got)
 		}
 	}
@@ -83,11 +83,11 @@ func TestLoadsOfSlowHosts(t *testing.T) {
 
 // TestLoadsDoNotGrowWithRouters: each of hundreds may send requests to each app.
 func TestLoadsDoNotGrowWithRouters(t *testing.T) {
-	l, at := newLoads(), time.Unix(1000, 0)
+	l, at := NewLoads(), time.Unix(1000, 0)
 	for range 60 {
 		for i := range 300 {
 			at = at.Add(time.Second / 300)
-			l.heard(cluster.NodeID(fmt.Sprint(i)), controltest.Usage("a-1", 0, 2), at)
+			l.Record(cluster.NodeID(fmt.Sprint(i)), controltest.Usage("a-1", 0, 2), at)
 		}
 	}
 	if n := len(l.traffic["blog"]); n > int(calmTime/trafficStep) {
@@ -102,23 +102,23 @@ func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 
 // TestLoadsOfARollout: a release that takes a whole processor to start is no busier.
 func TestLoadsOfARollout(t *testing.T) {
-	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
+	st, l, at := controltest.LoadedState(t), NewLoads(), time.Unix(1000, 0)
 	next := cluster.Allocation{ID: "a-3", App: "blog", Type: "web", Slot: 1, Attempt: 2, Release: 2, Node: "h1",
 		Desired: cluster.DesiredRun, Observed: cluster.Observation{State: cluster.AllocationStarting}}
 	check := func(when string, serving int, cpu float64) {
 		t.Helper()
 		d := st.Draft(st.Index() + 1)
 		d.PutAllocation(next)
-		if got := l.of(d.State(), "blog", "web", &cluster.Process{}, at); got.Serving != serving || math.Abs(got.CPU-cpu) > 1 {
+		if got := l.Of(d.State(), "blog", "web", &cluster.Process{}, at); got.Serving != serving || math.Abs(got.CPU-cpu) > 1 {
 			t.Errorf("%s: %+v, want %d replicas with %.0f %% of a processor", when, got, serving, cpu)
 		}
 	}
 	seconds := func(n int, milli int64) {
 		for range n {
 			at = at.Add(time.Second)
-			l.heard("h1", controltest.Usage("a-1", 100, 0), at)
-			l.heard("h2", controltest.Usage("a-2", 100, 0), at)
-			l.heard("h1", controltest.Usage("a-3", milli, 0), at)
+			l.Record("h1", controltest.Usage("a-1", 100, 0), at)
+			l.Record("h2", controltest.Usage("a-2", 100, 0), at)
+			l.Record("h1", controltest.Usage("a-3", milli, 0), at)
 		}
 	}
 	seconds(30, 1000)
@@ -132,9 +132,9 @@ func TestLoadsOfARollout(t *testing.T) {
 }
 
 func TestUsageShowsWhatMayBeSeen(t *testing.T) {
-	st, l, at := controltest.LoadedState(t), newLoads(), time.Unix(1000, 0)
-	l.heard("h1", controltest.Usage("a-1", 400, 20), at)
-	l.heard("h2", controltest.Usage("a-2", 500, 10), at)
+	st, l, at := controltest.LoadedState(t), NewLoads(), time.Unix(1000, 0)
+	l.Record("h1", controltest.Usage("a-1", 400, 20), at)
+	l.Record("h2", controltest.Usage("a-2", 500, 10), at)
 	all := l.usage(st, at, true, func(cluster.AppName) bool { return true })
 	if len(all.Hosts) != 2 || all.Hosts[0].Replicas != 1 || len(all.Apps) != 1 || all.Apps[0].CPUMilli != 900 || all.Apps[0].Requests != 6 {
 		t.Errorf("usage = %+v", all)
@@ -148,7 +148,7 @@ func TestUsageShowsWhatMayBeSeen(t *testing.T) {
 }
 
 func TestBusyHostsStayBusyForAWhile(t *testing.T) {
-	l, at := newLoads(), time.Unix(1000, 0)
+	l, at := NewLoads(), time.Unix(1000, 0)
 	for _, phase := range []struct {
 		seconds int
 		percent float64
@@ -156,7 +156,7 @@ func TestBusyHostsStayBusyForAWhile(t *testing.T) {
 	}{{5, 100, false}, {40, 90, true}, {40, 80, true}, {40, 60, false}, {40, 80, false}} {
 		for range phase.seconds {
 			at = at.Add(time.Second)
-			l.heard("h1", &cluster.Usage{For: time.Second, CPUPercent: phase.percent}, at)
+			l.Record("h1", &cluster.Usage{For: time.Second, CPUPercent: phase.percent}, at)
 		}
 		if got := l.busyHosts(at)["h1"]; got != phase.busy {
 			t.Errorf("after %d s at %v %%: busy is %v, want %v", phase.seconds, phase.percent, got, phase.busy)

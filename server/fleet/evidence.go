@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"context"
@@ -13,18 +13,18 @@ const (
 	evidenceKept = 512
 	// evidenceLines and evidenceBytes bound one replica's.
 	evidenceLines = 100
-	evidenceBytes = 32 << 10
-	// evidenceTold is how many lines a pusher sees.
-	evidenceTold = 20
+	CrashLogBytes = 32 << 10
+	// CrashLogLines is how many lines a pusher sees.
+	CrashLogLines = 20
 	// evidencePatience is how long a new leader waits for the agent that has them:
 	// agents and pushers find it at the same time.
 	evidencePatience = mesh.NodeLease
 )
 
-// evidence remembers the last output of replicas that failed. It is memory only:
+// CrashLogs remembers the last output of replicas that failed. It is memory only:
 // output may hold an app's secrets and never goes through Raft. A new leader hears
 // it from the agents again.
-type evidence struct {
+type CrashLogs struct {
 	mu    sync.Mutex
 	lines map[cluster.AllocationID][]string // guarded by mu
 	order []cluster.AllocationID            // oldest first; guarded by mu
@@ -32,12 +32,12 @@ type evidence struct {
 	more  chan struct{}                     // closed when heard grows; guarded by mu
 }
 
-func newEvidence() *evidence {
-	return &evidence{lines: map[cluster.AllocationID][]string{}, heard: map[cluster.NodeID]bool{}, more: make(chan struct{})}
+func newEvidence() *CrashLogs {
+	return &CrashLogs{lines: map[cluster.AllocationID][]string{}, heard: map[cluster.NodeID]bool{}, more: make(chan struct{})}
 }
 
 // keep remembers what came with a node's observations.
-func (e *evidence) keep(node cluster.NodeID, observed []mesh.Observed) {
+func (e *CrashLogs) keep(node cluster.NodeID, observed []mesh.Observed) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for _, o := range observed {
@@ -47,7 +47,7 @@ func (e *evidence) keep(node cluster.NodeID, observed []mesh.Observed) {
 		if _, known := e.lines[o.ID]; !known {
 			e.order = append(e.order, o.ID)
 		}
-		e.lines[o.ID] = tail(o.Log, evidenceLines, evidenceBytes)
+		e.lines[o.ID] = Tail(o.Log, evidenceLines, CrashLogBytes)
 	}
 	for len(e.order) > evidenceKept {
 		delete(e.lines, e.order[0])
@@ -61,20 +61,20 @@ func (e *evidence) keep(node cluster.NodeID, observed []mesh.Observed) {
 }
 
 // forget begins a new tenure: between this one and an earlier one agents told others.
-func (e *evidence) forget() {
+func (e *CrashLogs) forget() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	clear(e.heard)
 }
 
-// of returns the last lines of a replica, oldest first. If its node was not heard yet
+// Of returns the last lines of a replica, oldest first. If its node was not heard yet
 // it waits for it, for a while.
-func (e *evidence) of(ctx context.Context, node cluster.NodeID, id cluster.AllocationID) []string {
+func (e *CrashLogs) Of(ctx context.Context, node cluster.NodeID, id cluster.AllocationID) []string {
 	ctx, cancel := context.WithTimeout(ctx, evidencePatience)
 	defer cancel()
 	for {
 		e.mu.Lock()
-		lines, more, last := tail(e.lines[id], evidenceTold, evidenceBytes), e.more, id == "" || e.heard[node]
+		lines, more, last := Tail(e.lines[id], CrashLogLines, CrashLogBytes), e.more, id == "" || e.heard[node]
 		e.mu.Unlock()
 		if len(lines) > 0 || last {
 			return lines
@@ -87,8 +87,8 @@ func (e *evidence) of(ctx context.Context, node cluster.NodeID, id cluster.Alloc
 	}
 }
 
-// tail returns a copy of the end of lines, within both bounds.
-func tail(lines []string, maxLines, maxBytes int) []string {
+// Tail returns a copy of the end of lines, within both bounds.
+func Tail(lines []string, maxLines, maxBytes int) []string {
 	from, size := len(lines), 0
 	for from > 0 && len(lines)-from < maxLines && size+len(lines[from-1]) <= maxBytes {
 		from--

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"context"
@@ -25,7 +25,7 @@ const (
 
 // leases judges which nodes are up, while this server leads. Leases are armed
 // anew when it begins to: silence before that was nobody's to hear.
-func (f *fleet) leases(ctx context.Context) error {
+func (f *Fleet) leases(ctx context.Context) error {
 	begun := f.inherit(time.Now())
 	failures := 0
 	for {
@@ -72,7 +72,7 @@ func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 }
 
 // judge records each node whose state changed and says when to look again.
-func (f *fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (next time.Time, err error) {
+func (f *Fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (next time.Time, err error) {
 	next = now.Add(time.Hour)
 	st := f.Store.State()
 	f.forgetStrangers(st)
@@ -123,7 +123,7 @@ type tenureStart struct {
 
 // inherit makes the start of a tenure. Nobody else's silence was heard before it; the
 // leader's was.
-func (f *fleet) inherit(now time.Time) tenureStart {
+func (f *Fleet) inherit(now time.Time) tenureStart {
 	id, heard := f.Store.Predecessor()
 	if earliest := now.Add(-headStart); heard.Before(earliest) {
 		heard = earliest
@@ -141,7 +141,7 @@ func (s tenureStart) doubt(id cluster.NodeID) time.Time {
 
 // lastHeard is when n spoke last. A node that was up when this server began to
 // lead has until then the benefit of the doubt.
-func (f *fleet) lastHeard(n *cluster.Node, begun tenureStart) time.Time {
+func (f *Fleet) lastHeard(n *cluster.Node, begun tenureStart) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	heard := f.alive[n.ID]

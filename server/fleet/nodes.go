@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"context"
@@ -14,21 +14,21 @@ import (
 	"paas/wait"
 )
 
-// fleet hears the agents and tells them what they should have. It implements
+// Fleet hears the agents and tells them what they should have. It implements
 // mesh.NodeEvents. What routers acknowledge and when a node was last heard is
 // memory; only what changes in the cluster goes through the store.
-type fleet struct {
+type Fleet struct {
 	*control.Plane
 	welcome   func() mesh.Welcome
-	assign    *assigner
-	crashLogs *evidence
-	spaces    *spaces
+	assign    *Assigner
+	crashLogs *CrashLogs
+	spaces    *Spaces
 	lives     *lives
-	loads     *loads
-	canaries  *comparisons
-	misfits   *misfits
-	oneOffs   *oneOffs
-	volumes   *volumeReports
+	loads     *Loads
+	canaries  *Canaries
+	misfits   *Unplaced
+	oneOffs   *OneOffs
+	volumes   *VolumeReports
 	// measured takes what is kept of a host.
 	measured func(cluster.NodeID, []cluster.Reading, time.Time)
 	// routed has capacity 1: a router's status changed. Sent by NodeRouter, received by the scheduler.
@@ -43,7 +43,7 @@ type fleet struct {
 }
 
 // NodeJoined implements mesh.NodeEvents.
-func (f *fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, error) {
+func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, error) {
 	n := h.Node
 	if err := f.lives.enter(n.ID, h.Process); err != nil {
 		return mesh.Welcome{}, err
@@ -75,7 +75,7 @@ func sameReport(a, b *cluster.Node) bool {
 }
 
 // NodeObserved implements mesh.NodeEvents.
-func (f *fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
+func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
 	by := command.By{Actor: "agent " + control.NodeName(f.Store.State(), node), At: time.Now().UTC()}
 	if err := f.observe(ctx, by, node, news.Observed); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (f *fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 }
 
 // lose proposes the end of destroyed volumes that nothing is left of.
-func (f *fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
+func (f *Fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
 	awaited := slices.ContainsFunc(f.Store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
 	if !awaited {
 		return nil
@@ -96,7 +96,7 @@ func (f *fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, go
 
 // observe proposes what is new. Evidence is kept first: whoever sees the
 // observation in the state finds it.
-func (f *fleet) observe(ctx context.Context, by command.By, node cluster.NodeID, observed []mesh.Observed) error {
+func (f *Fleet) observe(ctx context.Context, by command.By, node cluster.NodeID, observed []mesh.Observed) error {
 	st := f.Store.State()
 	var own []mesh.Observed
 	var news []command.AllocationObservation
@@ -128,35 +128,35 @@ func sameObservation(a, b cluster.Observation) bool {
 }
 
 // NodeRouter implements mesh.NodeEvents.
-func (f *fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error {
+func (f *Fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error {
 	if n, err := f.Store.State().Node(status.Node); err != nil || !n.Router {
 		return nil // it has none: its word would hold up drains
 	}
 	f.mu.Lock()
 	f.routers[status.Node] = status
 	f.mu.Unlock()
-	f.loads.recordWaiting(status.Node, status.Waiting, time.Now())
+	f.loads.RecordWaiting(status.Node, status.Waiting, time.Now())
 	wait.Notify(f.routed)
 	return nil
 }
 
-// statuses returns what each router acknowledged last.
-func (f *fleet) statuses() map[cluster.NodeID]cluster.RouterStatus {
+// RouterStatuses returns what each router acknowledged last.
+func (f *Fleet) RouterStatuses() map[cluster.NodeID]cluster.RouterStatus {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.routers)
 }
 
 // fetches returns when more of replicas' images arrived last, as far as this leader heard.
-func (f *fleet) fetches() map[cluster.AllocationID]time.Time {
+func (f *Fleet) fetches() map[cluster.AllocationID]time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.fetched)
 }
 
-// silent is since when replicas have answered nothing of what routers sent them;
+// SilentReplicas is since when replicas have answered nothing of what routers sent them;
 // of several routers the one that waits longest counts.
-func (f *fleet) silent() map[cluster.AllocationID]time.Time {
+func (f *Fleet) SilentReplicas() map[cluster.AllocationID]time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	all := map[cluster.AllocationID]time.Time{}
@@ -171,7 +171,7 @@ func (f *fleet) silent() map[cluster.AllocationID]time.Time {
 }
 
 // NodeAlive implements mesh.NodeEvents.
-func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
+func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	f.mu.Lock()
 	f.alive[node] = time.Now()
 	for _, id := range says.Fetching {
@@ -179,7 +179,7 @@ func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	}
 	f.mu.Unlock()
 	if says.Usage != nil {
-		f.loads.heard(node, says.Usage, time.Now())
+		f.loads.Record(node, says.Usage, time.Now())
 		f.canaries.heard(node, says.Usage.Canaries)
 	}
 	if says.Volumes != nil {
@@ -189,7 +189,7 @@ func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 		f.measured(node, says.Readings, time.Now())
 	}
 	if says.Space != nil && node != f.Self { // this host's own agent says it without a session
-		f.spaces.measured(node, says.Space)
+		f.spaces.Record(node, says.Space)
 	}
 	if n, err := f.Store.State().Node(node); err == nil && n.State != cluster.NodeUp {
 		wait.Notify(f.heard)
@@ -198,12 +198,12 @@ func (f *fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 
 // NodeLeft implements mesh.NodeEvents. A session's end says nothing about the
 // node: its lease does.
-func (f *fleet) NodeLeft(cluster.NodeID) {}
+func (f *Fleet) NodeLeft(cluster.NodeID) {}
 
 // NodeDesired implements mesh.NodeEvents.
-func (f *fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.Indexes) (mesh.Desired, error) {
+func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.Indexes) (mesh.Desired, error) {
 	for {
-		all, changed, err := f.assign.desired(f.Store.State(), node)
+		all, changed, err := f.assign.Desired(f.Store.State(), node)
 		if err != nil {
 			return mesh.Desired{}, err
 		}
@@ -228,8 +228,8 @@ func (f *fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.I
 	}
 }
 
-// forget drops what was heard in an earlier tenure: since then others were told.
-func (f *fleet) forget() {
+// Reset drops what was heard in an earlier tenure: since then others were told.
+func (f *Fleet) Reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	clear(f.alive)
@@ -241,21 +241,21 @@ func (f *fleet) forget() {
 	f.canaries.forget()
 }
 
-// heardAt is when a node spoke last; zero if this server has not heard it.
-func (f *fleet) heardAt(id cluster.NodeID) time.Time {
+// LastHeartbeat is when a node spoke last; zero if this server has not heard it.
+func (f *Fleet) LastHeartbeat(id cluster.NodeID) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.alive[id].UTC()
 }
 
-func (f *fleet) forgetRouter(id cluster.NodeID) {
+func (f *Fleet) forgetRouter(id cluster.NodeID) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.routers, id)
 }
 
 // forgetStrangers drops what was heard of nodes and replicas that were removed.
-func (f *fleet) forgetStrangers(st *cluster.State) {
+func (f *Fleet) forgetStrangers(st *cluster.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	gone := func(id cluster.NodeID) bool {

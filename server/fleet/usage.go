@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ const usageTime = 5 * time.Second
 // usageService implements api.UsageService.
 type usageService struct {
 	*control.Plane
-	loads *loads
+	loads *Loads
 }
 
 // Usage implements api.UsageService.
@@ -41,7 +41,7 @@ func (s *usageService) Usage(ctx context.Context, app cluster.AppName) (*api.Usa
 }
 
 // usage is what hosts, and the apps that may be seen, did during usageTime.
-func (l *loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cluster.AppName) bool) *api.Usage {
+func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cluster.AppName) bool) *api.Usage {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	out, on, apps := &api.Usage{}, map[cluster.NodeID]int{}, map[cluster.AppName]*api.AppUsage{}

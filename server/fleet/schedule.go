@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"context"
@@ -19,7 +19,7 @@ const scheduleInterval = 10 * time.Millisecond
 // planner is the scheduler's loop: newest state → Compute → ApplyPlan.
 type planner struct {
 	*control.Plane
-	fleet *fleet
+	fleet *Fleet
 }
 
 // Run plans while this server leads. A pass that fails, or that changed nothing
@@ -33,8 +33,8 @@ func (p *planner) Run(ctx context.Context) error {
 	for {
 		st := p.Store.State()
 		now := time.Now()
-		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.statuses(), Fetched: p.fleet.fetches(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
-			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.of(st)})
+		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.fetches(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
+			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.Of(st)})
 		p.fleet.misfits.planned(&plan)
 		delay := p.untilNext(plan)
 		if plan.Empty() {

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"fmt"
@@ -27,11 +27,11 @@ func TestAssignmentsComeFromOneState(t *testing.T) {
 	d.PutAllocation(cluster.Allocation{ID: "a-1", App: "blog", Type: "web", Slot: 1, Attempt: 1, Release: 1, Node: "n1", Desired: cluster.DesiredRun})
 	newer := d.State()
 
-	a := newAssigner(&control.Plane{})
-	if _, _, err := a.desired(newer, "n2"); err != nil {
+	a := NewAssigner(&control.Plane{})
+	if _, _, err := a.Desired(newer, "n2"); err != nil {
 		t.Fatal(err)
 	}
-	all, _, err := a.desired(older, "n1")
+	all, _, err := a.Desired(older, "n1")
 	set, table := all.Assignments, all.Routes
 	if err != nil || len(set.Assignments) != 1 {
 		t.Fatalf("%+v %v", set, err)
@@ -51,7 +51,7 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 	nodes := []cluster.NodeID{"n1", "n2", "n3", "n4"}
 	rapid.Check(t, func(t *rapid.T) {
 		st := &cluster.State{}
-		old := newAssigner(&control.Plane{})
+		old := NewAssigner(&control.Plane{})
 		last := map[cluster.NodeID]mesh.Desired{}
 		waiting := map[cluster.NodeID]<-chan struct{}{}
 		for range rapid.IntRange(1, 30).Draw(t, "states") {
@@ -60,8 +60,8 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 				writeSomething(t, d, nodes)
 				st = d.State()
 			}
-			old.routes(st)
-			fresh := newAssigner(&control.Plane{})
+			old.Routes(st)
+			fresh := NewAssigner(&control.Plane{})
 			for _, id := range nodes {
 				was, known := last[id]
 				woken := waiting[id] == nil
@@ -70,11 +70,11 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 					woken = true
 				default:
 				}
-				want, _, err := fresh.desired(st, id)
+				want, _, err := fresh.Desired(st, id)
 				if err != nil {
 					t.Fatal(err)
 				}
-				got, changed, err := old.desired(st, id)
+				got, changed, err := old.Desired(st, id)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -89,7 +89,7 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 					t.Fatalf("routers never acknowledge what the scheduler waits for: the table is of %d, the state of %d", got.Routes.Index, st.Index())
 				}
 			}
-			if diff := cmp.Diff(st.Routes().Routes, old.routes(st).Routes); diff != "" {
+			if diff := cmp.Diff(st.Routes().Routes, old.Routes(st).Routes); diff != "" {
 				t.Fatalf("routes (-state +assigner):\n%s", diff)
 			}
 		}

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"context"
@@ -10,23 +10,23 @@ import (
 	"paas/server/control"
 )
 
-// fleetConfig configures a Fleet.
-type fleetConfig struct {
+// Config configures a Fleet.
+type Config struct {
 	// Welcome returns the greeting for an agent that begins a session.
 	Welcome func() mesh.Welcome
 	// Samples receives the metrics that a node reports; nil drops them.
 	Samples func(cluster.NodeID, []cluster.Reading, time.Time)
 }
 
-// newFleet returns a Fleet. It starts nothing.
-func newFleet(p *control.Plane, c fleetConfig) *fleet {
+// New returns a Fleet. It starts nothing.
+func New(p *control.Plane, c Config) *Fleet {
 	if c.Samples == nil {
 		c.Samples = func(cluster.NodeID, []cluster.Reading, time.Time) {}
 	}
-	return &fleet{
+	return &Fleet{
 		Plane: p, welcome: c.Welcome, measured: c.Samples,
-		assign: newAssigner(p), crashLogs: newEvidence(), spaces: newSpaces(p.Self), lives: newLives(), loads: newLoads(),
-		canaries: newComparisons(), misfits: newMisfits(), oneOffs: &oneOffs{}, volumes: &volumeReports{},
+		assign: NewAssigner(p), crashLogs: newEvidence(), spaces: newSpaces(p.Self), lives: newLives(), loads: NewLoads(),
+		canaries: newComparisons(), misfits: newMisfits(), oneOffs: &OneOffs{}, volumes: &VolumeReports{},
 		routed:  make(chan struct{}, 1),
 		heard:   make(chan struct{}, 1),
 		alive:   map[cluster.NodeID]time.Time{},
@@ -36,7 +36,7 @@ func newFleet(p *control.Plane, c fleetConfig) *fleet {
 }
 
 // Part returns the loops and API services for nodes and scheduling.
-func (f *fleet) Part() control.Part {
+func (f *Fleet) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{
 			{Name: "scheduler", Run: (&planner{Plane: f.Plane, fleet: f}).Run},
@@ -52,31 +52,31 @@ func (f *fleet) Part() control.Part {
 }
 
 // DiskGuard returns the loop that calls trim when this server's disk fills, and stopBuilds when it is full.
-func (f *fleet) DiskGuard(stopBuilds func(cause *cluster.Error), trim func(context.Context) error) control.Part {
+func (f *Fleet) DiskGuard(stopBuilds func(cause *cluster.Error), trim func(context.Context) error) control.Part {
 	guard := &ownDisk{Plane: f.Plane, spaces: f.spaces, stop: stopBuilds, trim: trim}
 	return control.Part{Always: []control.Loop{{Name: "own disk", Run: guard.Run}}}
 }
 
 // Assigner returns the source of each node's assignments and routes.
-func (f *fleet) Assigner() *assigner { return f.assign }
+func (f *Fleet) Assigner() *Assigner { return f.assign }
 
 // CrashLogs returns the last log lines of failed replicas.
-func (f *fleet) CrashLogs() *evidence { return f.crashLogs }
+func (f *Fleet) CrashLogs() *CrashLogs { return f.crashLogs }
 
 // Spaces returns the free disk space of the nodes.
-func (f *fleet) Spaces() *spaces { return f.spaces }
+func (f *Fleet) Spaces() *Spaces { return f.spaces }
 
 // Loads returns the recent load of nodes, replicas and routers.
-func (f *fleet) Loads() *loads { return f.loads }
+func (f *Fleet) Loads() *Loads { return f.loads }
 
 // Canaries returns the routers' statistics of canary releases.
-func (f *fleet) Canaries() *comparisons { return f.canaries }
+func (f *Fleet) Canaries() *Canaries { return f.canaries }
 
 // Unplaced returns the replicas that the scheduler could not place.
-func (f *fleet) Unplaced() *misfits { return f.misfits }
+func (f *Fleet) Unplaced() *Unplaced { return f.misfits }
 
 // OneOffs returns the reservations of one-off commands.
-func (f *fleet) OneOffs() *oneOffs { return f.oneOffs }
+func (f *Fleet) OneOffs() *OneOffs { return f.oneOffs }
 
 // Volumes returns the volumes that nodes have reported.
-func (f *fleet) Volumes() *volumeReports { return f.volumes }
+func (f *Fleet) Volumes() *VolumeReports { return f.volumes }

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"cmp"
@@ -14,11 +14,11 @@ import (
 	"paas/services"
 )
 
-// assigner says what each node should have and what routers should serve. It takes
+// Assigner says what each node should have and what routers should serve. It takes
 // over states by what differs from the one before, so that a command costs what it
 // changed, and it wakes the nodes that it concerns. What it says depends on the newest
 // state alone: any number of states may be missed.
-type assigner struct {
+type Assigner struct {
 	*control.Plane
 
 	mu sync.Mutex
@@ -46,13 +46,14 @@ type station struct {
 	changed     chan struct{}       // closed when anything for this node changes; nil: no session waits
 }
 
-func newAssigner(c *control.Plane) *assigner {
-	return &assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*station{},
+// NewAssigner returns an Assigner that has seen no state yet.
+func NewAssigner(c *control.Plane) *Assigner {
+	return &Assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*station{},
 		envs: map[*cluster.Release]map[string]cluster.Redacted{}}
 }
 
 // Run keeps the assignments of nodes up to date until ctx ends.
-func (a *assigner) Run(ctx context.Context) error {
+func (a *Assigner) Run(ctx context.Context) error {
 	for {
 		st := a.Store.State()
 		a.mu.Lock()
@@ -66,10 +67,10 @@ func (a *assigner) Run(ctx context.Context) error {
 	}
 }
 
-// desired returns what node should have, serve and know at st, or at a newer state
+// Desired returns what node should have, serve and know at st, or at a newer state
 // that somebody else brought, and a channel that is closed when that changes and Run
 // is under way. Nodes without a router have nothing to serve.
-func (a *assigner) desired(st *cluster.State, node cluster.NodeID) (mesh.Desired, <-chan struct{}, error) {
+func (a *Assigner) Desired(st *cluster.State, node cluster.NodeID) (mesh.Desired, <-chan struct{}, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(st)
@@ -85,15 +86,15 @@ func (a *assigner) desired(st *cluster.State, node cluster.NodeID) (mesh.Desired
 	return all, n.changed, err
 }
 
-// routes returns what routers should serve at st.
-func (a *assigner) routes(st *cluster.State) *cluster.RouteTable {
+// Routes returns what routers should serve at st.
+func (a *Assigner) Routes(st *cluster.State) *cluster.RouteTable {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(st)
 	return a.table
 }
 
-func (a *assigner) station(node cluster.NodeID) *station {
+func (a *Assigner) station(node cluster.NodeID) *station {
 	n := a.nodes[node]
 	if n == nil {
 		n = &station{allocations: map[cluster.AppName][]*cluster.Allocation{}}
@@ -122,7 +123,7 @@ func (n *station) reassign() {
 // set returns the node's assignments; the one from before while they are the same.
 // Allocations and releases are of one state: an older one may not have the release
 // of a new allocation.
-func (a *assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, error) {
+func (a *Assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, error) {
 	if n.set != nil && !slices.ContainsFunc(n.set.Assignments, a.writtenSince) {
 		return n.set, nil
 	}
@@ -157,7 +158,7 @@ func (a *assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, er
 }
 
 // mounts returns those of an allocation, with what the state knows of their volumes now.
-func (a *assigner) mounts(x *cluster.Allocation) []cluster.Mount {
+func (a *Assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 	mounts := slices.Clone(x.Mounts)
 	for i, m := range mounts {
 		if v := a.state.VolumeByID(x.App, m.Volume); v != nil {
@@ -170,7 +171,7 @@ func (a *assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 
 // writtenSince reports whether x has a fresh mount of a volume that is written now. An agent remembers that itself,
 // so no update is pushed. But one that reconnects after losing its data must not create the volume again.
-func (a *assigner) writtenSince(x mesh.Assignment) bool {
+func (a *Assigner) writtenSince(x mesh.Assignment) bool {
 	return slices.ContainsFunc(x.Mounts, func(m cluster.Mount) bool {
 		if !m.Fresh {
 			return false
@@ -180,8 +181,8 @@ func (a *assigner) writtenSince(x mesh.Assignment) bool {
 	})
 }
 
-// oneOff is an assignment beside the app's formation.
-func (a *assigner) oneOff(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
+// OneOff is an assignment beside the app's formation.
+func (a *Assigner) OneOff(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(a.Store.State()) // the release may have come with a link
@@ -195,7 +196,7 @@ func (a *assigner) oneOff(rel *cluster.Release, t cluster.ProcessType, slot int,
 
 // assignment is one replica with its environment: the release's config, then what
 // the platform says.
-func (a *assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
+func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version, Image: rel.Image, Process: process}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"testing"
@@ -13,7 +13,7 @@ import (
 func TestLeaseOfWhoLedBefore(t *testing.T) {
 	now := time.Now()
 	begun := tenureStart{at: now, predecessor: "old", heard: now.Add(-600 * time.Millisecond)}
-	f := &fleet{alive: map[cluster.NodeID]time.Time{"back": now.Add(time.Second), "old": now.Add(-time.Hour)}}
+	f := &Fleet{alive: map[cluster.NodeID]time.Time{"back": now.Add(time.Second), "old": now.Add(-time.Hour)}}
 	for id, want := range map[cluster.NodeID]time.Time{"old": begun.heard, "agent": now, "back": now.Add(time.Second)} {
 		if got := f.lastHeard(&cluster.Node{ID: id, State: cluster.NodeUp}, begun); !got.Equal(want) {
 			t.Errorf("%s: heard %s after the start, want %s", id, got.Sub(now), want.Sub(now))

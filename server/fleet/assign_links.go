@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"maps"
@@ -18,7 +18,7 @@ type appLinks struct {
 }
 
 // takeLinks takes over the links of all apps, and tells the hosts of those whose links changed.
-func (a *assigner) takeLinks() {
+func (a *Assigner) takeLinks() {
 	now := map[cluster.AppName]appLinks{}
 	for app := range a.state.Apps() {
 		for _, l := range app.AllLinks() {
@@ -51,7 +51,7 @@ func (a *assigner) takeLinks() {
 
 // linkHosts lists the hosts that are to run replicas that links lead to. Health is left to each
 // host, which knows it without a server.
-func (a *assigner) linkHosts(from, to *cluster.App) []mesh.LinkHost {
+func (a *Assigner) linkHosts(from, to *cluster.App) []mesh.LinkHost {
 	s := a.shares[to.Name]
 	if s == nil || to.Holds() && from.Service == nil {
 		return nil

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"cmp"
@@ -11,19 +11,19 @@ import (
 	"paas/cluster"
 )
 
-// misfits is what the scheduler found no place for when it planned last, and why. It
+// Unplaced is what the scheduler found no place for when it planned last, and why. It
 // is memory of the leader: the next pass finds the same.
-type misfits struct {
+type Unplaced struct {
 	mu      sync.Mutex
 	index   uint64                                 // of the state that was planned for; guarded by mu
 	all     map[cluster.AppName][]cluster.Unplaced // likewise
 	changed chan struct{}                          // closed when index or all changes; likewise
 }
 
-func newMisfits() *misfits { return &misfits{changed: make(chan struct{})} }
+func newMisfits() *Unplaced { return &Unplaced{changed: make(chan struct{})} }
 
 // planned takes over what a plan says.
-func (m *misfits) planned(p *cluster.Plan) {
+func (m *Unplaced) planned(p *cluster.Plan) {
 	all := map[cluster.AppName][]cluster.Unplaced{}
 	for _, u := range p.Unplaced {
 		all[u.App] = append(all[u.App], u)
@@ -39,17 +39,17 @@ func (m *misfits) planned(p *cluster.Plan) {
 	m.changed = make(chan struct{})
 }
 
-// of returns an app's replicas without a place, and a channel that is closed when
+// Of returns an app's replicas without a place, and a channel that is closed when
 // anybody's change, or are found to be the same in a newer state: who waits for that
 // state to be planned for hears of nothing else.
-func (m *misfits) of(app cluster.AppName) ([]cluster.Unplaced, <-chan struct{}) {
+func (m *Unplaced) Of(app cluster.AppName) ([]cluster.Unplaced, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.all[app], m.changed
 }
 
-// at is the index of the state that was planned for last.
-func (m *misfits) at() uint64 {
+// Index is the index of the state that was planned for last.
+func (m *Unplaced) Index() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.index
@@ -57,8 +57,8 @@ func (m *misfits) at() uint64 {
 
 // whyNot returns why no node takes a replica in the place of a: the reasons of its own
 // slot, else those of any other of its type, which waits for the same.
-func (m *misfits) whyNot(a *cluster.Allocation) []string {
-	list, _ := m.of(a.App)
+func (m *Unplaced) whyNot(a *cluster.Allocation) []string {
+	list, _ := m.Of(a.App)
 	var reasons []string
 	for _, u := range list {
 		if u.Type == a.Type && (u.Slot == a.Slot || reasons == nil) {
@@ -68,13 +68,13 @@ func (m *misfits) whyNot(a *cluster.Allocation) []string {
 	return slices.Clone(reasons)
 }
 
-// stranded is list with the replicas that have to leave their node, too, and wait behind
+// Stranded is list with the replicas that have to leave their node, too, and wait behind
 // those of their type that found no place: the scheduler asks for few of them at a time.
-func stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) []cluster.Unplaced {
+func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) []cluster.Unplaced {
 	out := slices.Clone(list)
 	for a := range st.AllocationsOf(app) {
 		n, err := st.Node(a.Node)
-		if err != nil || !n.Draining || a.Desired != cluster.DesiredRun || !a.Live() || len(a.Mounts) > 0 || succeeded(st, a) {
+		if err != nil || !n.Draining || a.Desired != cluster.DesiredRun || !a.Live() || len(a.Mounts) > 0 || HasSuccessor(st, a) {
 			continue
 		}
 		same := func(u cluster.Unplaced) bool { return u.Type == a.Type && u.Slot == a.Slot }
@@ -89,8 +89,8 @@ func stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) [
 	return out
 }
 
-// succeeded reports whether another replica comes or is in the slot of a.
-func succeeded(st *cluster.State, a *cluster.Allocation) bool {
+// HasSuccessor reports whether another replica comes or is in the slot of a.
+func HasSuccessor(st *cluster.State, a *cluster.Allocation) bool {
 	for o := range st.AllocationsOf(a.App) {
 		if o.Type == a.Type && o.Slot == a.Slot && o.Attempt > a.Attempt && o.Desired == cluster.DesiredRun && o.Live() {
 			return true

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"context"
@@ -12,9 +12,9 @@ import (
 	"paas/wait"
 )
 
-// spaces is how full the nodes' file systems are, as their agents last said: memory
+// Spaces is how full the nodes' file systems are, as their agents last said: memory
 // of the leader, and on other servers of their own host.
-type spaces struct {
+type Spaces struct {
 	self cluster.NodeID
 	// changed has capacity 1: a level changed. Sent by measured, received by the diskWatch.
 	changed chan struct{}
@@ -24,12 +24,12 @@ type spaces struct {
 	nodes map[cluster.NodeID][]cluster.Space // judged; values are never changed; guarded by mu
 }
 
-func newSpaces(self cluster.NodeID) *spaces {
-	return &spaces{self: self, changed: make(chan struct{}, 1), here: make(chan struct{}, 1), nodes: map[cluster.NodeID][]cluster.Space{}}
+func newSpaces(self cluster.NodeID) *Spaces {
+	return &Spaces{self: self, changed: make(chan struct{}, 1), here: make(chan struct{}, 1), nodes: map[cluster.NodeID][]cluster.Space{}}
 }
 
-// measured takes a node's news and judges it.
-func (s *spaces) measured(node cluster.NodeID, news []cluster.Space) {
+// Record takes a node's news and judges it.
+func (s *Spaces) Record(node cluster.NodeID, news []cluster.Space) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	judged, changed := cluster.JudgeSpaces(s.nodes[node], news)
@@ -42,16 +42,16 @@ func (s *spaces) measured(node cluster.NodeID, news []cluster.Space) {
 	}
 }
 
-// of returns a node's file systems; nil when nothing is known of them.
-func (s *spaces) of(node cluster.NodeID) []cluster.Space {
+// Of returns a node's file systems; nil when nothing is known of them.
+func (s *Spaces) Of(node cluster.NodeID) []cluster.Space {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.nodes[node]
 }
 
 // worst returns a node's fullest file system, by level.
-func (s *spaces) worst(node cluster.NodeID) (worst cluster.Space) {
-	for _, x := range s.of(node) {
+func (s *Spaces) worst(node cluster.NodeID) (worst cluster.Space) {
+	for _, x := range s.Of(node) {
 		if worst.Path == "" || x.Level > worst.Level || x.Level == worst.Level && x.Percent() > worst.Percent() {
 			worst = x
 		}
@@ -66,8 +66,8 @@ const codeDiskFull = "disk_full"
 // be told from others', so that only people may drop it.
 const freeSpace = "free some space on it: docker builder prune drops build caches, docker system df shows what is large;\nit goes on by itself then"
 
-// room refuses what writes much while a file system of the node that builds is full.
-func (s *spaces) room(node cluster.NodeID, name string) error {
+// CheckRoom refuses what writes much while a file system of the node that builds is full.
+func (s *Spaces) CheckRoom(node cluster.NodeID, name string) error {
 	worst := s.worst(node)
 	if worst.Level != cluster.SpaceFull {
 		return nil
@@ -86,7 +86,7 @@ const (
 // diskWatch tells of disks that fill and of those that were freed, once each.
 type diskWatch struct {
 	*control.Plane
-	spaces *spaces
+	spaces *Spaces
 }
 
 // spaceKey is one file system of one node.
@@ -122,7 +122,7 @@ func (w *diskWatch) Run(ctx context.Context) error {
 // first, then builds, volumes never. It needs no leader.
 type ownDisk struct {
 	*control.Plane
-	spaces *spaces
+	spaces *Spaces
 	// stop ends the builds under way here; trim drops what can be made again.
 	stop func(cause *cluster.Error)
 	trim func(ctx context.Context) error
@@ -171,7 +171,7 @@ func (w *ownDisk) stopped(s cluster.Space) *cluster.Error {
 // full may take no record: then that is tried again.
 func (w *diskWatch) tell(ctx context.Context, told map[spaceKey]toldLevels) error {
 	for n := range w.Store.State().Nodes() {
-		for _, s := range w.spaces.of(n.ID) {
+		for _, s := range w.spaces.Of(n.ID) {
 			key := spaceKey{n.ID, s.Path}
 			known := told[key]
 			if s.Level != known.logged {

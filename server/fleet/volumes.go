@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"maps"
@@ -12,17 +12,17 @@ import (
 	"paas/server/control"
 )
 
-// volumeReports holds the lists of volumes that nodes have reported to the leader. The zero value is ready for use,
+// VolumeReports holds the lists of volumes that nodes have reported to the leader. The zero value is ready for use,
 // and it is safe for concurrent use.
-type volumeReports struct {
+type VolumeReports struct {
 	mu      sync.Mutex
 	reports map[cluster.NodeID]*mesh.VolumeReport // a report is never changed
 	filled  map[cluster.VolumeID]time.Time        // when recent copies were complete
 }
 
-// knownHoldings is like Holdings, but leaves out nodes whose engine does not respond.
-func (m *volumeReports) knownHoldings(st *cluster.State) scheduler.Holdings {
-	all := m.holdings(st)
+// KnownHoldings is like Holdings, but leaves out nodes whose engine does not respond.
+func (m *VolumeReports) KnownHoldings(st *cluster.State) scheduler.Holdings {
+	all := m.Holdings(st)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	maps.DeleteFunc(all, func(id cluster.NodeID, _ []cluster.HeldVolume) bool {
@@ -32,7 +32,7 @@ func (m *volumeReports) knownHoldings(st *cluster.State) scheduler.Holdings {
 }
 
 // heard stores a report. nil drops the last one, for a node that begins a new session.
-func (m *volumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
+func (m *VolumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reports == nil {
@@ -44,7 +44,7 @@ func (m *volumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 }
 
 // removed drops destroyed volumes from a node's report, or they would be orphans until its next one.
-func (m *volumeReports) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
+func (m *VolumeReports) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, v := range st.DestroyedOn(node) {
@@ -57,14 +57,14 @@ func (m *volumeReports) removed(st *cluster.State, node cluster.NodeID, gone []c
 }
 
 // forget drops the reports of an earlier tenure.
-func (m *volumeReports) forget() {
+func (m *VolumeReports) forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	clear(m.reports)
 }
 
-// holdings returns the reports of members. A node whose engine does not respond counts as holding nothing.
-func (m *volumeReports) holdings(st *cluster.State) scheduler.Holdings {
+// Holdings returns the reports of members. A node whose engine does not respond counts as holding nothing.
+func (m *VolumeReports) Holdings(st *cluster.State) scheduler.Holdings {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	maps.DeleteFunc(m.reports, func(id cluster.NodeID, _ *mesh.VolumeReport) bool { return st.WasRemoved(id) })
@@ -78,8 +78,8 @@ func (m *volumeReports) holdings(st *cluster.State) scheduler.Holdings {
 // reportDelay is the time that a node may take to report a volume that a copy has just filled.
 const reportDelay = 30 * time.Second
 
-// noteFilled records that a copy into a volume is complete, so that an older report does not make it look lost.
-func (m *volumeReports) noteFilled(id cluster.VolumeID) {
+// NoteFilled records that a copy into a volume is complete, so that an older report does not make it look lost.
+func (m *VolumeReports) NoteFilled(id cluster.VolumeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.filled == nil {
@@ -89,8 +89,8 @@ func (m *volumeReports) noteFilled(id cluster.VolumeID) {
 	m.filled[id] = time.Now()
 }
 
-// missing reports whether the node of a written volume has said that it lacks the data.
-func (m *volumeReports) missing(st *cluster.State, v *cluster.Volume) bool {
+// Missing reports whether the node of a written volume has said that it lacks the data.
+func (m *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	m.mu.Lock()
 	r, filled := m.reports[v.Node], m.filled[v.ID]
 	m.mu.Unlock()
@@ -103,11 +103,11 @@ func (m *volumeReports) missing(st *cluster.State, v *cluster.Volume) bool {
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
-func (m *volumeReports) readings(st *cluster.State) (all []cluster.Reading) {
+func (m *VolumeReports) readings(st *cluster.State) (all []cluster.Reading) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
 			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
-			r.Add(cluster.MetricVolumeMissing, control.BoolValue(m.missing(st, v)))
+			r.Add(cluster.MetricVolumeMissing, control.BoolValue(m.Missing(st, v)))
 			all = append(all, r)
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 // nodeService implements api.NodeService.
 type nodeService struct {
 	*control.Plane
-	fleet *fleet
+	fleet *Fleet
 }
 
 // Nodes implements api.NodeService: by name.
@@ -48,7 +48,7 @@ func (s *nodeService) info(n *cluster.Node) api.NodeInfo {
 	leader, led := s.Store.Leader()
 	known := *n
 	known.State = s.NodeState(n)
-	return api.NodeInfo{Node: known, Leader: led && n.ID == leader, LastHeard: s.fleet.heardAt(n.ID), Space: s.fleet.spaces.of(n.ID)}
+	return api.NodeInfo{Node: known, Leader: led && n.ID == leader, LastHeard: s.fleet.LastHeartbeat(n.ID), Space: s.fleet.spaces.Of(n.ID)}
 }
 
 // reserve adds what a live allocation takes of its node.
@@ -83,7 +83,7 @@ func (s *nodeService) Node(ctx context.Context, ref string) (*api.NodeDetail, er
 func (s *nodeService) detail(st *cluster.State, n *cluster.Node) *api.NodeDetail {
 	d := &api.NodeDetail{NodeInfo: s.info(n), AllLabels: n.AllLabels(), Replicas: []api.NodeReplica{}}
 	if n.Router {
-		d.RouterIndex = s.fleet.statuses()[n.ID].Index
+		d.RouterIndex = s.fleet.RouterStatuses()[n.ID].Index
 	}
 	for _, a := range st.AllocationsOn(n.ID) {
 		if !a.Live() {
@@ -209,7 +209,7 @@ type drainWatch struct {
 func (w *drainWatch) run(ctx context.Context) error {
 	for {
 		st := w.Store.State()
-		_, changed := w.fleet.misfits.of("")
+		_, changed := w.fleet.misfits.Of("")
 		n, err := st.Node(w.id)
 		if err != nil {
 			w.r.Done("The node was removed", nil)
@@ -224,7 +224,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			w.end(n)
 			return nil
 		}
-		if w.fleet.misfits.at() == st.Index() && stuck(st, d) {
+		if w.fleet.misfits.Index() == st.Index() && stuck(st, d) {
 			return unmoved(st, d)
 		}
 		select {

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"testing"
@@ -23,7 +23,7 @@ func TestMisfitsTellThatTheyAreTheSame(t *testing.T) {
 		{"the same in a newer state", plan(2, "blog"), true},
 		{"others", plan(2, "shop"), true},
 	} {
-		_, changed := m.of("blog")
+		_, changed := m.Of("blog")
 		m.planned(c.plan)
 		woken := false
 		select {
@@ -31,8 +31,8 @@ func TestMisfitsTellThatTheyAreTheSame(t *testing.T) {
 			woken = true
 		default:
 		}
-		if woken != c.news || m.at() != c.plan.Index {
-			t.Errorf("%s: woken %v, at %d", c.name, woken, m.at())
+		if woken != c.news || m.Index() != c.plan.Index {
+			t.Errorf("%s: woken %v, at %d", c.name, woken, m.Index())
 		}
 	}
 }

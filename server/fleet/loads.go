@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"maps"
@@ -24,9 +24,9 @@ const (
 	trafficStep = 500 * time.Millisecond
 )
 
-// loads keeps what hosts measured during calmTime. It is the leader's memory: a new one
+// Loads keeps what hosts measured during calmTime. It is the leader's memory: a new one
 // begins without.
-type loads struct {
+type Loads struct {
 	mu       sync.Mutex
 	since    time.Time // when the first host was heard; zero: none was
 	hosts    map[cluster.NodeID][]measurement[hostLoad]
@@ -56,14 +56,15 @@ type traffic struct {
 // hostLoad says how busy a machine is, in percent.
 type hostLoad struct{ cpu, memory float64 }
 
-func newLoads() *loads {
-	l := &loads{held: make(chan struct{}, 1)}
+// NewLoads returns Loads without samples.
+func NewLoads() *Loads {
+	l := &Loads{held: make(chan struct{}, 1)}
 	l.forget()
 	return l
 }
 
 // forget drops everything: it was said to another leader's term.
-func (l *loads) forget() {
+func (l *Loads) forget() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.since, l.busy = time.Time{}, map[cluster.NodeID]bool{}
@@ -73,8 +74,8 @@ func (l *loads) forget() {
 	l.waiting = map[cluster.NodeID]waiting{}
 }
 
-// heard takes what a host measured.
-func (l *loads) heard(node cluster.NodeID, u *cluster.Usage, now time.Time) {
+// Record takes what a host measured.
+func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 	if u.For <= 0 {
 		return // rates of no time mean nothing
 	}
@@ -138,8 +139,8 @@ func over[T any](all []measurement[T], now time.Time, d time.Duration, value fun
 	return sum / max(measured, d.Seconds())
 }
 
-// sweep drops what nothing was heard of for calmTime.
-func (l *loads) sweep(now time.Time) {
+// Sweep drops what nothing was heard of for calmTime.
+func (l *Loads) Sweep(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	drop(l.hosts, now)
@@ -156,9 +157,9 @@ func drop[K comparable, T any](all map[K][]measurement[T], now time.Time) {
 	}
 }
 
-// of returns what a process type carries: its calm load, or where that rises steeply the
+// Of returns what a process type carries: its calm load, or where that rises steeply the
 // quick one. Its traffic is that of the routers that were heard.
-func (l *loads) of(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
+func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	calm, quick := l.during(calmTime, st, app, t, p, now), l.during(quickTime, st, app, t, p, now)
@@ -178,7 +179,7 @@ func (l *loads) of(st *cluster.State, app cluster.AppName, t cluster.ProcessType
 }
 
 // during returns the mean load of the last d.
-func (l *loads) during(d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
+func (l *Loads) during(d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
 	d = min(d, now.Sub(l.since)+time.Second) // a new leader has heard less
 	out := scheduler.Load{}
 	each := float64(1000) // one processor
@@ -231,7 +232,7 @@ const (
 )
 
 // busyHosts are those that have had too much to do for calmTime.
-func (l *loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
+func (l *Loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id, all := range l.hosts {
@@ -247,7 +248,7 @@ func (l *loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
 }
 
 // busyness is the mean of what these hosts' processors did; NaN if none was heard.
-func (l *loads) busyness(hosts map[cluster.NodeID]bool, now time.Time, d time.Duration) float64 {
+func (l *Loads) busyness(hosts map[cluster.NodeID]bool, now time.Time, d time.Duration) float64 {
 	sum, n := 0.0, 0
 	for id := range hosts {
 		for _, m := range recent(l.hosts[id], now, d) {
@@ -257,9 +258,9 @@ func (l *loads) busyness(hosts map[cluster.NodeID]bool, now time.Time, d time.Du
 	return sum / float64(n)
 }
 
-// hearsRouters reports whether every router that serves has told what it does. Without that
+// HearsRouters reports whether every router that serves has told what it does. Without that
 // nothing is known of the traffic of any app.
-func (l *loads) hearsRouters(st *cluster.State, now time.Time) bool {
+func (l *Loads) HearsRouters(st *cluster.State, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for n := range st.Nodes() {
@@ -271,7 +272,7 @@ func (l *loads) hearsRouters(st *cluster.State, now time.Time) bool {
 }
 
 // sent sums up what routers sent to an app.
-func (l *loads) sent(app cluster.AppName, now time.Time, d time.Duration) (perSecond, inFlight float64, p95 time.Duration) {
+func (l *Loads) sent(app cluster.AppName, now time.Time, d time.Duration) (perSecond, inFlight float64, p95 time.Duration) {
 	var latencies cluster.Latencies
 	for _, m := range recent(l.traffic[app], now, d) {
 		perSecond += m.is.requests / d.Seconds()

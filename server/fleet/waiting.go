@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"slices"
@@ -15,8 +15,8 @@ type waiting struct {
 	apps []cluster.AppName
 }
 
-// recordWaiting takes of which apps a router holds requests now.
-func (l *loads) recordWaiting(router cluster.NodeID, apps []cluster.AppName, now time.Time) {
+// RecordWaiting takes of which apps a router holds requests now.
+func (l *Loads) RecordWaiting(router cluster.NodeID, apps []cluster.AppName, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if len(apps) == 0 {
@@ -27,9 +27,9 @@ func (l *loads) recordWaiting(router cluster.NodeID, apps []cluster.AppName, now
 	wait.Notify(l.held)
 }
 
-// calls returns what routers told of the requests to an app. Those of a host that fell
+// Calls returns what routers told of the requests to an app. Those of a host that fell
 // silent are gone.
-func (l *loads) calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
+func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for router, w := range l.waiting {
@@ -48,4 +48,4 @@ func (l *loads) calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
 }
 
 // Held returns a channel that receives when a router begins to hold requests for a sleeping app.
-func (l *loads) Held() <-chan struct{} { return l.held }
+func (l *Loads) Held() <-chan struct{} { return l.held }

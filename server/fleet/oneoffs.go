@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"slices"
@@ -8,17 +8,17 @@ import (
 	"paas/scheduler"
 )
 
-// oneOffs is what runs for callers of this server right now. It is memory alone: a
+// OneOffs is what runs for callers of this server right now. It is memory alone: a
 // one-off process ends with the connection to the server that it was started by.
-type oneOffs struct {
+type OneOffs struct {
 	mu      sync.Mutex
 	running []*scheduler.OneOff // guarded by mu
 	ended   chan struct{}       // closed when one of running ends; guarded by mu
 }
 
-// place finds a node with room beside what runs, and takes the room. end gives it
+// Place finds a node with room beside what runs, and takes the room. end gives it
 // back; it is nil if there is an error.
-func (o *oneOffs) place(st *cluster.State, process cluster.Process, arch string) (node cluster.NodeID, end func(), err error) {
+func (o *OneOffs) Place(st *cluster.State, process cluster.Process, arch string) (node cluster.NodeID, end func(), err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	var running []scheduler.OneOff
@@ -45,15 +45,15 @@ func (o *oneOffs) place(st *cluster.State, process cluster.Process, arch string)
 	}, nil
 }
 
-// next returns a channel that is closed when a running process ends; nil if none runs.
-func (o *oneOffs) next() <-chan struct{} {
+// Next returns a channel that is closed when a running process ends; nil if none runs.
+func (o *OneOffs) Next() <-chan struct{} {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.ended
 }
 
 // on is how many one-off processes run on a node.
-func (o *oneOffs) on(node cluster.NodeID) int {
+func (o *OneOffs) on(node cluster.NodeID) int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	n := 0

@@ -1,4 +1,4 @@
-package server
+package fleet
 
 import (
 	"fmt"
@@ -19,7 +19,7 @@ func TestANewLeaderWaitsForTheAgentsEvidence(t *testing.T) {
 		took := func(id cluster.AllocationID, want int) time.Duration {
 			t.Helper()
 			begun := time.Now()
-			if got := e.of(t.Context(), "n1", id); len(got) != want {
+			if got := e.Of(t.Context(), "n1", id); len(got) != want {
 				t.Errorf("last words of %s: %q", id, got)
 			}
 			return time.Since(begun)
@@ -51,10 +51,10 @@ func TestEvidenceIsBounded(t *testing.T) {
 	if len(e.lines) != evidenceKept || len(e.order) != evidenceKept {
 		t.Errorf("%d and %d are kept", len(e.lines), len(e.order))
 	}
-	if got := e.of(t.Context(), "n1", allocationID(2*evidenceKept-1)); len(got) != evidenceTold {
+	if got := e.Of(t.Context(), "n1", allocationID(2*evidenceKept-1)); len(got) != CrashLogLines {
 		t.Errorf("%d lines are told", len(got))
 	}
-	if got := e.of(t.Context(), "n1", allocationID(0)); len(got) != 0 {
+	if got := e.Of(t.Context(), "n1", allocationID(0)); len(got) != 0 {
 		t.Errorf("the oldest is still there: %d lines", len(got))
 	}
 }
