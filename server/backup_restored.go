@@ -10,6 +10,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/auth"
 	"paas/store"
 )
 
@@ -65,8 +66,8 @@ func asBackupFile(ctx context.Context, h backupHead, st *cluster.State, rest fun
 func asRestored(st *cluster.State, now time.Time) *cluster.State {
 	d := st.Draft(st.Index())
 	_, id, hash := identity.NewToken() // its secret is discarded
-	d.PutToken(cluster.Token{ID: id, Hash: hash, Name: restoreLogin, Scope: cluster.ScopeAdmin, Once: true, CreatedAt: now,
-		CreatedBy: "paas", ExpiresAt: now.Add(onceLife)})
+	d.PutToken(cluster.Token{ID: id, Hash: hash, Name: auth.RestoreLogin, Scope: cluster.ScopeAdmin, Once: true, CreatedAt: now,
+		CreatedBy: "paas", ExpiresAt: now.Add(auth.OneTimeLifetime)})
 	if found := st.BackupSettings(); found != nil {
 		settings := *found
 		settings.RestoredAt = now.Truncate(time.Millisecond)

@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/archive"
+	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/fleet"
 )
@@ -33,7 +34,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		return err
 	}
 	passwords := identity.NewPasswords()
-	s.auth = newAuth(p, authConfig{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
+	s.auth = auth.New(p, auth.Config{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
 	runner := newRuns(p, runsConfig{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.data = newDatabases(p, databaseConfig{Deployer: deployer, Sessions: sessions, Peers: s.peers,
 		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name, CopyPatience: c.copyPatience,

@@ -10,6 +10,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/auth"
 	"paas/server/control"
 	"paas/store/command"
 )
@@ -46,7 +47,7 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 		in.TTL = defaultJoinLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxJoinLife {
-		return nil, cluster.Invalid("ttl", "a join string cannot last %s", inDays(in.TTL)).Because("it lasts 1 minute to 7 days").
+		return nil, cluster.Invalid("ttl", "a join string cannot last %s", auth.InDays(in.TTL)).Because("it lasts 1 minute to 7 days").
 			WithHint("name another time: paas join create --ttl 1d")
 	}
 	return s.create(ctx, in)

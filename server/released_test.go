@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/scripts/released"
 	"paas/server/archive"
+	"paas/server/auth"
 	"paas/server/control"
 	"paas/store"
 )
@@ -77,7 +78,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 		}
 	}
 	p, all := st.Provider(), st.Snapshot()
-	opens(p.ClientSecret, providerPurpose(p.Issuer), "provider-secret")
+	opens(p.ClientSecret, auth.ProviderPurpose(p.Issuer), "provider-secret")
 	opens(all.Drains[0].Target, drainPurpose(all.Drains[0].Name), "X-Team")
 	opens(all.AlertTargets[0].Access, targetPurpose("ops"), "/alerts")
 	opens(all.Certificates[0].Key, certificatePurpose(all.Certificates[0].ID), "PRIVATE KEY")

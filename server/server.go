@@ -16,6 +16,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/auth"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/server/git"
@@ -39,7 +40,7 @@ type Server struct {
 	layout    layout
 	book      *control.AddressBook
 	fleet     *fleet.Fleet
-	auth      *authService
+	auth      *auth.Service
 	observer  *observer
 	data      *databaseService
 	git       *gitServer

@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"cmp"
@@ -12,8 +12,8 @@ import (
 	"paas/store/command"
 )
 
-// providerPurpose binds a client's secret to the provider that it is for.
-func providerPurpose(issuer string) string { return "provider/" + issuer }
+// ProviderPurpose binds a client's secret to the provider that it is for.
+func ProviderPurpose(issuer string) string { return "provider/" + issuer }
 
 // Provider implements api.ProviderService.
 func (s *peopleService) Provider(ctx context.Context) (*api.ProviderInfo, error) {
@@ -90,7 +90,7 @@ func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*a
 	old := st.Provider()
 	switch {
 	case in.ClientSecret != "":
-		if p.ClientSecret, err = s.Sealer.Seal([]byte(in.ClientSecret.Reveal()), providerPurpose(p.Issuer)); err != nil {
+		if p.ClientSecret, err = s.Sealer.Seal([]byte(in.ClientSecret.Reveal()), ProviderPurpose(p.Issuer)); err != nil {
 			return nil, err
 		}
 	case old != nil && old.Issuer == p.Issuer && old.ClientID == p.ClientID:

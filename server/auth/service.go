@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"context"
@@ -10,26 +10,26 @@ import (
 	"paas/server/signin"
 )
 
-// authConfig configures a Service.
-type authConfig struct {
+// Config configures a Service.
+type Config struct {
 	// Passwords hashes and checks passwords, a limited number at a time.
 	Passwords *identity.Passwords
 	// HTTPSPort is the router's port in the addresses to which an identity provider returns users.
 	HTTPSPort int
 }
 
-// authService authenticates requests, and manages users, tokens and sessions.
-type authService struct{ users *peopleService }
+// Service authenticates requests, and manages users, tokens and sessions.
+type Service struct{ users *peopleService }
 
-// newAuth returns a Service. It starts nothing.
-func newAuth(p *control.Plane, c authConfig) *authService {
-	return &authService{&peopleService{
+// New returns a Service. It starts nothing.
+func New(p *control.Plane, c Config) *Service {
+	return &Service{&peopleService{
 		tokenService: &tokenService{p}, passwords: c.Passwords, provider: signin.New(p.Guard(true)), httpsPort: c.HTTPSPort,
 	}}
 }
 
 // Part returns the loop that removes expired tokens, and the API services for users and tokens.
-func (a *authService) Part() control.Part {
+func (a *Service) Part() control.Part {
 	u := a.users
 	return control.Part{
 		Leading: []control.Loop{{Name: "expired tokens", Run: u.forget}},
@@ -42,21 +42,21 @@ func (a *authService) Part() control.Part {
 }
 
 // Authenticate returns the actor of a bearer token, or an error of KindUnauthenticated.
-func (a *authService) Authenticate(ctx context.Context, bearer string) (api.Actor, error) {
+func (a *Service) Authenticate(ctx context.Context, bearer string) (api.Actor, error) {
 	return a.users.authenticate(ctx, bearer)
 }
 
 // NewAdminToken creates an admin token that does not expire.
-func (a *authService) NewAdminToken(ctx context.Context, name string) (string, error) {
+func (a *Service) NewAdminToken(ctx context.Context, name string) (string, error) {
 	return a.users.admin(ctx, name)
 }
 
 // OneTimeToken creates a one-time login for the first admin. It returns "" if there is an admin already.
-func (a *authService) OneTimeToken(ctx context.Context) (string, error) { return a.users.once(ctx) }
+func (a *Service) OneTimeToken(ctx context.Context) (string, error) { return a.users.once(ctx) }
 
 // LoginLink creates a URL that opens the dashboard once, as an admin.
-func (a *authService) LoginLink(ctx context.Context) (string, error) {
-	link, err := a.users.link(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, onceLife)
+func (a *Service) LoginLink(ctx context.Context) (string, error) {
+	link, err := a.users.link(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, OneTimeLifetime)
 	if err != nil {
 		return "", err
 	}

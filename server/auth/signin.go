@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"context"
@@ -79,7 +79,7 @@ func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (
 	}
 	secret := ""
 	if len(p.ClientSecret.Box) > 0 {
-		plain, err := s.Sealer.Open(p.ClientSecret, providerPurpose(p.Issuer))
+		plain, err := s.Sealer.Open(p.ClientSecret, ProviderPurpose(p.Issuer))
 		if err != nil {
 			return nil, err
 		}

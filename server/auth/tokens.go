@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"context"
@@ -18,8 +18,8 @@ import (
 const (
 	defaultTokenLife = 90 * 24 * time.Hour
 	maxTokenLife     = 366 * 24 * time.Hour
-	// onceLife is how long a one-time login on the console is good for.
-	onceLife = 24 * time.Hour
+	// OneTimeLifetime is how long a one-time login on the console is good for.
+	OneTimeLifetime = 24 * time.Hour
 	// A link to the dashboard works once within linkLife. A browser stays logged in for
 	// sessionLife.
 	linkLife, sessionLife = 10 * time.Minute, 30 * 24 * time.Hour
@@ -45,7 +45,7 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 		in.TTL = defaultTokenLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxTokenLife {
-		return nil, cluster.Invalid("ttl", "a token cannot last %s", inDays(in.TTL)).Because("it lasts 1 minute to 366 days").
+		return nil, cluster.Invalid("ttl", "a token cannot last %s", InDays(in.TTL)).Because("it lasts 1 minute to 366 days").
 			WithHint("name a shorter time: paas token create NAME --ttl 366d")
 	}
 	st, err := s.ReadState(ctx)
@@ -71,8 +71,8 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 	return s.create(ctx, t)
 }
 
-// inDays is a duration as people ask for it: in whole days where it is some.
-func inDays(d time.Duration) string {
+// InDays is a duration as people ask for it: in whole days where it is some.
+func InDays(d time.Duration) string {
 	const day = 24 * time.Hour
 	if d < day || d%day != 0 {
 		return d.String()
@@ -172,12 +172,12 @@ func (s *tokenService) once(ctx context.Context) (string, error) {
 	now := time.Now().UTC()
 	name := "first login"
 	if awaitsRestoreLogin(st) {
-		name = restoreLogin
+		name = RestoreLogin
 	} else if reachable(st, now) {
 		return "", nil
 	}
 	t, err := s.create(ctx, cluster.Token{Name: name, Scope: cluster.ScopeAdmin, Once: true,
-		CreatedAt: now, CreatedBy: "paas", ExpiresAt: now.Add(onceLife)})
+		CreatedAt: now, CreatedBy: "paas", ExpiresAt: now.Add(OneTimeLifetime)})
 	if err != nil {
 		return "", err
 	}
@@ -232,13 +232,13 @@ func forgettable(st *cluster.State, at time.Time) (ids []cluster.TokenID) {
 	return ids
 }
 
-// restoreLogin names the one-time token of a restored cluster. Until it is used, each start prints a new one.
-const restoreLogin = "login after restore"
+// RestoreLogin names the one-time token of a restored cluster. Until it is used, each start prints a new one.
+const RestoreLogin = "login after restore"
 
 // awaitsRestoreLogin reports whether the login of a restored cluster is still unused.
 func awaitsRestoreLogin(st *cluster.State) bool {
 	for t := range st.Tokens() {
-		if t.Once && t.User == "" && t.Name == restoreLogin && t.CreatedBy == "paas" {
+		if t.Once && t.User == "" && t.Name == RestoreLogin && t.CreatedBy == "paas" {
 			return true
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package auth
 
 import (
 	"testing"
@@ -34,7 +34,7 @@ func TestCallerGrantsNoMoreThanItHas(t *testing.T) {
 func TestNoTokenIsCheckedBeforeTheServerHasCaughtUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		caughtUp := make(chan struct{})
-		s := newAuth(controltest.NewWith(t, control.Config{CaughtUp: caughtUp}), authConfig{})
+		s := New(controltest.NewWith(t, control.Config{CaughtUp: caughtUp}), Config{})
 		token, err := s.NewAdminToken(t.Context(), "tester")
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +56,7 @@ func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 		token := cluster.Token{ID: "000000000001", Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead,
 			ExpiresAt: time.Now().Add(-expiredKept + 2*time.Hour)}
 		controltest.Propose(t, p, command.CreateToken{By: command.By{Actor: "tester", At: token.ExpiresAt.Add(-time.Hour)}, Token: token})
-		controltest.Run(t, newAuth(p, authConfig{}).Part().Leading...)
+		controltest.Run(t, New(p, Config{}).Part().Leading...)
 		synctest.Wait()
 		if _, err := p.Store.State().Token(token.ID); err != nil {
 			t.Errorf("the token was removed too early: %v", err)
@@ -119,7 +119,7 @@ func TestProvidersForAnybody(t *testing.T) {
 
 func TestALifeInDaysIsToldInDays(t *testing.T) {
 	for d, want := range map[time.Duration]string{900 * 24 * time.Hour: "900 days", 36 * time.Hour: "36h0m0s", time.Second: "1s"} {
-		if got := inDays(d); got != want {
+		if got := InDays(d); got != want {
 			t.Errorf("%d: %s, want %s", d, got, want)
 		}
 	}
