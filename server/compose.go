@@ -10,6 +10,7 @@ import (
 	"paas/identity"
 	"paas/server/archive"
 	"paas/server/auth"
+	"paas/server/certs"
 	"paas/server/control"
 	"paas/server/fleet"
 )
@@ -60,7 +61,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 }
 
 // composeNodes builds the features that the sessions of agents talk to.
-func (s *Server) composeNodes(c Config) (domains *certManager, sessions *mesh.SessionServer, err error) {
+func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.SessionServer, err error) {
 	stores, err := c.stores(s.layout)
 	if err != nil {
 		return nil, nil, err
@@ -71,7 +72,7 @@ func (s *Server) composeNodes(c Config) (domains *certManager, sessions *mesh.Se
 		return nil, nil, err
 	}
 	s.fleet = fleet.New(s.Plane, fleet.Config{Welcome: s.welcome, Samples: s.observer.AddSamples})
-	domains = newCertManager(s.Plane, certConfig{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
+	domains = certs.New(s.Plane, certs.Config{ACME: c.ACME, Asker: c.asker, HTTPSPort: c.PublicHTTPS,
 		Edge: s.trust.edge, Routes: s.fleet.Assigner().Routes})
 	sessions = mesh.NewSessionServer(mesh.SessionServerConfig{
 		Events: s.fleet, Calls: domains.RouterCalls(), Sign: s.joins.renew, Logger: c.Logger,

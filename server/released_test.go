@@ -17,6 +17,7 @@ import (
 	"paas/scripts/released"
 	"paas/server/archive"
 	"paas/server/auth"
+	"paas/server/certs"
 	"paas/server/control"
 	"paas/store"
 )
@@ -81,7 +82,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 	opens(p.ClientSecret, auth.ProviderPurpose(p.Issuer), "provider-secret")
 	opens(all.Drains[0].Target, drainPurpose(all.Drains[0].Name), "X-Team")
 	opens(all.AlertTargets[0].Access, targetPurpose("ops"), "/alerts")
-	opens(all.Certificates[0].Key, certificatePurpose(all.Certificates[0].ID), "PRIVATE KEY")
+	opens(all.Certificates[0].Key, certs.CertificatePurpose(all.Certificates[0].ID), "PRIVATE KEY")
 	kv, err := st.App("kv")
 	shop, err2 := st.App("shop")
 	if err := errors.Join(err, err2); err != nil {

@@ -1,4 +1,4 @@
-package server
+package certs
 
 import (
 	"cmp"
@@ -14,7 +14,7 @@ import (
 )
 
 // domainService implements api.DomainService.
-type domainService struct{ *certManager }
+type domainService struct{ *Manager }
 
 // Domains implements api.DomainService.
 func (s *domainService) Domains(ctx context.Context, name cluster.AppName) ([]api.DomainInfo, error) {

@@ -1,4 +1,4 @@
-package server
+package certs
 
 import (
 	"context"
@@ -26,7 +26,7 @@ const (
 // wildcards orders one certificate for all names directly under the apps' domain, and renews it.
 // Routers serve it as they serve uploaded ones.
 type wildcards struct {
-	*certManager
+	*Manager
 	// window is the time in which the authority wants the certificate called of renewed.
 	window acme.RenewalInfo
 	of     cluster.CertificateID
@@ -53,7 +53,7 @@ func (w *wildcards) Run(ctx context.Context) error {
 // wildcardDue returns when the wildcard certificate is ordered next; zero if it never is: there is no
 // account, or an operator uploaded one. selected is the time that the authority wants for the renewal;
 // zero if it is not known.
-func (c *certManager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
+func (c *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 	host := wildcardOf(st)
 	old := st.Coverage()[host]
 	if st.DNSAccount() == nil || host == "" || c.cfg.ACME.Directory == "" || old != nil && !old.Ordered {
@@ -181,7 +181,7 @@ func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.H
 		return err
 	}
 	up.Ordered = true
-	if up.Key, err = w.Sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
+	if up.Key, err = w.Sealer.Seal(up.KeyPEM, CertificatePurpose(up.ID)); err != nil {
 		return err
 	}
 	_, err = w.Store.Propose(ctx, command.PutCertificate{By: control.Platform(), Certificate: up.Certificate})

@@ -1,4 +1,4 @@
-package server
+package certs
 
 import (
 	"context"
@@ -11,10 +11,10 @@ import (
 )
 
 // certificateService implements api.CertificateService.
-type certificateService struct{ *certManager }
+type certificateService struct{ *Manager }
 
-// certificatePurpose binds a sealed key to its certificate.
-func certificatePurpose(id cluster.CertificateID) string { return "certificate/" + string(id) }
+// CertificatePurpose binds a sealed key to its certificate.
+func CertificatePurpose(id cluster.CertificateID) string { return "certificate/" + string(id) }
 
 // Certificates implements api.CertificateService.
 func (s *certificateService) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
@@ -41,7 +41,7 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 	if err != nil {
 		return nil, err
 	}
-	if up.Key, err = s.Sealer.Seal(up.KeyPEM, certificatePurpose(up.ID)); err != nil {
+	if up.Key, err = s.Sealer.Seal(up.KeyPEM, CertificatePurpose(up.ID)); err != nil {
 		return nil, err
 	}
 	if _, err := s.Store.Propose(ctx, command.PutCertificate{By: s.By(ctx), Certificate: up.Certificate}); err != nil {
@@ -66,7 +66,7 @@ func (n *nodeCalls) uploaded(st *cluster.State, id cluster.CertificateID) ([]byt
 	if err != nil {
 		return nil, time.Time{}, err
 	}
-	key, err := n.Sealer.Open(c.Key, certificatePurpose(id))
+	key, err := n.Sealer.Open(c.Key, CertificatePurpose(id))
 	if err != nil {
 		return nil, time.Time{}, err
 	}

@@ -1,4 +1,4 @@
-package server
+package certs
 
 import (
 	"context"
@@ -94,14 +94,14 @@ func (s *domainService) limited(st *cluster.State, authority, host string, now t
 	return "", time.Time{}
 }
 
-func (s *certManager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
+func (s *Manager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
 	s.recall(st, issuance.HostKey(authority, host), &h)
 	return h
 }
 
 // recall reads what routers keep in the certificate storage; into stays as it is if
 // there is nothing that can be read.
-func (s *certManager) recall(st *cluster.State, key string, into any) {
+func (s *Manager) recall(st *cluster.State, key string, into any) {
 	f, ok := st.File(key)
 	if !ok {
 		return
@@ -116,7 +116,7 @@ func (s *certManager) recall(st *cluster.State, key string, into any) {
 }
 
 // keep writes what recall reads.
-func (s *certManager) keep(ctx context.Context, key string, value any) error {
+func (s *Manager) keep(ctx context.Context, key string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
 		return err

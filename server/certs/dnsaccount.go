@@ -1,4 +1,4 @@
-package server
+package certs
 
 import (
 	"context"
@@ -35,7 +35,7 @@ func wildcardOf(st *cluster.State) cluster.Hostname {
 }
 
 // zoneAccount opens the cluster's account at a DNS provider.
-func (c *certManager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
+func (c *Manager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
 	secret, err := c.Sealer.Open(a.Secret, dnsSecretPurpose)
 	if err != nil {
 		return nil, err
@@ -103,7 +103,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 }
 
 // newOrderKey returns the key of the account at the certificate authority, a new one if there is none.
-func (c *certManager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
+func (c *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	if old := st.DNSAccount(); old != nil {
 		return old.OrderKey, nil
 	}

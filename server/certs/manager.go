@@ -1,4 +1,4 @@
-package server
+package certs
 
 import (
 	"paas/api"
@@ -9,8 +9,8 @@ import (
 	"paas/server/control"
 )
 
-// certConfig configures a Manager.
-type certConfig struct {
+// Config configures a Manager.
+type Config struct {
 	// ACME names the public certificate authorities; its zero value means that there is none.
 	ACME mesh.ACMESettings
 	// Asker checks where a domain points. Its zero value uses the system's resolver and network.
@@ -23,20 +23,20 @@ type certConfig struct {
 	Routes func(*cluster.State) *cluster.RouteTable
 }
 
-// certManager manages domains and their certificates.
-type certManager struct {
+// Manager manages domains and their certificates.
+type Manager struct {
 	*control.Plane
-	cfg certConfig
+	cfg Config
 }
 
-// newCertManager returns a Manager. It starts nothing.
-func newCertManager(p *control.Plane, c certConfig) *certManager { return &certManager{p, c} }
+// New returns a Manager. It starts nothing.
+func New(p *control.Plane, c Config) *Manager { return &Manager{p, c} }
 
 // Part returns the loops, API services and metrics for domains and certificates.
-func (m *certManager) Part() control.Part {
+func (m *Manager) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{
-			{Name: "wildcard certificate", Run: (&wildcards{certManager: m}).Run},
+			{Name: "wildcard certificate", Run: (&wildcards{Manager: m}).Run},
 			{Name: "unused certificates", Run: newUnused(m.Plane).Run},
 		},
 		API:     func(s *api.Services) { s.Domains, s.Certificates = &domainService{m}, &certificateService{m} },
@@ -45,6 +45,6 @@ func (m *certManager) Part() control.Part {
 }
 
 // RouterCalls returns the certificate storage and the edge CA for the routers.
-func (m *certManager) RouterCalls() mesh.ServerCalls {
+func (m *Manager) RouterCalls() mesh.ServerCalls {
 	return &nodeCalls{Plane: m.Plane, edge: m.cfg.Edge, routes: m.cfg.Routes}
 }
