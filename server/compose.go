@@ -13,6 +13,7 @@ import (
 	"paas/server/certs"
 	"paas/server/control"
 	"paas/server/fleet"
+	"paas/server/observe"
 )
 
 // compose builds the features and connects them.
@@ -66,7 +67,7 @@ func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.
 	if err != nil {
 		return nil, nil, err
 	}
-	s.observer, err = newObserver(s.Plane, observeConfig{Peers: s.peers, Stores: stores, Dir: s.layout.telemetry(),
+	s.observer, err = observe.New(s.Plane, observe.Config{Peers: s.peers, Stores: stores, Dir: s.layout.telemetry(),
 		Node: func(id cluster.NodeID) (mesh.NodeCalls, error) { return sessions.Node(id) }})
 	if err != nil {
 		return nil, nil, err
@@ -132,7 +133,7 @@ func (s *Server) mount(c Config, sessions *mesh.SessionServer, services api.Serv
 	s.front = &front{
 		Plane: s.Plane, book: s.book, listener: s.listener, web: web, node: s.node.Load,
 		sessions: sessions, dialer: s.dialer, peers: s.peers, raft: s.raft, log: s.Log,
-		handler: api.Beside(pages, namingSelf(s.Self, newForwarder(s.Plane, s.book, handler, s.dialer, s.Log))),
+		handler: api.Beside(pages, observe.ResolveSelf(s.Self, newForwarder(s.Plane, s.book, handler, s.dialer, s.Log))),
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"paas/server/auth"
 	"paas/server/certs"
 	"paas/server/control"
+	"paas/server/observe"
 	"paas/store"
 )
 
@@ -80,7 +81,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 	}
 	p, all := st.Provider(), st.Snapshot()
 	opens(p.ClientSecret, auth.ProviderPurpose(p.Issuer), "provider-secret")
-	opens(all.Drains[0].Target, drainPurpose(all.Drains[0].Name), "X-Team")
+	opens(all.Drains[0].Target, observe.DrainPurpose(all.Drains[0].Name), "X-Team")
 	opens(all.AlertTargets[0].Access, targetPurpose("ops"), "/alerts")
 	opens(all.Certificates[0].Key, certs.CertificatePurpose(all.Certificates[0].ID), "PRIVATE KEY")
 	kv, err := st.App("kv")

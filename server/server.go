@@ -20,6 +20,7 @@ import (
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/server/git"
+	"paas/server/observe"
 	"paas/store"
 	"paas/wait"
 )
@@ -41,7 +42,7 @@ type Server struct {
 	book      *control.AddressBook
 	fleet     *fleet.Fleet
 	auth      *auth.Service
-	observer  *observer
+	observer  *observe.Observer
 	data      *databaseService
 	git       *gitServer
 	always    []control.Loop // the features' loops that run on every server

@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"io"
@@ -102,12 +102,12 @@ func measurementsWith(t *testing.T, serve http.HandlerFunc) *measurements {
 	srv := &http.Server{Handler: serve}
 	go srv.Serve(socket)
 	t.Cleanup(func() { _, _ = srv.Close(), stores.Close() })
-	return newCollector(t, &control.Plane{Log: slog.New(slog.DiscardHandler)}, observeConfig{Dir: dir, Stores: stores})
+	return newCollector(t, &control.Plane{Log: slog.New(slog.DiscardHandler)}, Config{Dir: dir, Stores: stores})
 }
 
-func newCollector(t *testing.T, p *control.Plane, c observeConfig) *measurements {
+func newCollector(t *testing.T, p *control.Plane, c Config) *measurements {
 	t.Helper()
-	o, err := newObserver(p, c)
+	o, err := New(p, c)
 	if err != nil {
 		t.Fatal(err)
 	}

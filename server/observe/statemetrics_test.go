@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"testing"
@@ -10,7 +10,7 @@ import (
 
 // TestEventsAreCounted by app and action, from when the server began to lead.
 func TestEventsAreCounted(t *testing.T) {
-	m := newCollector(t, &control.Plane{}, observeConfig{})
+	m := newCollector(t, &control.Plane{}, Config{})
 	m.count([]*cluster.Event{{App: "blog", Action: "deployment.failed"}, {App: "blog", Action: "deployment.failed"}, {Action: "node.joined"}})
 	got := map[string]float64{}
 	for _, r := range m.eventReadings() {

@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"paas/telemetry"
 )
 
-// observeConfig configures an Observer.
-type observeConfig struct {
+// Config configures an Observer.
+type Config struct {
 	Peers *control.Peering
 	// Stores is the process that stores metrics and logs in Dir; nil if this server stores none.
 	Stores *telemetry.Process
@@ -24,15 +24,15 @@ type observeConfig struct {
 	Node func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
-// observer collects, stores and forwards metrics, logs and events.
-type observer struct {
+// Observer collects, stores and forwards metrics, logs and events.
+type Observer struct {
 	collector *measurements
 	drains    *drainService
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
-// newObserver returns an Observer. It starts nothing.
-func newObserver(p *control.Plane, c observeConfig) (*observer, error) {
+// New returns an Observer. It starts nothing.
+func New(p *control.Plane, c Config) (*Observer, error) {
 	drains := newDrainService(p, c.Peers)
 	m := &measurements{
 		Plane: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, kept: drains.take, sendOn: drains.measured,
@@ -47,11 +47,11 @@ func newObserver(p *control.Plane, c observeConfig) (*observer, error) {
 			return nil, fmt.Errorf("note which measurements are to be copied: %w", err)
 		}
 	}
-	return &observer{collector: m, drains: drains, node: c.Node}, nil
+	return &Observer{collector: m, drains: drains, node: c.Node}, nil
 }
 
 // Part returns the loops, routes and API services for metrics, logs, drains and events.
-func (o *observer) Part() control.Part {
+func (o *Observer) Part() control.Part {
 	m := o.collector
 	p := control.Part{
 		Leading: []control.Loop{{Name: "measurements", Run: m.collect}, {Name: "audit trail", Run: m.trail}},
@@ -84,36 +84,36 @@ func (o *observer) Part() control.Part {
 }
 
 // AddSource adds a function whose samples the leader records regularly. It must be called before the loops run.
-func (o *observer) AddSource(source func(*cluster.State) []cluster.Reading) {
+func (o *Observer) AddSource(source func(*cluster.State) []cluster.Reading) {
 	o.collector.sources = append(o.collector.sources, source)
 }
 
 // AddSamples records the metrics that a node has reported.
-func (o *observer) AddSamples(node cluster.NodeID, samples []cluster.Reading, now time.Time) {
+func (o *Observer) AddSamples(node cluster.NodeID, samples []cluster.Reading, now time.Time) {
 	o.collector.heard(node, samples, now)
 }
 
 // AddLogs stores a batch of log lines from this server's own agent.
-func (o *observer) AddLogs(ctx context.Context, lines []byte) error {
+func (o *Observer) AddLogs(ctx context.Context, lines []byte) error {
 	return o.collector.takeOutput(ctx, o.collector.Self, lines)
 }
 
 // LogWriter returns a writer whose lines are stored with labels. It is not safe for concurrent use.
-func (o *observer) LogWriter(labels []string) *mesh.Lines {
+func (o *Observer) LogWriter(labels []string) *mesh.Lines {
 	return noteWriter(o.collector.note, labels)
 }
 
 // Metrics returns the service that evaluates queries. It also serves Prometheus' HTTP API.
-func (o *observer) Metrics() *metricsService { return &metricsService{o.collector} }
+func (o *Observer) Metrics() *Metrics { return &Metrics{o.collector} }
 
 // Exposition returns the handler of /metrics.
-func (o *observer) Exposition() http.Handler { return &exposition{o.collector} }
+func (o *Observer) Exposition() http.Handler { return &exposition{o.collector} }
 
 // DrainStates returns the counters of the drains that run on this server.
-func (o *observer) DrainStates() map[cluster.DrainName]api.DrainState { return o.drains.states() }
+func (o *Observer) DrainStates() map[cluster.DrainName]api.DrainState { return o.drains.states() }
 
 // EventCounts returns the number of an app's events by action since this server became the leader.
-func (o *observer) EventCounts(app cluster.AppName) map[string]int {
+func (o *Observer) EventCounts(app cluster.AppName) map[string]int {
 	o.collector.mu.Lock()
 	defer o.collector.mu.Unlock()
 	return maps.Clone(o.collector.happened[app])

@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"bufio"
@@ -40,9 +40,9 @@ const (
 	selfNode = "self"
 )
 
-// namingSelf lets next know which host "self" is: another server may answer than the one that was
+// ResolveSelf lets next know which host "self" is: another server may answer than the one that was
 // asked.
-func namingSelf(self cluster.NodeID, next http.Handler) http.Handler {
+func ResolveSelf(self cluster.NodeID, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if q := r.URL.Query(); r.URL.Path == "/metrics" && q.Get(nodeParameter) == selfNode {
 			q.Set(nodeParameter, string(self))

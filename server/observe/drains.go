@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"context"
@@ -93,12 +93,12 @@ func (s *drainService) settle(ctx context.Context, st *cluster.State, running *s
 	}
 }
 
-// drainPurpose binds a sealed target to its drain.
-func drainPurpose(name cluster.DrainName) string { return "drain/" + string(name) }
+// DrainPurpose binds a sealed target to its drain.
+func DrainPurpose(name cluster.DrainName) string { return "drain/" + string(name) }
 
 // target opens what a drain sends to. The caller closes it.
 func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
-	text, err := s.Sealer.Open(d.Target, drainPurpose(d.Name))
+	text, err := s.Sealer.Open(d.Target, DrainPurpose(d.Name))
 	if err != nil {
 		return nil, err
 	}
@@ -282,7 +282,7 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	if err != nil {
 		return nil, err
 	}
-	if d.Target, err = s.Sealer.Seal(text, drainPurpose(d.Name)); err != nil {
+	if d.Target, err = s.Sealer.Seal(text, DrainPurpose(d.Name)); err != nil {
 		return nil, err
 	}
 	if _, err := s.Store.Propose(ctx, command.AddDrain{By: s.By(ctx), Drain: d}); err != nil {

@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"context"
@@ -23,11 +23,11 @@ import (
 // noApp is no app's name: nothing matches it.
 const noApp = "-"
 
-// metricsService implements api.MetricsService, and http.Handler for Prometheus' HTTP API.
-type metricsService struct{ *measurements }
+// Metrics implements api.MetricsService, and http.Handler for Prometheus' HTTP API.
+type Metrics struct{ *measurements }
 
 // Metrics implements api.MetricsService.
-func (s *metricsService) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error) {
+func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error) {
 	if err := cluster.ValidateQuery(q.Query); err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *metricsService) Metrics(ctx context.Context, q api.MetricsQuery) ([]api
 }
 
 // UnknownMetrics implements measurer. It covers all apps.
-func (s *metricsService) UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
+func (s *Metrics) UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
 	resp, err := s.ask(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func points(pairs [][2]any) []api.Point {
 }
 
 // ServeHTTP answers Prometheus' HTTP API.
-func (s *metricsService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, question, _ := strings.Cut(r.URL.Path, "/api/v1/")
 	err := r.ParseForm()
 	if err != nil {
@@ -135,7 +135,7 @@ func (s *metricsService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // ask asks the stores. It covers the apps in only; nil: everything. since is a result of beginnings, or nil.
-func (s *metricsService) ask(ctx context.Context, only, since []string, question string, form url.Values) (*http.Response, error) {
+func (s *Metrics) ask(ctx context.Context, only, since []string, question string, form url.Values) (*http.Response, error) {
 	own := url.Values{}
 	maps.Copy(own, form)
 	own[telemetry.AppsSince] = since // also replaces what a caller sent
@@ -150,7 +150,7 @@ const maxBeginnings = 500
 
 // beginnings returns the values of telemetry.AppsSince that hide what earlier apps left under the names in only. With
 // nil they cover the names, current or former, that were taken last.
-func (s *metricsService) beginnings(only []string) (values []string) {
+func (s *Metrics) beginnings(only []string) (values []string) {
 	st := s.Store.State()
 	var names []cluster.AppName
 	for _, name := range only {
@@ -177,7 +177,7 @@ func (s *metricsService) beginnings(only []string) (values []string) {
 var errNoStores = errors.New("no server keeps any telemetry")
 
 // visible are the apps whose measurements the caller may see; nil: everything.
-func (s *metricsService) visible(ctx context.Context) []string {
+func (s *Metrics) visible(ctx context.Context) []string {
 	apps, everywhere := api.ActorFrom(ctx).Held().Where(cluster.RoleViewer)
 	if everywhere {
 		return nil
@@ -194,7 +194,7 @@ const numberTimeout = 5 * time.Second
 
 // Number asks for the one number that a query over an app's own series has for an answer.
 // KindInvalid: it never has one; KindNotFound: it has none now.
-func (s *metricsService) Number(ctx context.Context, app cluster.AppName, query string) (float64, error) {
+func (s *Metrics) Number(ctx context.Context, app cluster.AppName, query string) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, numberTimeout)
 	defer cancel()
 	only := []string{string(app)}

@@ -1,4 +1,4 @@
-package server
+package observe
 
 import (
 	"net/http"
@@ -50,7 +50,7 @@ func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 	controltest.CreateApp(t, p, "blog")
 	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a"}})
 	st := p.Store.State()
-	m, labels := newCollector(t, p, observeConfig{}), []string{"app", "blog"}
+	m, labels := newCollector(t, p, Config{}), []string{"app", "blog"}
 	m.heard(m.Self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
 		{Labels: labels, Values: []float64{2}, Born: st.BornOf("blog")}, {Labels: labels, Values: []float64{3}}}, time.Now())
 	if got := m.newest[m.Self]; len(got) != 2 || got[0].Values[0] != 2 || got[1].Values[0] != 3 {
@@ -66,7 +66,7 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 	p := controltest.New(t)
 	app := controltest.CreateApp(t, p, "blog")
 	asked := make(chan []string, 1)
-	s := &metricsService{measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
+	s := &Metrics{measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.URL.Query()[telemetry.AppsSince]
 		_, _ = w.Write([]byte("{}"))
 	})}
