@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/scripts/heldport"
+	"paas/server/alerts"
 	"paas/server/control/controltest"
 )
 
@@ -65,17 +66,17 @@ func hooked(t *testing.T) (url string, heard chan string) {
 }
 
 // watch is an alerter of h's server that a test drives by hand.
-func (h *host) watch(m measurer) *alerter {
+func (h *host) watch(m alerts.Querier) *alerts.Alerter {
 	h.t.Helper()
-	a := newAlerter(h.server.Plane, m, h.server.peers)
+	a := alerts.New(h.server.Plane, m, h.server.peers)
 	controltest.Run(h.t, a.Part().Always...)
 	return a
 }
 
 // pass is what the leader does every 15 seconds.
-func (h *host) pass(a *alerter, now time.Time) {
+func (h *host) pass(a *alerts.Alerter, now time.Time) {
 	h.t.Helper()
-	if err := a.look(h.t.Context(), now); err != nil {
+	if err := a.Evaluate(h.t.Context(), now); err != nil {
 		h.t.Fatal(err)
 	}
 	a.Notify(h.t.Context(), now)
@@ -144,7 +145,7 @@ func TestTheNextLeaderIsToldWhatWasSent(t *testing.T) {
 	m := &measuredNow{}
 	m.down.Store(true)
 	now := time.Now().UTC().Truncate(time.Second)
-	if err := g[at].watch(m).look(t.Context(), now); err != nil {
+	if err := g[at].watch(m).Evaluate(t.Context(), now); err != nil {
 		t.Fatal(err)
 	}
 	follower := g[others[0]]

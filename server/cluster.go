@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/alerts"
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/store"
@@ -57,7 +58,7 @@ func (s *clusterService) Status(ctx context.Context) (*api.ClusterStatus, error)
 		}
 	}
 	if actor.May(cluster.RoleViewer, "") {
-		out.Alerts = firing(st)
+		out.Alerts = alerts.Firing(st)
 	}
 	return out, nil
 }

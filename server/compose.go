@@ -8,6 +8,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/alerts"
 	"paas/server/archive"
 	"paas/server/auth"
 	"paas/server/certs"
@@ -54,7 +55,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		manager.Part(),
 		s.fleet.DiskGuard(deployer.stopBuilds, manager.Trim),
 		s.observer.Part(),
-		newAlerter(p, s.observer.Metrics(), s.peers).Part(),
+		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
 		newAutoscaler(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
 		runner.Part(),
 		s.data.Part(),

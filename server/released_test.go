@@ -15,6 +15,7 @@ import (
 
 	"paas/cluster"
 	"paas/scripts/released"
+	"paas/server/alerts"
 	"paas/server/archive"
 	"paas/server/auth"
 	"paas/server/certs"
@@ -82,7 +83,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 	p, all := st.Provider(), st.Snapshot()
 	opens(p.ClientSecret, auth.ProviderPurpose(p.Issuer), "provider-secret")
 	opens(all.Drains[0].Target, observe.DrainPurpose(all.Drains[0].Name), "X-Team")
-	opens(all.AlertTargets[0].Access, targetPurpose("ops"), "/alerts")
+	opens(all.AlertTargets[0].Access, alerts.TargetPurpose("ops"), "/alerts")
 	opens(all.Certificates[0].Key, certs.CertificatePurpose(all.Certificates[0].ID), "PRIVATE KEY")
 	kv, err := st.App("kv")
 	shop, err2 := st.App("shop")

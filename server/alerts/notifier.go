@@ -1,4 +1,4 @@
-package server
+package alerts
 
 import (
 	"bytes"
@@ -139,7 +139,7 @@ func (c *courier) letter(st *cluster.State, begun, ended []*cluster.Alert) notif
 func (c *courier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Letter) (string, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), letterTime)
 	defer cancel()
-	plain, err := c.Sealer.Open(t.Access, targetPurpose(t.Name))
+	plain, err := c.Sealer.Open(t.Access, TargetPurpose(t.Name))
 	if err != nil {
 		return "", err
 	}
@@ -150,8 +150,8 @@ func (c *courier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Let
 	return c.sender.Send(ctx, t.Kind, a, l)
 }
 
-// targetPurpose binds a target's sealed address to its name.
-func targetPurpose(name cluster.TargetName) string { return "alert-target/" + string(name) }
+// TargetPurpose binds a target's sealed address to its name.
+func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + string(name) }
 
 // note writes down what a target was told, here or at the server that leads now. It goes on
 // until one of them has it, or until a moment after this server is told to stop.

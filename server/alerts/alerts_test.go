@@ -1,4 +1,4 @@
-package server
+package alerts
 
 import (
 	"context"
@@ -55,7 +55,7 @@ func wantFiring(t *testing.T, p *control.Plane, after time.Duration, want ...clu
 	time.Sleep(after)
 	synctest.Wait()
 	var got []cluster.AlertName
-	for _, a := range firing(p.Store.State()) {
+	for _, a := range Firing(p.Store.State()) {
 		got = append(got, a.Rule)
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
@@ -73,7 +73,7 @@ func TestHealthyClusterHasNoAlerts(t *testing.T) {
 						controltest.Propose(t, p, command.SwitchAlertRule{By: control.Platform(), Name: r.Name, Off: true})
 					}
 				}
-				controltest.Run(t, newAlerter(p, &fakeMetrics{}, nil).Part().Leading...)
+				controltest.Run(t, New(p, &fakeMetrics{}, nil).Part().Leading...)
 				wantFiring(t, p, 10*time.Minute)
 			})
 		})
@@ -84,7 +84,7 @@ func TestMissingMetricsAreAnAlertAndEndNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p, m := controltest.New(t), &fakeMetrics{}
 		m.nodeDown.Store(true)
-		controltest.Run(t, newAlerter(p, m, nil).Part().Leading...)
+		controltest.Run(t, New(p, m, nil).Part().Leading...)
 		wantFiring(t, p, alertsEvery, "node-down")
 		m.unavailable.Store(true)
 		wantFiring(t, p, 5*time.Minute, "node-down")
@@ -98,7 +98,7 @@ func TestAlertConditionsFollowARename(t *testing.T) {
 	p := controltest.New(t)
 	controltest.CreateApp(t, p, "blog")
 	controltest.Propose(t, p, command.RenameApp{By: control.Platform(), Name: "blog", To: "weblog"})
-	a := newAlerter(p, &fakeMetrics{series: func(q api.MetricsQuery) []api.Series {
+	a := New(p, &fakeMetrics{series: func(q api.MetricsQuery) []api.Series {
 		return []api.Series{
 			{Labels: map[string]string{"app": "blog"}, Points: []api.Point{{At: q.Start, Value: 1}}},
 			{Labels: map[string]string{"app": "weblog"}, Points: []api.Point{{At: q.End, Value: 2}}},
@@ -120,14 +120,14 @@ func TestFailedTargetIsRetried(t *testing.T) {
 	defer webhook.Close()
 	p, m := controltest.New(t), &fakeMetrics{}
 	m.nodeDown.Store(true)
-	a, now := newAlerter(p, m, nil), time.Now().UTC().Truncate(time.Second)
+	a, now := New(p, m, nil), time.Now().UTC().Truncate(time.Second)
 	controltest.Run(t, a.Part().Always...)
 	targets := alertTargets{a.courier}
 	notify := func(url string) {
 		t.Helper()
 		target := api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}
 		_, err := targets.SetAlertTarget(t.Context(), "ops", target)
-		if err := errors.Join(err, a.look(t.Context(), now)); err != nil {
+		if err := errors.Join(err, a.Evaluate(t.Context(), now)); err != nil {
 			t.Fatal(err)
 		}
 		a.Notify(t.Context(), now)

@@ -1,4 +1,4 @@
-package server
+package alerts
 
 import (
 	"context"
@@ -20,17 +20,17 @@ import (
 // leader sent before it lost the lead is written down by then, see courier.
 const alertsEvery = scheduler.AlertStep
 
-// measurer answers queries of what was measured.
-type measurer interface {
+// Querier answers queries of what was measured.
+type Querier interface {
 	Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error)
 	// UnknownMetrics lists the metrics of a query that were never measured.
 	UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error)
 }
 
-// alerter finds alerts while this server leads. It implements api.AlertService.
-type alerter struct {
+// Alerter finds alerts while this server leads. It implements api.AlertService.
+type Alerter struct {
 	*control.Plane
-	measured measurer
+	measured Querier
 	courier  *courier
 
 	mu         sync.Mutex
@@ -39,14 +39,14 @@ type alerter struct {
 }
 
 // Run looks for alerts while this server leads.
-func (a *alerter) Run(ctx context.Context) error {
+func (a *Alerter) Run(ctx context.Context) error {
 	a.unmeasured = time.Time{}
 	for wait.Sleep(ctx, alertsEvery) == nil {
 		if a.Store.State().Settings().FeatureLevel < cluster.LevelAlerts {
 			continue // another server has yet to be upgraded
 		}
 		now := time.Now().UTC().Truncate(time.Second)
-		if err := a.look(ctx, now); err != nil && ctx.Err() == nil {
+		if err := a.Evaluate(ctx, now); err != nil && ctx.Err() == nil {
 			a.Log.Warn("alerts were not written down", "err", err)
 			continue
 		}
@@ -55,8 +55,8 @@ func (a *alerter) Run(ctx context.Context) error {
 	return nil
 }
 
-// look writes down which alerts begin and end.
-func (a *alerter) look(ctx context.Context, now time.Time) error {
+// Evaluate writes down which alerts begin and end.
+func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 	st := a.Store.State()
 	rules := st.AlertRules()
 	found := a.findings(ctx, rules, now)
@@ -75,7 +75,7 @@ func (a *alerter) look(ctx context.Context, now time.Time) error {
 }
 
 // findings asks for the conditions of all rules that are on.
-func (a *alerter) findings(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
+func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
 	var all []scheduler.Finding
 	problems := map[cluster.AlertName]string{}
 	measured := map[time.Duration][]bool{} // by how far back: when anything was
@@ -111,7 +111,7 @@ func (a *alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 
 // silence is the finding that something is measured, or that nothing is. No query can be
 // asked for that, so that it counts from when this server first found it.
-func (a *alerter) silence(rules []cluster.AlertRule, measured bool, now time.Time) []scheduler.Finding {
+func (a *Alerter) silence(rules []cluster.AlertRule, measured bool, now time.Time) []scheduler.Finding {
 	i := slices.IndexFunc(rules, func(r cluster.AlertRule) bool { return r.Name == cluster.AlertUnmeasured })
 	if measured {
 		a.unmeasured = time.Time{}
@@ -130,7 +130,7 @@ func (a *alerter) silence(rules []cluster.AlertRule, measured bool, now time.Tim
 }
 
 // conditions asks when a query had an answer, series by series.
-func (a *alerter) conditions(ctx context.Context, query string, now time.Time, back, step time.Duration) ([]scheduler.Condition, error) {
+func (a *Alerter) conditions(ctx context.Context, query string, now time.Time, back, step time.Duration) ([]scheduler.Condition, error) {
 	series, err := a.measured.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
 	if err != nil {
 		return nil, err
@@ -176,8 +176,8 @@ func mergedConditions(sorted []scheduler.Condition) (all []scheduler.Condition) 
 	return all
 }
 
-// firing lists the alerts that fire, the worst first.
-func firing(st *cluster.State) []cluster.Alert {
+// Firing lists the alerts that fire, the worst first.
+func Firing(st *cluster.State) []cluster.Alert {
 	all := []cluster.Alert{}
 	for a := range st.Alerts() {
 		if a.Firing() {
@@ -188,16 +188,16 @@ func firing(st *cluster.State) []cluster.Alert {
 	return all
 }
 
-// newAlerter returns an Alerter that evaluates rules with m. It starts nothing.
-func newAlerter(p *control.Plane, m measurer, peers *control.Peering) *alerter {
-	return &alerter{Plane: p, measured: m, problems: map[cluster.AlertName]string{}, courier: &courier{
+// New returns an Alerter that evaluates rules with m. It starts nothing.
+func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
+	return &Alerter{Plane: p, measured: m, problems: map[cluster.AlertName]string{}, courier: &courier{
 		Plane: p, peers: peers, sender: notify.NewSender(nil, p.Guard(true)),
 		letters: make(chan scheduler.News), waits: map[cluster.TargetName]*retryState{},
 	}}
 }
 
 // Part returns the loops, the route and the API services of alerts.
-func (a *alerter) Part() control.Part {
+func (a *Alerter) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "alerts", Run: a.Run}},
 		Always:  []control.Loop{{Name: "alert messages", Run: a.courier.Run}},
@@ -207,6 +207,6 @@ func (a *alerter) Part() control.Part {
 }
 
 // Notify sends the notifications that are due.
-func (a *alerter) Notify(ctx context.Context, now time.Time) {
+func (a *Alerter) Notify(ctx context.Context, now time.Time) {
 	a.courier.post(ctx, scheduler.AlertNews(a.Store.State(), now), now)
 }

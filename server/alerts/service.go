@@ -1,4 +1,4 @@
-package server
+package alerts
 
 import (
 	"cmp"
@@ -20,12 +20,12 @@ import (
 const foundShown = 20
 
 // Alerts implements api.AlertService.
-func (a *alerter) Alerts(ctx context.Context) (*api.AlertList, error) {
+func (a *Alerter) Alerts(ctx context.Context) (*api.AlertList, error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
-	out := &api.AlertList{Alerts: firing(st), Rules: []api.AlertRuleInfo{}, Silences: []cluster.Silence{}}
+	out := &api.AlertList{Alerts: Firing(st), Rules: []api.AlertRuleInfo{}, Silences: []cluster.Silence{}}
 	now := time.Now()
 	for x := range st.Silences() {
 		if now.Before(x.Until) {
@@ -46,7 +46,7 @@ func ruleOf(name cluster.AlertName, in api.SetAlertRule) cluster.AlertRule {
 }
 
 // CheckAlertRule implements api.AlertService.
-func (a *alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
+func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
 	r, out := ruleOf(name, in), &api.AlertCheck{Found: []api.FoundAlert{}}
 	if err := r.Validate(); err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (a *alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 }
 
 // SetAlertRule implements api.AlertService.
-func (a *alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*cluster.AlertRule, error) {
+func (a *Alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*cluster.AlertRule, error) {
 	r := ruleOf(name, in)
 	if err := r.Validate(); err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (a *alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in a
 }
 
 // SwitchAlertRule implements api.AlertService.
-func (a *alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, in api.SwitchAlertRule) (*cluster.AlertRule, error) {
+func (a *Alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, in api.SwitchAlertRule) (*cluster.AlertRule, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (a *alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, i
 }
 
 // RemoveAlertRule implements api.AlertService.
-func (a *alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
+func (a *Alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
 	if err := name.Validate(); err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (a *alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) e
 }
 
 // SilenceAlerts implements api.AlertService.
-func (a *alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in api.SilenceAlerts) (*cluster.Silence, error) {
+func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in api.SilenceAlerts) (*cluster.Silence, error) {
 	if in.For < 0 {
 		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).WithHint("for example: --for 2h; --for 0 ends it")
 	}
@@ -162,7 +162,7 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	if err != nil {
 		return nil, fmt.Errorf("encode how a target is reached: %w", err)
 	}
-	sealed, err := s.Sealer.Seal(plain, targetPurpose(name))
+	sealed, err := s.Sealer.Seal(plain, TargetPurpose(name))
 	if err != nil {
 		return nil, err
 	}
