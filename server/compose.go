@@ -11,6 +11,7 @@ import (
 	"paas/server/alerts"
 	"paas/server/archive"
 	"paas/server/auth"
+	"paas/server/autoscale"
 	"paas/server/certs"
 	"paas/server/control"
 	"paas/server/fleet"
@@ -56,7 +57,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.fleet.DiskGuard(deployer.stopBuilds, manager.Trim),
 		s.observer.Part(),
 		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
-		newAutoscaler(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
+		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),
 		runner.Part(),
 		s.data.Part(),
 	))

@@ -1,4 +1,4 @@
-package server
+package autoscale
 
 import (
 	"math"
@@ -13,7 +13,7 @@ import (
 
 func TestAutoscalerFollowsLoad(t *testing.T) {
 	st, l := controltest.LoadedState(t), fleet.NewLoads()
-	a, at := newAutoscaler(nil, l, nil), time.Unix(1000, 0)
+	a, at := New(nil, l, nil), time.Unix(1000, 0)
 	silent := false
 	decide := func(requests uint64) (want int) {
 		at = at.Add(time.Second)
@@ -56,7 +56,7 @@ func TestAutoscalerFollowsLoad(t *testing.T) {
 // TestNewPolicyWatchesFirst: replicas that a person started stay until less load has lasted.
 func TestNewPolicyWatchesFirst(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
-	a := newAutoscaler(nil, l, nil)
+	a := New(nil, l, nil)
 	policy := cluster.Autoscale{Min: 1, Max: 9, CPUPercent: 70, DownWindow: 10 * time.Second}
 	seconds := func(n int) (changes int) {
 		for range n {
@@ -94,7 +94,7 @@ func TestNewPolicyWatchesFirst(t *testing.T) {
 // TestQuietAppsSleep: a request that a router holds wakes them, and nothing else does.
 func TestQuietAppsSleep(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
-	a := newAutoscaler(nil, l, nil)
+	a := New(nil, l, nil)
 	n := 2
 	pass := func(requests uint64) int {
 		d := st.Draft(st.Index() + 1)
@@ -159,7 +159,7 @@ func TestWhyNothingRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a, app := newAutoscaler(nil, fleet.NewLoads(), nil), *found
+	a, app := New(nil, fleet.NewLoads(), nil), *found
 	if got := a.info(st, &app, "worker").Why; !strings.Contains(got, "v1 has no such process type") {
 		t.Errorf("a type that is gone: %q", got)
 	}

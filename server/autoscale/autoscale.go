@@ -1,4 +1,4 @@
-package server
+package autoscale
 
 import (
 	"context"
@@ -20,12 +20,12 @@ import (
 // autoscaleEvery sets how often load is judged: as often as hosts report it.
 const autoscaleEvery = time.Second
 
-// autoscaler keeps as many replicas as their load needs, where an app asks for that. It
+// Autoscaler keeps as many replicas as their load needs, where an app asks for that. It
 // implements api.AutoscaleService.
-type autoscaler struct {
+type Autoscaler struct {
 	*control.Plane
 	loads   *fleet.Loads
-	metrics querier
+	metrics Querier
 	answers *answers
 
 	mu      sync.Mutex
@@ -57,7 +57,7 @@ func (w *watch) note(x scheduler.Advice) {
 
 // Run judges all loads once a second while this server leads, and at once when a router
 // holds a request.
-func (a *autoscaler) Run(ctx context.Context) error {
+func (a *Autoscaler) Run(ctx context.Context) error {
 	a.mu.Lock()
 	clear(a.watched) // another leader decided since
 	a.mu.Unlock()
@@ -82,7 +82,7 @@ func (a *autoscaler) Run(ctx context.Context) error {
 }
 
 // decide returns what should change.
-func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
+func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	known, routers := map[scaledType]bool{}, a.loads.HearsRouters(st, now)
@@ -118,7 +118,7 @@ func (a *autoscaler) decide(st *cluster.State, now time.Time) (changes []command
 }
 
 // want returns how many replicas of a process type there should be, and why.
-func (a *autoscaler) want(st *cluster.State, key scaledType, process *cluster.Process, w *watch, routers bool, now time.Time) (int, string) {
+func (a *Autoscaler) want(st *cluster.State, key scaledType, process *cluster.Process, w *watch, routers bool, now time.Time) (int, string) {
 	policy := w.policy.At(now)
 	if key.of == cluster.ProcessWeb {
 		calls := a.loads.Calls(key.app, now)
@@ -141,7 +141,7 @@ func (a *autoscaler) want(st *cluster.State, key scaledType, process *cluster.Pr
 }
 
 // Autoscales implements api.AutoscaleService.
-func (a *autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]api.AutoscaleInfo, error) {
+func (a *Autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]api.AutoscaleInfo, error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func (a *autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]ap
 	return list, nil
 }
 
-func (a *autoscaler) info(st *cluster.State, app *cluster.App, t cluster.ProcessType) api.AutoscaleInfo {
+func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.ProcessType) api.AutoscaleInfo {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	why := "no load was measured yet"
@@ -172,7 +172,7 @@ func (a *autoscaler) info(st *cluster.State, app *cluster.App, t cluster.Process
 }
 
 // SetAutoscale implements api.AutoscaleService.
-func (a *autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*api.AutoscaleInfo, error) {
+func (a *Autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*api.AutoscaleInfo, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
@@ -195,7 +195,7 @@ func (a *autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t c
 }
 
 // EndAutoscale implements api.AutoscaleService.
-func (a *autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType) error {
+func (a *Autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType) error {
 	if err := t.Validate(); err != nil {
 		return err
 	}
@@ -210,22 +210,22 @@ func (a *autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 	return err
 }
 
-// querier evaluates the custom queries of autoscaling policies.
-type querier interface {
+// Querier evaluates the custom queries of autoscaling policies.
+type Querier interface {
 	// Number returns the single value of a query over the metrics of app.
 	Number(ctx context.Context, app cluster.AppName, query string) (float64, error)
 }
 
-// newAutoscaler returns an Autoscaler. It starts nothing.
-func newAutoscaler(p *control.Plane, l *fleet.Loads, metrics querier) *autoscaler {
-	return &autoscaler{
+// New returns an Autoscaler. It starts nothing.
+func New(p *control.Plane, l *fleet.Loads, metrics Querier) *Autoscaler {
+	return &Autoscaler{
 		Plane: p, loads: l, metrics: metrics,
 		answers: &answers{all: map[scaledType]answer{}}, watched: map[scaledType]*watch{},
 	}
 }
 
 // Part returns the loops and the API service of autoscaling.
-func (a *autoscaler) Part() control.Part {
+func (a *Autoscaler) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "autoscaler", Run: a.Run}, {Name: "autoscaler's queries", Run: a.ask}},
 		API:     func(s *api.Services) { s.Autoscale = a },

@@ -1,4 +1,4 @@
-package server
+package autoscale
 
 import (
 	"context"
@@ -44,7 +44,7 @@ func (a *answers) of(key scaledType, query string, now time.Time) float64 {
 }
 
 // ask asks the queries of all policies while this server leads.
-func (a *autoscaler) ask(ctx context.Context) error {
+func (a *Autoscaler) ask(ctx context.Context) error {
 	for {
 		kept := map[scaledType]answer{}
 		var mu sync.Mutex
@@ -84,7 +84,7 @@ func (a *autoscaler) ask(ctx context.Context) error {
 
 // tryQuery refuses a query that cannot have one number for an answer. One that has none yet
 // is taken.
-func (a *autoscaler) tryQuery(ctx context.Context, app cluster.AppName, query string) error {
+func (a *Autoscaler) tryQuery(ctx context.Context, app cluster.AppName, query string) error {
 	if query == "" {
 		return nil
 	}
