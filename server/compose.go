@@ -16,6 +16,7 @@ import (
 	"paas/server/control"
 	"paas/server/fleet"
 	"paas/server/observe"
+	"paas/server/runs"
 )
 
 // compose builds the features and connects them.
@@ -39,7 +40,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	}
 	passwords := identity.NewPasswords()
 	s.auth = auth.New(p, auth.Config{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
-	runner := newRuns(p, runsConfig{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
+	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.data = newDatabases(p, databaseConfig{Deployer: deployer, Sessions: sessions, Peers: s.peers,
 		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name, CopyPatience: c.copyPatience,
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})

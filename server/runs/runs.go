@@ -1,4 +1,4 @@
-package server
+package runs
 
 import (
 	"context"
@@ -23,9 +23,9 @@ import (
 // errRunStopped is the cause of a one-off command's end when a person asked for it.
 var errRunStopped = cluster.Conflict("stopped", "the command was stopped")
 
-// runs are the one-off commands of people, which are begun by the server that leads and
+// Runner are the one-off commands of people, which are begun by the server that leads and
 // end with its lead. It implements api.RunService.
-type runs struct {
+type Runner struct {
 	*terminalService
 	detached chan func(ctx context.Context) // taken by Run
 	mu       sync.Mutex
@@ -39,7 +39,7 @@ type oneOffRun struct {
 }
 
 // Run runs what goes on without its caller, until ctx ends.
-func (r *runs) Run(ctx context.Context) error {
+func (r *Runner) Run(ctx context.Context) error {
 	var g errgroup.Group
 	defer func() { _ = g.Wait() }() // commands tell their end to the state
 	for {
@@ -54,7 +54,7 @@ func (r *runs) Run(ctx context.Context) error {
 
 // begin lists a command until end is called. The context that it returns ends when a
 // person stops the command.
-func (r *runs) begin(ctx context.Context, info api.OneOffRun) (running context.Context, end func()) {
+func (r *Runner) begin(ctx context.Context, info api.OneOffRun) (running context.Context, end func()) {
 	running, cancel := context.WithCancelCause(ctx)
 	x := &oneOffRun{info, cancel}
 	r.mu.Lock()
@@ -69,7 +69,7 @@ func (r *runs) begin(ctx context.Context, info api.OneOffRun) (running context.C
 }
 
 // StartRun implements api.RunService.
-func (r *runs) StartRun(ctx context.Context, app cluster.AppName, in api.StartRun) (*api.OneOffRun, error) {
+func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.StartRun) (*api.OneOffRun, error) {
 	p, err := r.prepare(ctx, mesh.RunRequest{App: app, Command: in.Command, Env: in.Env})
 	if err != nil {
 		return nil, err
@@ -108,7 +108,7 @@ func endOfRun(ctx context.Context, instance string, code int, err error) string 
 }
 
 // tellEnd records the end of a command that runs detached.
-func (r *runs) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
+func (r *Runner) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if _, err := r.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
@@ -117,7 +117,7 @@ func (r *runs) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
 }
 
 // Runs implements api.RunService.
-func (r *runs) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
+func (r *Runner) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
 	if _, _, err := r.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func (r *runs) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, 
 }
 
 // StopRun implements api.RunService.
-func (r *runs) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
+func (r *Runner) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
 	if _, _, err := r.FindApp(ctx, app); err != nil {
 		return err
 	}
@@ -163,23 +163,23 @@ func (s *terminalService) runInfo(ctx context.Context, st *cluster.State, a *mes
 		StartedAt: time.Now().UTC(), StartedBy: s.By(ctx).Actor}
 }
 
-// runsConfig configures a Runner.
-type runsConfig struct {
+// Config configures a Runner.
+type Config struct {
 	Assigner *fleet.Assigner
 	OneOffs  *fleet.OneOffs
 	// Node returns the connection to a node's agent.
 	Node func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
-// newRuns returns a Runner. It starts nothing.
-func newRuns(p *control.Plane, c runsConfig) *runs {
-	r := &runs{detached: make(chan func(context.Context))}
+// New returns a Runner. It starts nothing.
+func New(p *control.Plane, c Config) *Runner {
+	r := &Runner{detached: make(chan func(context.Context))}
 	r.terminalService = &terminalService{Plane: p, assign: c.Assigner, oneOffs: c.OneOffs, node: c.Node, runs: r}
 	return r
 }
 
 // Part returns the loop of detached commands, and the API services for terminals and one-off commands.
-func (r *runs) Part() control.Part {
+func (r *Runner) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "one-off commands", Run: r.Run}},
 		API:     func(s *api.Services) { s.Terminals, s.Runs = r.terminalService, r },

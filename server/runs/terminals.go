@@ -1,4 +1,4 @@
-package server
+package runs
 
 import (
 	"context"
@@ -25,7 +25,7 @@ type terminalService struct {
 	oneOffs   *fleet.OneOffs
 	assign    *fleet.Assigner
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
-	runs      *runs
+	runs      *Runner
 	connected lately
 }
 
