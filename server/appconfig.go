@@ -10,13 +10,14 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/store/command"
 )
 
 // configService implements api.ConfigService.
 type configService struct {
 	*control.Plane
-	deployer *deployer
+	deployer *deploy.Deployer
 }
 
 // Config implements api.ConfigService.
@@ -119,7 +120,7 @@ func (s *configService) ChangeConfig(ctx context.Context, name cluster.AppName, 
 			return nil, cluster.Invalid("config", "%s cannot be set and unset at once", key)
 		}
 	}
-	return s.deployer.change(ctx, name, "a config change", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
+	return s.deployer.Change(ctx, name, "a config change", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		cmd, err := s.changes(app, in)
 		if err != nil || len(cmd.Set)+len(cmd.Unset) == 0 {
 			return nil, err

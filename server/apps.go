@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/store/command"
 )
 
@@ -15,7 +16,7 @@ import (
 type appService struct {
 	*control.Plane
 	databases *databaseService
-	deployer  *deployer
+	deployer  *deploy.Deployer
 	git       *gitServer
 	keeper    *keeper
 	runs      api.RunService
@@ -121,7 +122,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 		s.Log.Info("app destroyed", "app", string(name))
 	}
 	for b := range s.Store.State().Builds(name) {
-		s.deployer.cancelBuild(b.ID)
+		s.deployer.StopBuild(b.ID)
 	}
 	born := app.CreatedAt
 	err = s.Until(ctx, func(st *cluster.State) (bool, error) {

@@ -8,12 +8,13 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/fleet"
 )
 
 // appsConfig configures a Manager.
 type appsConfig struct {
-	Deployer  *deployer
+	Deployer  *deploy.Deployer
 	Git       *gitServer
 	Databases *databaseService
 	Fleet     *fleet.Fleet

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/git"
 	"paas/store"
 	"paas/store/command"
@@ -115,7 +116,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 // saver puts what apps need to serve beside the state in backups.
 type saver struct {
 	*control.Plane
-	images Images
+	images deploy.Images
 	git    *gitServer
 	layout layout
 }

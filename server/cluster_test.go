@@ -19,6 +19,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/heldport"
+	"paas/server/deploy"
 	"paas/store"
 )
 
@@ -29,7 +30,7 @@ type group []*host
 func newGroup(t *testing.T, n int) group { return newGroupWith(t, n, nil) }
 
 // newGroupWith is newGroup with something that keeps images, as stubImages.real makes it.
-func newGroupWith(t *testing.T, n int, images func(*stubImages, builder.Config) (Images, error)) group {
+func newGroupWith(t *testing.T, n int, images func(*stubImages, builder.Config) (deploy.Images, error)) group {
 	t.Helper()
 	first := makeHost(t, images)
 	first.raftTimeout = steadyLead

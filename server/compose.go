@@ -14,6 +14,7 @@ import (
 	"paas/server/autoscale"
 	"paas/server/certs"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/observe"
 	"paas/server/runs"
@@ -31,7 +32,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	if err != nil {
 		return err
 	}
-	deployer := newDeployer(p, deployConfig{Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
+	deployer := deploy.New(p, deploy.Config{Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
 		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter})
 	s.git, err = newGitServer(p, gitConfig{Deployer: deployer, Peers: s.peers,
 		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket()})
@@ -55,7 +56,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.git.Part(),
 		deployer.Part(s.git.unpackKept),
 		manager.Part(),
-		s.fleet.DiskGuard(deployer.stopBuilds, manager.Trim),
+		s.fleet.DiskGuard(deployer.StopBuilds, manager.Trim),
 		s.observer.Part(),
 		alerts.New(p, s.observer.Metrics(), s.peers).Part(),
 		autoscale.New(p, s.fleet.Loads(), s.observer.Metrics()).Part(),

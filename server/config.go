@@ -15,6 +15,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/issuance"
+	"paas/server/deploy"
 	"paas/telemetry"
 )
 
@@ -67,7 +68,7 @@ type Config struct {
 	// copyPatience replaces the time that a copy waits for a node in tests.
 	copyPatience time.Duration
 	// images replaces builder.New in tests.
-	images func(builder.Config) (Images, error)
+	images func(builder.Config) (deploy.Images, error)
 }
 
 func (c Config) webPorts() cluster.WebPorts {
@@ -103,7 +104,7 @@ func (c Config) complete() (Config, error) {
 		c.Name = hostName()
 	}
 	if c.images == nil {
-		c.images = func(b builder.Config) (Images, error) { return builder.New(b) }
+		c.images = func(b builder.Config) (deploy.Images, error) { return builder.New(b) }
 	}
 	if c.Binary == "" {
 		exe, err := os.Executable()

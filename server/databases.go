@@ -11,6 +11,7 @@ import (
 	"paas/identity"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/writecheck"
 	"paas/services"
 	"paas/store/command"
@@ -18,13 +19,13 @@ import (
 
 // databaseService implements api.DatabaseService.
 type databaseService struct {
-	*deployer
+	*deploy.Deployer
 	scripts     scripts
 	archives    *archives
 	writeChecks writecheck.Results // while this server leads
 	cares       sync.Map           // *serviceCare by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
-	creations *queue
+	creations *deploy.Queue
 	watchers  sync.Map // *pairs.Watcher by the service's name
 }
 
@@ -38,7 +39,7 @@ func (s *databaseService) CreateService(ctx context.Context, in api.CreateServic
 	if err != nil {
 		return nil, err
 	}
-	return s.deploy(ctx, r, j)
+	return s.Deploy(ctx, r, j)
 }
 
 // planNameOf returns the plan of a service; "" if it is gone.
@@ -53,30 +54,30 @@ func planNameOf(st *cluster.State, name cluster.AppName) string {
 
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
 // Other creations of the name wait until the job's live or failed was called.
-func (s *databaseService) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (job, error) {
+func (s *databaseService) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
-		return job{}, err
+		return deploy.Job{}, err
 	}
 	j, err := s.recordService(ctx, r, in, twin)
 	if err != nil {
 		leave()
-		return job{}, err
+		return deploy.Job{}, err
 	}
-	live, undo, done := j.live, j.failed, sync.OnceFunc(leave)
-	j.live = func() error { done(); return live() }
-	j.failed = func() { undo(); done() }
+	live, undo, done := j.Live, j.Failed, sync.OnceFunc(leave)
+	j.Live = func() error { done(); return live() }
+	j.Failed = func() { undo(); done() }
 	return j, nil
 }
 
 // creationTurn waits until no other request creates a service of the name.
 func (s *databaseService) creationTurn(ctx context.Context, r *control.Report, name cluster.AppName) (leave func(), err error) {
 	what := "the creation of " + string(name) + " by " + s.By(ctx).Actor
-	return s.creations.enter(ctx, name, what, func(ahead string) { r.Step("Waiting for %s", ahead) })
+	return s.creations.Enter(ctx, name, what, func(ahead string) { r.Step("Waiting for %s", ahead) })
 }
 
 // describeService checks a new service, and returns the command that records it and the job that starts it.
-func (s *databaseService) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create command.CreateService, j job, err error) {
+func (s *databaseService) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create command.CreateService, j deploy.Job, err error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
 		return create, j, err
@@ -88,28 +89,28 @@ func (s *databaseService) describeService(ctx context.Context, in api.CreateServ
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
 		return create, j, err
 	}
-	j = job{app: in.Name, image: recipe.ImageOf(create.Service.Version), plan: &plan, description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
+	j = deploy.Job{App: in.Name, Image: recipe.ImageOf(create.Service.Version), Plan: &plan, Description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
 	if create.By = s.By(ctx); twin == nil {
-		create.Login, err = newLogin(s.deployer.Plane, recipe, "")
+		create.Login, err = newLogin(s.Deployer.Plane, recipe, "")
 	} else {
 		var config map[string]cluster.Redacted
 		config, err = s.Unseal(twin.Key(), twin.Config)
-		create.Login, j.peerPassword = twin.Logins[0], config[services.PeerPassword]
+		create.Login, j.PeerPassword = twin.Logins[0], config[services.PeerPassword]
 	}
 	return create, j, err
 }
 
 // recordService is creation for the request whose turn it is.
-func (s *databaseService) recordService(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (job, error) {
+func (s *databaseService) recordService(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
 	create, j, err := s.describeService(ctx, in, twin)
 	if err != nil {
-		return job{}, err
+		return deploy.Job{}, err
 	}
 	if _, err = s.Store.Propose(ctx, create); err != nil && (create.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, create.Service)) {
-		return job{}, err
+		return deploy.Job{}, err
 	}
-	j.live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
-	j.failed = func() {
+	j.Live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
+	j.Failed = func() {
 		if err := s.undo(ctx, in.Name); err != nil {
 			s.Log.Warn("service that did not start was not removed", "app", string(in.Name), "err", err)
 		}
@@ -152,7 +153,7 @@ func createCommand(st *cluster.State, in api.CreateService, recipe *services.Rec
 			return c, err
 		}
 	}
-	if err := roomFor(st, in.Name, c.Service, plan); err != nil {
+	if err := deploy.RoomFor(st, in.Name, c.Service, plan); err != nil {
 		return c, err
 	}
 	if c.Node == "" && !in.Reuse && (c.Restore || standbyOf(in) != "") {
@@ -165,7 +166,7 @@ func createCommand(st *cluster.State, in api.CreateService, recipe *services.Rec
 			_, err = nodeBeside(st, c.Node, plan, "")
 		}
 	}
-	return c, cmp.Or(err, roomOn(st, in.Name, plan, c.Node))
+	return c, cmp.Or(err, deploy.RoomOn(st, in.Name, plan, c.Node))
 }
 
 // unfinished reports whether the creation of this very service was cut off, as by a change of the leader.
@@ -208,7 +209,7 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 	if err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, "a change of plan", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+	return s.Change(ctx, name, "a change of plan", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		if err := app.IsService(); err != nil {
 			return nil, err
 		}
@@ -216,11 +217,11 @@ func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName
 		if err != nil || services.PlanOf(*app.Service, now) == plan {
 			return nil, err
 		}
-		if err := roomFor(st, name, *app.Service, plan); err != nil {
+		if err := deploy.RoomFor(st, name, *app.Service, plan); err != nil {
 			return nil, err
 		}
 		next := command.CreateRelease{By: s.By(ctx), App: name, Description: "Plan " + plan.Name, Image: now.Image, Prebuilt: now.Prebuilt}
-		err = asService(s.deployer.Plane, &next, app, plan, "")
+		err = deploy.AsService(s.Deployer.Plane, &next, app, plan, "")
 		if plan.MemoryBytes < services.PlanOf(*app.Service, now).MemoryBytes {
 			next.Rollout.MinHealthy = plan.FillTime()
 		}

@@ -80,7 +80,7 @@ func (s *databaseService) failOver(ctx context.Context, r *control.Report, app *
 	}
 	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, takeOverPatience))
 	defer cancel()
-	now, err := awaitApp(patient, s.deployer.Plane, app.Name, func(a *cluster.App) bool { return a.Pair == nil || !a.Pair.Phase.ChangesPrimary() })
+	now, err := awaitApp(patient, s.Deployer.Plane, app.Name, func(a *cluster.App) bool { return a.Pair == nil || !a.Pair.Phase.ChangesPrimary() })
 	switch {
 	case errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil:
 		v := s.watcherOf(app.Name).View()

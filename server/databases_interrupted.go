@@ -32,7 +32,7 @@ func (s *databaseService) undoInterrupted(ctx context.Context) error {
 	return control.ForEach(ctx, s.Plane, names, func(ctx context.Context, name cluster.AppName) {
 		s.Repeat(ctx, time.Second, name, "an interrupted restore was not removed", func(ctx context.Context) error {
 			// A request of this leader has its turn until its service runs or is removed.
-			leave, err := s.creations.enter(ctx, name, "the removal of an interrupted restore", func(string) {})
+			leave, err := s.creations.Enter(ctx, name, "the removal of an interrupted restore", func(string) {})
 			if err != nil {
 				return err
 			}

@@ -40,7 +40,7 @@ func (s *databaseService) ServiceURL(ctx context.Context, name cluster.AppName) 
 	if err != nil {
 		return nil, err
 	}
-	url, err := serviceURL(s.deployer.Plane, app, recipe, name.PrivateHost())
+	url, err := serviceURL(s.Deployer.Plane, app, recipe, name.PrivateHost())
 	return &api.ServiceURL{URL: url.Reveal()}, err
 }
 

@@ -8,12 +8,13 @@ import (
 	"paas/cluster"
 	"paas/server/archive"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/fleet"
 )
 
 // databaseConfig configures a Manager.
 type databaseConfig struct {
-	Deployer *deployer
+	Deployer *deploy.Deployer
 	Sessions *mesh.SessionServer
 	Peers    *control.Peering
 	OneOffs  *fleet.OneOffs
@@ -28,7 +29,7 @@ type databaseConfig struct {
 // newDatabases returns a Manager. It starts nothing.
 func newDatabases(p *control.Plane, c databaseConfig) *databaseService {
 	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
-	return &databaseService{deployer: c.Deployer, scripts: run, creations: newQueue(), archives: &archives{
+	return &databaseService{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &archives{
 		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes,
 		copies: copyTracker{patience: c.CopyPatience}, keepers: map[cluster.ArchiveID]*archiveKeeper{},
 	}}
@@ -49,7 +50,7 @@ func (s *databaseService) Part() control.Part {
 		},
 		Routes: []control.PeerRoute{control.ServerRoute(archive.Route, a.local.ServeHTTP)},
 		API: func(all *api.Services) {
-			all.Databases, all.Backups, all.Links = s, a, linkService{s.deployer}
+			all.Databases, all.Backups, all.Links = s, a, linkService{s.Deployer}
 			all.Volumes = &volumeService{s.Plane, a.volumes}
 		},
 		Metrics: func(*cluster.State) []cluster.Reading { return s.readings() },

@@ -11,6 +11,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/services"
 	"paas/store/command"
 )
@@ -45,8 +46,8 @@ func (s *databaseService) restore(ctx context.Context, r *control.Report, in api
 	if err != nil {
 		return nil, err
 	}
-	j.description = backup.description()
-	j.prepare = func(image cluster.Image) error {
+	j.Description = backup.description()
+	j.Prepare = func(image cluster.Image) error {
 		v, err := s.Store.State().Volume(in.Name, was.Volume())
 		if err == nil {
 			err = backup.fill(ctx, r, v, image)
@@ -56,7 +57,7 @@ func (s *databaseService) restore(ctx context.Context, r *control.Report, in api
 		}
 		return err
 	}
-	return s.deploy(ctx, r, j)
+	return s.Deploy(ctx, r, j)
 }
 
 // beginRestore records the new service with the copy that fills it, and follows that.
@@ -75,19 +76,19 @@ func (s *databaseService) beginRestore(ctx context.Context, r *control.Report, i
 		return nil, err
 	}
 	begin := command.BeginCopy{App: in.Name, Service: &create, Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
-		Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.plan.Name, Standby: standbyOf(in)}}
+		Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.Plan.Name, Standby: standbyOf(in)}}
 	res, err := s.archives.followCopy(ctx, r, begin, leave)
 	if err == nil {
 		return res, nil
 	}
-	e := s.classify(ctx, in.Name, err)
+	e := s.Classify(ctx, in.Name, err)
 	lasting, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	_ = s.Until(lasting, func(st *cluster.State) (bool, error) { // so that the name is free for the next attempt
 		app, gone := st.App(in.Name)
 		return gone != nil || !app.Destroying, nil
 	})
-	r.Failed(e, logOf(err))
+	r.Failed(e, deploy.LogOf(err))
 	return res, e
 }
 
@@ -104,7 +105,7 @@ func (s *databaseService) restoreService(ctx context.Context, r *control.Report,
 		res, err = s.fillAndRelease(ctx, r, v, app, recipe)
 	case d != nil:
 		res.Deployment = d.ID
-		err = s.watch(ctx, r, v.App, d.ID)
+		err = s.Watch(ctx, r, v.App, d.ID)
 	case app.Current == 0:
 		err = errors.New("the restored database did not start")
 	}
@@ -114,7 +115,7 @@ func (s *databaseService) restoreService(ctx context.Context, r *control.Report,
 	if err != nil {
 		return copyResult{res: res, err: err}
 	}
-	return copyResult{text: s.lives(v.App, res.Release), res: res}
+	return copyResult{text: s.LiveText(v.App, res.Release), res: res}
 }
 
 // fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
@@ -127,15 +128,15 @@ func (s *databaseService) fillAndRelease(ctx context.Context, r *control.Report,
 	if err != nil {
 		return nil, err
 	}
-	j := job{app: v.App, image: recipe.ImageOf(app.Service.Version), plan: &plan}
-	j.description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
+	j := deploy.Job{App: v.App, Image: recipe.ImageOf(app.Service.Version), Plan: &plan}
+	j.Description = restoreDescription(s.Store.State().Archive(v.Copy.Archive), v.Copy.Moment)
 	if backup != nil {
-		j.description = backup.description()
-		j.prepare = func(image cluster.Image) error {
+		j.Description = backup.description()
+		j.Prepare = func(image cluster.Image) error {
 			return s.archives.writeCopy(ctx, v, backup, func(target *cluster.Volume) error { return backup.fill(ctx, r, target, image) })
 		}
 	}
-	return s.run(ctx, r, j)
+	return s.RunJob(ctx, r, j)
 }
 
 func (r *restoration) description() string { return restoreDescription(r.record(), r.moment) }

@@ -14,7 +14,7 @@ import (
 // RotatePassword implements api.DatabaseService.
 func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
-		leave, err := s.turn(ctx, r, name, "a new password by "+s.By(ctx).Actor)
+		leave, err := s.Turn(ctx, r, name, "a new password by "+s.By(ctx).Actor)
 		if err != nil {
 			return "", err
 		}
@@ -28,7 +28,7 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 		}
 		logins := app.Logins
 		if len(logins) == 1 {
-			login, err := newLogin(s.deployer.Plane, recipe, logins[0].User)
+			login, err := newLogin(s.Deployer.Plane, recipe, logins[0].User)
 			if err != nil {
 				return "", err
 			}
@@ -47,7 +47,7 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 
 // retireLogin moves all linked apps to the next login, and ends the old one.
 func (s *databaseService) retireLogin(ctx context.Context, r *control.Report, name cluster.AppName, old, next cluster.Login) error {
-	change, err := changeOfLogin(s.deployer.Plane, old, next)
+	change, err := changeOfLogin(s.Deployer.Plane, old, next)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (s *databaseService) retireLogin(ctx context.Context, r *control.Report, na
 		}
 	}
 	st := s.Store.State()
-	renewed, err := renewedValues(s.deployer.Plane, st, st.LinkedTo(name), change)
+	renewed, err := renewedValues(s.Deployer.Plane, st, st.LinkedTo(name), change)
 	if err != nil {
 		return err
 	}
@@ -74,7 +74,7 @@ func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, l
 
 // replaceLogin releases an app with the new login in every URL of its config that has the old one. People may have changed or copied the link's URL.
 func (s *databaseService) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
-	res, err := s.change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
+	res, err := s.Change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		config, err := s.Unseal(app.Key(), app.Config)
 		for key, value := range config {
 			if change.misses(value) {
@@ -91,7 +91,7 @@ func (s *databaseService) replaceLogin(ctx context.Context, r *control.Report, n
 	if err != nil || res.Deployment == "" {
 		return err
 	}
-	return s.watch(ctx, r, name, res.Deployment)
+	return s.Watch(ctx, r, name, res.Deployment)
 }
 
 // renewedValues finds the old login in the kept releases of apps. Equal values share a box, because a rollback compares boxes.

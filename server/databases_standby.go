@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/services"
 	"paas/services/failover"
 	"paas/store/command"
@@ -60,7 +61,7 @@ func (s *databaseService) removeStandby(ctx context.Context, r *control.Report, 
 	}
 	patient, cancel := context.WithTimeout(ctx, failover.Scale(app.Pair, time.Minute))
 	defer cancel()
-	now, err := awaitApp(patient, s.deployer.Plane, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
+	now, err := awaitApp(patient, s.Deployer.Plane, app.Name, func(app *cluster.App) bool { return app.Pair == nil || !primaryRuns(app) })
 	switch {
 	case err != nil && !errors.Is(err, context.DeadlineExceeded):
 		return "", err
@@ -158,7 +159,7 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 		node = left.Node
 	}
 	if node != "" {
-		return node, roomOn(st, app.Name, services.PlanOf(*app.Service, release), node)
+		return node, deploy.RoomOn(st, app.Name, services.PlanOf(*app.Service, release), node)
 	}
 	v, err := st.Volume(app.Name, app.Service.Volume())
 	if err != nil {

@@ -43,7 +43,7 @@ func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppNa
 				return "", err
 			}
 		}
-		_, err = awaitApp(ctx, s.deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
+		_, err = awaitApp(ctx, s.Deployer.Plane, serving, func(app *cluster.App) bool { return app.Upgrade == nil })
 		return fmt.Sprintf("%s serves alone; to remove the other one: paas services destroy %s", serving, following), err
 	})
 }
@@ -103,8 +103,8 @@ func (s *databaseService) beginUpgrade(ctx context.Context, r *control.Report, a
 	if err != nil {
 		return "", err
 	}
-	if _, err := s.run(ctx, r, j); err != nil {
-		j.failed()
+	if _, err := s.RunJob(ctx, r, j); err != nil {
+		j.Failed()
 		return "", err
 	}
 	if _, err := s.Store.Propose(ctx, command.BeginUpgrade{By: s.By(ctx), App: old, New: next}); err != nil {

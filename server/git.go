@@ -16,6 +16,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/git"
 )
 
@@ -34,7 +35,7 @@ const (
 type gitServer struct {
 	*control.Plane
 	repos    *git.Repositories
-	deployer *deployer
+	deployer *deploy.Deployer
 	copies   *copier
 	tmp      string
 	hooks    *hookServer
@@ -164,7 +165,7 @@ func (g *gitServer) advertise(w http.ResponseWriter, r *http.Request, repo strin
 		return
 	}
 	if service == receivePack { // before anything is sent
-		if err := g.deployer.room(); err != nil {
+		if err := g.deployer.CheckRoom(); err != nil {
 			g.refuse(w, err)
 			return
 		}
@@ -199,7 +200,7 @@ func (g *gitServer) fetch(w http.ResponseWriter, r *http.Request, repo string) {
 // receive takes a push. Its hook finds its way back to this request by the secret
 // name that is in the child's environment.
 func (g *gitServer) receive(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) {
-	if err := g.deployer.room(); err != nil {
+	if err := g.deployer.CheckRoom(); err != nil {
 		g.refuse(w, err)
 		return
 	}

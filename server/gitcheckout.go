@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"paas/cluster"
+	"paas/server/deploy"
 )
 
 // unpackKept fills dir with a commit that was deployed before.
@@ -16,7 +17,7 @@ func (g *gitServer) unpackKept(ctx context.Context, app *cluster.App, commit, di
 	err = g.copies.recall(ctx, app, repo, commit)
 	switch {
 	case errors.Is(err, errLost):
-		return cluster.Conflict(codeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return cluster.Conflict(deploy.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("its repository does not have commit %.7s any more", commit).
 			WithHint("push what should serve: git push paas main")
 	case ctx.Err() != nil:
@@ -32,7 +33,7 @@ func (g *gitServer) unpackKept(ctx context.Context, app *cluster.App, commit, di
 
 // recall makes sure that a repository has a commit to which no branch may lead any more.
 func (c *copier) recall(ctx context.Context, app *cluster.App, repo, commit string) error {
-	leave, err := c.turns.enter(ctx, app.Name, "a copy", func(string) {})
+	leave, err := c.turns.Enter(ctx, app.Name, "a copy", func(string) {})
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/git"
 	"paas/store/command"
 	"paas/wait"
@@ -31,7 +32,7 @@ type copier struct {
 	*control.Plane
 	git   *gitServer
 	peers *control.Peering
-	turns *queue // one change of a repository's copy at a time
+	turns *deploy.Queue // one change of a repository's copy at a time
 }
 
 // wanted is what a repository's copy depends on.
@@ -113,7 +114,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 
 // align makes the repository of an app what the state says. It does nothing if it is.
 func (c *copier) align(ctx context.Context, name cluster.AppName) error {
-	leave, err := c.turns.enter(ctx, name, "a copy", func(string) {})
+	leave, err := c.turns.Enter(ctx, name, "a copy", func(string) {})
 	if err != nil {
 		return err
 	}
@@ -194,7 +195,7 @@ func clearBroken(repo string, moves []cluster.RefMove) (found bool) {
 		if m.Old != "" || !filepath.IsLocal(m.Name) {
 			continue
 		}
-		if text, err := os.ReadFile(file); err != nil || hashRE().MatchString(strings.TrimSpace(string(text))) {
+		if text, err := os.ReadFile(file); err != nil || deploy.HashRE().MatchString(strings.TrimSpace(string(text))) {
 			continue // it is not there, is a folder, or somebody made it meanwhile
 		}
 		found = os.Remove(file) == nil || found

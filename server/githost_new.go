@@ -5,12 +5,13 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/git"
 )
 
 // gitConfig configures a Host.
 type gitConfig struct {
-	Deployer *deployer
+	Deployer *deploy.Deployer
 	Peers    *control.Peering
 	// Dir holds the repositories, and HookDir the hook that git runs before it accepts a push.
 	Dir, HookDir, TempDir string
@@ -28,7 +29,7 @@ func newGitServer(p *control.Plane, c gitConfig) (*gitServer, error) {
 		Plane: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
 		repos: &git.Repositories{Dir: c.Dir, Hooks: c.HookDir, Log: p.Log},
 	}
-	g.copies = &copier{Plane: p, git: g, peers: c.Peers, turns: newQueue()}
+	g.copies = &copier{Plane: p, git: g, peers: c.Peers, turns: deploy.NewQueue()}
 	g.hooks = &hookServer{git: g, listen: listener, remove: remove}
 	return g, nil
 }

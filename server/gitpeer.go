@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/git"
 )
 
@@ -72,7 +73,7 @@ func readPeerRequest[T interface {
 }
 
 func allHashes(list ...string) bool {
-	return !slices.ContainsFunc(list, func(s string) bool { return !hashRE().MatchString(s) })
+	return !slices.ContainsFunc(list, func(s string) bool { return !deploy.HashRE().MatchString(s) })
 }
 
 // servePack gives another server objects. It asks the disk alone, not the state:
@@ -262,7 +263,7 @@ func (c *copier) copyFrom(ctx context.Context, from cluster.NodeID, name cluster
 	if err := c.Until(waiting, func(st *cluster.State) (bool, error) { return st.Index() >= in.Index, nil }); err != nil {
 		return fmt.Errorf("wait for the state: %w", err)
 	}
-	leave, err := c.turns.enter(ctx, name, "a copy", func(string) {})
+	leave, err := c.turns.Enter(ctx, name, "a copy", func(string) {})
 	if err != nil {
 		return err
 	}

@@ -31,6 +31,7 @@ import (
 	"paas/identity"
 	"paas/issuance"
 	"paas/scripts/heldport"
+	"paas/server/deploy"
 	"paas/wait"
 )
 
@@ -87,7 +88,7 @@ func newHost(t testing.TB) *host {
 }
 
 // newHostWith is newHost with something that keeps images.
-func newHostWith(t testing.TB, images func(*stubImages, builder.Config) (Images, error)) *host {
+func newHostWith(t testing.TB, images func(*stubImages, builder.Config) (deploy.Images, error)) *host {
 	t.Helper()
 	h := newOpenHost(t, images)
 	h.login()
@@ -111,7 +112,7 @@ func (h *host) login() {
 }
 
 // newOpenHost is newHostWith before there is any token.
-func newOpenHost(t testing.TB, images func(*stubImages, builder.Config) (Images, error)) *host {
+func newOpenHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.Images, error)) *host {
 	t.Helper()
 	h := makeHost(t, images)
 	h.start()
@@ -119,7 +120,7 @@ func newOpenHost(t testing.TB, images func(*stubImages, builder.Config) (Images,
 }
 
 // makeHost is newOpenHost before it starts.
-func makeHost(t testing.TB, images func(*stubImages, builder.Config) (Images, error)) *host {
+func makeHost(t testing.TB, images func(*stubImages, builder.Config) (deploy.Images, error)) *host {
 	t.Helper()
 	h := &host{t: t, name: "node-1", listen: heldport.Address(t), dir: filepath.Join(t.TempDir(), "data"), images: &stubImages{real: images}, agent: newStubAgent(t), log: &syncBuffer{},
 		asker: issuance.Asker{
@@ -339,7 +340,7 @@ type stubImages struct {
 	retained map[cluster.Image]bool
 	trimmed  int
 	// real makes what keeps images; nil keeps none.
-	real     func(*stubImages, builder.Config) (Images, error)
+	real     func(*stubImages, builder.Config) (deploy.Images, error)
 	building chan string // if set, told the app of each build that begins to wait
 	// base is the content of a base image that builds get if they ask for it anew; got is what they have.
 	base, got string            // guarded by mu
@@ -377,7 +378,7 @@ func (s *stubImages) Retain(_ context.Context, keep map[cluster.Image]bool) erro
 }
 
 // open stands for builder.New.
-func (s *stubImages) open(c builder.Config) (Images, error) {
+func (s *stubImages) open(c builder.Config) (deploy.Images, error) {
 	if s.real != nil {
 		return s.real(s, c)
 	}

@@ -17,6 +17,7 @@ import (
 	"paas/builder"
 	"paas/builder/registry"
 	"paas/cluster"
+	"paas/server/deploy"
 )
 
 // realImages is a stub's builds in a builder's registry. What was built comes into the
@@ -34,7 +35,7 @@ type made struct {
 }
 
 // realRegistry is for stubImages.real.
-func realRegistry(s *stubImages, c builder.Config) (Images, error) {
+func realRegistry(s *stubImages, c builder.Config) (deploy.Images, error) {
 	r := &realImages{stub: s, made: made{map[string][]byte{}, c.Sources}}
 	c.Sources = r.made
 	var err error
@@ -165,7 +166,7 @@ func TestDamagedImageIsMended(t *testing.T) {
 // TestNoReleaseWithoutCopies stops what a follower has of images, and the other one.
 func TestNoReleaseWithoutCopies(t *testing.T) {
 	t.Parallel()
-	g := newGroupWith(t, 3, func(s *stubImages, c builder.Config) (Images, error) {
+	g := newGroupWith(t, 3, func(s *stubImages, c builder.Config) (deploy.Images, error) {
 		r, err := realRegistry(s, c)
 		return &stingy{r.(*realImages)}, err
 	})

@@ -110,7 +110,7 @@ func (g *gitServer) batch(w http.ResponseWriter, r *http.Request, app *cluster.A
 		return cluster.Invalid("operation", "git-lfs asks for something else than upload and download")
 	}
 	if in.Operation == "upload" {
-		if err := g.deployer.room(); err != nil {
+		if err := g.deployer.CheckRoom(); err != nil {
 			return err
 		}
 	}
@@ -149,7 +149,7 @@ func largeHref(r *http.Request, app cluster.AppName, id string) string {
 
 // takeLarge stores a file that is pushed.
 func (g *gitServer) takeLarge(w http.ResponseWriter, r *http.Request, repo string, file git.Pointer) error {
-	if err := g.deployer.room(); err != nil {
+	if err := g.deployer.CheckRoom(); err != nil {
 		return err
 	}
 	err := git.KeepLarge(repo, g.tmp, file.ID, r.Body)

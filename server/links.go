@@ -7,12 +7,13 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/deploy"
 	"paas/services"
 	"paas/store/command"
 )
 
 // linkService implements api.LinkService.
-type linkService struct{ *deployer }
+type linkService struct{ *deploy.Deployer }
 
 // Link implements api.LinkService.
 func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.CreateLink) (*api.DeployResult, error) {
@@ -23,7 +24,7 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).Because("that takes the role developer on both").
 			WithHint(fmt.Sprintf("ask an owner of %s for it: paas access add YOU -a %[1]s", in.To))
 	}
-	return s.change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
+	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
 		to, err := st.App(in.To)
 		if err != nil {
 			return nil, err
@@ -59,7 +60,7 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 	if err != nil {
 		return "", "", err
 	}
-	url, err = serviceURL(s.deployer.Plane, to, recipe, host)
+	url, err = serviceURL(s.Deployer.Plane, to, recipe, host)
 	return recipe.Variable, url, err
 }
 
@@ -68,7 +69,7 @@ func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api
 	if err := to.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, "an unlink", func(*cluster.State, *cluster.App) (command.Command, error) {
+	return s.Change(ctx, name, "an unlink", func(*cluster.State, *cluster.App) (command.Command, error) {
 		return command.UnlinkApp{By: s.By(ctx), App: name, To: to}, nil
 	})
 }

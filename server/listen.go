@@ -15,6 +15,7 @@ import (
 	"paas/api/mesh"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/store"
 	"paas/wait"
 )
@@ -117,7 +118,7 @@ func (f *front) followRoster(ctx context.Context, port *mesh.Port) error {
 // serveHTTP serves API and git until ctx ends.
 func (f *front) serveHTTP(ctx context.Context, l *mesh.Handover) error {
 	base, end := context.WithCancelCause(context.WithoutCancel(ctx))
-	cut := func() { end(errStopping) }
+	cut := func() { end(deploy.ErrStopping) }
 	defer cut()
 	var requests sync.RWMutex // held for reading by each request, WebSockets included
 	srv := &http.Server{

@@ -9,6 +9,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/store/command"
 	"paas/wait"
@@ -19,7 +20,7 @@ type leader struct {
 	*control.Plane
 	trust    *trust
 	layout   layout
-	deployer *deployer
+	deployer *deploy.Deployer
 	fleet    *fleet.Fleet
 	loops    []control.Loop
 	began    time.Time // of this process
@@ -103,7 +104,7 @@ func (l *leader) preside(ctx context.Context) error {
 	defer cancel()
 	defer l.BeginTerm(ctx)()
 	err := l.runLoops(ctx)
-	l.deployer.stopBuilds(control.ErrNotLeading)
+	l.deployer.StopBuilds(control.ErrNotLeading)
 	return err
 }
 
@@ -135,7 +136,7 @@ func (l *leader) prepare(ctx context.Context) error {
 	if err := l.dismiss(ctx); err != nil {
 		return err
 	}
-	if err := l.deployer.interrupted(ctx, l.began); err != nil {
+	if err := l.deployer.FailInterrupted(ctx, l.began); err != nil {
 		return fmt.Errorf("end interrupted builds: %w", err)
 	}
 	l.fleet.Reset()

@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/store"
 	"paas/wait"
@@ -29,7 +30,7 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 		t.Fatal(err)
 	}
 	ran := make(chan struct{})
-	l := &leader{Plane: c, deployer: newDeployer(c, deployConfig{Fleet: nodes}), fleet: nodes, layout: layout{t.TempDir()},
+	l := &leader{Plane: c, deployer: deploy.New(c, deploy.Config{Fleet: nodes}), fleet: nodes, layout: layout{t.TempDir()},
 		trust: &trust{settings: cluster.Settings{ID: "00000000000000cc", Domain: "localhost"}},
 		loops: []control.Loop{{Name: "work", Run: func(ctx context.Context) error { close(ran); <-ctx.Done(); return nil }}}}
 	ctx, cancel := context.WithCancel(t.Context())

@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/store/command"
 )
@@ -18,7 +19,7 @@ import (
 // processService implements api.ProcessService.
 type processService struct {
 	*control.Plane
-	deployer *deployer
+	deployer *deploy.Deployer
 	fleet    *fleet.Fleet
 	// scaling makes reading quantities and writing new ones one step.
 	scaling sync.Mutex

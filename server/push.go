@@ -14,6 +14,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/git"
 )
 
@@ -60,7 +61,7 @@ func (p *push) hangUp() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.kept {
-		p.cancel(errDeployCancelled)
+		p.cancel(deploy.ErrDeployCancelled)
 	}
 }
 
@@ -95,7 +96,7 @@ func (g *gitServer) Run(ctx context.Context) error {
 	defer g.mu.Unlock()
 	g.stopping = true
 	for _, p := range g.pushes {
-		p.cancel(errStopping)
+		p.cancel(deploy.ErrStopping)
 	}
 	return nil
 }
@@ -123,7 +124,7 @@ func (g *gitServer) expect(p *push) (secret string) {
 	defer g.mu.Unlock()
 	g.pushes[secret] = p
 	if g.stopping {
-		p.cancel(errStopping)
+		p.cancel(deploy.ErrStopping)
 	}
 	return secret
 }
@@ -182,7 +183,7 @@ func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell fu
 	}
 	_, app, err := g.FindApp(ctx, p.app)
 	if err != nil {
-		return refuse(g.deployer.classify(ctx, p.app, err))
+		return refuse(g.deployer.Classify(ctx, p.app, err))
 	}
 	v := judge(app, g.Store.State().Repository(p.app), in.Updates, in.Options)
 	if v.refusal != nil {
@@ -196,23 +197,23 @@ func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell fu
 		err = g.keepPush(ctx, app, p.repo, in)
 	}
 	if err != nil {
-		return refuse(g.deployer.classify(ctx, p.app, err))
+		return refuse(g.deployer.Classify(ctx, p.app, err))
 	}
 	if v.deploy == nil {
 		return nil
 	}
 	move := v.deploy.move()
-	_, err = g.deployer.deploy(ctx, control.NewReport(tell), job{app: p.app, commit: v.deploy.New, kept: true, push: &move, hold: p.hold, description: v.wish.message, canary: v.wish.canary,
-		keep: func() error {
+	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold, Description: v.wish.message, Canary: v.wish.canary,
+		Keep: func() error {
 			if err := g.keepPush(ctx, app, p.repo, in); err != nil {
 				return err
 			}
 			if !p.keep() {
-				return errDeployCancelled
+				return deploy.ErrDeployCancelled
 			}
 			return nil
 		},
-		unpack: func(ctx context.Context, dir string) error {
+		Unpack: func(ctx context.Context, dir string) error {
 			if err := g.unmoved(p, v.deploy); err != nil {
 				return err
 			}

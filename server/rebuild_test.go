@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/deploy"
 )
 
 // rebuild builds an app again and returns what was told meanwhile.
@@ -110,7 +111,7 @@ func TestRebuildRefusesWhatItHasNoSourceOf(t *testing.T) {
 	}
 	refused("no_release", "git push paas main")
 	h.mustDeploy("blog", procfile("web: ok\n"))
-	refused(codeSourceNotKept, "paas deploy --fresh DIR -a blog")
+	refused(deploy.CodeSourceNotKept, "paas deploy --fresh DIR -a blog")
 	if builds, err := h.client.Builds(t.Context(), "blog"); err != nil || len(builds) != 1 {
 		t.Errorf("a refusal began a build: %+v %v", builds, err)
 	}

@@ -20,6 +20,7 @@ import (
 	"paas/server/auth"
 	"paas/server/certs"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/observe"
 	"paas/store"
 )
@@ -61,7 +62,7 @@ func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	}
 	checkReleasedRepository(t, l, st)
 	for b := range st.Builds("blog") {
-		if text, _ := os.ReadFile(filepath.Join(l.builds(), buildLogName(b.ID))); len(text) == 0 {
+		if text, _ := os.ReadFile(filepath.Join(l.builds(), deploy.BuildLogName(b.ID))); len(text) == 0 {
 			t.Errorf("build %s has no log", b.ID)
 		}
 	}

@@ -23,7 +23,7 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 			Because("it would get the volumes or backups that an earlier app %s left", in.Name).WithHint("choose another name, or ask a developer of the whole cluster")
 	}
 	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
-	leave, err := s.deployer.tryTurn(name, "a rename by "+s.By(ctx).Actor, busy)
+	leave, err := s.deployer.TryTurn(name, "a rename by "+s.By(ctx).Actor, busy)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/wait"
 )
 
@@ -14,7 +15,7 @@ import (
 // crash left.
 type keeper struct {
 	*control.Plane
-	deployer *deployer
+	deployer *deploy.Deployer
 	git      *gitServer
 }
 
@@ -33,7 +34,7 @@ func (k *keeper) Run(ctx context.Context) error {
 			k.Log.Warn("what destroyed apps left was not removed", "err", err)
 			delay = time.Minute
 		}
-		if k.AwaitChange(ctx, st, delay) != nil || wait.Sleep(ctx, retainPause) != nil {
+		if k.AwaitChange(ctx, st, delay) != nil || wait.Sleep(ctx, deploy.RetainPause) != nil {
 			return nil
 		}
 	}
@@ -43,10 +44,10 @@ func (k *keeper) Run(ctx context.Context) error {
 // images that nothing names, unfinished uploads, sources that a build left, and the
 // text of old builds' logs. Volumes are never touched.
 func (k *keeper) trim(ctx context.Context) error {
-	return errors.Join(k.sweep(ctx), k.deployer.trim(ctx))
+	return errors.Join(k.sweep(ctx), k.deployer.Trim(ctx))
 }
 
 // sweep removes repositories and logs of what is gone.
 func (k *keeper) sweep(ctx context.Context) error {
-	return errors.Join(k.git.sweep(), k.deployer.sweepLogs())
+	return errors.Join(k.git.sweep(), k.deployer.SweepLogs())
 }

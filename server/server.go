@@ -18,6 +18,7 @@ import (
 	"paas/identity"
 	"paas/server/auth"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/git"
 	"paas/server/observe"
@@ -35,7 +36,7 @@ type Server struct {
 	dialer    *mesh.Dialer
 	raft      *store.Transport // nil: this server is alone for good
 	peers     *control.Peering
-	images    Images
+	images    deploy.Images
 	leader    *leader
 	cfg       Config
 	layout    layout

@@ -12,6 +12,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/store/command"
 )
 
@@ -82,7 +83,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 			"To cache more, run with a current CLI: paas traffic set --cache on")
 	}
 	if early {
-		info.Notes = append(info.Notes, cacheTooEarly+"repeat this command then")
+		info.Notes = append(info.Notes, deploy.CacheTooEarly+"repeat this command then")
 	}
 	return info, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/deploy"
 )
 
 // refUpdate is one line of what git is about to accept.
@@ -89,7 +90,7 @@ func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, op
 
 // unfit returns the reason why u cannot be taken; nil if it can.
 func (u refUpdate) unfit(app *cluster.App) *cluster.Error {
-	if !hashRE().MatchString(u.Old) || !hashRE().MatchString(u.New) {
+	if !deploy.HashRE().MatchString(u.Old) || !deploy.HashRE().MatchString(u.New) {
 		return cluster.Invalid("push", "the push cannot be read")
 	}
 	var unfit *cluster.Error
@@ -171,10 +172,10 @@ func wishOfPush(app cluster.AppName, options []string) (pushWish, *cluster.Error
 		var err error
 		switch key {
 		case "message":
-			w.message, err = control.PlainLine(value), checkDescription(value)
+			w.message, err = control.PlainLine(value), deploy.CheckDescription(value)
 		case "canary":
 			w.canary = value
-			_, err = wishOf(value, nil)
+			_, err = deploy.CanaryRequest(value, nil)
 		default:
 			e := cluster.Invalid("push_option", "push option %.60q is not known", control.PlainLine(key)).
 				Because("there are message=TEXT and canary=SHARE, as in: git push -o canary=10%% paas %s", "main")

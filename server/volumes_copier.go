@@ -53,7 +53,7 @@ func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
 		result.err = control.Explain(result.err, "nothing was copied", v.App)
 	}
 	for ; ctx.Err() == nil && s.Store.State().CopyTarget(id) != nil; _ = wait.Sleep(ctx, time.Second) {
-		if endCopy(ctx, s.deployer.Plane, id, copyFailure(result.err)) == nil && s.Store.State().CopyTarget(id) == nil {
+		if endCopy(ctx, s.Deployer.Plane, id, copyFailure(result.err)) == nil && s.Store.State().CopyTarget(id) == nil {
 			break
 		}
 	}

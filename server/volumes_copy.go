@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/scheduler"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/store/command"
 )
 
@@ -133,7 +134,7 @@ func roomForMove(st *cluster.State, v *cluster.Volume, node cluster.NodeID) erro
 		return refused.Because("it is on %s, and no other node is named", control.NodeName(st, v.Node))
 	}
 	if app, err := st.App(v.App); err == nil && v.Attached() {
-		if reasons := scheduler.NoRoomFor(st, "", processesOf(st, v.App, app.Current)[v.Process], node); reasons != nil {
+		if reasons := scheduler.NoRoomFor(st, "", deploy.ProcessesOf(st, v.App, app.Current)[v.Process], node); reasons != nil {
 			return refused.Because("%s", strings.Join(reasons, "; "))
 		}
 	}

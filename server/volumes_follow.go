@@ -10,6 +10,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/deploy"
 	"paas/store/command"
 )
 
@@ -79,7 +80,7 @@ func (c *archives) followCopy(ctx context.Context, r *control.Report, begin comm
 	}
 	switch stopped := errors.Is(result.err, errCopyStopped); {
 	case !stopped:
-	case term.Err() != nil || errors.Is(context.Cause(ctx), errStopping):
+	case term.Err() != nil || errors.Is(context.Cause(ctx), deploy.ErrStopping):
 		return nil, cluster.Errorf(cluster.KindUnavailable, "outcome_unknown", "%s continues without this command", v.Operation()).
 			Because("the leader is changing, and the next one finishes it").
 			WithHint(fmt.Sprintf("watch it: paas events -f -a %s\nsee its state, and how to cancel it: paas volumes -a %[1]s", v.App))

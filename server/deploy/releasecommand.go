@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -33,7 +33,7 @@ const (
 // the state alone; that a command is about to be begun is a command of the store's,
 // so that no server begins it a second time.
 type releaser struct {
-	*deployer
+	*Deployer
 	assign  *fleet.Assigner
 	oneOffs *fleet.OneOffs
 	node    func(cluster.NodeID) (mesh.NodeCalls, error)
@@ -251,7 +251,7 @@ func storableTraffic(st *cluster.State, r *control.Report, all map[cluster.Proce
 	if web.Traffic == nil || !web.Traffic.Cached || st.Settings().FeatureLevel >= cluster.LevelRecovery {
 		return all
 	}
-	r.Warn(cacheTooEarly + "deploy again then")
+	r.Warn(CacheTooEarly + "deploy again then")
 	rules := *web.Traffic
 	rules.Cached = false
 	web.Traffic, all = &rules, cluster.CloneConfig(all)
@@ -259,5 +259,5 @@ func storableTraffic(st *cluster.State, r *control.Report, all map[cluster.Proce
 	return all
 }
 
-// cacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
-const cacheTooEarly = "the cache keeps its default until all servers are upgraded: "
+// CacheTooEarly begins the warning that older servers cannot store TrafficRules.Cached.
+const CacheTooEarly = "the cache keeps its default until all servers are upgraded: "

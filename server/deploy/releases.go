@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -17,7 +17,7 @@ const releasesShown = 15
 // releaseService implements api.ReleaseService.
 type releaseService struct {
 	*control.Plane
-	deployer *deployer
+	deployer *Deployer
 	copies   *logCopier
 }
 
@@ -52,7 +52,7 @@ func (s *releaseService) Rollback(ctx context.Context, app cluster.AppName, in a
 	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
-	leave, err := s.deployer.turn(ctx, control.NewReport(nil), app, "a rollback by "+s.By(ctx).Actor)
+	leave, err := s.deployer.Turn(ctx, control.NewReport(nil), app, "a rollback by "+s.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}

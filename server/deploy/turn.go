@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"paas/store/command"
 )
 
-// turn waits until the app has no other change before this one and no deployment that
+// Turn waits until the app has no other change before this one and no deployment that
 // goes on. It tells what it waits for, and the command that ends that.
-func (d *deployer) turn(ctx context.Context, r *control.Report, app cluster.AppName, what string) (leave func(), err error) {
+func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppName, what string) (leave func(), err error) {
 	t := d.queue.join(app, what)
 	told := ""
 	for {
@@ -39,13 +39,13 @@ func (d *deployer) turn(ctx context.Context, r *control.Report, app cluster.AppN
 	}
 }
 
-// change waits for the app's turn, and proposes the command that decide makes of the app as the change
+// Change waits for the app's turn, and proposes the command that decide makes of the app as the change
 // before left it. No command means that nothing has to change.
-func (d *deployer) change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error)) (*api.DeployResult, error) {
+func (d *Deployer) Change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error)) (*api.DeployResult, error) {
 	if _, _, err := d.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
-	leave, err := d.turn(ctx, control.NewReport(nil), name, what+" by "+d.By(ctx).Actor)
+	leave, err := d.Turn(ctx, control.NewReport(nil), name, what+" by "+d.By(ctx).Actor)
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +82,9 @@ func waitOf(st *cluster.State, app cluster.AppName, ahead *ticket, now time.Time
 	return ahead.what, cluster.Ahead{What: ahead.what + " to end"}
 }
 
-// tryTurn takes the app's turn if it has no change and no deployment in progress. Otherwise it returns busy with the
+// TryTurn takes the app's turn if it has no change and no deployment in progress. Otherwise it returns busy with the
 // reason and a hint.
-func (d *deployer) tryTurn(app cluster.AppName, what string, busy *cluster.Error) (leave func(), err error) {
+func (d *Deployer) TryTurn(app cluster.AppName, what string, busy *cluster.Error) (leave func(), err error) {
 	t := d.queue.join(app, what)
 	st, ahead := d.Store.State(), d.queue.ahead(app, t)
 	if ahead == nil && st.ActiveDeployment(app) == nil {

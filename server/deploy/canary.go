@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -13,7 +13,7 @@ import (
 )
 
 // PromoteDeployment implements api.DeployService.
-func (d *deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
+func (d *Deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
 	st, err := d.ReadState(ctx)
 	if err != nil {
 		return err
@@ -41,8 +41,8 @@ func canaryOf(st *cluster.State, x *cluster.Deployment) *cluster.Canary {
 	return app.Canary
 }
 
-// wishOf is the canary that a deploy asks for. What paas.toml says holds unless it says another share.
-func wishOf(asked string, written *cluster.Canary) (*cluster.Canary, error) {
+// CanaryRequest is the canary that a deploy asks for. What paas.toml says holds unless it says another share.
+func CanaryRequest(asked string, written *cluster.Canary) (*cluster.Canary, error) {
 	if asked == "" {
 		return written, nil
 	}

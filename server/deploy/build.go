@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -13,14 +13,14 @@ import (
 	"paas/store/command"
 )
 
-// hashRE is a full commit hash, SHA-1 or SHA-256.
-var hashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+// HashRE is a full commit hash, SHA-1 or SHA-256.
+var HashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 
 // errBuildCancelled is the cause of a build's end when a person asked for it.
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
 // build makes the job's image. Whatever happens, the build it recorded ends.
-func (d *deployer) build(ctx context.Context, r *control.Report, j job, app *cluster.App, dir string) (cluster.BuildID, *builder.Result, error) {
+func (d *Deployer) build(ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string) (cluster.BuildID, *builder.Result, error) {
 	out, err := d.startBuild(ctx, j)
 	if err != nil {
 		return "", nil, err
@@ -43,13 +43,13 @@ func (d *deployer) build(ctx context.Context, r *control.Report, j job, app *clu
 
 // startBuild records a build. Who goes away meanwhile must not leave one that
 // nobody knows of, so it is not their context that ends the wait.
-func (d *deployer) startBuild(ctx context.Context, j job) (command.Outcome, error) {
+func (d *Deployer) startBuild(ctx context.Context, j Job) (command.Outcome, error) {
 	if ctx.Err() != nil {
 		return command.Outcome{}, context.Cause(ctx)
 	}
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	return d.Store.Propose(ctx, command.StartBuild{By: d.By(ctx), App: j.app, Commit: j.commit, Node: d.Self})
+	return d.Store.Propose(ctx, command.StartBuild{By: d.By(ctx), App: j.App, Commit: j.Commit, Node: d.Self})
 }
 
 func recordPhases(r *control.Report, result *builder.Result, total time.Duration) {
@@ -60,8 +60,8 @@ func recordPhases(r *control.Report, result *builder.Result, total time.Duration
 
 // buildLogged runs the builder with its output going to the build's log and to
 // the one who deploys.
-func (d *deployer) buildLogged(ctx context.Context, r *control.Report, j job, app *cluster.App, id cluster.BuildID, dir string) (*builder.Result, error) {
-	log, err := d.logs.create(buildLogName(id), "app", string(app.Name), "build", string(id))
+func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, j Job, app *cluster.App, id cluster.BuildID, dir string) (*builder.Result, error) {
+	log, err := d.logs.create(BuildLogName(id), "app", string(app.Name), "build", string(id))
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func (d *deployer) buildLogged(ctx context.Context, r *control.Report, j job, ap
 		say("----->", had.Reason)
 		return had, nil
 	}
-	result, err := d.images.Build(ctx, builder.Request{App: j.app, Key: app.Key(), Dir: dir, Folder: folder, Image: j.image, Keys: keys, Config: config, Renew: j.renew, Before: j.serves,
+	result, err := d.images.Build(ctx, builder.Request{App: j.App, Key: app.Key(), Dir: dir, Folder: folder, Image: j.Image, Keys: keys, Config: config, Renew: j.renew, Before: j.serves,
 		Log:  io.MultiWriter(log, lines),
 		Step: func(text string) { say("----->", text); r.Step("%s", text) },
 		Warn: func(text string) { say(" !    ", text); r.Warn(text) },
@@ -110,17 +110,17 @@ func whyEnded(ctx context.Context, id cluster.BuildID, err error) error {
 	case errors.As(cause, &known): // the disk is full, another server leads, this one stops
 		return known
 	}
-	return errDeployCancelled.Wrap(err) // its caller is gone
+	return ErrDeployCancelled.Wrap(err) // its caller is gone
 }
 
 // cancelled reports whether a person ended what failed with err.
 func cancelled(err error) bool {
 	var e *cluster.Error
-	return errors.As(err, &e) && (e.Code == errBuildCancelled.Code || e.Code == errDeployCancelled.Code)
+	return errors.As(err, &e) && (e.Code == errBuildCancelled.Code || e.Code == ErrDeployCancelled.Code)
 }
 
 // finishBuild records a build's end; it does not depend on who waits for it.
-func (d *deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, err error) error {
+func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, err error) error {
 	cmd := command.FinishBuild{ID: id, State: cluster.BuildSucceeded}
 	switch {
 	case err == nil:
@@ -142,20 +142,20 @@ func (d *deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *
 	return nil
 }
 
-func (d *deployer) track(id cluster.BuildID, cancel context.CancelCauseFunc) {
+func (d *Deployer) track(id cluster.BuildID, cancel context.CancelCauseFunc) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.running[id] = cancel
 }
 
-func (d *deployer) untrack(id cluster.BuildID) {
+func (d *Deployer) untrack(id cluster.BuildID) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	delete(d.running, id)
 }
 
-// stopBuilds ends all builds that run here, because of cause.
-func (d *deployer) stopBuilds(cause *cluster.Error) {
+// StopBuilds ends all builds that run here, because of cause.
+func (d *Deployer) StopBuilds(cause *cluster.Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, cancel := range d.running {
@@ -163,8 +163,8 @@ func (d *deployer) stopBuilds(cause *cluster.Error) {
 	}
 }
 
-// cancelBuild ends a build that runs here and reports whether there was one.
-func (d *deployer) cancelBuild(id cluster.BuildID) bool {
+// StopBuild ends a build that runs here and reports whether there was one.
+func (d *Deployer) StopBuild(id cluster.BuildID) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	cancel, ok := d.running[id]
@@ -174,9 +174,9 @@ func (d *deployer) cancelBuild(id cluster.BuildID) bool {
 	return ok
 }
 
-// interrupted ends all builds under way: only a leader builds, this one has not begun
+// FailInterrupted ends all builds under way: only a leader builds, this one has not begun
 // to, and what others did went with their lead.
-func (d *deployer) interrupted(ctx context.Context, began time.Time) error {
+func (d *Deployer) FailInterrupted(ctx context.Context, began time.Time) error {
 	st := d.Store.State()
 	for app := range st.Apps() {
 		for b := range st.Builds(app.Name) {

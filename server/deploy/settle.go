@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 // settling is the wait until what runs of an app is what is wanted.
 type settling struct {
-	*deployer
+	*Deployer
 	app   cluster.AppName
 	types []cluster.ProcessType // none means all
 	// before are the replicas that had come up, or not, when the wait began: their
@@ -24,7 +24,7 @@ type settling struct {
 }
 
 // Settle waits until the replicas of an app are as desired, and reports their progress.
-func (s *deployer) Settle(ctx context.Context, name cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {
+func (s *Deployer) Settle(ctx context.Context, name cluster.AppName, types []cluster.ProcessType, send func(api.Progress)) error {
 	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
 		return err
@@ -35,15 +35,15 @@ func (s *deployer) Settle(ctx context.Context, name cluster.AppName, types []clu
 		}
 	}
 	r := control.NewReport(send)
-	watch := &watcher{deployer: s, r: r, app: name, told: map[cluster.AllocationID]api.InstanceNews{}}
-	w := &settling{deployer: s, app: name, types: types, before: map[cluster.AllocationID]bool{}}
+	watch := &watcher{Deployer: s, r: r, app: name, told: map[cluster.AllocationID]api.InstanceNews{}}
+	w := &settling{Deployer: s, app: name, types: types, before: map[cluster.AllocationID]bool{}}
 	for a := range s.Store.State().AllocationsOf(name) {
 		watch.told[a.ID] = control.ReplicaStatus(s.Store.State(), a)
 		w.before[a.ID] = a.Observed.State >= cluster.AllocationHealthy
 	}
 	if err := w.run(ctx, watch); err != nil {
 		if ctx.Err() == nil {
-			r.Failed(s.classify(ctx, name, err), logOf(err))
+			r.Failed(s.Classify(ctx, name, err), LogOf(err))
 		}
 		return err
 	}

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -18,14 +18,14 @@ const keptLogs = 5
 const trimmedLog = " !     this log was dropped to free disk space\n"
 
 // trimLogs drops the text of logs of all but an app's last builds and release commands.
-func (d *deployer) trimLogs() error {
+func (d *Deployer) trimLogs() error {
 	st := d.Store.State()
 	var errs []error
 	for app := range st.Apps() {
 		var builds, commands []string // oldest first
 		for b := range st.Builds(app.Name) {
 			if b.State.Ended() {
-				builds = append(builds, buildLogName(b.ID))
+				builds = append(builds, BuildLogName(b.ID))
 			}
 		}
 		for x := range st.Deployments(app.Name) {
@@ -50,10 +50,10 @@ func trimLog(path string) error {
 	return os.WriteFile(path, []byte(trimmedLog), 0o600)
 }
 
-// sweepLogs removes the logs of builds and deployments that the state forgot. The
+// SweepLogs removes the logs of builds and deployments that the state forgot. The
 // directory is listed before the state is read: a log in the list belongs to
 // something that the state has, if it still lives.
-func (d *deployer) sweepLogs() error {
+func (d *Deployer) SweepLogs() error {
 	entries, err := os.ReadDir(d.logs.dir)
 	if err != nil {
 		return err
@@ -79,8 +79,8 @@ func (d *deployer) sweepLogs() error {
 	return errors.Join(errs...)
 }
 
-// trim frees disk space. It drops the text of old logs, sources that builds left, unfinished uploads, and images that
+// Trim frees disk space. It drops the text of old logs, sources that builds left, unfinished uploads, and images that
 // no release names.
-func (d *deployer) trim(ctx context.Context) error {
+func (d *Deployer) Trim(ctx context.Context) error {
 	return errors.Join(d.trimLogs(), d.sweepSources(), d.images.Trim(ctx))
 }

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -16,7 +16,7 @@ import (
 // watcher tells one caller how one deployment goes: it compares each state with
 // what it told last, so it can begin at any time and miss any number of states.
 type watcher struct {
-	*deployer
+	*Deployer
 	r   *control.Report
 	app cluster.AppName
 	id  cluster.DeploymentID
@@ -38,7 +38,7 @@ type watcher struct {
 }
 
 // WatchDeployment implements api.DeployService.
-func (d *deployer) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, send func(api.Progress)) error {
+func (d *Deployer) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, send func(api.Progress)) error {
 	st, err := d.ReadState(ctx)
 	if err != nil {
 		return err
@@ -48,17 +48,17 @@ func (d *deployer) WatchDeployment(ctx context.Context, app cluster.AppName, id 
 		return err
 	}
 	r := control.NewReport(send)
-	if err := d.watch(ctx, r, app, id); err != nil {
-		e := d.classify(ctx, app, err)
-		r.Failed(e, logOf(err))
+	if err := d.Watch(ctx, r, app, id); err != nil {
+		e := d.Classify(ctx, app, err)
+		r.Failed(e, LogOf(err))
 		return e
 	}
-	r.Done(d.lives(app, x.Release), &api.DeployResult{App: app, Release: x.Release, Deployment: id, URL: d.AppURL(st, app)})
+	r.Done(d.LiveText(app, x.Release), &api.DeployResult{App: app, Release: x.Release, Deployment: id, URL: d.AppURL(st, app)})
 	return nil
 }
 
-// lives is the last word on a release that went live, with what may still end that.
-func (d *deployer) lives(name cluster.AppName, v cluster.ReleaseVersion) string {
+// LiveText is the last word on a release that went live, with what may still end that.
+func (d *Deployer) LiveText(name cluster.AppName, v cluster.ReleaseVersion) string {
 	text, st := v.String()+" is live", d.Store.State()
 	if app, err := st.App(name); err == nil && app.Current == v {
 		if x := st.OnTrial(app, time.Now()); x != nil {
@@ -68,10 +68,10 @@ func (d *deployer) lives(name cluster.AppName, v cluster.ReleaseVersion) string 
 	return text
 }
 
-// watch reports until the deployment ends; its error is the deployment's, with
+// Watch reports until the deployment ends; its error is the deployment's, with
 // the evidence.
-func (d *deployer) watch(ctx context.Context, r *control.Report, app cluster.AppName, id cluster.DeploymentID) error {
-	w := &watcher{deployer: d, r: r, app: app, id: id, told: map[cluster.AllocationID]api.InstanceNews{},
+func (d *Deployer) Watch(ctx context.Context, r *control.Report, app cluster.AppName, id cluster.DeploymentID) error {
+	w := &watcher{Deployer: d, r: r, app: app, id: id, told: map[cluster.AllocationID]api.InstanceNews{},
 		lines: control.LineWriter{Line: r.Line}}
 	defer w.close()
 	for {

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -8,9 +8,9 @@ import (
 	"paas/cluster"
 )
 
-// queue lets one change of an app's releases happen at a time, first come first
+// Queue lets one change of an app's releases happen at a time, first come first
 // served.
-type queue struct {
+type Queue struct {
 	mu    sync.Mutex
 	lines map[cluster.AppName][]*ticket // the first of each line has its turn; guarded by mu
 }
@@ -22,11 +22,12 @@ type ticket struct {
 	news chan struct{}
 }
 
-func newQueue() *queue { return &queue{lines: map[cluster.AppName][]*ticket{}} }
+// NewQueue returns an empty Queue.
+func NewQueue() *Queue { return &Queue{lines: map[cluster.AppName][]*ticket{}} }
 
-// enter waits for its turn. waiting is told whose turn it is meanwhile, once per
+// Enter waits for its turn. waiting is told whose turn it is meanwhile, once per
 // change. leave must be called when the work is done; an ended ctx leaves the line.
-func (q *queue) enter(ctx context.Context, app cluster.AppName, what string, waiting func(ahead string)) (leave func(), err error) {
+func (q *Queue) Enter(ctx context.Context, app cluster.AppName, what string, waiting func(ahead string)) (leave func(), err error) {
 	t := q.join(app, what)
 	told := ""
 	for {
@@ -48,7 +49,7 @@ func (q *queue) enter(ctx context.Context, app cluster.AppName, what string, wai
 }
 
 // join takes the last place in the app's line; leave must be called.
-func (q *queue) join(app cluster.AppName, what string) *ticket {
+func (q *Queue) join(app cluster.AppName, what string) *ticket {
 	t := &ticket{what: what, news: make(chan struct{}, 1)}
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -57,7 +58,7 @@ func (q *queue) join(app cluster.AppName, what string) *ticket {
 }
 
 // ahead returns whose turn it is, nil if it is t's.
-func (q *queue) ahead(app cluster.AppName, t *ticket) *ticket {
+func (q *Queue) ahead(app cluster.AppName, t *ticket) *ticket {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if first := q.lines[app][0]; first != t {
@@ -66,7 +67,7 @@ func (q *queue) ahead(app cluster.AppName, t *ticket) *ticket {
 	return nil
 }
 
-func (q *queue) leave(app cluster.AppName, t *ticket) {
+func (q *Queue) leave(app cluster.AppName, t *ticket) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	line := slices.DeleteFunc(q.lines[app], func(x *ticket) bool { return x == t })

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -38,7 +38,8 @@ type liveLog struct {
 
 func newBuildLogs(dir string) *buildLogs { return &buildLogs{dir: dir, live: map[string]*liveLog{}} }
 
-func buildLogName(id cluster.BuildID) string        { return string(id) + ".log" }
+// BuildLogName returns the file name of a build's log.
+func BuildLogName(id cluster.BuildID) string        { return string(id) + ".log" }
 func releaseLogName(id cluster.DeploymentID) string { return string(id) + ".release.log" }
 
 func (b *buildLogs) path(name string) string { return filepath.Join(b.dir, name) }

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"slices"
@@ -6,8 +6,8 @@ import (
 	"paas/cluster"
 )
 
-// processesOf are those of a release; nil if there is no such release.
-func processesOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion) map[cluster.ProcessType]cluster.Process {
+// ProcessesOf are those of a release; nil if there is no such release.
+func ProcessesOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion) map[cluster.ProcessType]cluster.Process {
 	rel, err := st.Release(app, v)
 	if err != nil {
 		return nil
@@ -17,8 +17,8 @@ func processesOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersio
 
 // losesWeb reports whether release v has no web process, and the one before had.
 func losesWeb(st *cluster.State, app cluster.AppName, v, before cluster.ReleaseVersion) bool {
-	_, had := processesOf(st, app, before)[cluster.ProcessWeb]
-	now := processesOf(st, app, v)
+	_, had := ProcessesOf(st, app, before)[cluster.ProcessWeb]
+	now := ProcessesOf(st, app, v)
 	_, has := now[cluster.ProcessWeb]
 	return had && !has && now != nil
 }
@@ -31,10 +31,10 @@ func idleTypes(st *cluster.State, name cluster.AppName, v, before cluster.Releas
 	if err != nil {
 		return nil // it was destroyed meanwhile
 	}
-	known := processesOf(st, name, before)
+	known := ProcessesOf(st, name, before)
 	var fresh, old []cluster.ProcessType
 	runs := false
-	for t := range processesOf(st, name, v) {
+	for t := range ProcessesOf(st, name, v) {
 		switch _, was := known[t]; {
 		case t == cluster.ProcessRelease:
 		case t == cluster.ProcessWeb || app.Scaled(t) > 0: // web is zero only if a person said so

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -17,7 +17,7 @@ func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api
 	if now := time.Now(); since.IsZero() || since.After(now) {
 		since = now
 	}
-	resolve := func(app *cluster.App) (job, error) { return s.again(app, since) }
+	resolve := func(app *cluster.App) (Job, error) { return s.again(app, since) }
 	_, app, err := s.FindApp(ctx, name)
 	if err == nil {
 		_, err = resolve(app) // what cannot be built again does not wait for its turn
@@ -25,42 +25,42 @@ func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api
 	if err != nil {
 		return nil, err
 	}
-	return s.deploy(ctx, control.NewReport(send), job{app: name, resolve: resolve})
+	return s.Deploy(ctx, control.NewReport(send), Job{App: name, resolve: resolve})
 }
 
 // again is the job that builds anew what serves now.
-func (s *buildService) again(app *cluster.App, since time.Time) (job, error) {
+func (s *buildService) again(app *cluster.App, since time.Time) (Job, error) {
 	st := s.Store.State()
 	if app.Current == 0 {
-		return job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
+		return Job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
 	}
 	rel, err := st.Release(app.Name, app.Current)
 	if err != nil {
-		return job{}, err
+		return Job{}, err
 	}
-	j := job{app: app.Name, commit: rel.Commit, description: "Rebuild of " + rel.Version.String(), renew: since, serves: rel.Image}
+	j := Job{App: app.Name, Commit: rel.Commit, Description: "Rebuild of " + rel.Version.String(), renew: since, serves: rel.Image}
 	if app.Service != nil {
-		j.plan = new(services.PlanOf(*app.Service, rel))
+		j.Plan = new(services.PlanOf(*app.Service, rel))
 		if recipe, err := services.Find(app.Service.Kind); err == nil && recipe.Outdated(*app.Service, rel) {
 			j.serves = cluster.Image{} // the same image is released again, with this version's scripts
 		}
 	}
 	switch pushed, prebuilt := keptSource(st, rel); {
 	case prebuilt != "":
-		j.image = prebuilt
+		j.Image = prebuilt
 	case pushed:
-		j.kept = true
-		j.unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
+		j.Kept = true
+		j.Unpack = func(ctx context.Context, dir string) error { return s.checkout(ctx, app, rel.Commit, dir) }
 	default:
-		return job{}, cluster.Conflict(codeSourceNotKept, "app %s cannot be rebuilt", app.Name).
+		return Job{}, cluster.Conflict(CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
 			Because("%s came from a folder, of which no copy is kept", rel.Version).
 			WithHint(fmt.Sprintf("send the folder again: paas deploy --fresh DIR -a %s", app.Name))
 	}
 	return j, nil
 }
 
-// codeSourceNotKept is of an app whose source no server has.
-const codeSourceNotKept = "source_not_kept"
+// CodeSourceNotKept is of an app whose source no server has.
+const CodeSourceNotKept = "source_not_kept"
 
 // keptSource says where the source of a release is: in the app's repository, or in an image that
 // was deployed as it is. Releases of earlier versions do not tell; their build and the push that

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -11,9 +11,9 @@ import (
 
 // buildService implements api.BuildService.
 type buildService struct {
-	*deployer
+	*Deployer
 	copies   *logCopier
-	checkout checkoutFunc
+	checkout CheckoutFunc
 }
 
 // Builds implements api.BuildService.
@@ -46,11 +46,11 @@ func (s *buildService) BuildLog(ctx context.Context, app cluster.AppName, id clu
 		return err
 	}
 	if b.State.Ended() { // else it is written here
-		if err := s.copies.need(ctx, endedLog{buildLogName(id), b.Node}, "build "+string(id)); err != nil {
+		if err := s.copies.need(ctx, endedLog{BuildLogName(id), b.Node}, "build "+string(id)); err != nil {
 			return err
 		}
 	}
-	return s.logs.follow(ctx, buildLogName(id), w, func() (bool, <-chan struct{}) {
+	return s.logs.follow(ctx, BuildLogName(id), w, func() (bool, <-chan struct{}) {
 		st := s.Store.State()
 		b, err := st.Build(id)
 		return err != nil || b.State.Ended(), s.Store.Changed(st.Index())
@@ -66,7 +66,7 @@ func (s *buildService) CancelBuild(ctx context.Context, app cluster.AppName, id 
 	if b.State.Ended() {
 		return cluster.Conflict("ended", "build %s cannot be cancelled", id).Because("it has %s already", b.State)
 	}
-	if s.cancelBuild(id) {
+	if s.StopBuild(id) {
 		return nil
 	}
 	_, err = s.Store.Propose(ctx, command.FinishBuild{By: s.By(ctx), ID: id, State: cluster.BuildCancelled, Failure: "cancelled"})

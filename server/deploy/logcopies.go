@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -69,7 +69,7 @@ func endedLogs(st *cluster.State) []endedLog {
 	for app := range st.Apps() {
 		for b := range st.Builds(app.Name) {
 			if b.State.Ended() {
-				all = append(all, endedLog{buildLogName(b.ID), b.Node})
+				all = append(all, endedLog{BuildLogName(b.ID), b.Node})
 			}
 		}
 		for x := range st.Deployments(app.Name) {

@@ -1,14 +1,11 @@
-package server
+package deploy
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"io/fs"
 	"strings"
 	"testing"
-
-	"paas/server/control"
 )
 
 func TestBuildLogIsFollowedByMany(t *testing.T) {
@@ -61,30 +58,5 @@ func TestBuildLogIsFollowedByMany(t *testing.T) {
 	}
 	if lines := logs.lastLines("b-1.log"); lines[len(lines)-1] != "last" {
 		t.Errorf("last lines: %q", lines)
-	}
-}
-
-func TestNestEndsInside(t *testing.T) {
-	var order []string
-	part := func(name string) control.Loop {
-		return control.Loop{name, func(ctx context.Context) error {
-			<-ctx.Done()
-			order = append(order, name) // layers end one after the other
-			return nil
-		}}
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	cancel()
-	if err := nest(ctx, part("store"), part("loops"), part("front")); err != nil {
-		t.Fatal(err)
-	}
-	if got := strings.Join(order, " "); got != "front loops store" {
-		t.Errorf("order: %s", got)
-	}
-	broken := errors.New("disk gone")
-	order = nil
-	err := nest(t.Context(), part("store"), control.Loop{"loops", func(context.Context) error { return broken }}, part("front"))
-	if !errors.Is(err, broken) || strings.Join(order, " ") != "front store" {
-		t.Errorf("%v, order %v", err, order)
 	}
 }

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -10,8 +10,8 @@ import (
 	"paas/server/fleet"
 )
 
-// deployConfig configures a Deployer.
-type deployConfig struct {
+// Config configures a Deployer.
+type Config struct {
 	Images Images
 	Fleet  *fleet.Fleet
 	Peers  *control.Peering
@@ -23,27 +23,27 @@ type deployConfig struct {
 	LogWriter func(labels []string) *mesh.Lines
 }
 
-// checkoutFunc fills dir with a commit of an app that was deployed before.
-type checkoutFunc func(ctx context.Context, app *cluster.App, commit, dir string) error
+// CheckoutFunc fills dir with a commit of an app that was deployed before.
+type CheckoutFunc func(ctx context.Context, app *cluster.App, commit, dir string) error
 
-// newDeployer returns a Deployer. It starts nothing.
-func newDeployer(p *control.Plane, c deployConfig) *deployer {
+// New returns a Deployer. It starts nothing.
+func New(p *control.Plane, c Config) *Deployer {
 	logs, f := newBuildLogs(c.LogDir), c.Fleet
 	logs.keep = c.LogWriter
-	d := &deployer{
-		Plane: p, images: c.Images, logs: logs, tmp: c.TempDir, queue: newQueue(),
+	d := &Deployer{
+		Plane: p, images: c.Images, logs: logs, tmp: c.TempDir, queue: NewQueue(),
 		copies:    &imageCopies{Plane: p, images: c.Images, peers: c.Peers},
 		logCopies: &logCopier{Plane: p, logs: logs, peers: c.Peers, tmp: c.TempDir},
 		spaces:    f.Spaces(), evidence: f.CrashLogs(), canaries: f.Canaries(), misfits: f.Unplaced(), routers: f.RouterStatuses,
 		running: map[cluster.BuildID]context.CancelCauseFunc{},
 		sources: map[string]bool{},
 	}
-	d.releaser = &releaser{deployer: d, assign: f.Assigner(), oneOffs: f.OneOffs(), node: c.Node}
+	d.releaser = &releaser{Deployer: d, assign: f.Assigner(), oneOffs: f.OneOffs(), node: c.Node}
 	return d
 }
 
 // Part returns the loops, routes and API services for builds, releases and deployments. Rebuilds use checkout.
-func (d *deployer) Part(checkout checkoutFunc) control.Part {
+func (d *Deployer) Part(checkout CheckoutFunc) control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "release commands", Run: d.releaser.Run}},
 		Always: []control.Loop{

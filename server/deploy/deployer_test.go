@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -33,8 +33,8 @@ func (prunedImages) Build(ctx context.Context, _ builder.Request) (*builder.Resu
 	return nil, ctx.Err()
 }
 
-func newTestDeployer(t *testing.T, p *control.Plane, peers *control.Peering) *deployer {
-	return newDeployer(p, deployConfig{
+func newTestDeployer(t *testing.T, p *control.Plane, peers *control.Peering) *Deployer {
+	return New(p, Config{
 		Images: prunedImages{}, Fleet: fleet.New(p, fleet.Config{}), Peers: peers, LogDir: t.TempDir(), TempDir: t.TempDir(),
 	})
 }
@@ -79,7 +79,7 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	d := newTestDeployer(t, p, nil)
 	var logs []string
 	for range keptLogs + 2 {
-		path := d.logs.path(buildLogName(failedBuild(t, p, p.Self)))
+		path := d.logs.path(BuildLogName(failedBuild(t, p, p.Self)))
 		if err := os.WriteFile(path, []byte(strings.Repeat("output\n", 1000)), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -91,7 +91,7 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 { // the second round changes nothing
-		if err := d.trim(t.Context()); err != nil {
+		if err := d.Trim(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -171,7 +171,7 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 			<-p.Store.Changed(began)
 			hangUp()
 		}()
-		_, _, err := d.build(ctx, control.NewReport(func(api.Progress) {}), job{app: "blog", image: "blog:1"}, app, "")
+		_, _, err := d.build(ctx, control.NewReport(func(api.Progress) {}), Job{App: "blog", Image: "blog:1"}, app, "")
 		hangUp()
 		_ = err // it may have been quick enough
 	}
@@ -191,12 +191,12 @@ func TestWishOf(t *testing.T) {
 	}{
 		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written, &cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
 	} {
-		got, err := wishOf(c.asked, c.written)
+		got, err := CanaryRequest(c.asked, c.written)
 		if err != nil || (got == nil) != (c.want == nil) || got != nil && *got != *c.want {
 			t.Errorf("%q with %+v: %+v, %v; want %+v", c.asked, c.written, got, err, c.want)
 		}
 	}
-	if _, err := wishOf("all", nil); cluster.KindOf(err) != cluster.KindInvalid {
+	if _, err := CanaryRequest("all", nil); cluster.KindOf(err) != cluster.KindInvalid {
 		t.Errorf("all: %v", err)
 	}
 }

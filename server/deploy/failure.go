@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -7,14 +7,14 @@ import (
 	"paas/cluster"
 )
 
-// errDeployCancelled is the end of a deploy that nobody waits for any more.
-var errDeployCancelled = cluster.Errorf(cluster.KindUnavailable, "cancelled", "the deploy was cancelled")
+// ErrDeployCancelled is the end of a deploy that nobody waits for any more.
+var ErrDeployCancelled = cluster.Errorf(cluster.KindUnavailable, "cancelled", "the deploy was cancelled")
 
-// errStopping is the end of requests that a server cuts off when it stops.
-var errStopping = cluster.Errorf(cluster.KindUnavailable, "stopping", "the server was stopped").WithHint("begin again when it is back")
+// ErrStopping is the end of requests that a server cuts off when it stops.
+var ErrStopping = cluster.Errorf(cluster.KindUnavailable, "stopping", "the server was stopped").WithHint("begin again when it is back")
 
-// classify makes err one that people understand: who cancelled, or what is ours.
-func (d *deployer) classify(ctx context.Context, app cluster.AppName, err error) *cluster.Error {
+// Classify makes err one that people understand: who cancelled, or what is ours.
+func (d *Deployer) Classify(ctx context.Context, app cluster.AppName, err error) *cluster.Error {
 	var e *cluster.Error
 	switch {
 	case errors.As(err, &e):
@@ -23,7 +23,7 @@ func (d *deployer) classify(ctx context.Context, app cluster.AppName, err error)
 		}
 		return e
 	case ctx.Err() != nil:
-		return errDeployCancelled.Wrap(err)
+		return ErrDeployCancelled.Wrap(err)
 	}
 	d.Log.Error("deploy met an internal error", "app", string(app), "err", err)
 	return cluster.Errorf(cluster.KindInternal, "internal", "the deploy met an internal error").
@@ -41,7 +41,8 @@ func (e *loggedError) Error() string { return e.err.Error() }
 // Unwrap makes the cluster.Error visible to errors.As.
 func (e *loggedError) Unwrap() error { return e.err }
 
-func logOf(err error) []string {
+// LogOf returns the log lines that explain err, or nil.
+func LogOf(err error) []string {
 	var l *loggedError
 	if errors.As(err, &l) {
 		return l.log

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"context"
@@ -10,15 +10,15 @@ import (
 
 func TestQueueIsFirstComeFirstServed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		q := newQueue()
-		leave, err := q.enter(t.Context(), "blog", "first", func(string) { t.Error("the first waits") })
+		q := NewQueue()
+		leave, err := q.Enter(t.Context(), "blog", "first", func(string) { t.Error("the first waits") })
 		if err != nil {
 			t.Fatal(err)
 		}
 		var order, told []string
 		for _, who := range []string{"second", "third"} {
 			go func() {
-				leave, err := q.enter(t.Context(), "blog", who, func(ahead string) { told = append(told, who+" after "+ahead) })
+				leave, err := q.Enter(t.Context(), "blog", who, func(ahead string) { told = append(told, who+" after "+ahead) })
 				if err != nil {
 					t.Error(err)
 					return
@@ -29,7 +29,7 @@ func TestQueueIsFirstComeFirstServed(t *testing.T) {
 			synctest.Wait()
 		}
 		// Another app has its own line; whoever gives up leaves it.
-		other, err := q.enter(t.Context(), "shop", "other", func(string) { t.Error("apps wait for each other") })
+		other, err := q.Enter(t.Context(), "shop", "other", func(string) { t.Error("apps wait for each other") })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func TestQueueIsFirstComeFirstServed(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		gone := make(chan error, 1)
 		go func() {
-			_, err := q.enter(ctx, "blog", "impatient", func(string) {})
+			_, err := q.Enter(ctx, "blog", "impatient", func(string) {})
 			gone <- err
 		}()
 		synctest.Wait()

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"bytes"
@@ -212,7 +212,7 @@ func (h *holder) Run(ctx context.Context) error {
 			if err := h.images.Retain(ctx, kept); err != nil && ctx.Err() == nil {
 				h.Log.Warn("old images were not dropped, the builder tries again", "err", err)
 			}
-			rest.Reset(retainPause)
+			rest.Reset(RetainPause)
 		}
 		select {
 		case <-h.Store.Changed(st.Index()):
@@ -224,9 +224,9 @@ func (h *holder) Run(ctx context.Context) error {
 	}
 }
 
-// retainPause is the least time between two rounds of dropping images: it waits
+// RetainPause is the least time between two rounds of dropping images: it waits
 // for disks and locks the registry.
-const retainPause = 30 * time.Second
+const RetainPause = 30 * time.Second
 
 // namedImages are those that a release names.
 func namedImages(st *cluster.State) map[cluster.Image]bool {

@@ -1,4 +1,4 @@
-package server
+package deploy
 
 import (
 	"cmp"
@@ -14,20 +14,20 @@ import (
 	"paas/store/command"
 )
 
-// roomFor refuses a plan that does not fit where the service's data is. A rollout would stop the database, and then wait for room.
-func roomFor(st *cluster.State, name cluster.AppName, service cluster.Service, plan services.Plan) error {
+// RoomFor refuses a plan that does not fit where the service's data is. A rollout would stop the database, and then wait for room.
+func RoomFor(st *cluster.State, name cluster.AppName, service cluster.Service, plan services.Plan) error {
 	var node cluster.NodeID
 	if volume, err := st.Volume(name, service.Volume()); err == nil {
 		node = volume.Node
 	}
 	if standby, err := st.Volume(name, service.StandbyVolume()); err == nil && standby.Attached() {
-		return cmp.Or(roomOn(st, name, plan, node), roomOn(st, name, plan, standby.Node))
+		return cmp.Or(RoomOn(st, name, plan, node), RoomOn(st, name, plan, standby.Node))
 	}
-	return roomOn(st, name, plan, node)
+	return RoomOn(st, name, plan, node)
 }
 
-// roomOn refuses a plan that does not fit on a node, or with "" on any.
-func roomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cluster.NodeID) error {
+// RoomOn refuses a plan that does not fit on a node, or with "" on any.
+func RoomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cluster.NodeID) error {
 	reasons := scheduler.NoRoomFor(st, name, cluster.Process{MemoryBytes: plan.MemoryBytes, CPUMilli: cluster.DefaultCPUMilli}, node)
 	if reasons == nil {
 		return nil
@@ -43,11 +43,11 @@ func roomForRollback(st *cluster.State, c command.Rollback) error {
 	if release == nil || app.Service == nil {
 		return nil
 	}
-	return roomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
+	return RoomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
 }
 
-// asService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
-func asService(c *control.Plane, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
+// AsService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
+func AsService(c *control.Plane, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func asService(c *control.Plane, release *command.CreateRelease, app *cluster.Ap
 
 // imageForRestore returns the newest image of a service's kind and version that the cluster has, if the job restores
 // that service from a backup. A restore must not depend on a registry. It returns nil if the image has to be pulled.
-func (d *deployer) imageForRestore(ctx context.Context, j job, app *cluster.App) *builder.Result {
+func (d *Deployer) imageForRestore(ctx context.Context, j Job, app *cluster.App) *builder.Result {
 	st := d.Store.State()
 	if app.Service == nil {
 		return nil
@@ -85,5 +85,5 @@ func (d *deployer) imageForRestore(ctx context.Context, j job, app *cluster.App)
 	if newest == nil {
 		return nil
 	}
-	return &builder.Result{Image: newest.Image, Method: "image", Reason: "the cluster has " + j.image + " already"}
+	return &builder.Result{Image: newest.Image, Method: "image", Reason: "the cluster has " + j.Image + " already"}
 }

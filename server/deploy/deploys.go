@@ -1,0 +1,338 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"paas/api"
+	"paas/builder"
+	"paas/builder/source"
+	"paas/cluster"
+	"paas/server/control"
+	"paas/server/fleet"
+	"paas/services"
+	"paas/store/command"
+)
+
+// Deployer turns source and images into running releases.
+//
+//	queue → receive → StartBuild → build → FinishBuild → CreateRelease → (release command) → rollout
+//
+// Until CreateRelease the work is its caller's: who goes away cancels it, and
+// nothing is left. From then on the deployment is the cluster's, watched or not.
+type Deployer struct {
+	*control.Plane
+	images    Images
+	copies    *imageCopies
+	queue     *Queue
+	logs      *buildLogs
+	spaces    *fleet.Spaces
+	evidence  *fleet.CrashLogs
+	canaries  *fleet.Canaries
+	misfits   *fleet.Unplaced
+	routers   func() map[cluster.NodeID]cluster.RouterStatus
+	tmp       string // holds the sources of running builds
+	releaser  *releaser
+	logCopies *logCopier
+
+	mu      sync.Mutex
+	running map[cluster.BuildID]context.CancelCauseFunc // guarded by mu
+	sources map[string]bool                             // directories of sources in use; guarded by mu
+}
+
+// Job is one deploy. Exactly one of image and unpack is set.
+type Job struct {
+	App         cluster.AppName
+	Commit      string // full hash, or ""
+	Description string // of the release; "" makes one
+	Image       string
+	Unpack      func(ctx context.Context, dir string) error
+	// Hold takes over the app's turn, to give it up later than the deploy's end; nil
+	// gives it up at once.
+	Hold func(leave func())
+	// Push is the branch that moves when the deployment succeeds; nil if none does.
+	Push *cluster.RefMove
+	// Canary is the share that the release gets at first; "" is what its paas.toml says.
+	Canary string
+	// appFolder says that the source is the app's folder itself.
+	appFolder bool
+	// Kept says that the app's repository has commit, which is built.
+	Kept bool
+	// renew is the age that base images may have: see builder.Request.
+	renew time.Time
+	// serves is the image that is not released once more; the zero value releases any.
+	serves cluster.Image
+	// resolve completes the job when its turn has come; nil for one that is complete.
+	resolve func(*cluster.App) (Job, error)
+	// Keep is told that the release of a build is about to be made, and may refuse
+	// it; nil says nothing against it.
+	Keep func() error
+	// Plan is that of a service, and nil for other apps.
+	Plan *services.Plan
+	// PeerPassword is that of a new service; "" draws one.
+	PeerPassword cluster.Redacted
+	// Prepare runs with the image before the release is made, and live when it serves. Both may be nil.
+	Prepare func(cluster.Image) error
+	Live    func() error
+	// Failed cleans up before a failure is told; nil if there is nothing to do.
+	Failed func()
+}
+
+// DeploySource implements api.DeployService.
+func (d *Deployer) DeploySource(ctx context.Context, app cluster.AppName, in api.DeploySource, send func(api.Progress)) (*api.DeployResult, error) {
+	if in.Archive == nil {
+		return nil, cluster.Invalid("archive", "the deploy has no source").WithHint("try: paas deploy DIR")
+	}
+	if in.Commit != "" && !HashRE().MatchString(in.Commit) {
+		return nil, cluster.Invalid("commit", "the commit is not a full hash")
+	}
+	if err := CheckDescription(in.Description); err != nil {
+		return nil, err
+	}
+	if _, err := CanaryRequest(in.Canary, nil); err != nil {
+		return nil, err
+	}
+	return d.Deploy(ctx, control.NewReport(send), Job{App: app, Commit: in.Commit, Description: control.PlainLine(in.Description), Canary: in.Canary, appFolder: in.AppFolder, renew: renewal(in.Fresh),
+		Unpack: func(ctx context.Context, dir string) error {
+			return source.Unpack(ctx, in.Archive, dir, source.Limits{})
+		}})
+}
+
+// CheckDescription refuses what is too long for a release's description.
+func CheckDescription(text string) error {
+	if len(text) > 200 {
+		return cluster.Invalid("description", "the description is too long").Because("it may have 200 bytes")
+	}
+	return nil
+}
+
+// DeployImage implements api.DeployService.
+func (d *Deployer) DeployImage(ctx context.Context, app cluster.AppName, in api.DeployImage, send func(api.Progress)) (*api.DeployResult, error) {
+	if err := cluster.ValidateImageRef(in.Image); err != nil {
+		return nil, err
+	}
+	if _, err := CanaryRequest(in.Canary, nil); err != nil {
+		return nil, err
+	}
+	return d.Deploy(ctx, control.NewReport(send), Job{App: app, Image: in.Image, Description: "Deploy " + in.Image, Canary: in.Canary, renew: renewal(in.Fresh)})
+}
+
+// renewal returns the time since which the base images of a deploy must have been renewed.
+func renewal(fresh bool) time.Time {
+	if fresh {
+		return time.Now()
+	}
+	return time.Time{}
+}
+
+// Deployments implements api.DeployService.
+func (d *Deployer) Deployments(ctx context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
+	st, _, err := d.FindApp(ctx, app)
+	if err != nil {
+		return nil, err
+	}
+	out := []cluster.Deployment{}
+	for x := range st.Deployments(app) {
+		out = append(out, *x)
+	}
+	slices.Reverse(out)
+	return out, nil
+}
+
+// CancelDeployment implements api.DeployService.
+func (d *Deployer) CancelDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
+	st, err := d.ReadState(ctx)
+	if err != nil {
+		return err
+	}
+	x, err := deploymentOf(st, app, id)
+	if err != nil {
+		return err
+	}
+	if x.State.Ended() {
+		return cluster.Conflict("ended", "deployment %s cannot be cancelled", id).Because("it has %s already", x.State)
+	}
+	by := d.By(ctx)
+	_, err = d.Store.Propose(ctx, command.ApplyPlan{By: by, Plan: cluster.Plan{Index: st.Index(),
+		Deployments: []cluster.DeploymentUpdate{{ID: id, State: cluster.DeploymentCancelled,
+			Failure: &cluster.Failure{Code: "cancelled", Message: "cancelled by " + by.Actor}}}}})
+	return err
+}
+
+// deploymentOf returns an app's deployment; another app's is not found.
+func deploymentOf(st *cluster.State, app cluster.AppName, id cluster.DeploymentID) (*cluster.Deployment, error) {
+	x, err := st.Deployment(id)
+	if err == nil && x.App != app {
+		return nil, cluster.NotFound("deployment", "app %.60q has no deployment %.60q", app, id)
+	}
+	return x, err
+}
+
+// Deploy runs a job to its end and tells it, good or bad.
+func (d *Deployer) Deploy(ctx context.Context, r *control.Report, j Job) (*api.DeployResult, error) {
+	res, err := d.RunJob(ctx, r, j)
+	if err != nil {
+		e := d.Classify(ctx, j.App, err)
+		if j.Failed != nil {
+			j.Failed()
+		}
+		r.Failed(e, LogOf(err))
+		return res, e
+	}
+	text := "nothing was released: the new image holds the same"
+	if res.Release != 0 {
+		text = d.LiveText(j.App, res.Release)
+	}
+	r.Done(text, res)
+	return res, nil
+}
+
+// RunJob is like Deploy, but leaves reporting the result to the caller.
+func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.DeployResult, error) {
+	if _, _, err := d.FindApp(ctx, j.App); err != nil {
+		return nil, err
+	}
+	if err := d.CheckRoom(); err != nil {
+		return nil, err
+	}
+	leave, err := d.Turn(ctx, r, j.App, "a deploy by "+d.By(ctx).Actor)
+	if err != nil {
+		return nil, err
+	}
+	if j.Hold == nil {
+		defer leave()
+	} else {
+		j.Hold(leave)
+	}
+	st, app, err := d.FindApp(ctx, j.App) // it may have been destroyed meanwhile
+	if err != nil {
+		return nil, err
+	}
+	if err := d.CheckRoom(); err != nil { // nor is the disk what it was
+		return nil, err
+	}
+	if j.resolve != nil {
+		if j, err = j.resolve(app); err != nil {
+			return nil, err
+		}
+	}
+	if err := app.NoService("nothing was deployed"); err != nil && j.Plan == nil {
+		return nil, err
+	}
+	dir, err := d.receive(ctx, r, j)
+	if err != nil {
+		return nil, err
+	}
+	defer d.discard(dir)
+
+	res := &api.DeployResult{App: j.App, URL: d.AppURL(st, j.App)}
+	if err := d.makeRelease(ctx, r, j, app, dir, res); err != nil || res.Release == 0 {
+		return res, err
+	}
+	if losesWeb(d.Store.State(), j.App, res.Release, app.Current) {
+		r.Warn(fmt.Sprintf("%s has no web process any more: nothing will answer at %s; to have it back: paas rollback %s -a %s", res.Release, res.URL, app.Current, j.App))
+	}
+	if err := d.Watch(ctx, r, j.App, res.Deployment); err != nil {
+		return res, err
+	}
+	if j.Live != nil {
+		return res, j.Live()
+	}
+	if app.Service != nil { // its standby's process type is idle on purpose
+		return res, nil
+	}
+	for _, t := range idleTypes(d.Store.State(), j.App, res.Release, app.Current) {
+		r.Warn(fmt.Sprintf("%s has no replica yet; start one: paas scale %s=1 -a %s", t, t, j.App))
+	}
+	return res, nil
+}
+
+// makeRelease builds and creates the release, unless its image serves already. Between the two no release names
+// the image; the builder keeps what it has just built.
+func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string, res *api.DeployResult) error {
+	id, made, err := d.build(ctx, r, j, app, dir)
+	res.Build = id
+	if err != nil {
+		return err
+	}
+	made.Processes = storableTraffic(d.Store.State(), r, made.Processes)
+	if err := ctx.Err(); err != nil {
+		return context.Cause(ctx)
+	}
+	if made.Image.Digest == j.serves.Digest {
+		return nil
+	}
+	if err := d.copies.spread(ctx, r, made.Image); err != nil {
+		return err
+	}
+	if j.Prepare != nil {
+		if err := j.Prepare(made.Image); err != nil {
+			return err
+		}
+	}
+	if j.Keep != nil {
+		if err := j.Keep(); err != nil {
+			return err
+		}
+	}
+	out, err := d.release(ctx, j, app, id, made)
+	if err != nil {
+		return err
+	}
+	res.Release, res.Deployment = out.Release, out.Deployment
+	return nil
+}
+
+// release proposes the release. From here on the deployment does not depend on
+// its caller, so the proposal does not either.
+func (d *Deployer) release(ctx context.Context, j Job, app *cluster.App, id cluster.BuildID, made *builder.Result) (command.Outcome, error) {
+	ctx, cancel := control.CleanupContext(ctx)
+	defer cancel()
+	if b := made.DeployBranch; b != "" && b != app.DeployBranch {
+		if _, err := d.Store.Propose(ctx, command.UpdateApp{By: d.By(ctx), Name: j.App, DeployBranch: &b}); err != nil {
+			return command.Outcome{}, err
+		}
+	}
+	defaults := map[string]cluster.Redacted{}
+	for key, v := range made.Env {
+		if _, has := app.Config[key]; !has {
+			defaults[key] = v
+		}
+	}
+	sealed, err := d.Seal(app.Key(), defaults)
+	if err != nil {
+		return command.Outcome{}, err
+	}
+	canary, err := CanaryRequest(j.Canary, made.Canary)
+	if err != nil {
+		return command.Outcome{}, err
+	}
+	release := command.CreateRelease{By: d.By(ctx), App: j.App, Description: describe(j), Build: id,
+		Commit: j.Commit, Image: made.Image, Processes: made.Processes, Rollout: made.Rollout,
+		DefaultConfig: sealed, DefaultFormation: made.Formation, Push: j.Push, Canary: canary, Pushed: j.Kept, Prebuilt: j.Image}
+	if app.Service != nil {
+		if err := AsService(d.Plane, &release, app, *j.Plan, j.PeerPassword); err != nil {
+			return command.Outcome{}, err
+		}
+	}
+	out, err := d.Store.Propose(ctx, release)
+	if err != nil {
+		return out, err
+	}
+	d.Log.Info("release created", "app", string(j.App), "release", out.Release.String(), slog.String("deployment", string(out.Deployment)))
+	return out, nil
+}
+
+func describe(j Job) string {
+	switch {
+	case j.Description != "":
+		return j.Description
+	case j.Commit != "":
+		return "Deploy " + j.Commit[:7]
+	}
+	return "Deploy"
+}

@@ -1,0 +1,76 @@
+package deploy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"paas/server/control"
+)
+
+// receive unpacks the job's source into a directory of its own; "" for images.
+func (d *Deployer) receive(ctx context.Context, r *control.Report, j Job) (dir string, err error) {
+	if j.Unpack == nil {
+		return "", nil
+	}
+	defer r.Timed("receive")()
+	if dir, err = d.sourceDir(); err != nil {
+		return "", err
+	}
+	if err := j.Unpack(ctx, dir); err != nil {
+		d.discard(dir)
+		return "", err
+	}
+	return dir, nil
+}
+
+// CheckRoom refuses builds while a disk of this host is full.
+func (d *Deployer) CheckRoom() error {
+	return d.spaces.CheckRoom(d.Self, control.NodeName(d.Store.State(), d.Self))
+}
+
+// sourceDir makes a directory for a source; discard must follow.
+func (d *Deployer) sourceDir() (string, error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	dir, err := os.MkdirTemp(d.tmp, "source-")
+	if err != nil {
+		return "", fmt.Errorf("make build directory: %w", err)
+	}
+	d.sources[dir] = true
+	return dir, nil
+}
+
+// sweepSources removes sources that no deploy uses, because discard could not.
+func (d *Deployer) sweepSources() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	all, err := filepath.Glob(filepath.Join(d.tmp, "source-*"))
+	if err != nil {
+		return err
+	}
+	var errs []error
+	for _, dir := range all {
+		if !d.sources[dir] {
+			errs = append(errs, control.RemoveTree(dir))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// discard drops a build's source.
+func (d *Deployer) discard(dir string) {
+	if dir == "" {
+		return
+	}
+	defer func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		delete(d.sources, dir)
+	}()
+	if err := control.RemoveTree(dir); err != nil {
+		d.Log.Warn("source of a build was not removed, the next start does it", "err", err)
+	}
+}
