@@ -8,7 +8,7 @@ import (
 
 	"paas/cli/command"
 	"paas/cli/display"
-	"paas/server"
+	"paas/server/githost"
 	"paas/telemetry/quiet"
 )
 
@@ -21,7 +21,7 @@ func Main(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 func runProgram(p *command.Program, args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	quiet.End()
 	if len(args) > 0 && filepath.Base(args[0]) == "pre-receive" {
-		return server.GitHook([]string{"pre-receive"}, stdin, stdout)
+		return githost.GitHook([]string{"pre-receive"}, stdin, stdout)
 	}
 	p.Stdin, p.Out, p.Env, p.Root = stdin, display.NewOutput(stdout, stderr, os.Getenv), os.Getenv, verbs()
 	p.Version = version

@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/githost"
 	"paas/store/command"
 )
 
@@ -17,7 +18,7 @@ type appService struct {
 	*control.Plane
 	databases *databaseService
 	deployer  *deploy.Deployer
-	git       *gitServer
+	git       *githost.Host
 	keeper    *keeper
 	runs      api.RunService
 }

@@ -10,12 +10,13 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/fleet"
+	"paas/server/githost"
 )
 
 // appsConfig configures a Manager.
 type appsConfig struct {
 	Deployer  *deploy.Deployer
-	Git       *gitServer
+	Git       *githost.Host
 	Databases *databaseService
 	Fleet     *fleet.Fleet
 	Runs      api.RunService

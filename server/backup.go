@@ -19,6 +19,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/git"
+	"paas/server/githost"
 	"paas/store"
 	"paas/store/command"
 )
@@ -117,7 +118,7 @@ func (s *clusterService) Backup(ctx context.Context, in api.MakeBackup, w io.Wri
 type saver struct {
 	*control.Plane
 	images deploy.Images
-	git    *gitServer
+	git    *githost.Host
 	layout layout
 }
 

@@ -16,6 +16,7 @@ import (
 	"paas/server/control"
 	"paas/server/deploy"
 	"paas/server/fleet"
+	"paas/server/githost"
 	"paas/server/observe"
 	"paas/server/runs"
 )
@@ -34,7 +35,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	}
 	deployer := deploy.New(p, deploy.Config{Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
 		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter})
-	s.git, err = newGitServer(p, gitConfig{Deployer: deployer, Peers: s.peers,
+	s.git, err = githost.New(p, githost.Config{Deployer: deployer, Peers: s.peers,
 		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket()})
 	if err != nil {
 		return err
@@ -54,7 +55,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 		s.auth.Part(),
 		domains.Part(),
 		s.git.Part(),
-		deployer.Part(s.git.unpackKept),
+		deployer.Part(s.git.Checkout),
 		manager.Part(),
 		s.fleet.DiskGuard(deployer.StopBuilds, manager.Trim),
 		s.observer.Part(),

@@ -17,6 +17,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/githost"
 	"paas/wait"
 )
 
@@ -132,8 +133,8 @@ func (f *forwarder) lead(w http.ResponseWriter, r *http.Request) {
 // refuse answers with err, to git in a form that it shows.
 func refuse(w http.ResponseWriter, r *http.Request, err error) {
 	var e *cluster.Error
-	if strings.HasPrefix(r.URL.Path, gitPrefix) && errors.As(err, &e) {
-		tellGit(w, e)
+	if strings.HasPrefix(r.URL.Path, githost.PathPrefix) && errors.As(err, &e) {
+		githost.WriteError(w, e)
 		return
 	}
 	api.WriteProblem(w, err, "")

@@ -14,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/server/githost"
 )
 
 // clone is a git work tree that pushes to a host with the real git.
@@ -417,11 +418,11 @@ func TestGitRefusals(t *testing.T) {
 
 func TestGitHookOutsideOfPaas(t *testing.T) {
 	var out bytes.Buffer
-	if code := GitHook([]string{"pre-receive"}, strings.NewReader(""), &out); code != 1 {
+	if code := githost.GitHook([]string{"pre-receive"}, strings.NewReader(""), &out); code != 1 {
 		t.Errorf("exit %d", code)
 	}
 	contains(t, out.String(), "through paas only")
-	if code := GitHook([]string{"update"}, strings.NewReader(""), &out); code != 1 {
+	if code := githost.GitHook([]string{"update"}, strings.NewReader(""), &out); code != 1 {
 		t.Errorf("exit %d", code)
 	}
 }

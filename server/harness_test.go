@@ -32,13 +32,14 @@ import (
 	"paas/issuance"
 	"paas/scripts/heldport"
 	"paas/server/deploy"
+	"paas/server/githost"
 	"paas/wait"
 )
 
 // TestMain is also git's hook: the hook is a link to this binary.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) == "pre-receive" {
-		os.Exit(GitHook(os.Args, os.Stdin, os.Stdout))
+		os.Exit(githost.GitHook(os.Args, os.Stdin, os.Stdout))
 	}
 	// Tests mostly wait for servers, so more run at once than there are processors. The command
 	// line is parsed later and wins. Tests that mostly compute are not parallel: they would

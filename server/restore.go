@@ -19,6 +19,7 @@ import (
 	"paas/identity"
 	"paas/server/control"
 	"paas/server/git"
+	"paas/server/githost"
 	"paas/store"
 )
 
@@ -241,7 +242,7 @@ func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Reposit
 		return err
 	}
 	moves := git.Differences(nil, record, nil)
-	if !repos.Complete(ctx, repo, tipsOf(moves)) {
+	if !repos.Complete(ctx, repo, githost.TipsOf(moves)) {
 		return damagedBackup("the repository of " + string(h.App) + " is not whole")
 	}
 	return repos.MoveRefs(ctx, repo, moves)

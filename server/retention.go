@@ -7,6 +7,7 @@ import (
 
 	"paas/server/control"
 	"paas/server/deploy"
+	"paas/server/githost"
 	"paas/wait"
 )
 
@@ -16,7 +17,7 @@ import (
 type keeper struct {
 	*control.Plane
 	deployer *deploy.Deployer
-	git      *gitServer
+	git      *githost.Host
 }
 
 // Run drops until ctx ends. It begins when the state is as new as what lies on the
@@ -49,5 +50,5 @@ func (k *keeper) trim(ctx context.Context) error {
 
 // sweep removes repositories and logs of what is gone.
 func (k *keeper) sweep(ctx context.Context) error {
-	return errors.Join(k.git.sweep(), k.deployer.SweepLogs())
+	return errors.Join(k.git.Sweep(), k.deployer.SweepLogs())
 }

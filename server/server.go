@@ -21,6 +21,7 @@ import (
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/git"
+	"paas/server/githost"
 	"paas/server/observe"
 	"paas/store"
 	"paas/wait"
@@ -45,7 +46,7 @@ type Server struct {
 	auth      *auth.Service
 	observer  *observe.Observer
 	data      *databaseService
-	git       *gitServer
+	git       *githost.Host
 	always    []control.Loop // the features' loops that run on every server
 	front     *front
 	joins     *joinService

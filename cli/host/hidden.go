@@ -13,14 +13,14 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
-	"paas/server"
+	"paas/server/githost"
 )
 
 // GitHookVerb returns the command "paas git-hook".
 func GitHookVerb() *command.Verb {
 	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "hook of the server's repositories", Args: "NAME", Takes: command.OneOrMore,
 		Run: func(_ context.Context, in *command.Invocation) error {
-			if code := server.GitHook(in.Args, in.Stdin, in.Out.Out); code != 0 {
+			if code := githost.GitHook(in.Args, in.Stdin, in.Out.Out); code != 0 {
 				return display.ExitStatus(code)
 			}
 			return nil

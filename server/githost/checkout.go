@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"context"
@@ -8,8 +8,8 @@ import (
 	"paas/server/deploy"
 )
 
-// unpackKept fills dir with a commit that was deployed before.
-func (g *gitServer) unpackKept(ctx context.Context, app *cluster.App, commit, dir string) error {
+// Checkout fills dir with a commit that was deployed before.
+func (g *Host) Checkout(ctx context.Context, app *cluster.App, commit, dir string) error {
 	repo, _, err := g.open(ctx, app.Name)
 	if err != nil {
 		return err

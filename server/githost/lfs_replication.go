@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"bytes"
@@ -146,7 +146,7 @@ func (c *copier) needLarge(ctx context.Context, app *cluster.App, repo, id strin
 
 // openLarge opens a file of Git LFS that any server has; the error of others is
 // fs.ErrNotExist.
-func (g *gitServer) openLarge(ctx context.Context, app *cluster.App, repo, id string) (*os.File, error) {
+func (g *Host) openLarge(ctx context.Context, app *cluster.App, repo, id string) (*os.File, error) {
 	f, err := git.OpenLarge(repo, id)
 	if errors.Is(err, fs.ErrNotExist) && g.copies.needLarge(ctx, app, repo, id) {
 		return git.OpenLarge(repo, id)

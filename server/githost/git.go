@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"bytes"
@@ -31,8 +31,8 @@ const (
 	maxRestTime = 2 * time.Minute
 )
 
-// gitServer serves the apps' repositories over smart HTTP.
-type gitServer struct {
+// Host serves the apps' repositories over smart HTTP.
+type Host struct {
 	*control.Plane
 	repos    *git.Repositories
 	deployer *deploy.Deployer
@@ -51,8 +51,8 @@ var protocolRE = cluster.Pattern(`^[a-z0-9=:._-]{1,64}$`)
 
 // ServeHTTP serves git's smart HTTP protocol at /git/{app}.git/…. The API has
 // authorised the request; the children get the repository's path from here alone.
-func (g *gitServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	name, action, ok := strings.Cut(strings.TrimPrefix(r.URL.Path, gitPrefix), ".git/")
+func (g *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	name, action, ok := strings.Cut(strings.TrimPrefix(r.URL.Path, PathPrefix), ".git/")
 	if !ok {
 		http.NotFound(w, r)
 		return
@@ -81,7 +81,7 @@ func (g *gitServer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // open returns the repository of an app that is not being destroyed.
-func (g *gitServer) open(ctx context.Context, name cluster.AppName) (string, *cluster.App, error) {
+func (g *Host) open(ctx context.Context, name cluster.AppName) (string, *cluster.App, error) {
 	_, app, err := g.FindApp(ctx, name)
 	if cluster.KindOf(err) == cluster.KindNotFound {
 		var e *cluster.Error
@@ -102,7 +102,7 @@ func (g *gitServer) open(ctx context.Context, name cluster.AppName) (string, *cl
 }
 
 // current makes sure that a repository is what was acknowledged, before it is served.
-func (g *gitServer) current(ctx context.Context, app *cluster.App, repo string) error {
+func (g *Host) current(ctx context.Context, app *cluster.App, repo string) error {
 	var err error
 	if g.Store.State().Repository(app.Name) == nil {
 		err = g.adopt(ctx, app, repo)
@@ -117,14 +117,14 @@ func (g *gitServer) current(ctx context.Context, app *cluster.App, repo string) 
 }
 
 // behind says that a repository lacks something that another server may have.
-func (g *gitServer) behind(app *cluster.App, err error) error {
+func (g *Host) behind(app *cluster.App, err error) error {
 	g.Log.Warn("a repository cannot be served yet", "app", string(app.Name), "err", err)
 	return cluster.Errorf(cluster.KindUnavailable, "git_behind", "the git history of %s is not complete on this server", app.Name).
 		Because("the servers that have the rest do not answer").WithHint("see which servers run with: paas nodes; then try again").Wrap(err)
 }
 
-// sweep removes the repositories of apps that are gone.
-func (g *gitServer) sweep() error {
+// Sweep removes the repositories of apps that are gone.
+func (g *Host) Sweep() error {
 	keys := sync.OnceValue(func() map[cluster.AppKey]bool { // when the repositories are listed, not before
 		all := map[cluster.AppKey]bool{}
 		for app := range g.Store.State().Apps() {
@@ -136,20 +136,20 @@ func (g *gitServer) sweep() error {
 }
 
 // refuse answers in plain text, which git shows to its user line by line.
-func (g *gitServer) refuse(w http.ResponseWriter, err error) {
+func (g *Host) refuse(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
 		g.Log.Error("git request met an internal error", "err", err)
 		e = cluster.Errorf(cluster.KindInternal, "internal", "internal error: the server's log says more")
 	}
-	tellGit(w, e)
+	WriteError(w, e)
 }
 
-// gitPrefix begins the paths of repositories: /git/APP.git/…
-const gitPrefix = "/git/"
+// PathPrefix begins the paths of repositories: /git/APP.git/…
+const PathPrefix = "/git/"
 
-// tellGit is an answer that git shows.
-func tellGit(w http.ResponseWriter, e *cluster.Error) {
+// WriteError is an answer that git shows.
+func WriteError(w http.ResponseWriter, e *cluster.Error) {
 	var text bytes.Buffer
 	api.RenderPlain(&text, api.Progress{Kind: api.ProgressFailed, Error: e})
 	w.Header().Set("Content-Type", "text/plain; charset=utf-8")
@@ -158,7 +158,7 @@ func tellGit(w http.ResponseWriter, e *cluster.Error) {
 }
 
 // advertise lists refs.
-func (g *gitServer) advertise(w http.ResponseWriter, r *http.Request, repo string) {
+func (g *Host) advertise(w http.ResponseWriter, r *http.Request, repo string) {
 	service := r.URL.Query().Get("service")
 	if service != uploadPack && service != receivePack {
 		http.NotFound(w, r)
@@ -183,7 +183,7 @@ func (g *gitServer) advertise(w http.ResponseWriter, r *http.Request, repo strin
 }
 
 // fetch sends objects.
-func (g *gitServer) fetch(w http.ResponseWriter, r *http.Request, repo string) {
+func (g *Host) fetch(w http.ResponseWriter, r *http.Request, repo string) {
 	body, err := plainBody(r)
 	if err != nil {
 		g.refuse(w, err)
@@ -199,7 +199,7 @@ func (g *gitServer) fetch(w http.ResponseWriter, r *http.Request, repo string) {
 
 // receive takes a push. Its hook finds its way back to this request by the secret
 // name that is in the child's environment.
-func (g *gitServer) receive(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) {
+func (g *Host) receive(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) {
 	if err := g.deployer.CheckRoom(); err != nil {
 		g.refuse(w, err)
 		return
@@ -244,7 +244,7 @@ func readRest(w http.ResponseWriter, r *http.Request) {
 
 // serve connects a child with a request. The child ends with ctx. An answer that cannot be whole is cut off:
 // after one that only ends too early git waits for ever for the rest.
-func (g *gitServer) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd *exec.Cmd) {
+func (g *Host) serve(ctx context.Context, out *flushWriter, body io.Reader, cmd *exec.Cmd) {
 	// HTTP/2 is always full duplex and says that it cannot be enabled.
 	_ = out.rc.EnableFullDuplex()
 	_ = out.rc.SetReadDeadline(time.Time{}) // transports without deadlines need none lifted

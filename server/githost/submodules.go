@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"context"
@@ -16,7 +16,7 @@ const namedModules = 3
 
 // wholeTree refuses a commit that has submodules: a push does not carry their files, and
 // a build with empty folders in their places would fail late, or worse, not at all.
-func (g *gitServer) wholeTree(ctx context.Context, app *cluster.App, repo, commit string, env []string) error {
+func (g *Host) wholeTree(ctx context.Context, app *cluster.App, repo, commit string, env []string) error {
 	modules, err := g.repos.Modules(ctx, repo, commit, env)
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"context"
@@ -30,7 +30,7 @@ import (
 // acknowledged: they go back.
 type copier struct {
 	*control.Plane
-	git   *gitServer
+	git   *Host
 	peers *control.Peering
 	turns *deploy.Queue // one change of a repository's copy at a time
 }
@@ -107,7 +107,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 	before := len(done)
 	maps.DeleteFunc(done, func(name cluster.AppName, _ wanted) bool { _, err := st.App(name); return err != nil })
 	if len(done) < before {
-		errs = append(errs, c.git.sweep())
+		errs = append(errs, c.git.Sweep())
 	}
 	return errors.Join(errs...)
 }
@@ -173,7 +173,7 @@ func (c *copier) follow(ctx context.Context, app *cluster.App, repo string) erro
 		return fmt.Errorf("app %s was made anew meanwhile", app.Name)
 	}
 	moves := git.Differences(refs, record, owned)
-	tips := tipsOf(moves)
+	tips := TipsOf(moves)
 	if tip := wants(c.Store.State(), now).promised; tip != "" {
 		tips = append(tips, tip)
 	}
@@ -203,8 +203,8 @@ func clearBroken(repo string, moves []cluster.RefMove) (found bool) {
 	return found
 }
 
-// tipsOf are the hashes that moves go to.
-func tipsOf(moves []cluster.RefMove) []string {
+// TipsOf are the hashes that moves go to.
+func TipsOf(moves []cluster.RefMove) []string {
 	var tips []string
 	for _, m := range moves {
 		if m.New != "" && !slices.Contains(tips, m.New) {

@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"context"
@@ -53,7 +53,7 @@ type largeError struct {
 
 // serveLarge serves files of Git LFS: its batch API, with transfers of the basic kind.
 // They lie in the app's repository and share its fate.
-func (g *gitServer) serveLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) {
+func (g *Host) serveLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) {
 	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // transports without deadlines need none lifted
 	if err := g.answerLarge(w, r, name, what); err != nil {
 		g.refuseLarge(w, err)
@@ -63,7 +63,7 @@ func (g *gitServer) serveLarge(w http.ResponseWriter, r *http.Request, name clus
 	}
 }
 
-func (g *gitServer) answerLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) error {
+func (g *Host) answerLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) error {
 	_, app, err := g.FindApp(r.Context(), name)
 	if err != nil {
 		return err
@@ -85,7 +85,7 @@ func (g *gitServer) answerLarge(w http.ResponseWriter, r *http.Request, name clu
 }
 
 // refuseLarge answers in the form whose message git-lfs shows.
-func (g *gitServer) refuseLarge(w http.ResponseWriter, err error) {
+func (g *Host) refuseLarge(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
 		g.Log.Error("git-lfs request met an internal error", "err", err)
@@ -101,7 +101,7 @@ func (g *gitServer) refuseLarge(w http.ResponseWriter, err error) {
 }
 
 // batch says for each file what is to be done about it.
-func (g *gitServer) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) error {
+func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) error {
 	var in largeBatch
 	if err := json.NewDecoder(io.LimitReader(r.Body, maxBatch)).Decode(&in); err != nil {
 		return cluster.Invalid("body", "the list of files cannot be read").Wrap(err)
@@ -144,11 +144,11 @@ func (g *gitServer) batch(w http.ResponseWriter, r *http.Request, app *cluster.A
 
 // largeHref returns the address of a file: on the server that git-lfs asked, under the name that it used.
 func largeHref(r *http.Request, app cluster.AppName, id string) string {
-	return "https://" + r.Host + gitPrefix + string(app) + ".git/" + largePrefix + id
+	return "https://" + r.Host + PathPrefix + string(app) + ".git/" + largePrefix + id
 }
 
 // takeLarge stores a file that is pushed.
-func (g *gitServer) takeLarge(w http.ResponseWriter, r *http.Request, repo string, file git.Pointer) error {
+func (g *Host) takeLarge(w http.ResponseWriter, r *http.Request, repo string, file git.Pointer) error {
 	if err := g.deployer.CheckRoom(); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (g *gitServer) takeLarge(w http.ResponseWriter, r *http.Request, repo strin
 }
 
 // sendLarge answers with a file, or the part of it that a download goes on with.
-func (g *gitServer) sendLarge(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string, file git.Pointer) error {
+func (g *Host) sendLarge(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string, file git.Pointer) error {
 	f, err := g.openLarge(r.Context(), app, repo, file.ID)
 	if errors.Is(err, fs.ErrNotExist) {
 		return cluster.NotFound("large_file", "there is no such file")
@@ -179,6 +179,6 @@ func (g *gitServer) sendLarge(w http.ResponseWriter, r *http.Request, app *clust
 
 // fillIn puts files of Git LFS in the places of their pointers. What no server has stays a
 // pointer, and the builder says so.
-func (g *gitServer) fillIn(ctx context.Context, app *cluster.App, repo, dir string) error {
+func (g *Host) fillIn(ctx context.Context, app *cluster.App, repo, dir string) error {
 	return git.FillIn(ctx, dir, func(p git.Pointer) (io.ReadCloser, error) { return g.openLarge(ctx, app, repo, p.ID) })
 }

@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"bytes"
@@ -65,7 +65,7 @@ func (c *copier) tell(ctx context.Context, id cluster.NodeID, app cluster.AppNam
 
 // keepPush makes the objects of a push outlive git's quarantine, which dies with the
 // push, and this server.
-func (g *gitServer) keepPush(ctx context.Context, app *cluster.App, repo string, in hookRequest) error {
+func (g *Host) keepPush(ctx context.Context, app *cluster.App, repo string, in hookRequest) error {
 	if in.Objects != "" { // a push of what is there already has no quarantine
 		if err := git.KeepObjects(absolute(repo, in.Objects), absolute(repo, "objects")); err != nil {
 			return fmt.Errorf("keep the objects of a push: %w", err)
@@ -75,7 +75,7 @@ func (g *gitServer) keepPush(ctx context.Context, app *cluster.App, repo string,
 	for _, u := range in.Updates {
 		moves = append(moves, u.move())
 	}
-	return g.copies.spread(ctx, app, tipsOf(moves))
+	return g.copies.spread(ctx, app, TipsOf(moves))
 }
 
 // absolute completes a path of git's.
@@ -88,7 +88,7 @@ func absolute(repo, path string) string {
 
 // acknowledge makes true what the next word to the pusher may say: that refs are
 // where git has moved them by now. They are on this server's disk, and in the state.
-func (g *gitServer) acknowledge(ctx context.Context, app *cluster.App, p *push) error {
+func (g *Host) acknowledge(ctx context.Context, app *cluster.App, p *push) error {
 	granted := p.granted()
 	if len(granted) == 0 {
 		return nil // nothing was granted yet
@@ -118,7 +118,7 @@ func (g *gitServer) acknowledge(ctx context.Context, app *cluster.App, p *push) 
 }
 
 // adopt records the refs of a repository that is older than the record.
-func (g *gitServer) adopt(ctx context.Context, app *cluster.App, repo string) error {
+func (g *Host) adopt(ctx context.Context, app *cluster.App, repo string) error {
 	refs, err := g.repos.Refs(ctx, repo)
 	if err != nil {
 		return err
@@ -131,7 +131,7 @@ func (g *gitServer) adopt(ctx context.Context, app *cluster.App, repo string) er
 		}
 		moves = append(moves, m)
 	}
-	if err := g.copies.spread(ctx, app, tipsOf(moves)); err != nil {
+	if err := g.copies.spread(ctx, app, TipsOf(moves)); err != nil {
 		return err
 	}
 	_, err = g.Store.Propose(ctx, command.MoveRefs{By: control.Platform(), App: app.Name, Born: app.CreatedAt, Moves: moves})

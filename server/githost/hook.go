@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"bufio"
@@ -132,7 +132,7 @@ func readUpdates(r io.Reader) ([]refUpdate, error) {
 
 // hookServer answers the hooks of this server's git children.
 type hookServer struct {
-	git    *gitServer
+	git    *Host
 	listen *net.UnixListener
 	remove string // directory to remove at the end; "" if the socket lies in the data directory
 }

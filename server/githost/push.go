@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"cmp"
@@ -90,7 +90,7 @@ func (p *push) end() {
 
 // Run ends the pushes under way when ctx ends, those that go on without their
 // pushers too: whoever ends requests after it would wait for them.
-func (g *gitServer) Run(ctx context.Context) error {
+func (g *Host) Run(ctx context.Context) error {
 	<-ctx.Done()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -102,7 +102,7 @@ func (g *gitServer) Run(ctx context.Context) error {
 }
 
 // claims are the refs that pushes under way are about to move: git does it by itself.
-func (g *gitServer) claims(repo string) map[string]bool {
+func (g *Host) claims(repo string) map[string]bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	owned := map[string]bool{}
@@ -118,7 +118,7 @@ func (g *gitServer) claims(repo string) map[string]bool {
 
 // expect gives a push a secret name for its hook. leave must be called when git is
 // done with it.
-func (g *gitServer) expect(p *push) (secret string) {
+func (g *Host) expect(p *push) (secret string) {
 	secret = identity.NewSecret().Reveal()
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -131,7 +131,7 @@ func (g *gitServer) expect(p *push) (secret string) {
 
 // leave ends a push that git is done with. Whoever comes next finds the branch
 // where the push puts it, whatever became of git.
-func (g *gitServer) leave(ctx context.Context, secret string, p *push) {
+func (g *Host) leave(ctx context.Context, secret string, p *push) {
 	p.cancel(nil) // what waits for its deployment can go
 	g.mu.Lock()
 	p.left = true
@@ -148,7 +148,7 @@ func (g *gitServer) leave(ctx context.Context, secret string, p *push) {
 
 // forget drops a push. The last one of a repository takes along what git leaves
 // behind when it is killed.
-func (g *gitServer) forget(secret string, p *push) {
+func (g *Host) forget(secret string, p *push) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.pushes, secret)
@@ -163,7 +163,7 @@ func (g *gitServer) forget(secret string, p *push) {
 }
 
 // expected finds the push of a hook; done must be called when that is answered.
-func (g *gitServer) expected(secret string) (p *push, done func()) {
+func (g *Host) expected(secret string) (p *push, done func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	p = g.pushes[secret]
@@ -176,7 +176,7 @@ func (g *gitServer) expected(secret string) (p *push, done func()) {
 
 // handle answers one hook: nil accepts the push. What is told goes to the pusher
 // while it happens; a refusal's last word is told too.
-func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell func(api.Progress)) error {
+func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(api.Progress)) error {
 	refuse := func(e *cluster.Error) error {
 		tell(api.Progress{Kind: api.ProgressFailed, Error: e})
 		return e
@@ -233,7 +233,7 @@ func (g *gitServer) handle(ctx context.Context, p *push, in hookRequest, tell fu
 
 // unmoved refuses a push whose branch moved while it waited for its turn: git
 // would refuse it too, but only after the deploy.
-func (g *gitServer) unmoved(p *push, u *refUpdate) error {
+func (g *Host) unmoved(p *push, u *refUpdate) error {
 	now := g.Store.State().Repository(p.app).Hash(u.Name)
 	if now == u.New {
 		return cluster.Conflict("deployed_meanwhile", "there is nothing left to deploy").
@@ -249,7 +249,7 @@ func (g *gitServer) unmoved(p *push, u *refUpdate) error {
 }
 
 // rehearse refuses what git would refuse after the deploy.
-func (g *gitServer) rehearse(ctx context.Context, repo string, quarantined []string, updates []refUpdate) error {
+func (g *Host) rehearse(ctx context.Context, repo string, quarantined []string, updates []refUpdate) error {
 	var env, lines []string
 	for _, v := range quarantined {
 		if !strings.HasPrefix(v, "GIT_QUARANTINE_PATH=") { // it forbids touching refs
@@ -276,7 +276,7 @@ func (g *gitServer) rehearse(ctx context.Context, repo string, quarantined []str
 }
 
 // unpackCommit fills dir with the tree of a commit.
-func (g *gitServer) unpackCommit(ctx context.Context, repo, commit string, env []string, dir string) error {
+func (g *Host) unpackCommit(ctx context.Context, repo, commit string, env []string, dir string) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, w := io.Pipe()

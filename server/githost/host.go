@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"context"
@@ -9,8 +9,8 @@ import (
 	"paas/server/git"
 )
 
-// gitConfig configures a Host.
-type gitConfig struct {
+// Config configures a Host.
+type Config struct {
 	Deployer *deploy.Deployer
 	Peers    *control.Peering
 	// Dir holds the repositories, and HookDir the hook that git runs before it accepts a push.
@@ -19,13 +19,13 @@ type gitConfig struct {
 	Socket string
 }
 
-// newGitServer returns a Host, and opens the socket of its hook. Call RunHooks or Close.
-func newGitServer(p *control.Plane, c gitConfig) (*gitServer, error) {
+// New returns a Host, and opens the socket of its hook. Call RunHooks or Close.
+func New(p *control.Plane, c Config) (*Host, error) {
 	listener, path, remove, err := listenHooks(c.Socket)
 	if err != nil {
 		return nil, err
 	}
-	g := &gitServer{
+	g := &Host{
 		Plane: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
 		repos: &git.Repositories{Dir: c.Dir, Hooks: c.HookDir, Log: p.Log},
 	}
@@ -35,7 +35,7 @@ func newGitServer(p *control.Plane, c gitConfig) (*gitServer, error) {
 }
 
 // Part returns the loop and the routes that replicate repositories between servers.
-func (g *gitServer) Part() control.Part {
+func (g *Host) Part() control.Part {
 	return control.Part{
 		Always: []control.Loop{{Name: "copies", Run: g.copies.Run}},
 		Routes: []control.PeerRoute{
@@ -47,21 +47,21 @@ func (g *gitServer) Part() control.Part {
 }
 
 // RunHooks serves git's hooks until ctx ends.
-func (g *gitServer) RunHooks(ctx context.Context) error { return g.hooks.Run(ctx) }
+func (g *Host) RunHooks(ctx context.Context) error { return g.hooks.Run(ctx) }
 
 // Close closes the socket of a Host whose hooks never ran.
-func (g *gitServer) Close() error { return g.hooks.Close() }
+func (g *Host) Close() error { return g.hooks.Close() }
 
 // Repositories returns this server's repositories.
-func (g *gitServer) Repositories() *git.Repositories { return g.repos }
+func (g *Host) Repositories() *git.Repositories { return g.repos }
 
 // Sync brings this server's repository of an app up to date with the state.
-func (g *gitServer) Sync(ctx context.Context, app cluster.AppName) error {
+func (g *Host) Sync(ctx context.Context, app cluster.AppName) error {
 	return g.copies.align(ctx, app)
 }
 
 // Pushes returns the number of pushes in progress.
-func (g *gitServer) Pushes() int {
+func (g *Host) Pushes() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.pushes)

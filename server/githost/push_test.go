@@ -1,4 +1,4 @@
-package server
+package githost
 
 import (
 	"bytes"

@@ -1,0 +1,3 @@
+// Package githost serves git push and fetch over HTTP, including Git LFS. It deploys pushed commits, and acknowledges a
+// push only when a majority of the servers has its objects.
+package githost
