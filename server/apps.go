@@ -8,6 +8,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/githost"
 	"paas/store/command"
@@ -16,7 +17,7 @@ import (
 // appService implements api.AppService.
 type appService struct {
 	*control.Plane
-	databases *databaseService
+	databases *databases.Manager
 	deployer  *deploy.Deployer
 	git       *githost.Host
 	keeper    *keeper
@@ -116,7 +117,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 			WithHint("repeat the name: paas apps destroy -a " + string(name) + " --confirm " + string(name))
 	}
 	if !app.Destroying {
-		s.databases.Backups().saveLast(ctx, name)
+		s.databases.Backups().SaveLast(ctx, name)
 		if _, err := s.Store.Propose(ctx, command.DestroyApp{By: s.By(ctx), Name: name}); err != nil {
 			return err
 		}
@@ -163,7 +164,7 @@ func (s *appService) info(st *cluster.State, app *cluster.App) *api.AppInfo {
 		}
 	}
 	if app.Service != nil {
-		if in.WriteError = s.databases.writeError(st, app); in.WriteError != "" {
+		if in.WriteError = s.databases.WriteError(st, app); in.WriteError != "" {
 			in.Healthy--
 		}
 	}

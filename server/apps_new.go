@@ -8,6 +8,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
@@ -17,7 +18,7 @@ import (
 type appsConfig struct {
 	Deployer  *deploy.Deployer
 	Git       *githost.Host
-	Databases *databaseService
+	Databases *databases.Manager
 	Fleet     *fleet.Fleet
 	Runs      api.RunService
 	// Passwords hashes the passwords of basic auth.

@@ -14,6 +14,7 @@ import (
 	"paas/identity"
 	"paas/server/archive"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/outgoing"
 	"paas/server/statebackup"
 	"paas/store"
@@ -107,9 +108,9 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 		if err != nil {
 			return nil, err
 		}
-		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), bucketPurpose)
+		secret, err := sealer.Seal([]byte(from.Secret.Reveal()), databases.BucketPurpose)
 		now := time.Now().UTC()
-		st = withInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
+		st = databases.WithInheritedArchives(withNodesDown(withAdvice(st, volumes, now), now), now, from.Wait)
 		return asRestored(withBucket(st, from.Bucket, secret), now), err
 	}, func(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 		return Restore(ctx, dir, passphrase, r)
@@ -143,7 +144,7 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	if err != nil {
 		return nil, err
 	}
-	if found.Volumes, err = volumesIn(ctx, repository, withInheritedArchives(st, time.Now(), 0), st); err != nil {
+	if found.Volumes, err = volumesIn(ctx, repository, databases.WithInheritedArchives(st, time.Now(), 0), st); err != nil {
 		return nil, unreadableBucket(err)
 	}
 	if st, err = change(st, head, found.Volumes); err != nil {
@@ -183,7 +184,7 @@ func volumesIn(ctx context.Context, repository statebackup.Repository, restored,
 			continue
 		}
 		found := RestoredVolume{App: v.App, Name: v.Name}
-		for _, x := range inheritedBy(restored, v) {
+		for _, x := range databases.InheritedBy(restored, v) {
 			vault, err := archive.NewVault(repository.Storage, x.ID, repository.Key)
 			if err != nil {
 				return nil, err
@@ -198,7 +199,7 @@ func volumesIn(ctx context.Context, repository statebackup.Repository, restored,
 			}
 		}
 		if found.Until.IsZero() {
-			found.Advice = adviceWithoutBackup(app, v)
+			found.Advice = databases.AdviceWithoutBackup(app, v)
 		}
 		if v.Written || !found.Until.IsZero() {
 			all = append(all, found)

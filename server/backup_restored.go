@@ -11,6 +11,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/auth"
+	"paas/server/databases"
 	"paas/store"
 )
 
@@ -36,7 +37,7 @@ type backupTaker func(passphrase cluster.Redacted, r io.Reader) (*Verified, erro
 func asBackupFile(ctx context.Context, h backupHead, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker) (v *Verified, err error) {
 	passphrase := identity.NewSecret()
 	state := func(w io.Writer) error { return store.WriteBackup(w, st) }
-	err = piped(ctx, func(ctx context.Context, w io.Writer) error {
+	err = databases.Piped(ctx, func(ctx context.Context, w io.Writer) error {
 		enc, err := identity.EncryptBackup(w, passphrase)
 		if err == nil {
 			err = writeBackupHead(enc, h)

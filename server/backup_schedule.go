@@ -18,6 +18,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/statebackup"
 	"paas/store"
 	"paas/store/command"
@@ -38,7 +39,7 @@ const (
 // stateBackups backs the cluster state up to the bucket while this server leads.
 type stateBackups struct {
 	*saver
-	archives *archives
+	archives *databases.Backups
 }
 
 // stateProgress is what the leader remembers of one bucket.
@@ -52,13 +53,13 @@ type stateProgress struct {
 
 // Run makes backups whenever they are due, until ctx ends.
 func (s *stateBackups) Run(ctx context.Context) error {
-	defer s.archives.reportStateBackup(nil)
+	defer s.archives.ReportStateBackup(nil)
 	var p stateProgress
 	for {
 		st, began := s.Store.State(), time.Now()
 		if settings := st.BackupSettings(); settings != p.settings {
 			p = stateProgress{settings: settings}
-			s.archives.reportStateBackup(nil)
+			s.archives.ReportStateBackup(nil)
 		}
 		var made bool
 		var err error
@@ -68,7 +69,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 		}
 		switch {
 		case err != nil:
-			waiting, cancel := context.WithTimeout(ctx, min(stateGap<<min(p.failures-1, 10), backupRetry))
+			waiting, cancel := context.WithTimeout(ctx, min(stateGap<<min(p.failures-1, 10), databases.BackupRetry))
 			_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 			cancel()
 		case made: // a large state takes at most a fifth of the time
@@ -84,7 +85,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 
 // report publishes the result, and records the first of several failures.
 func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) {
-	s.archives.reportStateBackup(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
+	s.archives.ReportStateBackup(&api.StateBackup{ID: p.newest.ID, At: p.newest.At, Failure: control.FailureText(err)})
 	if err == nil {
 		p.failures = 0
 	} else if p.failures++; p.failures == 1 && ctx.Err() == nil {
@@ -94,10 +95,10 @@ func (s *stateBackups) report(ctx context.Context, p *stateProgress, err error) 
 }
 
 func (s *stateBackups) saveIfDue(ctx context.Context, p *stateProgress) (made bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
+	ctx, cancel := context.WithTimeout(ctx, databases.BackupTimeLimit)
 	defer cancel()
-	bucket := s.archives.bucketFor(p.settings)
-	key, err := s.archives.key(ctx)
+	bucket := s.archives.BucketFor(p.settings)
+	key, err := s.archives.Key(ctx)
 	if err != nil || bucket == nil {
 		return false, cmp.Or(err, errors.New("the bucket's settings cannot be used; set them again: paas backup storage set"))
 	}
@@ -139,7 +140,7 @@ func (s *stateBackups) list(ctx context.Context, repository statebackup.Reposito
 		}
 	}
 	if p.fork.After(known) && p.fork.After(p.newest.At) {
-		s.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", utc(p.fork))
+		s.Audit(ctx, "backup.forked", "", "", "another cluster was restored from this cluster's backups at %s", databases.FormatUTC(p.fork))
 	}
 	return nil
 }

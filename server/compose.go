@@ -14,6 +14,7 @@ import (
 	"paas/server/autoscale"
 	"paas/server/certs"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/githost"
@@ -43,7 +44,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	passwords := identity.NewPasswords()
 	s.auth = auth.New(p, auth.Config{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
 	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
-	s.data = newDatabases(p, databaseConfig{Deployer: deployer, Sessions: sessions, Peers: s.peers,
+	s.data = databases.New(p, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
 		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name, CopyPatience: c.copyPatience,
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	manager := newApps(p, appsConfig{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
@@ -87,7 +88,7 @@ func (s *Server) composeNodes(c Config) (domains *certs.Manager, sessions *mesh.
 }
 
 // clusterPart returns this package's own features: membership, status and backups of the state.
-func (s *Server) clusterPart(data *archives) control.Part {
+func (s *Server) clusterPart(data *databases.Backups) control.Part {
 	backups := &saver{Plane: s.Plane, images: s.images, git: s.git, layout: s.layout}
 	return control.Part{
 		Leading: []control.Loop{

@@ -20,6 +20,7 @@ import (
 	"paas/server/auth"
 	"paas/server/certs"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/observe"
 	"paas/store"
@@ -91,7 +92,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 	if err := errors.Join(err, err2); err != nil {
 		t.Fatal(err)
 	}
-	password, err := host.sealer.Open(kv.Logins[0].Password, loginPurpose)
+	password, err := host.sealer.Open(kv.Logins[0].Password, databases.LoginPurpose)
 	if err != nil || len(password) == 0 {
 		t.Errorf("the password of kv: %v", err)
 	}
@@ -101,7 +102,7 @@ func checkReleasedSecrets(t *testing.T, host *trust, st *cluster.State) {
 // checkReleasedDataBackups reads the backups of a service and of a plain volume.
 func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.State) {
 	t.Helper()
-	key, err := host.sealer.Open(st.BackupSettings().Key, backupKeyPurpose)
+	key, err := host.sealer.Open(st.BackupSettings().Key, databases.BackupKeyPurpose)
 	if err != nil {
 		t.Fatal(err)
 	}

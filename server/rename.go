@@ -7,6 +7,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/databases"
 	"paas/store/command"
 )
 
@@ -41,7 +42,7 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 // leftData reports whether a destroyed app left volumes or backups under a name.
 func leftData(st *cluster.State, name cluster.AppName) bool {
 	app, gone := st.App(name)
-	return (gone != nil || app.Destroying) && len(archivesOf(st, name))+len(slices.Collect(st.VolumesOf(name))) > 0
+	return (gone != nil || app.Destroying) && len(databases.ArchivesOf(st, name))+len(slices.Collect(st.VolumesOf(name))) > 0
 }
 
 // noRuns returns busy with a reason if one-off commands run under the app's name.

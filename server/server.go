@@ -18,6 +18,7 @@ import (
 	"paas/identity"
 	"paas/server/auth"
 	"paas/server/control"
+	"paas/server/databases"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/server/git"
@@ -45,7 +46,7 @@ type Server struct {
 	fleet     *fleet.Fleet
 	auth      *auth.Service
 	observer  *observe.Observer
-	data      *databaseService
+	data      *databases.Manager
 	git       *githost.Host
 	always    []control.Loop // the features' loops that run on every server
 	front     *front

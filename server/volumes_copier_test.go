@@ -201,7 +201,7 @@ func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
 		Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
 	for _, full := range []bool{true, false} {
 		other.agent.disk.with(func() { other.agent.disk.full = full })
-		_, err := a.copyInRequest(t.Context(), control.NewReport(nil), clone, nil)
+		_, err := a.CopyInRequest(t.Context(), control.NewReport(nil), clone, nil)
 		v, gone := h.server.Store.State().Volume("blog", "copy")
 		if (err != nil) != full || (gone != nil) != full || !full && (!v.Written || other.agent.disk.read(v.ID) != "all files") {
 			t.Errorf("disk full %t: %v, volume %+v", full, err, v)

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -20,7 +20,7 @@ import (
 const takeOverPatience = failover.StopTime + time.Minute
 
 // watchPairs runs a pairs.Watcher for each service with a standby.
-func (s *databaseService) watchPairs(ctx context.Context) error {
+func (s *Manager) watchPairs(ctx context.Context) error {
 	paired := control.ServicesWith(func(a *cluster.App) bool { return a.Pair != nil })
 	return control.ForEach(ctx, s.Plane, paired, func(ctx context.Context, name cluster.AppName) {
 		w := s.newWatcher(name)
@@ -30,25 +30,25 @@ func (s *databaseService) watchPairs(ctx context.Context) error {
 	})
 }
 
-func (s *databaseService) newWatcher(name cluster.AppName) *pairs.Watcher {
+func (s *Manager) newWatcher(name cluster.AppName) *pairs.Watcher {
 	return pairs.New(pairs.Config{Store: s.Store, Log: s.Log, Checks: &s.writeChecks, Exec: s.scripts.exec,
 		Flush: func(ctx context.Context) error { return s.scripts.call(ctx, name, services.Flush) }}, name)
 }
 
 // watcherOf returns the watcher of a pair. If none runs yet, it returns one that has heard nothing.
-func (s *databaseService) watcherOf(name cluster.AppName) *pairs.Watcher {
+func (s *Manager) watcherOf(name cluster.AppName) *pairs.Watcher {
 	if w, ok := s.watchers.Load(name); ok {
 		return w.(*pairs.Watcher)
 	}
 	return s.newWatcher(name)
 }
 
-func (s *databaseService) movePair(ctx context.Context, app *cluster.App, step failover.Step) error {
+func (s *Manager) movePair(ctx context.Context, app *cluster.App, step failover.Step) error {
 	return s.watcherOf(app.Name).Move(ctx, s.By(ctx), app.Pair, step)
 }
 
 // reachable reports whether a service's member runs on a node that the leader can reach. Its database may be stopped.
-func (s *databaseService) reachable(app *cluster.App, t cluster.ProcessType) bool {
+func (s *Manager) reachable(app *cluster.App, t cluster.ProcessType) bool {
 	member := s.Store.State().Member(app.Name, t)
 	if member == nil || member.Observed.State < cluster.AllocationStarting || member.Observed.State > cluster.AllocationUnhealthy {
 		return false
@@ -60,7 +60,7 @@ func (s *databaseService) reachable(app *cluster.App, t cluster.ProcessType) boo
 	return err == nil && n.State == cluster.NodeUp
 }
 
-func (s *databaseService) pauseFailover(ctx context.Context, name cluster.AppName, action string) (string, error) {
+func (s *Manager) pauseFailover(ctx context.Context, name cluster.AppName, action string) (string, error) {
 	paused := action == api.StandbyPause
 	if _, err := s.Store.Propose(ctx, command.PauseFailover{By: s.By(ctx), App: name, Paused: paused}); err != nil || !paused {
 		return fmt.Sprintf("%s fails over automatically", name), err
@@ -68,7 +68,7 @@ func (s *databaseService) pauseFailover(ctx context.Context, name cluster.AppNam
 	return fmt.Sprintf("automatic failover of %s is paused; to resume it: paas services fail-over %[1]s --resume", name), nil
 }
 
-func (s *databaseService) failOver(ctx context.Context, r *control.Report, app *cluster.App, in api.ChangeStandby) (string, error) {
+func (s *Manager) failOver(ctx context.Context, r *control.Report, app *cluster.App, in api.ChangeStandby) (string, error) {
 	refused := cluster.Conflict("standby", "the standby of %s did not take over", app.Name)
 	standby := s.Store.State().Member(app.Name, app.Service.Standby())
 	if !s.reachable(app, app.Service.Standby()) {
@@ -99,7 +99,7 @@ func (s *databaseService) failOver(ctx context.Context, r *control.Report, app *
 }
 
 // beginFailover records the first phase of a failover, unless one is already waiting for the primary to stop.
-func (s *databaseService) beginFailover(ctx context.Context, r *control.Report, app *cluster.App, acceptLoss bool) error {
+func (s *Manager) beginFailover(ctx context.Context, r *control.Report, app *cluster.App, acceptLoss bool) error {
 	phase, err := failover.TakeOver(app.Name, app.Pair, acceptLoss)
 	if err != nil {
 		return err

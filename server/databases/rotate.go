@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 )
 
 // RotatePassword implements api.DatabaseService.
-func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
 		leave, err := s.Turn(ctx, r, name, "a new password by "+s.By(ctx).Actor)
 		if err != nil {
@@ -46,7 +46,7 @@ func (s *databaseService) RotatePassword(ctx context.Context, name cluster.AppNa
 }
 
 // retireLogin moves all linked apps to the next login, and ends the old one.
-func (s *databaseService) retireLogin(ctx context.Context, r *control.Report, name cluster.AppName, old, next cluster.Login) error {
+func (s *Manager) retireLogin(ctx context.Context, r *control.Report, name cluster.AppName, old, next cluster.Login) error {
 	change, err := changeOfLogin(s.Deployer.Plane, old, next)
 	if err != nil {
 		return err
@@ -65,7 +65,7 @@ func (s *databaseService) retireLogin(ctx context.Context, r *control.Report, na
 	return s.setLogins(ctx, name, []cluster.Login{next}, renewed)
 }
 
-func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login, renewed []command.RenewedValue) error {
+func (s *Manager) setLogins(ctx context.Context, name cluster.AppName, logins []cluster.Login, renewed []command.RenewedValue) error {
 	if _, err := s.Store.Propose(ctx, command.SetLogins{By: s.By(ctx), App: name, Logins: logins, Renewed: renewed}); err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (s *databaseService) setLogins(ctx context.Context, name cluster.AppName, l
 }
 
 // replaceLogin releases an app with the new login in every URL of its config that has the old one. People may have changed or copied the link's URL.
-func (s *databaseService) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
+func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
 	res, err := s.Change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		config, err := s.Unseal(app.Key(), app.Config)
 		for key, value := range config {
@@ -135,11 +135,11 @@ func renewedValues(c *control.Plane, st *cluster.State, apps []cluster.AppName, 
 type loginChange struct{ old, next string }
 
 func changeOfLogin(c *control.Plane, old, next cluster.Login) (loginChange, error) {
-	from, err := c.Sealer.Open(old.Password, loginPurpose)
+	from, err := c.Sealer.Open(old.Password, LoginPurpose)
 	if err != nil {
 		return loginChange{}, err
 	}
-	to, err := c.Sealer.Open(next.Password, loginPurpose)
+	to, err := c.Sealer.Open(next.Password, LoginPurpose)
 	return loginChange{old.User + ":" + string(from), next.User + ":" + string(to)}, err
 }
 

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 )
 
 // restore creates a service from the backups of another one.
-func (s *databaseService) restore(ctx context.Context, r *control.Report, in api.CreateService) (*api.DeployResult, error) {
+func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateService) (*api.DeployResult, error) {
 	if err := cmp.Or(in.From.Validate(), in.Name.Validate(), mayDevelop(ctx, "nothing was restored", in.From)); err != nil {
 		return nil, err
 	}
@@ -61,7 +61,7 @@ func (s *databaseService) restore(ctx context.Context, r *control.Report, in api
 }
 
 // beginRestore records the new service with the copy that fills it, and follows that.
-func (s *databaseService) beginRestore(ctx context.Context, r *control.Report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
+func (s *Manager) beginRestore(ctx context.Context, r *control.Report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
 		return nil, err
@@ -93,7 +93,7 @@ func (s *databaseService) beginRestore(ctx context.Context, r *control.Report, i
 }
 
 // restoreService makes one attempt to fill the volume v of a new service and to start that, from where the last one ended.
-func (s *databaseService) restoreService(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
+func (s *Manager) restoreService(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
 	st := s.Store.State()
 	app, recipe, err := serviceIn(st, v.App)
 	if err != nil {
@@ -119,7 +119,7 @@ func (s *databaseService) restoreService(ctx context.Context, r *control.Report,
 }
 
 // fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
-func (s *databaseService) fillAndRelease(ctx context.Context, r *control.Report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe) (*api.DeployResult, error) {
+func (s *Manager) fillAndRelease(ctx context.Context, r *control.Report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe) (*api.DeployResult, error) {
 	plan, err := services.FindPlan(v.Copy.Plan)
 	if err != nil {
 		return nil, err
@@ -143,5 +143,5 @@ func (r *restoration) description() string { return restoreDescription(r.record(
 
 // restoreDescription describes the first release of a restored service. from is nil if the archive has expired.
 func restoreDescription(from *cluster.Archive, moment time.Time) string {
-	return fmt.Sprintf("Restore %s as of %s", cmp.Or(from, &cluster.Archive{App: "a backup"}).App, utc(moment))
+	return fmt.Sprintf("Restore %s as of %s", cmp.Or(from, &cluster.Archive{App: "a backup"}).App, FormatUTC(moment))
 }

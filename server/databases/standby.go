@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -19,7 +19,7 @@ import (
 )
 
 // ChangeStandby implements api.DatabaseService.
-func (s *databaseService) ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *Manager) ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
 		app, _, err := serviceIn(s.Store.State(), name)
 		switch {
@@ -45,7 +45,7 @@ func (s *databaseService) ChangeStandby(ctx context.Context, name cluster.AppNam
 }
 
 // removeStandby waits for the primary to confirm the removal, unless the primary does not run.
-func (s *databaseService) removeStandby(ctx context.Context, r *control.Report, app *cluster.App, acceptLoss bool) (string, error) {
+func (s *Manager) removeStandby(ctx context.Context, r *control.Report, app *cluster.App, acceptLoss bool) (string, error) {
 	w := s.watcherOf(app.Name)
 	primaryRuns := func(app *cluster.App) bool {
 		return s.reachable(app, app.Service.Process()) && w.View().Primary.Status.State != failover.Empty
@@ -93,7 +93,7 @@ func standbyKnown(recipe *services.Recipe, action string) error {
 	return nil
 }
 
-func (s *databaseService) addStandby(ctx context.Context, r *control.Report, name cluster.AppName, in api.ChangeStandby) error {
+func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluster.AppName, in api.ChangeStandby) error {
 	st := s.Store.State()
 	app, recipe, err := serviceIn(st, name)
 	if err == nil {
@@ -119,7 +119,7 @@ func (s *databaseService) addStandby(ctx context.Context, r *control.Report, nam
 var errNoPair = errors.New("the service has no standby")
 
 // awaitInStep waits until a standby can take over, or cannot ever.
-func (s *databaseService) awaitInStep(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) awaitInStep(ctx context.Context, name cluster.AppName) error {
 	for {
 		st := s.Store.State()
 		app, err := st.App(name)

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"archive/tar"
@@ -40,7 +40,7 @@ func (k *archiveKeeper) rehearse(ctx context.Context) (result string, err error)
 	if err != nil {
 		return "", err
 	}
-	limited, cancel := context.WithTimeout(ctx, backupTimeLimit)
+	limited, cancel := context.WithTimeout(ctx, BackupTimeLimit)
 	defer cancel()
 	began, check := time.Now(), r.checkFiles
 	if k.record().Service != nil {
@@ -81,7 +81,7 @@ func (r *restoration) checkDatabase(ctx context.Context) (string, error) {
 
 func (r *restoration) checkFiles(ctx context.Context) (string, error) {
 	names := map[string]bool{}
-	err := piped(ctx, r.write, func(in io.Reader) error {
+	err := Piped(ctx, r.write, func(in io.Reader) error {
 		for entries := tar.NewReader(in); ; {
 			h, err := entries.Next()
 			if errors.Is(err, io.EOF) {

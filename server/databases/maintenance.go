@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -28,13 +28,13 @@ type serviceCare struct {
 	admitted map[cluster.ProcessType][sha256.Size]byte // sums of container and logins; guarded by mu
 }
 
-func (s *databaseService) careOf(name cluster.AppName) *serviceCare {
+func (s *Manager) careOf(name cluster.AppName) *serviceCare {
 	care, _ := s.cares.LoadOrStore(name, &serviceCare{admitted: map[cluster.ProcessType][sha256.Size]byte{}})
 	return care.(*serviceCare)
 }
 
 // Run keeps the logins, measurements and upgrades of all services up to date until ctx ends.
-func (s *databaseService) Run(ctx context.Context) error {
+func (s *Manager) Run(ctx context.Context) error {
 	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {
 		defer s.cares.Delete(name)
 		var jobs sync.WaitGroup
@@ -55,7 +55,7 @@ func (s *databaseService) Run(ctx context.Context) error {
 	})
 }
 
-func (s *databaseService) measure(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	ctx, cancel := context.WithTimeout(ctx, measureEvery)
 	defer cancel()
 	var out lastWords
@@ -73,7 +73,7 @@ func (s *databaseService) measure(ctx context.Context, name cluster.AppName) err
 }
 
 // readings returns the newest measurements of all services and backups.
-func (s *databaseService) readings() []cluster.Reading {
+func (s *Manager) readings() []cluster.Reading {
 	all := append(s.archives.readings(), s.healthReadings(s.Store.State())...)
 	for _, care := range s.cares.Range {
 		if r := care.(*serviceCare).measured.Load(); r != nil {

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 )
 
 // checkWrites starts the test writes to both members of a service.
-func (s *databaseService) checkWrites(ctx context.Context, name cluster.AppName, jobs *sync.WaitGroup) {
+func (s *Manager) checkWrites(ctx context.Context, name cluster.AppName, jobs *sync.WaitGroup) {
 	app, _, err := serviceIn(s.Store.State(), name)
 	if err != nil {
 		return // it was destroyed meanwhile
@@ -28,9 +28,9 @@ func (s *databaseService) checkWrites(ctx context.Context, name cluster.AppName,
 	}
 }
 
-// writeError says why a service's primary does not commit although its replica counts as healthy; "" if nothing is
+// WriteError says why a service's primary does not commit although its replica counts as healthy; "" if nothing is
 // known against it.
-func (s *databaseService) writeError(st *cluster.State, app *cluster.App) string {
+func (s *Manager) WriteError(st *cluster.State, app *cluster.App) string {
 	primary := st.Member(app.Name, app.Service.Process())
 	if primary == nil || primary.Observed.State != cluster.AllocationHealthy {
 		return ""
@@ -42,7 +42,7 @@ func (s *databaseService) writeError(st *cluster.State, app *cluster.App) string
 }
 
 // healthReadings returns the metrics of test writes and failovers.
-func (s *databaseService) healthReadings(st *cluster.State) (all []cluster.Reading) {
+func (s *Manager) healthReadings(st *cluster.State) (all []cluster.Reading) {
 	for app := range st.Apps() {
 		if app.Service == nil || app.Current == 0 || app.Quantity(app.Service.Process()) == 0 {
 			continue
@@ -50,7 +50,7 @@ func (s *databaseService) healthReadings(st *cluster.State) (all []cluster.Readi
 		r := cluster.Reading{Labels: []string{"app", string(app.Name)}}
 		primary := st.Member(app.Name, app.Service.Process())
 		runs := primary != nil && primary.Observed.State == cluster.AllocationHealthy
-		r.Add(cluster.MetricServiceWritable, control.BoolValue(runs && s.writeError(st, app) == ""))
+		r.Add(cluster.MetricServiceWritable, control.BoolValue(runs && s.WriteError(st, app) == ""))
 		if p := app.Pair; p != nil {
 			r.Add(cluster.MetricServiceStandby, control.BoolValue(p.Phase == cluster.PairInStep))
 			r.Add(cluster.MetricServicePaused, control.BoolValue(p.Paused))

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -65,6 +65,6 @@ func (m *copyTracker) copyPatience() time.Duration {
 }
 
 // Filling keeps the leader from rolling back an incomplete volume that the caller fills, until done is called.
-func (a *archives) Filling(app cluster.AppName, name cluster.VolumeName) (done func()) {
+func (a *Backups) Filling(app cluster.AppName, name cluster.VolumeName) (done func()) {
 	return a.copies.copying(app, name)
 }

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"time"
@@ -12,8 +12,8 @@ import (
 	"paas/server/fleet"
 )
 
-// databaseConfig configures a Manager.
-type databaseConfig struct {
+// Config configures a Manager.
+type Config struct {
 	Deployer *deploy.Deployer
 	Sessions *mesh.SessionServer
 	Peers    *control.Peering
@@ -26,17 +26,17 @@ type databaseConfig struct {
 	CopyPatience time.Duration
 }
 
-// newDatabases returns a Manager. It starts nothing.
-func newDatabases(p *control.Plane, c databaseConfig) *databaseService {
+// New returns a Manager. It starts nothing.
+func New(p *control.Plane, c Config) *Manager {
 	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
-	return &databaseService{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &archives{
+	return &Manager{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &Backups{
 		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes,
 		copies: copyTracker{patience: c.CopyPatience}, keepers: map[cluster.ArchiveID]*archiveKeeper{},
 	}}
 }
 
 // Part returns the loops, routes, API services and metrics for databases, links, volumes and their backups.
-func (s *databaseService) Part() control.Part {
+func (s *Manager) Part() control.Part {
 	a := s.archives
 	return control.Part{
 		Leading: []control.Loop{
@@ -58,4 +58,4 @@ func (s *databaseService) Part() control.Part {
 }
 
 // Backups returns the backups of databases and volumes.
-func (s *databaseService) Backups() *archives { return s.archives }
+func (s *Manager) Backups() *Backups { return s.archives }

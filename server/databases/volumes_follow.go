@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -51,7 +51,7 @@ func (f *copyFollower) end(result copyResult) {
 
 // followCopy records a copy, calls recorded, and reports the copy's progress until it ends. If the client goes away,
 // the copy is rolled back. If this server stops or loses the lead, the copy is left to the next leader.
-func (c *archives) followCopy(ctx context.Context, r *control.Report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
+func (c *Backups) followCopy(ctx context.Context, r *control.Report, begin command.BeginCopy, recorded func()) (*api.DeployResult, error) {
 	term, _ := c.CurrentTerm()
 	if term == nil {
 		return nil, control.ErrNotLeading
@@ -105,7 +105,7 @@ func interruptCopy(ctx context.Context, c *control.Plane, id cluster.CopyID) err
 }
 
 // awaitCopy passes the worker's progress on, and returns its result. That is errCopyStopped if ctx or term ends first.
-func (c *archives) awaitCopy(ctx, term context.Context, r *control.Report, f *copyFollower, id cluster.CopyID) copyResult {
+func (c *Backups) awaitCopy(ctx, term context.Context, r *control.Report, f *copyFollower, id cluster.CopyID) copyResult {
 	for {
 		st := c.Store.State()
 		if st.CopyTarget(id) == nil && c.copies.takeFollower(id) != nil { // it ended before it had a worker

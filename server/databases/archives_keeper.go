@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -24,13 +24,13 @@ const (
 	logEvery = 10 * time.Second
 	// idleLogEvery holds for a database without changes.
 	idleLogEvery = 15 * time.Minute
-	// backupRetry lies between a failed full backup and the next attempt. After a gap, retries begin at gapRetry and double.
-	backupRetry = 5 * time.Minute
+	// BackupRetry lies between a failed full backup and the next attempt. After a gap, retries begin at gapRetry and double.
+	BackupRetry = 5 * time.Minute
 	gapRetry    = time.Second
 	// gapAlert is how long a gap in the log is reported after it was closed.
 	gapAlert = time.Hour
-	// backupTimeLimit ends a backup or a rehearsal that hangs.
-	backupTimeLimit   = 12 * time.Hour
+	// BackupTimeLimit ends a backup or a rehearsal that hangs.
+	BackupTimeLimit   = 12 * time.Hour
 	volumeBackupEvery = 24 * time.Hour
 	rehearseEvery     = 7 * 24 * time.Hour
 	// rehearseSoon lies before the first rehearsal, and after one that failed.
@@ -141,9 +141,9 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 		}
 		switch has := k.shelf.Summary(); {
 		case has.Broken && !has.GapEnd.IsZero():
-			wait = min(gapRetry<<min(failures, 10), backupRetry)
+			wait = min(gapRetry<<min(failures, 10), BackupRetry)
 		case err != nil && time.Since(began) > logEvery: // back off after an expensive attempt
-			wait = backupRetry
+			wait = BackupRetry
 		}
 		select {
 		case <-time.After(wait):
@@ -160,7 +160,7 @@ func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error 
 	if !wanted() {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
+	ctx, cancel := context.WithTimeout(ctx, BackupTimeLimit)
 	defer cancel()
 	defer k.releaseLog(ctx)
 	if err := k.saveLog(ctx, 0); err != nil {
@@ -230,7 +230,7 @@ func (k *archiveKeeper) expire(ctx context.Context) error {
 		return err
 	}
 	// Pieces from well after the end are another cluster's: this one was restored from a file, and its original runs.
-	if all := k.shelf.Pieces(); len(all) == 0 || all[len(all)-1].Time().Before(x.EndedAt.Add(backupTimeLimit)) {
+	if all := k.shelf.Pieces(); len(all) == 0 || all[len(all)-1].Time().Before(x.EndedAt.Add(BackupTimeLimit)) {
 		if err := k.shelf.Remove(ctx, all); err != nil {
 			return err
 		}
@@ -250,7 +250,7 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.Reading {
 		every, logs := k.rhythm()
 		if spans := has.Spans; len(spans) > 0 {
 			if due = has.Full.Time().Add(every); logs {
-				due = control.Earlier(due.Add(backupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
+				due = control.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}
 		r.Add(cluster.MetricArchiveOverdue, max(0, now.Sub(due).Seconds()))

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -17,8 +17,8 @@ import (
 	"paas/store/command"
 )
 
-// archives makes, copies, rehearses and expires backups while this server leads.
-type archives struct {
+// Backups makes, copies, rehearses and expires backups while this server leads.
+type Backups struct {
 	scripts
 	peers      *control.Peering
 	local      archive.Folder
@@ -35,12 +35,12 @@ type archives struct {
 }
 
 const (
-	backupKeyPurpose = "backups/key"
-	bucketPurpose    = "backups/bucket"
+	BackupKeyPurpose = "backups/key"
+	BucketPurpose    = "backups/bucket"
 )
 
 // Run looks after all archives until ctx ends.
-func (a *archives) Run(ctx context.Context) error {
+func (a *Backups) Run(ctx context.Context) error {
 	return control.ForEach(ctx, a.Plane, func(st *cluster.State) (ids []cluster.ArchiveID) {
 		for x := range st.Archives() {
 			ids = append(ids, x.ID)
@@ -61,8 +61,8 @@ func (a *archives) Run(ctx context.Context) error {
 }
 
 // keeper returns the keeper of an archive, when that has listed its places once.
-func (a *archives) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKeeper, error) {
-	key, err := a.key(ctx)
+func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKeeper, error) {
+	key, err := a.Key(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -79,14 +79,14 @@ func (a *archives) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKe
 	return k, nil
 }
 
-// key returns the key of all backups, and draws it if there is none.
-func (a *archives) key(ctx context.Context) (cluster.Redacted, error) {
+// Key returns the key of all backups, and draws it if there is none.
+func (a *Backups) Key(ctx context.Context) (cluster.Redacted, error) {
 	if a.Store.State().BackupSettings() == nil {
 		key, err := archive.NewKey()
 		if err != nil {
 			return "", err
 		}
-		sealed, err := a.Sealer.Seal([]byte(key.Reveal()), backupKeyPurpose)
+		sealed, err := a.Sealer.Seal([]byte(key.Reveal()), BackupKeyPurpose)
 		if err == nil {
 			_, err = a.Store.Propose(ctx, command.SetBackupKey{By: control.Platform(), Key: sealed})
 		}
@@ -94,12 +94,12 @@ func (a *archives) key(ctx context.Context) (cluster.Redacted, error) {
 			return "", err
 		}
 	}
-	key, err := a.Sealer.Open(a.Store.State().BackupSettings().Key, backupKeyPurpose)
+	key, err := a.Sealer.Open(a.Store.State().BackupSettings().Key, BackupKeyPurpose)
 	return cluster.Redacted(key), err
 }
 
 // others returns the other servers that are up, and the bucket.
-func (a *archives) others() map[string]archive.Place {
+func (a *Backups) others() map[string]archive.Place {
 	st, places := a.Store.State(), map[string]archive.Place{}
 	for n := range st.Nodes() {
 		if !n.Server || n.ID == a.Self || n.State != cluster.NodeUp {
@@ -114,20 +114,20 @@ func (a *archives) others() map[string]archive.Place {
 		})
 	}
 	if settings := st.BackupSettings(); settings != nil && settings.Bucket != nil {
-		if bucket := a.bucketFor(settings); bucket != nil {
+		if bucket := a.BucketFor(settings); bucket != nil {
 			places[settings.Bucket.URL] = bucket
 		}
 	}
 	return places
 }
 
-// bucketFor returns the one client of the bucket; nil if the settings cannot be used.
-func (a *archives) bucketFor(settings *cluster.BackupSettings) *archive.Bucket {
+// BucketFor returns the one client of the bucket; nil if the settings cannot be used.
+func (a *Backups) BucketFor(settings *cluster.BackupSettings) *archive.Bucket {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.bucketOf != settings {
 		a.bucket, a.bucketOf = nil, settings
-		secret, err := a.Sealer.Open(settings.BucketSecret, bucketPurpose)
+		secret, err := a.Sealer.Open(settings.BucketSecret, BucketPurpose)
 		if err == nil {
 			a.bucket, err = a.openBucket(settings.Bucket, cluster.Redacted(secret))
 		}
@@ -138,12 +138,12 @@ func (a *archives) bucketFor(settings *cluster.BackupSettings) *archive.Bucket {
 	return a.bucket
 }
 
-func (a *archives) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archive.Bucket, error) {
+func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archive.Bucket, error) {
 	return archive.NewBucket(b, secret, a.Guard(true)) // only admins name it
 }
 
 // readings returns the measurements of all archives.
-func (a *archives) readings() (all []cluster.Reading) {
+func (a *Backups) readings() (all []cluster.Reading) {
 	if state := a.state.Load(); state != nil {
 		all = append(all, cluster.Reading{})
 		all[0].Add(cluster.MetricBackupFailed, control.BoolValue(state.Failure != ""))
@@ -158,5 +158,5 @@ func (a *archives) readings() (all []cluster.Reading) {
 	return all
 }
 
-// reportStateBackup publishes the result of the scheduled backup of the cluster state; nil if there is none.
-func (a *archives) reportStateBackup(result *api.StateBackup) { a.state.Store(result) }
+// ReportStateBackup publishes the result of the scheduled backup of the cluster state; nil if there is none.
+func (a *Backups) ReportStateBackup(result *api.StateBackup) { a.state.Store(result) }

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -25,10 +25,10 @@ import (
 // refillRetry lies between two attempts to refill a volume.
 const refillRetry = 10 * time.Second
 
-// inheritedBy returns the archives that a volume had at restores from the bucket, the newest first.
-func inheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
+// InheritedBy returns the archives that a volume had at restores from the bucket, the newest first.
+func InheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
 	app, err := st.App(v.App)
-	all := slices.DeleteFunc(archivesOf(st, v.App), func(x *cluster.Archive) bool {
+	all := slices.DeleteFunc(ArchivesOf(st, v.App), func(x *cluster.Archive) bool {
 		return err != nil || x.Inherited == nil || x.Inherited.Volume == "" || x.Volume != v.Name || x.CreatedAt.Before(app.CreatedAt)
 	})
 	slices.Reverse(all)
@@ -37,7 +37,7 @@ func inheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
 
 // pendingArchive returns the newest inherited archive of a volume that is pending; else nil.
 func pendingArchive(st *cluster.State, v *cluster.Volume) *cluster.Archive {
-	if all := inheritedBy(st, v); len(all) > 0 && st.ArchiveOf(v.App, v.Name) == nil {
+	if all := InheritedBy(st, v); len(all) > 0 && st.ArchiveOf(v.App, v.Name) == nil {
 		return all[0]
 	}
 	return nil
@@ -63,7 +63,7 @@ func pendingVolumes(st *cluster.State) (all []*cluster.Volume) {
 }
 
 // refill works on pending volumes, one at a time, and returns when there is none: only a restore makes them.
-func (a *archives) refill(ctx context.Context) error {
+func (a *Backups) refill(ctx context.Context) error {
 	began, reported, retry := time.Now(), map[cluster.VolumeID]string{}, map[cluster.VolumeID]time.Time{}
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, time.Second) {
 		pending := pendingVolumes(a.Store.State())
@@ -131,13 +131,13 @@ func fateOf(st *cluster.State, v *cluster.Volume, held scheduler.Holdings, conne
 	return found
 }
 
-func (a *archives) connected(node cluster.NodeID) bool {
+func (a *Backups) connected(node cluster.NodeID) bool {
 	_, err := a.sessions.Node(node)
 	return err == nil
 }
 
 // fate judges the volume that has a name now. A node whose engine does not respond has not reported.
-func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
+func (a *Backups) fate(app cluster.AppName, name cluster.VolumeName) fate {
 	st := a.Store.State()
 	v, err := st.Volume(app, name)
 	if err != nil {
@@ -147,7 +147,7 @@ func (a *archives) fate(app cluster.AppName, name cluster.VolumeName) fate {
 }
 
 // settle ends the pending phase of a volume, unless it is too early to give its host up. The leader's term began at began.
-func (a *archives) settle(ctx context.Context, app cluster.AppName, name cluster.VolumeName, began time.Time) error {
+func (a *Backups) settle(ctx context.Context, app cluster.AppName, name cluster.VolumeName, began time.Time) error {
 	st := a.Store.State()
 	v, err := st.Volume(app, name)
 	if err != nil {
@@ -184,8 +184,8 @@ func refillName(x *cluster.Archive) cluster.VolumeName {
 }
 
 // newestBackup returns the newest data that a volume has inherited; nil if there is none.
-func (a *archives) newestBackup(ctx context.Context, v *cluster.Volume) (*restoration, error) {
-	for _, x := range inheritedBy(a.Store.State(), v) {
+func (a *Backups) newestBackup(ctx context.Context, v *cluster.Volume) (*restoration, error) {
+	for _, x := range InheritedBy(a.Store.State(), v) {
 		k, err := a.keeper(ctx, x.ID)
 		if err == nil {
 			err = k.shelf.Refresh(ctx) // a place that cannot be listed may have newer data
@@ -201,15 +201,15 @@ func (a *archives) newestBackup(ctx context.Context, v *cluster.Volume) (*restor
 }
 
 // refillVolume replaces a lost volume by one with the data of a backup. That has the name name until it is complete.
-func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
-	ctx, cancel := context.WithTimeout(ctx, backupTimeLimit)
+func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
+	ctx, cancel := context.WithTimeout(ctx, BackupTimeLimit)
 	defer cancel()
 	app, err := a.Store.State().App(lost.App)
 	if err != nil {
 		return err
 	}
 	if backup == nil {
-		return fmt.Errorf("the bucket has no backup of it; %s", adviceWithoutBackup(app, lost))
+		return fmt.Errorf("the bucket has no backup of it; %s", AdviceWithoutBackup(app, lost))
 	}
 	if left, _ := a.Store.State().Volume(app.Name, name); left != nil && left.Incomplete {
 		return nil // keepVolumes is about to roll an interrupted attempt back
@@ -229,12 +229,12 @@ func (a *archives) refillVolume(ctx context.Context, lost *cluster.Volume, name 
 	}
 	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
 	a.Audit(ctx, "restore.refilled", app.Name, lost.Name,
-		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name, utc(backup.moment), name)
+		"volume %s was restored as of %s; if its former host returns, that host's data is volume %s", lost.Name, FormatUTC(backup.moment), name)
 	return nil
 }
 
 // fillReplacement makes the incomplete volume name, and writes a backup into it.
-func (a *archives) fillReplacement(ctx context.Context, app *cluster.App, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
+func (a *Backups) fillReplacement(ctx context.Context, app *cluster.App, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
 	st, version := a.Store.State(), app.Current
 	if d := st.ActiveDeployment(app.Name); version == 0 && d != nil {
 		version = d.Release
@@ -264,13 +264,13 @@ func (a *archives) fillReplacement(ctx context.Context, app *cluster.App, lost *
 		_, err := backup.load(ctx, node, mesh.Assignment{App: app.Name, Image: release.Image, Mounts: []cluster.Mount{mount}})
 		return err
 	}
-	return piped(ctx, backup.write, func(in io.Reader) error {
+	return Piped(ctx, backup.write, func(in io.Reader) error {
 		return a.sessions.Volume(ctx, node, mesh.VolumeRequest{App: app.Name, Volume: mount}, &mesh.Bytes{In: in, Out: io.Discard})
 	})
 }
 
 // nodeForRefill returns the node of another volume of the same process type, else the freest one that can run that.
-func (a *archives) nodeForRefill(st *cluster.State, lost *cluster.Volume, release *cluster.Release) (cluster.NodeID, error) {
+func (a *Backups) nodeForRefill(st *cluster.State, lost *cluster.Volume, release *cluster.Release) (cluster.NodeID, error) {
 	for _, other := range st.AttachedTo(lost.App, lost.Process) {
 		if lost.Attached() && other.ID != lost.ID && a.connected(other.Node) {
 			return other.Node, nil
@@ -285,7 +285,7 @@ func (a *archives) nodeForRefill(st *cluster.State, lost *cluster.Volume, releas
 
 // giveUp ends a lost database's standby, and removes the absent agent whose replica holds a lost volume. Removal
 // deletes no data, and stops that replica if the agent ever returns.
-func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
+func (a *Backups) giveUp(ctx context.Context, lost *cluster.Volume) error {
 	for _, phase := range []cluster.PairPhase{cluster.PairEnding, cluster.PairEnded} {
 		app, err := a.Store.State().App(lost.App)
 		if err == nil && app.Pair != nil && app.Pair.Phase != phase {
@@ -301,7 +301,7 @@ func (a *archives) giveUp(ctx context.Context, lost *cluster.Volume) error {
 		return nil
 	}
 	if a.connected(holder.Node) {
-		ctx, cancel := context.WithTimeout(ctx, backupRetry)
+		ctx, cancel := context.WithTimeout(ctx, BackupRetry)
 		defer cancel()
 		return a.Until(ctx, func(st *cluster.State) (bool, error) { return st.HolderOf(lost) == nil, nil })
 	}
@@ -333,23 +333,23 @@ func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool 
 		return false
 	}
 	v, err := st.Volume(x.App, x.Volume)
-	if err != nil || !slices.Contains(inheritedBy(st, v), x) {
+	if err != nil || !slices.Contains(InheritedBy(st, v), x) {
 		return true
 	}
 	own := st.ArchiveOf(x.App, x.Volume)
 	return own != nil && !own.Proven.IsZero()
 }
 
-// adviceWithoutBackup returns the options for a volume that has no backup.
-func adviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
+// AdviceWithoutBackup returns the options for a volume that has no backup.
+func AdviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
 	if app.Service != nil && app.Service.Cache {
 		return "it is a cache, and starts empty"
 	}
 	return "it stays unavailable until its host joins again; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
 }
 
-// withInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.
-func withInheritedArchives(st *cluster.State, now time.Time, wait time.Duration) *cluster.State {
+// WithInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.
+func WithInheritedArchives(st *cluster.State, now time.Time, wait time.Duration) *cluster.State {
 	d := st.Draft(st.Index())
 	for found := range st.Archives() {
 		x, inherited := *found, cluster.Inheritance{}
@@ -370,7 +370,7 @@ func withInheritedArchives(st *cluster.State, now time.Time, wait time.Duration)
 		if app.Service == nil || !app.Service.Cache {
 			continue
 		}
-		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(inheritedBy(d.State(), v)) == 0 {
+		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(InheritedBy(d.State(), v)) == 0 {
 			emptyCache(d, *app, *v, now)
 		}
 	}

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -17,11 +17,11 @@ import (
 	"paas/store/command"
 )
 
-// databaseService implements api.DatabaseService.
-type databaseService struct {
+// Manager implements api.DatabaseService.
+type Manager struct {
 	*deploy.Deployer
 	scripts     scripts
-	archives    *archives
+	archives    *Backups
 	writeChecks writecheck.Results // while this server leads
 	cares       sync.Map           // *serviceCare by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
@@ -30,7 +30,7 @@ type databaseService struct {
 }
 
 // CreateService implements api.DatabaseService.
-func (s *databaseService) CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error) {
 	r := control.NewReport(send)
 	if in.From != "" {
 		return s.restore(ctx, r, in)
@@ -54,7 +54,7 @@ func planNameOf(st *cluster.State, name cluster.AppName) string {
 
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
 // Other creations of the name wait until the job's live or failed was called.
-func (s *databaseService) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
+func (s *Manager) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
 		return deploy.Job{}, err
@@ -71,13 +71,13 @@ func (s *databaseService) creation(ctx context.Context, r *control.Report, in ap
 }
 
 // creationTurn waits until no other request creates a service of the name.
-func (s *databaseService) creationTurn(ctx context.Context, r *control.Report, name cluster.AppName) (leave func(), err error) {
+func (s *Manager) creationTurn(ctx context.Context, r *control.Report, name cluster.AppName) (leave func(), err error) {
 	what := "the creation of " + string(name) + " by " + s.By(ctx).Actor
 	return s.creations.Enter(ctx, name, what, func(ahead string) { r.Step("Waiting for %s", ahead) })
 }
 
 // describeService checks a new service, and returns the command that records it and the job that starts it.
-func (s *databaseService) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create command.CreateService, j deploy.Job, err error) {
+func (s *Manager) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create command.CreateService, j deploy.Job, err error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
 		return create, j, err
@@ -101,7 +101,7 @@ func (s *databaseService) describeService(ctx context.Context, in api.CreateServ
 }
 
 // recordService is creation for the request whose turn it is.
-func (s *databaseService) recordService(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
+func (s *Manager) recordService(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
 	create, j, err := s.describeService(ctx, in, twin)
 	if err != nil {
 		return deploy.Job{}, err
@@ -119,7 +119,7 @@ func (s *databaseService) recordService(ctx context.Context, r *control.Report, 
 }
 
 // openService lets apps log in to a new service that runs, and adds its standby unless that is "".
-func (s *databaseService) openService(ctx context.Context, r *control.Report, name cluster.AppName, standby string) error {
+func (s *Manager) openService(ctx context.Context, r *control.Report, name cluster.AppName, standby string) error {
 	if err := s.admitSoon(ctx, name); err != nil || standby == "" {
 		return err
 	}
@@ -179,7 +179,7 @@ func unfinished(st *cluster.State, name cluster.AppName, service cluster.Service
 }
 
 // undo removes a service whose creation failed, unless its rollout goes on. A volume that a container had stays.
-func (s *databaseService) undo(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	st, app, err := s.FindApp(ctx, name)
@@ -204,7 +204,7 @@ func (s *databaseService) undo(ctx context.Context, name cluster.AppName) error 
 }
 
 // ScaleService implements api.DatabaseService.
-func (s *databaseService) ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error) {
+func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error) {
 	plan, err := services.FindPlan(in.Plan)
 	if err != nil {
 		return nil, err

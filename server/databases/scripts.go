@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -117,8 +117,8 @@ func (s scripts) readVolume(ctx context.Context, v *cluster.Volume, to io.Writer
 	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.Store.State().RefOf(v).Mount}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
 }
 
-// piped lets consume read what produce writes. It returns the error of the one that failed first.
-func piped(ctx context.Context, produce func(context.Context, io.Writer) error, consume func(io.Reader) error) error {
+// Piped lets consume read what produce writes. It returns the error of the one that failed first.
+func Piped(ctx context.Context, produce func(context.Context, io.Writer) error, consume func(io.Reader) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	r, w := io.Pipe()

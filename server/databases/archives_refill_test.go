@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"strings"
@@ -20,7 +20,7 @@ func TestAVolumeIsPendingUntilItHasAnArchiveOfItsOwn(t *testing.T) {
 	if len(pendingVolumes(d.State())) != 0 {
 		t.Fatal("a volume is pending without a restore")
 	}
-	st := withInheritedArchives(withInheritedArchives(d.State(), at, 0), at, 0) // the first restore did not end
+	st := WithInheritedArchives(WithInheritedArchives(d.State(), at, 0), at, 0) // the first restore did not end
 	late := at.Add(2 * cluster.BackupsKept)
 	if len(pendingVolumes(st)) != 1 || !st.Archive("first").Inherited.Scheduled || inheritanceOver(st, st.Archive("first"), late) {
 		t.Fatalf("after two restores: %+v", st.Archive("first").Inherited)
@@ -31,8 +31,8 @@ func TestAVolumeIsPendingUntilItHasAnArchiveOfItsOwn(t *testing.T) {
 	if st = d.State(); len(pendingVolumes(st)) != 0 || inheritanceOver(st, st.Archive("first"), late) {
 		t.Error("the volume is still pending, or its only backup is given up")
 	}
-	again := withInheritedArchives(st, late, 0)
-	if all := inheritedBy(again, pendingVolumes(again)[0]); len(all) != 2 || all[0].ID != "second" || all[1].ID != "first" {
+	again := WithInheritedArchives(st, late, 0)
+	if all := InheritedBy(again, pendingVolumes(again)[0]); len(all) != 2 || all[0].ID != "second" || all[1].ID != "first" {
 		t.Errorf("a third restore would use %+v", all)
 	}
 	own.Proven = late
@@ -81,7 +81,7 @@ func TestAVolumeIsRestoringUntilItIsReplaced(t *testing.T) {
 	d.PutApp(cluster.App{Name: "blog"})
 	d.PutVolume(lost)
 	d.PutArchive(cluster.Archive{ID: "first", App: "blog", Volume: "data"})
-	s, st := &volumeService{volumes: &fleet.VolumeReports{}}, withInheritedArchives(d.State(), time.Unix(1e9, 0), 0)
+	s, st := &volumeService{volumes: &fleet.VolumeReports{}}, WithInheritedArchives(d.State(), time.Unix(1e9, 0), 0)
 	refilled := lost
 	refilled.ID = "vol-2"
 	before, during, after := s.info(d.State(), &lost), s.info(st, &lost), s.info(st, &refilled)

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -16,7 +16,7 @@ import (
 )
 
 // UpgradeService implements api.DatabaseService.
-func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *Manager) UpgradeService(ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before", func(r *control.Report) (string, error) {
 		app, recipe, err := serviceIn(s.Store.State(), name)
 		switch {
@@ -48,7 +48,7 @@ func (s *databaseService) UpgradeService(ctx context.Context, name cluster.AppNa
 	})
 }
 
-func (s *databaseService) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {
+func (s *Manager) moveUpgrade(ctx context.Context, name cluster.AppName, from, to cluster.UpgradePhase) error {
 	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: name, From: from, To: to})
 	return err
 }
@@ -60,7 +60,7 @@ type upgradeStep struct {
 	arg    string
 }
 
-func (s *databaseService) take(ctx context.Context, steps []upgradeStep) error {
+func (s *Manager) take(ctx context.Context, steps []upgradeStep) error {
 	for _, step := range steps {
 		if err := s.scripts.call(ctx, step.in, step.script, step.arg); err != nil {
 			return fmt.Errorf("%s: %w", step.in, err)
@@ -87,7 +87,7 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 	return wish, app.NoUpgrade(refusal)
 }
 
-func (s *databaseService) beginUpgrade(ctx context.Context, r *control.Report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (string, error) {
+func (s *Manager) beginUpgrade(ctx context.Context, r *control.Report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (string, error) {
 	wish, err := successorOf(ctx, app, recipe, in)
 	if err == nil {
 		err = s.scripts.call(ctx, app.Name, services.Upgradable)
@@ -121,7 +121,7 @@ func (s *databaseService) beginUpgrade(ctx context.Context, r *control.Report, a
 // switchTime limits the pause of a switch that does not succeed.
 const switchTime = 15 * time.Second
 
-func (s *databaseService) switchUpgrade(ctx context.Context, r *control.Report, from, to cluster.AppName) (string, error) {
+func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to cluster.AppName) (string, error) {
 	care := s.careOf(from)
 	care.upgrading.Lock()
 	defer care.upgrading.Unlock()
@@ -144,7 +144,7 @@ func (s *databaseService) switchUpgrade(ctx context.Context, r *control.Report, 
 }
 
 // settleUpgrade undoes a step that no request works on any more, and ends an upgrade whose time is over.
-func (s *databaseService) settleUpgrade(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) settleUpgrade(ctx context.Context, name cluster.AppName) error {
 	care := s.careOf(name)
 	if !care.upgrading.TryLock() {
 		return nil

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -24,7 +24,7 @@ import (
 const copyPatience = 2 * time.Minute
 
 // runCopies drives every copy in the state to its end, until ctx ends.
-func (s *databaseService) runCopies(ctx context.Context) error {
+func (s *Manager) runCopies(ctx context.Context) error {
 	return control.ForEach(ctx, s.Plane, func(st *cluster.State) (ids []cluster.CopyID) {
 		for v := range st.Volumes() {
 			if v.Copy != nil {
@@ -36,7 +36,7 @@ func (s *databaseService) runCopies(ctx context.Context) error {
 }
 
 // runCopy finishes a copy or rolls it back. ctx ends with the leader's term, and when the copy has left the state.
-func (s *databaseService) runCopy(ctx context.Context, id cluster.CopyID) {
+func (s *Manager) runCopy(ctx context.Context, id cluster.CopyID) {
 	v := s.Store.State().CopyTarget(id)
 	if v == nil {
 		return
@@ -77,7 +77,7 @@ func endCopy(ctx context.Context, c *control.Plane, id cluster.CopyID, why strin
 }
 
 // retryCopy repeats attempts that lost a connection, or whose app was renamed.
-func (s *databaseService) retryCopy(ctx context.Context, r *control.Report, id cluster.CopyID) (result copyResult) {
+func (s *Manager) retryCopy(ctx context.Context, r *control.Report, id cluster.CopyID) (result copyResult) {
 	for attempt := 1; ; attempt++ {
 		v := s.Store.State().CopyTarget(id)
 		if v == nil {
@@ -97,11 +97,11 @@ func (s *databaseService) retryCopy(ctx context.Context, r *control.Report, id c
 }
 
 // attemptCopy makes one attempt, which it stops as soon as the state shows an obstacle.
-func (s *databaseService) attemptCopy(ctx context.Context, r *control.Report, v *cluster.Volume) (result copyResult) {
+func (s *Manager) attemptCopy(ctx context.Context, r *control.Report, v *cluster.Volume) (result copyResult) {
 	if err := s.Store.State().CopyObstacle(v); err != nil {
 		return copyResult{err: err}
 	}
-	ctx, expire := context.WithTimeoutCause(ctx, backupTimeLimit, fmt.Errorf("it took more than %.0f hours", backupTimeLimit.Hours()))
+	ctx, expire := context.WithTimeoutCause(ctx, BackupTimeLimit, fmt.Errorf("it took more than %.0f hours", BackupTimeLimit.Hours()))
 	defer expire()
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watcher sync.WaitGroup
@@ -127,7 +127,7 @@ func (s *databaseService) attemptCopy(ctx context.Context, r *control.Report, v 
 }
 
 // copyFiles makes one attempt to move, clone or restore a volume.
-func (a *archives) copyFiles(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
+func (a *Backups) copyFiles(ctx context.Context, r *control.Report, v *cluster.Volume) copyResult {
 	backup, err := a.awaitCopyable(ctx, r, v)
 	if err != nil {
 		return copyResult{err: err}
@@ -142,7 +142,7 @@ func (a *archives) copyFiles(ctx context.Context, r *control.Report, v *cluster.
 }
 
 // writeCopy calls write with an empty target, and marks that as complete if write succeeds. backup may be nil.
-func (c *archives) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
+func (c *Backups) writeCopy(ctx context.Context, v *cluster.Volume, backup *restoration, write func(target *cluster.Volume) error) error {
 	attempt := command.AttemptCopy{By: c.By(ctx), ID: v.Copy.ID}
 	if backup != nil {
 		attempt.Moment = backup.moment
@@ -165,7 +165,7 @@ func (c *archives) writeCopy(ctx context.Context, v *cluster.Volume, backup *res
 }
 
 // transfer writes the files of backup into target, or those of the copy's source if backup is nil.
-func (a *archives) transfer(ctx context.Context, r *control.Report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) error {
+func (a *Backups) transfer(ctx context.Context, r *control.Report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) error {
 	st := a.Store.State()
 	r.Step("Copying %s to %s", c.From, control.NodeName(st, target.Node))
 	read := func(ctx context.Context, w io.Writer) error {
@@ -179,7 +179,7 @@ func (a *archives) transfer(ctx context.Context, r *control.Report, target *clus
 		return a.readVolume(ctx, source, w)
 	}
 	request := mesh.VolumeRequest{App: target.App, Volume: st.RefOf(target).Mount}
-	return piped(ctx, read, func(in io.Reader) error {
+	return Piped(ctx, read, func(in io.Reader) error {
 		return a.sessions.Volume(ctx, target.Node, request, &mesh.Bytes{In: in, Out: io.Discard})
 	})
 }
@@ -191,14 +191,14 @@ func copiedText(st *cluster.State, target *cluster.Volume, c cluster.VolumeCopy,
 	}
 	text := fmt.Sprintf("volume %s holds a copy of %s", target.Name, c.From)
 	if backup != nil {
-		text += " as of " + utc(backup.moment)
+		text += " as of " + FormatUTC(backup.moment)
 	}
 	return text
 }
 
 // awaitCopyable waits until the nodes of the copy into v are connected, and returns its backup if it has one. After a
 // change of the leader, nodes have to connect again, and the only copy of a new backup may be on the former leader.
-func (a *archives) awaitCopyable(ctx context.Context, r *control.Report, v *cluster.Volume) (backup *restoration, err error) {
+func (a *Backups) awaitCopyable(ctx context.Context, r *control.Report, v *cluster.Volume) (backup *restoration, err error) {
 	for began, reported := time.Now(), ""; ; {
 		st, delay := a.Store.State(), 100*time.Millisecond
 		err = a.absentNode(st, v.Node, st.VolumeByID(v.App, v.Copy.Source))
@@ -225,7 +225,7 @@ func (a *archives) awaitCopyable(ctx context.Context, r *control.Report, v *clus
 }
 
 // absentNode returns an error if the target node, or that of source, is not connected. source may be nil.
-func (a *archives) absentNode(st *cluster.State, target cluster.NodeID, source *cluster.Volume) error {
+func (a *Backups) absentNode(st *cluster.State, target cluster.NodeID, source *cluster.Volume) error {
 	for _, id := range []cluster.NodeID{target, cmp.Or(source, &cluster.Volume{Node: target}).Node} {
 		if !a.connected(id) {
 			return cluster.Errorf(cluster.KindUnavailable, "node", "node %s is not connected", control.NodeName(st, id)).
@@ -236,7 +236,7 @@ func (a *archives) absentNode(st *cluster.State, target cluster.NodeID, source *
 }
 
 // backupOf returns the backup that a copy restores. It never returns an older one in its place.
-func (a *archives) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restoration, error) {
+func (a *Backups) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restoration, error) {
 	if a.Store.State().Archive(c.Archive) == nil {
 		return nil, errors.New("the backup has expired")
 	}
@@ -258,11 +258,11 @@ func (a *archives) backupOf(ctx context.Context, c cluster.VolumeCopy) (*restora
 	if backup, err := k.choose(wanted); err == nil && !backup.moment.Before(c.Moment) {
 		return backup, nil
 	}
-	return nil, fmt.Errorf("no server that is up has the backup of %s", utc(c.Moment))
+	return nil, fmt.Errorf("no server that is up has the backup of %s", FormatUTC(c.Moment))
 }
 
 // awaitUnused waits until the replica that has the source of the move into v has stopped.
-func (a *archives) awaitUnused(ctx context.Context, r *control.Report, v *cluster.Volume) error {
+func (a *Backups) awaitUnused(ctx context.Context, r *control.Report, v *cluster.Volume) error {
 	for reported := false; ; reported = true {
 		st := a.Store.State()
 		source := st.VolumeByID(v.App, v.Copy.Source)

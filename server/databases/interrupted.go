@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -20,7 +20,7 @@ func unfilled(st *cluster.State, app *cluster.App) bool {
 
 // undoInterrupted removes the services whose restore began below cluster.LevelRecovery and ended with an earlier
 // leader, until ctx ends. The state does not say what they were to get, so the user has to repeat the command.
-func (s *databaseService) undoInterrupted(ctx context.Context) error {
+func (s *Manager) undoInterrupted(ctx context.Context) error {
 	names := func(st *cluster.State) (all []cluster.AppName) {
 		for app := range st.Apps() {
 			if unfilled(st, app) {

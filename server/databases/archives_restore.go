@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -26,8 +26,8 @@ type restoration struct {
 
 // archiveAt returns the keeper of the archive that a volume, or with "" a service, had at a moment; zero means now.
 // The volume may be gone, and its name taken again.
-func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, moment time.Time) (*archiveKeeper, error) {
-	all := slices.DeleteFunc(archivesOf(a.Store.State(), app), func(x *cluster.Archive) bool {
+func (a *Backups) archiveAt(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, moment time.Time) (*archiveKeeper, error) {
+	all := slices.DeleteFunc(ArchivesOf(a.Store.State(), app), func(x *cluster.Archive) bool {
 		return (volume == "") != (x.Service != nil) || volume != "" && x.Volume != volume
 	})
 	all = slices.DeleteFunc(all, func(x *cluster.Archive) bool { return hiddenArchive(ctx, a.Store.State(), cluster.RoleDeveloper, x) })
@@ -48,12 +48,12 @@ func (a *archives) archiveAt(ctx context.Context, app cluster.AppName, volume cl
 
 // warnOfLoss warns if k holds the backups of a volume that replaced a lost or destroyed one, and the user named no
 // moment. The newest backup then has none of the earlier data.
-func (a *archives) warnOfLoss(ctx context.Context, r *control.Report, k *archiveKeeper, moment time.Time) {
+func (a *Backups) warnOfLoss(ctx context.Context, r *control.Report, k *archiveKeeper, moment time.Time) {
 	st, now := a.Store.State(), k.record()
 	if _, err := st.App(now.App); err != nil || !moment.IsZero() {
 		return
 	}
-	for _, x := range slices.Backward(archivesOf(st, now.App)) {
+	for _, x := range slices.Backward(ArchivesOf(st, now.App)) {
 		if x.ID == now.ID || x.Volume != now.Volume || x.Inherited != nil || st.IsLeftoverArchive(x) ||
 			x.EndedAt.IsZero() || x.EndedAt.After(now.CreatedAt) {
 			continue
@@ -64,14 +64,14 @@ func (a *archives) warnOfLoss(ctx context.Context, r *control.Report, k *archive
 		}
 		if last, err := before.choose(time.Time{}); err == nil {
 			r.Warn(fmt.Sprintf("volume %s was replaced by an empty one at %s, so this restores only what was written since; "+
-				"for the last backup from before, restore with --to %s", x.Volume, utc(x.EndedAt), last.moment.UTC().Format(time.RFC3339Nano)))
+				"for the last backup from before, restore with --to %s", x.Volume, FormatUTC(x.EndedAt), last.moment.UTC().Format(time.RFC3339Nano)))
 			return
 		}
 	}
 }
 
-// archivesOf lists the archives of an app, the oldest first.
-func archivesOf(st *cluster.State, app cluster.AppName) []*cluster.Archive {
+// ArchivesOf lists the archives of an app, the oldest first.
+func ArchivesOf(st *cluster.State, app cluster.AppName) []*cluster.Archive {
 	all := slices.DeleteFunc(slices.Collect(st.Archives()), func(x *cluster.Archive) bool { return x.App != app })
 	slices.SortFunc(all, func(a, b *cluster.Archive) int { return a.CreatedAt.Compare(b.CreatedAt) })
 	return all
@@ -90,8 +90,8 @@ func (k *archiveKeeper) catchUp(ctx context.Context, moment time.Time) error {
 	return k.saveFull(ctx, moment.IsZero)
 }
 
-// saveLast saves the last changes of a service that is about to be destroyed. If that fails, its volume still has them.
-func (a *archives) saveLast(ctx context.Context, name cluster.AppName) {
+// SaveLast saves the last changes of a service that is about to be destroyed. If that fails, its volume still has them.
+func (a *Backups) SaveLast(ctx context.Context, name cluster.AppName) {
 	ctx, cancel := context.WithTimeout(ctx, control.CleanupTime)
 	defer cancel()
 	go func() { // it may have to wait for a long backup, which the destroy then ends
@@ -118,13 +118,14 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	}
 	pieces := all.For(moment)
 	if pieces == nil {
-		return nil, refused.Because("no backup holds %s; the first is of %s, the last of %s", utc(moment), utc(spans[0].From.Add(time.Second-1)), utc(newest)).
+		return nil, refused.Because("no backup holds %s; the first is of %s, the last of %s", FormatUTC(moment), FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
 			WithHint("choose a time that this lists: paas volumes backups -a " + string(k.record().App))
 	}
 	return &restoration{k, pieces, control.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }
 
-func utc(t time.Time) string { return t.UTC().Format(time.DateTime) + " UTC" }
+// FormatUTC formats a time for messages.
+func FormatUTC(t time.Time) string { return t.UTC().Format(time.DateTime) + " UTC" }
 
 // write writes the content of the pieces.
 func (r *restoration) write(ctx context.Context, to io.Writer) error {
@@ -159,7 +160,7 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 	a.ID, a.Type, a.Slot, a.Desired = cluster.AllocationID("run-"+identity.NewID()), "restore", 1, cluster.DesiredRun
 	a.Process, a.Env = restoreProcess(), map[string]cluster.Redacted{services.PeerPassword: identity.NewSecret()}
 	a.Process.Command = recipe.Command(service, services.Restore, strconv.FormatInt(r.moment.UnixMilli(), 10), end, purpose)
-	err = piped(ctx, r.write, func(in io.Reader) (err error) {
+	err = Piped(ctx, r.write, func(in io.Reader) (err error) {
 		result, err = script{in: in}.over(func(t mesh.Terminal) (int, error) {
 			return calls.Run(ctx, mesh.RunRequest{App: a.App, Command: a.Process.Command, Assignment: &a}, t)
 		})
@@ -170,7 +171,7 @@ func (r *restoration) load(ctx context.Context, node cluster.NodeID, a mesh.Assi
 
 // fill restores the volume of a new service with that service's image.
 func (r *restoration) fill(ctx context.Context, progress *control.Report, v *cluster.Volume, image cluster.Image) error {
-	progress.Step("Restoring %s as of %s", r.record().App, utc(r.moment))
+	progress.Step("Restoring %s as of %s", r.record().App, FormatUTC(r.moment))
 	mounts := []cluster.Mount{r.Store.State().RefOf(v).Mount}
 	_, err := r.load(ctx, v.Node, mesh.Assignment{App: v.App, Image: image, Mounts: mounts})
 	return control.Explain(err, "nothing was restored", r.record().App)

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -17,7 +17,7 @@ import (
 )
 
 // keepVolumes reattaches the volumes that nodes have found, and rolls back abandoned copies, until ctx ends.
-func (c *archives) keepVolumes(ctx context.Context) error {
+func (c *Backups) keepVolumes(ctx context.Context) error {
 	c.Repeat(ctx, time.Second, "", "the records of volumes are not up to date", func(ctx context.Context) (err error) {
 		st := c.Store.State()
 		if st.Settings().FeatureLevel < cluster.LevelRecovery {

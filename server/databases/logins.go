@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"context"
@@ -16,23 +16,23 @@ import (
 	"paas/wait"
 )
 
-// loginPurpose names no service, because both services of an upgrade have the same logins.
-const loginPurpose = "services/login"
+// LoginPurpose names no service, because both services of an upgrade have the same logins.
+const LoginPurpose = "services/login"
 
 // newLogin draws a password for the user that follows one.
 func newLogin(c *control.Plane, recipe *services.Recipe, after string) (cluster.Login, error) {
-	password, err := c.Sealer.Seal([]byte(identity.NewSecret().Reveal()), loginPurpose)
+	password, err := c.Sealer.Seal([]byte(identity.NewSecret().Reveal()), LoginPurpose)
 	return cluster.Login{User: recipe.UserAfter(after), Password: password}, err
 }
 
 // serviceURL returns the URL of a service at host, with its newest login.
 func serviceURL(c *control.Plane, app *cluster.App, recipe *services.Recipe, host cluster.Hostname) (cluster.Redacted, error) {
-	password, err := c.Sealer.Open(app.Logins[0].Password, loginPurpose)
+	password, err := c.Sealer.Open(app.Logins[0].Password, LoginPurpose)
 	return recipe.URLAt(host, app.Logins[0].User, cluster.Redacted(password)), err
 }
 
 // ServiceURL implements api.DatabaseService.
-func (s *databaseService) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
+func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
 	app, recipe, err := serviceIn(s.Store.State(), name)
 	if err == nil {
 		_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "service.revealed", App: name, Text: "the URL with the password was read"})
@@ -45,7 +45,7 @@ func (s *databaseService) ServiceURL(ctx context.Context, name cluster.AppName) 
 }
 
 // admit gives the logins of the state to the containers of a service that may have others.
-func (s *databaseService) admit(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) admit(ctx context.Context, name cluster.AppName) error {
 	care := s.careOf(name)
 	care.mu.Lock()
 	defer care.mu.Unlock()
@@ -56,7 +56,7 @@ func (s *databaseService) admit(ctx context.Context, name cluster.AppName) error
 	}
 	var lines string
 	for _, l := range app.Logins {
-		password, err := s.Sealer.Open(l.Password, loginPurpose)
+		password, err := s.Sealer.Open(l.Password, LoginPurpose)
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (s *databaseService) admit(ctx context.Context, name cluster.AppName) error
 }
 
 // admitSoon is admit for a database that may still be starting.
-func (s *databaseService) admitSoon(ctx context.Context, name cluster.AppName) error {
+func (s *Manager) admitSoon(ctx context.Context, name cluster.AppName) error {
 	for began := time.Now(); ; {
 		if err := s.admit(ctx, name); err == nil || time.Since(began) > 30*time.Second || wait.Sleep(ctx, 300*time.Millisecond) != nil {
 			return control.Explain(err, "apps cannot log in with the new password yet", name)

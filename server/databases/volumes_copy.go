@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -15,7 +15,7 @@ import (
 )
 
 // CopyVolume records a move, a clone or a restore, and follows it.
-func (a *archives) CopyVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress)) (*api.DeployResult, error) {
+func (a *Backups) CopyVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress)) (*api.DeployResult, error) {
 	st, _, err := a.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
@@ -28,11 +28,11 @@ func (a *archives) CopyVolume(ctx context.Context, app cluster.AppName, name clu
 	if st.Settings().FeatureLevel >= cluster.LevelRecovery || in.Action == api.CopyMove {
 		return a.followCopy(ctx, r, begin, func() {})
 	}
-	return a.RunTask(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) { return a.copyInRequest(ctx, r, begin, backup) })
+	return a.RunTask(ctx, app, send, "nothing was copied", func(r *control.Report) (string, error) { return a.CopyInRequest(ctx, r, begin, backup) })
 }
 
 // planCopy checks a copy, and returns the command that begins it. backup is nil unless it is a restore.
-func (a *archives) planCopy(ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin command.BeginCopy, backup *restoration, err error) {
+func (a *Backups) planCopy(ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin command.BeginCopy, backup *restoration, err error) {
 	st := a.Store.State()
 	begin = command.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
 	source, err := copyable(st, app, name, in.Action)
@@ -58,8 +58,8 @@ func (a *archives) planCopy(ctx context.Context, r *control.Report, app cluster.
 	return begin, backup, a.absentNode(st, begin.Node, st.VolumeByID(app, begin.Copy.Source))
 }
 
-// copyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
-func (a *archives) copyInRequest(ctx context.Context, r *control.Report, c command.BeginCopy, backup *restoration) (string, error) {
+// CopyInRequest makes a clone or a restore while older servers cannot store a copy. No other leader continues it.
+func (a *Backups) CopyInRequest(ctx context.Context, r *control.Report, c command.BeginCopy, backup *restoration) (string, error) {
 	defer a.Filling(c.App, c.Name)()
 	if _, err := a.Store.Propose(ctx, command.BeginVolume{By: a.By(ctx), App: c.App, Name: c.Name, Node: c.Node}); err != nil {
 		return "", err

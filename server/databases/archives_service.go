@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -16,12 +16,12 @@ import (
 )
 
 // Archives implements api.BackupService.
-func (a *archives) Archives(ctx context.Context, app cluster.AppName) (all []api.ArchiveInfo, err error) {
+func (a *Backups) Archives(ctx context.Context, app cluster.AppName) (all []api.ArchiveInfo, err error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, x := range archivesOf(st, app) {
+	for _, x := range ArchivesOf(st, app) {
 		if hiddenArchive(ctx, st, cluster.RoleViewer, x) {
 			continue
 		}
@@ -56,7 +56,7 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 }
 
 // BackUp implements api.BackupService.
-func (a *archives) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress)) (*api.DeployResult, error) {
+func (a *Backups) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress)) (*api.DeployResult, error) {
 	return a.RunTask(ctx, app, send, "no backup was made", func(r *control.Report) (string, error) {
 		k, err := a.keeperFor(ctx, app, volume, in.Action)
 		if err != nil {
@@ -87,7 +87,7 @@ func (a *archives) BackUp(ctx context.Context, app cluster.AppName, volume clust
 }
 
 // keeperFor gives a volume the archive and the schedule that an action of api.BackUp asks for.
-func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, action string) (*archiveKeeper, error) {
+func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, action string) (*archiveKeeper, error) {
 	v, err := a.Store.State().Volume(app, volume)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (a *archives) keeperFor(ctx context.Context, app cluster.AppName, volume cl
 }
 
 // BackupStorage implements api.BackupService.
-func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {
+func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -124,7 +124,7 @@ func (a *archives) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, e
 }
 
 // SetBackupStorage implements api.BackupService.
-func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
+func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
 	set := command.SetBucket{By: a.By(ctx), Bucket: in.Bucket}
 	if in.Bucket != nil {
 		bucket, err := a.openBucket(in.Bucket, in.Secret)
@@ -138,10 +138,10 @@ func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) e
 			return cluster.Invalid("bucket", "the bucket was not set").Because("paas could not %s", control.FailureText(err)).
 				WithHint("check the URL, the key and its secret; the bucket has to exist, and the key has to write, read, list and delete in it")
 		}
-		if _, err := a.key(ctx); err != nil {
+		if _, err := a.Key(ctx); err != nil {
 			return err
 		}
-		if set.Secret, err = a.Sealer.Seal([]byte(in.Secret.Reveal()), bucketPurpose); err != nil {
+		if set.Secret, err = a.Sealer.Seal([]byte(in.Secret.Reveal()), BucketPurpose); err != nil {
 			return err
 		}
 	}
@@ -150,10 +150,10 @@ func (a *archives) SetBackupStorage(ctx context.Context, in api.BackupStorage) e
 }
 
 // BackupKey implements api.BackupService.
-func (a *archives) BackupKey(ctx context.Context) (*api.BackupKey, error) {
+func (a *Backups) BackupKey(ctx context.Context) (*api.BackupKey, error) {
 	if _, err := a.Store.Propose(ctx, command.Audit{By: a.By(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
 		return nil, err
 	}
-	key, err := a.key(ctx)
+	key, err := a.Key(ctx)
 	return &api.BackupKey{Key: key.Reveal()}, err
 }

@@ -1,4 +1,4 @@
-package server
+package databases
 
 import (
 	"cmp"
@@ -182,7 +182,7 @@ func (k *archiveKeeper) reportGap(ctx context.Context, last archive.Piece, cause
 	wait.Notify(k.gap)
 	k.Log.Warn("a database's log has a gap; a full backup follows", "app", string(x.App), "err", cause)
 	k.Audit(ctx, "backup.gap", x.App, x.Volume, "point-in-time recovery has a gap from %s until the full backup that starts now: %.200s",
-		utc(last.Time()), control.FailureText(cause))
+		FormatUTC(last.Time()), control.FailureText(cause))
 }
 
 // recentGap reports whether the log has a gap that is still open, or that ended within gapAlert.
