@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/server/alerts"
+	"paas/server/apps"
 	"paas/server/archive"
 	"paas/server/auth"
 	"paas/server/autoscale"
@@ -47,7 +48,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	s.data = databases.New(p, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
 		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name, CopyPatience: c.copyPatience,
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
-	manager := newApps(p, appsConfig{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
+	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node})
 	s.leader = &leader{Plane: p, trust: s.trust, layout: s.layout, deployer: deployer, fleet: s.fleet, began: began}
 	return s.mount(c, sessions, s.join(

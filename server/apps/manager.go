@@ -1,4 +1,4 @@
-package server
+package apps
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 	"paas/server/githost"
 )
 
-// appsConfig configures a Manager.
-type appsConfig struct {
+// Config configures a Manager.
+type Config struct {
 	Deployer  *deploy.Deployer
 	Git       *githost.Host
 	Databases *databases.Manager
@@ -27,20 +27,20 @@ type appsConfig struct {
 	Node func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
-// appManager manages apps, their config, processes and traffic rules.
-type appManager struct {
+// Manager manages apps, their config, processes and traffic rules.
+type Manager struct {
 	plane   *control.Plane
-	config  appsConfig
+	config  Config
 	sweeper *keeper
 }
 
-// newApps returns a Manager. It starts nothing.
-func newApps(p *control.Plane, c appsConfig) *appManager {
-	return &appManager{plane: p, config: c, sweeper: &keeper{Plane: p, deployer: c.Deployer, git: c.Git}}
+// New returns a Manager. It starts nothing.
+func New(p *control.Plane, c Config) *Manager {
+	return &Manager{plane: p, config: c, sweeper: &keeper{Plane: p, deployer: c.Deployer, git: c.Git}}
 }
 
 // Part returns the API services for apps, and the loop that removes the files of destroyed ones.
-func (m *appManager) Part() control.Part {
+func (m *Manager) Part() control.Part {
 	p, c := m.plane, m.config
 	return control.Part{
 		Always: []control.Loop{{Name: "retention", Run: m.sweeper.Run}},
@@ -56,4 +56,4 @@ func (m *appManager) Part() control.Part {
 }
 
 // Trim frees disk space by dropping data that can be made again. It never touches volumes.
-func (m *appManager) Trim(ctx context.Context) error { return m.sweeper.trim(ctx) }
+func (m *Manager) Trim(ctx context.Context) error { return m.sweeper.trim(ctx) }
