@@ -97,7 +97,7 @@ var variables = map[string]string{
 	"cli.version":                "set by the linker (Makefile)",
 	"router/wire.classes":        "a table of all bytes, computed once and never written",
 	"telemetry/quiet.set":        "it has to be computed while packages are loaded: that is what the package is for",
-	"server.nobody":              "compared with when a token is unknown, never handed out",
+	"server/auth.nobody":         "compared with when a token is unknown, never handed out",
 }
 
 // bannedNames are drawers, not subjects.
@@ -207,6 +207,9 @@ func TestImportsPointOneWay(t *testing.T) {
 		}
 		for _, i := range s.file.Imports {
 			p := importPath(i)
+			if strings.HasSuffix(s.dir, "test") && p == "paas/scripts/await" {
+				continue // a package that only tests import
+			}
 			if inner, ours := strings.CutPrefix(p, "paas/"); ours {
 				to, _, _ := strings.Cut(inner, "/")
 				if to != s.top && to != "wait" && !slices.Contains(allowed, to) && !slices.Contains(allowed, "*") {
@@ -502,7 +505,7 @@ var programs = map[string]string{
 	"scripts/browser/network_other.go":   "nothing: it only takes the command",
 	"agent/carrier/client.go":            "this program, as the carrier of links",
 	"agent/engine/firewall_shortcuts.go": "iptables, for one rule in the chain that Docker leaves to its users",
-	"server/git.go":                      "git's own http-backend",
+	"server/githost/git.go":              "git's own http-backend",
 	"server/git/program.go":              "git, on repositories of ours",
 	"builder/cgroup/slice.go":            "systemctl, for the slice of build steps",
 	"telemetry/process.go":               "paas itself, as the process that keeps measurements",

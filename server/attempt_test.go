@@ -14,13 +14,28 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/server/control"
 	"paas/server/control/controltest"
+	"paas/store"
 )
+
+// deposedLeader returns a server that is in its term as leader, although its store does not lead.
+func deposedLeader(t *testing.T) *control.Plane {
+	t.Helper()
+	s, err := store.Open(store.Config{Dir: t.TempDir(), Node: controltest.NodeID})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = s.Close() })
+	p := control.New(control.Config{Store: s, Self: controltest.NodeID})
+	t.Cleanup(p.BeginTerm(t.Context()))
+	return p
+}
 
 // A server may find out that it stopped leading when it has the request already. The next
 // leader gets all of it then, and the caller hears only from that one.
 func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
-	c := controltest.New(t) // its store does not lead
+	c := deposedLeader(t)
 	local := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		w.Header().Set("Paas-First", "1")

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/server/control/controltest"
 )
 
 // roundTripper is a leader that answers as the test likes.
@@ -25,7 +24,7 @@ func TestHalfABodyIsSentToNobody(t *testing.T) {
 		tries int
 	}{{"said at once", false, 2}, {"said late", true, 1}} {
 		tries := 0
-		to := &toLeader{Plane: controltest.New(t), transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+		to := &toLeader{Plane: deposedLeader(t), transport: roundTripper(func(r *http.Request) (*http.Response, error) {
 			tries++
 			if tries == 1 {
 				if c.reads {
