@@ -80,7 +80,7 @@ func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 	problems := map[cluster.AlertName]string{}
 	measured := map[time.Duration][]bool{} // by how far back: when anything was
 	for _, r := range rules {
-		if r.Off || r.Name == cluster.AlertUnmeasured {
+		if r.Off {
 			continue
 		}
 		back, step := scheduler.AlertSpan(&r)
@@ -90,6 +90,9 @@ func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 				series = []scheduler.Condition{{Held: make([]bool, back/step+1)}}
 			}
 			measured[back] = series[0].Held
+		}
+		if r.Name == cluster.AlertUnmeasured { // it needs only the query above
+			continue
 		}
 		series, err := a.conditions(ctx, r.Query, now, back, step)
 		if err != nil {
