@@ -14,13 +14,13 @@ import (
 	"paas/router/wire"
 )
 
-// admit decides whether a request is one that the router serves, and counts it in with its app.
-// sni is the name from the TLS handshake, if there was one.
+// admit decides whether the router serves a request, and if so adds it to its app's in-flight count. sni is the server
+// name from the TLS handshake, or "".
 func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 	if method == http.MethodConnect || method == http.MethodTrace {
 		return failMethod, false
 	}
-	if sni != "" && sni != ex.host { // without a name in the handshake nothing contradicts Host
+	if sni != "" && sni != ex.host { // without SNI, any Host is acceptable
 		r.counters.misdirected.Add(1)
 		return failMisdirected, false
 	}
@@ -30,14 +30,14 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 		r.counters.noHost.Add(1)
 		return failNoHost, false
 	}
-	// CDNs pass on what clients say of the host. Apps make links of it, so it must be theirs.
+	// CDNs forward the client's X-Forwarded-Host. Apps build links from it, so it must be one of the app's own hosts.
 	if public, _, _ := parseHost(ex.public); public != ex.host {
 		if other := t.route(public); other == nil || other.App != rt.App {
 			ex.public = ex.authority
 		}
 	}
 	ex.app = rt.load
-	if rt.Redirect != "" { // there the app's rules hold
+	if rt.Redirect != "" { // the app's rules apply at the redirect target
 		ex.closed = true
 		return failure{status: http.StatusPermanentRedirect, to: r.address(string(rt.Redirect))}, false
 	}
@@ -58,7 +58,7 @@ func (r *Router) admit(ex *exchange, method, sni string) (failure, bool) {
 	return failure{}, true
 }
 
-// closed returns what visitors get while the people of an app keep requests from it.
+// closed returns the error page of an app that is in maintenance or stopped.
 func (rt *route) closed() (f failure, closed bool) {
 	if rt.Maintenance {
 		f = failMaintenance
@@ -80,19 +80,19 @@ var (
 	failGuesses = failure{status: http.StatusTooManyRequests, code: "H-guesses", title: "Too many wrong passwords", text: "Your address has tried too many passwords. Wait a minute."}
 )
 
-// byRule reports whether a request was refused because its app wants that.
+// byRule reports whether a status is one with which traffic rules refuse requests.
 func byRule(status int) bool {
 	return status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusTooManyRequests
 }
 
-// later is f with the time after which the client may ask again.
-func (f failure) later(wait time.Duration) failure {
+// withRetryAfter returns f with a Retry-After of at least one second.
+func (f failure) withRetryAfter(wait time.Duration) failure {
 	f.retry = strconv.Itoa(int(max(1, math.Ceil(wait.Seconds()))))
 	return f
 }
 
-// allowance is a rate for people.
-func allowance(r cluster.Rate) string {
+// formatRate describes a rate in words.
+func formatRate(r cluster.Rate) string {
 	noun := "requests"
 	if r.Requests == 1 {
 		noun = "request"
@@ -100,7 +100,7 @@ func allowance(r cluster.Rate) string {
 	return fmt.Sprintf("%d %s in %s", r.Requests, noun, period(r.Per))
 }
 
-// period names the time of a rate for people.
+// period describes the period of a rate in words.
 func period(d time.Duration) string {
 	switch d {
 	case time.Second:
@@ -132,7 +132,7 @@ func (st *stream) Drop(name string) {
 	st.out = left
 }
 
-// valueOf returns the value of a line if it is of a field with that name.
+// valueOf returns the value of a header line if the line has the given name.
 func valueOf(line []byte, name string) ([]byte, bool) {
 	if len(line) <= len(name) || line[len(name)] != ':' || !(wire.Field{Name: line[:len(name)]}).Is(name) {
 		return nil, false
@@ -146,16 +146,16 @@ func (rt *route) applyRules(ex *exchange) (failure, bool) {
 	switch v := rt.rules.Admit(client, ex.fields, ex.start); v.Reason {
 	case access.Admitted:
 		if ex.sticks = rt.Traffic.Sticky; ex.sticks {
-			ex.badge = readBadge(ex.fields.Get("cookie"))
+			ex.token = readToken(ex.fields.Get("cookie"))
 		}
 		return failure{}, true
 	case access.RateLimited:
-		f := failRate.later(v.RetryAfter)
-		return f.because("Your address may send %s, and has sent more.", allowance(rt.Traffic.Rate)), false
+		f := failRate.withRetryAfter(v.RetryAfter)
+		return f.because("Your address may send %s, and has sent more.", formatRate(rt.Traffic.Rate)), false
 	case access.WrongPassword:
 		return failPassword, false
 	case access.TooManyGuesses:
-		return failGuesses.later(v.RetryAfter), false
+		return failGuesses.withRetryAfter(v.RetryAfter), false
 	case access.Overloaded:
 		return failBusy.because("Too many passwords are being tried at this moment."), false
 	default:

@@ -17,16 +17,16 @@ import (
 	"paas/router/wire"
 )
 
-// cacheDir is the directory of answers below Config.Dir.
+// cacheDir is the directory of cached responses below Config.Dir.
 const cacheDir = "cache"
 
-// minCache is the least memory for answers, in bytes: that of a router on a small host.
+// minCache is the minimum size of the memory cache, in bytes.
 const minCache = 8 << 20
 
-// CacheFor is the Config.CacheBytes that suits a machine's memory: a sixty-fourth of it, and at most 512 MB.
+// CacheFor returns the Config.CacheBytes for a machine: 1/64 of its memory, between 8 and 512 MB.
 func CacheFor(memoryBytes int64) int64 { return min(512<<20, max(minCache, memoryBytes/64)) }
 
-// CacheDiskFor is the Config.CacheDiskBytes that suits the disk of a directory: a tenth of what is free, and at most 1 GB.
+// CacheDiskFor returns the Config.CacheDiskBytes for a directory: 10 % of its free space, at most 1 GB.
 func CacheDiskFor(dir string) int64 {
 	var fs unix.Statfs_t
 	if unix.Statfs(dir, &fs) != nil {
@@ -35,15 +35,15 @@ func CacheDiskFor(dir string) int64 {
 	return min(1<<30, int64(fs.Bavail)*fs.Bsize/10)
 }
 
-// caching holds the apps' answers that a router keeps.
-type caching struct {
+// responseCache holds the router's cached responses.
+type responseCache struct {
 	store   *cache.Store
-	disk    *cache.Disk // nil: none
+	disk    *cache.Disk // nil without a disk cache
 	flights *flights
 }
 
-func newCaching(c *Config, log *slog.Logger) *caching {
-	all := &caching{flights: newFlights()}
+func newResponseCache(c *Config, log *slog.Logger) *responseCache {
+	all := &responseCache{flights: newFlights()}
 	size := max(minCache, c.CacheBytes)
 	if c.CacheDiskBytes > 0 {
 		all.disk = cache.NewDisk(filepath.Join(c.Dir, cacheDir), c.CacheDiskBytes, size/4, log)
@@ -52,8 +52,8 @@ func newCaching(c *Config, log *slog.Logger) *caching {
 	return all
 }
 
-// keepAnswers writes answers to disk until ctx ends.
-func (r *Router) keepAnswers(ctx context.Context) error {
+// runDiskCache writes cached responses to disk until ctx ends.
+func (r *Router) runDiskCache(ctx context.Context) error {
 	if r.cache.disk == nil {
 		return nil
 	}
@@ -68,19 +68,19 @@ func (r *Router) keepAnswers(ctx context.Context) error {
 	})
 }
 
-// smaller returns the compressed form of an entry, if it is text and the app left that to the router.
-func (r *Router) smaller(e *cache.Entry) *cache.Form {
+// compressedForm returns the gzip form of an entry, or nil unless the entry is uncompressed text.
+func (r *Router) compressedForm(e *cache.Entry) *cache.Form {
 	f, made := e.Compressed(func() *cache.Form {
 		h := wire.Head{Status: e.Status, Fields: e.Fields, Length: int64(len(e.Body))}
-		if !packable(&h) {
+		if !compressible(&h) {
 			return nil
 		}
 		var out bytes.Buffer
-		gz, _ := gzip.NewWriterLevel(&out, gzip.DefaultCompression) // fails for levels that do not exist
-		_, _ = gz.Write(e.Body)                                     // memory takes everything
+		gz, _ := gzip.NewWriterLevel(&out, gzip.DefaultCompression) // fails only for an invalid level
+		_, _ = gz.Write(e.Body)                                     // writes to memory cannot fail
 		_ = gz.Close()
-		fields := packedFields(e.Fields)
-		if !wire.Names(h.Get("vary"), "accept-encoding") {
+		fields := gzipFields(e.Fields)
+		if !wire.HasToken(h.Get("vary"), "accept-encoding") {
 			fields = append(fields, wire.Field{Name: []byte("Vary"), Value: []byte("Accept-Encoding")})
 		}
 		length := strconv.AppendInt(nil, int64(out.Len()), 10)
@@ -92,7 +92,7 @@ func (r *Router) smaller(e *cache.Entry) *cache.Form {
 	return f
 }
 
-// Cache says what the cache does for each app, sorted by name.
+// Cache returns the cache statistics of each app, sorted by name.
 func (r *Router) Cache() []cluster.CacheUse {
 	sizes := r.cache.store.Sizes()
 	r.mu.Lock()
@@ -110,8 +110,8 @@ func (r *Router) Cache() []cluster.CacheUse {
 	return all
 }
 
-// Purge forgets an app's answers: those with one of the paths, or all without any. Those on their way are not kept. It
-// returns how many were in memory, and how many copies were on disk, where all paths of the app go.
+// Purge evicts an app's responses for the given paths, or all of them if paths is empty. Responses in flight are not
+// stored. It returns the number evicted from memory and from disk; the disk evicts all paths of the app.
 func (r *Router) Purge(app cluster.AppName, paths []string) (answers, copies int) {
 	r.mu.Lock()
 	if l := r.loads[app]; l != nil {

@@ -11,133 +11,135 @@ import (
 	"paas/router/wire"
 )
 
-// firstRoom is the memory that an answer of unknown length gets at first, in bytes.
-const firstRoom = 32 << 10
+// initialFillSize is the initial reservation for a response of unknown length, in bytes.
+const initialFillSize = 32 << 10
 
-// aloneFor limits how long an answer is read for the cache alone: one without an end would keep its replica busy.
-const aloneFor = time.Minute
+// maxDetachedFill limits how long a response is read after its client left. An endless one would keep its replica busy.
+const maxDetachedFill = time.Minute
 
 var errClientLeft = errors.New("the client has left")
 
-// fill is an answer on its way into the cache, and to the client that asked for it. What is here at once is kept at
-// once. For the rest a goroutine reads: neither a slow client nor one that leaves is in the way of the others.
-type fill struct {
+// cacheFill is a response that is being written to the cache and to the client that requested it. Buffered bytes are
+// stored immediately. A goroutine reads the rest, so that a slow or departed client does not delay the requests that
+// wait.
+type cacheFill struct {
 	r      *Router
-	visit  *visit // of its request only what outlives that
+	lookup *cacheLookup // use only the fields that outlive the request
 	scope  cache.Scope
 	entry  *cache.Entry
-	from   reply // that the goroutine reads
-	answer wire.Head
-	room   int64 // reserved in the store
+	from   reply // the replica's response
+	head   wire.Head
+	room   int64 // bytes reserved in the store
 
 	mu   sync.Mutex
 	more sync.Cond
 	body []byte
-	at   int           // of body: what the client has
+	at   int           // bytes of body that the client has read
 	all  bool          // the body is complete
-	err  error         // no more comes
-	gone bool          // the client wants nothing more
+	err  error         // the read error that ended the body
+	gone bool          // the client has stopped reading
 	left time.Duration // when gone became true
-	rest reply         // what the client reads itself, because it is too large to be kept; nil if nothing is
+	rest reply         // if the response cannot be stored, the client reads the remainder from here
 }
 
-// fill makes room for an answer; nil if there is none, no release to keep it for, or no end that shows it to be whole.
-func (v *visit) fill(a reply, e *cache.Entry) *fill {
-	if c, ok := a.(*upstream.Conn); ok && c.EndsByClose() { // a replica that crashed ends it, too
+// fill reserves room for a response. It returns nil if there is no room, the release is no longer live, or a truncated
+// body could not be detected.
+func (v *cacheLookup) fill(a reply, e *cache.Entry) *cacheFill {
+	if c, ok := a.(*upstream.Conn); ok && c.EndsByClose() { // a crash would look like the end of the body
 		return nil
 	}
 	h := a.Head()
-	f := &fill{r: v.r, visit: v, scope: v.scope, entry: e, from: a, room: h.Length}
+	f := &cacheFill{r: v.r, lookup: v, scope: v.scope, entry: e, from: a, room: h.Length}
 	f.scope.Edition = v.r.table.Load().route(v.ex.host).editionOf(v.ex.up)
 	if h.Chunked || h.Length < 0 {
-		f.room = firstRoom
+		f.room = initialFillSize
 	}
 	if f.scope.Edition == 0 || f.room > v.r.cache.store.Largest() || !v.r.cache.store.Reserve(f.room) {
 		return nil
 	}
-	f.answer = wire.Head{Status: h.Status, Line: e.Line, Minor: 1, Dated: true, Length: h.Length, Fields: append([]wire.Field(nil), e.Fields...)}
+	f.head = wire.Head{Status: h.Status, Line: e.Line, Minor: 1, Dated: true, Length: h.Length, Fields: append([]wire.Field(nil), e.Fields...)}
 	if h.Chunked {
-		f.answer.Length = -1
+		f.head.Length = -1
 	} else if length := h.Get("content-length"); length != nil {
-		f.answer.Fields = append(f.answer.Fields, wire.Field{Name: []byte("Content-Length"), Value: bytes.Clone(length), Kind: wire.Length})
+		f.head.Fields = append(f.head.Fields, wire.Field{Name: []byte("Content-Length"), Value: bytes.Clone(length), Kind: wire.Length})
 	}
 	f.body = make([]byte, 0, f.room)
 	f.more.L = &f.mu
 	return f
 }
 
-// begin reads what is here, and returns what the client gets.
-func (f *fill) begin(v *visit) reply {
+// begin reads the buffered part of the response and returns the reply for the client.
+func (f *cacheFill) begin(v *cacheLookup) reply {
 	for {
 		data, done, err := f.from.Part(false)
 		if err != nil || !f.fits(len(data)) {
 			f.body = append(f.body, data...)
-			f.giveUp(err)
+			f.abandon(err)
 			f.rest, f.all, f.err = f.from, done, err
-			v.note(&f.answer, cachePass, statusPassed)
+			v.recordUse(&f.head, cachePass, statusPassed)
 			return f
 		}
 		f.body = append(f.body, data...)
 		if done {
-			f.from.Done(v.q.pace.off())
-			f.keep()
-			return v.serve(f.entry, cacheMiss, v.kept())
+			f.from.Done(v.q.progress.stopWaiting())
+			f.store()
+			return v.serve(f.entry, cacheMiss, v.storedStatus())
 		}
 		if len(data) == 0 {
-			return f.goOn(v)
+			return f.readInBackground(v)
 		}
 	}
 }
 
-// kept says in Cache-Status why a replica was asked.
-func (v *visit) kept() string {
-	if v.asked.Fresh() {
-		return statusAsked
+// storedStatus returns the Cache-Status of a response that is being stored.
+func (v *cacheLookup) storedStatus() string {
+	if v.req.Fresh() {
+		return statusRequested
 	}
-	return statusKept
+	return statusStored
 }
 
-// goOn lets a goroutine read the rest.
-func (f *fill) goOn(v *visit) reply {
+// readInBackground starts a goroutine that reads the rest of the response.
+func (f *cacheFill) readInBackground(v *cacheLookup) reply {
 	up := v.ex.up
-	if !up.Hold() { // it has left the table, and is not to be kept busy
-		f.giveUp(nil)
+	if !up.Hold() { // the replica is draining and must not be kept busy
+		f.abandon(nil)
 		f.rest = f.from
-		v.note(&f.answer, cachePass, statusPassed)
+		v.recordUse(&f.head, cachePass, statusPassed)
 		return f
 	}
 	var out reply = f
-	if v.asked.Conditional() && f.entry.Known(&v.asked) {
+	if v.req.Conditional() && f.entry.NotModified(&v.req) {
 		f.leave()
-		out = v.serve(f.entry, cacheMiss, v.kept())
+		out = v.serve(f.entry, cacheMiss, v.storedStatus())
 	} else {
-		v.note(&f.answer, cacheMiss, v.kept())
+		v.recordUse(&f.head, cacheMiss, v.storedStatus())
 	}
-	v.q.pace.on(f)
-	alone := f.r.alone()
-	alone.pace.answered()
-	alone.pace.on(f.from)
+	v.q.progress.waitOn(f)
+	alone := f.r.startBackground()
+	alone.progress.responseStarted()
+	alone.progress.waitOn(f.from)
 	f.r.active.Go(func() {
-		defer f.visit.load.line.moved()
+		defer f.lookup.load.queue.wakeFirst()
 		defer up.Release()
 		defer alone.end()
-		f.readAll(&alone.pace)
+		f.readAll(&alone.progress)
 	})
 	return out
 }
 
-// readAll reads the answer to its end, or until it is too large.
-func (f *fill) readAll(p *pace) {
+// readAll reads the response until it ends or becomes too large to store.
+func (f *cacheFill) readAll(p *progressTimer) {
 	for {
 		data, done, err := f.from.Part(true)
 		now := f.r.clock.Now()
-		p.moved.Store(int64(now))
+		p.lastActivity.Store(int64(now))
 		f.mu.Lock()
-		fits := f.fits(len(data)) && (!f.gone || done || now-f.left < aloneFor)
+		fits := f.fits(len(data)) && (!f.gone || done || now-f.left < maxDetachedFill)
 		f.body = append(f.body, data...)
 		f.all, f.err = done && err == nil, err
 		if !fits && err == nil && !done && !f.gone {
-			p.off()
+			p.stopWaiting()
 			f.rest = f.from
 		}
 		f.more.Broadcast()
@@ -145,22 +147,22 @@ func (f *fill) readAll(p *pace) {
 		f.mu.Unlock()
 		switch {
 		case handed:
-			f.giveUp(nil)
+			f.abandon(nil)
 			return
 		case err != nil || !fits:
-			f.giveUp(err)
-			f.from.Done(p.off() && done && err == nil)
+			f.abandon(err)
+			f.from.Done(p.stopWaiting() && done && err == nil)
 			return
 		case done:
-			f.from.Done(p.off())
-			f.keep()
+			f.from.Done(p.stopWaiting())
+			f.store()
 			return
 		}
 	}
 }
 
-// fits reports whether n more bytes may be kept, and makes room for them.
-func (f *fill) fits(n int) bool {
+// fits reports whether n more bytes may be stored, and reserves room for them.
+func (f *cacheFill) fits(n int) bool {
 	need := int64(len(f.body) + n)
 	if need <= f.room {
 		return true
@@ -173,38 +175,38 @@ func (f *fill) fits(n int) bool {
 	return true
 }
 
-// keep puts the whole answer into the store, unless something was changed since the app was asked.
-func (f *fill) keep() {
+// store puts the complete response into the cache, unless it was invalidated after the request began.
+func (f *cacheFill) store() {
 	body := f.body
 	if cap(body)-len(body) > len(body)/8 {
 		body = bytes.Clone(body)
 	}
 	f.entry.Complete(body)
 	f.r.cache.store.Unreserve(f.room)
-	if v := f.visit; v.current(f.scope.Edition) {
+	if v := f.lookup; v.current(f.scope.Edition) {
 		f.r.cache.store.Put(f.scope, string(v.key), f.entry)
-		f.r.cache.flights.kept(f.scope.Edition, v.key)
-		if !v.current(f.scope.Edition) { // since a moment ago
+		f.r.cache.flights.resumeCollapsing(f.scope.Edition, v.key)
+		if !v.current(f.scope.Edition) { // invalidated during Put
 			f.r.cache.store.Forget(f.scope, v.key)
 		}
 	}
-	f.visit.flight.end()
+	f.lookup.flight.end()
 }
 
-// giveUp lets the others ask for themselves.
-func (f *fill) giveUp(err error) {
+// abandon releases the reservation and lets the waiting requests go to replicas.
+func (f *cacheFill) abandon(err error) {
 	f.r.cache.store.Unreserve(f.room)
 	if err == nil {
-		f.visit.flight.pass(f.r.clock.Wall())
+		f.lookup.flight.pass(f.r.clock.Wall())
 	}
-	f.visit.flight.end()
+	f.lookup.flight.end()
 }
 
-func (f *fill) Head() *wire.Head      { return &f.answer }
-func (f *fill) ReadHead([]byte) error { return errors.ErrUnsupported } // it has been read
+func (f *cacheFill) Head() *wire.Head      { return &f.head }
+func (f *cacheFill) ReadHead([]byte) error { return errors.ErrUnsupported } // the final head has been read
 
-// Part returns what the client does not have yet.
-func (f *fill) Part(wait bool) (data []byte, done bool, err error) {
+// Part returns the bytes that the client has not read yet.
+func (f *cacheFill) Part(wait bool) (data []byte, done bool, err error) {
 	f.mu.Lock()
 	for wait && f.at == len(f.body) && !f.all && !f.gone && f.err == nil && f.rest == nil {
 		f.more.Wait()
@@ -226,21 +228,21 @@ func (f *fill) Part(wait bool) (data []byte, done bool, err error) {
 	return nil, false, nil
 }
 
-// leave notes that the client wants nothing more. The caller holds mu.
-func (f *fill) leave() {
+// leave records that the client has stopped reading. The caller holds mu.
+func (f *cacheFill) leave() {
 	if !f.gone {
 		f.gone, f.left = true, f.r.clock.Now()
 	}
 }
 
-func (f *fill) Trailers() []byte {
+func (f *cacheFill) Trailers() []byte {
 	if f.rest != nil {
 		return f.rest.Trailers()
 	}
 	return nil
 }
 
-func (f *fill) Interrupt() {
+func (f *cacheFill) Interrupt() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.leave()
@@ -250,7 +252,7 @@ func (f *fill) Interrupt() {
 	f.more.Broadcast()
 }
 
-func (f *fill) Done(whole bool) {
+func (f *cacheFill) Done(whole bool) {
 	f.mu.Lock()
 	f.leave()
 	rest := f.rest
@@ -260,33 +262,33 @@ func (f *fill) Done(whole bool) {
 	}
 }
 
-// alone is the pace of work that goes on without a client.
-type alone struct {
-	r    *Router
-	pace pace
+// backgroundWork applies the router's timeouts to work that has no client.
+type backgroundWork struct {
+	r        *Router
+	progress progressTimer
 }
 
-func (r *Router) alone() *alone {
-	a := &alone{r: r}
-	a.pace.limits = &r.limits
-	a.pace.begin(r.clock.Now())
+func (r *Router) startBackground() *backgroundWork {
+	a := &backgroundWork{r: r}
+	a.progress.limits = &r.limits
+	a.progress.begin(r.clock.Now())
 	r.clock.Add(a)
 	return a
 }
 
-func (a *alone) end() { a.r.clock.Remove(a) }
+func (a *backgroundWork) end() { a.r.clock.Remove(a) }
 
-func (a *alone) Check(now time.Duration) int32 {
-	if why := a.pace.judge(now); why != notEnded {
-		a.pace.end(why)
+func (a *backgroundWork) Check(now time.Duration) int32 {
+	if why := a.progress.check(now); why != notEnded {
+		a.progress.end(why)
 	}
 	return -1
 }
 
-func (a *alone) early(*wire.Head) {} // for clients
+func (a *backgroundWork) sendInterim(*wire.Head) {} // there is no client to inform
 
-func (a *alone) Hangup() {}
+func (a *backgroundWork) Hangup() {}
 
-func (a *alone) Drain() {}
+func (a *backgroundWork) Drain() {}
 
-func (a *alone) Abort() { a.pace.end(endedGone) }
+func (a *backgroundWork) Abort() { a.progress.end(endedGone) }

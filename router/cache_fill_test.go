@@ -33,13 +33,13 @@ func TestEndlessResponseIsNotReadForTheCacheAlone(t *testing.T) {
 		r := newRouter(Config{Node: "0123456789abcdef", Zone: "a"})
 		go r.clock.Run(t.Context(), func() {})
 		from := &endless{}
-		f := &fill{r: r, visit: &visit{r: r}, from: from, room: 1000}
+		f := &cacheFill{r: r, lookup: &cacheLookup{r: r}, from: from, room: 1000}
 		f.more.L = &f.mu
 		if !r.cache.store.Reserve(f.room) {
 			t.Fatal("the cache has no room")
 		}
 		f.Interrupt()
-		f.readAll(&pace{limits: &r.limits})
+		f.readAll(&progressTimer{limits: &r.limits})
 		if from.parts != 6 || !from.ended {
 			t.Errorf("%d parts were read, want 6: a minute's; ended %v", from.parts, from.ended)
 		}

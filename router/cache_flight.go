@@ -9,34 +9,33 @@ import (
 )
 
 const (
-	// newPatience bounds the wait of requests for the answer to another one, which may turn out to be for
-	// one client only, or slow.
-	newPatience = time.Second
-	// knownPatience is the same where there was an answer for all before.
-	knownPatience = 10 * time.Second
-	// passTime is the time after an answer that was not for all in which requests for its address do not wait for each other.
+	// newKeyWait bounds how long a request waits for another one's response, which may turn out to be private or slow.
+	newKeyWait = time.Second
+	// knownKeyWait replaces newKeyWait for a key that already had a cacheable response.
+	knownKeyWait = 10 * time.Second
+	// passTime is how long requests for a key are not collapsed after an uncacheable response.
 	passTime = time.Minute
-	// maxPasses bounds the addresses that are remembered so.
+	// maxPasses bounds the number of keys in that state.
 	maxPasses = 8192
 )
 
-// flights are the requests to replicas for which others wait.
+// flights collapses concurrent requests for the same key into one request to a replica.
 type flights struct {
 	seed maphash.Seed
 
 	mu     sync.Mutex
 	all    map[uint64]*flight
-	passes map[uint64]time.Time // when they end
-	// changes are the addresses that apps changed last: an answer that was on its way then is older than that.
+	passes map[uint64]time.Time // keys that are not collapsed, and until when
+	// changes is a ring of the most recently invalidated keys. A response that was in flight at that time is outdated.
 	changes [256]uint64
-	changed atomic.Uint64 // how many there were
+	changed atomic.Uint64 // total number of invalidations
 }
 
-// flight is one of them.
+// flight is a request to a replica for which other requests wait.
 type flight struct {
 	home *flights
 	id   uint64
-	over chan struct{} // closed when the answer is there, or none comes for the others
+	over chan struct{} // closed when the response is stored, or will not be
 	once sync.Once
 }
 
@@ -44,8 +43,8 @@ func newFlights() *flights {
 	return &flights{seed: maphash.MakeSeed(), all: map[uint64]*flight{}, passes: map[uint64]time.Time{}}
 }
 
-// join returns the flight for an address; leads says that the caller has to end it. It returns nil where requests
-// do not wait for each other.
+// join returns the flight for a key, or nil if requests for the key are not collapsed. If leads is set, the caller must
+// end the flight.
 func (f *flights) join(edition int64, key []byte, now time.Time) (l *flight, leads bool) {
 	id := f.id(edition, key)
 	f.mu.Lock()
@@ -64,7 +63,7 @@ func (f *flights) join(edition int64, key []byte, now time.Time) (l *flight, lea
 	return l, true
 }
 
-// end lets the others look again. A nil flight has none.
+// end wakes the waiting requests. It does nothing if l is nil.
 func (l *flight) end() {
 	if l == nil {
 		return
@@ -77,16 +76,16 @@ func (l *flight) end() {
 	})
 }
 
-// pass ends the flight: its answer is not for the others.
+// pass ends a flight whose response cannot be shared.
 func (l *flight) pass(now time.Time) {
 	if l != nil {
-		l.slow(now)
+		l.stopCollapsing(now)
 		l.end()
 	}
 }
 
-// slow lets later requests for the same not wait for each other for a while.
-func (l *flight) slow(now time.Time) {
+// stopCollapsing stops collapsing requests for the flight's key during passTime.
+func (l *flight) stopCollapsing(now time.Time) {
 	l.home.mu.Lock()
 	defer l.home.mu.Unlock()
 	if len(l.home.passes) >= maxPasses {
@@ -95,23 +94,23 @@ func (l *flight) slow(now time.Time) {
 	l.home.passes[l.id] = now.Add(passTime)
 }
 
-// kept lets requests for an address wait for each other again, because its answers are for all.
-func (f *flights) kept(edition int64, key []byte) {
+// resumeCollapsing collapses requests for a key again, after it had a cacheable response.
+func (f *flights) resumeCollapsing(edition int64, key []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	delete(f.passes, f.id(edition, key))
 }
 
-// change notes that an app has changed what an address stands for.
-func (f *flights) change(edition int64, key []byte) {
+// invalidate records that an app has changed the resource at a key.
+func (f *flights) invalidate(edition int64, key []byte) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.changes[f.changed.Load()%uint64(len(f.changes))] = f.id(edition, key)
 	f.changed.Add(1)
 }
 
-// same reports whether an address is known to stand for the same as when so many had been changed.
-func (f *flights) same(changed uint64, edition int64, key []byte) bool {
+// unchangedSince reports whether a key is known not to have been invalidated since the counter had the value changed.
+func (f *flights) unchangedSince(changed uint64, edition int64, key []byte) bool {
 	now := f.changed.Load()
 	if now == changed {
 		return true
@@ -133,12 +132,13 @@ func (f *flights) id(edition int64, key []byte) uint64 {
 	return maphash.Bytes(f.seed, key) ^ uint64(edition)
 }
 
-// wait returns when the flight is over, the patience is, or the client's time. It reports whether it was the first.
-func (l *flight) wait(p *pace, patience time.Duration) bool {
+// wait blocks until the flight ends, patience passes or the exchange is interrupted. It reports whether the flight
+// ended.
+func (l *flight) wait(p *progressTimer, patience time.Duration) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	p.on(waiter(cancel))
-	defer p.off()
+	p.waitOn(waiter(cancel))
+	defer p.stopWaiting()
 	select {
 	case <-l.over:
 		return true

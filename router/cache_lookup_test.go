@@ -56,17 +56,17 @@ func TestCacheAsksForHeadsWithoutBodies(t *testing.T) {
 }
 
 func TestClientsThatLeaveDoNotEndTheWaiting(t *testing.T) {
-	f, p := newFlights(), &pace{}
+	f, p := newFlights(), &progressTimer{}
 	l, _ := f.join(1, []byte("https://a/"), time.Now())
 	p.end(endedGone)
-	v := &visit{q: &request{pace: p}}
+	v := &cacheLookup{q: &request{progress: p}}
 	if v.wait(l, time.Hour, time.Now()) {
 		t.Error("the flight was over")
 	}
 	if again, _ := f.join(1, []byte("https://a/"), time.Now()); again != l {
 		t.Error("requests for the same do not wait any more, because one client left")
 	}
-	v.q.pace = &pace{}
+	v.q.progress = &progressTimer{}
 	if v.wait(l, time.Nanosecond, time.Now()) {
 		t.Error("the flight was over")
 	}

@@ -15,60 +15,60 @@ import (
 	"paas/router/wire"
 )
 
-// cacheUse says what the cache did for a request.
+// cacheUse is the outcome of a request in the cache.
 type cacheUse uint8
 
 const (
-	cacheOut   cacheUse = iota // nothing: the app has no answers for it
-	cacheHit                   // no replica was asked
-	cacheStale                 // no replica was asked yet, or none answered
-	cacheMiss                  // a replica was asked, and the answer is kept
-	cachePass                  // a replica was asked, and the answer is for this client only
+	cacheOut   cacheUse = iota // the cache was not consulted
+	cacheHit                   // served without a replica
+	cacheStale                 // served stale, during revalidation or after an error
+	cacheMiss                  // forwarded, and the response is stored
+	cachePass                  // forwarded, and the response is not stored
 )
 
-// appCache counts the uses of an app's answers, and says whether there are any.
+// appCache holds the cache state and counters of an app.
 type appCache struct {
-	shares  atomic.Bool   // one answer was for all clients, so the next may be, too
-	purges  atomic.Uint64 // what is on its way when it rises is older than that
-	serving atomic.Int64  // requests that are being answered without a replica
+	shares  atomic.Bool   // the app has sent a cacheable response
+	purges  atomic.Uint64 // an increment outdates the responses in flight
+	serving atomic.Int64  // requests being served without a replica
 	uses    [cachePass + 1]atomic.Uint64
 }
 
-// String returns the word for the request log.
+// String returns the value for the request log.
 func (u cacheUse) String() string { return [...]string{"", "hit", "stale", "miss", "pass"}[u] }
 
-// leave ends what serve began.
+// leave undoes the count that serve added.
 func (c *appCache) leave(ex *exchange) {
-	if ex.unasked {
+	if ex.fromCache {
 		c.serving.Add(-1)
 	}
 }
 
-// visit is a request that the cache may answer.
-type visit struct {
+// cacheLookup is a request that may be served from the cache.
+type cacheLookup struct {
 	r      *Router
 	ex     *exchange
 	q      *request
-	asked  cache.Request
+	req    cache.Request
 	scope  cache.Scope
 	key    []byte
 	load   *appLoad
-	flight *flight // that it leads; nil if none
-	// When the request came: what was purged of the app, and how many addresses had been changed.
+	flight *flight // the flight that this request leads, or nil
+	// The app's purge counter and the invalidation counter when the request arrived.
 	purges, changed uint64
 }
 
-// current reports whether an answer to the request is still worth keeping for a release.
-func (v *visit) current(edition int64) bool {
-	return edition != 0 && v.load.cached.purges.Load() == v.purges && v.r.cache.flights.same(v.changed, edition, v.key)
+// current reports whether the response may still be stored for a release: nothing has invalidated it meanwhile.
+func (v *cacheLookup) current(edition int64) bool {
+	return edition != 0 && v.load.cached.purges.Load() == v.purges && v.r.cache.flights.unchangedSince(v.changed, edition, v.key)
 }
 
-// ask answers a request from the cache, or lets a replica answer.
-func (r *Router) ask(ex *exchange, q *request) (reply, error) {
+// respond serves a request from the cache or forwards it to a replica.
+func (r *Router) respond(ex *exchange, q *request) (reply, error) {
 	plain := q.repeats && !ex.upgrade && !ex.grpc && ex.app != nil && (string(q.method) == http.MethodGet || string(q.method) == http.MethodHead)
 	if plain && ex.app.cached.shares.Load() {
-		if v := r.visit(ex, q); v != nil {
-			return v.answer()
+		if v := r.newLookup(ex, q); v != nil {
+			return v.respond()
 		}
 		return r.forward(ex, q)
 	}
@@ -78,17 +78,17 @@ func (r *Router) ask(ex *exchange, q *request) (reply, error) {
 	}
 	switch h := a.Head(); {
 	case plain && h.Status >= 200 && cache.MayShare(h):
-		if v := r.visit(ex, q); v != nil {
+		if v := r.newLookup(ex, q); v != nil {
 			ex.app.cached.shares.Store(true)
-			return v.take(a, nil), nil
+			return v.handleResponse(a, nil), nil
 		}
 	case !safe(q.method) && h.Status < http.StatusBadRequest && ex.app.cached.shares.Load():
-		r.outdate(ex, q)
+		r.invalidate(ex, q)
 	}
 	return a, nil
 }
 
-// safe reports whether a method changes nothing in the app.
+// safe reports whether a method is read-only.
 func safe(method []byte) bool {
 	switch string(method) {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
@@ -97,8 +97,8 @@ func safe(method []byte) bool {
 	return false
 }
 
-// visit looks up where answers to a request would be; nil if its app's are not kept.
-func (r *Router) visit(ex *exchange, q *request) *visit {
+// newLookup prepares a cache lookup. It returns nil if the app's responses are not cached.
+func (r *Router) newLookup(ex *exchange, q *request) *cacheLookup {
 	rt := r.table.Load().route(ex.host)
 	if rt == nil {
 		return nil
@@ -107,15 +107,15 @@ func (r *Router) visit(ex *exchange, q *request) *visit {
 	if edition == 0 {
 		return nil
 	}
-	v := &visit{r: r, ex: ex, q: q, load: ex.load, asked: cache.ReadRequest(q.out), scope: rt.scope(edition),
+	v := &cacheLookup{r: r, ex: ex, q: q, load: ex.load, req: cache.ReadRequest(q.out), scope: rt.scope(edition),
 		purges: ex.load.cached.purges.Load(), changed: r.cache.flights.changed.Load()}
-	v.key = ex.address(make([]byte, 0, 128), q.out)
+	v.key = ex.appendCacheKey(make([]byte, 0, 128), q.out)
 	return v
 }
 
-// address names what a request asks for: with all that the router tells the app of it, and that links in the answer
-// may be made of. The client's own address is left out.
-func (ex *exchange) address(out, head []byte) []byte {
+// appendCacheKey appends the cache key of a request. The key includes the scheme and hosts that the router forwards to
+// the app, because links in the response may depend on them. It omits the client's address.
+func (ex *exchange) appendCacheKey(out, head []byte) []byte {
 	out = append(append(append(out, ex.scheme...), "://"...), ex.public...)
 	if ex.public != ex.authority {
 		out = append(append(out, '|'), ex.authority...)
@@ -123,7 +123,7 @@ func (ex *exchange) address(out, head []byte) []byte {
 	return append(out, targetOf(head)...)
 }
 
-// targetOf is the second word of a request's head.
+// targetOf returns the target in a request line.
 func targetOf(head []byte) []byte {
 	from := 0
 	for i, c := range head {
@@ -138,15 +138,15 @@ func targetOf(head []byte) []byte {
 	return nil
 }
 
-// outdate forgets what the cache has of an address, because the app has changed it (RFC 9111, 4.4).
-func (r *Router) outdate(ex *exchange, q *request) {
+// invalidate evicts the target of an unsafe request that succeeded (RFC 9111, 4.4).
+func (r *Router) invalidate(ex *exchange, q *request) {
 	rt := r.table.Load().route(ex.host)
 	if rt == nil {
 		return
 	}
-	key := ex.address(nil, q.out)
+	key := ex.appendCacheKey(nil, q.out)
 	for _, edition := range rt.editions {
-		r.cache.flights.change(edition, key)
+		r.cache.flights.invalidate(edition, key)
 		r.cache.store.Forget(rt.scope(edition), key)
 	}
 }
@@ -160,11 +160,11 @@ func (rt *route) scope(edition int64) cache.Scope {
 	return s
 }
 
-// editions are those of the releases that serve, one for each replica if they differ.
+// editions identifies the live releases of a route. If they differ, it has one element per replica.
 type editions []int64
 
 func editionsOf(rt *cluster.Route) editions {
-	if rt.Idle && !rt.Wakes || rt.Traffic != nil && rt.Traffic.Uncached { // the app is switched off, or its cache
+	if rt.Idle && !rt.Wakes || rt.Traffic != nil && rt.Traffic.Uncached { // the app or its cache is turned off
 		return nil
 	}
 	if len(rt.Upstreams) == 0 {
@@ -181,20 +181,20 @@ func editionsOf(rt *cluster.Route) editions {
 	return all
 }
 
-// edition returns the release whose answers the next request may get. A canary gets its share of these, too.
+// edition picks the release whose cached responses the next request may get. A canary gets its share of these too.
 func (rt *route) edition() int64 {
 	c := rt.canary
 	switch {
 	case c == nil || c.edition == 0:
-		return rt.editions.one()
+		return rt.editions.pick()
 	case c.turn():
 		return c.edition
 	}
-	return slices.DeleteFunc(slices.Clone(rt.editions), func(e int64) bool { return e == c.edition }).one()
+	return slices.DeleteFunc(slices.Clone(rt.editions), func(e int64) bool { return e == c.edition }).pick()
 }
 
-// one returns the release whose answers a request may get: while several serve, each as often as it has replicas.
-func (e editions) one() int64 {
+// pick returns a random edition, weighted by replicas, or 0 if there is none.
+func (e editions) pick() int64 {
 	switch len(e) {
 	case 0:
 		return 0
@@ -204,7 +204,7 @@ func (e editions) one() int64 {
 	return e[rand.N(len(e))]
 }
 
-// editionOf is the release of the replica that answers; 0 if that has left the table.
+// editionOf returns the edition of a replica, or 0 if the replica has left the table.
 func (rt *route) editionOf(up *upstream.Replica) int64 {
 	if rt == nil || up == nil {
 		return 0
@@ -217,54 +217,54 @@ func (rt *route) editionOf(up *upstream.Replica) int64 {
 	return 0
 }
 
-// note says in the answer's head, and for the log, what the cache did (RFC 9211).
-func (v *visit) note(h *wire.Head, use cacheUse, what string) {
+// recordUse records the outcome for the log and in the Cache-Status header (RFC 9211).
+func (v *cacheLookup) recordUse(h *wire.Head, use cacheUse, what string) {
 	v.ex.cache = use
 	v.ex.app.cached.uses[use].Add(1)
 	h.Fields = slices.DeleteFunc(h.Fields, func(f wire.Field) bool { return f.Kind == wire.Plain && f.Is(cache.Targeted) })
 	h.Fields = append(h.Fields, wire.Field{Name: []byte("Cache-Status"), Value: []byte(what)})
 }
 
-// serve answers with an entry. why is empty if no replica was asked.
-func (v *visit) serve(e *cache.Entry, use cacheUse, why string) reply {
-	s := &served{}
+// serve responds with an entry. why is the Cache-Status, or "" if no replica was involved.
+func (v *cacheLookup) serve(e *cache.Entry, use cacheUse, why string) reply {
+	s := &cachedReply{}
 	form := &e.Form
-	if v.asked.Gzip && !v.asked.Ranged {
-		if f := v.r.smaller(e); f != nil {
+	if v.req.Gzip && !v.req.Ranged {
+		if f := v.r.compressedForm(e); f != nil {
 			form = f
 		}
 	}
 	now := time.Now()
-	s.body = e.Answer(&s.answer, &v.asked, form, now)
+	s.body = e.Respond(&s.head, &v.req, form, now)
 	if why == "" {
 		v.ex.app.cached.serving.Add(1)
-		v.ex.unasked = true
+		v.ex.fromCache = true
 		why = "paas; hit; ttl=" + strconv.FormatInt(int64((e.Fresh-now.Sub(e.Born))/time.Second), 10)
 	}
-	v.note(&s.answer, use, why)
+	v.recordUse(&s.head, use, why)
 	if string(v.q.method) == http.MethodHead {
 		s.body = nil
 	}
 	return s
 }
 
-// served is an answer that is in memory.
-type served struct {
-	answer wire.Head
-	body   []byte
+// cachedReply is a response that is served from memory.
+type cachedReply struct {
+	head wire.Head
+	body []byte
 }
 
-func (s *served) Head() *wire.Head      { return &s.answer }
-func (s *served) ReadHead([]byte) error { return nil }
-func (s *served) Trailers() []byte      { return nil }
-func (s *served) Interrupt()            {}
-func (s *served) Done(bool)             {}
+func (s *cachedReply) Head() *wire.Head      { return &s.head }
+func (s *cachedReply) ReadHead([]byte) error { return nil }
+func (s *cachedReply) Trailers() []byte      { return nil }
+func (s *cachedReply) Interrupt()            {}
+func (s *cachedReply) Done(bool)             {}
 
-func (s *served) Part(bool) (data []byte, done bool, err error) { return s.body, true, nil }
+func (s *cachedReply) Part(bool) (data []byte, done bool, err error) { return s.body, true, nil }
 
-// serves says which releases a table's apps have answers of.
-func (t *table) serves() func(cache.Scope) bool {
-	all := sync.OnceValue(func() map[cache.Scope]bool { // most tables come while nothing is kept
+// liveScopes returns a predicate for the cache scopes that t serves.
+func (t *table) liveScopes() func(cache.Scope) bool {
+	all := sync.OnceValue(func() map[cache.Scope]bool { // lazy, because the cache is usually empty
 		all := make(map[cache.Scope]bool, len(t.routes))
 		for _, rt := range t.routes {
 			all[rt.scope(rt.Edition)] = true

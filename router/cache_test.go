@@ -194,7 +194,7 @@ func TestCacheSaysWhatItDid(t *testing.T) {
 	a.set(a.counting("Cache-Control: s-maxage=60", "Date: "+time.Now().Add(-20*time.Second).UTC().Format(http.TimeFormat)))
 	c := a.client(t)
 	resp, _ := a.ask(t, c, "/")
-	if got := resp.Header.Get("Cache-Status"); got != statusKept {
+	if got := resp.Header.Get("Cache-Status"); got != statusStored {
 		t.Errorf("first: %q", got)
 	}
 	resp, _ = a.ask(t, c, "/")
@@ -202,7 +202,7 @@ func TestCacheSaysWhatItDid(t *testing.T) {
 		t.Errorf("second: %q, %v", got, resp.Header)
 	}
 	resp, _ = a.ask(t, c, "/", "Cache-Control: no-cache")
-	if got := resp.Header.Get("Cache-Status"); got != statusAsked || a.asked.Load() != 2 {
+	if got := resp.Header.Get("Cache-Status"); got != statusRequested || a.asked.Load() != 2 {
 		t.Errorf("no-cache: %q, asked %d times", got, a.asked.Load())
 	}
 	a.rest(t)
@@ -297,7 +297,7 @@ func TestCacheAsksOnceForMany(t *testing.T) {
 	app := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/first" {
 			asked.Add(1)
-			time.Sleep(newPatience / 2) // fake time
+			time.Sleep(newKeyWait / 2) // fake time
 		}
 		w.Header().Set("Cache-Control", "s-maxage=60")
 		_, _ = io.WriteString(w, "page")

@@ -9,44 +9,44 @@ import (
 	"paas/router/upstream"
 )
 
-// warmTime is the time for which the answers of a canary are not timed: a program that has just started
-// fills its caches and compiles, which the release before it did in its time, too.
+// warmTime is how long the latency of a new canary is ignored. A process that has just started fills caches and
+// compiles code, as the previous release once did.
 const warmTime = 20 * time.Second
 
-// canary holds the replicas of a route that get a fixed share of its requests, however many
-// others there are. A route without one costs a request one look at a nil pointer.
+// canary holds the replicas that get a fixed share of a route's requests, regardless of how many others there are.
+// Without a canary, a request pays one nil check.
 type canary struct {
-	pool upstream.Pool
-	seen *seen
-	// below is the part of 1<<32 turns that are the canary's.
+	pool  upstream.Pool
+	stats *canaryStats
+	// below is the canary's share, scaled to 1<<32.
 	below uint64
-	// edition is the release's, for the cache; 0 while it has no replica.
+	// edition identifies the canary's release in the cache. It is 0 while the canary has no replica.
 	edition int64
 }
 
-// seen counts what an app's canary and its other replicas did. It survives table changes.
-type seen struct {
+// canaryStats counts the responses of an app's canary and of its other replicas. It survives table changes.
+type canaryStats struct {
 	release  cluster.ReleaseVersion
 	turns    atomic.Uint32
-	begun    time.Time // when the canary got its first share; zero: not yet
+	begun    time.Time // when the canary first got a share, or zero
 	new, old upstream.Stats
 }
 
-// canaryLocked returns the canary that a route of l's app has; nil if c is.
+// canaryLocked returns the canary state for a route of l's app, or nil if c is nil.
 func (l *appLoad) canaryLocked(c *cluster.RouteCanary, now time.Time) *canary {
 	if c == nil {
-		l.seen = nil
+		l.canaryStats = nil
 		return nil
 	}
-	if l.seen == nil || l.seen.release != c.Release {
-		l.seen = &seen{release: c.Release}
+	if l.canaryStats == nil || l.canaryStats.release != c.Release {
+		l.canaryStats = &canaryStats{release: c.Release}
 	}
-	if l.seen.begun.IsZero() && c.Percent > 0 { // nobody counts in it yet
-		l.seen.begun = now
-		l.seen.new.SetWarm(now.Add(warmTime))
-		l.seen.old.SetWarm(now.Add(warmTime))
+	if l.canaryStats.begun.IsZero() && c.Percent > 0 { // the statistics are not shared yet
+		l.canaryStats.begun = now
+		l.canaryStats.new.SetWarm(now.Add(warmTime))
+		l.canaryStats.old.SetWarm(now.Add(warmTime))
 	}
-	return &canary{seen: l.seen, below: uint64(c.Percent) << 32 / 100}
+	return &canary{stats: l.canaryStats, below: uint64(c.Percent) << 32 / 100}
 }
 
 // add puts a replica into the pool that it belongs to.
@@ -57,9 +57,9 @@ func (rt *route) add(u *upstream.Replica, node cluster.NodeID, zone string) {
 		rt.pool.Add(u, node, zone)
 		return
 	}
-	to, counts := &rt.pool, &c.seen.old
+	to, counts := &rt.pool, &c.stats.old
 	if slices.Contains(rt.Canary.Allocations, u.Allocation) {
-		to, counts, c.edition = &c.pool, &c.seen.new, u.Edition
+		to, counts, c.edition = &c.pool, &c.stats.new, u.Edition
 	}
 	if c.below == 0 || len(rt.Canary.Allocations) == 0 {
 		counts = nil // there is nothing to compare at the moment
@@ -68,15 +68,15 @@ func (rt *route) add(u *upstream.Replica, node cluster.NodeID, zone string) {
 	to.Add(u, node, zone)
 }
 
-// turn reports whether the next request is the canary's. Multiples of the golden ratio spread
-// evenly over all numbers: of 100 requests in a row the canary gets its percentage, give or take
-// one or two, and yet no pattern in what a page asks for can always hit the same replica.
+// turn reports whether the next request goes to the canary. Multiples of the golden ratio are evenly distributed: of
+// any 100 consecutive requests the canary gets its percentage, within one or two, and no periodic request pattern
+// always hits the same release.
 func (c *canary) turn() bool {
-	return uint64(c.seen.turns.Add(1)*2654435769) < c.below
+	return uint64(c.stats.turns.Add(1)*2654435769) < c.below
 }
 
-// pick is pool.pick with the canary's share. A request that failed elsewhere goes to the release
-// that is known to do well; each one steps in where the other has no replica.
+// pick is Pool.Pick with the canary's share. A retry prefers the established release. Each pool is the fallback when
+// the other has no replica.
 func (rt *route) pick(skip []*upstream.Replica, now time.Time) *upstream.Replica {
 	c := rt.canary
 	if c == nil {
@@ -99,48 +99,48 @@ func (rt *route) pick(skip []*upstream.Replica, now time.Time) *upstream.Replica
 	return second.Pick(skip, now)
 }
 
-// tries notes the replica that is asked next. The one before it failed, although no client
-// may ever know.
-func (ex *exchange) tries(up *upstream.Replica) {
-	if ex.side != nil {
-		ex.side.Count(true)
+// recordAttempt switches the canary statistics to the next replica. It counts the previous attempt as failed, even if
+// the client never notices.
+func (ex *exchange) recordAttempt(up *upstream.Replica) {
+	if ex.stats != nil {
+		ex.stats.Count(true)
 	}
-	ex.side = up.Stats()
+	ex.stats = up.Stats()
 }
 
 // countForCanary adds a finished exchange to the statistics of its replica's release, if there are any.
 func (ex *exchange) countForCanary() {
-	if ex.side == nil {
+	if ex.stats == nil {
 		return
 	}
-	ex.side.Count(ex.status >= 500 || ex.failed != "" && ex.failed != failSlowClient.code)
+	ex.stats.Count(ex.status >= 500 || ex.failed != "" && ex.failed != failSlowClient.code)
 	took := ex.answered
 	if took == 0 { // the client left, and would have waited longer
 		took = time.Since(ex.start)
 	}
-	ex.side.Observe(ex.start, took-ex.delay)
+	ex.stats.Observe(ex.start, took-ex.delay)
 }
 
-// Canaries compares, for each app with a canary, what its new and its old replicas answered.
+// Canaries returns the response statistics of the new and the old release for each app with a canary.
 func (r *Router) Canaries() []cluster.Comparison {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var all []cluster.Comparison
 	for app, l := range r.loads {
-		if s := l.seen; s != nil && !s.begun.IsZero() {
+		if s := l.canaryStats; s != nil && !s.begun.IsZero() {
 			all = append(all, cluster.Comparison{App: app, Release: s.release, New: s.new.Answers(), Old: s.old.Answers()})
 		}
 	}
 	return all
 }
 
-// keepSessions lets clients that met the canary stay there, if the app's sessions stay with their
-// replica: it gets its share of the new ones. sticky is nil without such sessions.
+// keepSessions adds the canary's replicas to sticky, so that clients stay on the canary once they have reached it.
+// sticky is nil if the app has no sticky sessions.
 func (c *canary) keepSessions(sticky map[string]*upstream.Replica) {
 	if c == nil || sticky == nil {
 		return
 	}
 	for _, u := range c.pool.All() {
-		sticky[badge(u.Allocation)] = u
+		sticky[replicaToken(u.Allocation)] = u
 	}
 }

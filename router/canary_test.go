@@ -11,7 +11,6 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
-	"paas/router/upstream"
 	"paas/scripts/await"
 )
 
@@ -76,7 +75,7 @@ func TestNoRequestIsLostToACanary(t *testing.T) {
 			if u.Allocation == deaf.Allocation {
 				return nil, errors.New("connection refused")
 			}
-			return upstream.DialTCP(ctx, u)
+			return new(net.Dialer).DialContext(ctx, "tcp", u.Address)
 		}
 	})
 	old, fresh := backend(t, "old", say("old")), deaf
@@ -105,21 +104,21 @@ func TestFirstAnswersOfACanaryAreNotTimed(t *testing.T) {
 		l := &appLoad{}
 		c := l.canaryLocked(&cluster.RouteCanary{Release: 2, Percent: 10}, time.Now())
 		took := func() {
-			ex := &exchange{start: time.Now(), status: 200, side: &c.seen.new}
+			ex := &exchange{start: time.Now(), status: 200, stats: &c.stats.new}
 			time.Sleep(time.Second)
 			ex.countForCanary()
 		}
 		for range 25 {
 			took()
 		}
-		a := c.seen.new.Answers()
+		a := c.stats.new.Answers()
 		if timed := a.Latencies[cluster.LatencyBucket(time.Second)]; a.Requests != 25 || timed != 5 {
 			t.Errorf("%d of %d answers were timed, want 5 of 25", timed, a.Requests)
 		}
-		if again := l.canaryLocked(&cluster.RouteCanary{Release: 2, Percent: 10}, time.Now()); again.seen != c.seen {
+		if again := l.canaryLocked(&cluster.RouteCanary{Release: 2, Percent: 10}, time.Now()); again.stats != c.stats {
 			t.Error("a newer table begins to count anew")
 		}
-		if next := l.canaryLocked(&cluster.RouteCanary{Release: 3, Percent: 10}, time.Now()); next.seen == c.seen {
+		if next := l.canaryLocked(&cluster.RouteCanary{Release: 3, Percent: 10}, time.Now()); next.stats == c.stats {
 			t.Error("the next canary goes on with the counts of the last one")
 		}
 	})

@@ -12,68 +12,68 @@ import (
 )
 
 const (
-	// packFrom is the least length, in bytes, at which compressing an answer saves a packet.
-	packFrom = 1 << 10
-	// maxPacking limits how many answers are compressed at once, because each takes about 0.5 MB.
-	// Further answers go on as they are.
-	maxPacking = 64
-	// packPart is the compressed size at which a part is sent.
-	packPart = 16 << 10
+	// minCompressSize is the smallest length, in bytes, at which compression saves a packet.
+	minCompressSize = 1 << 10
+	// maxCompressors limits how many responses are compressed concurrently, because each needs about 0.5 MB. Further
+	// responses are sent uncompressed.
+	maxCompressors = 64
+	// compressedPartSize is the amount of compressed output at which a part is sent.
+	compressedPartSize = 16 << 10
 )
 
-// packers lend what compresses answers.
-type packers struct {
+// compressors is a bounded pool of gzip writers.
+type compressors struct {
 	idle sync.Pool
 	busy atomic.Int64
 }
 
-// packed is an answer that is compressed on its way, because the app does not do it.
-type packed struct {
+// gzipReply compresses a response that the app sent uncompressed.
+type gzipReply struct {
 	reply
-	from   *packers
-	answer wire.Head
-	gz     *gzip.Writer
-	out    bytes.Buffer
+	from *compressors
+	head wire.Head
+	gz   *gzip.Writer
+	out  bytes.Buffer
 }
 
-// pack returns a, or what compresses it. accepted is what the client accepts; nil for one that takes
-// a body only as long as it was announced.
-func (p *packers) pack(a reply, accepted, method []byte) reply {
+// compress returns a, or a reply that compresses it. accepted is the client's Accept-Encoding; it is nil for a client
+// that needs the announced length.
+func (p *compressors) compress(a reply, accepted, method []byte) reply {
 	h := a.Head()
-	if !packable(h) || !upstream.HasBody(h.Status, method) {
+	if !compressible(h) || !upstream.HasBody(h.Status, method) {
 		return a
 	}
-	if !wire.Names(h.Get("vary"), "accept-encoding") { // caches must not give the one form to everybody
+	if !wire.HasToken(h.Get("vary"), "accept-encoding") { // caches must keep both forms apart
 		h.Fields = append(h.Fields, wire.Field{Name: []byte("Vary"), Value: []byte("Accept-Encoding")})
 	}
 	if !acceptsGzip(accepted) {
 		return a
 	}
-	if p.busy.Add(1) > maxPacking {
+	if p.busy.Add(1) > maxCompressors {
 		p.busy.Add(-1)
 		return a
 	}
-	out := &packed{reply: a, from: p, answer: *h}
+	out := &gzipReply{reply: a, from: p, head: *h}
 	out.gz, _ = p.idle.Get().(*gzip.Writer)
 	if out.gz == nil {
-		out.gz, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed) // fails for levels that do not exist
+		out.gz, _ = gzip.NewWriterLevel(nil, gzip.BestSpeed) // fails only for an invalid level
 	}
 	out.gz.Reset(&out.out)
-	out.answer.Length, out.answer.Fields = -1, packedFields(h.Fields)
+	out.head.Length, out.head.Fields = -1, gzipFields(h.Fields)
 	return out
 }
 
-// release gives back what compressed a, if anything did.
-func release(a reply) {
-	if p, ok := a.(*packed); ok {
+// releaseCompressor returns a's gzip writer to the pool, if it has one.
+func releaseCompressor(a reply) {
+	if p, ok := a.(*gzipReply); ok {
 		p.from.idle.Put(p.gz)
 		p.from.busy.Add(-1)
 	}
 }
 
-// packable reports whether an answer is text that came as it is, and may be changed.
-func packable(h *wire.Head) bool {
-	if h.Status != 200 || h.Length >= 0 && h.Length < packFrom && !h.Chunked || !textual(h.Get("content-type")) {
+// compressible reports whether a response is uncompressed text that may be transformed.
+func compressible(h *wire.Head) bool {
+	if h.Status != 200 || h.Length >= 0 && h.Length < minCompressSize && !h.Chunked || !textual(h.Get("content-type")) {
 		return false
 	}
 	for _, f := range h.Fields {
@@ -81,17 +81,18 @@ func packable(h *wire.Head) bool {
 		case f.Kind != wire.Plain:
 		case f.Is("content-encoding"), f.Is("content-range"), f.Is("content-digest"), f.Is("digest"):
 			return false
-		case f.Is("cache-control") && wire.Names(f.Value, "no-transform"): // RFC 9111, 5.2.2.6
+		case f.Is("cache-control") && wire.HasToken(f.Value, "no-transform"): // RFC 9111, 5.2.2.6
 			return false
 		}
 	}
 	return true
 }
 
-// textual reports whether a type shrinks. Events do, but have to arrive one by one.
+// textual reports whether a content type compresses well. Event streams do, but are excluded because each event must
+// arrive immediately.
 func textual(contentType []byte) bool {
 	kind, _, _ := bytes.Cut(contentType, []byte(";"))
-	var room [64]byte // no text has a longer type
+	var room [64]byte // no text type is longer
 	kind = lower(room[:0], bytes.TrimSpace(kind))
 	switch string(kind) {
 	case "text/event-stream":
@@ -102,7 +103,7 @@ func textual(contentType []byte) bool {
 	return bytes.HasPrefix(kind, []byte("text/")) || bytes.HasSuffix(kind, []byte("+json")) || bytes.HasSuffix(kind, []byte("+xml"))
 }
 
-// lower writes the beginning of p in lower case, as much as out has room for.
+// lower appends as much of p in lower case as fits in the capacity of out.
 func lower(out, p []byte) []byte {
 	for _, c := range p[:min(len(p), cap(out))] {
 		if 'A' <= c && c <= 'Z' {
@@ -127,9 +128,9 @@ func acceptsGzip(list []byte) bool {
 	return false
 }
 
-// packedFields are the fields of the compressed form. Its bytes are others, so that ranges are out
-// of the question, and its entity tag says only that the meaning is the same.
-func packedFields(all []wire.Field) []wire.Field {
+// gzipFields returns the headers of the compressed form. Its bytes differ, so it supports no ranges and its entity tag
+// is weak.
+func gzipFields(all []wire.Field) []wire.Field {
 	out := make([]wire.Field, 0, len(all)+1)
 	for _, f := range all {
 		switch {
@@ -143,10 +144,10 @@ func packedFields(all []wire.Field) []wire.Field {
 	return append(out, wire.Field{Name: []byte("Content-Encoding"), Value: []byte("gzip")})
 }
 
-func (p *packed) Head() *wire.Head { return &p.answer }
+func (p *gzipReply) Head() *wire.Head { return &p.head }
 
-// Part compresses what is here, and waits only if nothing is: nothing that an app has sent is held back.
-func (p *packed) Part(wait bool) (data []byte, done bool, err error) {
+// Part compresses the available bytes and waits only if there are none, so it never holds back the app's output.
+func (p *gzipReply) Part(wait bool) (data []byte, done bool, err error) {
 	p.out.Reset()
 	for written := false; ; {
 		data, done, err := p.reply.Part(wait && !written)
@@ -154,13 +155,13 @@ func (p *packed) Part(wait bool) (data []byte, done bool, err error) {
 			return nil, false, err
 		}
 		if len(data) > 0 {
-			_, _ = p.gz.Write(data) // memory takes everything
+			_, _ = p.gz.Write(data) // writes to memory cannot fail
 			written = true
 		}
 		switch {
 		case done:
 			_ = p.gz.Close()
-		case len(data) > 0 && p.out.Len() < packPart:
+		case len(data) > 0 && p.out.Len() < compressedPartSize:
 			continue
 		case written:
 			_ = p.gz.Flush()

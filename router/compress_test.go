@@ -63,7 +63,7 @@ func TestTextIsCompressed(t *testing.T) {
 		}
 	}
 	r.rest(t)
-	if n := r.packers.busy.Load(); n != 0 {
+	if n := r.compressors.busy.Load(); n != 0 {
 		t.Errorf("%d answers are still compressed", n)
 	}
 }

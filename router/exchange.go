@@ -20,44 +20,44 @@ const lingerTime = 500 * time.Millisecond
 // exchange is one request and its answer.
 type exchange struct {
 	origin
-	fields    access.Header // that the client sent
-	sticks    bool          // the app wants clients to stay with a replica
-	badge     string        // of the replica that the client was at
-	start     time.Time
-	protocol  string               // that the client speaks
-	host      string               // as in the table
-	authority string               // host, and the port if the client named one
-	upgrade   bool                 // the client asks for another protocol
-	grpc      bool                 // a call of gRPC
-	callEnds  time.Time            // when the client of that call gives up; zero: never
-	load      *appLoad             // what this exchange counts in; nil if in none
-	app       *appLoad             // the app that it is for; nil if for none
-	closed    bool                 // the app's people let no request through
-	failed    string               // code of the failure that the router answered with; "" if it did not
-	replica   cluster.AllocationID // that answered; "" if none did
-	answered  time.Duration        // until its answer began
-	delay     time.Duration        // until it was sent to up; 0 if that was at once
-	turn      upstream.Ticket      // in up's backlog
-	status    int                  // that the client got; 0 if it left before there was one
-	received  int64                // bytes of the request's body
-	sent      int64                // bytes of the answer's body
-	up        *upstream.Replica
-	cache     cacheUse
-	unasked   bool            // no replica was
-	side      *upstream.Stats // compares up's release with another one; nil: nothing does
+	fields       access.Header // that the client sent
+	sticks       bool          // the app wants clients to stay with a replica
+	token        string        // of the replica that the client was at
+	start        time.Time
+	protocol     string               // that the client speaks
+	host         string               // as in the table
+	authority    string               // host, and the port if the client named one
+	upgrade      bool                 // the client asks for another protocol
+	grpc         bool                 // a call of gRPC
+	callDeadline time.Time            // when the client of that call gives up; zero: never
+	load         *appLoad             // what this exchange counts in; nil if in none
+	app          *appLoad             // the app that it is for; nil if for none
+	closed       bool                 // the app's people let no request through
+	failed       string               // code of the failure that the router answered with; "" if it did not
+	replica      cluster.AllocationID // that answered; "" if none did
+	answered     time.Duration        // until its answer began
+	delay        time.Duration        // until it was sent to up; 0 if that was at once
+	turn         upstream.Ticket      // in up's backlog
+	status       int                  // that the client got; 0 if it left before there was one
+	received     int64                // bytes of the request's body
+	sent         int64                // bytes of the answer's body
+	up           *upstream.Replica
+	cache        cacheUse
+	fromCache    bool            // no replica was
+	stats        *upstream.Stats // compares up's release with another one; nil: nothing does
 }
 
 // outlived reports whether the client of a gRPC call has given up by now. Replicas know
 // its deadline, too, and may reset the call a moment before the client does.
 func (ex *exchange) outlived() bool {
-	return !ex.callEnds.IsZero() && !time.Now().Before(ex.callEnds)
+	return !ex.callDeadline.IsZero() && !time.Now().Before(ex.callDeadline)
 }
 
 // send gives the request to a replica that is held for it, and the one that had it before back.
 func (ex *exchange) send(up *upstream.Replica) {
 	ex.release()
 	ex.up, ex.turn = up, up.Begin()
-	ex.tries(up)
+	ex.recordAttempt(up)
 }
 
 // heard notes that the answer begins.
@@ -69,7 +69,7 @@ func (ex *exchange) heard() {
 	ex.load.answered(ex.answered)
 	ex.replica = ex.up.Allocation
 	ex.up.Responded(ex.turn, ex.answered-ex.delay)
-	ex.load.line.moved()
+	ex.load.queue.wakeFirst()
 }
 
 // release gives back the replica, if there is one.
@@ -77,7 +77,7 @@ func (ex *exchange) release() {
 	if ex.up != nil {
 		ex.up.Release()
 		ex.up = nil
-		ex.load.line.moved()
+		ex.load.queue.wakeFirst()
 	}
 }
 
@@ -123,8 +123,8 @@ type origin struct {
 // values are the fields of a request by name, in any case.
 type values interface{ Values(name string) []string }
 
-// believe takes over what a proxy at peer says of a request, if it has a meaning.
-func (o *origin) believe(trusted access.Proxies, peer netip.Addr, host string, h values) {
+// applyProxyHeaders takes over what a proxy at peer says of a request, if it has a meaning.
+func (o *origin) applyProxyHeaders(trusted access.Proxies, peer netip.Addr, host string, h values) {
 	said := func(name string) string {
 		if v := h.Values(name); len(v) > 0 {
 			return v[0]

@@ -15,58 +15,57 @@ import (
 	"paas/router/wire"
 )
 
-// request holds one request in the form that a replica gets.
+// request is a request in the form that is sent to a replica.
 type request struct {
 	method  []byte
-	out     []byte // the head as a replica gets it over HTTP/1, and the body if it is small
+	out     []byte // the HTTP/1 head, and the body if it is small
 	chunked bool   // the body has no length
-	repeats bool   // it may be sent again when it is unclear what became of it
-	// upload streams the body in a goroutine of its own, because a replica may answer before it
-	// has all; nil if out holds the whole request.
-	upload func(to body)
-	client earlyTaker
-	pace   *pace
+	repeats bool   // it may be retried when its outcome is unknown
+	// upload streams the body in a new goroutine, because a replica may respond before it has read everything. It is
+	// nil if out holds the whole request.
+	upload   func(to body)
+	client   interimReceiver
+	progress *progressTimer
 }
 
-// earlyTaker is told of answers with a status of 1xx that come over HTTP/2.
-type earlyTaker interface{ early(h *wire.Head) }
+// interimReceiver receives the 1xx responses that arrive from a replica over HTTP/2.
+type interimReceiver interface{ sendInterim(h *wire.Head) }
 
-// body takes the body of a request on its way to a replica.
+// body is the destination of a request body on its way to a replica.
 type body interface {
 	io.Writer
-	// end is called after the last byte, with complete lines of trailers.
+	// end is called after the last byte, with the trailer lines.
 	end(trailers []byte) error
 }
 
-// reply is an answer on its way from a replica, and what it comes on.
+// reply is a response that is being read, from a replica or from the cache.
 type reply interface {
 	interrupter
-	// Head is the head that was read last. It is good until part waits.
+	// Head returns the head that was read last. It is valid until Part waits.
 	Head() *wire.Head
-	// ReadHead reads the head that follows one with a status of 1xx.
+	// ReadHead reads the head that follows a 1xx head.
 	ReadHead(method []byte) error
-	// Part returns the next bytes of the body, which are good until the next call. done comes
-	// with the last ones or after them. Without wait it returns none if none are here yet.
+	// Part returns the next bytes of the body, which are valid until the next call. done is set with or after the last
+	// bytes. Unless wait is set, it returns no data if none is buffered.
 	Part(wait bool) (data []byte, done bool, err error)
-	// Trailers are complete lines, good when the body is done.
+	// Trailers returns the trailer lines after the body is done.
 	Trailers() []byte
-	// Done ends the exchange; whole says whether the answer was read to its end.
+	// Done ends the exchange. whole reports whether the response was read to its end.
 	Done(whole bool)
 }
 
 var errEnded = errors.New("the exchange was ended before a replica was asked")
 
-// forward sends a request to a replica, and once more to another one if the first failed in a way
-// that cannot have had an effect.
+// forward sends a request to a replica, and retries on another one if the failed attempt cannot have had an effect.
 func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 	ex.load.requests.Add(1)
 	var tried []*upstream.Replica
 	var last error
 	for {
-		if q.pace.why() != notEnded {
+		if q.progress.endCause() != notEnded {
 			return nil, errEnded
 		}
-		up, err := r.find(ex, q.pace, tried)
+		up, err := r.find(ex, q.progress, tried)
 		if err != nil {
 			if last != nil {
 				err = last // there is no other replica
@@ -74,7 +73,7 @@ func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 			return nil, err
 		}
 		ex.send(up)
-		a, err := r.askOne(ex, up, q)
+		a, err := r.sendTo(ex, up, q)
 		if err == nil {
 			up.Succeeded()
 			return a, nil
@@ -90,17 +89,17 @@ func (r *Router) forward(ex *exchange, q *request) (reply, error) {
 }
 
 // find chooses a replica, and waits for one if the app sleeps or all are full.
-func (r *Router) find(ex *exchange, p *pace, tried []*upstream.Replica) (*upstream.Replica, error) {
-	if up, err := r.chooseNow(ex, tried); !waits(err) {
+func (r *Router) find(ex *exchange, p *progressTimer, tried []*upstream.Replica) (*upstream.Replica, error) {
+	if up, err := r.chooseNow(ex, tried); !mustQueue(err) {
 		return up, err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
-	p.asked.Store(0) // whoever was asked before is out of it
-	p.on(waiter(cancel))
-	defer p.off()
+	p.requestSent.Store(0) // the previous attempt no longer counts
+	p.waitOn(waiter(cancel))
+	defer p.stopWaiting()
 	up, err := r.queue(ctx, ex)
-	p.moved.Store(int64(r.clock.Now()))
+	p.lastActivity.Store(int64(r.clock.Now()))
 	return up, err
 }
 
@@ -109,11 +108,11 @@ type waiter context.CancelFunc
 
 func (w waiter) Interrupt() { w() }
 
-// askOne asks one replica. A connection that the replica closed while it was idle says nothing
-// about the replica, so another one is used.
-func (r *Router) askOne(ex *exchange, up *upstream.Replica, q *request) (reply, error) {
-	if ex.grpc || up.Protocol == cluster.ProtocolH2C && !ex.upgrade { // HTTP/2 has no upgrades, WebSockets among them
-		return r.askFramed(ex, up, q)
+// sendTo sends a request to one replica. If the replica has closed an idle connection, that is no failure, and another
+// connection is used.
+func (r *Router) sendTo(ex *exchange, up *upstream.Replica, q *request) (reply, error) {
+	if ex.grpc || up.Protocol == cluster.ProtocolH2C && !ex.upgrade { // HTTP/2 has no upgrades, so WebSockets use HTTP/1
+		return r.sendH2C(ex, up, q)
 	}
 	for {
 		c, err := up.Conn(q.upload == nil)
@@ -126,18 +125,17 @@ func (r *Router) askOne(ex *exchange, up *upstream.Replica, q *request) (reply, 
 		}
 		unsent := c.Reused() && errors.Is(err, socket.ErrNotIdle)
 		switch {
-		case q.pace.why() != notEnded || !unsent && (!stale || !q.repeats):
+		case q.progress.endCause() != notEnded || !unsent && (!stale || !q.repeats):
 			return nil, err
 		case !unsent && !unread(err):
-			return r.askAfresh(up, q)
+			return r.resendOnNewConn(up, q)
 		}
 	}
 }
 
-// askAfresh asks a replica once more that closed an idle connection when a request came on it. Either
-// it was about to close it anyway, or the request made it end: then it refuses connections by now, or
-// breaks the new one as well.
-func (r *Router) askAfresh(up *upstream.Replica, q *request) (reply, error) {
+// resendOnNewConn repeats a request after the replica closed an idle connection just as the request arrived. Either the
+// connection timed out anyway, or the request crashed the replica, which then refuses or breaks the new connection too.
+func (r *Router) resendOnNewConn(up *upstream.Replica, q *request) (reply, error) {
 	c, err := up.Dial()
 	if err != nil {
 		return nil, &takenError{err}
@@ -145,7 +143,7 @@ func (r *Router) askAfresh(up *upstream.Replica, q *request) (reply, error) {
 	if _, err = r.sendOn(c, q); err == nil {
 		return c, nil
 	}
-	if q.pace.why() == notEnded {
+	if q.progress.endCause() == notEnded {
 		err = &takenError{err}
 	}
 	return nil, err
@@ -154,12 +152,12 @@ func (r *Router) askAfresh(up *upstream.Replica, q *request) (reply, error) {
 // sendOn sends a request over HTTP/1 and waits for the head of the response. On failure it closes the connection, and
 // stale reports whether that had been idle and delivered no byte of a response.
 func (r *Router) sendOn(c *upstream.Conn, q *request) (stale bool, err error) {
-	q.pace.on(c)
+	q.progress.waitOn(c)
 	if err = r.roundTrip1(c, q); err == nil {
 		return false, nil
 	}
 	stale = c.Stale()
-	q.pace.off()
+	q.progress.stopWaiting()
 	c.Done(false)
 	return stale, err
 }
@@ -167,28 +165,28 @@ func (r *Router) sendOn(c *upstream.Conn, q *request) (stale bool, err error) {
 // roundTrip1 writes a request and reads the head of its response.
 func (r *Router) roundTrip1(c *upstream.Conn, q *request) error {
 	if q.upload == nil && c.CanRoundTrip() {
-		q.pace.asked.Store(max(1, int64(r.clock.Now())))
+		q.progress.requestSent.Store(max(1, int64(r.clock.Now())))
 		return c.RoundTrip(q.out, q.method)
 	}
 	if _, err := c.NetConn().Write(q.out); err != nil {
 		return err
 	}
 	if q.upload != nil {
-		q.upload(&linkBody{conn: c.NetConn(), chunked: q.chunked})
+		q.upload(&http1Body{conn: c.NetConn(), chunked: q.chunked})
 	} else {
-		q.pace.asked.Store(max(1, int64(r.clock.Now())))
+		q.progress.requestSent.Store(max(1, int64(r.clock.Now())))
 	}
 	return c.ReadHead(q.method)
 }
 
-// linkBody writes a request's body to a replica over HTTP/1.
-type linkBody struct {
+// http1Body writes a request body to a replica over HTTP/1.
+type http1Body struct {
 	conn    net.Conn
 	chunked bool
 	buf     []byte
 }
 
-func (b *linkBody) Write(p []byte) (int, error) {
+func (b *http1Body) Write(p []byte) (int, error) {
 	if !b.chunked {
 		return b.conn.Write(p)
 	}
@@ -197,7 +195,7 @@ func (b *linkBody) Write(p []byte) (int, error) {
 	return len(p), err
 }
 
-func (b *linkBody) end(trailers []byte) error {
+func (b *http1Body) end(trailers []byte) error {
 	if !b.chunked {
 		return nil
 	}
@@ -206,15 +204,15 @@ func (b *linkBody) end(trailers []byte) error {
 }
 
 const (
-	// maxAttempts: one retry.
+	// maxAttempts allows one retry.
 	maxAttempts = 2
-	// maxConnects is how many replicas are tried while none took the connection:
-	// nothing was sent, and each failure leaves that replica out for the others.
+	// maxConnects is the number of replicas that are tried while connecting fails. Nothing was sent then, and each
+	// failure ejects that replica.
 	maxConnects = 3
 )
 
-// takenError says that a replica took a request and ended the connection without an answer. The
-// request may be the reason, so no other replica gets it.
+// takenError means that a replica read a request and closed the connection without a response. The request may have
+// crashed it, so no other replica gets the request.
 type takenError struct{ err error }
 
 func (e *takenError) Error() string {
@@ -223,9 +221,9 @@ func (e *takenError) Error() string {
 
 func (e *takenError) Unwrap() error { return e.err }
 
-// unread reports whether a connection over HTTP/1 broke for another reason than the request. A kernel
-// resets a connection that is closed with unread bytes, and says an orderly good-bye for a program that
-// ends after it has read all. A tunnel that breaks off says none either.
+// unread reports whether an HTTP/1 connection broke for a reason other than the request. The kernel resets a connection
+// that is closed with unread bytes, but sends FIN for a process that exits after reading everything. A broken tunnel
+// sends no orderly close either.
 func unread(err error) bool {
 	var host *upstream.HostError
 	return errors.As(err, &host) || errors.Is(err, socket.ErrNotIdle) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF)
@@ -237,9 +235,9 @@ func mayRepeat(q *request, err error, attempts int) bool {
 	var host *upstream.HostError
 	var dial *upstream.DialError
 	var timeout net.Error
-	died := errors.As(err, &taken) && !errors.As(err, &host) // no request ends a host
+	died := errors.As(err, &taken) && !errors.As(err, &host) // a request cannot crash a host
 	switch {
-	case q.pace.why() != notEnded || died:
+	case q.progress.endCause() != notEnded || died:
 		return false
 	case errors.As(err, &dial): // nothing was sent, or it may be repeated
 		return attempts < maxConnects
@@ -249,7 +247,7 @@ func mayRepeat(q *request, err error, attempts int) bool {
 	return attempts < maxAttempts && q.repeats && unread(err)
 }
 
-// idempotent methods may be repeated (RFC 9110, 9.2.2).
+// idempotent reports whether requests with a method may be repeated (RFC 9110, 9.2.2).
 func idempotent(method string) bool {
 	switch method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions, http.MethodPut, http.MethodDelete:

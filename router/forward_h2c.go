@@ -18,52 +18,52 @@ import (
 	"paas/router/wire"
 )
 
-// framed is the answer of a replica that speaks HTTP/2, as gRPC servers do. net/http speaks it.
-type framed struct {
+// h2cReply is a response from a replica that speaks HTTP/2, such as a gRPC server. net/http implements the protocol.
+type h2cReply struct {
 	resp   *http.Response
 	cancel context.CancelFunc
-	answer wire.Head
+	head   wire.Head
 	buf    []byte
 	lend   *wire.Lender
-	late   *lateBody // nil if there is none
+	late   *lazyBody // nil without a streamed request body
 	ended  bool
 }
 
-// askFramed sends a request over HTTP/2, and once more if the connection was not new and ended without
-// an answer, as askOne does.
-func (r *Router) askFramed(ex *exchange, up *upstream.Replica, q *request) (reply, error) {
-	a, reused, err := r.askStream(ex, up, q)
-	if !broke(q, err) {
+// sendH2C sends a request over HTTP/2. Like sendTo, it retries once if a reused connection ends without a response.
+func (r *Router) sendH2C(ex *exchange, up *upstream.Replica, q *request) (reply, error) {
+	a, reused, err := r.sendStream(ex, up, q)
+	if !diedWithRequest(q, err) {
 		return a, err
 	}
 	if reused && q.repeats {
 		var dial *upstream.DialError
-		if a, _, err = r.askStream(ex, up, q); !broke(q, err) && !errors.As(err, &dial) {
+		if a, _, err = r.sendStream(ex, up, q); !diedWithRequest(q, err) && !errors.As(err, &dial) {
 			return a, err
 		}
 	}
 	return nil, &takenError{err}
 }
 
-// broke reports whether a replica may have taken a request that failed with err, and works on it no more.
-func broke(q *request, err error) bool {
+// diedWithRequest reports whether a replica may have read the request that failed with err, and has stopped working on
+// it.
+func diedWithRequest(q *request, err error) bool {
 	var dial *upstream.DialError
 	var timeout net.Error
-	return err != nil && q.pace.why() == notEnded && !errors.As(err, &dial) && !(errors.As(err, &timeout) && timeout.Timeout())
+	return err != nil && q.progress.endCause() == notEnded && !errors.As(err, &dial) && !(errors.As(err, &timeout) && timeout.Timeout())
 }
 
-// askStream sends a request on a stream of its own. reused says that the connection had served others.
-func (r *Router) askStream(ex *exchange, up *upstream.Replica, q *request) (a reply, reused bool, err error) {
+// sendStream sends a request on a new stream. reused reports whether the connection had served other requests.
+func (r *Router) sendStream(ex *exchange, up *upstream.Replica, q *request) (a reply, reused bool, err error) {
 	ctx, cancel := context.WithCancel(context.Background())
-	f := &framed{cancel: cancel, lend: &r.lend}
-	early := hints{tell: q.client.early}
+	f := &h2cReply{cancel: cancel, lend: &r.lend}
+	early := interimRelay{forward: q.client.sendInterim}
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused }, Got1xxResponse: func(status int, h textproto.MIMEHeader) error {
 		if status != http.StatusSwitchingProtocols {
 			early.add(headOf(status, http.Header(h), -1))
 		}
 		return nil
 	}})
-	req, err := framedRequest(q)
+	req, err := h2cRequest(q)
 	if err != nil {
 		cancel()
 		return nil, false, err
@@ -71,15 +71,15 @@ func (r *Router) askStream(ex *exchange, up *upstream.Replica, q *request) (a re
 	req = req.WithContext(ctx)
 	if q.upload != nil {
 		reader, writer := io.Pipe()
-		f.late = &lateBody{PipeReader: reader, begin: func() { q.upload(&pipedBody{writer, req.Trailer}) }}
+		f.late = &lazyBody{PipeReader: reader, begin: func() { q.upload(&pipedBody{writer, req.Trailer}) }}
 		req.Body = f.late
 	} else {
-		q.pace.asked.Store(max(1, int64(r.clock.Now())))
+		q.progress.requestSent.Store(max(1, int64(r.clock.Now())))
 	}
 	if ex.grpc {
-		q.pace.asked.Store(-1) // a call may wait for its first event: Limits.Idle counts
+		q.progress.requestSent.Store(-1) // a call may wait for its first event; Limits.Idle applies
 	}
-	q.pace.on(f)
+	q.progress.waitOn(f)
 	pool := up.H2C()
 	if ex.grpc {
 		pool = up.GRPC()
@@ -87,16 +87,16 @@ func (r *Router) askStream(ex *exchange, up *upstream.Replica, q *request) (a re
 	resp, err := pool.RoundTrip(req)
 	early.end()
 	if err != nil {
-		q.pace.off()
+		q.progress.stopWaiting()
 		f.Interrupt()
 		return nil, reused, err
 	}
-	f.resp, f.answer, f.ended = resp, *headOf(resp.StatusCode, resp.Header, resp.ContentLength), resp.ContentLength == 0
+	f.resp, f.head, f.ended = resp, *headOf(resp.StatusCode, resp.Header, resp.ContentLength), resp.ContentLength == 0
 	return f, reused, nil
 }
 
-// framedRequest translates a request that was written for HTTP/1.
-func framedRequest(q *request) (*http.Request, error) {
+// h2cRequest converts a request from its HTTP/1 form.
+func h2cRequest(q *request) (*http.Request, error) {
 	in, err := http.ReadRequest(bufio.NewReader(bytes.NewReader(bytes.Clone(q.out))))
 	if err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func framedRequest(q *request) (*http.Request, error) {
 	return out, nil
 }
 
-// headOf translates a head that came over HTTP/2.
+// headOf converts a head that arrived over HTTP/2.
 func headOf(status int, fields http.Header, length int64) *wire.Head {
 	h := &wire.Head{Status: status, Line: []byte(strconv.Itoa(status) + " " + http.StatusText(status)), Minor: 1, Length: length}
 	for name, values := range fields {
@@ -120,18 +120,19 @@ func headOf(status int, fields http.Header, length int64) *wire.Head {
 	return h
 }
 
-// Interrupt also keeps an upload from beginning: the client's connection may serve another request by then.
-func (f *framed) Interrupt() {
+// Interrupt also prevents the upload from starting, because the client's connection may be serving another request by
+// then.
+func (f *h2cReply) Interrupt() {
 	f.cancel()
 	if f.late != nil {
 		f.late.once.Do(func() {})
 	}
 }
 
-func (f *framed) Head() *wire.Head             { return &f.answer }
-func (f *framed) ReadHead(method []byte) error { return errors.ErrUnsupported } // early took those before
+func (f *h2cReply) Head() *wire.Head             { return &f.head }
+func (f *h2cReply) ReadHead(method []byte) error { return errors.ErrUnsupported } // 1xx heads go to the interimReceiver
 
-func (f *framed) Part(wait bool) (data []byte, done bool, err error) {
+func (f *h2cReply) Part(wait bool) (data []byte, done bool, err error) {
 	if f.ended || !wait {
 		return nil, f.ended, nil
 	}
@@ -146,7 +147,7 @@ func (f *framed) Part(wait bool) (data []byte, done bool, err error) {
 	return f.buf[:n], f.ended, nil
 }
 
-func (f *framed) Trailers() (lines []byte) {
+func (f *h2cReply) Trailers() (lines []byte) {
 	for name, values := range f.resp.Trailer {
 		for _, v := range values {
 			lines = wire.AppendField(lines, []byte(name), []byte(v))
@@ -155,22 +156,22 @@ func (f *framed) Trailers() (lines []byte) {
 	return lines
 }
 
-func (f *framed) Done(bool) {
+func (f *h2cReply) Done(bool) {
 	_ = f.resp.Body.Close()
 	f.cancel()
 	f.lend.Put(f.buf)
 	f.buf = nil
 }
 
-// lateBody begins the upload when the first byte is wanted: the replica is connected then, and
-// before that the request may still go to another one.
-type lateBody struct {
+// lazyBody starts the upload at the first Read, when the replica is connected. Until then the request can still go to
+// another replica.
+type lazyBody struct {
 	*io.PipeReader
 	once  sync.Once
 	begin func()
 }
 
-func (b *lateBody) Read(p []byte) (int, error) {
+func (b *lazyBody) Read(p []byte) (int, error) {
 	b.once.Do(b.begin)
 	return b.PipeReader.Read(p)
 }
@@ -178,7 +179,7 @@ func (b *lateBody) Read(p []byte) (int, error) {
 // pipedBody hands a request's body to net/http.
 type pipedBody struct {
 	*io.PipeWriter
-	announced http.Header // trailers that the request's head names
+	announced http.Header // the trailers that the request announced
 }
 
 func (b *pipedBody) end(trailers []byte) error {
@@ -192,30 +193,30 @@ func (b *pipedBody) end(trailers []byte) error {
 	return b.Close()
 }
 
-// hints hands on the answers with a status of 1xx that come over HTTP/2. A client may take them
-// slowly, and the connection to the replica, which other requests share, must not wait for it.
-type hints struct {
-	tell func(*wire.Head)
+// interimRelay forwards the 1xx responses that arrive over HTTP/2. It decouples a slow client from the replica's
+// connection, which other requests share.
+type interimRelay struct {
+	forward func(*wire.Head)
 
-	mu    sync.Mutex
-	heads chan *wire.Head // nil until there is one
-	told  chan struct{}   // closed after the last one
-	over  bool
+	mu        sync.Mutex
+	heads     chan *wire.Head // nil until the first head
+	forwarded chan struct{}   // closed after the last head is forwarded
+	over      bool
 }
 
-// add hands on one, unless many wait.
-func (h *hints) add(head *wire.Head) {
+// add queues a head, or drops it if the queue is full.
+func (h *interimRelay) add(head *wire.Head) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.over {
 		return
 	}
 	if h.heads == nil {
-		h.heads, h.told = make(chan *wire.Head, 8), make(chan struct{})
+		h.heads, h.forwarded = make(chan *wire.Head, 8), make(chan struct{})
 		go func() {
-			defer close(h.told)
+			defer close(h.forwarded)
 			for head := range h.heads {
-				h.tell(head)
+				h.forward(head)
 			}
 		}()
 	}
@@ -225,15 +226,15 @@ func (h *hints) add(head *wire.Head) {
 	}
 }
 
-// end waits until the client has them all. Later ones are dropped.
-func (h *hints) end() {
+// end waits until the queued heads are forwarded. Later ones are dropped.
+func (h *interimRelay) end() {
 	h.mu.Lock()
 	h.over = true
 	if h.heads != nil {
 		close(h.heads)
 	}
 	h.mu.Unlock()
-	if h.told != nil {
-		<-h.told
+	if h.forwarded != nil {
+		<-h.forwarded
 	}
 }

@@ -11,16 +11,16 @@ import (
 
 const grpcType = "application/grpc"
 
-// isGRPCType reports whether requests of a type are calls of gRPC, which go to replicas over HTTP/2.
-// Those of gRPC-Web are not: they are made for HTTP/1.
+// isGRPCType reports whether a content type marks a gRPC call, which goes to replicas over HTTP/2. gRPC-Web is excluded
+// because it is designed for HTTP/1.
 func isGRPCType(contentType string) bool {
 	rest, ok := strings.CutPrefix(contentType, grpcType)
 	return ok && (rest == "" || rest[0] == '+' || rest[0] == ';')
 }
 
-// callEnds returns when the client of a gRPC call that began at start gives up, or the
-// zero time if it waits for as long as it takes.
-func callEnds(v string, start time.Time) time.Time {
+// callDeadline returns the deadline of a gRPC call that began at start with the grpc-timeout v, or the zero time if it
+// has none.
+func callDeadline(v string, start time.Time) time.Time {
 	if len(v) < 2 || len(v) > 9 { // the protocol allows 8 digits and a unit
 		return time.Time{}
 	}
@@ -41,8 +41,7 @@ const (
 	grpcUnavailable      = 14
 )
 
-// grpcCode translates an HTTP status to gRPC's. Only "unavailable" invites
-// clients to call again.
+// grpcCode maps an HTTP status to a gRPC code. Only "unavailable" invites clients to retry.
 func grpcCode(status int) int {
 	switch status {
 	case http.StatusGatewayTimeout, http.StatusRequestTimeout:
@@ -55,7 +54,7 @@ func grpcCode(status int) int {
 	return grpcInternal
 }
 
-// grpcStatus is a failure as the last fields of a call.
+// grpcStatus returns the gRPC trailers for a failure.
 func grpcStatus(f failure) http.Header {
 	return http.Header{
 		"Grpc-Status":  {strconv.Itoa(grpcCode(f.status))},

@@ -214,7 +214,7 @@ func TestCallEnds(t *testing.T) {
 		"3M": 3 * time.Minute, "5n": 5, "0m": 0,
 		"": -1, "S": -1, "12": -1, "1s": -1, "-1S": -1, "123456789S": -1, "99999999H": -1,
 	} {
-		got := callEnds(v, start)
+		got := callDeadline(v, start)
 		if want < 0 && !got.IsZero() || want >= 0 && !got.Equal(start.Add(want)) {
 			t.Errorf("Grpc-Timeout %q ends at %v, want %v after the start", v, got, want)
 		}

@@ -74,7 +74,7 @@ func start(t testing.TB, s *certstest.Store, change func(*Config)) *running {
 		t.Fatal(err)
 	}
 	_, measured := t.(*testing.B)
-	r.lend.Spoils = !measured
+	r.lend.Poison = !measured
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- r.Run(ctx) }()
@@ -100,16 +100,16 @@ func (r *running) rest(t testing.TB) {
 
 func atWork(w socket.Client) bool {
 	switch c := w.(type) {
-	case *client1:
+	case *http1Conn:
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return c.phase != phaseIdle
-	case *client2:
+	case *http2Conn:
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		return c.running > 0
-	case *client3:
-		return atWork(&c.client2)
+	case *http3Conn:
+		return atWork(&c.http2Conn)
 	}
 	return true // the cache reads an answer
 }

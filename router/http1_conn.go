@@ -12,62 +12,60 @@ import (
 	"paas/router/wire"
 )
 
-// client1 is the HTTP/1 connection of a client. One goroutine reads a request, asks a replica
-// and writes the answer, and then does the same for the next one. A second one exists only
-// while a request's body is streamed.
-type client1 struct {
+// http1Conn is a client's HTTP/1 connection. One goroutine reads a request, forwards it and writes the response, in a
+// loop. A second goroutine exists only while a request body is streamed.
+type http1Conn struct {
 	r    *Router
-	conn net.Conn // with its TLS
-	fd   int32    // its socket, or -1
-	sni  string   // that the handshake named, lower-case
-	// secure says that the client speaks TLS; the plain port answers few requests itself.
+	conn net.Conn // including TLS
+	fd   int32    // file descriptor, or -1
+	sni  string   // lower-case server name from the handshake
+	// secure is set on the TLS port. The plain port forwards only a few requests.
 	secure bool
 	peer   peer
 
-	until atomic.Int64 // when the connection is cut whatever it does; 0: never
-	pace  pace
+	until    atomic.Int64 // hard deadline of the connection; 0 means none
+	progress progressTimer
 
 	mu       sync.Mutex
 	phase    phase         // guarded by mu
-	lastCall time.Duration // until when a router that ends waits for a request; guarded by mu
+	lastCall time.Duration // during shutdown, the deadline for another request; guarded by mu
 
-	first [512]byte // an idle connection reads into it, and holds no buffer
-	buf   []byte    // lent while there is something in it
+	first [512]byte // read buffer while idle, when no pooled buffer is held
+	buf   []byte    // pooled; held only while it has data
 	i, n  int       // the unread bytes of buf
 	raw   []byte    // the head of the request
 	head  wire.Head
 	ex    exchange
-	named naming
+	host  hostInfo
 
 	uploading sync.WaitGroup
-	unread    atomic.Bool // more of the request's body is to come
-	halted    atomic.Bool // and is not wanted: nothing more is read from the connection
-	after     []byte      // came behind that body: the beginning of the next request
+	unread    atomic.Bool // part of the request body is still to come
+	halted    atomic.Bool // the rest of the body is unwanted, and reading has stopped
+	after     []byte      // bytes read beyond the body: the start of the next request
 }
 
-// phase tells a router that ends whether it may close a connection.
+// phase determines how a connection is closed during shutdown.
 type phase uint8
 
 const (
-	phaseIdle     phase = iota // waits for a request
-	phaseBusy                  // has one
-	phaseUpgraded              // speaks another protocol
+	phaseIdle     phase = iota // waiting for a request
+	phaseBusy                  // serving a request
+	phaseUpgraded              // switched to another protocol
 )
 
-// naming is the host that the last request on a connection was for: the next one is mostly for
-// the same.
-type naming struct {
+// hostInfo caches the parsed host of a connection's previous request, since the next one usually has the same.
+type hostInfo struct {
 	raw             string // as the client wrote it
 	host, authority string
 	ok              bool
-	forwarded       []byte // lines that say where its requests come from
+	forwarded       []byte // the forwarding headers for this host
 }
 
 // peer is the other end of a connection.
 type peer struct {
 	text    string // its address, without the port
 	addr    netip.Addr
-	trusted bool // it is a proxy whose word counts
+	trusted bool // it is a trusted proxy
 }
 
 func (r *Router) peerOf(c interface{ RemoteAddr() net.Addr }) peer {
@@ -82,40 +80,40 @@ func (r *Router) peerOf(c interface{ RemoteAddr() net.Addr }) peer {
 	return peer{text: addr.String(), addr: addr, trusted: r.config.Trusted.Trusts(addr)}
 }
 
-// serveSecure answers the requests of a connection whose handshake named sni.
+// serveSecure serves a TLS connection whose handshake named sni.
 func (r *Router) serveSecure(c net.Conn, sni string) {
-	r.serve1(&client1{r: r, conn: c, sni: sni, secure: true})
+	r.serveHTTP1(&http1Conn{r: r, conn: c, sni: sni, secure: true})
 }
 
-// servePlain answers the requests of a connection to the plain port.
-func (r *Router) servePlain(c net.Conn) { r.serve1(&client1{r: r, conn: c}) }
+// servePlain serves a connection to the plain port.
+func (r *Router) servePlain(c net.Conn) { r.serveHTTP1(&http1Conn{r: r, conn: c}) }
 
-// serve1 answers requests one after the other. It closes the connection.
-func (r *Router) serve1(s *client1) {
+// serveHTTP1 serves requests sequentially, and then closes the connection.
+func (r *Router) serveHTTP1(s *http1Conn) {
 	c := s.conn
 	s.peer, s.fd = r.peerOf(c), int32(socket.FD(c))
-	s.pace.limits = &r.limits
+	s.progress.limits = &r.limits
 	s.limit(r.limits.Header)
 	s.lastCall = r.clock.Now() + firstRequestTime
 	r.clock.Add(s)
-	s.answerAll()
+	s.serveAll()
 	r.lend.Put(s.buf)
-	_ = c.SetDeadline(time.Now().Add(time.Second)) // for TLS's good-bye
+	_ = c.SetDeadline(time.Now().Add(time.Second)) // for the TLS close_notify
 	r.clock.Remove(s)
 	_ = c.Close()
 }
 
-func (s *client1) answerAll() {
-	defer s.r.survive(s.conn)
+func (s *http1Conn) serveAll() {
+	defer s.r.recoverPanic(s.conn)
 	for wait := s.r.limits.Header; s.next(wait) && s.exchange(); wait = s.r.limits.KeepAlive {
 	}
 }
 
-// limit cuts the connection after d.
-func (s *client1) limit(d time.Duration) { s.until.Store(int64(s.r.clock.Now() + d)) }
+// limit sets the hard deadline to d from now.
+func (s *http1Conn) limit(d time.Duration) { s.until.Store(int64(s.r.clock.Now() + d)) }
 
 // enter moves the connection to another phase.
-func (s *client1) enter(p phase) {
+func (s *http1Conn) enter(p phase) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if p == phaseIdle && s.phase == phaseBusy {
@@ -126,25 +124,25 @@ func (s *client1) enter(p phase) {
 	}
 }
 
-func (s *client1) Check(now time.Duration) int32 {
+func (s *http1Conn) Check(now time.Duration) int32 {
 	if until := s.until.Load(); until != 0 && int64(now) >= until {
 		s.Abort()
 		return -1
 	}
-	if why := s.pace.judge(now); why != notEnded {
-		s.give(why)
+	if why := s.progress.check(now); why != notEnded {
+		s.expire(why)
 		return -1
 	}
-	if s.pace.silent(now) {
+	if s.progress.pollDue(now) {
 		return s.fd
 	}
 	return -1
 }
 
-// give ends the exchange that is under way. There is time left to tell the client why, unless it
-// takes nothing.
-func (s *client1) give(why cause) {
-	if !s.pace.end(why) {
+// expire ends the current exchange after a timeout. It leaves time to send an error page, unless the client has stopped
+// reading.
+func (s *http1Conn) expire(why cause) {
+	if !s.progress.end(why) {
 		return
 	}
 	if why == endedIdle {
@@ -157,16 +155,16 @@ func (s *client1) give(why cause) {
 		return
 	}
 	s.limit(s.r.limits.Header)
-	_ = s.conn.SetReadDeadline(socket.PastDeadline()) // an upload ends
+	_ = s.conn.SetReadDeadline(socket.PastDeadline()) // stops an upload
 }
 
-func (s *client1) Hangup() {
-	if s.pace.end(endedGone) {
+func (s *http1Conn) Hangup() {
+	if s.progress.end(endedGone) {
 		s.Abort()
 	}
 }
 
-func (s *client1) Drain() {
+func (s *http1Conn) Drain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch s.phase {
@@ -177,20 +175,20 @@ func (s *client1) Drain() {
 	}
 }
 
-func (s *client1) Abort() {
-	s.pace.end(endedGone)
+func (s *http1Conn) Abort() {
+	s.progress.end(endedGone)
 	_ = s.conn.SetDeadline(socket.PastDeadline())
 }
 
-// next reads the head of a request, whose first byte has to come within wait.
-func (s *client1) next(wait time.Duration) bool {
+// next reads a request head, whose first byte must arrive within wait.
+func (s *http1Conn) next(wait time.Duration) bool {
 	s.resume()
-	if s.i == s.n && !s.first1(wait) {
+	if s.i == s.n && !s.awaitRequest(wait) {
 		return false
 	}
 	s.limit(s.r.limits.Header)
 	for skipped, seen := false, 0; ; {
-		if !skipped && s.n-s.i >= 2 && string(s.buf[s.i:s.i+2]) == "\r\n" { // one empty line is forgiven (RFC 9112, 2.2)
+		if !skipped && s.n-s.i >= 2 && string(s.buf[s.i:s.i+2]) == "\r\n" { // one empty line is allowed (RFC 9112, 2.2)
 			s.i, skipped, seen = s.i+2, true, 0
 		}
 		if n := wire.HeadEnd(s.buf[s.i:s.n], seen); n > 0 {
@@ -204,7 +202,7 @@ func (s *client1) next(wait time.Duration) bool {
 		}
 		seen = s.n - s.i
 		if s.n == len(s.buf) && !s.grow() {
-			s.head = wire.Head{} // was that of the last request
+			s.head = wire.Head{} // it still holds the previous request
 			return s.refuseHead(failLargeHead)
 		}
 		n, err := s.conn.Read(s.buf[s.n:])
@@ -214,8 +212,8 @@ func (s *client1) next(wait time.Duration) bool {
 	}
 }
 
-// resume goes on with what came behind the last request's body.
-func (s *client1) resume() {
+// resume moves the bytes that followed the previous request body into buf.
+func (s *http1Conn) resume() {
 	if len(s.after) == 0 {
 		return
 	}
@@ -226,8 +224,8 @@ func (s *client1) resume() {
 	s.i, s.n, s.after = 0, copy(s.buf, s.after), nil
 }
 
-// first1 waits for the first byte of a request.
-func (s *client1) first1(wait time.Duration) bool {
+// awaitRequest waits for the first byte of a request.
+func (s *http1Conn) awaitRequest(wait time.Duration) bool {
 	s.r.lend.Put(s.buf)
 	s.buf, s.i, s.n = nil, 0, 0
 	s.limit(wait)
@@ -242,8 +240,8 @@ func (s *client1) first1(wait time.Duration) bool {
 	return true
 }
 
-// refuseHead answers a request that cannot be read. Nothing after it can be, either.
-func (s *client1) refuseHead(f failure) bool {
+// refuseHead rejects a request that cannot be parsed. The connection is unusable afterwards.
+func (s *http1Conn) refuseHead(f failure) bool {
 	s.ex = exchange{}
 	s.unread.Store(true)
 	s.refuse(f)
@@ -251,7 +249,7 @@ func (s *client1) refuseHead(f failure) bool {
 }
 
 // grow makes room for more of a head.
-func (s *client1) grow() bool {
+func (s *http1Conn) grow() bool {
 	if s.i > 0 {
 		s.i, s.n = 0, copy(s.buf, s.buf[s.i:s.n])
 		return true

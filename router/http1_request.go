@@ -17,86 +17,84 @@ import (
 	"paas/router/wire"
 )
 
-// exchange answers the request whose head was read. It reports whether the connection may carry
-// another one.
-func (s *client1) exchange() (more bool) {
+// exchange serves the request whose head was read. It reports whether the connection can be reused.
+func (s *http1Conn) exchange() (more bool) {
 	r, ex := s.r, &s.ex
 	r.counters.requests.Add(1)
 	s.begin()
 	defer s.finish()
 	if h := s.local(); h != nil {
-		w, ok := s.ask(h)
+		w, ok := s.runHandler(h)
 		if !ok {
 			return s.refuse(failBadRequest)
 		}
 		if w.status != 0 {
-			return s.say(w.status, w.fields(), w.body.Bytes())
+			return s.sendOwn(w.status, w.fields(), w.body.Bytes())
 		}
 	}
 	if f, ok := s.admit(); !ok {
 		return s.refuse(f)
 	}
-	s.pace.load.Store(ex.load)
+	s.progress.load.Store(ex.load)
 	out := s.compose(r.lend.Small()[:0])
-	q := request{method: s.head.Method, chunked: s.head.Chunked, client: s, pace: &s.pace}
+	q := request{method: s.head.Method, chunked: s.head.Chunked, client: s, progress: &s.progress}
 	q.out, q.upload, q.repeats = s.body(out)
-	a, err := r.ask(ex, &q)
+	a, err := r.respond(ex, &q)
 	r.lend.Put(q.out)
 	if err != nil {
 		s.stop()
-		f, ok := r.explain(ex, err, s.pace.why())
+		f, ok := r.explain(ex, err, s.progress.endCause())
 		return ok && s.refuse(f)
 	}
 	ex.heard()
-	return s.answer(a)
+	return s.relay(a)
 }
 
-// admit counts the request in with its app, if it is one that the router serves.
-func (s *client1) admit() (failure, bool) {
-	if !s.named.ok {
+// admit validates the host and calls Router.admit.
+func (s *http1Conn) admit() (failure, bool) {
+	if !s.host.ok {
 		return failBadRequest, false
 	}
 	return s.r.admit(&s.ex, string(s.head.Method), s.sni)
 }
 
-// begin finds out whom the request is for and where it comes from.
-func (s *client1) begin() {
-	s.ex = exchange{fields: &s.head, start: time.Now(), protocol: s.protocol(), upgrade: s.head.Switches}
-	s.pace.begin(s.r.clock.Now())
+// begin starts the exchange, and determines the request's host and origin.
+func (s *http1Conn) begin() {
+	s.ex = exchange{fields: &s.head, start: time.Now(), protocol: s.protocol(), upgrade: s.head.Upgrades}
+	s.progress.begin(s.r.clock.Now())
 	s.until.Store(0)
 	s.unread.Store(s.head.Chunked || s.head.Length > 0)
-	if string(s.head.Host) != s.named.raw || s.named.raw == "" {
-		s.named = s.name()
+	if string(s.head.Host) != s.host.raw || s.host.raw == "" {
+		s.host = s.name()
 	}
 	ex := &s.ex
-	ex.host, ex.authority = s.named.host, s.named.authority
-	ex.origin = origin{id: newRequestID(), client: s.peer.text, scheme: "https", port: s.r.publicPort, public: s.named.authority}
+	ex.host, ex.authority = s.host.host, s.host.authority
+	ex.origin = origin{id: newRequestID(), client: s.peer.text, scheme: "https", port: s.r.publicPort, public: s.host.authority}
 	if !s.secure {
 		ex.scheme = "http"
 		_, port, _ := parseHost(ex.authority)
 		ex.port = cmp.Or(port, "80")
 	}
 	if s.peer.trusted {
-		ex.believe(s.r.config.Trusted, s.peer.addr, ex.authority, &s.head)
+		ex.applyProxyHeaders(s.r.config.Trusted, s.peer.addr, ex.authority, &s.head)
 	}
 }
 
-// name reads the host that a request is for. HTTP/1.0 needs no field for it: the handshake names
-// the host then.
-func (s *client1) name() naming {
+// name parses the request's host. HTTP/1.0 may omit the Host header; the TLS server name is used then.
+func (s *http1Conn) name() hostInfo {
 	raw := string(s.head.Host)
 	said := raw
 	if s.head.Host == nil && s.head.Minor == 0 {
 		said = s.sni
 	}
-	named := nameOf(said)
+	named := parseHostInfo(said)
 	named.raw = raw
 	return named
 }
 
-// nameOf reads the host that a client names.
-func nameOf(said string) naming {
-	n := naming{raw: said}
+// parseHostInfo parses the host that a client sent.
+func parseHostInfo(said string) hostInfo {
+	n := hostInfo{raw: said}
 	var port string
 	n.host, port, n.ok = parseHost(said)
 	if n.authority = n.host; port != "" {
@@ -105,16 +103,16 @@ func nameOf(said string) naming {
 	return n
 }
 
-// finish gives back what the exchange holds, and counts it.
-func (s *client1) finish() {
-	s.ex.received = s.pace.uploaded.Load()
-	s.pace.stop()
+// finish releases the resources of the exchange and records its metrics.
+func (s *http1Conn) finish() {
+	s.ex.received = s.progress.uploaded.Load()
+	s.progress.stop()
 	path, _, _ := bytes.Cut(s.head.Target, []byte("?"))
 	s.ex.finish(s.head.Method, path)
 }
 
-// compose writes the head that the replica gets, but for the empty line at its end.
-func (s *client1) compose(out []byte) []byte {
+// compose appends the head for the replica, without the final empty line.
+func (s *http1Conn) compose(out []byte) []byte {
 	h, ex := &s.head, &s.ex
 	out = append(append(append(append(out, h.Method...), ' '), h.Target...), " HTTP/1.1\r\nHost: "...)
 	out = append(append(out, ex.authority...), "\r\n"...)
@@ -122,13 +120,13 @@ func (s *client1) compose(out []byte) []byte {
 	if s.peer.trusted {
 		out = ex.origin.append(out)
 	} else {
-		if s.named.forwarded == nil {
-			s.named.forwarded = ex.origin.append(nil)
+		if s.host.forwarded == nil {
+			s.host.forwarded = ex.origin.append(nil)
 		}
-		out = append(out, s.named.forwarded...)
+		out = append(out, s.host.forwarded...)
 	}
 	out = ex.stamp(out)
-	if h.Switches {
+	if h.Upgrades {
 		out = appendUpgrade(out, h)
 	}
 	switch {
@@ -140,7 +138,7 @@ func (s *client1) compose(out []byte) []byte {
 	return out
 }
 
-// append writes the lines that say where a request comes from.
+// append appends the forwarding headers.
 func (o *origin) append(out []byte) []byte {
 	quoted := o.client
 	if strings.Contains(quoted, ":") {
@@ -162,9 +160,9 @@ func appendUpgrade(out []byte, h *wire.Head) []byte {
 	return out
 }
 
-// body ends the head, and appends a body that is here already and small. A longer one has to be
-// uploaded. Only requests without one are repeated.
-func (s *client1) body(out []byte) (whole []byte, upload func(body), repeats bool) {
+// body terminates the head, and appends the body if it is small and already buffered. Otherwise it returns a function
+// that streams the body. Only requests without a body may be retried.
+func (s *http1Conn) body(out []byte) (whole []byte, upload func(body), repeats bool) {
 	h := &s.head
 	out = append(out, "\r\n"...)
 	if !s.unread.Load() {
@@ -173,24 +171,24 @@ func (s *client1) body(out []byte) (whole []byte, upload func(body), repeats boo
 	if have := int64(s.n - s.i); !h.Chunked && have >= h.Length && len(out)+int(h.Length) <= cap(out) {
 		out = append(out, s.buf[s.i:s.i+int(h.Length)]...)
 		s.i += int(h.Length)
-		s.pace.uploaded.Store(h.Length)
+		s.progress.uploaded.Store(h.Length)
 		s.unread.Store(false)
 		return out, nil, false
 	}
-	s.pace.uploading.Store(true)
+	s.progress.uploading.Store(true)
 	return out, func(to body) { s.uploading.Go(func() { s.upload(to) }) }, false
 }
 
 // upload streams the rest of a request's body.
-func (s *client1) upload(to body) {
-	defer s.r.survive(s.conn)
+func (s *http1Conn) upload(to body) {
+	defer s.r.recoverPanic(s.conn)
 	b := s.r.lend.Big()
 	defer s.r.lend.Put(b)
 	n := copy(b, s.buf[s.i:s.n])
 	s.i = s.n
 	left, chunks := s.head.Length, wire.Chunks{}
 	for {
-		used, done, err := s.pass(to, b[:n], &left, &chunks)
+		used, done, err := s.forwardBody(to, b[:n], &left, &chunks)
 		if err != nil {
 			return
 		}
@@ -199,14 +197,14 @@ func (s *client1) upload(to body) {
 			s.after = bytes.Clone(b[:n])
 			return
 		}
-		s.pace.reading.Store(true)
+		s.progress.reading.Store(true)
 		k, err := s.conn.Read(b[n:])
-		s.pace.reading.Store(false)
+		s.progress.reading.Store(false)
 		n += k
-		s.pace.uploaded.Add(int64(k))
-		s.pace.moved.Store(int64(s.r.clock.Now()))
+		s.progress.uploaded.Add(int64(k))
+		s.progress.lastActivity.Store(int64(s.r.clock.Now()))
 		if err != nil {
-			if !s.halted.Load() && s.pace.why() == notEnded { // the client is gone, and the replica waits for the rest
+			if !s.halted.Load() && s.progress.endCause() == notEnded { // the client is gone, and the replica would wait for the rest
 				s.Hangup()
 			}
 			return
@@ -214,12 +212,12 @@ func (s *client1) upload(to body) {
 	}
 }
 
-// pass sends on what there is of a body in p.
-func (s *client1) pass(to body, p []byte, left *int64, chunks *wire.Chunks) (used int, done bool, err error) {
+// forwardBody forwards the part of the request body that is in p.
+func (s *http1Conn) forwardBody(to body, p []byte, left *int64, chunks *wire.Chunks) (used int, done bool, err error) {
 	if !s.head.Chunked {
 		used = int(min(*left, int64(len(p))))
 		if *left -= int64(used); *left == 0 {
-			s.uploaded() // before the replica can answer to the last byte
+			s.uploaded() // before the replica can respond to the last byte
 		}
 		if used > 0 {
 			_, err = to.Write(p[:used])
@@ -233,7 +231,7 @@ func (s *client1) pass(to body, p []byte, left *int64, chunks *wire.Chunks) (use
 		data, n, last, err := chunks.Next(p[used:])
 		if err != nil {
 			s.r.counters.ambiguous.Add(1)
-			s.pace.end(endedUnclear)
+			s.progress.end(endedUnclear)
 			return used, false, err
 		}
 		used += n
@@ -253,14 +251,14 @@ func (s *client1) pass(to body, p []byte, left *int64, chunks *wire.Chunks) (use
 	return used, false, nil
 }
 
-// uploaded notes that the request is complete.
-func (s *client1) uploaded() {
+// uploaded records that the request is complete.
+func (s *http1Conn) uploaded() {
 	s.unread.Store(false)
-	s.pace.complete(s.r.clock.Now())
+	s.progress.complete(s.r.clock.Now())
 }
 
-// stop ends an upload that hangs, and waits for it.
-func (s *client1) stop() {
+// stop interrupts an unfinished upload and waits for its goroutine.
+func (s *http1Conn) stop() {
 	if s.unread.Load() {
 		s.halted.Store(true)
 		_ = s.conn.SetReadDeadline(socket.PastDeadline())
@@ -268,8 +266,8 @@ func (s *client1) stop() {
 	s.uploading.Wait()
 }
 
-// linger throws away what the client still sends, for a moment and up to most bytes: closing with
-// unread bytes resets the connection, and the answer is lost with it.
+// linger discards up to most bytes from the client for a short time. Closing with unread bytes would reset the
+// connection and could destroy the response.
 func linger(c net.Conn, most int64) {
 	if half, ok := c.(interface{ CloseWrite() error }); ok {
 		_ = half.CloseWrite()
@@ -281,23 +279,23 @@ func linger(c net.Conn, most int64) {
 	_, _ = io.CopyN(io.Discard, c, most)
 }
 
-// refuse answers with a failure. It reports whether the connection may carry another request.
-func (s *client1) refuse(f failure) bool {
+// refuse sends an error page. It reports whether the connection can be reused.
+func (s *http1Conn) refuse(f failure) bool {
 	if s.ex.id == "" {
 		s.ex.id = newRequestID()
 	}
 	if f.to != "" {
-		return s.say(f.status, f.moved(string(s.head.Target)), nil)
+		return s.sendOwn(f.status, f.redirectFields(string(s.head.Target)), nil)
 	}
 	s.ex.failed = f.code
 	fields, body := f.answer(string(s.head.Get("accept")), s.ex.id)
-	return s.say(f.status, fields, body)
+	return s.sendOwn(f.status, fields, body)
 }
 
-// say sends an answer of the router itself. It reports whether the connection may carry another request.
-func (s *client1) say(status int, fields [][2]string, body []byte) bool {
+// sendOwn sends a response that the router generated. It reports whether the connection can be reused.
+func (s *http1Conn) sendOwn(status int, fields [][2]string, body []byte) bool {
 	s.ex.status = status
-	keep := status != http.StatusBadRequest && !s.unread.Load() && !s.halted.Load() && s.pace.why() == notEnded && s.keeps()
+	keep := status != http.StatusBadRequest && !s.unread.Load() && !s.halted.Load() && s.progress.endCause() == notEnded && s.keepAlive()
 	out := append(strconv.AppendInt([]byte("HTTP/1.1 "), int64(status), 10), ' ')
 	out = append(append(out, http.StatusText(status)...), "\r\n"...)
 	for _, field := range fields {
@@ -319,8 +317,8 @@ func (s *client1) say(status int, fields [][2]string, body []byte) bool {
 	return keep
 }
 
-// newRequestID makes 32 hexadecimal digits. They name a request in logs and error pages and
-// guard nothing, so they need not come from crypto/rand.
+// newRequestID returns 32 hex digits. IDs appear in logs and error pages and protect nothing, so crypto/rand is not
+// needed.
 func newRequestID() string {
 	const digits = "0123456789abcdef"
 	var id [32]byte

@@ -9,8 +9,8 @@ import (
 	"paas/router/wire"
 )
 
-// answer copies a reply to the client. It reports whether the connection may carry another request.
-func (s *client1) answer(a reply) bool {
+// relay copies a reply to the client. It reports whether the connection can be reused.
+func (s *http1Conn) relay(a reply) bool {
 	for {
 		h := a.Head()
 		if h.Status == http.StatusSwitchingProtocols {
@@ -19,63 +19,63 @@ func (s *client1) answer(a reply) bool {
 		if h.Status >= 200 {
 			break
 		}
-		s.early(h)
+		s.sendInterim(h)
 		if a.ReadHead(s.head.Method) != nil {
 			return s.broken(a)
 		}
 	}
 	s.ex.status = a.Head().Status
-	s.pace.answered()
+	s.progress.responseStarted()
 	sent := a
 	if s.head.Minor == 1 { // HTTP/1.0 needs the length
-		sent = s.r.packers.pack(a, s.head.Get("accept-encoding"), s.head.Method)
+		sent = s.r.compressors.compress(a, s.head.Get("accept-encoding"), s.head.Method)
 	}
-	out, chunked, keep := s.answerHead(s.r.lend.Small()[:0], sent.Head())
+	out, chunked, keep := s.appendHead(s.r.lend.Small()[:0], sent.Head())
 	out, whole := s.copy(sent, out, chunked)
 	s.r.lend.Put(out)
-	release(sent)
+	releaseCompressor(sent)
 	return s.end(a, whole) && keep
 }
 
-// early sends an answer with a status of 1xx.
-func (s *client1) early(h *wire.Head) {
-	if s.head.Minor == 0 || h.Status == http.StatusSwitchingProtocols { // HTTP/1.0 knows none
+// sendInterim sends a 1xx response.
+func (s *http1Conn) sendInterim(h *wire.Head) {
+	if s.head.Minor == 0 || h.Status == http.StatusSwitchingProtocols { // HTTP/1.0 has no 1xx responses
 		return
 	}
 	out := append(append([]byte("HTTP/1.1 "), h.Line...), "\r\n"...)
-	_, _ = s.write(append(h.AppendAnswer(out), "\r\n"...)) // a connection that is dead fails the next write, too
+	_, _ = s.write(append(h.AppendResponse(out), "\r\n"...)) // on a dead connection the next write fails too
 }
 
-// keeps reports whether client and router let the connection go on after this request.
-func (s *client1) keeps() bool {
-	return s.head.KeepAlive() && !s.head.Switches && !s.r.clock.Draining()
+// keepAlive reports whether both the client and the router want to keep the connection after this request.
+func (s *http1Conn) keepAlive() bool {
+	return s.head.KeepAlive() && !s.head.Upgrades && !s.r.clock.Draining()
 }
 
-// answerHead writes the head that the client gets.
-func (s *client1) answerHead(out []byte, h *wire.Head) (head []byte, chunked, keep bool) {
-	s.r.keepNear(&s.ex, h)
+// appendHead appends the response head for the client.
+func (s *http1Conn) appendHead(out []byte, h *wire.Head) (head []byte, chunked, keep bool) {
+	s.r.fixLoopbackHeaders(&s.ex, h)
 	out = append(append(append(out, "HTTP/1.1 "...), h.Line...), "\r\n"...)
-	out = h.AppendAnswer(out)
+	out = h.AppendResponse(out)
 	if !h.Dated { // RFC 9110, 6.6.1
 		out = append(append(append(out, "Date: "...), s.r.clock.Date()...), "\r\n"...)
 	}
-	out = s.stick(out, h)
-	keep = s.keeps() && !s.unread.Load() // after an answer to half a request it is unclear where the next one begins
+	out = s.appendAffinity(out, h)
+	keep = s.keepAlive() && !s.unread.Load() // with the body unread, the start of the next request is unknown
 	if upstream.HasBody(h.Status, s.head.Method) && (h.Chunked || h.Length < 0) {
 		if chunked = s.head.Minor == 1; chunked {
 			out = append(out, "Transfer-Encoding: chunked\r\n"...)
 		} else {
-			keep = false // only the connection's end ends the body
+			keep = false // closing the connection ends the body
 		}
-	} else if h.Length == 0 && upstream.HasBody(h.Status, s.head.Method) && h.Get("content-length") == nil { // HTTP/2 needs none
+	} else if h.Length == 0 && upstream.HasBody(h.Status, s.head.Method) && h.Get("content-length") == nil { // HTTP/2 responses may omit it
 		out = append(out, "Content-Length: 0\r\n"...)
 	}
 	return append(s.appendConnection(out, keep), "\r\n"...), chunked, keep
 }
 
-// appendConnection says whether the connection goes on, if the client does not expect it.
-func (s *client1) appendConnection(out []byte, keep bool) []byte {
-	out = s.offer3(out)
+// appendConnection appends Alt-Svc, and a Connection header unless the protocol's default applies.
+func (s *http1Conn) appendConnection(out []byte, keep bool) []byte {
+	out = s.appendAltSvc(out)
 	switch {
 	case !keep:
 		return append(out, "Connection: close\r\n"...)
@@ -85,17 +85,17 @@ func (s *client1) appendConnection(out []byte, keep bool) []byte {
 	return out
 }
 
-// copy sends out and the body after it. What is here already goes out in one write, and nothing
-// waits for more. It returns out for another use, and whether all was sent.
-func (s *client1) copy(a reply, out []byte, chunked bool) (spare []byte, whole bool) {
+// copy sends out, followed by the body. Buffered data goes out in one write, without waiting for more. It returns out
+// for reuse, and whether everything was sent.
+func (s *http1Conn) copy(a reply, out []byte, chunked bool) (spare []byte, whole bool) {
 	for done, wait := false, false; !done; {
 		var data []byte
 		var err error
 		if data, done, err = a.Part(wait); err != nil {
-			_, _ = s.write(out) // what came, and then an end that no client takes for the real one
+			_, _ = s.write(out) // then the connection is closed without a valid end
 			return out, false
 		}
-		s.pace.moved.Store(int64(s.r.clock.Now()))
+		s.progress.lastActivity.Store(int64(s.r.clock.Now()))
 		s.ex.sent += int64(len(data))
 		if chunked {
 			if len(data) > 0 {
@@ -122,30 +122,30 @@ func (s *client1) copy(a reply, out []byte, chunked bool) (spare []byte, whole b
 			out = out[:0]
 		}
 		if err != nil {
-			s.pace.end(endedGone)
+			s.progress.end(endedGone)
 			return out, false
 		}
 	}
 	return out, true
 }
 
-// write sends to the client, who may take Limits.Idle for it.
-func (s *client1) write(p []byte) (int, error) {
-	s.pace.writing.Store(max(1, int64(s.r.clock.Now())))
+// write sends p to the client, within Limits.Idle.
+func (s *http1Conn) write(p []byte) (int, error) {
+	s.progress.writing.Store(max(1, int64(s.r.clock.Now())))
 	n, err := s.conn.Write(p)
-	s.pace.writing.Store(0)
-	s.pace.moved.Store(int64(s.r.clock.Now()))
+	s.progress.writing.Store(0)
+	s.progress.lastActivity.Store(int64(s.r.clock.Now()))
 	return n, err
 }
 
-// end gives the replica's connection back, if it is as good as before.
-func (s *client1) end(a reply, whole bool) bool {
+// end releases the replica's connection, which is reused if the exchange ended cleanly.
+func (s *http1Conn) end(a reply, whole bool) bool {
 	unread := s.unread.Load()
 	if unread {
 		a.Interrupt() // the upload may wait for the replica
 	}
 	s.stop()
-	alone := s.pace.off() // not before: the replica may never take the last bytes
+	alone := s.progress.stopWaiting() // not earlier: the replica may never read the last bytes
 	a.Done(whole && alone && !unread)
 	if !whole || !alone {
 		return false
@@ -157,31 +157,31 @@ func (s *client1) end(a reply, whole bool) bool {
 	return true
 }
 
-// broken ends an exchange whose answer never came whole.
-func (s *client1) broken(a reply) bool {
+// broken ends an exchange that got no valid response.
+func (s *http1Conn) broken(a reply) bool {
 	s.end(a, false)
-	f, ok := s.r.explain(&s.ex, errCutShort, s.pace.why())
+	f, ok := s.r.explain(&s.ex, errCutShort, s.progress.endCause())
 	return ok && s.refuse(f)
 }
 
-// tunnel joins client and replica, which have agreed on another protocol, until either ends.
-func (s *client1) tunnel(a reply) bool {
+// tunnel copies bytes both ways after a protocol upgrade, until either side closes.
+func (s *http1Conn) tunnel(a reply) bool {
 	c, ok := a.(*upstream.Conn)
 	h := a.Head()
-	if !ok || s.unread.Load() || !s.head.Switches || !h.Switches || !bytes.EqualFold(h.Get("upgrade"), s.head.Get("upgrade")) {
+	if !ok || s.unread.Load() || !s.head.Upgrades || !h.Upgrades || !bytes.EqualFold(h.Get("upgrade"), s.head.Get("upgrade")) {
 		return s.broken(a)
 	}
 	s.uploading.Wait()
 	s.resume()
 	s.ex.status = h.Status
 	out := append(append([]byte("HTTP/1.1 "), h.Line...), "\r\n"...)
-	out = append(appendUpgrade(h.AppendAnswer(out), h), "\r\n"...)
+	out = append(appendUpgrade(h.AppendResponse(out), h), "\r\n"...)
 	out = append(out, c.TakeBuffered()...)
 	_, err := s.write(out)
 	if s.enter(phaseUpgraded); err != nil || s.r.clock.Draining() {
 		return s.end(a, false)
 	}
-	s.pace.stop() // it may be silent
+	s.progress.stop() // upgraded connections have no idle timeout
 	s.uploading.Go(func() {
 		if _, err := c.NetConn().Write(s.buf[s.i:s.n]); err == nil {
 			s.r.join(c.NetConn(), s.conn)

@@ -239,8 +239,8 @@ func TestMessagesWithoutABodySaySo(t *testing.T) {
 			break
 		}
 	}
-	s := &client1{r: r.Router, head: wire.Head{Method: []byte("GET"), Minor: 1}}
-	if head, _, keep := s.answerHead(nil, headOf(200, nil, 0)); !keep || !strings.Contains(string(head), "\r\nContent-Length: 0\r\n") {
+	s := &http1Conn{r: r.Router, head: wire.Head{Method: []byte("GET"), Minor: 1}}
+	if head, _, keep := s.appendHead(nil, headOf(200, nil, 0)); !keep || !strings.Contains(string(head), "\r\nContent-Length: 0\r\n") {
 		t.Errorf("an empty answer over HTTP/2 becomes %q", head)
 	}
 }

@@ -20,62 +20,62 @@ import (
 
 const (
 	maxStreams   = 250
-	streamWindow = 512 << 10 // of a request's body: 5 MB/s over a path of 100 ms
-	clientWindow = 1 << 20   // of all bodies of a connection: what it may hold in memory
-	maxBlock     = 32 << 10  // of a head, decoded
-	maxUnsent    = 64 << 10  // answers that wait for the client, per connection
+	streamWindow = 512 << 10 // per request body: 5 MB/s at a round trip of 100 ms
+	clientWindow = 1 << 20   // for all bodies of a connection; bounds its memory
+	maxBlock     = 32 << 10  // decoded size of a header block
+	maxUnsent    = 64 << 10  // unsent response bytes per connection
 	maxFrame     = 16 << 10
-	// pingAfter is the silence after which the router pings a client with requests under way. A
-	// client that does not answer for Limits.Idle is gone.
+	// pingAfter is how long a client with requests in flight may be silent before it is pinged. If it stays silent for
+	// Limits.Idle more, the connection is closed.
 	pingAfter = 15 * time.Second
 )
 
-// client2 is the HTTP/2 connection of a client. One goroutine reads frames, and one for each stream
-// asks a replica. Streams put their frames into out; the first one writes, and takes along what the
-// others have put there meanwhile.
-type client2 struct {
-	r     *Router
-	conn  net.Conn // with its TLS; nil over HTTP/3
-	sni   string
-	peer  peer
-	named naming // of the reader
+// http2Conn is a client's HTTP/2 connection. One goroutine reads frames, and each stream has a goroutine that forwards
+// its request. Streams append their frames to out; the first one writes, including the frames that others add
+// meanwhile.
+type http2Conn struct {
+	r    *Router
+	conn net.Conn // including TLS; nil for HTTP/3
+	sni  string
+	peer peer
+	host hostInfo // used only by the reader
 
-	lastCall time.Duration // until when a router that ends waits for the first request
+	lastCall time.Duration // during shutdown, the deadline for the first request
 
-	until   atomic.Int64 // when the connection is cut unless a request is under way; 0: never
-	heard   atomic.Int64 // when the last frame came
-	writing atomic.Int64 // when the write that is under way began; 0: none is
-	pinged  atomic.Bool  // since heard
+	until     atomic.Int64 // deadline of the connection while it has no requests; 0 means none
+	lastFrame atomic.Int64 // when the last frame came
+	writing   atomic.Int64 // when the current write began, or 0
+	pinged    atomic.Bool  // a ping was sent after the last frame
 
-	fr  *http2.Framer
-	dec *hpack.Decoder
-	now heading // the head that is being decoded
+	fr      *http2.Framer
+	dec     *hpack.Decoder
+	decoder headerDecoder // the head that is being decoded
 
-	mu         sync.Mutex
-	room       sync.Cond // a window grew, or out became shorter
-	out        []byte    // frames
-	flushing   bool
-	queued     bool // a goroutine is about to flush
-	dead       error
-	spoke      bool // a head was sent
-	leaving    bool // no stream after last is served
-	streams    map[uint32]*stream
-	newest     *stream // the last of those that have not begun to run; nil if all have
-	last       uint32  // the highest stream that the client has begun
-	unanswered int     // streams whose answer is not complete: resets make no room for more
-	running    int     // streams with a goroutine, which outlives the answer for a moment
-	resets     int     // of streams before an answer began, of the last second or so
-	window     int64   // what the client takes
-	initial    int64   // what it takes of a new stream
-	frame      int     // what it takes in one frame
-	taken      int64   // of clientWindow, not yet given back
-	early      [maxStreams]uint32
-	earlyAt    int // early has the streams that ended here first: more of them may be on the way
+	mu          sync.Mutex
+	room        sync.Cond // signaled when a window grows or out shrinks
+	out         []byte    // frames
+	flushing    bool
+	queued      bool // a goroutine is about to flush
+	dead        error
+	sentHeaders bool // a header block has been sent
+	draining    bool // no stream after last is served
+	streams     map[uint32]*stream
+	newest      *stream // tail of the list of streams that have not started, or nil
+	last        uint32  // the highest stream ID that the client has opened
+	unanswered  int     // streams with an incomplete response; a reset does not free a slot
+	running     int     // streams with a goroutine, which briefly outlives the response
+	resets      int     // streams reset before their response, decaying within about a second
+	window      int64   // the client's connection window
+	initial     int64   // the client's initial stream window
+	frame       int     // the client's maximum frame size
+	taken       int64   // bytes of clientWindow in use
+	early       [maxStreams]uint32
+	earlyAt     int // next index in early, a ring of streams that the router ended first
 }
 
-// serve2 answers the requests of a connection. It closes the connection.
-func (r *Router) serve2(c *tls.Conn, sni string) {
-	s := &client2{r: r, conn: c, sni: sni, peer: r.peerOf(c), streams: map[uint32]*stream{}, window: 65535, initial: 65535, frame: maxFrame}
+// serveHTTP2 serves a connection, and then closes it.
+func (r *Router) serveHTTP2(c *tls.Conn, sni string) {
+	s := &http2Conn{r: r, conn: c, sni: sni, peer: r.peerOf(c), streams: map[uint32]*stream{}, window: 65535, initial: 65535, frame: maxFrame}
 	s.room.L = &s.mu
 	s.out = wire.AppendSettings(s.out, [2]uint32{uint32(http2.SettingMaxConcurrentStreams), maxStreams},
 		[2]uint32{uint32(http2.SettingInitialWindowSize), streamWindow}, [2]uint32{uint32(http2.SettingMaxHeaderListSize), maxBlock},
@@ -84,17 +84,17 @@ func (r *Router) serve2(c *tls.Conn, sni string) {
 	s.until.Store(int64(r.clock.Now() + r.limits.Header))
 	s.lastCall = r.clock.Now() + firstRequestTime
 	r.clock.Add(s)
-	if s.end(s.takeAll()) {
+	if s.end(s.serveFrames()) {
 		linger(c, 4*maxFrame)
 	}
-	_ = c.SetDeadline(time.Now().Add(time.Second)) // for TLS's good-bye
+	_ = c.SetDeadline(time.Now().Add(time.Second)) // for the TLS close_notify
 	r.clock.Remove(s)
 	_ = c.Close()
 }
 
-// takeAll takes what the client sends until the connection ends.
-func (s *client2) takeAll() error {
-	defer s.r.survive(s.conn)
+// serveFrames handles the client's frames until the connection ends.
+func (s *http2Conn) serveFrames() error {
+	defer s.r.recoverPanic(s.conn)
 	if err := s.greet(); err != nil {
 		return err
 	}
@@ -102,8 +102,8 @@ func (s *client2) takeAll() error {
 }
 
 // greet exchanges the prefaces (RFC 9113, 3.4).
-func (s *client2) greet() error {
-	s.dec = hpack.NewDecoder(4096, func(f hpack.HeaderField) { s.now.field(f) })
+func (s *http2Conn) greet() error {
+	s.dec = hpack.NewDecoder(4096, func(f hpack.HeaderField) { s.decoder.field(f) })
 	s.dec.SetMaxStringLength(maxBlock)
 	in := bufio.NewReaderSize(s.conn, 4096)
 	var preface [len(http2.ClientPreface)]byte
@@ -122,9 +122,9 @@ func (s *client2) greet() error {
 	return nil
 }
 
-// end tells the client why the connection ends, and waits for its streams. It reports whether the
-// client has to read that, and may still send.
-func (s *client2) end(err error) (told bool) {
+// end sends GOAWAY after an error and waits for the streams. It reports whether the client must still read a GOAWAY,
+// and may still be sending.
+func (s *http2Conn) end(err error) (told bool) {
 	var broken http2.ConnectionError
 	code := http2.ErrCodeNo
 	if errors.As(err, &broken) {
@@ -137,7 +137,7 @@ func (s *client2) end(err error) (told bool) {
 	if s.dead == nil && code != http2.ErrCodeNo {
 		_ = s.conn.SetWriteDeadline(time.Now().Add(time.Second))
 		s.out = wire.AppendGoAway(s.out, s.last, uint32(code))
-		for s.flushing { // by a goroutine that would stop at dead
+		for s.flushing { // the flushing goroutine would stop once dead is set
 			s.room.Wait()
 		}
 		s.flush()
@@ -150,10 +150,10 @@ func (s *client2) end(err error) (told bool) {
 	for s.running > 0 {
 		s.room.Wait()
 	}
-	return code != http2.ErrCodeNo || s.leaving
+	return code != http2.ErrCodeNo || s.draining
 }
 
-func (s *client2) Check(now time.Duration) int32 {
+func (s *http2Conn) Check(now time.Duration) int32 {
 	idle := int64(s.r.limits.Idle)
 	if at := s.writing.Load(); at != 0 && int64(now)-at > idle {
 		s.r.counters.slowClients.Add(1)
@@ -164,48 +164,48 @@ func (s *client2) Check(now time.Duration) int32 {
 	running := s.running
 	s.resets -= (s.resets + 7) / 8
 	for _, st := range s.streams {
-		if why := st.pace.judge(now); why != notEnded {
-			st.give(why)
+		if why := st.progress.check(now); why != notEnded {
+			st.expire(why)
 		}
 	}
 	s.mu.Unlock()
 	if s.r.clock.Draining() {
 		s.Drain()
 	}
-	silent := int64(now) - s.heard.Load()
+	silent := int64(now) - s.lastFrame.Load()
 	switch until := s.until.Load(); {
 	case running == 0 && until != 0 && int64(now) >= until:
-		s.leaveAll()
+		s.goAway()
 	case running > 0 && silent > int64(pingAfter)+idle:
 		s.Abort()
 	case running > 0 && silent > int64(pingAfter) && !s.pinged.Swap(true):
-		s.say(append(wire.AppendFrame(nil, wire.FramePing, 0, 0, 8), "paas\x00\x00\x00\x00"...))
+		s.sendFrames(append(wire.AppendFrame(nil, wire.FramePing, 0, 0, 8), "paas\x00\x00\x00\x00"...))
 	}
-	return -1 // the reader hears of it when the client leaves
+	return -1 // the reader notices a disconnect
 }
 
-func (s *client2) Hangup() {}
+func (s *http2Conn) Hangup() {}
 
-// Drain lets a new connection make its first request: not all clients repeat that one if it is refused.
-func (s *client2) Drain() {
+// Drain lets a new connection make its first request, because some clients do not retry that one.
+func (s *http2Conn) Drain() {
 	s.mu.Lock()
 	fresh := s.last == 0 && s.r.clock.Now() < s.lastCall
 	s.mu.Unlock()
 	if !fresh {
-		s.leaveAll()
+		s.goAway()
 	}
 }
 
-func (s *client2) Abort() { _ = s.conn.SetDeadline(socket.PastDeadline()) }
+func (s *http2Conn) Abort() { _ = s.conn.SetDeadline(socket.PastDeadline()) }
 
-// leaveAll lets the connection end when its streams have. Clients ask elsewhere for what comes later.
-func (s *client2) leaveAll() {
+// goAway sends GOAWAY and closes the connection after its streams have ended. Clients send later requests elsewhere.
+func (s *http2Conn) goAway() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.leaving || s.dead != nil {
+	if s.draining || s.dead != nil {
 		return
 	}
-	s.leaving = true
+	s.draining = true
 	for _, st := range s.streams {
 		if st.tunnelled {
 			st.cancel()
@@ -215,36 +215,36 @@ func (s *client2) leaveAll() {
 	s.flushSoon()
 }
 
-// left ends the reader when nothing more is to come, and all is written: the last answer may wait for
-// another goroutine's write, which calls left afterwards. The caller holds mu.
-func (s *client2) left() {
-	if s.leaving && s.running == 0 && !s.flushing && len(s.out) == 0 && s.conn != nil {
+// closeIfDrained stops the reader once the last stream has ended and everything is written. If the last response waits
+// for another goroutine's write, that goroutine calls it afterwards. The caller holds mu.
+func (s *http2Conn) closeIfDrained() {
+	if s.draining && s.running == 0 && !s.flushing && len(s.out) == 0 && s.conn != nil {
 		_ = s.conn.SetReadDeadline(socket.PastDeadline())
 	}
 }
 
-// say sends frames.
-func (s *client2) say(frames []byte) {
+// sendFrames queues frames for sending.
+func (s *http2Conn) sendFrames(frames []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.out = append(s.out, frames...)
 	s.flushSoon()
 }
 
-// read takes frames until the connection ends.
-func (s *client2) read() error {
+// read handles frames until the connection ends.
+func (s *http2Conn) read() error {
 	for {
 		s.until.Store(int64(s.r.clock.Now() + s.r.limits.KeepAlive))
 		f, err := s.fr.ReadFrame()
-		s.heard.Store(int64(s.r.clock.Now()))
+		s.lastFrame.Store(int64(s.r.clock.Now()))
 		s.pinged.Store(false)
 		switch {
 		case s.flooded():
 			return http2.ConnectionError(http2.ErrCodeEnhanceYourCalm)
 		case err == nil:
-			err = s.take(f)
+			err = s.handleFrame(f)
 		default:
-			err = s.excuse(err)
+			err = s.resetOnStreamError(err)
 		}
 		if err != nil {
 			return err
@@ -252,8 +252,8 @@ func (s *client2) read() error {
 	}
 }
 
-// excuse resets the stream that err is about. It returns err if that is about the whole connection.
-func (s *client2) excuse(err error) error {
+// resetOnStreamError resets the affected stream if err is a stream error, and otherwise returns err.
+func (s *http2Conn) resetOnStreamError(err error) error {
 	var wrong http2.StreamError
 	if !errors.As(err, &wrong) {
 		return err
@@ -262,30 +262,30 @@ func (s *client2) excuse(err error) error {
 	return nil
 }
 
-// flooded reports whether the client asks for answers and does not read them, or makes one stream
-// after the other end before there is an answer.
-func (s *client2) flooded() bool {
+// flooded reports whether the client provokes frames that it does not read, or rapidly resets streams before their
+// response.
+func (s *http2Conn) flooded() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.out) > 4*maxUnsent || s.resets > 2*maxStreams
 }
 
-func (s *client2) take(f http2.Frame) error {
+func (s *http2Conn) handleFrame(f http2.Frame) error {
 	switch f := f.(type) {
 	case *http2.HeadersFrame:
-		return s.takeHead(f)
+		return s.handleHeaders(f)
 	case *http2.DataFrame:
-		return s.takeData(f)
+		return s.handleData(f)
 	case *http2.WindowUpdateFrame:
-		return s.takeWindow(f.StreamID, int64(f.Increment))
+		return s.handleWindowUpdate(f.StreamID, int64(f.Increment))
 	case *http2.SettingsFrame:
-		return s.takeSettings(f)
+		return s.handleSettings(f)
 	case *http2.PingFrame:
 		if !f.IsAck() {
-			s.say(append(wire.AppendFrame(nil, wire.FramePing, wire.FlagAck, 0, 8), f.Data[:]...))
+			s.sendFrames(append(wire.AppendFrame(nil, wire.FramePing, wire.FlagAck, 0, 8), f.Data[:]...))
 		}
 	case *http2.RSTStreamFrame:
-		return s.takeReset(f.StreamID)
+		return s.handleReset(f.StreamID)
 	case *http2.PriorityFrame:
 		if f.StreamDep == f.StreamID {
 			s.reset(f.StreamID, http2.ErrCodeProtocol)
@@ -296,7 +296,7 @@ func (s *client2) take(f http2.Frame) error {
 	return nil
 }
 
-func (s *client2) takeReset(id uint32) error {
+func (s *http2Conn) handleReset(id uint32) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if id > s.last {
@@ -311,7 +311,7 @@ func (s *client2) takeReset(id uint32) error {
 	return nil
 }
 
-func (s *client2) takeSettings(f *http2.SettingsFrame) error {
+func (s *http2Conn) handleSettings(f *http2.SettingsFrame) error {
 	if f.IsAck() {
 		return nil
 	}
@@ -340,12 +340,12 @@ func (s *client2) takeSettings(f *http2.SettingsFrame) error {
 	return err
 }
 
-// reset ends a stream that breaks the rules.
-func (s *client2) reset(id uint32, code http2.ErrCode) {
+// reset ends a stream with an error code.
+func (s *http2Conn) reset(id uint32, code http2.ErrCode) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if st := s.streams[id]; st != nil {
-		if st.gone { // no reset answers another: RFC 9113, 5.4.2
+		if st.gone { // never respond to a reset with a reset: RFC 9113, 5.4.2
 			return
 		}
 		st.cancel()
@@ -353,19 +353,19 @@ func (s *client2) reset(id uint32, code http2.ErrCode) {
 	s.resetLocked(id, code)
 }
 
-func (s *client2) resetLocked(id uint32, code http2.ErrCode) {
-	if s.conn == nil { // quic-go does it
+func (s *http2Conn) resetLocked(id uint32, code http2.ErrCode) {
+	if s.conn == nil { // quic-go resets HTTP/3 streams
 		return
 	}
 	s.out = wire.AppendNumber(s.out, wire.FrameReset, id, uint32(code))
 	s.flushSoon()
 }
 
-// forgive remembers a stream that ended here before the client had sent all of it. The caller holds mu.
-func (s *client2) forgive(id uint32) {
+// markEndedEarly remembers a stream that the router ended before the client had finished sending. The caller holds mu.
+func (s *http2Conn) markEndedEarly(id uint32) {
 	s.early[s.earlyAt] = id
 	s.earlyAt = (s.earlyAt + 1) % len(s.early)
 }
 
-// forgiven reports whether more of a stream may come although it is over.
-func (s *client2) forgiven(id uint32) bool { return slices.Contains(s.early[:], id) }
+// endedEarly reports whether frames may still arrive for a closed stream.
+func (s *http2Conn) endedEarly(id uint32) bool { return slices.Contains(s.early[:], id) }

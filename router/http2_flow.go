@@ -10,19 +10,19 @@ import (
 	"paas/router/wire"
 )
 
-// noTable is the update of HPACK that makes the dynamic table as small as it can be.
+// noTable is the HPACK instruction that sets the size of the dynamic table to 0.
 const noTable = 0x20
 
-// frameHead is the length of the head of a frame, in bytes.
+// frameHead is the length of a frame header, in bytes.
 const frameHead = 9
 
-// maxGathered is the size, in bytes, from which on frames do not wait for more.
+// maxGathered is the size, in bytes, at which queued frames are written without waiting for more.
 const maxGathered = 16 << 10
 
 var errReset = errors.New("the stream is over")
 
-// takeData takes a part of a request's body.
-func (s *client2) takeData(f *http2.DataFrame) error {
+// handleData buffers a part of a request body.
+func (s *http2Conn) handleData(f *http2.DataFrame) error {
 	n := int64(f.Length)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -34,23 +34,23 @@ func (s *client2) takeData(f *http2.DataFrame) error {
 	}
 	st := s.streams[f.StreamID]
 	switch {
-	case st == nil && !s.forgiven(f.StreamID): // RFC 9113, 5.1
+	case st == nil && !s.endedEarly(f.StreamID): // RFC 9113, 5.1
 		return http2.ConnectionError(http2.ErrCodeStreamClosed)
 	case st != nil && (st.ended || st.gone):
 		st.cancel()
 		s.resetLocked(st.id, http2.ErrCodeStreamClosed)
-		s.giveBack(nil, n)
+		s.refundWindow(nil, n)
 		return nil
 	case st == nil, st.over:
-		s.giveBack(nil, n)
+		s.refundWindow(nil, n)
 		return nil
 	}
 	data := f.Data()
-	s.giveBack(st, n-int64(len(data))) // padding
+	s.refundWindow(st, n-int64(len(data))) // padding
 	st.got += int64(len(data))
 	st.held += int64(len(data))
-	st.pace.uploaded.Store(st.got)
-	st.pace.moved.Store(int64(s.r.clock.Now()))
+	st.progress.uploaded.Store(st.got)
+	st.progress.lastActivity.Store(int64(s.r.clock.Now()))
 	if st.held > streamWindow || st.length >= 0 && st.got > st.length {
 		st.cancel()
 		s.resetLocked(st.id, http2.ErrCodeProtocol)
@@ -66,8 +66,8 @@ func (s *client2) takeData(f *http2.DataFrame) error {
 	return nil
 }
 
-// endBody notes that a request is complete. The caller holds mu.
-func (s *client2) endBody(st *stream) error {
+// endBody records that a request is complete. The caller holds mu.
+func (s *http2Conn) endBody(st *stream) error {
 	st.ended = true
 	if st.length >= 0 && st.got != st.length && !st.over { // RFC 9113, 8.1.1
 		st.cancel()
@@ -77,8 +77,8 @@ func (s *client2) endBody(st *stream) error {
 	return nil
 }
 
-// giveBack opens the windows again. The caller holds mu.
-func (s *client2) giveBack(st *stream, n int64) {
+// refundWindow returns n bytes to the flow-control windows. The caller holds mu.
+func (s *http2Conn) refundWindow(st *stream, n int64) {
 	if n == 0 {
 		return
 	}
@@ -90,20 +90,20 @@ func (s *client2) giveBack(st *stream, n int64) {
 	s.flushSoon()
 }
 
-// discard drops what no replica gets. The caller holds mu.
+// discard drops the buffered request body. The caller holds mu.
 func (st *stream) discard() {
-	st.passed(len(st.body))
+	st.consumed(len(st.body))
 	st.body = nil
 }
 
-// passed lets the client send as much again. The caller holds mu.
-func (st *stream) passed(n int) {
+// consumed lets the client send n more bytes. The caller holds mu.
+func (st *stream) consumed(n int) {
 	st.held -= int64(n)
-	st.conn.giveBack(st, int64(n))
+	st.conn.refundWindow(st, int64(n))
 }
 
-// takeWindow lets the client have more of an answer, or of all answers.
-func (s *client2) takeWindow(id uint32, n int64) error {
+// handleWindowUpdate enlarges the send window of a stream or of the connection.
+func (s *http2Conn) handleWindowUpdate(id uint32, n int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if id == 0 {
@@ -122,10 +122,10 @@ func (s *client2) takeWindow(id uint32, n int64) error {
 	return nil
 }
 
-// upload sends a request's body on to the replica.
+// upload forwards the request body to the replica.
 func (st *stream) upload(to body) {
-	defer st.conn.r.survive(st.conn.conn)
-	if st.pour(to) {
+	defer st.conn.r.recoverPanic(st.conn.conn)
+	if st.copyBody(to) {
 		return
 	}
 	st.conn.mu.Lock()
@@ -134,20 +134,20 @@ func (st *stream) upload(to body) {
 	st.discard()
 }
 
-// pour writes the body as it comes. It reports whether the replica has all of it. The client may
-// send more when the replica has taken what came, so that neither makes the router keep much.
-func (st *stream) pour(to body) bool {
+// copyBody forwards the body as it arrives, and reports whether the replica got all of it. The client's window reopens
+// only after the replica has taken the data, which bounds the router's buffer.
+func (st *stream) copyBody(to body) bool {
 	if st.quic != nil {
-		return st.quic.pour(to)
+		return st.quic.copyBody(to)
 	}
 	s := st.conn
 	for p := []byte(nil); ; {
 		s.mu.Lock()
-		st.pace.reading.Store(true)
+		st.progress.reading.Store(true)
 		for len(st.body) == 0 && !st.ended && !st.stopped {
 			st.more.Wait()
 		}
-		st.pace.reading.Store(false)
+		st.progress.reading.Store(false)
 		if st.stopped {
 			s.mu.Unlock()
 			return false
@@ -156,17 +156,17 @@ func (st *stream) pour(to body) bool {
 		p, st.body = st.body, p[:0]
 		s.mu.Unlock()
 		if last {
-			st.pace.complete(s.r.clock.Now())
+			st.progress.complete(s.r.clock.Now())
 		}
 		if len(p) > 0 {
 			_, err := to.Write(p)
 			s.mu.Lock()
-			st.passed(len(p))
+			st.consumed(len(p))
 			s.mu.Unlock()
 			if err != nil {
 				return false
 			}
-			st.pace.moved.Store(int64(s.r.clock.Now()))
+			st.progress.lastActivity.Store(int64(s.r.clock.Now()))
 		}
 		if last {
 			return to.end(st.trailers) == nil
@@ -174,7 +174,7 @@ func (st *stream) pour(to body) bool {
 	}
 }
 
-// stop ends the upload. It reports whether all of the request was sent on.
+// stop ends the upload. It reports whether the whole request was forwarded.
 func (st *stream) stop() bool {
 	st.conn.mu.Lock()
 	defer st.conn.mu.Unlock()
@@ -185,8 +185,7 @@ func (st *stream) stop() bool {
 	return !st.stopped
 }
 
-// send puts frames into out, as far as the client's windows allow, and sees to it that they are
-// written.
+// send appends frames to out as the client's windows allow, and flushes them.
 func (st *stream) send(head, data []byte, last bool) error {
 	if st.quic != nil {
 		return st.quic.send(head, data, last)
@@ -200,8 +199,8 @@ func (st *stream) send(head, data []byte, last bool) error {
 		}
 	}
 	if head != nil && !st.over && s.dead == nil {
-		if !s.spoke { // heads use no dynamic table, and clients that allow none want to be told: RFC 7541, 4.2
-			s.spoke, head = true, append([]byte{noTable}, head...)
+		if !s.sentHeaders { // clients that allow no dynamic table expect a size update: RFC 7541, 4.2
+			s.sentHeaders, head = true, append([]byte{noTable}, head...)
 		}
 		st.begun = true
 		s.fit(len(head) + min(len(data), s.frame) + 2*frameHead)
@@ -242,15 +241,14 @@ func (st *stream) send(head, data []byte, last bool) error {
 	}
 }
 
-// wait is for the client to take something, or to allow more. The caller holds mu.
+// wait blocks until the client reads or enlarges a window. The caller holds mu.
 func (st *stream) wait() {
-	st.pace.writing.Store(max(1, int64(st.conn.r.clock.Now())))
+	st.progress.writing.Store(max(1, int64(st.conn.r.clock.Now())))
 	st.conn.room.Wait()
-	st.pace.writing.Store(0)
+	st.progress.writing.Store(0)
 }
 
-// complete makes room for another stream when the last frame of this one is on its way. The caller
-// holds mu.
+// complete frees the stream's slot once its last frame is queued. The caller holds mu.
 func (st *stream) complete(last bool) {
 	if last && !st.whole {
 		st.whole = true
@@ -258,9 +256,9 @@ func (st *stream) complete(last bool) {
 	}
 }
 
-// flushSoon is flush for the reader and the sweeper, which must not wait for the client: it may take
-// nothing until its own frames were read. The caller holds mu.
-func (s *client2) flushSoon() {
+// flushSoon flushes in a new goroutine. The reader and the sweeper must not block, because the client may read nothing
+// until its own frames are read. The caller holds mu.
+func (s *http2Conn) flushSoon() {
 	if s.flushing || s.queued || s.dead != nil {
 		return
 	}
@@ -270,14 +268,13 @@ func (s *client2) flushSoon() {
 		defer s.mu.Unlock()
 		s.queued = false
 		s.flush()
-		s.left()
+		s.closeIfDrained()
 	})
 }
 
-// flush writes what is in out unless another goroutine does. The caller holds mu, which is free
-// while the socket takes the bytes.
-func (s *client2) flush() {
-	if s.flushing || s.dead != nil || len(s.out) == 0 { // streams that wait for the client flush, too: they must not wake each other for nothing
+// flush writes out, unless another goroutine is doing so. The caller holds mu, which is released during the write.
+func (s *http2Conn) flush() {
+	if s.flushing || s.dead != nil || len(s.out) == 0 { // blocked streams flush too, and must not wake each other needlessly
 		return
 	}
 	s.flushing = true
@@ -301,15 +298,14 @@ func (s *client2) flush() {
 	}
 	s.flushing = false
 	s.room.Broadcast()
-	if len(s.out) == 0 { // an idle connection holds nothing
+	if len(s.out) == 0 { // an idle connection holds no buffer
 		s.r.lend.Put(s.out)
 		s.out = nil
 	}
 }
 
-// gather lets other streams add their frames before the first one writes, for as long as some do.
-// The caller holds mu.
-func (s *client2) gather() {
+// gather yields before a write for as long as other streams keep adding frames. The caller holds mu.
+func (s *http2Conn) gather() {
 	for had := 0; had < len(s.out) && len(s.out) < maxGathered; {
 		had = len(s.out)
 		s.mu.Unlock()
@@ -319,10 +315,10 @@ func (s *client2) gather() {
 }
 
 // fit makes room for n more bytes in out. The caller holds mu.
-func (s *client2) fit(n int) {
+func (s *http2Conn) fit(n int) {
 	n += len(s.out)
 	if n <= cap(s.out) || n > wire.Big {
-		return // append finds room for what is larger
+		return // append allocates larger buffers
 	}
 	out := s.r.lend.Small
 	if n > wire.Small {

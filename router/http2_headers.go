@@ -10,40 +10,40 @@ import (
 	"paas/router/wire"
 )
 
-// heading is a head of HTTP/2 that is being decoded. It is written for HTTP/1 on the way.
-type heading struct {
+// headerDecoder decodes an HTTP/2 header block and rewrites it as HTTP/1 lines.
+type headerDecoder struct {
 	st                              *stream // nil for trailers
 	method, path, scheme, authority string
-	protocol                        string // that the stream is to speak: RFC 8441
-	host                            string // of a field, which :authority replaces
-	begun                           bool   // a field has come, so no pseudo-field may follow
-	wrong                           bool   // which is the stream's fault, not the connection's
-	large                           bool   // more than clients may send
+	protocol                        string // of an extended CONNECT: RFC 8441
+	host                            string // the Host header, which :authority replaces
+	begun                           bool   // a regular field was seen, so no pseudo-header may follow
+	malformed                       bool   // malformed: a stream error, not a connection error
+	large                           bool   // the block exceeds maxBlock
 	size                            int
 	cookie                          []byte
 	lines                           []byte // fields, or trailers
 }
 
-// takeHead begins a stream, or ends the body of one with trailers.
-func (s *client2) takeHead(f *http2.HeadersFrame) error {
+// handleHeaders opens a stream, or ends its body with trailers.
+func (s *http2Conn) handleHeaders(f *http2.HeadersFrame) error {
 	id, ends := f.StreamID, f.StreamEnded()
 	s.mu.Lock()
 	old := s.streams[id]
 	over := old != nil && (old.ended || old.gone)
-	ignored := old == nil && id <= s.last && s.forgiven(id) // trailers of a request that was answered early
+	ignored := old == nil && id <= s.last && s.endedEarly(id) // trailers of a request that got an early response
 	s.mu.Unlock()
 	if over || old == nil && !ignored && (id%2 == 0 || id <= s.last) {
 		return http2.ConnectionError(http2.ErrCodeStreamClosed)
 	}
-	s.now = heading{}
+	s.decoder = headerDecoder{}
 	if old == nil && !ignored {
-		s.now.st = &stream{conn: s, id: id, length: -1}
-		s.now.lines = s.r.lend.Small()[:0]
+		s.decoder.st = &stream{conn: s, id: id, length: -1}
+		s.decoder.lines = s.r.lend.Small()[:0]
 	}
 	if err := s.decode(f); err != nil {
 		return err
 	}
-	h := &s.now
+	h := &s.decoder
 	switch {
 	case ignored:
 		return nil
@@ -51,7 +51,7 @@ func (s *client2) takeHead(f *http2.HeadersFrame) error {
 		wrong := f.HasPriority() && f.Priority.StreamDep == id
 		return s.open(h, ends, wrong)
 	}
-	if !ends || h.wrong || h.large {
+	if !ends || h.malformed || h.large {
 		s.reset(id, http2.ErrCodeProtocol)
 		return nil
 	}
@@ -61,13 +61,13 @@ func (s *client2) takeHead(f *http2.HeadersFrame) error {
 	return s.endBody(old)
 }
 
-// decode reads a whole head. Also one that is refused is decoded, because all share one table.
-func (s *client2) decode(f *http2.HeadersFrame) error {
+// decode reads a whole header block. Refused blocks are decoded too, because all share one HPACK table.
+func (s *http2Conn) decode(f *http2.HeadersFrame) error {
 	if _, err := s.dec.Write(f.HeaderBlockFragment()); err != nil {
 		return http2.ConnectionError(http2.ErrCodeCompression)
 	}
 	for whole, got := f.HeadersEnded(), 0; !whole; {
-		next, err := s.fr.ReadFrame() // which lets no other frame come between
+		next, err := s.fr.ReadFrame() // the framer allows no other frame in between
 		if err != nil {
 			return err
 		}
@@ -90,21 +90,21 @@ func (s *client2) decode(f *http2.HeadersFrame) error {
 }
 
 // field is called for each decoded field (RFC 9113, 8.2 and 8.3).
-func (h *heading) field(f hpack.HeaderField) {
+func (h *headerDecoder) field(f hpack.HeaderField) {
 	h.size += len(f.Name) + len(f.Value) + 32
 	if h.size > maxBlock {
 		h.large, h.lines, h.cookie = true, h.lines[:0], nil
 	}
-	if h.large || h.wrong {
+	if h.large || h.malformed {
 		return
 	}
 	if strings.HasPrefix(f.Name, ":") {
-		h.wrong = !h.pseudo(f)
+		h.malformed = !h.pseudo(f)
 		return
 	}
 	h.begun = true
 	if !wire.ValidPair(f.Name, f.Value) {
-		h.wrong = true
+		h.malformed = true
 		return
 	}
 	kind := wire.KindOf([]byte(f.Name)) // does not allocate
@@ -114,10 +114,10 @@ func (h *heading) field(f hpack.HeaderField) {
 		}
 		return
 	}
-	h.wrong = !h.take(f, kind)
+	h.malformed = !h.addField(f, kind)
 }
 
-func (h *heading) pseudo(f hpack.HeaderField) bool {
+func (h *headerDecoder) pseudo(f hpack.HeaderField) bool {
 	var to *string
 	if h.st != nil && !h.begun {
 		switch f.Name {
@@ -140,9 +140,9 @@ func (h *heading) pseudo(f hpack.HeaderField) bool {
 	return true
 }
 
-// take writes a field of a request for HTTP/1. It reports false for those that HTTP/2 forbids:
-// RFC 9113, 8.2.2.
-func (h *heading) take(f hpack.HeaderField, kind wire.Kind) bool {
+// addField writes a request header as an HTTP/1 line. It reports false for headers that HTTP/2 forbids (RFC 9113,
+// 8.2.2).
+func (h *headerDecoder) addField(f hpack.HeaderField, kind wire.Kind) bool {
 	switch kind {
 	case wire.Connection, wire.Encoding, wire.Upgrade:
 		return false
@@ -154,7 +154,7 @@ func (h *heading) take(f hpack.HeaderField, kind wire.Kind) bool {
 		}
 	case wire.Owned:
 		if h.st.conn.peer.trusted {
-			h.st.said.add(f)
+			h.st.proxyFields.add(f)
 		}
 		return true
 	case wire.Host:
@@ -193,11 +193,11 @@ func (h *heading) take(f hpack.HeaderField, kind wire.Kind) bool {
 	return true
 }
 
-// complete reports whether the pseudo-fields say all that they must.
-func (h *heading) complete() bool {
+// complete reports whether the pseudo-headers are complete and valid.
+func (h *headerDecoder) complete() bool {
 	if h.authority == "" {
 		h.authority = h.host
 	}
-	return !h.wrong && (h.method == "CONNECT") == (h.protocol != "") && !strings.Contains(strings.ToLower(h.protocol), "h2c") && wire.IsToken([]byte(h.method)) && h.scheme != "" && h.path != "" && h.authority != "" && (h.host == "" || h.host == h.authority) &&
+	return !h.malformed && (h.method == "CONNECT") == (h.protocol != "") && !strings.Contains(strings.ToLower(h.protocol), "h2c") && wire.IsToken([]byte(h.method)) && h.scheme != "" && h.path != "" && h.authority != "" && (h.host == "" || h.host == h.authority) &&
 		(h.path[0] == '/' && wire.ValidPath([]byte(h.path)) || h.path == "*" && h.method == "OPTIONS")
 }

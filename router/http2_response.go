@@ -9,30 +9,30 @@ import (
 	"paas/router/wire"
 )
 
-// answer copies a reply to the client. It reports whether all of it was sent.
-func (st *stream) answer(a reply, method []byte) bool {
+// relay copies a reply to the client. It reports whether all of it was sent.
+func (st *stream) relay(a reply, method []byte) bool {
 	for a.Head().Status < 200 {
 		if c, ok := a.(*upstream.Conn); ok && a.Head().Status == 101 && st.ex.upgrade {
 			return st.tunnel(c)
 		}
 		if a.Head().Status == 101 || st.send(st.block(nil, a.Head()), nil, false) != nil || a.ReadHead(method) != nil {
-			f, ok := st.conn.r.explain(&st.ex, errCutShort, st.pace.why())
+			f, ok := st.conn.r.explain(&st.ex, errCutShort, st.progress.endCause())
 			return ok && st.refuse(f)
 		}
 	}
 	st.ex.status = a.Head().Status
-	st.pace.answered()
-	a = st.conn.r.packers.pack(a, st.encodings, method)
-	defer release(a)
+	st.progress.responseStarted()
+	a = st.conn.r.compressors.compress(a, st.encodings, method)
+	defer releaseCompressor(a)
 	room := st.conn.r.lend.Small()
 	defer st.conn.r.lend.Put(room)
 	block := st.block(room[:0], a.Head())
 	for {
 		data, done, err := a.Part(block == nil)
 		if err != nil {
-			return st.breakOff(block)
+			return st.abortResponse(block)
 		}
-		st.pace.moved.Store(int64(st.conn.r.clock.Now()))
+		st.progress.lastActivity.Store(int64(st.conn.r.clock.Now()))
 		st.ex.sent += int64(len(data))
 		var trailers []byte
 		if done {
@@ -52,15 +52,15 @@ func (st *stream) answer(a reply, method []byte) bool {
 	}
 }
 
-// early sends an answer with a status of 1xx.
-func (st *stream) early(h *wire.Head) { _ = st.send(st.block(nil, h), nil, false) } // a stream that is over fails the next one, too
+// sendInterim sends a 1xx response.
+func (st *stream) sendInterim(h *wire.Head) { _ = st.send(st.block(nil, h), nil, false) }
 
-// block writes the fields of an answer's head.
+// block appends the header block of a response.
 func (st *stream) block(block []byte, h *wire.Head) []byte {
-	st.conn.r.keepNear(&st.ex, h)
+	st.conn.r.fixLoopbackHeaders(&st.ex, h)
 	block = wire.AppendStatus(block, h.Status)
 	for _, f := range h.Fields {
-		if h.Passes(f) && wire.IsValue(f.Value) { // clients drop the whole answer for a control character
+		if h.Passes(f) && wire.IsValue(f.Value) { // clients reject the whole response for a control character
 			block = wire.AppendPair(block, f.Name, f.Value)
 		}
 	}
@@ -68,12 +68,12 @@ func (st *stream) block(block []byte, h *wire.Head) []byte {
 		block = wire.AppendPair(block, []byte("date"), []byte(st.conn.r.clock.Date()))
 	}
 	if h.Status >= 200 {
-		block = st.stick(st.offer3(block), h)
+		block = st.appendAffinity(st.appendAltSvc(block), h)
 	}
 	return block
 }
 
-// trailerBlock writes lines of trailers; nil if there are none.
+// trailerBlock encodes trailer lines. It returns nil if there are none.
 func trailerBlock(lines []byte) (block []byte) {
 	for line := range bytes.Lines(lines) {
 		name, value, _ := bytes.Cut(line, []byte(":"))
@@ -82,17 +82,17 @@ func trailerBlock(lines []byte) (block []byte) {
 	return block
 }
 
-// breakOff ends an answer that the replica did not. Clients of gRPC are told why: they understand
-// that, and no reset.
-func (st *stream) breakOff(block []byte) bool {
+// abortResponse ends a response that the replica did not finish. gRPC clients get a status in the trailers, because
+// they cannot interpret a reset.
+func (st *stream) abortResponse(block []byte) bool {
 	if !st.ex.grpc {
 		st.conn.reset(st.id, http2.ErrCodeInternal)
 		return false
 	}
 	f := failBroken
 	switch {
-	case st.pace.why() == endedIdle:
-		f = f.because("Neither the client nor the replica sent anything for %g s.", st.pace.limits.Idle.Seconds())
+	case st.progress.endCause() == endedIdle:
+		f = f.because("Neither the client nor the replica sent anything for %g s.", st.progress.limits.Idle.Seconds())
 	case st.ex.outlived():
 		f = failDeadline
 	}

@@ -12,51 +12,50 @@ import (
 	"paas/router/wire"
 )
 
-// stream is one request over HTTP/2, and its answer.
+// stream is one HTTP/2 or HTTP/3 request and its response.
 type stream struct {
-	conn *client2
-	quic *stream3 // that carries it over HTTP/3; nil over HTTP/2
-	id   uint32
-	pace pace
-	ex   exchange
+	conn     *http2Conn
+	quic     *http3Stream // the HTTP/3 transport; nil for HTTP/2
+	id       uint32
+	progress progressTimer
+	ex       exchange
 
 	method, path    string
 	accept, timeout string
-	encodings       []byte // that the client accepts
-	said            said   // fields that only a trusted proxy may send
-	length          int64  // of the request's body; -1 if the client did not say it
-	out             []byte // the request's head for HTTP/1
+	encodings       []byte      // Accept-Encoding
+	proxyFields     proxyFields // headers that only a trusted proxy may send
+	length          int64       // of the request body; -1 if unknown
+	out             []byte      // the request headers as HTTP/1 lines
 	request         request
 	verb            [8]byte // room for most methods
 	uploading       sync.WaitGroup
 	refusal         failure
-	named           bool // its host is one
-	bare            bool // the request ended with its head
+	validHost       bool // the host is valid
+	bare            bool // the request has no body
 
 	// Guarded by conn.mu.
-	next      *stream // came after it, and has no goroutine yet
+	next      *stream // the following stream, if it has no goroutine yet
 	window    int64
-	begun     bool   // a head of an answer was sent
-	whole     bool   // all of the answer was
-	over      bool   // nothing more is sent or taken
-	gone      bool   // the client ended it
-	body      []byte // came and was not sent on
-	held      int64  // of the client's window: what came and the replica does not have yet
+	begun     bool   // a response head was sent
+	whole     bool   // the whole response was sent
+	over      bool   // nothing more is sent or received
+	gone      bool   // the client reset the stream
+	body      []byte // received and not yet forwarded
+	held      int64  // bytes of the client's window that the replica has not taken yet
 	got       int64
-	ended     bool // no more of the body will come
-	stopped   bool // the upload is to end
+	ended     bool // the request body is complete
+	stopped   bool // the upload must stop
 	trailers  []byte
-	tunnelled bool // it speaks another protocol
+	tunnelled bool // upgraded to another protocol
 	more      sync.Cond
 }
 
-// said are fields of a request by name.
-type said []hpack.HeaderField
+// proxyFields are the forwarding headers that a trusted proxy sent.
+type proxyFields []hpack.HeaderField
 
-func (s *said) add(f hpack.HeaderField) { *s = append(*s, f) }
+func (s *proxyFields) add(f hpack.HeaderField) { *s = append(*s, f) }
 
-// Values implements values.
-func (s said) Values(name string) (all []string) {
+func (s proxyFields) Values(name string) (all []string) {
 	for _, f := range s {
 		if strings.EqualFold(f.Name, name) {
 			all = append(all, f.Value)
@@ -66,7 +65,7 @@ func (s said) Values(name string) (all []string) {
 }
 
 // open starts a stream whose head was read.
-func (s *client2) open(h *heading, ends, wrong bool) error {
+func (s *http2Conn) open(h *headerDecoder, ends, wrong bool) error {
 	st := h.st
 	code := http2.ErrCodeNo
 	switch {
@@ -82,7 +81,7 @@ func (s *client2) open(h *heading, ends, wrong bool) error {
 	defer s.mu.Unlock()
 	s.last = st.id
 	switch {
-	case s.leaving: // the client was told, and asks elsewhere
+	case s.draining: // the client got GOAWAY and retries elsewhere
 		code = http2.ErrCodeRefusedStream
 	case code == http2.ErrCodeNo && (s.unanswered >= maxStreams || s.running >= 2*maxStreams):
 		code = http2.ErrCodeRefusedStream
@@ -90,7 +89,7 @@ func (s *client2) open(h *heading, ends, wrong bool) error {
 	if code != http2.ErrCodeNo {
 		s.r.lend.Put(h.lines)
 		if !ends {
-			s.forgive(st.id)
+			s.markEndedEarly(st.id)
 		}
 		s.resetLocked(st.id, code)
 		return nil
@@ -100,7 +99,7 @@ func (s *client2) open(h *heading, ends, wrong bool) error {
 	s.streams[st.id] = st
 	st.more.L = &s.mu
 	st.window, st.ended = s.initial, ends
-	st.pace.uploading.Store(!ends)
+	st.progress.uploading.Store(!ends)
 	st.bare = ends
 	if s.newest == nil {
 		go st.start()
@@ -111,9 +110,9 @@ func (s *client2) open(h *heading, ends, wrong bool) error {
 	return nil
 }
 
-// start runs a stream, after it has given the next one of its connection a goroutine. Go runs the
-// newest goroutine first and the others after all that waited before. So streams that came together stay
-// together only if each starts the next, and then their answers leave in one write.
+// start starts the connection's next stream and then runs this one. Go runs the newest goroutine first and puts the
+// others behind all that are already waiting. Streams that arrived together therefore stay together only if each starts
+// the next, and then their responses leave in one write.
 func (st *stream) start() {
 	s := st.conn
 	s.mu.Lock()
@@ -128,19 +127,19 @@ func (st *stream) start() {
 	st.run(st.bare)
 }
 
-// begin writes the request's head for HTTP/1, but for the empty line at its end.
-func (st *stream) begin(h *heading) {
+// begin starts the exchange and completes the request's header lines.
+func (st *stream) begin(h *headerDecoder) {
 	s, ex := st.conn, &st.ex
 	ex.start, ex.protocol, ex.fields = time.Now(), st.protocol(), st
 	st.method, st.path = h.method, h.path
-	if h.authority != s.named.raw {
-		s.named = nameOf(h.authority)
+	if h.authority != s.host.raw {
+		s.host = parseHostInfo(h.authority)
 	}
-	st.named = s.named.ok
-	ex.host, ex.authority = s.named.host, s.named.authority
-	ex.origin = origin{id: newRequestID(), client: s.peer.text, scheme: "https", port: s.r.publicPort, public: s.named.authority}
+	st.validHost = s.host.ok
+	ex.host, ex.authority = s.host.host, s.host.authority
+	ex.origin = origin{id: newRequestID(), client: s.peer.text, scheme: "https", port: s.r.publicPort, public: s.host.authority}
 	if ex.grpc {
-		ex.callEnds = callEnds(st.timeout, ex.start)
+		ex.callDeadline = callDeadline(st.timeout, ex.start)
 	}
 	st.out = h.lines
 	if h.protocol != "" {
@@ -150,21 +149,21 @@ func (st *stream) begin(h *heading) {
 		st.out = wire.AppendField(st.out, []byte("Cookie"), h.cookie)
 	}
 	if s.peer.trusted {
-		ex.believe(s.r.config.Trusted, s.peer.addr, ex.authority, st.said)
+		ex.applyProxyHeaders(s.r.config.Trusted, s.peer.addr, ex.authority, st.proxyFields)
 		return
 	}
-	if s.named.forwarded == nil {
-		s.named.forwarded = ex.origin.append(nil)
+	if s.host.forwarded == nil {
+		s.host.forwarded = ex.origin.append(nil)
 	}
-	st.out = append(st.out, s.named.forwarded...)
+	st.out = append(st.out, s.host.forwarded...)
 }
 
-// run asks a replica and sends the answer.
+// run forwards the request and sends the response.
 func (st *stream) run(bare bool) {
 	s := st.conn
 	s.r.counters.requests.Add(1)
-	st.pace.limits = &s.r.limits
-	st.pace.begin(s.r.clock.Now())
+	st.progress.limits = &s.r.limits
+	st.progress.begin(s.r.clock.Now())
 	whole := st.exchange(bare)
 	st.finish()
 	s.mu.Lock()
@@ -173,7 +172,7 @@ func (st *stream) run(bare bool) {
 	st.discard()
 	st.complete(true)
 	if !st.ended && !st.gone {
-		s.forgive(st.id)
+		s.markEndedEarly(st.id)
 		if !st.over && whole { // the client need not send the rest: RFC 9113, 8.1
 			s.resetLocked(st.id, http2.ErrCodeNo)
 		}
@@ -185,50 +184,50 @@ func (st *stream) run(bare bool) {
 	if s.running--; s.running == 0 && s.dead != nil {
 		s.room.Broadcast()
 	}
-	s.left()
+	s.closeIfDrained()
 }
 
-// exchange answers the request. It reports whether all of the answer was sent.
+// exchange serves the request. It reports whether the whole response was sent.
 func (st *stream) exchange(bare bool) bool {
-	defer st.conn.r.survive(st.conn.conn)
-	a, refused := st.ask(bare)
+	defer st.conn.r.recoverPanic(st.conn.conn)
+	a, refused := st.fetch(bare)
 	if a == nil {
 		return refused
 	}
-	whole := st.answer(a, st.request.method)
+	whole := st.relay(a, st.request.method)
 	sent := st.stop()
 	if !sent {
 		a.Interrupt() // the upload may wait for the replica
 	}
 	st.uploading.Wait()
-	a.Done(st.pace.off() && whole && sent)
+	a.Done(st.progress.stopWaiting() && whole && sent)
 	return whole
 }
 
-// ask sends the request to a replica. Without a reply it reports whether the client was told why. The variables that
-// this takes are off the stack when the answer is encrypted, which takes most of it.
-func (st *stream) ask(bare bool) (a reply, refused bool) {
+// fetch gets the reply for the request. If a is nil, refused reports whether an error page was sent. It is a separate
+// function so that its variables are off the stack when the response is encrypted, which needs the most stack.
+func (st *stream) fetch(bare bool) (a reply, refused bool) {
 	r, ex := st.conn.r, &st.ex
 	if f, ok := st.admit(); !ok {
 		r.lend.Put(st.out)
 		return nil, st.refuse(f)
 	}
-	st.pace.load.Store(ex.load)
-	if ex.upgrade { // what the client sends is no body
+	st.progress.load.Store(ex.load)
+	if ex.upgrade { // the client's data is not a request body
 		bare = true
 	}
-	head := st.compose(st.out[len(st.out):], bare) // behind its fields, where there is room as a rule
+	head := st.compose(st.out[len(st.out):], bare) // after the header lines, where there usually is room
 	q := &st.request
-	*q = request{method: append(st.verb[:0], st.method...), out: head, chunked: !bare && st.length < 0, repeats: bare && !ex.upgrade && idempotent(st.method), client: st, pace: &st.pace}
+	*q = request{method: append(st.verb[:0], st.method...), out: head, chunked: !bare && st.length < 0, repeats: bare && !ex.upgrade && idempotent(st.method), client: st, progress: &st.progress}
 	if !bare {
 		q.upload = func(to body) { st.uploading.Go(func() { st.upload(to) }) }
 	}
-	a, err := r.ask(ex, q)
+	a, err := r.respond(ex, q)
 	r.lend.Put(st.out)
 	if err != nil {
 		st.stop()
 		st.uploading.Wait()
-		f, ok := r.explain(ex, err, st.pace.why())
+		f, ok := r.explain(ex, err, st.progress.endCause())
 		return nil, ok && st.refuse(f)
 	}
 	ex.heard()
@@ -239,13 +238,13 @@ func (st *stream) admit() (failure, bool) {
 	switch {
 	case st.refusal.status != 0:
 		return st.refusal, false
-	case !st.named:
+	case !st.validHost:
 		return failBadRequest, false
 	}
 	return st.conn.r.admit(&st.ex, st.method, st.conn.sni)
 }
 
-// compose writes the head that the replica gets.
+// compose appends the head for the replica.
 func (st *stream) compose(out []byte, bare bool) []byte {
 	ex := &st.ex
 	out = append(append(append(append(out, st.method...), ' '), st.path...), " HTTP/1.1\r\nHost: "...)
@@ -264,18 +263,18 @@ func (st *stream) compose(out []byte, bare bool) []byte {
 	return append(out, "\r\n"...)
 }
 
-// finish gives back what the exchange holds, and counts it.
+// finish releases the resources of the exchange and records its metrics.
 func (st *stream) finish() {
-	st.ex.received = st.pace.uploaded.Load()
-	st.pace.stop()
+	st.ex.received = st.progress.uploaded.Load()
+	st.progress.stop()
 	path, _, _ := strings.Cut(st.path, "?")
 	st.ex.finish(append(st.verb[:0], st.method...), []byte(path))
 }
 
-// give ends the exchange from outside. There is time left to tell the client why, unless it takes
-// nothing. The caller holds conn.mu.
-func (st *stream) give(why cause) {
-	if !st.pace.end(why) {
+// expire ends the exchange after a timeout. It leaves time to send an error page, unless the client has stopped
+// reading. The caller holds conn.mu.
+func (st *stream) expire(why cause) {
+	if !st.progress.end(why) {
 		return
 	}
 	c := &st.conn.r.counters
@@ -297,20 +296,20 @@ func (st *stream) give(why cause) {
 // cancel ends a stream whose client is gone. The caller holds conn.mu.
 func (st *stream) cancel() {
 	st.over, st.stopped = true, true
-	st.pace.end(endedGone)
+	st.progress.end(endedGone)
 	st.quic.halt()
 	st.more.Broadcast()
 	st.conn.room.Broadcast()
 }
 
-// refuse answers with a failure.
+// refuse sends an error page, or a gRPC status.
 func (st *stream) refuse(f failure) bool {
 	ex := &st.ex
 	if ex.id == "" {
 		ex.id = newRequestID()
 	}
 	if f.to != "" {
-		return st.say(f.status, f.moved(st.path), nil)
+		return st.sendOwn(f.status, f.redirectFields(st.path), nil)
 	}
 	ex.failed, ex.status = f.code, f.status
 	if ex.grpc {
@@ -320,13 +319,13 @@ func (st *stream) refuse(f failure) bool {
 		return st.send(appendStatusOf(block, f), nil, true) == nil
 	}
 	fields, body := f.answer(st.accept, ex.id)
-	return st.say(f.status, fields, body)
+	return st.sendOwn(f.status, fields, body)
 }
 
-// say sends an answer of the router itself.
-func (st *stream) say(status int, fields [][2]string, body []byte) bool {
+// sendOwn sends a response that the router generated.
+func (st *stream) sendOwn(status int, fields [][2]string, body []byte) bool {
 	st.ex.status = status
-	block := st.offer3(wire.AppendPair(wire.AppendStatus(nil, status), []byte("date"), []byte(st.conn.r.clock.Date())))
+	block := st.appendAltSvc(wire.AppendPair(wire.AppendStatus(nil, status), []byte("date"), []byte(st.conn.r.clock.Date())))
 	for _, f := range fields {
 		block = wire.AppendPair(block, []byte(f[0]), []byte(f[1]))
 	}
@@ -337,7 +336,7 @@ func (st *stream) say(status int, fields [][2]string, body []byte) bool {
 	return st.send(block, body, true) == nil
 }
 
-// appendStatusOf writes how a call of gRPC failed.
+// appendStatusOf appends the gRPC status of a failure.
 func appendStatusOf(block []byte, f failure) []byte {
 	for name, values := range grpcStatus(f) {
 		block = wire.AppendPair(block, []byte(name), []byte(values[0]))

@@ -14,55 +14,55 @@ import (
 	"paas/router/wire"
 )
 
-// client3 is the HTTP/3 connection of a client. Its requests are streams like those of HTTP/2, with all
-// that is decided for them; only what moves their bytes is another (stream3).
-type client3 struct {
-	client2 // without a socket and frames
-	quic    *quic.Conn
-	// lingered is the time since the last stream of a connection that is to end. It counts ticks, because
-	// a process that stalls sends nothing of the last answer meanwhile. It is guarded by mu.
+// http3Conn is a client's HTTP/3 connection. Its requests use the same stream type and rules as HTTP/2; only the
+// transport differs (http3Stream).
+type http3Conn struct {
+	http2Conn // without a socket and frames
+	quic      *quic.Conn
+	// lingered is the time since the last stream of a draining connection ended. It counts ticks rather than wall time,
+	// because a stalled process sends nothing of the last response. It is guarded by mu.
 	lingered time.Duration
 }
 
-type client3Key struct{}
+type http3ConnKey struct{}
 
-// meet begins a connection whose handshake is over.
-func (p *quicPort) meet(ctx context.Context, c *quic.Conn) context.Context {
-	if g, ok := ctx.Value(greetingKey{}).(*greeting); ok {
+// newConn registers a connection whose handshake is complete.
+func (p *quicPort) newConn(ctx context.Context, c *quic.Conn) context.Context {
+	if g, ok := ctx.Value(handshakeKey{}).(*quicHandshake); ok {
 		g.over(true)
 	}
-	s := &client3{quic: c}
+	s := &http3Conn{quic: c}
 	s.r, s.peer, s.sni, s.streams = p.r, p.r.peerOf(c), strings.ToLower(c.ConnectionState().TLS.ServerName), map[uint32]*stream{}
 	s.room.L = &s.mu
 	p.r.clock.Add(s)
 	context.AfterFunc(c.Context(), func() { p.r.clock.Remove(s) })
-	return context.WithValue(ctx, client3Key{}, s)
+	return context.WithValue(ctx, http3ConnKey{}, s)
 }
 
-func (s *client3) Check(now time.Duration) int32 {
+func (s *http3Conn) Check(now time.Duration) int32 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.resets -= (s.resets + 7) / 8
 	for _, st := range s.streams {
-		if why := st.pace.judge(now); why != notEnded {
-			st.give(why)
+		if why := st.progress.check(now); why != notEnded {
+			st.expire(why)
 		}
 	}
-	if s.leaving && s.running == 0 {
+	if s.draining && s.running == 0 {
 		s.lingered += socket.Tick
 	}
 	if s.lingered > lingerTime || s.resets > 2*maxStreams {
 		s.Abort()
 	}
-	return -1 // quic-go hears of it when the client leaves
+	return -1 // quic-go notices a disconnect
 }
 
-// Drain lets the connection end when its streams have. quic-go tells the client (GOAWAY), which gets
-// lingerTime to read that: an end that comes first would leave it unclear what was served.
-func (s *client3) Drain() {
+// Drain closes the connection after its streams have ended. quic-go sends GOAWAY, and the client gets lingerTime to
+// read it; closing earlier would leave it unclear which requests were served.
+func (s *http3Conn) Drain() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.leaving = true
+	s.draining = true
 	for _, st := range s.streams {
 		if st.tunnelled {
 			st.cancel()
@@ -70,16 +70,16 @@ func (s *client3) Drain() {
 	}
 }
 
-func (s *client3) Abort() {
+func (s *http3Conn) Abort() {
 	s.r.active.Go(func() { _ = s.quic.CloseWithError(quic.ApplicationErrorCode(http3.ErrCodeNoError), "") })
 }
 
-// serveStream answers one request.
+// serveStream serves one request.
 func serveStream(w http.ResponseWriter, req *http.Request) {
-	s := req.Context().Value(client3Key{}).(*client3)
-	st := &stream{conn: &s.client2, length: -1}
-	st.quic = &stream3{st: st, w: w, req: req, control: http.NewResponseController(w)}
-	h := &heading{st: st, lines: s.r.lend.Small()[:0]}
+	s := req.Context().Value(http3ConnKey{}).(*http3Conn)
+	st := &stream{conn: &s.http2Conn, length: -1}
+	st.quic = &http3Stream{st: st, w: w, req: req, control: http.NewResponseController(w)}
+	h := &headerDecoder{st: st, lines: s.r.lend.Small()[:0]}
 	h.read(req)
 	if !s.open(h) {
 		s.r.lend.Put(h.lines)
@@ -89,7 +89,7 @@ func serveStream(w http.ResponseWriter, req *http.Request) {
 	s.mu.Lock()
 	st.ended = st.ended || bare
 	s.mu.Unlock()
-	st.pace.uploading.Store(!bare)
+	st.progress.uploading.Store(!bare)
 	stop := context.AfterFunc(req.Context(), st.leave)
 	st.run(bare)
 	stop()
@@ -98,8 +98,8 @@ func serveStream(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// read takes a head as if it had come over HTTP/2: the same fields are refused and changed.
-func (h *heading) read(req *http.Request) {
+// read decodes a request as if it had arrived over HTTP/2, so that the same headers are refused and rewritten.
+func (h *headerDecoder) read(req *http.Request) {
 	path := req.RequestURI
 	pseudo := [][2]string{{":method", req.Method}, {":scheme", "https"}, {":authority", req.Host}, {":path", path}}
 	if req.Method == http.MethodConnect && req.Proto != "HTTP/3.0" {
@@ -119,8 +119,8 @@ func (h *heading) read(req *http.Request) {
 	}
 }
 
-// open counts a stream in. It reports false if the request is none, or one too many.
-func (s *client3) open(h *heading) bool {
+// open registers a stream. It reports false if the request is malformed or there are too many streams.
+func (s *http3Conn) open(h *headerDecoder) bool {
 	st := h.st
 	s.mu.Lock()
 	defer s.mu.Unlock()

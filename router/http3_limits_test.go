@@ -80,6 +80,6 @@ func TestHTTP3HasTheSameLimits(t *testing.T) {
 			t.Errorf("the handshake ended with %v", err)
 		}
 		await.True(t, "the handshake to be counted", func() bool { return r.Metrics().Handshakes == before+1 })
-		await.True(t, "no handshake to be under way", func() bool { return r.quic.shaking.Load() == 0 })
+		await.True(t, "no handshake to be under way", func() bool { return r.quic.handshakes.Load() == 0 })
 	})
 }

@@ -15,27 +15,27 @@ import (
 )
 
 const (
-	// maxShaking is the number of handshakes under way from which on clients must show that their
-	// address is theirs. That costs them a round trip, and forged senders get no further.
-	maxShaking = 256
-	// offerFor is the time in seconds for which browsers remember that HTTP/3 is spoken here.
-	offerFor = 24 * 60 * 60
-	// resetFile holds the key with which a router that was killed can say, once it runs again, that a
-	// connection is no more (RFC 9000, 10.3). Clients would wait for its answers otherwise.
+	// maxPendingHandshakes is the number of concurrent handshakes above which clients must validate their address. That
+	// costs them a round trip and stops spoofed senders.
+	maxPendingHandshakes = 256
+	// altSvcMaxAge is how long browsers remember that HTTP/3 is available, in seconds.
+	altSvcMaxAge = 24 * 60 * 60
+	// resetFile holds the stateless reset key (RFC 9000, 10.3). With it, a restarted router resets the connections of
+	// its predecessor, whose clients would otherwise wait for responses.
 	resetFile = "quic.key"
 )
 
-// quicPort takes the connections of clients that speak HTTP/3. quic-go speaks QUIC and reads and
-// writes frames; what becomes of a request is decided where it is for HTTP/2.
+// quicPort accepts HTTP/3 connections. quic-go implements QUIC and the framing; requests are handled by the HTTP/2
+// code.
 type quicPort struct {
-	r       *Router
-	socket  net.PacketConn
-	offer   string // value of Alt-Svc (RFC 7838), by which browsers learn of the port
-	shaking atomic.Int64
+	r          *Router
+	socket     net.PacketConn
+	altSvc     string // the Alt-Svc value that advertises the port (RFC 7838)
+	handshakes atomic.Int64
 }
 
-// listen3 opens the UDP port that has the number of the HTTPS port; nil if HTTP/3 is not wanted.
-func (r *Router) listen3() (*quicPort, error) {
+// listenHTTP3 opens the UDP port with the number of the HTTPS port. It returns nil if HTTP/3 is disabled.
+func (r *Router) listenHTTP3() (*quicPort, error) {
 	if !r.config.HTTP3 {
 		return nil, nil //nolint:nilnil // it is off
 	}
@@ -43,21 +43,21 @@ func (r *Router) listen3() (*quicPort, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listen for HTTP/3: %w", err)
 	}
-	return &quicPort{r: r, socket: socket, offer: fmt.Sprintf(`h3=":%s"; ma=%d`, r.publicPort, offerFor)}, nil
+	return &quicPort{r: r, socket: socket, altSvc: fmt.Sprintf(`h3=":%s"; ma=%d`, r.publicPort, altSvcMaxAge)}, nil
 }
 
-// serve answers requests until ctx ends, then lets those under way finish: the sweeper ends their
-// connections, as it ends all others.
+// serve serves requests until ctx ends, and then lets requests in flight finish. The sweeper closes their connections,
+// like all others.
 func (p *quicPort) serve(ctx context.Context) error {
 	if p == nil {
 		return nil
 	}
 	defer p.socket.Close()
-	transport := &quic.Transport{Conn: p.socket, ConnContext: p.greet, StatelessResetKey: p.r.resetKey(),
-		VerifySourceAddress: func(net.Addr) bool { return p.shaking.Load() > maxShaking }}
+	transport := &quic.Transport{Conn: p.socket, ConnContext: p.beginHandshake, StatelessResetKey: p.r.resetKey(),
+		VerifySourceAddress: func(net.Addr) bool { return p.handshakes.Load() > maxPendingHandshakes }}
 	defer transport.Close()
 	limits := p.r.limits
-	// 0-RTT stays off: what comes with it could be sent again by anybody who saw it.
+	// 0-RTT stays off, because an observer could replay early data.
 	l, err := transport.Listen(http3.ConfigureTLSConfig(p.r.tlsConfig()), &quic.Config{
 		HandshakeIdleTimeout: limits.Handshake, MaxIdleTimeout: limits.KeepAlive, MaxIncomingStreams: maxStreams,
 		InitialStreamReceiveWindow: streamWindow, MaxStreamReceiveWindow: streamWindow,
@@ -65,9 +65,9 @@ func (p *quicPort) serve(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("listen for HTTP/3: %w", err)
 	}
-	s := &http3.Server{Handler: http.HandlerFunc(serveStream), ConnContext: p.meet, Logger: p.r.log,
-		// Clients know when a silent connection ends: they ping while they wait for an answer, and use
-		// another one later. Those that only ping have longer.
+	s := &http3.Server{Handler: http.HandlerFunc(serveStream), ConnContext: p.newConn, Logger: p.r.log,
+		// Clients know the QUIC idle timeout: they ping while they wait for a response, and later open a new
+		// connection. Connections that only ping get longer.
 		MaxHeaderBytes: 2 * maxBlock, ReadHeaderTimeout: limits.Header, IdleTimeout: 2 * limits.KeepAlive}
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() })
 	defer stop()
@@ -78,7 +78,7 @@ func (p *quicPort) serve(ctx context.Context) error {
 	return s.Shutdown(context.WithoutCancel(ctx))
 }
 
-// resetKey reads the key of resetFile, and makes it if there is none.
+// resetKey reads the key from resetFile, creating it if necessary.
 func (r *Router) resetKey() *quic.StatelessResetKey {
 	var key quic.StatelessResetKey
 	if b, err := r.dir.Read(resetFile); err == nil && len(b) == len(key) {
@@ -92,35 +92,34 @@ func (r *Router) resetKey() *quic.StatelessResetKey {
 	return &key
 }
 
-// greeting is a handshake under way.
-type greeting struct{ over func(met bool) }
+// quicHandshake is a handshake in progress.
+type quicHandshake struct{ over func(met bool) }
 
-type greetingKey struct{}
+type handshakeKey struct{}
 
-// greet bounds a handshake: quic-go would wait for a certificate for as long as it takes.
-func (p *quicPort) greet(ctx context.Context, _ *quic.ClientInfo) (context.Context, error) {
+// beginHandshake sets a timeout on a handshake. quic-go would wait indefinitely for a certificate.
+func (p *quicPort) beginHandshake(ctx context.Context, _ *quic.ClientInfo) (context.Context, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	late := time.AfterFunc(p.r.limits.Handshake, cancel)
-	p.shaking.Add(1)
+	p.handshakes.Add(1)
 	var over atomic.Bool
-	g := &greeting{func(met bool) {
+	g := &quicHandshake{func(met bool) {
 		if over.Swap(true) {
 			return
 		}
 		late.Stop()
-		if p.shaking.Add(-1); !met {
+		if p.handshakes.Add(-1); !met {
 			p.r.counters.handshakes.Add(1)
 		}
 	}}
 	context.AfterFunc(ctx, func() { g.over(false); cancel() })
-	return context.WithValue(ctx, greetingKey{}, g), nil
+	return context.WithValue(ctx, handshakeKey{}, g), nil
 }
 
-// offer3 tells a client over HTTP/1 that HTTP/3 is spoken here, too. Clients of a proxy in front do not
-// reach this port.
-func (s *client1) offer3(out []byte) []byte {
+// appendAltSvc advertises HTTP/3 to an HTTP/1 client, unless the client is behind a proxy and cannot reach this port.
+func (s *http1Conn) appendAltSvc(out []byte) []byte {
 	if p := s.r.quic; p != nil && s.secure && !s.peer.trusted {
-		out = append(append(append(out, "Alt-Svc: "...), p.offer...), "\r\n"...)
+		out = append(append(append(out, "Alt-Svc: "...), p.altSvc...), "\r\n"...)
 	}
 	return out
 }

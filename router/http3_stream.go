@@ -16,16 +16,16 @@ import (
 	"paas/router/wire"
 )
 
-// stream3 moves the bytes of one stream over HTTP/3.
-type stream3 struct {
+// http3Stream is the transport of one stream over HTTP/3.
+type http3Stream struct {
 	st      *stream
 	w       http.ResponseWriter
 	req     *http.Request
 	control *http.ResponseController
-	first   [1]byte // of the body, if bare had to look
+	first   [1]byte // the first byte of the body, if bare had to read it
 	ahead   int     // bytes in first
-	begun   bool    // the head of the answer was written
-	whole   bool    // all of the answer was
+	begun   bool    // the response head was written
+	whole   bool    // the whole response was written
 }
 
 // protocol names the client's protocol for the request log.
@@ -36,24 +36,24 @@ func (st *stream) protocol() string {
 	return "HTTP/2"
 }
 
-func (s *client1) protocol() string {
+func (s *http1Conn) protocol() string {
 	if s.head.Minor == 0 {
 		return "HTTP/1.0"
 	}
 	return "HTTP/1.1"
 }
 
-// offer3 tells a client over HTTP/2 that HTTP/3 is spoken here, too.
-func (st *stream) offer3(block []byte) []byte {
+// appendAltSvc advertises HTTP/3 to an HTTP/2 client.
+func (st *stream) appendAltSvc(block []byte) []byte {
 	if p := st.conn.r.quic; p != nil && st.quic == nil && !st.conn.peer.trusted {
-		block = wire.AppendPair(block, []byte("alt-svc"), []byte(p.offer))
+		block = wire.AppendPair(block, []byte("alt-svc"), []byte(p.altSvc))
 	}
 	return block
 }
 
-// bare reports whether the request has no body. Nothing in its head says so, and requests without
-// one may be repeated; those that mostly have one need not wait for the answer.
-func (q *stream3) bare() bool {
+// bare reports whether the request has no body, and thus may be retried. HTTP/3 headers do not show this, so it reads
+// one byte, except for methods that usually have a body.
+func (q *http3Stream) bare() bool {
 	if q.st.length >= 0 || hasContent([]byte(q.st.method)) {
 		return q.st.length == 0
 	}
@@ -72,9 +72,9 @@ func (st *stream) leave() {
 	st.cancel()
 }
 
-// halt ends reads that are not wanted any more, and writes that the client does not take. The caller
-// holds conn.mu. A nil stream3 has none.
-func (q *stream3) halt() {
+// halt interrupts the reads of a stopped upload and the writes of an ended stream. The caller holds conn.mu. It does
+// nothing if q is nil.
+func (q *http3Stream) halt() {
 	if q == nil {
 		return
 	}
@@ -86,8 +86,8 @@ func (q *stream3) halt() {
 	}
 }
 
-// pour sends the request's body on as it comes. It reports whether the replica has all of it.
-func (q *stream3) pour(to body) bool {
+// copyBody forwards the request body as it arrives, and reports whether the replica got all of it.
+func (q *http3Stream) copyBody(to body) bool {
 	st, clock := q.st, q.st.conn.r.clock
 	b := st.conn.r.lend.Big()
 	defer st.conn.r.lend.Put(b)
@@ -95,30 +95,30 @@ func (q *stream3) pour(to body) bool {
 	for got, last := int64(0), false; ; n = 0 {
 		if n == 0 {
 			var err error
-			st.pace.reading.Store(true)
+			st.progress.reading.Store(true)
 			n, err = q.req.Body.Read(b)
-			st.pace.reading.Store(false)
+			st.progress.reading.Store(false)
 			if last = errors.Is(err, io.EOF); err != nil && !last {
-				if !errors.Is(err, os.ErrDeadlineExceeded) { // the client broke off
+				if !errors.Is(err, os.ErrDeadlineExceeded) { // the client aborted
 					st.leave()
 				}
 				return false
 			}
 		}
 		got += int64(n)
-		st.pace.uploaded.Store(got)
-		st.pace.moved.Store(int64(clock.Now()))
-		if last = last || got == st.length; last { // before the replica can answer to the last byte
+		st.progress.uploaded.Store(got)
+		st.progress.lastActivity.Store(int64(clock.Now()))
+		if last = last || got == st.length; last { // before the replica can respond to the last byte
 			st.conn.mu.Lock()
 			st.ended = true
 			st.conn.mu.Unlock()
-			st.pace.complete(clock.Now())
+			st.progress.complete(clock.Now())
 		}
 		if n > 0 {
 			if _, err := to.Write(b[:n]); err != nil {
 				return false
 			}
-			st.pace.moved.Store(int64(clock.Now()))
+			st.progress.lastActivity.Store(int64(clock.Now()))
 		}
 		if last {
 			return to.end(q.trailers()) == nil
@@ -126,9 +126,9 @@ func (q *stream3) pour(to body) bool {
 	}
 }
 
-// trailers are those of the request, as lines.
-func (q *stream3) trailers() []byte {
-	var h heading
+// trailers returns the request's trailers as lines.
+func (q *http3Stream) trailers() []byte {
+	var h headerDecoder
 	for name, values := range q.req.Trailer {
 		for _, v := range values {
 			h.field(hpack.HeaderField{Name: strings.ToLower(name), Value: v})
@@ -137,9 +137,9 @@ func (q *stream3) trailers() []byte {
 	return h.lines
 }
 
-// send writes a head or trailers, and a part of the body. It returns when quic-go has taken them, which is
-// when the client may have them.
-func (q *stream3) send(head, data []byte, last bool) error {
+// send writes a head or trailers, and a part of the body. It returns when quic-go has accepted them, which depends on
+// the client's flow control.
+func (q *http3Stream) send(head, data []byte, last bool) error {
 	st := q.st
 	st.conn.mu.Lock()
 	over := st.over
@@ -148,8 +148,8 @@ func (q *stream3) send(head, data []byte, last bool) error {
 	if over {
 		return errReset
 	}
-	st.pace.writing.Store(max(1, int64(st.conn.r.clock.Now())))
-	defer st.pace.writing.Store(0)
+	st.progress.writing.Store(max(1, int64(st.conn.r.clock.Now())))
+	defer st.progress.writing.Store(0)
 	fresh := !q.begun
 	if head != nil {
 		q.fields(head)
@@ -159,7 +159,7 @@ func (q *stream3) send(head, data []byte, last bool) error {
 			return err
 		}
 	}
-	if fresh && q.begun && (!last || len(data) == 0) { // quic-go holds back what is small, and guesses lengths
+	if fresh && q.begun && (!last || len(data) == 0) { // quic-go buffers small writes and guesses lengths
 		if err := q.control.Flush(); err != nil {
 			return err
 		}
@@ -168,13 +168,13 @@ func (q *stream3) send(head, data []byte, last bool) error {
 	return nil
 }
 
-// fields hands over a block of fields. One without a status holds trailers.
-func (q *stream3) fields(block []byte) {
+// fields passes a header block to quic-go. A block after the final head holds trailers.
+func (q *http3Stream) fields(block []byte) {
 	to, prefix, status := q.w.Header(), "", 0
 	if q.begun {
 		prefix = http.TrailerPrefix
 	} else {
-		clear(to) // of answers with a status of 1xx
+		clear(to) // left over from a 1xx response
 	}
 	_, _ = hpack.NewDecoder(0, func(f hpack.HeaderField) {
 		if f.Name == ":status" {
@@ -183,12 +183,12 @@ func (q *stream3) fields(block []byte) {
 		}
 		name := prefix + textproto.CanonicalMIMEHeaderKey(f.Name)
 		to[name] = append(to[name], f.Value)
-	}).Write(block) // it was written here
+	}).Write(block) // the router encoded it
 	if q.begun {
 		return
 	}
 	if q.begun = status >= 200; q.begun && to["Content-Type"] == nil {
-		to["Content-Type"] = nil // none, rather than a guess
+		to["Content-Type"] = nil // disables content sniffing
 	}
 	q.w.WriteHeader(status)
 }

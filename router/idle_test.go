@@ -58,7 +58,7 @@ func serveBubble(t *testing.T, h http.Handler, test func(*testing.T, *bubble)) {
 	b.r = newRouter(Config{Zone: "a", HTTPSPort: 443, Dial: func(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 		return b.dial(ctx, u)
 	}})
-	b.r.lend.Spoils = true
+	b.r.lend.Poison = true
 	b.r.SetTable(tableOf(1, routeTo("a.localhost", cluster.Upstream{Allocation: "a-1", Zone: "a"})))
 	replica := &http.Server{Handler: h, Protocols: new(http.Protocols)}
 	replica.Protocols.SetHTTP1(true)
@@ -133,7 +133,7 @@ func (b *bubble) connect2(ctx context.Context) (*tls.Conn, error) {
 	go func() {
 		server := tls.Server(far, &tls.Config{Certificates: []tls.Certificate{anyCertificate()}, NextProtos: []string{"h2"}})
 		if server.HandshakeContext(ctx) == nil {
-			b.r.serve2(server, "a.localhost")
+			b.r.serveHTTP2(server, "a.localhost")
 		}
 	}()
 	client := tls.Client(near, &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP256}, ServerName: "a.localhost", NextProtos: []string{"h2"}})

@@ -302,16 +302,16 @@ func TestPOSTHardlyMeetsAClosingConnection(t *testing.T) {
 		}})
 		up := r.replicas.Get(cluster.Upstream{})
 		go r.clock.Run(t.Context(), r.replicas.ExpireIdle)
-		q := request{method: []byte("POST"), out: []byte("POST / HTTP/1.1\r\nHost: replica\r\nContent-Length: 4\r\n\r\nbody"), pace: &pace{limits: &r.limits}}
+		q := request{method: []byte("POST"), out: []byte("POST / HTTP/1.1\r\nHost: replica\r\nContent-Length: 4\r\n\r\nbody"), progress: &progressTimer{limits: &r.limits}}
 		for gap := time.Second; gap < 3*time.Second; gap += 5 * time.Millisecond {
-			a, err := r.askOne(&exchange{}, up, &q)
+			a, err := r.sendTo(&exchange{}, up, &q)
 			if err != nil {
 				t.Fatalf("after %v: %v", gap, err)
 			}
 			if data, done, err := a.Part(true); string(data) != "x" || !done || err != nil {
 				t.Fatalf("after %v: %q, %v", gap, data, err)
 			}
-			a.Done(q.pace.off())
+			a.Done(q.progress.stopWaiting())
 			time.Sleep(gap)
 		}
 		r.replicas.CloseIdle()

@@ -103,7 +103,7 @@ func (r *Router) handshake(ctx context.Context, c *tls.Conn, clients *sync.WaitG
 	case acmez.ACMETLS1Protocol:
 		_ = c.Close() // the handshake was the answer
 	case "h2":
-		clients.Go(func() { r.serve2(c, sni) })
+		clients.Go(func() { r.serveHTTP2(c, sni) })
 	default:
 		clients.Go(func() { r.serveSecure(c, sni) })
 	}
@@ -131,9 +131,9 @@ func (r *Router) tlsConfig() *tls.Config {
 	}
 }
 
-// survive is deferred by what works for one client. A fault of the router's own ends that client's
+// recoverPanic is deferred by what works for one client. A fault of the router's own ends that client's
 // connection, as it does in net/http's servers, and not the apps of the whole host.
-func (r *Router) survive(c net.Conn) {
+func (r *Router) recoverPanic(c net.Conn) {
 	if fault := recover(); fault != nil {
 		r.log.Error("a connection was cut: the router has a fault", "fault", fault, "stack", string(debug.Stack()))
 		if c != nil { // over HTTP/3 only the stream ends

@@ -14,8 +14,8 @@ import (
 // upgraded connections. The bound on it keeps an app that hangs, or its clients,
 // from taking the goroutines, memory and descriptors that the others need.
 type appLoad struct {
-	n    atomic.Int64
-	line line // those of n that wait for a replica
+	n     atomic.Int64
+	queue requestQueue // those of n that wait for a replica
 	// Since the app was met: requests that came, and how long their answers took to begin.
 	requests  atomic.Uint64 // to replicas
 	latencies [len(cluster.Latencies{})]atomic.Uint64
@@ -25,11 +25,11 @@ type appLoad struct {
 	received, sent atomic.Uint64 // bytes of bodies
 	log            requestLog
 	cached         appCache
-	told           introduced    // guarded by the router's mu
-	rules          *access.Rules // likewise
-	seen           *seen         // likewise; nil without a canary
-	born           int64         // App.Born; likewise
-	newest         *table        // that has the app; likewise
+	told           reportedCounters // guarded by the router's mu
+	rules          *access.Rules    // likewise
+	canaryStats    *canaryStats     // likewise; nil without a canary
+	born           int64            // App.Born; likewise
+	newest         *table           // that has the app; likewise
 }
 
 // answerClasses are the kinds of answers that are counted, by the first digit of their

@@ -56,9 +56,9 @@ func (r *Router) Readings() []cluster.Reading {
 	return append(all, r.certs.Readings()...)
 }
 
-// introduced remembers which counts of an app readings have named. Each count begins with a zero there,
+// reportedCounters remembers which counts of an app readings have named. Each count begins with a zero there,
 // because a rate is taken between two readings: what the first one has is in none.
-type introduced struct {
+type reportedCounters struct {
 	bytes, durations bool
 	classes          [len(answerClasses)]bool
 	failures         [len(failureCodes)]bool

@@ -8,7 +8,6 @@ import (
 
 	"paas/cluster"
 	"paas/router/certs/certstest"
-	"paas/router/upstream"
 	"paas/scripts/await"
 )
 
@@ -19,7 +18,7 @@ func TestAFaultEndsOneConnection(t *testing.T) {
 			if u.Allocation == "fault" {
 				panic("a fault")
 			}
-			return upstream.DialTCP(ctx, u)
+			return new(net.Dialer).DialContext(ctx, "tcp", u.Address)
 		}
 	})
 	r.SetTable(tableOf(1, routeTo("a.localhost", cluster.Upstream{Allocation: "fault"}), routeTo("b.localhost", backend(t, "b-1", say("good")))))

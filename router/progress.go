@@ -8,102 +8,102 @@ import (
 	"paas/router/socket"
 )
 
-// cause says why an exchange was ended by something else than its client and its replica.
+// cause is the reason why an exchange was aborted.
 type cause int32
 
 const (
 	notEnded  cause = iota
 	endedIdle       // neither side sent a byte for Limits.Idle
 	endedSlowBody
-	endedSlowRead // the client took nothing of the answer for Limits.Idle
-	endedLate     // the replica did not begin to answer within Limits.FirstByte
+	endedSlowRead // the client read nothing of the response for Limits.Idle
+	endedLate     // the response did not begin within Limits.FirstByte
 	endedGone     // the client left
-	endedUnclear  // the request's body could be understood in two ways
+	endedUnclear  // the framing of the request body was ambiguous
 )
 
-// interrupter is anything that an exchange waits for and the sweeper can end.
+// interrupter is anything that an exchange can block on and the sweeper can interrupt.
 type interrupter interface {
-	// Interrupt makes reads and writes that are under way fail.
+	// Interrupt makes pending reads and writes fail.
 	Interrupt()
 }
 
-// pace notes how an exchange moves. The exchange stores, which costs next to nothing, and the
-// sweeper judges.
-type pace struct {
+// progressTimer records the progress of an exchange. The exchange only does atomic stores; the sweeper evaluates the
+// timeouts.
+type progressTimer struct {
 	limits *Limits
 	load   atomic.Pointer[appLoad] // of the app; nil while there is none
 
-	begun     atomic.Int64 // 0 while no exchange is under way
-	moved     atomic.Int64 // when a byte last went either way
-	writing   atomic.Int64 // when the write to the client that is under way began; 0: none is
-	asked     atomic.Int64 // when the replica had the whole request; 0: not yet, -1: its answer may take any time
-	reading   atomic.Bool  // a read from the client is under way
-	uploading atomic.Bool  // the request is not complete, and no answer has begun
-	uploaded  atomic.Int64 // bytes of the request
-	ended     atomic.Int32 // a cause
+	begun        atomic.Int64 // 0 between exchanges
+	lastActivity atomic.Int64 // when a byte last went either way
+	writing      atomic.Int64 // when the current write to the client began, or 0
+	requestSent  atomic.Int64 // when the replica had the whole request; 0 before that, -1 without a limit
+	reading      atomic.Bool  // a read from the client is pending
+	uploading    atomic.Bool  // the request is incomplete, and no response has begun
+	uploaded     atomic.Int64 // bytes of the request
+	ended        atomic.Int32 // a cause
 
-	// Of the sweeper alone.
-	judged  time.Duration // begun of the exchange that counted and next are about
-	counted int64         // uploaded at the last count
-	next    time.Duration // when to count again
-	asking  time.Duration // when the kernel was last asked whether the client is there
+	// Used only by the sweeper.
+	checked  time.Duration // the begun value to which counted and next refer
+	counted  int64         // uploaded at the last count
+	next     time.Duration // when to count again
+	lastPoll time.Duration // when the client's socket was last polled
 
 	mu      sync.Mutex
 	waiting interrupter // nil if the exchange waits for nothing but its client
 }
 
 // begin starts an exchange at now.
-func (p *pace) begin(now time.Duration) {
+func (p *progressTimer) begin(now time.Duration) {
 	now = max(now, 1)
-	p.moved.Store(int64(now))
+	p.lastActivity.Store(int64(now))
 	p.writing.Store(0)
-	p.asked.Store(0)
+	p.requestSent.Store(0)
 	p.uploaded.Store(0)
 	p.begun.Store(int64(now))
 }
 
-// complete notes that the replica has all of an upload. Its answer may have begun before.
-func (p *pace) complete(now time.Duration) {
-	p.asked.CompareAndSwap(0, max(1, int64(now)))
+// complete records that the replica has the whole upload. Its response may already have begun.
+func (p *progressTimer) complete(now time.Duration) {
+	p.requestSent.CompareAndSwap(0, max(1, int64(now)))
 	p.uploading.Store(false)
 }
 
-// answered notes that an answer begins: from now on both sides may be slow.
-func (p *pace) answered() {
-	p.asked.Store(-1)
+// responseStarted records that the response has begun, which lifts the first-byte and upload limits.
+func (p *progressTimer) responseStarted() {
+	p.requestSent.Store(-1)
 	p.uploading.Store(false)
 }
 
-// stop ends the exchange: nothing is judged until the next one begins.
-func (p *pace) stop() {
+// stop disables the timeouts until the next exchange begins.
+func (p *progressTimer) stop() {
 	p.begun.Store(0)
-	p.asked.Store(0)
+	p.requestSent.Store(0)
 	p.uploading.Store(false)
 }
 
-// why returns what ended the exchange.
-func (p *pace) why() cause { return cause(p.ended.Load()) }
+// endCause returns why the exchange was aborted, or notEnded.
+func (p *progressTimer) endCause() cause { return cause(p.ended.Load()) }
 
-// on notes what the exchange waits for. It ends at once if it is over already.
-func (p *pace) on(x interrupter) {
+// waitOn registers x to be interrupted when the exchange is aborted. If it already is, x is interrupted immediately.
+func (p *progressTimer) waitOn(x interrupter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.waiting = x; p.why() != notEnded {
+	if p.waiting = x; p.endCause() != notEnded {
 		x.Interrupt()
 	}
 }
 
-// off must come before what the exchange waited for serves another one. It reports whether it
-// was left alone.
-func (p *pace) off() bool {
+// stopWaiting undoes waitOn, and must be called before x serves another exchange. It reports whether x was left
+// uninterrupted.
+func (p *progressTimer) stopWaiting() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = nil
-	return p.why() == notEnded
+	return p.endCause() == notEnded
 }
 
-// end ends the exchange for good. It reports false if something else ended it before.
-func (p *pace) end(why cause) bool {
+// end aborts the exchange. It reports false if it was already aborted.
+func (p *progressTimer) end(why cause) bool {
 	if !p.ended.CompareAndSwap(int32(notEnded), int32(why)) {
 		return false
 	}
@@ -115,23 +115,23 @@ func (p *pace) end(why cause) bool {
 	return true
 }
 
-// judge says whether the exchange must end at now, and why.
-func (p *pace) judge(now time.Duration) cause {
+// check returns why the exchange must be aborted at now, or notEnded.
+func (p *progressTimer) check(now time.Duration) cause {
 	begun := time.Duration(p.begun.Load())
 	if begun == 0 {
 		return notEnded
 	}
-	now -= socket.Tick // notes may be that much older than what they are about
-	if begun != p.judged {
-		p.judged, p.counted, p.next = begun, 0, begun+p.limits.Idle
+	now -= socket.Tick // recorded times lag by up to one tick
+	if begun != p.checked {
+		p.checked, p.counted, p.next = begun, 0, begun+p.limits.Idle
 	}
 	if at := p.writing.Load(); at != 0 && now-time.Duration(at) >= p.limits.Idle {
 		return endedSlowRead
 	}
-	if at := p.asked.Load(); at > 0 && now-time.Duration(at) >= p.limits.FirstByte {
+	if at := p.requestSent.Load(); at > 0 && now-time.Duration(at) >= p.limits.FirstByte {
 		return endedLate
 	}
-	if now-time.Duration(p.moved.Load()) >= p.limits.Idle {
+	if now-time.Duration(p.lastActivity.Load()) >= p.limits.Idle {
 		if p.reading.Load() && p.uploading.Load() {
 			return endedSlowBody
 		}
@@ -147,14 +147,14 @@ func (p *pace) judge(now time.Duration) cause {
 	return notEnded
 }
 
-// silent reports whether nothing has moved for so long that the client may have left without
-// being noticed. The longer the silence, the rarer: each answer costs a look at a socket.
-func (p *pace) silent(now time.Duration) bool {
-	quiet := now - time.Duration(p.moved.Load())
-	if p.begun.Load() == 0 || p.reading.Load() || quiet <= silentFor || now-p.asking < quiet/4 {
+// pollDue reports whether the exchange has been quiet for so long that the client may have left unnoticed. Polls cost a
+// system call, so they get rarer as the silence grows.
+func (p *progressTimer) pollDue(now time.Duration) bool {
+	quiet := now - time.Duration(p.lastActivity.Load())
+	if p.begun.Load() == 0 || p.reading.Load() || quiet <= silentFor || now-p.lastPoll < quiet/4 {
 		return false
 	}
-	p.asking = now
+	p.lastPoll = now
 	return true
 }
 

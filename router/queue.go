@@ -13,28 +13,28 @@ import (
 	"paas/wait"
 )
 
-// chooseNow returns a replica for an exchange, or an error for which waits is true. Requests wait in their app's line
-// while it is asleep or starting, and while more replicas start and those that serve are full. After others were tried,
-// those in skip, they wait only if no replica is left and the next one is on its way.
+// chooseNow returns a replica for an exchange, or an error for which mustQueue is true. Requests queue while their app
+// is asleep or starting, and while all replicas are full and more are starting. After failed attempts on the replicas
+// in skip, a request queues only if no replica is left and another is starting.
 func (r *Router) chooseNow(ex *exchange, skip []*upstream.Replica) (*upstream.Replica, error) {
-	if u := r.stay(ex, skip); u != nil {
+	if u := r.holdSticky(ex, skip); u != nil {
 		return u, nil
 	}
 	if len(skip) > 0 {
 		return r.choose(ex.host, skip, (*route).any)
 	}
-	if ex.load.line.length.Load() > 0 {
+	if ex.load.queue.length.Load() > 0 {
 		return nil, errFull // others came first
 	}
 	return r.choose(ex.host, nil, (*route).free)
 }
 
-// waits reports whether err ends without the request's doing.
-func waits(err error) bool { return err == errAsleep || err == errFull }
+// mustQueue reports whether err is a temporary condition for which a request waits.
+func mustQueue(err error) bool { return err == errAsleep || err == errFull }
 
 // queue chooses a replica for an exchange that has to wait. After Limits.Slot any replica will do.
 func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream.Replica, error) {
-	l := &ex.load.line
+	l := &ex.load.queue
 	p := l.join()
 	defer func() {
 		if l.leave(p) {
@@ -49,18 +49,18 @@ func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream.Replica, er
 		var replaced <-chan struct{}
 		var again <-chan time.Time
 		if l.first(p) {
-			t := r.table.Load() // before the choice: a newer one that it misses closes replaced
+			t := r.table.Load() // before choosing, so that a newer table closes replaced
 			u, err := r.choose(ex.host, nil, (*route).free)
-			if !waits(err) {
+			if !mustQueue(err) {
 				return u, err
 			}
 			if asleep := err == errAsleep; l.asleep.Swap(asleep) != asleep {
-				wait.Notify(r.changed) // Status names the app, which makes the leader start a replica of it
+				wait.Notify(r.changed) // Status lists the app, so the leader starts a replica
 			}
-			replaced, again = t.replaced, time.After(r.limits.Silence) // for replicas that fall silent, or are back
+			replaced, again = t.replaced, time.After(r.limits.Silence) // replicas may fall silent or recover
 		}
 		select {
-		case <-p.look:
+		case <-p.wake:
 		case <-replaced:
 		case <-again:
 		case <-limit.C:
@@ -76,10 +76,10 @@ func (r *Router) queue(ctx context.Context, ex *exchange) (*upstream.Replica, er
 	}
 }
 
-// waitingLocked returns the apps of which requests wait for the first replica.
+// waitingLocked returns the apps whose requests wait for a first replica.
 func (r *Router) waitingLocked() (apps []cluster.AppName) {
 	for app, l := range r.loads {
-		if l.line.asleep.Load() {
+		if l.queue.asleep.Load() {
 			apps = append(apps, app)
 		}
 	}
@@ -87,65 +87,64 @@ func (r *Router) waitingLocked() (apps []cluster.AppName) {
 	return apps
 }
 
-// line is the requests to one app that wait for a replica, whichever it will be: first come, first served.
-// Only the first one looks for a replica, and the next one does when it has left. Those that wait count
-// in Limits.InFlight, which bounds the line. The zero line is empty.
-type line struct {
+// requestQueue is the FIFO queue of an app's requests that wait for any replica. Only the first request looks for a
+// replica. Queued requests count towards Limits.InFlight, which bounds the queue. The zero value is empty.
+type requestQueue struct {
 	length atomic.Int64
-	asleep atomic.Bool // the first one waits for an app without any replica
+	asleep atomic.Bool // the first request waits for an app without replicas
 
-	mu     sync.Mutex
-	places list.List // of *place
+	mu      sync.Mutex
+	entries list.List // of *queueEntry
 }
 
-// place is that of one request in a line.
-type place struct {
+// queueEntry is one request in a requestQueue.
+type queueEntry struct {
 	element *list.Element
-	look    chan struct{} // capacity 1; sent when its request may have become the first, or there may be a replica for it
+	wake    chan struct{} // capacity 1; signaled when the request may be first, or a replica may be free
 }
 
-// join takes the last place. The caller must leave it.
-func (l *line) join() *place {
+// join appends an entry. The caller must call leave.
+func (l *requestQueue) join() *queueEntry {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	p := &place{look: make(chan struct{}, 1)}
-	p.element = l.places.PushBack(p)
+	p := &queueEntry{wake: make(chan struct{}, 1)}
+	p.element = l.entries.PushBack(p)
 	l.length.Add(1)
 	return p
 }
 
-// leave gives a place up, and lets the first one look: there may be room for more than one. It reports
-// whether the line was that of a sleeping app until now.
-func (l *line) leave(p *place) (woken bool) {
+// leave removes an entry and wakes the first one, since there may be room for more requests. It reports whether it
+// emptied the queue of a sleeping app.
+func (l *requestQueue) leave(p *queueEntry) (woken bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.places.Remove(p.element)
+	l.entries.Remove(p.element)
 	if l.length.Add(-1) == 0 {
 		return l.asleep.Swap(false)
 	}
-	l.lookLocked()
+	l.wakeFirstLocked()
 	return false
 }
 
-// first reports whether p is the first place.
-func (l *line) first(p *place) bool {
+// first reports whether p is at the front.
+func (l *requestQueue) first(p *queueEntry) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.places.Front() == p.element
+	return l.entries.Front() == p.element
 }
 
-// moved is called after a replica has answered or lost a request: it may take another one.
-func (l *line) moved() {
+// wakeFirst is called when a replica has responded to or lost a request, and may thus take another.
+func (l *requestQueue) wakeFirst() {
 	if l.length.Load() == 0 {
 		return
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lookLocked()
+	l.wakeFirstLocked()
 }
 
-func (l *line) lookLocked() {
-	if e := l.places.Front(); e != nil {
-		wait.Notify(e.Value.(*place).look)
+func (l *requestQueue) wakeFirstLocked() {
+	if e := l.entries.Front(); e != nil {
+		wait.Notify(e.Value.(*queueEntry).wake)
 	}
 }

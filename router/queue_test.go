@@ -86,7 +86,7 @@ func (s *site) visit(ctx context.Context, n int) (time.Duration, error) {
 	ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load()}
 	ex.load.n.Add(1)
 	defer ex.finish(nil, nil)
-	p := &pace{limits: &s.r.limits}
+	p := &progressTimer{limits: &s.r.limits}
 	defer context.AfterFunc(ctx, func() { p.end(endedGone) })()
 	u, err := s.r.find(ex, p, nil)
 	if err != nil {
@@ -239,7 +239,7 @@ func TestGoodAppsDoNotWait(t *testing.T) {
 				held := 0
 				for range 3000 {
 					time.Sleep(10 * time.Millisecond)
-					held += int(s.load().line.length.Load())
+					held += int(s.load().queue.length.Load())
 				}
 				_ = usual()
 				if held > 0 {
@@ -292,7 +292,7 @@ func TestFirstComeFirstServed(t *testing.T) {
 		s.serve(true, first)
 		answers := s.offer(100, time.Second)
 		time.Sleep(2 * time.Second)
-		if n := s.load().line.length.Load(); n < 90 {
+		if n := s.load().queue.length.Load(); n < 90 {
 			t.Errorf("%d requests wait in the router, want those that the replica has no slot for", n)
 		}
 		s.serve(true, second)
@@ -371,8 +371,8 @@ func TestEachRequestIsServedOnceOrLeaves(t *testing.T) {
 					drawn.Errorf("request %d was served %d times and ended with %v", i, times[i], err)
 				}
 			}
-			if l := s.load(); l.line.length.Load() != 0 || l.line.places.Len() != 0 || l.n.Load() != 0 {
-				drawn.Errorf("%d requests still wait", l.line.length.Load())
+			if l := s.load(); l.queue.length.Load() != 0 || l.queue.entries.Len() != 0 || l.n.Load() != 0 {
+				drawn.Errorf("%d requests still wait", l.queue.length.Load())
 			}
 		})
 	})

@@ -9,25 +9,24 @@ import (
 )
 
 const (
-	// maxRequestLines limits how many requests to one app are written down in a second. More of
-	// them are counted only.
+	// maxRequestLines limits the logged requests per app and second. Further requests are only counted.
 	maxRequestLines = 1000
-	// maxWaiting limits the lines that wait to be taken.
+	// maxWaiting limits the buffered lines.
 	maxWaiting = 30 * maxRequestLines
-	// maxPath bounds a path in them, in bytes.
+	// maxPath limits the length of a logged path, in bytes.
 	maxPath = 500
 )
 
-// requestLog holds one line for each request until it is taken.
+// requestLog buffers one line per request until it is taken.
 type requestLog struct {
 	mu    sync.Mutex
 	lines []cluster.OutputLine
-	begun time.Time // of the second that count is about
+	begun time.Time // start of the second to which count refers
 	count int
-	left  int // requests without a line since the last one that says so
+	left  int // requests dropped since the last notice
 }
 
-// add writes a request down. The query is left out: it may hold secrets.
+// add logs a request. It omits the query, which may hold secrets.
 func (l *requestLog) add(ex *exchange, method, path []byte) {
 	now := time.Now()
 	l.mu.Lock()
@@ -70,14 +69,14 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.
 		text += " " + ex.failed
 		f = append(f, "code", ex.failed)
 	}
-	if level == "warn" { // who is refused by mistake is found by the address
+	if level == "warn" { // the address helps to find clients that are refused by mistake
 		text += " " + ex.client
 		f = append(f, "client", ex.client)
 	}
 	return cluster.OutputLine{At: now.UnixNano(), Text: text, Fields: f}
 }
 
-// milliseconds has one digit behind the point.
+// milliseconds formats d with one decimal place.
 func milliseconds(d time.Duration) string {
 	return strconv.FormatFloat(float64(d)/float64(time.Millisecond), 'f', 1, 64)
 }
@@ -90,7 +89,7 @@ func (l *requestLog) take() []cluster.OutputLine {
 	return out
 }
 
-// Requests returns one line for each request to an app since it was called last.
+// Requests returns the request logs of all apps since the previous call.
 func (r *Router) Requests() []cluster.OutputStream {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -79,18 +79,16 @@ type Router struct {
 	replicas      *upstream.Set
 	clock         *socket.Sweeper
 	lend          wire.Lender
-	packers       packers
+	compressors   compressors
 	passwords     *identity.Passwords
-	cache         *caching
+	cache         *responseCache
 
 	table   atomic.Pointer[table] // never nil
 	changed chan struct{}         // capacity 1; sent by whoever changes Status, never closed
 	unsaved chan struct{}         // capacity 1; sent by SetTable and SetACME, never closed
-	watches chan *upstream.Remote // sent by requests, never closed
 
-	mu        sync.Mutex
-	upstreams map[upstream.UpstreamKey]*upstream.Replica // in the table, or left with holders
-	loads     map[cluster.AppName]*appLoad               // in the table, or with something in flight
+	mu    sync.Mutex
+	loads map[cluster.AppName]*appLoad // in the table, or with something in flight
 	// displaced belong to apps whose name another app has now. They stay until Requests has taken their last lines.
 	displaced map[*appLoad]cluster.AppName
 }
@@ -117,7 +115,7 @@ func New(c Config) (*Router, error) {
 	if c.HTTPSPort == 0 {
 		_, r.publicPort, _ = net.SplitHostPort(r.secure.Addr().String())
 	}
-	if r.quic, err = r.listen3(); err != nil {
+	if r.quic, err = r.listenHTTP3(); err != nil {
 		return nil, errors.Join(err, r.plain.Close(), r.secure.Close())
 	}
 	if c.ACME == (certs.ACMEConfig{}) {
@@ -154,7 +152,7 @@ func newRouter(c Config) *Router {
 		Table: func() certs.Table { return r.table.Load() },
 		Addrs: func() (net.Addr, net.Addr) { return r.HTTPAddr(), r.HTTPSAddr() },
 	})
-	r.cache = newCaching(&r.config, r.log)
+	r.cache = newResponseCache(&r.config, r.log)
 	return r
 }
 
@@ -165,7 +163,7 @@ func (r *Router) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return r.certs.Run(ctx) })
 	g.Go(func() error { return r.keep(ctx) })
-	g.Go(func() error { return r.keepAnswers(ctx) })
+	g.Go(func() error { return r.runDiskCache(ctx) })
 	g.Go(func() error { return r.replicas.Run(ctx) })
 	g.Go(func() error { return r.serve(ctx, r.plain, r.secure) })
 	err := g.Wait()

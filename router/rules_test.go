@@ -206,7 +206,7 @@ func TestAddressesAndRates(t *testing.T) {
 func TestRatesAreToldInWords(t *testing.T) {
 	for text, want := range map[string]string{"1/h": "1 request in an hour", "20/s": "20 requests in a second", "100/m": "100 requests in a minute"} {
 		rate, err := cluster.ParseRate(text)
-		if got := allowance(rate); err != nil || got != want {
+		if got := formatRate(rate); err != nil || got != want {
 			t.Errorf("%s: %q, %v", text, got, err)
 		}
 	}

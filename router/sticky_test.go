@@ -95,7 +95,7 @@ func TestBrowsersStayWithTheirReplica(t *testing.T) {
 func TestSharedReadsAllFields(t *testing.T) {
 	for text, want := range map[string]bool{"Cache-Control: no-transform\r\nCache-Control: Public\r\n": true, "Cache-Control: private\r\n": false, "": false} {
 		var h wire.Head
-		if err := h.ParseAnswer([]byte("HTTP/1.1 200 OK\r\n" + text + "\r\n")); err != nil {
+		if err := h.ParseResponse([]byte("HTTP/1.1 200 OK\r\n" + text + "\r\n")); err != nil {
 			t.Fatal(err)
 		}
 		if got := shared(&h); got != want {

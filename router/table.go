@@ -111,7 +111,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 			n.add(up, r.config.Node, r.config.Zone)
 			next.allocations[u.Allocation] = true
 		}
-		n.sticky = n.badges()
+		n.sticky = n.replicasByToken()
 		n.canary.keepSessions(n.sticky)
 		host := strings.ToLower(string(rt.Host))
 		n.growing = n.grown(last.routes[host], now)
@@ -122,7 +122,7 @@ func (r *Router) install(t *cluster.RouteTable) {
 	}
 	close(r.table.Swap(next).replaced)
 	r.replicas.RetireUnlisted()
-	r.cache.store.Retain(next.serves())
+	r.cache.store.Retain(next.liveScopes())
 	r.replicas.Prune()
 	r.forgetLoadsLocked(next)
 	r.mu.Unlock()

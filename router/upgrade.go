@@ -11,8 +11,8 @@ import (
 	"paas/router/wire"
 )
 
-// upgrade asks for another protocol as HTTP/1 does: browsers open WebSockets on the HTTP/2
-// connection that they have (RFC 8441), and apps know the older way only.
+// upgrade turns an extended CONNECT into an HTTP/1 upgrade request. Browsers open WebSockets on their HTTP/2 connection
+// (RFC 8441), but apps support only the older handshake.
 func (st *stream) upgrade(protocol string) {
 	st.method, st.ex.upgrade = http.MethodGet, true
 	st.out = wire.AppendField(append(st.out, "Connection: Upgrade\r\n"...), []byte("Upgrade"), []byte(protocol))
@@ -23,20 +23,20 @@ func (st *stream) upgrade(protocol string) {
 	}
 }
 
-// tunnel joins the stream and a replica that has agreed, until either ends.
+// tunnel copies bytes between the stream and a replica that accepted the upgrade, until either side closes.
 func (st *stream) tunnel(c *upstream.Conn) bool {
 	s := st.conn
 	st.ex.status = http.StatusSwitchingProtocols
 	s.mu.Lock()
 	st.tunnelled = true
-	if s.leaving {
+	if s.draining {
 		st.cancel()
 	}
 	s.mu.Unlock()
-	st.pace.stop() // it may be silent
+	st.progress.stop() // upgraded connections have no idle timeout
 	block := wire.AppendStatus(nil, http.StatusOK)
 	for _, f := range c.Head().Fields {
-		if c.Head().Passes(f) && !bytes.EqualFold(f.Name, []byte("Sec-WebSocket-Accept")) { // the answer to a key that the client did not send
+		if c.Head().Passes(f) && !bytes.EqualFold(f.Name, []byte("Sec-WebSocket-Accept")) { // it belongs to a key that the client did not send
 			block = wire.AppendPair(block, f.Name, f.Value)
 		}
 	}
@@ -46,7 +46,7 @@ func (st *stream) tunnel(c *upstream.Conn) bool {
 	uploaded := make(chan struct{})
 	go func() {
 		defer close(uploaded)
-		st.upload(&joinedBody{c.NetConn()})
+		st.upload(&upgradedBody{c.NetConn()})
 	}()
 	left := c.TakeBuffered()
 	send := func(p []byte) error { return st.send(nil, p, false) }
@@ -57,20 +57,20 @@ func (st *stream) tunnel(c *upstream.Conn) bool {
 	return whole
 }
 
-// joinedBody writes what a client sends after an upgrade.
-type joinedBody struct{ net.Conn }
+// upgradedBody writes the client's bytes after an upgrade.
+type upgradedBody struct{ net.Conn }
 
-func (b *joinedBody) end([]byte) error {
+func (b *upgradedBody) end([]byte) error {
 	closeWrite(b.Conn)
 	return nil
 }
 
-// pump sends on what comes until it ends. A connection that is silent holds little memory: a
-// large buffer is lent when much comes at once.
+// pump passes data from a connection to send until it ends. A quiet connection holds only a small buffer; a large one
+// is borrowed during bursts.
 func (r *Router) pump(send func([]byte) error, from net.Conn) error {
 	var first [512]byte
 	p := first[:]
-	defer func() { r.lend.Put(p) }() // which ignores first
+	defer func() { r.lend.Put(p) }() // Put ignores first
 	for {
 		n, err := from.Read(p)
 		if n > 0 {
@@ -91,7 +91,7 @@ func (r *Router) pump(send func([]byte) error, from net.Conn) error {
 	}
 }
 
-// join sends what comes from one connection to another one, and tells it of the end.
+// join copies from one connection to another, and forwards the end of the stream.
 func (r *Router) join(to, from net.Conn) {
 	if r.pump(func(p []byte) error { _, err := to.Write(p); return err }, from) != nil {
 		_ = from.Close()
@@ -100,7 +100,7 @@ func (r *Router) join(to, from net.Conn) {
 	closeWrite(to)
 }
 
-// closeWrite says that nothing more will be sent.
+// closeWrite half-closes c, or closes it if that is not possible.
 func closeWrite(c net.Conn) {
 	if half, ok := c.(interface{ CloseWrite() error }); !ok || half.CloseWrite() != nil {
 		_ = c.Close()

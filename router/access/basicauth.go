@@ -20,44 +20,43 @@ import (
 )
 
 const (
-	// guessTime limits how long a request waits until its password is looked at.
+	// guessTime limits how long a request waits for its password to be checked.
 	guessTime = 5 * time.Second
-	// maxCredentials bounds what a client sends for a name and a password, in bytes.
+	// maxCredentials is the maximum length of an Authorization header, in bytes.
 	maxCredentials = 2000
 )
 
-// guessLimit limits the passwords that an address may try and that are not known to be right: each costs some 20 ms of a
-// processor.
+// guessLimit limits the unverified passwords that one address may try. Each costs about 20 ms of CPU time.
 var guessLimit = cluster.Rate{Requests: 10, Per: time.Minute}
 
-// basicAuth lets in requests that bring the right name and password. Their hash takes long to compute, so that the right ones are
-// remembered as a digest with a key of this process.
+// basicAuth admits requests with the right user name and password. Hashing is slow, so verified credentials are
+// remembered as an HMAC with a key that only this process knows.
 type basicAuth struct {
 	user, hash string
 	passwords  *identity.Passwords
 	key        []byte
-	right      atomic.Pointer[[]byte] // digest of the right credentials, once they came
-	tried      *limiter
+	verified   atomic.Pointer[[]byte] // digest of the verified credentials; nil until then
+	attempts   *limiter
 	wrong      wrongGuesses
-	checks     singleflight.Group // a browser asks for a whole page at once
+	checks     singleflight.Group // merges the parallel requests of a page load
 }
 
 func newBasicAuth(user, hash string, p *identity.Passwords) *basicAuth {
 	key := make([]byte, sha256.Size)
 	_, _ = rand.Read(key) // never fails
-	return &basicAuth{user: user, hash: hash, passwords: p, key: key, tried: newLimiter(guessLimit)}
+	return &basicAuth{user: user, hash: hash, passwords: p, key: key, attempts: newLimiter(guessLimit)}
 }
 
-// admit judges the value of a request's field Authorization.
+// admit checks the value of a request's Authorization header.
 func (g *basicAuth) admit(authorization []byte, client netip.Addr, at time.Time) Verdict {
-	given, ok := basicPair(authorization)
+	given, ok := parseBasic(authorization)
 	if !ok {
 		return Verdict{Reason: WrongPassword}
 	}
 	mac := hmac.New(sha256.New, g.key)
 	mac.Write([]byte(given))
 	digest := mac.Sum(nil)
-	if right := g.right.Load(); right != nil && hmac.Equal(*right, digest) {
+	if right := g.verified.Load(); right != nil && hmac.Equal(*right, digest) {
 		return Verdict{}
 	}
 	guess := wrongGuess{client: clientKey(client), digest: [sha256.Size]byte(digest)}
@@ -74,13 +73,13 @@ func (g *basicAuth) admit(authorization []byte, client netip.Addr, at time.Time)
 
 // check compares credentials with the hash.
 func (g *basicAuth) check(given string, digest []byte, client netip.Addr, at time.Time) Verdict {
-	if wait := g.tried.take(client, at); wait > 0 {
+	if wait := g.attempts.take(client, at); wait > 0 {
 		return Verdict{TooManyGuesses, wait}
 	}
 	user, password, _ := strings.Cut(given, ":")
 	hash := g.hash
 	if user != g.user {
-		hash = "" // takes as long
+		hash = "" // takes the same time as a real hash
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), guessTime)
 	defer cancel()
@@ -91,26 +90,26 @@ func (g *basicAuth) check(given string, digest []byte, client netip.Addr, at tim
 	case !right:
 		return Verdict{Reason: WrongPassword}
 	}
-	g.right.Store(&digest)
+	g.verified.Store(&digest)
 	return Verdict{}
 }
 
-// wrongGuess is a password that was refused, as a digest of its gate, and the client that sent it.
+// wrongGuess identifies rejected credentials by their digest and the client that sent them.
 type wrongGuess struct {
 	client uint64
 	digest [sha256.Size]byte
 }
 
-// key tells guesses apart, also the same credentials of two clients: each has tries of its own.
+// key returns the singleflight key. It includes the client, because each client has its own rate limit.
 func (g wrongGuess) key() string {
 	return string(binary.LittleEndian.AppendUint64(g.digest[:], g.client))
 }
 
-// maxWrong bounds the wrong guesses that are remembered, in about 100 kB.
+// maxWrong bounds the number of remembered wrong guesses, to about 100 kB.
 const maxWrong = 1000
 
-// wrongGuesses are refused without being counted again: an open tab sends an old password for as long as it is open.
-// The zero value has none.
+// wrongGuesses holds credentials that are rejected without counting against the limit again, because an open tab keeps
+// sending an old password. The zero value is empty.
 type wrongGuesses struct {
 	mu   sync.Mutex
 	last map[wrongGuess]bool
@@ -131,8 +130,8 @@ func (w *wrongGuesses) add(g wrongGuess) {
 	w.last[g] = true
 }
 
-// basicPair reads "Basic" and NAME:PASSWORD in base64 (RFC 7617).
-func basicPair(v []byte) (string, bool) {
+// parseBasic decodes "Basic" followed by NAME:PASSWORD in base64 (RFC 7617).
+func parseBasic(v []byte) (string, bool) {
 	if len(v) < 6 || len(v) > maxCredentials || !strings.EqualFold(string(v[:6]), "Basic ") {
 		return "", false
 	}

@@ -24,7 +24,7 @@ func TestRateHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := cluster.Rate{Requests: rapid.IntRange(1, 200).Draw(t, "requests"), Per: rapid.SampledFrom([]time.Duration{time.Second, time.Minute, time.Hour}).Draw(t, "per")}
 		l := newLimiter(rate)
-		now := l.born
+		now := l.epoch
 		taken := 0
 		for range rapid.IntRange(1, 500).Draw(t, "count") {
 			now = now.Add(time.Duration(rapid.Int64Range(0, int64(rate.Per)/int64(rate.Requests)*2).Draw(t, "pause")))
@@ -35,8 +35,8 @@ func TestRateHolds(t *testing.T) {
 			} else {
 				taken++
 			}
-			if most := rate.Requests + int(now.Sub(l.born)*time.Duration(rate.Requests)/rate.Per); taken > most+1 {
-				t.Fatalf("%d requests in %v, want %d at most", taken, now.Sub(l.born), most)
+			if most := rate.Requests + int(now.Sub(l.epoch)*time.Duration(rate.Requests)/rate.Per); taken > most+1 {
+				t.Fatalf("%d requests in %v, want %d at most", taken, now.Sub(l.epoch), most)
 			}
 		}
 	})
@@ -47,7 +47,7 @@ func TestSlowClientsAreNeverRefused(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := cluster.Rate{Requests: rapid.IntRange(1, 50).Draw(t, "requests"), Per: time.Second}
 		l := newLimiter(rate)
-		now := l.born
+		now := l.epoch
 		for i := range 300 {
 			now = now.Add(rate.Per/time.Duration(rate.Requests) + 1)
 			if wait := l.take(addr(1), now); wait != 0 {
@@ -64,7 +64,7 @@ func TestBurstIsExact(t *testing.T) {
 	for _, n := range []int{1, 3, 7, 1000, 999_999} {
 		l, taken := newLimiter(cluster.Rate{Requests: n, Per: time.Second}), 0
 		for range n + 5 {
-			if l.take(addr(1), l.born) == 0 {
+			if l.take(addr(1), l.epoch) == 0 {
 				taken++
 			}
 		}
@@ -82,7 +82,7 @@ func TestMillionAddressesTakeLittleMemory(t *testing.T) {
 	runtime.GC() // it empties the pools that other tests have filled
 	runtime.ReadMemStats(&before)
 	for i := range uint32(1_000_000) {
-		if wait := l.take(addr(i), l.born); wait != 0 {
+		if wait := l.take(addr(i), l.epoch); wait != 0 {
 			t.Fatalf("address %d is new and has to wait %v", i, wait)
 		}
 	}
@@ -109,6 +109,6 @@ func TestCustomersOfIPv6AreOneClient(t *testing.T) {
 func BenchmarkLimiter(b *testing.B) {
 	l := newLimiter(cluster.Rate{Requests: 100, Per: time.Second})
 	for i := range b.N {
-		l.take(addr(uint32(i%1000)), l.born.Add(time.Duration(i)*time.Microsecond))
+		l.take(addr(uint32(i%1000)), l.epoch.Add(time.Duration(i)*time.Microsecond))
 	}
 }

@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// Proxies are the addresses whose word on where a request came from counts: load
-// balancers and CDNs in front of the router. Everybody else's is thrown away.
+// Proxies are the address ranges of load balancers and CDNs in front of the router. Forwarding headers from any other
+// address are discarded.
 type Proxies []netip.Prefix
 
 // published are the ranges that operators of large networks publish, a line each:
@@ -23,7 +23,7 @@ type Proxies []netip.Prefix
 //go:embed proxies.txt
 var published string
 
-// ParseProxies reads addresses, prefixes (CIDR) and names of published ranges.
+// ParseProxies parses addresses, CIDR prefixes and names of published ranges.
 func ParseProxies(words []string) (Proxies, error) {
 	var all Proxies
 	ranges, names := publishedRanges()
@@ -70,8 +70,8 @@ func (p Proxies) Trusts(a netip.Addr) bool {
 	return slices.ContainsFunc(p, func(known netip.Prefix) bool { return known.Contains(a) })
 }
 
-// ClientAddr walks from the peer over X-Forwarded-For, from the right, for as long as the
-// last address is a proxy's. What stands further left was written by who knows whom.
+// ClientAddr returns the first untrusted address, starting at peer and walking X-Forwarded-For from right to left.
+// Entries further left may be forged.
 func (p Proxies) ClientAddr(peer netip.Addr, forwarded []string) netip.Addr {
 	for _, line := range slices.Backward(forwarded) {
 		for line != "" && p.Trusts(peer) {
@@ -86,7 +86,7 @@ func (p Proxies) ClientAddr(peer netip.Addr, forwarded []string) netip.Addr {
 	return peer
 }
 
-// ParseAddr reads an address, with or without a port.
+// ParseAddr parses an IP address with an optional port.
 func ParseAddr(s string) (netip.Addr, bool) {
 	s = strings.Trim(s, " \t")
 	if ap, err := netip.ParseAddrPort(s); err == nil {
@@ -96,10 +96,10 @@ func ParseAddr(s string) (netip.Addr, bool) {
 	return plainAddr(a), err == nil
 }
 
-// plainAddr has no zone, which means nothing elsewhere, and is IPv4 if it can be.
+// plainAddr removes the zone, which is meaningless on other hosts, and unmaps IPv4 addresses.
 func plainAddr(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
 
-// Listener reads the PROXY protocol, versions 1 and 2, from proxies that send it.
+// Listener wraps l so that it accepts the PROXY protocol, versions 1 and 2, from trusted proxies.
 func (p Proxies) Listener(l net.Listener, headerTimeout time.Duration) net.Listener {
 	if len(p) == 0 {
 		return l

@@ -31,7 +31,7 @@ func TestClientsHaveGuessesOfTheirOwn(t *testing.T) {
 	g := newBasicAuth("staging", hash, passwords)
 	const right = "Basic c3RhZ2luZzpjb3JyZWN0IGhvcnNl"
 	out, other, now := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2"), time.Now()
-	for g.tried.take(out, now) == 0 {
+	for g.attempts.take(out, now) == 0 {
 	}
 	var waiting wrongGuess // what the first client sends
 	mac := hmac.New(sha256.New, g.key)

@@ -8,24 +8,24 @@ import (
 	"paas/router/wire"
 )
 
-// unsaid is an age that a field does not mention.
-const unsaid = time.Duration(-1)
+// unset is the value of an age whose directive is absent.
+const unset = time.Duration(-1)
 
-// longest bounds the ages that answers name.
+// longest caps the ages in responses.
 const longest = 365 * 24 * time.Hour
 
-// control holds the directives of all Cache-Control fields of a head (RFC 9111, 5.2; RFC 5861). Those
-// that name single fields count for the whole answer, which is stricter.
+// control holds the directives of all Cache-Control headers of a message (RFC 9111, 5.2; RFC 5861). Directives that
+// name single fields apply to the whole response, which is stricter.
 type control struct {
 	public, immutable, private, noStore, noCache, mustRevalidate bool
 	maxAge, sharedAge, whileRevalidate, ifError, minFresh        time.Duration
 }
 
 func newControl() control {
-	return control{maxAge: unsaid, sharedAge: unsaid, whileRevalidate: unsaid, ifError: unsaid, minFresh: unsaid}
+	return control{maxAge: unset, sharedAge: unset, whileRevalidate: unset, ifError: unset, minFresh: unset}
 }
 
-// add takes in the value of one field.
+// add parses the value of one header.
 func (c *control) add(list []byte) {
 	for len(list) > 0 {
 		var name, value []byte
@@ -57,20 +57,19 @@ func (c *control) add(list []byte) {
 	}
 }
 
-// shorter reads an age in seconds. Of two that disagree the shorter one counts, and what is no number
-// is none at all (RFC 9111, 4.2.1).
+// shorter parses an age in seconds and returns the smaller of it and last. An invalid number means 0 (RFC 9111, 4.2.1).
 func shorter(last time.Duration, value []byte) time.Duration {
 	age := time.Duration(0)
 	if n, ok := number(value); ok {
 		age = time.Duration(min(n, int64(longest/time.Second))) * time.Second
 	}
-	if last == unsaid {
+	if last == unset {
 		return age
 	}
 	return min(last, age)
 }
 
-// cutDirective takes one directive off a list. Its value may be quoted, with commas in it.
+// cutDirective cuts the first directive off a list. Its value may be quoted and contain commas.
 func cutDirective(list []byte) (name, value, rest []byte) {
 	end, quoted := len(list), false
 	for i, c := range list {
@@ -86,7 +85,7 @@ func cutDirective(list []byte) (name, value, rest []byte) {
 	return bytes.TrimSpace(name), bytes.Trim(bytes.TrimSpace(value), `"`), list[min(end+1, len(list)):]
 }
 
-// number reads decimal digits; what does not fit is the largest.
+// number parses decimal digits, saturating at math.MaxInt64.
 func number(p []byte) (n int64, ok bool) {
 	for _, c := range p {
 		if c < '0' || c > '9' {
@@ -100,5 +99,5 @@ func number(p []byte) (n int64, ok bool) {
 	return n, len(p) > 0
 }
 
-// is reports whether p is a lower-case word in any case.
+// is reports whether p equals the lower-case word, ignoring case.
 func is(p []byte, word string) bool { return wire.Field{Name: p}.Is(word) }

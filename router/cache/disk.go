@@ -16,60 +16,60 @@ import (
 	"paas/cluster"
 )
 
-// Disk keeps copies of entries in a directory of its own, a file each, for what memory has no room for and for the
-// next start. One goroutine writes; requests only read. A file that is not whole is never served. Its methods are
-// safe for concurrent use.
+// Disk stores copies of entries, one per file, so that they survive eviction from memory and restarts. One goroutine
+// writes; requests only read. An incomplete file is never served. Disk is safe for concurrent use.
 type Disk struct {
-	dir   string
-	limit int64 // bytes of files
-	ahead int64 // bytes of entries that may wait to be written
-	log   *slog.Logger
+	dir       string
+	limit     int64 // maximum bytes of files
+	maxQueued int64 // maximum bytes of entries in the write queue
+	log       *slog.Logger
 
-	mu      sync.Mutex
-	serves  func(Scope) bool
-	shelves map[Scope]map[string]*file // by name
-	used    int64
-	waiting []copied
-	behind  int64    // bytes of waiting, in memory
-	left    []string // paths to remove
-	wake    chan struct{}
+	mu          sync.Mutex
+	serves      func(Scope) bool
+	scopes      map[Scope]map[string]*file // by name
+	used        int64
+	queue       []keyedEntry
+	queuedBytes int64    // bytes in the write queue
+	toRemove    []string // paths to remove
+	wake        chan struct{}
 
-	// removed counts the times that something was removed because it must not be served any more. It rises first.
+	// removed counts invalidations. It is incremented before anything is removed.
 	removed atomic.Uint64
 }
 
-// file describes one without its contents.
+// file is the metadata of a stored entry.
 type file struct {
 	bytes int64
 	used  time.Time
 }
 
-// copied is an entry that waits to be written.
-type copied struct {
+// keyedEntry is an entry with its scope and key.
+type keyedEntry struct {
 	scope Scope
 	key   string
 	entry *Entry
 }
 
-func (c copied) bytes() int64 { return c.entry.size() + int64(len(c.key)) }
+func (c keyedEntry) bytes() int64 { return c.entry.size() + int64(len(c.key)) }
 
-// worthwhile is the time that an answer must have left to be written down.
-const worthwhile = time.Minute
+// minDiskLifetime is the remaining lifetime below which a response is not written to disk.
+const minDiskLifetime = time.Minute
 
-// NewDisk makes one for limit bytes in dir, of which at most ahead wait in memory. It holds nothing until Run has
-// looked what is there.
+// NewDisk returns a Disk that stores up to limit bytes in dir and queues up to ahead bytes in memory. It is empty until
+// Run has scanned dir.
 func NewDisk(dir string, limit, ahead int64, log *slog.Logger) *Disk {
-	return &Disk{dir: dir, limit: limit, ahead: ahead, log: log, shelves: map[Scope]map[string]*file{}, serves: func(Scope) bool { return false }, wake: make(chan struct{}, 1)}
+	return &Disk{dir: dir, limit: limit, maxQueued: ahead, log: log, scopes: map[Scope]map[string]*file{}, serves: func(Scope) bool { return false }, wake: make(chan struct{}, 1)}
 }
 
-// Run tells found which apps have answers there, and then writes and removes files until ctx ends.
+// Run scans the directory, passes the apps with stored responses to found, and then writes and removes files until ctx
+// ends.
 func (d *Disk) Run(ctx context.Context, found func([]cluster.AppName)) error {
 	root, err := d.open()
 	if err != nil {
 		d.log.Warn("no answers are kept on disk", "dir", d.dir, "err", err)
 		d.mu.Lock()
 		defer d.mu.Unlock()
-		d.ahead, d.behind, d.waiting = 0, 0, nil
+		d.maxQueued, d.queuedBytes, d.queue = 0, 0, nil
 		return nil
 	}
 	defer root.Close()
@@ -86,7 +86,7 @@ func (d *Disk) Run(ctx context.Context, found func([]cluster.AppName)) error {
 	}
 }
 
-// open finds out what the last process has left.
+// open indexes the files that the previous process left.
 func (d *Disk) open() (*os.Root, error) {
 	if err := os.MkdirAll(d.dir, 0o700); err != nil {
 		return nil, err
@@ -105,14 +105,14 @@ func (d *Disk) open() (*os.Root, error) {
 		scope, ok := scopeOf(shelf.Name())
 		files, err := fs.ReadDir(root.FS(), shelf.Name())
 		if !ok || err != nil {
-			d.left = append(d.left, shelf.Name())
+			d.toRemove = append(d.toRemove, shelf.Name())
 			continue
 		}
 		for _, f := range files {
 			if info, err := f.Info(); err == nil && !strings.HasSuffix(f.Name(), ".new") {
 				d.addLocked(scope, f.Name(), &file{info.Size(), info.ModTime()})
 			} else {
-				d.left = append(d.left, shelf.Name()+"/"+f.Name())
+				d.toRemove = append(d.toRemove, shelf.Name()+"/"+f.Name())
 			}
 		}
 	}
@@ -121,37 +121,37 @@ func (d *Disk) open() (*os.Root, error) {
 }
 
 func (d *Disk) addLocked(scope Scope, name string, f *file) {
-	if d.shelves[scope] == nil {
-		d.shelves[scope] = map[string]*file{}
+	if d.scopes[scope] == nil {
+		d.scopes[scope] = map[string]*file{}
 	}
-	if old := d.shelves[scope][name]; old != nil {
+	if old := d.scopes[scope][name]; old != nil {
 		d.used -= old.bytes
 	}
-	d.shelves[scope][name] = f
+	d.scopes[scope][name] = f
 	d.used += f.bytes
 }
 
-// apps are those with files.
+// apps returns the apps that have files.
 func (d *Disk) apps() (all []cluster.AppName) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for scope := range d.shelves {
+	for scope := range d.scopes {
 		all = append(all, scope.App)
 	}
 	return all
 }
 
-// work does what waits.
+// work performs the queued writes and removals.
 func (d *Disk) work(ctx context.Context, root *os.Root) error {
 	var errs error
 	for ctx.Err() == nil {
 		d.mu.Lock()
-		left, next := d.left, copied{}
-		d.left = nil
-		if len(d.waiting) > 0 {
-			next = d.waiting[0]
-			d.waiting = slices.Delete(d.waiting, 0, 1)
-			d.behind -= next.bytes()
+		left, next := d.toRemove, keyedEntry{}
+		d.toRemove = nil
+		if len(d.queue) > 0 {
+			next = d.queue[0]
+			d.queue = slices.Delete(d.queue, 0, 1)
+			d.queuedBytes -= next.bytes()
 		}
 		serves, removed := next.entry != nil && d.serves(next.scope), d.removed.Load()
 		d.mu.Unlock()
@@ -168,13 +168,14 @@ func (d *Disk) work(ctx context.Context, root *os.Root) error {
 	return errs
 }
 
-// write replaces the file of an entry, unless something was removed meanwhile: it may have been that.
-func (d *Disk) write(root *os.Root, c copied, removed uint64) error {
+// write replaces the file of an entry. If anything was invalidated meanwhile, the file is removed again, since it may
+// be affected.
+func (d *Disk) write(root *os.Root, c keyedEntry, removed uint64) error {
 	b, err := encode(c)
 	if err != nil {
 		return err
 	}
-	shelf, name := shelfName(c.scope), fileName(c.key, c.entry.codings())
+	shelf, name := scopeDir(c.scope), fileName(c.key, c.entry.codings())
 	if err := root.MkdirAll(shelf, 0o700); err != nil {
 		return err
 	}
@@ -188,25 +189,25 @@ func (d *Disk) write(root *os.Root, c copied, removed uint64) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.removed.Load() != removed {
-		d.left = append(d.left, path)
+		d.toRemove = append(d.toRemove, path)
 		return nil
 	}
 	d.addLocked(c.scope, name, &file{int64(len(b)), time.Now()})
 	if d.used > d.limit {
-		d.thinOut()
+		d.evict()
 	}
 	return nil
 }
 
-// thinOut removes the files that were not used for the longest time, a tenth more than it must.
-func (d *Disk) thinOut() {
+// evict removes the least recently used files until 90 % of the limit is in use.
+func (d *Disk) evict() {
 	type known struct {
 		scope Scope
 		name  string
 		used  time.Time
 	}
 	var all []known
-	for scope, shelf := range d.shelves {
+	for scope, shelf := range d.scopes {
 		for name, f := range shelf {
 			all = append(all, known{scope, name, f.used})
 		}
@@ -220,19 +221,20 @@ func (d *Disk) thinOut() {
 	}
 }
 
-// save lets an entry be written. One that is not worth it, or for which too many wait, leaves no older one behind.
+// save queues an entry for writing. If the entry is too short-lived or too large, or the queue is full, save removes
+// its older file instead.
 func (d *Disk) save(scope Scope, key string, e *Entry) {
-	c := copied{scope, key, e}
+	c := keyedEntry{scope, key, e}
 	size := c.bytes()
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if e.Fresh+e.Stale-time.Since(e.Born) < worthwhile || size > d.limit/8 || d.behind+size > d.ahead {
-		if len(d.shelves[scope]) > 0 {
+	if e.Fresh+e.Stale-time.Since(e.Born) < minDiskLifetime || size > d.limit/8 || d.queuedBytes+size > d.maxQueued {
+		if len(d.scopes[scope]) > 0 {
 			d.forgetLocked(scope, fileName(key, e.codings()))
 		}
 		return
 	}
-	d.waiting, d.behind = append(d.waiting, c), d.behind+size
+	d.queue, d.queuedBytes = append(d.queue, c), d.queuedBytes+size
 	d.rouse()
 }
 
@@ -243,10 +245,10 @@ func (d *Disk) rouse() {
 	}
 }
 
-// read returns the entry for a request; nil if there is no whole one.
+// read returns the entry for a request, or nil if there is no intact file.
 func (d *Disk) read(scope Scope, key []byte, r *Request) *Entry {
 	d.mu.Lock()
-	none := len(d.shelves[scope]) == 0
+	none := len(d.scopes[scope]) == 0
 	d.mu.Unlock()
 	if none {
 		return nil
@@ -254,7 +256,7 @@ func (d *Disk) read(scope Scope, key []byte, r *Request) *Entry {
 	for _, codings := range []string{r.codings.String(), ""} {
 		name := fileName(string(key), codings)
 		d.mu.Lock()
-		f := d.shelves[scope][name]
+		f := d.scopes[scope][name]
 		if f != nil {
 			f.used = time.Now()
 		}
@@ -269,7 +271,7 @@ func (d *Disk) read(scope Scope, key []byte, r *Request) *Entry {
 			d.mu.Unlock()
 			continue
 		}
-		if e.fits(r) {
+		if e.matches(r) {
 			return e
 		}
 	}
@@ -282,7 +284,7 @@ func (d *Disk) load(scope Scope, key, name string) (*Entry, error) {
 		return nil, err
 	}
 	defer root.Close()
-	b, err := root.ReadFile(shelfName(scope) + "/" + name)
+	b, err := root.ReadFile(scopeDir(scope) + "/" + name)
 	if err != nil {
 		return nil, err
 	}
@@ -293,19 +295,19 @@ func (d *Disk) load(scope Scope, key, name string) (*Entry, error) {
 	return c.entry, err
 }
 
-// forget removes what there is for an address.
+// forget removes all variants of a key.
 func (d *Disk) forget(scope Scope, key []byte) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.removed.Add(1)
-	d.waiting = slices.DeleteFunc(d.waiting, func(c copied) bool {
+	d.queue = slices.DeleteFunc(d.queue, func(c keyedEntry) bool {
 		gone := c.scope == scope && c.key == string(key)
 		if gone {
-			d.behind -= c.bytes()
+			d.queuedBytes -= c.bytes()
 		}
 		return gone
 	})
-	if len(d.shelves[scope]) == 0 {
+	if len(d.scopes[scope]) == 0 {
 		return
 	}
 	d.forgetLocked(scope, fileName(string(key), ""))
@@ -315,43 +317,43 @@ func (d *Disk) forget(scope Scope, key []byte) {
 }
 
 func (d *Disk) forgetLocked(scope Scope, name string) {
-	f := d.shelves[scope][name]
+	f := d.scopes[scope][name]
 	if f == nil {
 		return
 	}
 	d.used -= f.bytes
-	delete(d.shelves[scope], name)
-	d.left = append(d.left, shelfName(scope)+"/"+name)
+	delete(d.scopes[scope], name)
+	d.toRemove = append(d.toRemove, scopeDir(scope)+"/"+name)
 	d.rouse()
 }
 
-// served says which releases serve from now on, and removes the others.
-func (d *Disk) served(serves func(Scope) bool) {
+// setLive sets the scopes that are being served, and removes all others.
+func (d *Disk) setLive(serves func(Scope) bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.serves = serves
 	d.retain(serves)
 }
 
-// purge removes what there is of an app, and returns how many answers that was.
+// purge removes the entries of an app and returns their number.
 func (d *Disk) purge(app cluster.AppName) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.retain(func(s Scope) bool { return s.App != app })
 }
 
-// retain removes all that is not to be kept, and counts it. The caller holds mu.
+// retain removes the scopes that keep rejects, and returns the number of removed entries. The caller holds mu.
 func (d *Disk) retain(keep func(Scope) bool) (n int) {
 	d.removed.Add(1)
-	d.waiting = slices.DeleteFunc(d.waiting, func(c copied) bool {
+	d.queue = slices.DeleteFunc(d.queue, func(c keyedEntry) bool {
 		gone := !keep(c.scope)
 		if gone {
 			n++
-			d.behind -= c.bytes()
+			d.queuedBytes -= c.bytes()
 		}
 		return gone
 	})
-	for scope, shelf := range d.shelves {
+	for scope, shelf := range d.scopes {
 		if keep(scope) {
 			continue
 		}
@@ -359,18 +361,18 @@ func (d *Disk) retain(keep func(Scope) bool) (n int) {
 			d.used -= f.bytes
 		}
 		n += len(shelf)
-		delete(d.shelves, scope)
-		d.left = append(d.left, shelfName(scope))
+		delete(d.scopes, scope)
+		d.toRemove = append(d.toRemove, scopeDir(scope))
 		d.rouse()
 	}
 	return n
 }
 
-// Files counts the files.
+// Files returns the number of stored files.
 func (d *Disk) Files() (n int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, shelf := range d.shelves {
+	for _, shelf := range d.scopes {
 		n += len(shelf)
 	}
 	return n

@@ -1,10 +1,9 @@
-// Package cache keeps answers of apps for other clients (RFC 9111), in memory and on disk.
+// Package cache is a shared HTTP cache (RFC 9111), in memory and on disk.
 //
-// It decides which answers may be kept and for how long (Judge), which of them fits a request
-// (Request, Vary), whether that may still be used (Entry.At), and what a client gets of it
-// (Entry.Answer). These are functions of heads and a time. Store holds entries within a limit of
-// bytes, and Disk keeps copies of them for the next start.
+// Pure functions of the headers and the time decide whether a response may be stored and for how long (Judge), which
+// entry matches a request (Request, Vary), whether it is still usable (Entry.At), and how it is served (Entry.Respond).
+// Store holds entries up to a size limit, and Disk keeps copies of them across restarts.
 //
-// It opens no connection and knows no client: the router asks replicas, and says which releases
-// serve. An entry belongs to the release that answered, and is out of reach when that serves no more.
+// The package opens no connections: the router contacts replicas and names the releases that are live. An entry belongs
+// to the release that produced it, and becomes unreachable when that release stops serving.
 package cache

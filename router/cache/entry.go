@@ -11,7 +11,7 @@ import (
 	"paas/router/wire"
 )
 
-// Entry is one answer that was kept. It is never changed after Complete.
+// Entry is a stored response. It is immutable after Complete.
 type Entry struct {
 	Terms
 	Status int
@@ -20,41 +20,41 @@ type Entry struct {
 
 	tag, modified []byte
 	vary          []criterion
-	// smaller is a compressed form, made when a client first wants it.
+	// smaller is the compressed form, created when a client first accepts it.
 	smaller  *Form
 	compress sync.Once
 
-	// Of the store that holds it.
-	place place
+	// node belongs to the Store that holds the entry.
+	node lruNode
 }
 
-// Form is an entry's answer as the app made it, or compressed.
+// Form is one encoding of an entry's response: as the app sent it, or compressed.
 type Form struct {
-	Fields []wire.Field // with the length
+	Fields []wire.Field // including Content-Length
 	Body   []byte
 }
 
-// criterion is a field by which the app chose an answer, and what the request said there.
+// criterion is a header named in Vary, with its value in the original request.
 type criterion struct{ Name, Value string }
 
-// NewEntry copies the head of an answer whose body is to come. date is for answers without one.
+// NewEntry copies the head of a response; Complete adds the body. date is used if the response has no Date header.
 func NewEntry(h *wire.Head, r *Request, t Terms, date string) *Entry {
 	e := &Entry{Terms: t, Status: h.Status, Line: bytes.Clone(h.Line)}
-	e.keep(h, date)
-	for _, name := range varies(h) {
+	e.copyFields(h, date)
+	for _, name := range varyNames(h) {
 		e.vary = append(e.vary, criterion{name, r.value(name)})
 	}
 	return e
 }
 
-// Complete adds the whole body, which must not be changed any more.
+// Complete adds the whole body, which the caller must not modify afterwards.
 func (e *Entry) Complete(body []byte) {
 	e.Body = body
 	e.Fields = append(e.Fields, wire.Field{Name: []byte("Content-Length"), Value: strconv.AppendInt(nil, int64(len(body)), 10), Kind: wire.Length})
 }
 
-// keep copies the fields that are for all clients.
-func (e *Entry) keep(h *wire.Head, date string) {
+// copyFields copies the headers that may be sent to other clients.
+func (e *Entry) copyFields(h *wire.Head, date string) {
 	size := 0
 	for _, f := range h.Fields {
 		size += len(f.Name) + len(f.Value)
@@ -77,11 +77,11 @@ func (e *Entry) keep(h *wire.Head, date string) {
 	if !h.Dated {
 		e.Fields = append(e.Fields, add([]byte("Date"), []byte(date)))
 	}
-	e.note()
+	e.findValidators()
 }
 
-// note finds the validators.
-func (e *Entry) note() {
+// findValidators records the ETag and Last-Modified headers.
+func (e *Entry) findValidators() {
 	for _, f := range e.Fields {
 		switch {
 		case f.Is("etag"):
@@ -92,8 +92,8 @@ func (e *Entry) note() {
 	}
 }
 
-// varies are the lower-case names of the fields by which the app chose the answer.
-func varies(h *wire.Head) (names []string) {
+// varyNames returns the lower-case header names in Vary.
+func varyNames(h *wire.Head) (names []string) {
 	for _, f := range h.Fields {
 		if f.Is("vary") {
 			for name := range strings.SplitSeq(strings.ToLower(string(f.Value)), ",") {
@@ -106,8 +106,8 @@ func varies(h *wire.Head) (names []string) {
 	return names
 }
 
-// fits reports whether the app would choose this answer for r, too (RFC 9111, 4.1).
-func (e *Entry) fits(r *Request) bool {
+// matches reports whether r selects this variant (RFC 9111, 4.1).
+func (e *Entry) matches(r *Request) bool {
 	for _, c := range e.vary {
 		if r.value(c.Name) != c.Value {
 			return false
@@ -140,35 +140,35 @@ func (e *Entry) Renewed(h *wire.Head, r *Request, p Policy, now time.Time, date 
 	return n, ok
 }
 
-// Validates reports whether the app can be asked whether e is still good.
-func (e *Entry) Validates() bool { return len(e.tag) > 0 || len(e.modified) > 0 }
+// CanRevalidate reports whether e has a validator for a conditional request.
+func (e *Entry) CanRevalidate() bool { return len(e.tag) > 0 || len(e.modified) > 0 }
 
-// Use says what may be done with an entry.
+// Use is the way in which an entry may be served.
 type Use uint8
 
-// Uses of an entry, from none to any.
+// The uses of an entry, from least to most permissive.
 const (
-	Useless     Use = iota // but the app can be asked whether it is good
-	AfterErrors            // if the app does not answer
-	WhileAsking            // and the app has to be asked meanwhile
-	Good
+	MustRevalidate       Use = iota // not without revalidation
+	StaleIfError                    // only if the app fails
+	StaleWhileRevalidate            // while it is revalidated in the background
+	Usable
 )
 
-// At says what may be done for r at now.
+// At returns how e may be used for r at now.
 func (e *Entry) At(r *Request, now time.Time) Use {
 	age := now.Sub(e.Born)
 	switch left := e.Fresh - age; {
-	case !r.Fresh() && left > 0 && r.takes(age, left):
-		return Good
-	case !r.Fresh() && r.control.maxAge == unsaid && r.control.minFresh == unsaid && left <= 0 && -left < e.Stale:
-		return WhileAsking
+	case !r.Fresh() && left > 0 && r.accepts(age, left):
+		return Usable
+	case !r.Fresh() && r.control.maxAge == unset && r.control.minFresh == unset && left <= 0 && -left < e.Stale:
+		return StaleWhileRevalidate
 	case -left < e.IfError:
-		return AfterErrors
+		return StaleIfError
 	}
-	return Useless
+	return MustRevalidate
 }
 
-// Compressed returns the smaller form that pack made once; nil if it made none.
+// Compressed returns the form that pack created, or nil. pack runs only once; made reports whether this call ran it.
 func (e *Entry) Compressed(pack func() *Form) (f *Form, made bool) {
 	e.compress.Do(func() { e.smaller, made = pack(), true })
 	return e.smaller, made

@@ -12,12 +12,12 @@ import (
 	"paas/router/wire"
 )
 
-// A file is the hash of the rest, the length of a description, the description, and the body.
+// A file consists of the SHA-256 of the rest, the length of the description, the description, and the body.
 const bodyOffset = sha256.Size + 4
 
 var errDamaged = errors.New("the file is damaged")
 
-// description is all of an entry but its body.
+// description is an entry without its body.
 type description struct {
 	App     cluster.AppName `cbor:"1,keyasint"`
 	Edition int64           `cbor:"2,keyasint"`
@@ -30,7 +30,7 @@ type description struct {
 	Policy  Policy          `cbor:"9,keyasint"`
 }
 
-func encode(c copied) ([]byte, error) {
+func encode(c keyedEntry) ([]byte, error) {
 	e := c.entry
 	d := description{App: c.scope.App, Edition: c.scope.Edition, Policy: c.scope.Policy,
 		Key: c.key, Terms: e.Terms, Status: e.Status, Line: e.Line, Vary: e.vary}
@@ -49,35 +49,35 @@ func encode(c copied) ([]byte, error) {
 	return b, nil
 }
 
-// encoding keeps the fractions of times.
+// encoding returns a CBOR mode that preserves fractions of seconds.
 func encoding() cbor.EncMode {
 	mode, _ := cbor.EncOptions{Time: cbor.TimeRFC3339Nano}.EncMode() // the options are valid
 	return mode
 }
 
-// decode reads what encode wrote, and refuses everything else.
-func decode(b []byte) (copied, error) {
+// decode is the inverse of encode. It returns errDamaged for any other input.
+func decode(b []byte) (keyedEntry, error) {
 	if len(b) < bodyOffset {
-		return copied{}, errDamaged
+		return keyedEntry{}, errDamaged
 	}
 	sum := sha256.Sum256(b[sha256.Size:])
 	size := int64(binary.BigEndian.Uint32(b[sha256.Size:]))
 	if !bytes.Equal(sum[:], b[:sha256.Size]) || size > int64(len(b)-bodyOffset) {
-		return copied{}, errDamaged
+		return keyedEntry{}, errDamaged
 	}
 	var d description
 	if err := cbor.Unmarshal(b[bodyOffset:bodyOffset+size], &d); err != nil {
-		return copied{}, errors.Join(errDamaged, err)
+		return keyedEntry{}, errors.Join(errDamaged, err)
 	}
 	e := &Entry{Terms: d.Terms, Status: d.Status, Line: d.Line, Form: Form{Body: b[bodyOffset+size:]}, vary: d.Vary}
 	for _, f := range d.Fields {
 		e.Fields = append(e.Fields, wire.Field{Name: f[0], Value: f[1], Kind: wire.KindOf(f[0])})
 	}
-	e.note()
-	return copied{Scope{d.App, d.Edition, d.Policy}, d.Key, e}, nil
+	e.findValidators()
+	return keyedEntry{Scope{d.App, d.Edition, d.Policy}, d.Key, e}, nil
 }
 
-// codings are those that the entry was chosen by; "" if it was not.
+// codings returns the Accept-Encoding value that selects this variant, or "" if the entry does not vary by it.
 func (e *Entry) codings() string {
 	for _, c := range e.vary {
 		if c.Name == "accept-encoding" && len(c.Value) == 1 {

@@ -8,16 +8,16 @@ import (
 	"paas/router/wire"
 )
 
-// Targeted is the lower-case name of the field that speaks to this cache alone. Where an answer has it,
-// Cache-Control and Expires are for the others (RFC 9213).
+// Targeted is the lower-case name of the cache-control header for this cache alone. If a response has it, Cache-Control
+// and Expires apply only to other caches (RFC 9213).
 const Targeted = "paas-cache-control"
 
-// Terms say how an answer may be used for other clients.
+// Terms describe how long a response may be served from the cache.
 type Terms struct {
-	// Born is the time at which the app made the answer, as far as its fields tell.
+	// Born is the time at which the app generated the response, according to its headers.
 	Born time.Time
-	// Fresh is for how long after that it needs no question, Stale for how much longer it may be used while
-	// the app is asked, and IfError while the app does not answer.
+	// Fresh is the freshness lifetime. Stale is how much longer the response may be served during revalidation, and
+	// IfError how much longer while the app fails.
 	Fresh, Stale, IfError time.Duration
 }
 
@@ -36,21 +36,21 @@ const (
 // it for shared caches: by s-maxage, by public with a lifetime, or by the targeted header. The response to a request
 // with Cookie or Authorization has to say public.
 func Judge(h *wire.Head, r *Request, p Policy, now time.Time) (t Terms, ok bool) {
-	if r.Unsuited || !keeps(h.Status) {
+	if r.Bypass || !cacheableStatus(h.Status) {
 		return t, false
 	}
 	general, own := newControl(), newControl()
 	aimed, times := false, timeFields{}
 	for _, f := range h.Fields {
 		switch {
-		case f.Kind == wire.Trailer, f.Is("set-cookie"), f.Is("content-range"), f.Is("content-type") && events(f.Value):
+		case f.Kind == wire.Trailer, f.Is("set-cookie"), f.Is("content-range"), f.Is("content-type") && isEventStream(f.Value):
 			return t, false
 		case f.Is("cache-control"):
 			general.add(f.Value)
 		case f.Is(Targeted):
 			aimed = true
 			own.add(f.Value)
-		case f.Is("vary") && (wire.Names(f.Value, "*") || r.cookies && wire.Names(f.Value, "cookie")): // a cookie is one visitor's
+		case f.Is("vary") && (wire.HasToken(f.Value, "*") || r.cookies && wire.HasToken(f.Value, "cookie")): // a cookie belongs to one visitor
 			return t, false
 		default:
 			times.add(f)
@@ -68,11 +68,11 @@ func Judge(h *wire.Head, r *Request, p Policy, now time.Time) (t Terms, ok bool)
 	}
 	t.Born = times.born(now)
 	switch {
-	case c.sharedAge != unsaid:
+	case c.sharedAge != unset:
 		t.Fresh = c.sharedAge
 	case !aimed && !c.public:
 		return t, false
-	case c.maxAge != unsaid:
+	case c.maxAge != unset:
 		t.Fresh = c.maxAge
 	case !aimed:
 		t.Fresh = times.lifetime(t.Born, now)
@@ -83,15 +83,15 @@ func Judge(h *wire.Head, r *Request, p Policy, now time.Time) (t Terms, ok bool)
 	return t, now.Sub(t.Born) < t.Fresh+t.Stale
 }
 
-// events reports whether a type is that of a stream without an end.
-func events(contentType []byte) bool {
+// isEventStream reports whether a content type is an endless stream of server-sent events.
+func isEventStream(contentType []byte) bool {
 	kind, _, _ := bytes.Cut(contentType, []byte(";"))
 	return is(bytes.TrimSpace(kind), "text/event-stream")
 }
 
-// keeps reports whether answers with a status may be kept. Errors of the app are not: the next request may
-// go well.
-func keeps(status int) bool {
+// cacheableStatus reports whether responses with a status may be stored. Server errors may not, because the next
+// request may succeed.
+func cacheableStatus(status int) bool {
 	switch status {
 	case http.StatusOK, http.StatusNonAuthoritativeInfo, http.StatusMovedPermanently, http.StatusFound, http.StatusTemporaryRedirect,
 		http.StatusPermanentRedirect, http.StatusNotFound, http.StatusGone:
@@ -100,8 +100,7 @@ func keeps(status int) bool {
 	return false
 }
 
-// MayShare reports whether an answer looks like one that Judge lets others have. It is quick, for apps that
-// have no such answers.
+// MayShare reports whether Judge might accept a response. It is a fast check for apps without cacheable responses.
 func MayShare(h *wire.Head) bool {
 	for _, f := range h.Fields {
 		if f.Kind != wire.Plain || !f.Is("cache-control") {

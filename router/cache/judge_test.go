@@ -15,7 +15,7 @@ import (
 func answer(t testing.TB, status string, fields ...string) *wire.Head {
 	t.Helper()
 	var h wire.Head
-	if err := h.ParseAnswer([]byte("HTTP/1.1 " + status + "\r\n" + strings.Join(append(fields, "\r\n"), "\r\n"))); err != nil {
+	if err := h.ParseResponse([]byte("HTTP/1.1 " + status + "\r\n" + strings.Join(append(fields, "\r\n"), "\r\n"))); err != nil {
 		t.Fatal(err)
 	}
 	return &h
@@ -123,7 +123,7 @@ func TestRenewalKeepsTheHeadersOfTheBody(t *testing.T) {
 	update := answer(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html", "Content-Encoding: gzip", "Content-Length: 0",
 		"Connection: X-Hop", "X-Hop: 304", "Vary: Origin")
 	e, ok := old.Renewed(update, request("Origin: a"), Shared, now, "")
-	if !ok || e.Fresh != 9*time.Second || e.fits(request("Origin: b")) {
+	if !ok || e.Fresh != 9*time.Second || e.matches(request("Origin: b")) {
 		t.Errorf("renewed: %v, fresh for %s, varies by %v", ok, e.Fresh, e.vary)
 	}
 	got := wire.Head{Fields: e.Fields}
@@ -142,11 +142,11 @@ func TestEntryAt(t *testing.T) {
 		field string
 		want  Use
 	}{
-		{0, "", Good}, {9 * time.Second, "", Good}, {10 * time.Second, "", WhileAsking}, {20 * time.Second, "", AfterErrors}, {70 * time.Second, "", Useless},
-		{0, "Cache-Control: no-cache", AfterErrors}, {0, "Pragma: no-cache", AfterErrors}, {0, "Cache-Control: max-age=0", AfterErrors},
-		{5 * time.Second, "Cache-Control: max-age=5", Good}, {6 * time.Second, "Cache-Control: max-age=5", AfterErrors},
-		{6 * time.Second, "Cache-Control: min-fresh=4", Good}, {7 * time.Second, "Cache-Control: min-fresh=4", AfterErrors},
-		{11 * time.Second, "Cache-Control: max-age=99", AfterErrors},
+		{0, "", Usable}, {9 * time.Second, "", Usable}, {10 * time.Second, "", StaleWhileRevalidate}, {20 * time.Second, "", StaleIfError}, {70 * time.Second, "", MustRevalidate},
+		{0, "Cache-Control: no-cache", StaleIfError}, {0, "Pragma: no-cache", StaleIfError}, {0, "Cache-Control: max-age=0", StaleIfError},
+		{5 * time.Second, "Cache-Control: max-age=5", Usable}, {6 * time.Second, "Cache-Control: max-age=5", StaleIfError},
+		{6 * time.Second, "Cache-Control: min-fresh=4", Usable}, {7 * time.Second, "Cache-Control: min-fresh=4", StaleIfError},
+		{11 * time.Second, "Cache-Control: max-age=99", StaleIfError},
 	} {
 		if got := e.At(request(tt.field), now.Add(tt.age)); got != tt.want {
 			t.Errorf("after %s, asked with %q: %d, want %d", tt.age, tt.field, got, tt.want)
@@ -171,7 +171,7 @@ func TestVariantsFitRequests(t *testing.T) {
 		{"Origin", "Accept-Language: de", "Origin: x", false},
 		{"Origin", "Accept-Language: de", "Accept-Language: en", true},
 	} {
-		if got := kept(tt.vary, tt.first).fits(request(tt.second)); got != tt.fits {
+		if got := kept(tt.vary, tt.first).matches(request(tt.second)); got != tt.fits {
 			t.Errorf("Vary: %s: the answer to %q fits %q: %v", tt.vary, tt.first, tt.second, got)
 		}
 	}
@@ -194,7 +194,7 @@ func FuzzReadRequest(f *testing.F) {
 		r := ReadRequest([]byte("GET / HTTP/1.1\r\n" + fields + "\r\n"))
 		r.value("accept-encoding")
 		Revalidating([]byte("GET / HTTP/1.1\r\n"+fields+"\r\n"), nil)
-		if from, to, ok := partOf([]byte(part), 10); ok && (from < 0 || from > to || to > 10) {
+		if from, to, ok := parseRange([]byte(part), 10); ok && (from < 0 || from > to || to > 10) {
 			t.Errorf("%q: from %d to %d of 10", part, from, to)
 		}
 	})

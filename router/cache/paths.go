@@ -15,8 +15,8 @@ import (
 // responses to logged-in users, and is removed. Change these names when the rules of Judge get stricter.
 var policyNames = [...]string{ImmutableOnly: "immutable", Shared: "shared"}
 
-// shelfName is the directory of a scope: APP.EDITION.POLICY.
-func shelfName(s Scope) string {
+// scopeDir returns the directory of a scope: APP.EDITION.POLICY.
+func scopeDir(s Scope) string {
 	return string(s.App) + "." + strconv.FormatInt(s.Edition, 10) + "." + policyNames[s.Policy]
 }
 
@@ -31,7 +31,7 @@ func scopeOf(name string) (Scope, bool) {
 	return Scope{cluster.AppName(app), n, Policy(p)}, true
 }
 
-// fileName names the file of an entry by its address, and by the codings of its clients if the app chooses by them.
+// fileName derives the file name of an entry from its key and, if it varies by them, the accepted codings.
 func fileName(key, codings string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%s\n%s", codings, key))
 	return hex.EncodeToString(sum[:16])

@@ -7,27 +7,27 @@ import (
 	"paas/router/wire"
 )
 
-// Request has the parts of a GET's or HEAD's head by which the cache decides. Its slices point into the head.
+// Request holds the parts of a GET or HEAD request that matter to the cache. Its slices point into the head.
 type Request struct {
 	Head bool // the method is HEAD
 
-	// Unsuited says that the app has to answer, and only to this client: the request forbids to keep the
-	// answer, sets a condition that only the app can judge, or asks for another path or method than it names.
-	Unsuited bool
-	// Ranged says that only a part is wanted.
+	// Bypass is set if the request must go to the app and its response must not be stored: it has no-store, a
+	// precondition that only the app can evaluate, or a header that overrides the path or method.
+	Bypass bool
+	// Ranged is set if the request has a Range header.
 	Ranged bool
-	// Gzip says that the client takes a compressed body.
+	// Gzip is set if the client accepts gzip.
 	Gzip bool
 
-	lines                    []byte // its fields
+	lines                    []byte // the header lines
 	control                  control
 	authorized, cookies      bool
 	codings                  codings
 	noneMatch, modifiedSince []byte
-	part, partIf             []byte // Range and If-Range
+	byteRange, ifRange       []byte // Range and If-Range
 }
 
-// ReadRequest reads a head as replicas get it over HTTP/1. It must be complete.
+// ReadRequest parses a complete HTTP/1 request head, in the form that is sent to replicas.
 func ReadRequest(head []byte) (r Request) {
 	r.Head = bytes.HasPrefix(head, []byte("HEAD "))
 	r.control = newControl()
@@ -35,10 +35,10 @@ func ReadRequest(head []byte) (r Request) {
 	for rest := r.lines; ; {
 		var name, value []byte
 		if name, value, rest = cutField(rest); name == nil {
-			r.Unsuited = r.Unsuited || r.control.noStore
+			r.Bypass = r.Bypass || r.control.noStore
 			return r
 		}
-		switch name[0] | 0x20 { // most fields mean nothing here
+		switch name[0] | 0x20 { // skips most headers quickly
 		case 'a', 'c', 'i', 'p', 'r', 'x':
 			r.take(name, value)
 		}
@@ -63,32 +63,32 @@ func (r *Request) take(name, value []byte) {
 	case is(name, "if-modified-since"):
 		r.modifiedSince = value
 	case is(name, "range"):
-		r.part, r.Ranged = value, true
+		r.byteRange, r.Ranged = value, true
 	case is(name, "if-range"):
-		r.partIf = value
-	case is(name, "if-match"), is(name, "if-unmodified-since"), // and what some frameworks obey, so that one client could choose what all get:
+		r.ifRange = value
+	case is(name, "if-match"), is(name, "if-unmodified-since"), // and overrides with which one client could poison the cache:
 		wire.Alike(name, "x-original-url"), wire.Alike(name, "x-rewrite-url"), wire.Alike(name, "x-http-method-override"), wire.Alike(name, "x-http-method"), wire.Alike(name, "x-method-override"), wire.Alike(name, "x-host"):
-		r.Unsuited = true
+		r.Bypass = true
 	}
 }
 
-// Conditional reports whether the client has a copy and asks whether it is still good.
+// Conditional reports whether the request has If-None-Match or If-Modified-Since.
 func (r *Request) Conditional() bool { return r.noneMatch != nil || r.modifiedSince != nil }
 
-// Partial reports whether Answer may give the client less than all.
+// Partial reports whether Respond may return less than the whole body.
 func (r *Request) Partial() bool { return r.Head || r.Ranged || r.Conditional() }
 
-// Fresh reports whether the client wants an answer that comes from the app now.
+// Fresh reports whether the client demands a new response from the app.
 func (r *Request) Fresh() bool {
 	return r.control.noCache || r.control.maxAge == 0
 }
 
-// takes reports whether the client accepts an answer of an age that is fresh for left.
-func (r *Request) takes(age, left time.Duration) bool {
-	return (r.control.maxAge == unsaid || age <= r.control.maxAge) && left >= r.control.minFresh
+// accepts reports whether the client accepts a response of the given age that stays fresh for left.
+func (r *Request) accepts(age, left time.Duration) bool {
+	return (r.control.maxAge == unset || age <= r.control.maxAge) && left >= r.control.minFresh
 }
 
-// cutField takes one line off the fields of a head; name is nil after the last.
+// cutField cuts the first header line off lines. name is nil after the last one.
 func cutField(lines []byte) (name, value, rest []byte) {
 	end := bytes.IndexByte(lines, '\n')
 	if end < 1 {
@@ -101,7 +101,7 @@ func cutField(lines []byte) (name, value, rest []byte) {
 	return lines[:i], bytes.TrimSpace(lines[i+1 : end]), lines[end+1:]
 }
 
-// value joins what the request says in all fields of a name.
+// value joins the values of all headers with the given name.
 func (r *Request) value(name string) string {
 	if name == "accept-encoding" && r.codings&codingOther == 0 {
 		return r.codings.String()
@@ -118,7 +118,7 @@ func (r *Request) value(name string) string {
 	}
 }
 
-// codings are those that a client accepts. Browsers list the same ones in many ways.
+// codings is the set of content codings that a client accepts. Browsers write the same set in many ways.
 type codings uint8
 
 const (
@@ -152,17 +152,17 @@ func codingsOf(list []byte) (all codings) {
 			all |= codingOther
 		}
 	}
-	if deflate && all&codingGzip == 0 { // apps prefer gzip to it
+	if deflate && all&codingGzip == 0 { // apps prefer gzip to deflate
 		all |= codingOther
 	}
 	return all
 }
 
-// String is one digit for each set.
+// String returns one hex digit that identifies the set.
 func (c codings) String() string { return string("0123456789abcdef"[c&15]) }
 
-// Revalidating returns a request's head with which the router asks whether e is still good, or, if e
-// is nil, for all of an answer: what the client has already or wants of it is left out.
+// Revalidating rewrites a request head to revalidate e or, if e is nil, to fetch the whole response. It removes the
+// client's own conditions and range.
 func Revalidating(head []byte, e *Entry) []byte {
 	line, lines, _ := bytes.Cut(head, []byte("\n"))
 	_, target, _ := bytes.Cut(line, []byte(" "))

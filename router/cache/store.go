@@ -7,28 +7,28 @@ import (
 	"paas/cluster"
 )
 
-// Scope is one release of an app: where its answers belong.
+// Scope identifies the release of an app to which entries belong.
 type Scope struct {
 	App cluster.AppName
-	// Edition tells the release from all others, those of earlier apps of that name included.
+	// Edition distinguishes the release from all others, including releases of earlier apps with the same name.
 	Edition int64
 	// Policy is the one that admitted the entries, so that none is served after the app changes to a stricter one.
 	Policy Policy
 }
 
-// maxVariants bounds the entries of one address, for apps that answer each browser in another way.
+// maxVariants bounds the entries per key, for apps that vary their response by browser.
 const maxVariants = 16
 
-// Store holds entries up to a number of bytes, those that were used last. Its methods are safe for concurrent use.
+// Store is an LRU cache of entries with a size limit in bytes. It is safe for concurrent use.
 type Store struct {
 	limit int64
-	disk  *Disk // nil: none
+	disk  *Disk // may be nil
 
 	mu       sync.Mutex
-	used     int64                         // bytes of entries, and of answers that are on their way
-	shelves  map[Scope]map[string][]*Entry // by address
+	used     int64                         // bytes of entries and of reservations
+	scopes   map[Scope]map[string][]*Entry // by key
 	sizes    map[cluster.AppName]Size
-	lru      Entry // the ends of a ring: after is the entry that was used last
+	lru      Entry // sentinel of the LRU ring; its successor is the most recently used entry
 	reserved int64
 }
 
@@ -38,29 +38,29 @@ type Size struct {
 	Bytes   int64
 }
 
-// place says where an entry is in its store. It is guarded by the store's mu.
-type place struct {
+// lruNode locates an entry in its Store. It is guarded by Store.mu.
+type lruNode struct {
 	scope         Scope
 	key           string
-	bytes         int64 // 0: in no store
+	bytes         int64 // 0 if the entry is in no Store
 	before, after *Entry
 }
 
-// NewStore makes one for limit bytes; disk may be nil.
+// NewStore returns a Store that holds up to limit bytes. disk may be nil.
 func NewStore(limit int64, disk *Disk) *Store {
-	s := &Store{limit: limit, disk: disk, shelves: map[Scope]map[string][]*Entry{}, sizes: map[cluster.AppName]Size{}}
-	s.lru.place.before, s.lru.place.after = &s.lru, &s.lru
+	s := &Store{limit: limit, disk: disk, scopes: map[Scope]map[string][]*Entry{}, sizes: map[cluster.AppName]Size{}}
+	s.lru.node.before, s.lru.node.after = &s.lru, &s.lru
 	return s
 }
 
-// Largest is the number of bytes up to which an answer may be kept.
+// Largest returns the size limit of a single response, in bytes.
 func (s *Store) Largest() int64 { return s.limit / 8 }
 
-// Find returns the entry for a request; nil if there is none.
+// Find returns the entry that matches a request, or nil.
 func (s *Store) Find(scope Scope, key []byte, r *Request) *Entry {
 	s.mu.Lock()
-	for _, e := range s.shelves[scope][string(key)] {
-		if e.fits(r) {
+	for _, e := range s.scopes[scope][string(key)] {
+		if e.matches(r) {
 			s.unlink(e)
 			s.link(e)
 			s.mu.Unlock()
@@ -78,34 +78,34 @@ func (s *Store) Find(scope Scope, key []byte, r *Request) *Entry {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, newer := range s.shelves[scope][string(key)] {
-		if newer.fits(r) {
+	for _, newer := range s.scopes[scope][string(key)] {
+		if newer.matches(r) {
 			return newer
 		}
 	}
-	if s.disk.removed.Load() == removed { // else it may have been that
-		s.hold(scope, string(key), e)
+	if s.disk.removed.Load() == removed { // otherwise e may have been invalidated
+		s.insert(scope, string(key), e)
 	}
 	return e
 }
 
-// Put keeps an entry in place of those that fit the same requests.
+// Put stores an entry, replacing the variant that matches the same requests.
 func (s *Store) Put(scope Scope, key string, e *Entry) {
 	s.mu.Lock()
-	s.hold(scope, key, e)
+	s.insert(scope, key, e)
 	s.mu.Unlock()
 	if s.disk != nil {
 		s.disk.save(scope, key, e)
 	}
 }
 
-// hold keeps an entry in memory. The caller holds mu.
-func (s *Store) hold(scope Scope, key string, e *Entry) {
+// insert adds an entry to memory. The caller holds mu.
+func (s *Store) insert(scope Scope, key string, e *Entry) {
 	size := e.size() + int64(len(key))
-	shelf := s.shelves[scope]
+	shelf := s.scopes[scope]
 	if shelf == nil {
 		shelf = map[string][]*Entry{}
-		s.shelves[scope] = shelf
+		s.scopes[scope] = shelf
 	}
 	for _, old := range shelf[key] {
 		if same(old.vary, e.vary) {
@@ -116,16 +116,16 @@ func (s *Store) hold(scope Scope, key string, e *Entry) {
 	if all := shelf[key]; len(all) >= maxVariants {
 		s.remove(all[0])
 	}
-	if !s.room(size) {
+	if !s.makeRoom(size) {
 		if len(shelf) == 0 {
-			delete(s.shelves, scope)
+			delete(s.scopes, scope)
 		}
 		return
 	}
-	if s.shelves[scope] == nil { // it was emptied to make room
-		s.shelves[scope] = shelf
+	if s.scopes[scope] == nil { // eviction emptied it
+		s.scopes[scope] = shelf
 	}
-	e.place = place{scope: scope, key: key, bytes: size}
+	e.node = lruNode{scope: scope, key: key, bytes: size}
 	shelf[key] = append(shelf[key], e)
 	s.link(e)
 	s.count(scope.App, 1, size)
@@ -143,22 +143,22 @@ func same(a, b []criterion) bool {
 	return true
 }
 
-// Grow counts n more bytes for an entry, which got another form.
+// Grow adds n bytes to the size of an entry that gained a compressed form.
 func (s *Store) Grow(e *Entry, n int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if e.place.bytes > 0 {
-		e.place.bytes += n
-		s.count(e.place.scope.App, 0, n)
-		s.room(0)
+	if e.node.bytes > 0 {
+		e.node.bytes += n
+		s.count(e.node.scope.App, 0, n)
+		s.makeRoom(0)
 	}
 }
 
-// Reserve counts n bytes of an answer that is on its way. It reports false if there is no room.
+// Reserve sets aside n bytes for a response that is being read. It reports false if there is no room.
 func (s *Store) Reserve(n int64) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.reserved+n > s.limit/2 || !s.room(n) {
+	if s.reserved+n > s.limit/2 || !s.makeRoom(n) {
 		return false
 	}
 	s.reserved += n
@@ -174,10 +174,10 @@ func (s *Store) Unreserve(n int64) {
 	s.used -= n
 }
 
-// room removes the entries that were not used for the longest time until n bytes fit.
-func (s *Store) room(n int64) bool {
-	for s.used+n > s.limit && s.lru.place.before != &s.lru {
-		s.remove(s.lru.place.before)
+// makeRoom evicts the least recently used entries until n bytes fit, and reports whether they do.
+func (s *Store) makeRoom(n int64) bool {
+	for s.used+n > s.limit && s.lru.node.before != &s.lru {
+		s.remove(s.lru.node.before)
 	}
 	return s.used+n <= s.limit
 }
@@ -193,21 +193,21 @@ func (s *Store) count(app cluster.AppName, entries int, bytes int64) {
 }
 
 func (s *Store) link(e *Entry) {
-	e.place.before, e.place.after = &s.lru, s.lru.place.after
-	e.place.before.place.after, e.place.after.place.before = e, e
+	e.node.before, e.node.after = &s.lru, s.lru.node.after
+	e.node.before.node.after, e.node.after.node.before = e, e
 }
 
 func (s *Store) unlink(e *Entry) {
-	e.place.before.place.after, e.place.after.place.before = e.place.after, e.place.before
+	e.node.before.node.after, e.node.after.node.before = e.node.after, e.node.before
 }
 
-// remove takes an entry out. Requests that have it may go on using it.
+// remove unlinks an entry. Requests that already hold it may keep using it.
 func (s *Store) remove(e *Entry) {
-	p := e.place
+	p := e.node
 	s.unlink(e)
 	s.count(p.scope.App, -1, -p.bytes)
-	e.place = place{}
-	shelf := s.shelves[p.scope]
+	e.node = lruNode{}
+	shelf := s.scopes[p.scope]
 	all := shelf[p.key]
 	for i := range all {
 		if all[i] == e {
@@ -219,30 +219,30 @@ func (s *Store) remove(e *Entry) {
 		delete(shelf, p.key)
 	}
 	if len(shelf) == 0 {
-		delete(s.shelves, p.scope)
+		delete(s.scopes, p.scope)
 	}
 }
 
-// Forget removes what there is for one address of a release: the app has changed it.
+// Forget invalidates all variants of a key in one scope.
 func (s *Store) Forget(scope Scope, key []byte) {
-	if s.disk != nil { // first, so that Find takes nothing from there that stays in memory
+	if s.disk != nil { // first, so that Find cannot load an invalidated entry back into memory
 		s.disk.forget(scope, key)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, e := range s.shelves[scope][string(key)] {
+	for _, e := range s.scopes[scope][string(key)] {
 		s.remove(e)
 	}
 }
 
-// Retain removes all but what belongs to releases that serve.
+// Retain removes the entries of all scopes that serves rejects.
 func (s *Store) Retain(serves func(Scope) bool) {
 	if s.disk != nil { // first, as in Forget
-		s.disk.served(serves)
+		s.disk.setLive(serves)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for scope, shelf := range s.shelves {
+	for scope, shelf := range s.scopes {
 		if serves(scope) {
 			continue
 		}
@@ -254,18 +254,18 @@ func (s *Store) Retain(serves func(Scope) bool) {
 	}
 }
 
-// Purge removes an app's entries whose address has one of the paths, with any query; a path that ends in * stands
-// for all that begin so. No path means all. It returns how many it removed from memory, and how many copies from the
-// disk, which knows no paths and forgets the whole app.
+// Purge removes an app's entries with one of the paths and any query. A path ending in * matches by prefix, and an
+// empty list matches everything. It returns the number of entries removed from memory and from disk. The disk has no
+// index of paths, so it drops the whole app.
 func (s *Store) Purge(app cluster.AppName, paths []string) (n, copies int) {
 	if s.disk != nil { // first, as in Forget
 		copies = s.disk.purge(app)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for scope, shelf := range s.shelves {
+	for scope, shelf := range s.scopes {
 		for key, all := range shelf {
-			if scope.App != app || len(paths) > 0 && !names(paths, key) {
+			if scope.App != app || len(paths) > 0 && !matchesPath(paths, key) {
 				continue
 			}
 			for _, e := range all {
@@ -277,8 +277,8 @@ func (s *Store) Purge(app cluster.AppName, paths []string) (n, copies int) {
 	return n, copies
 }
 
-// names reports whether one of the paths is that of an address.
-func names(paths []string, address string) bool {
+// matchesPath reports whether the path of a cache key matches one of paths.
+func matchesPath(paths []string, address string) bool {
 	_, rest, _ := strings.Cut(address, "://")
 	_, path, _ := strings.Cut(rest, "/")
 	path, _, _ = strings.Cut("/"+path, "?")
@@ -290,7 +290,7 @@ func names(paths []string, address string) bool {
 	return false
 }
 
-// Sizes returns what the store holds of each app, in memory.
+// Sizes returns the memory usage of each app.
 func (s *Store) Sizes() map[cluster.AppName]Size {
 	s.mu.Lock()
 	defer s.mu.Unlock()

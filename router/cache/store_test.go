@@ -64,17 +64,17 @@ func check(t *rapid.T, s *Store, reserved []int64) {
 	for _, r := range reserved {
 		sum += r
 	}
-	for _, shelf := range s.shelves {
+	for _, shelf := range s.scopes {
 		if len(shelf) == 0 {
 			t.Fatal("an empty shelf stays")
 		}
 		for _, all := range shelf {
 			for _, e := range all {
-				sum, n = sum+e.place.bytes, n+1
+				sum, n = sum+e.node.bytes, n+1
 			}
 		}
 	}
-	for e := s.lru.place.after; e != &s.lru; e = e.place.after {
+	for e := s.lru.node.after; e != &s.lru; e = e.node.after {
 		n--
 	}
 	if s.used != sum || s.used > s.limit || n != 0 {
@@ -90,7 +90,7 @@ func TestPurgeNamesPaths(t *testing.T) {
 		{"/", "https://a/", true}, {"/", "https://a/x", false}, {"/x", "https://a/x?y=1", true}, {"/x", "https://a/x/y", false},
 		{"/x/*", "https://a/x/y", true}, {"/x/*", "https://a/x", false}, {"/*", "https://a:8443|b/x", true}, {"/a", "https://b/?/a", false},
 	} {
-		if got := names([]string{tt.path}, tt.address); got != tt.want {
+		if got := matchesPath([]string{tt.path}, tt.address); got != tt.want {
 			t.Errorf("%s names %s: %v", tt.path, tt.address, got)
 		}
 	}
@@ -99,7 +99,7 @@ func TestPurgeNamesPaths(t *testing.T) {
 // startDisk runs one until the test ends, or stop.
 func startDisk(t *testing.T, dir string, limit int64, serves func(Scope) bool) (d *Disk, stop func()) {
 	d = NewDisk(dir, limit, 1<<20, slog.New(slog.DiscardHandler))
-	d.served(serves)
+	d.setLive(serves)
 	ctx, cancel := context.WithCancel(t.Context())
 	ready, done := make(chan struct{}), make(chan struct{})
 	go func() { _ = d.Run(ctx, func([]cluster.AppName) { close(ready) }); close(done) }()
@@ -113,7 +113,7 @@ func startDisk(t *testing.T, dir string, limit int64, serves func(Scope) bool) (
 func TestDiskServesNothingDamaged(t *testing.T) {
 	dir, scope, key := t.TempDir(), Scope{"a", 1, Shared}, "https://a/"
 	d, _ := startDisk(t, dir, 1<<20, func(Scope) bool { return true })
-	path := filepath.Join(dir, shelfName(scope), fileName(key, ""))
+	path := filepath.Join(dir, scopeDir(scope), fileName(key, ""))
 	rapid.Check(t, func(rt *rapid.T) {
 		d.save(scope, key, entryOf(t, "the whole body", "ETag: \"x\""))
 		await.True(t, "the file", func() bool { return d.Files() == 1 })
@@ -158,7 +158,7 @@ func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 	for i := range 100 {
 		d.save(Scope{"a", int64(1 + i%2), Shared}, fmt.Sprint("https://a/", i), entryOf(t, string(make([]byte, 5000))))
 	}
-	await.True(t, "all to be written", func() bool { d.mu.Lock(); defer d.mu.Unlock(); return len(d.waiting) == 0 && d.used > 80<<10 })
+	await.True(t, "all to be written", func() bool { d.mu.Lock(); defer d.mu.Unlock(); return len(d.queue) == 0 && d.used > 80<<10 })
 	if n := d.Files(); n > 20 || n < 10 {
 		t.Errorf("%d files of 5 kB, the limit is 100 kB", n)
 	}
@@ -222,14 +222,14 @@ func TestNothingWaitsForABrokenDisk(t *testing.T) {
 	for i := range 1000 {
 		d.save(Scope{"a", 1, Shared}, fmt.Sprint("https://a/", i), entryOf(t, ""))
 	}
-	if n := len(d.waiting); n > 100 {
+	if n := len(d.queue); n > 100 {
 		t.Errorf("%d redirects wait, which take about 1 kB each; the limit is 100 kB", n)
 	}
 	if err := d.Run(t.Context(), nil); err != nil {
 		t.Fatal(err)
 	}
 	d.save(Scope{"a", 1, Shared}, "https://a/", entryOf(t, "x"))
-	if n := len(d.waiting); n > 0 {
+	if n := len(d.queue); n > 0 {
 		t.Errorf("%d answers wait for a directory that cannot be opened", n)
 	}
 }

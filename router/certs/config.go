@@ -38,30 +38,28 @@ type Table interface {
 	Match(host string) *cluster.Route
 }
 
-// ACMEConfig says how public host names get certificates. An empty Directory
-// means that every host gets one of the cluster's own edge CA.
+// ACMEConfig configures certificates for public host names. If Directory is empty, the cluster's edge CA signs all
+// certificates.
 type ACMEConfig struct {
 	Directory string
 	Email     string
-	// CA (PEM) signs the directory's own TLS, for private ACME servers; "" means
-	// the system's roots.
+	// CA is the PEM root for the TLS of a private ACME server. "" means the system roots.
 	CA string
-	// KeyID and MACKey (base64url) bind the ACME account to one that the authority knows
-	// already (RFC 8555, 7.3.4); "" for authorities that do not ask for it.
+	// KeyID and MACKey (base64url) are the external account binding (RFC 8555, 7.3.4), if the CA requires one.
 	KeyID, MACKey string
-	// Profile is the kind of certificate to order, as the authority calls it; "" is its usual one.
+	// Profile is the ACME profile to order. "" is the CA's default.
 	Profile string
-	// Second is asked while the first authority takes no orders.
+	// Second is used while the first CA refuses orders.
 	Second SecondAuthority
 	// Resolver is the DNS server (IP:port) at which names are looked up before certificates
 	// are ordered; "" means the host's own.
 	Resolver string
-	// Cluster tells this cluster's routers from others when a host name is followed.
+	// Cluster identifies this cluster's routers when a host name is checked.
 	Cluster cluster.ClusterID
 }
 
-// SecondAuthority is a certificate authority beside that of ACMEConfig, whose address, CA and
-// resolver hold for it, too. Directory is "" if there is none.
+// SecondAuthority is a fallback CA. It shares the e-mail address, root and resolver of its ACMEConfig. Directory is ""
+// if there is none.
 type SecondAuthority struct{ Directory, KeyID, MACKey string }
 
 // second returns the configuration of the second authority.
@@ -71,16 +69,16 @@ func (c ACMEConfig) second() ACMEConfig {
 	return c
 }
 
-// Remote is the replicated certificate storage and the edge CA, as the
-// agent's session offers them. Absent files are fs.ErrNotExist.
+// Remote is the replicated certificate storage and the edge CA, reached through the agent's session. A missing file is
+// fs.ErrNotExist.
 type Remote interface {
 	LoadFile(ctx context.Context, key string) (value []byte, modified time.Time, err error)
 	StoreFile(ctx context.Context, key string, value []byte) error
 	DeleteFile(ctx context.Context, key string) error
 	ListFiles(ctx context.Context, prefix string) ([]string, error)
-	// Lock takes or renews a lease for ttl; another holder's is KindConflict. A ttl
-	// of 0 gives it back.
+	// Lock takes or renews a lease for ttl, and fails with KindConflict if another holder has it. A ttl of 0 releases
+	// the lease.
 	Lock(ctx context.Context, name, holder string, ttl time.Duration) error
-	// SignEdge signs a certificate request (DER); the answer is the PEM chain.
+	// SignEdge signs a DER certificate request and returns the PEM chain.
 	SignEdge(ctx context.Context, csr []byte) ([]byte, error)
 }

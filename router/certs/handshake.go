@@ -15,8 +15,8 @@ import (
 	"paas/issuance"
 )
 
-// GetCertificate finds the certificate for a handshake. No certificate and no error makes
-// crypto/tls answer unrecognized_name.
+// GetCertificate returns the certificate for a handshake. It returns nil, nil to make crypto/tls send
+// unrecognized_name.
 func (c *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 	host := strings.ToLower(hello.ServerName)
 	t := c.config.Table()
@@ -42,7 +42,7 @@ func (c *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, 
 	}
 	select {
 	case <-h.ready:
-	case <-hello.Context().Done(): // Limits.Handshake
+	case <-hello.Context().Done(): // the handshake timed out
 		return nil, fmt.Errorf("no certificate for %s yet: %w", host, hello.Context().Err())
 	}
 	if cert := c.find(host, h.kind); cert != nil {
@@ -53,7 +53,7 @@ func (c *Manager) GetCertificate(hello *tls.ClientHelloInfo) (*tls.Certificate, 
 
 // find returns host's certificate of the kind k, else of the other kind, else nil.
 func (c *Manager) find(host string, k certKind) *tls.Certificate {
-	for _, kind := range []certKind{k, 1 - k, k} { // k may have come, and the other gone, since the first look
+	for _, kind := range []certKind{k, 1 - k, k} { // k may have replaced the other kind between two lookups
 		for _, cert := range c.caches[kind].AllMatchingCertificates(host) {
 			return &cert.Certificate
 		}
@@ -61,8 +61,8 @@ func (c *Manager) find(host string, k certKind) *tls.Certificate {
 	return nil
 }
 
-// ServeChallenge answers an ACME http-01 challenge of a host of the table, and routers that
-// ask where the host's name leads. It reports whether req was one of these.
+// ServeChallenge serves the ACME http-01 challenges of a routed host, and the probes with which routers check that its
+// name points to this cluster. It reports whether it handled req.
 func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host string, rt *cluster.Route) bool {
 	if !certmagic.LooksLikeHTTPChallenge(req) {
 		return false
@@ -74,8 +74,7 @@ func (c *Manager) ServeChallenge(w http.ResponseWriter, req *http.Request, host 
 	return !rt.Internal && s.public != nil && s.issuer.HandleHTTPChallenge(w, req)
 }
 
-// Readings say when public certificates end. Those of the cluster's own authority are
-// renewed by themselves.
+// Readings returns the validity periods of the public certificates, as metrics.
 func (c *Manager) Readings() []cluster.Reading {
 	c.mu.Lock()
 	hosts := slices.Sorted(maps.Keys(c.hosts))

@@ -17,37 +17,37 @@ import (
 	"paas/issuance"
 )
 
-// errStorage marks failures that say nothing about the issuer.
+// errStorage marks failures of the storage rather than of the issuer.
 var errStorage = errors.New("certificate storage cannot be read")
 
-// retry says when a certificate is tried for again.
+// retry computes the delay before the next attempt to obtain a certificate.
 type retry struct {
-	kind    certKind
-	servers int    // failures of servers so far
-	said    string // what was logged last
+	kind     certKind
+	failures int    // number of storage failures so far
+	logged   string // the reason that was logged last
 }
 
-// next counts a failure. Servers come back within seconds; when an authority may be
-// asked again is the orders' business.
+// next records a failure and returns the delay and the log level. Storage failures are retried within seconds; orders
+// decides when a CA may be contacted again.
 func (r *retry) next(err error) (time.Duration, slog.Level) {
 	var wait *waitError
 	if errors.As(err, &wait) {
 		return min(max(time.Until(wait.until), time.Second), maxWait), r.level(wait.why)
 	}
 	if r.kind == kindACME && !errors.Is(err, errStorage) {
-		return lookAgain, r.level(err.Error())
+		return recheckInterval, r.level(err.Error())
 	}
-	r.servers++
-	return min(200*time.Millisecond<<min(r.servers-1, 8), 15*time.Second), r.level("storage")
+	r.failures++
+	return min(200*time.Millisecond<<min(r.failures-1, 8), 15*time.Second), r.level("storage")
 }
 
-// level warns of each reason once: servers that are away are reported elsewhere, and a
-// missing DNS record may be missing for days.
+// level returns Warn only for a new reason. Unreachable servers are reported elsewhere, and a DNS record may be missing
+// for days.
 func (r *retry) level(why string) slog.Level {
-	if r.said == why {
+	if r.logged == why {
 		return slog.LevelDebug
 	}
-	r.said = why
+	r.logged = why
 	return slog.LevelWarn
 }
 
@@ -71,12 +71,12 @@ func (i edgeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*c
 // IssuerKey is constant: all routers of a cluster share one edge CA.
 func (edgeIssuer) IssuerKey() string { return edgeIssuerKey }
 
-// acmeIssuer is certmagic's, except that it asks orders first, tries one kind of
-// challenge per order, and never asks a terminal for an e-mail address.
+// acmeIssuer wraps certmagic's issuer. It consults orders first, tries one challenge type per order, and never prompts
+// for an e-mail address.
 type acmeIssuer struct {
 	*certmagic.ACMEIssuer // never changed: each order has a copy
 	orders                *orders
-	before                *orders // of the authority that has to refuse first; nil for the first one
+	before                *orders // orders of the CA that must refuse first; nil for the first CA
 }
 
 // PreCheck is never interactive.
@@ -85,14 +85,13 @@ func (i acmeIssuer) PreCheck(ctx context.Context, names []string, _ bool) error 
 	return one.PreCheck(ctx, names, false)
 }
 
-// Issue orders a certificate if that may be done now, first ones and renewals alike.
-// With one kind of challenge at a time an order fails at most one validation; the
-// library alone would go through all of them.
+// Issue orders a new or renewed certificate if the limits allow it. With one challenge type, an order fails at most one
+// validation; certmagic alone would try all types.
 func (i acmeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*certmagic.IssuedCertificate, error) {
 	if len(csr.DNSNames) != 1 {
 		return nil, fmt.Errorf("order for %d names, want one", len(csr.DNSNames))
 	}
-	if err := i.turn(ctx, csr.DNSNames[0]); err != nil {
+	if err := i.checkTurn(ctx, csr.DNSNames[0]); err != nil {
 		return nil, certmagic.ErrNoRetry{Err: err}
 	}
 	order, err := i.orders.begin(ctx, csr.DNSNames[0])
@@ -101,8 +100,8 @@ func (i acmeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*c
 	}
 	var after time.Time
 	one := *i.ACMEIssuer
-	one.Logger = zap.New(refusals{i.Logger.Core(), &after})
-	overTLS := order.leads.HTTPS != (order.past.Tries%2 == 1) // every second try the other way
+	one.Logger = zap.New(retryAfterCore{i.Logger.Core(), &after})
+	overTLS := order.dnsCheck.HTTPS != (order.past.Tries%2 == 1) // alternate between attempts
 	one.DisableHTTPChallenge, one.DisableTLSALPNChallenge = overTLS, !overTLS
 	var cert *certmagic.IssuedCertificate
 	if err = one.PreCheck(ctx, csr.DNSNames, false); err == nil {
@@ -111,16 +110,16 @@ func (i acmeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*c
 	if err != nil {
 		return nil, certmagic.ErrNoRetry{Err: i.orders.end(ctx, order, err, after)}
 	}
-	if err := i.orders.end(ctx, order, nil, after); err != nil { // a failure too many is remembered
+	if err := i.orders.end(ctx, order, nil, after); err != nil { // at worst one extra failure stays on record
 		i.orders.storage.log.Warn("certificate order not closed", "host", order.host, "err", err)
 	}
 	return cert, nil
 }
 
-// newACMEIssuer makes an issuer whose challenges the router's own listeners
-// answer: certmagic finds the ports in use and leaves them alone.
+// newACMEIssuer returns an issuer whose challenges the router's listeners serve. certmagic finds their ports in use and
+// does not listen itself.
 func (c *Manager) newACMEIssuer(cfg *certmagic.Config, s *storage, a ACMEConfig, log *zap.Logger) (acmeIssuer, error) {
-	// A staging directory would be asked when an order is repeated, which orders does.
+	// Without TestCA, certmagic would send repeated orders to a staging directory.
 	template := certmagic.ACMEIssuer{CA: a.Directory, TestCA: a.Directory, Email: a.Email, Profile: a.Profile, Agreed: true, Logger: log}
 	if a.CA != "" {
 		template.TrustedRoots = x509.NewCertPool()

@@ -16,32 +16,27 @@ import (
 	"paas/wait"
 )
 
-// Certificates are wanted for the hosts of the table and for nothing else. Each
-// host has one goroutine, from its first appearance until it has its certificate
-// in memory; certmagic's maintenance renews it from then on. A public certificate
-// can take days to come, so its host is served with one of the edge CA meanwhile.
-// That takes milliseconds, and handshakes that come earlier wait.
+// Certificates are obtained only for the hosts of the table. Each host has one goroutine until its certificate is in
+// memory; certmagic's maintenance renews it from then on. A public certificate can take days, so the host is served
+// with a certificate of the edge CA meanwhile. Signing that takes milliseconds, and earlier handshakes wait for it.
 //
-// A client that names no server, or a host of the cluster's own domain that nobody
-// has, gets the fallback's certificate and is told so with a page. Whoever names
-// another host outside the table is refused with unrecognized_name: no certificate
-// could be the right one.
+// A client without SNI, or with an unrouted name in the cluster's domain, gets the fallback certificate and an error
+// page. Any other unrouted name is refused with unrecognized_name, because no certificate would match.
 
-// issuing is how many certificates of one kind are obtained at once.
-const issuing = 16
+// maxConcurrentOrders limits how many certificates of one kind are obtained concurrently.
+const maxConcurrentOrders = 16
 
 // Manager obtains, keeps and serves certificates.
 type Manager struct {
 	config Config
 	log    *slog.Logger
-	wake   chan struct{} // capacity 1; sent by refresh, never closed
+	wake   chan struct{} // capacity 1; signaled by Refresh, never closed
 	local  *localStorage
-	// fallback is nil before open.
+	// fallback is nil before Open.
 	fallback *fallback
 	uploads  *uploads
-	moved    chan struct{} // capacity 1; sent by refresh, for the fallback
-	// signers is nil before open. It is read without a lock because certmagic
-	// asks for it with its cache locked.
+	moved    chan struct{} // like wake, for the fallback
+	// signers is nil before Open. It is read without a lock because certmagic needs it while holding its cache lock.
 	signers atomic.Pointer[signers]
 
 	// caches hold the certificates in memory, by kind. They are separate because
@@ -51,10 +46,10 @@ type Manager struct {
 	mu      sync.Mutex
 	acme    ACMEConfig
 	hosts   map[string]*hostCert
-	issuers map[string]bool // keys of all ACME issuers there ever were
+	issuers map[string]bool // keys of all ACME issuers used so far
 }
 
-// signers is who signs certificates at present. It is never changed.
+// signers holds the current certmagic configurations. It is immutable.
 type signers struct {
 	edge   *certmagic.Config
 	public *certmagic.Config // nil without an ACME directory
@@ -80,11 +75,11 @@ func (s *signers) config(k certKind) *certmagic.Config {
 type hostCert struct {
 	kind   certKind
 	ready  chan struct{}      // closed when a certificate is in memory, of any kind
-	own    bool               // one of this kind is in memory
-	cancel context.CancelFunc // ends its goroutine; nil if that did not begin
+	own    bool               // a certificate of this kind is in memory
+	cancel context.CancelFunc // stops its goroutine; nil if that has not started
 }
 
-// release lets the handshakes that wait go on. certs.mu is held.
+// release unblocks the waiting handshakes. The caller holds Manager.mu.
 func (h *hostCert) release() {
 	select {
 	case <-h.ready:
@@ -93,7 +88,7 @@ func (h *hostCert) release() {
 	}
 }
 
-// certKind says who signs.
+// certKind distinguishes the edge CA from ACME.
 type certKind uint8
 
 const (
@@ -112,7 +107,7 @@ func New(cfg Config) *Manager {
 	return c
 }
 
-// Refresh makes run look at the table again.
+// Refresh makes Run read the table again.
 func (c *Manager) Refresh() {
 	wait.Notify(c.wake)
 	wait.Notify(c.moved)
@@ -140,7 +135,7 @@ func (c *Manager) ACME() ACMEConfig {
 	return c.acme
 }
 
-// Open must come before the first handshake, and run after it.
+// Open creates the caches. Call it before the first handshake, and then call Run.
 func (c *Manager) Open() {
 	for kind := range c.caches {
 		c.caches[kind] = certmagic.NewCache(certmagic.CacheOptions{GetConfigForCert: c.configFor(certKind(kind)), Logger: c.zap()})
@@ -151,7 +146,7 @@ func (c *Manager) Open() {
 	c.signers.Store(c.signersLocked())
 }
 
-// Run obtains what the table needs until ctx ends.
+// Run obtains the certificates for the table until ctx ends.
 func (c *Manager) Run(ctx context.Context) error {
 	for _, cache := range c.caches {
 		defer cache.Stop()
@@ -159,8 +154,8 @@ func (c *Manager) Run(ctx context.Context) error {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { c.fallback.follow(ctx, c, c.moved) })
-	wg.Go(func() { c.tidy(ctx) })
-	slots := [2]chan struct{}{make(chan struct{}, issuing), make(chan struct{}, issuing)}
+	wg.Go(func() { c.deleteExpired(ctx) })
+	slots := [2]chan struct{}{make(chan struct{}, maxConcurrentOrders), make(chan struct{}, maxConcurrentOrders)}
 	c.Refresh()
 	for {
 		select {
@@ -179,11 +174,11 @@ func (c *Manager) Run(ctx context.Context) error {
 
 func (c *Manager) zap() *zap.Logger { return zap.New(zapCore{handler: c.log.Handler()}) }
 
-// edgeConfig makes certmagic ask the edge CA.
+// edgeConfig returns the certmagic configuration for the edge CA.
 func (c *Manager) edgeConfig() certmagic.Config {
 	return certmagic.Config{
 		Storage: c.local, Issuers: []certmagic.Issuer{edgeIssuer{c.config.Remote}}, Logger: c.zap(),
-		OCSP:                certmagic.OCSPConfig{DisableStapling: true}, // public CAs have given it up
+		OCSP:                certmagic.OCSPConfig{DisableStapling: true}, // public CAs have discontinued OCSP
 		DisableStorageCheck: true,                                        // it would send 10 KiB through Raft
 		DisableARI:          true,
 	}
@@ -213,7 +208,7 @@ func (c *Manager) signersLocked() *signers {
 	return s
 }
 
-// configFor tells certmagic how the certificates of a kind are renewed.
+// configFor returns the callback with which certmagic finds the configuration for renewing a certificate.
 func (c *Manager) configFor(k certKind) func(certmagic.Certificate) (*certmagic.Config, error) {
 	return func(cert certmagic.Certificate) (*certmagic.Config, error) {
 		if len(cert.Names) == 0 {
@@ -232,8 +227,7 @@ type startedCert struct {
 	ctx context.Context
 }
 
-// reconcile compares the hosts with the table: it drops what left and returns
-// what needs a goroutine now.
+// reconcile drops the hosts that left the table, and returns the hosts that need a goroutine.
 func (c *Manager) reconcile(ctx context.Context) map[string]startedCert {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -278,7 +272,7 @@ func (c *Manager) hostLocked(s *signers, host string, rt *cluster.Route) *hostCe
 	if h == nil {
 		h = &hostCert{kind: s.kind(rt), ready: make(chan struct{})}
 		if c.find(host, h.kind) != nil {
-			close(h.ready) // the other kind's, which is good enough meanwhile
+			close(h.ready) // the other kind serves meanwhile
 		}
 		c.hosts[host] = h
 	}

@@ -14,15 +14,15 @@ import (
 	"paas/wait"
 )
 
-// provide gets host's certificate into memory: from disk, which needs no server,
-// else from storage or its issuer, as often as it takes.
+// provide loads host's certificate into memory: from disk, which needs no server, or else from the storage or the
+// issuer. It retries until ctx ends.
 func (c *Manager) provide(ctx context.Context, host string, h *hostCert, slots [2]chan struct{}) {
 	cfg := c.signers.Load().config(h.kind)
 	if cfg == nil { // ACME has just been turned off, and reconcile comes again
 		return
 	}
 	if cert, err := cfg.CacheManagedCertificate(diskOnly(ctx), host); err == nil {
-		c.provided(host, h)
+		c.activate(host, h)
 		if cert.NeedsRenewal(cfg) {
 			_ = c.caches[h.kind].RenewManagedCertificates(ctx) // never an error: it only queues
 		}
@@ -30,30 +30,29 @@ func (c *Manager) provide(ctx context.Context, host string, h *hostCert, slots [
 	}
 	if h.kind == kindACME {
 		if _, err := cfg.CacheManagedCertificate(ctx, host); err == nil { // another router ordered it
-			c.provided(host, h)
+			c.activate(host, h)
 			return
 		}
 		var interim sync.WaitGroup
 		defer interim.Wait()
 		ictx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		interim.Go(func() { c.bridge(ictx, host, h, slots[kindEdge]) })
+		interim.Go(func() { c.obtainInterim(ictx, host, h, slots[kindEdge]) })
 	}
-	if c.persist(ctx, cfg, host, h.kind, slots[h.kind]) {
-		c.provided(host, h)
-	}
-}
-
-// bridge has host served with a certificate of the edge CA until the public one is there.
-func (c *Manager) bridge(ctx context.Context, host string, h *hostCert, slots chan struct{}) {
-	if c.persist(ctx, c.signers.Load().edge, host, kindEdge, slots) {
-		c.bridged(host, h)
+	if c.obtainWithRetry(ctx, cfg, host, h.kind, slots[h.kind]) {
+		c.activate(host, h)
 	}
 }
 
-// persist obtains a certificate until that succeeds, and reports whether it did
-// before ctx ended.
-func (c *Manager) persist(ctx context.Context, cfg *certmagic.Config, host string, k certKind, slots chan struct{}) bool {
+// obtainInterim serves host with a certificate of the edge CA until the public one arrives.
+func (c *Manager) obtainInterim(ctx context.Context, host string, h *hostCert, slots chan struct{}) {
+	if c.obtainWithRetry(ctx, c.signers.Load().edge, host, kindEdge, slots) {
+		c.activateInterim(host, h)
+	}
+}
+
+// obtainWithRetry calls obtain until it succeeds or ctx ends, and reports whether it succeeded.
+func (c *Manager) obtainWithRetry(ctx context.Context, cfg *certmagic.Config, host string, k certKind, slots chan struct{}) bool {
 	for retry := (retry{kind: k}); ; {
 		select {
 		case <-ctx.Done():
@@ -83,7 +82,7 @@ func (c *Manager) obtain(ctx context.Context, cfg *certmagic.Config, host string
 	if !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("%w: %w", errStorage, err)
 	}
-	if err := follow(ctx, cfg.Issuers, host); err != nil { // before anything is locked
+	if err := checkIssuers(ctx, cfg.Issuers, host); err != nil { // before anything is locked
 		return err
 	}
 	if err := cfg.ObtainCertSync(ctx, host); err != nil {
@@ -93,9 +92,9 @@ func (c *Manager) obtain(ctx context.Context, cfg *certmagic.Config, host string
 	return err
 }
 
-// provided lets handshakes go on with host's own certificate, and drops those that
-// served before it: of the other kind, and of former ACME issuers.
-func (c *Manager) provided(host string, h *hostCert) {
+// activate unblocks handshakes with host's own certificate, and drops its previous ones: the other kind, and any from
+// former ACME issuers.
+func (c *Manager) activate(host string, h *hostCert) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.hosts[host]
@@ -120,8 +119,8 @@ func (c *Manager) provided(host string, h *hostCert) {
 	}
 }
 
-// bridged lets handshakes go on with the edge CA's certificate of a public host.
-func (c *Manager) bridged(host string, h *hostCert) {
+// activateInterim unblocks the handshakes of a public host with the edge CA's certificate.
+func (c *Manager) activateInterim(host string, h *hostCert) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	now := c.hosts[host]
@@ -134,21 +133,21 @@ func (c *Manager) bridged(host string, h *hostCert) {
 }
 
 const (
-	// tidyEvery is the interval between searches for expired certificates on disk.
-	tidyEvery = 24 * time.Hour
-	// endedFor is how long an expired certificate is kept.
-	endedFor = 14 * 24 * time.Hour
+	// cleanupInterval is the time between searches for expired certificates on disk.
+	cleanupInterval = 24 * time.Hour
+	// keepExpiredFor is how long an expired certificate is kept.
+	keepExpiredFor = 14 * 24 * time.Hour
 )
 
-// tidy deletes certificates and keys from this router's disk that ended: those in use are renewed
-// long before. It returns when ctx ends.
-func (c *Manager) tidy(ctx context.Context) {
+// deleteExpired deletes expired certificates and keys from disk until ctx ends. Certificates in use are renewed long
+// before they expire.
+func (c *Manager) deleteExpired(ctx context.Context) {
 	for ctx.Err() == nil {
-		err := certmagic.CleanStorage(ctx, c.local, certmagic.CleanStorageOptions{Logger: c.zap(), ExpiredCerts: true, ExpiredCertGracePeriod: endedFor})
+		err := certmagic.CleanStorage(ctx, c.local, certmagic.CleanStorageOptions{Logger: c.zap(), ExpiredCerts: true, ExpiredCertGracePeriod: keepExpiredFor})
 		if err != nil && ctx.Err() == nil {
 			c.log.Warn("ended certificates not deleted", "err", err)
 		}
-		_ = wait.Sleep(ctx, tidyEvery)
+		_ = wait.Sleep(ctx, cleanupInterval)
 	}
 }
 

@@ -17,20 +17,19 @@ import (
 )
 
 const (
-	// lookAgain sets how often the name of a host that cannot be ordered yet is looked up.
-	lookAgain = time.Minute
-	// orderTime sets how often a router looks for a certificate that another one orders.
-	orderTime = 2 * time.Second
-	// maxWait limits how long a host whose next order is further away goes without a look
-	// at the storage: another router may have got the certificate.
+	// recheckInterval is the time between DNS checks of a host that cannot be ordered yet.
+	recheckInterval = time.Minute
+	// orderPoll is the time between checks for a certificate that another router is ordering.
+	orderPoll = 2 * time.Second
+	// maxWait caps the time between checks of the storage, where another router may have put the certificate.
 	maxWait = 5 * time.Minute
 )
 
-// waitError says why no certificate is ordered now, and until when.
+// waitError explains why no certificate is ordered now, and until when.
 type waitError struct {
 	until time.Time
 	why   string
-	// refused says that it is the authority that takes no order now: another one may be asked.
+	// refused is set if the CA itself takes no order now, so that another CA may be tried.
 	refused bool
 }
 
@@ -38,9 +37,8 @@ func (e *waitError) Error() string {
 	return fmt.Sprintf("%s; next try at %s", e.why, e.until.UTC().Format(time.RFC3339))
 }
 
-// orders decides when an authority is asked. What it counts lies in the replicated
-// storage, so that all routers together keep the authority's limits. Orders for one
-// host are one after the other, because certmagic locks the host meanwhile.
+// orders decides when a CA may be contacted. Its counters are in the replicated storage, so that all routers together
+// respect the CA's rate limits. Orders for one host are serialized by certmagic's lock on the host.
 type orders struct {
 	storage   *storage
 	authority string // issuance.Authority
@@ -48,28 +46,28 @@ type orders struct {
 	asker     issuance.Asker
 }
 
-// follow is ready for a router that has not locked the host: while another one orders,
-// its certificate will be there in seconds.
-func (o *orders) follow(ctx context.Context, host string) error {
+// readyUnlocked is like ready, for a router that has not locked the host. If another router is ordering, the
+// certificate will arrive within seconds.
+func (o *orders) readyUnlocked(ctx context.Context, host string) error {
 	_, err := o.ready(ctx, host)
 	var wait *waitError
 	if errors.As(err, &wait) && wait.why == "" {
-		return &waitError{time.Now().Add(orderTime), "another router is ordering it", false}
+		return &waitError{time.Now().Add(orderPoll), "another router is ordering it", false}
 	}
 	return err
 }
 
-// order is one that may go to the authority.
+// order is a certificate order that the limits allow.
 type order struct {
 	host, domain string
 	began        time.Time
 	renewal      bool
 	past         issuance.HostOrders // before this order
 	counted      issuance.HostOrders // with this order, as a failure
-	leads        issuance.Finding
+	dnsCheck     issuance.Finding
 }
 
-// ready returns what an order for host would be, or a *waitError.
+// ready returns the order that may be placed for host now, or a *waitError.
 func (o *orders) ready(ctx context.Context, host string) (*order, error) {
 	now := time.Now()
 	out := &order{host: host, domain: issuance.Registered(host), began: now}
@@ -91,14 +89,14 @@ func (o *orders) ready(ctx context.Context, host string) (*order, error) {
 			return nil, &waitError{next, d.Explain(o.limits, out.domain, now), true}
 		}
 	}
-	out.leads = o.asker.Ask(ctx, host)
-	if why := out.leads.Explain(host, nil); why != "" {
-		return nil, &waitError{now.Add(lookAgain), why, false}
+	out.dnsCheck = o.asker.Ask(ctx, host)
+	if why := out.dnsCheck.Explain(host, nil); why != "" {
+		return nil, &waitError{now.Add(recheckInterval), why, false}
 	}
 	return out, nil
 }
 
-// begin counts an order before it goes out: a router that dies meanwhile has used it up.
+// begin counts an order before it is sent, so that it stays counted if the router dies.
 func (o *orders) begin(ctx context.Context, host string) (*order, error) {
 	out, err := o.ready(ctx, host)
 	if err != nil {
@@ -119,10 +117,10 @@ func (o *orders) begin(ctx context.Context, host string) (*order, error) {
 	return out, o.save(ctx, issuance.HostKey(o.authority, host), out.counted)
 }
 
-// end notes what became of an order, and returns err with the time of the next one.
-// after returns the time at which the authority wants the next question; zero if it did not say.
+// end records the result of an order, and returns err with the time of the next attempt. after is the CA's Retry-After
+// time, or zero.
 func (o *orders) end(ctx context.Context, done *order, err error, after time.Time) error {
-	// What the authority counted counts here too, even if this router is stopping.
+	// The CA has counted the order, so record it even if this router is stopping.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*remoteTimeout)
 	defer cancel()
 	key := issuance.HostKey(o.authority, done.host)
@@ -133,7 +131,7 @@ func (o *orders) end(ctx context.Context, done *order, err error, after time.Tim
 	next := done.counted
 	if !validated(err) {
 		next = done.past.Refuse(now)
-		next.Refused = !errors.Is(err, context.Canceled) // that is this router, which stops
+		next.Refused = !errors.Is(err, context.Canceled) // cancellation means that this router is stopping
 	}
 	if after.After(next.Until) {
 		next.Until = after
@@ -144,7 +142,7 @@ func (o *orders) end(ctx context.Context, done *order, err error, after time.Tim
 		errs = append(errs, o.changeDomain(ctx, done.domain, func(d issuance.DomainOrders) (issuance.DomainOrders, error) {
 			d = d.Undo(done.began)
 			if limited(err) && after.After(d.Until) {
-				d.Until = after // the next host of the domain would be told the same
+				d.Until = after // the limit applies to the whole domain
 			}
 			return d, nil
 		}))
@@ -152,7 +150,7 @@ func (o *orders) end(ctx context.Context, done *order, err error, after time.Tim
 	return errors.Join(errs...)
 }
 
-// changeDomain changes what is kept of a registered domain, one router at a time.
+// changeDomain updates the record of a registered domain under a cluster-wide lock.
 func (o *orders) changeDomain(ctx context.Context, domain string, change func(issuance.DomainOrders) (issuance.DomainOrders, error)) error {
 	key := issuance.DomainKey(o.authority, domain)
 	if err := o.storage.Lock(ctx, key); err != nil {
@@ -197,8 +195,8 @@ func (o *orders) save(ctx context.Context, key string, value any) error {
 	return nil
 }
 
-// validated reports whether the authority may have counted err as a failed
-// validation. It does not when it refused the order, or was never reached.
+// validated reports whether the CA may have counted err as a failed validation. It has not if it refused the order or
+// was never reached.
 func validated(err error) bool {
 	var problem acme.Problem
 	if errors.As(err, &problem) {
@@ -213,7 +211,7 @@ func limited(err error) bool {
 	return errors.As(err, &problem) && problem.Type == acme.ProblemTypeRateLimited
 }
 
-// problemText returns the text for people: the authority's own words if there are any.
+// problemText returns the message for users, preferring the CA's own text.
 func problemText(err error) string {
 	var problem acme.Problem
 	if !errors.As(err, &problem) || problem.Detail == "" {
@@ -222,31 +220,33 @@ func problemText(err error) string {
 	return "the certificate authority says: " + problem.Detail
 }
 
-// refusals is a logger's core that finds the Retry-After of an ACME server's refusal:
-// the client library drops the header, and tells it to its debug log alone.
-type refusals struct {
+// retryAfterCore is a zap core that captures the Retry-After header of an ACME refusal. The client library exposes the
+// header only in its debug log.
+type retryAfterCore struct {
 	zapcore.Core
 	after *time.Time
 }
 
-// Enabled lets the line about answers pass.
-func (a refusals) Enabled(l zapcore.Level) bool { return l == zapcore.DebugLevel || a.Core.Enabled(l) }
-
-// With keeps watching when the library adds fields.
-func (a refusals) With(fields []zapcore.Field) zapcore.Core {
-	return refusals{a.Core.With(fields), a.after}
+// Enabled enables debug lines, which describe responses.
+func (a retryAfterCore) Enabled(l zapcore.Level) bool {
+	return l == zapcore.DebugLevel || a.Core.Enabled(l)
 }
 
-// Check takes debug lines for itself and leaves others to the core below.
-func (a refusals) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.CheckedEntry {
+// With keeps capturing when the library adds fields.
+func (a retryAfterCore) With(fields []zapcore.Field) zapcore.Core {
+	return retryAfterCore{a.Core.With(fields), a.after}
+}
+
+// Check handles debug lines and delegates all others.
+func (a retryAfterCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.CheckedEntry {
 	if e.Level == zapcore.DebugLevel {
 		return ce.AddCore(e, a)
 	}
 	return a.Core.Check(e, ce)
 }
 
-// Write reads one answer's headers.
-func (a refusals) Write(_ zapcore.Entry, fields []zapcore.Field) error {
+// Write inspects the headers of one response.
+func (a retryAfterCore) Write(_ zapcore.Entry, fields []zapcore.Field) error {
 	var status int64
 	var header http.Header
 	for _, f := range fields {
@@ -263,7 +263,7 @@ func (a refusals) Write(_ zapcore.Entry, fields []zapcore.Field) error {
 	return nil
 }
 
-// retryTime reads a Retry-After header: seconds, or a date. Zero if it is neither.
+// retryTime parses a Retry-After header, in seconds or as a date. It returns the zero time for anything else.
 func retryTime(value string, now time.Time) time.Time {
 	if wait, err := time.ParseDuration(value + "s"); err == nil && wait >= 0 {
 		return now.Add(wait)

@@ -51,7 +51,7 @@ func TestThreeRoutersKeepTheLimitOfFailures(t *testing.T) {
 		var failed []time.Time
 		end := time.Now().Add(24 * time.Hour)
 		try := func(o *orders) error {
-			if err := o.follow(t.Context(), "shop.example.com"); err != nil {
+			if err := o.readyUnlocked(t.Context(), "shop.example.com"); err != nil {
 				return err
 			}
 			if err := o.storage.Lock(t.Context(), "issue_cert_shop.example.com"); err != nil { // as certmagic does
@@ -139,7 +139,7 @@ func TestNamesThatLeadElsewhereAreNotOrdered(t *testing.T) {
 	}
 	_, err := o.begin(t.Context(), "shop.example.com")
 	var wait *waitError
-	if !errors.As(err, &wait) || !strings.Contains(wait.why, "does not resolve yet") || time.Until(wait.until) > lookAgain {
+	if !errors.As(err, &wait) || !strings.Contains(wait.why, "does not resolve yet") || time.Until(wait.until) > recheckInterval {
 		t.Errorf("begin = %v", err)
 	}
 	o.asker.Lookup = certstest.LookupLoopback

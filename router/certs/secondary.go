@@ -8,10 +8,10 @@ import (
 	"github.com/caddyserver/certmagic"
 )
 
-// The second authority is for the time in which the first one is away, or has reached its limits. A
-// host that fails validation would fail it there, too, and use up both.
+// The second CA is used only while the first is unreachable or rate-limited. A host that fails validation would fail at
+// both, and exhaust both limits.
 
-// withSecond returns the authorities in their order. certs.mu is held.
+// withSecond returns the issuers in order of preference. The caller holds c.mu.
 func (c *Manager) withSecond(cfg *certmagic.Config, s *storage, first acmeIssuer) []certmagic.Issuer {
 	if c.acme.Second.Directory == "" {
 		return []certmagic.Issuer{first}
@@ -25,8 +25,8 @@ func (c *Manager) withSecond(cfg *certmagic.Config, s *storage, first acmeIssuer
 	return []certmagic.Issuer{first, second}
 }
 
-// turn returns nil if an order for host may go to i's authority: the one before it refuses it now.
-func (i acmeIssuer) turn(ctx context.Context, host string) error {
+// checkTurn returns nil if an order for host may go to i: it is the first CA, or the one before it refuses the order.
+func (i acmeIssuer) checkTurn(ctx context.Context, host string) error {
 	if i.before == nil {
 		return nil
 	}
@@ -34,23 +34,23 @@ func (i acmeIssuer) turn(ctx context.Context, host string) error {
 	var wait *waitError
 	switch {
 	case err == nil:
-		return &waitError{time.Now().Add(orderTime), "the first authority takes orders again", false}
+		return &waitError{time.Now().Add(orderPoll), "the first authority takes orders again", false}
 	case errors.As(err, &wait) && wait.refused:
 		return nil
 	}
 	return err
 }
 
-// follow says whether one of the issuers takes an order for host now, or why none does. Authorities
-// are asked in their order, each only if those before it refuse.
-func follow(ctx context.Context, issuers []certmagic.Issuer, host string) error {
+// checkIssuers returns nil if an issuer would take an order for host now, and otherwise the reason. Each issuer is
+// consulted only if the previous ones refuse.
+func checkIssuers(ctx context.Context, issuers []certmagic.Issuer, host string) error {
 	var first error
 	for _, i := range issuers {
 		issuer, ok := i.(acmeIssuer)
 		if !ok {
 			return nil // the edge CA always signs
 		}
-		err := issuer.orders.follow(ctx, host)
+		err := issuer.orders.readyUnlocked(ctx, host)
 		var wait *waitError
 		if !errors.As(err, &wait) || !wait.refused {
 			return err

@@ -13,35 +13,34 @@ import (
 )
 
 const (
-	// uploadedKey is the key under which servers offer the certificates that operators uploaded, and
-	// where a router keeps them: chain and key in one PEM text.
+	// uploadedKey is the key prefix of uploaded certificates, on servers and on disk. Each value is one PEM text with
+	// the chain and the key.
 	uploadedKey = "uploaded/"
-	// uploadWait limits how long a handshake waits for one that was just uploaded.
+	// uploadWait limits how long a handshake waits for a certificate that was just uploaded.
 	uploadWait = 3 * time.Second
 )
 
-// uploads are the uploaded certificates that routes name. An ID stands for one chain for
-// ever, so what was loaded once is never loaded again.
+// uploads holds the uploaded certificates that routes refer to. An ID never changes its chain, so each is loaded once.
 type uploads struct {
 	local  *localStorage
 	remote Remote
 	log    *slog.Logger
 
 	mu   sync.Mutex
-	byID map[cluster.CertificateID]*uploaded
+	byID map[cluster.CertificateID]*upload
 }
 
-type uploaded struct {
-	ready  chan struct{} // closed when cert is there
+type upload struct {
+	ready  chan struct{} // closed when cert is set
 	cert   *tls.Certificate
 	cancel context.CancelFunc // nil until the first load
 }
 
 func newUploads(local *localStorage, remote Remote, log *slog.Logger) *uploads {
-	return &uploads{local: local, remote: remote, log: log, byID: map[cluster.CertificateID]*uploaded{}}
+	return &uploads{local: local, remote: remote, log: log, byID: map[cluster.CertificateID]*upload{}}
 }
 
-// reconcile drops what no route names any more, and loads what is missing in wg.
+// reconcile drops the certificates that no route refers to, and loads missing ones in goroutines of wg.
 func (u *uploads) reconcile(ctx context.Context, t *cluster.RouteTable, wg *sync.WaitGroup) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -73,17 +72,17 @@ func (u *uploads) reconcile(ctx context.Context, t *cluster.RouteTable, wg *sync
 	}
 }
 
-func (u *uploads) entryLocked(id cluster.CertificateID) *uploaded {
+func (u *uploads) entryLocked(id cluster.CertificateID) *upload {
 	x := u.byID[id]
 	if x == nil {
-		x = &uploaded{ready: make(chan struct{})}
+		x = &upload{ready: make(chan struct{})}
 		u.byID[id] = x
 	}
 	return x
 }
 
-// load takes a certificate from disk, else from the servers, as often as it takes.
-func (u *uploads) load(ctx context.Context, id cluster.CertificateID, x *uploaded) {
+// load reads a certificate from disk or from the servers, retrying until ctx ends.
+func (u *uploads) load(ctx context.Context, id cluster.CertificateID, x *upload) {
 	for retry := (retry{kind: kindEdge}); ctx.Err() == nil; {
 		cert, err := u.read(ctx, uploadedKey+string(id))
 		if err == nil {
@@ -119,8 +118,8 @@ func (u *uploads) read(ctx context.Context, key string) (*tls.Certificate, error
 	return &cert, nil
 }
 
-// get returns an uploaded certificate, waiting a moment for a new one; nil if it does not
-// come. The host is served with one of the edge CA then.
+// get returns an uploaded certificate, waiting up to uploadWait. If it returns nil, the edge CA's certificate is
+// served.
 func (u *uploads) get(ctx context.Context, id cluster.CertificateID) *tls.Certificate {
 	u.mu.Lock()
 	x := u.entryLocked(id)

@@ -13,18 +13,18 @@ import (
 	"paas/router/wire"
 )
 
-// Conn is a TCP connection that reads and writes without telling Go's scheduler. These system calls
-// never wait, and most are over before the scheduler could use the time for another goroutine. Telling
-// it would cost a tenth of what a request costs.
+// Conn is a TCP connection that reads and writes with raw system calls, bypassing the Go scheduler. The calls never
+// block, and most return before the scheduler could run another goroutine. Notifying it would add 10 % to the cost of a
+// request.
 type Conn struct {
 	*net.TCPConn
 	raw      syscall.RawConn
 	in, out  transfer
-	asked    bool                  // a request was sent, at least in part; guarded by in.mu
-	lend     *wire.Lender          // of the buffer for its answer; guarded by in.mu
-	incoming func(fd uintptr) bool // receive, made once
-	outgoing func(fd uintptr) bool // transmit, made once
-	asking   func(fd uintptr) bool // exchange, made once
+	sent     bool                  // a request was sent, at least in part; guarded by in.mu
+	buffers  *wire.Lender          // lends the response buffer; guarded by in.mu
+	incoming func(fd uintptr) bool // receive, bound once to avoid an allocation
+	outgoing func(fd uintptr) bool // transmit, likewise
+	asking   func(fd uintptr) bool // exchange, likewise
 }
 
 // transfer is one read or write. mu guards its fields.
@@ -35,7 +35,7 @@ type transfer struct {
 	errno syscall.Errno
 }
 
-// Wrap returns c as a socket if it is a TCP connection, else c.
+// Wrap returns c as a *Conn if it is a TCP connection, and otherwise c.
 func Wrap(c net.Conn) net.Conn {
 	t, ok := c.(*net.TCPConn)
 	if !ok {
@@ -50,7 +50,7 @@ func Wrap(c net.Conn) net.Conn {
 	return s
 }
 
-// NetConn returns the connection below.
+// NetConn returns the underlying connection.
 func (s *Conn) NetConn() net.Conn { return s.TCPConn }
 
 func (s *Conn) Read(p []byte) (int, error) {
@@ -90,13 +90,12 @@ func (s *Conn) Write(p []byte) (int, error) {
 	return t.n, err
 }
 
-// ErrNotIdle says that a replica closed an idle connection, or sent something that was not asked for.
+// ErrNotIdle means that the peer closed an idle connection or sent unsolicited bytes.
 var ErrNotIdle = errors.New("the idle connection was not silent")
 
-// RoundTrip sends all of request and reads the beginning of the answer into a buffer that it borrows
-// from lend only when the answer is there: the processor still has that one in its cache. It returns errSpoke if the
-// other side was not silent before: nothing was sent then. A read that comes right after the write
-// finds nothing as a rule, so ask spares that system call.
+// RoundTrip sends all of request and reads the start of the response. It borrows the buffer from lend only when the
+// response has arrived, so that the buffer is still in the CPU cache. It returns ErrNotIdle, without sending, if the
+// connection was not idle. It skips the read directly after the write, which almost never finds data.
 func (s *Conn) RoundTrip(request []byte, lend *wire.Lender) (p []byte, n int, err error) {
 	in, out := &s.in, &s.out
 	in.mu.Lock()
@@ -105,9 +104,9 @@ func (s *Conn) RoundTrip(request []byte, lend *wire.Lender) (p []byte, n int, er
 	defer out.mu.Unlock()
 	in.n, in.errno = 0, 0
 	out.p, out.n, out.errno = request, 0, 0
-	s.asked, s.lend = false, lend
+	s.sent, s.buffers = false, lend
 	err = s.raw.Read(s.asking)
-	if err == nil && s.asked && out.errno == 0 && out.n < len(request) { // the kernel did not take all at once
+	if err == nil && s.sent && out.errno == 0 && out.n < len(request) { // the kernel did not take all at once
 		if err = s.raw.Write(s.outgoing); err == nil && out.errno == 0 {
 			err = s.raw.Read(s.asking)
 		}
@@ -115,7 +114,7 @@ func (s *Conn) RoundTrip(request []byte, lend *wire.Lender) (p []byte, n int, er
 	p, in.p, out.p = in.p, nil, nil
 	switch {
 	case err != nil:
-	case !s.asked:
+	case !s.sent:
 		err = ErrNotIdle
 	case out.errno != 0:
 		err = s.failed("write", out.errno)
@@ -127,23 +126,23 @@ func (s *Conn) RoundTrip(request []byte, lend *wire.Lender) (p []byte, n int, er
 	return p, in.n, err
 }
 
-// exchange sends the request when it is called first, and then receives. Go notes from before the first
-// call on when something comes, so an answer cannot be missed.
+// exchange sends the request on its first call and receives on later ones. The netpoller records readiness from before
+// the first call, so it cannot miss the response.
 func (s *Conn) exchange(fd uintptr) bool {
-	if s.asked {
+	if s.sent {
 		if s.in.p == nil {
-			s.in.p = s.lend.Small()
+			s.in.p = s.buffers.Small()
 		}
 		return s.receive(fd)
 	}
 	if !IsIdle(fd) {
 		return true
 	}
-	s.asked = true
+	s.sent = true
 	return !s.transmit(fd) || s.out.errno != 0
 }
 
-// IsIdle reports whether an idle connection is open and nothing came on it, as far as the kernel knows.
+// IsIdle reports whether a connection is open and has no pending data, as far as the kernel knows.
 func IsIdle(fd uintptr) bool {
 	var b [1]byte
 	_, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b[0])), 1, syscall.MSG_PEEK|syscall.MSG_DONTWAIT, 0, 0)
@@ -192,10 +191,9 @@ func (s *Conn) transmit(fd uintptr) bool {
 	return true
 }
 
-// listener accepts connections as sockets.
+// listener wraps each accepted connection.
 type listener struct{ net.Listener }
 
-// Accept waits for the next client.
 func (l listener) Accept() (net.Conn, error) {
 	c, err := l.Listener.Accept()
 	if err != nil {
@@ -204,7 +202,7 @@ func (l listener) Accept() (net.Conn, error) {
 	return Wrap(c), nil
 }
 
-// FD returns the socket below a connection, or -1. It is good until the connection is closed.
+// FD returns the file descriptor under a connection, or -1. It is valid until the connection is closed.
 func FD(c net.Conn) int {
 	fd := -1
 	if s := tcpConn(c); s != nil {
@@ -215,7 +213,7 @@ func FD(c net.Conn) int {
 	return fd
 }
 
-// tcpConn finds the TCP connection below TLS and what else is around it; nil if there is none.
+// tcpConn unwraps TLS and other layers and returns the TCP connection, or nil.
 func tcpConn(c net.Conn) *net.TCPConn {
 	for {
 		switch under := c.(type) {

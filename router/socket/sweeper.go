@@ -15,16 +15,15 @@ import (
 // Tick is the interval between deadline checks, and thus the most by which a deadline is late.
 const Tick = 100 * time.Millisecond
 
-// Sweeper ends what has run out of time on the connections of clients. To move a deadline
-// costs one store, and to look at 10,000 of them 0.1 ms; a timer for each exchange costs more
-// than parsing its head.
+// Sweeper enforces the deadlines of client connections. Moving a deadline costs one atomic store, and checking 10,000
+// of them takes 0.1 ms; a timer per exchange would cost more than parsing its head.
 type Sweeper struct {
 	start time.Time
-	now   atomic.Int64           // since begun, a tick old at most
-	date  atomic.Pointer[string] // for answers that say none
+	now   atomic.Int64           // time since start, at most one Tick old
+	date  atomic.Pointer[string] // for responses without a Date header
 
-	draining atomic.Bool   // connections are to end soon, those to come included
-	gone     chan struct{} // capacity 1; sent by remove while all are to end
+	draining atomic.Bool   // all connections must end soon, including future ones
+	gone     chan struct{} // capacity 1; signaled by Remove while draining
 
 	mu     sync.Mutex
 	all    map[Client]struct{}
@@ -32,16 +31,15 @@ type Sweeper struct {
 	polled []Client
 }
 
-// Client is the connection of a client.
+// Client is a client connection that a Sweeper supervises.
 type Client interface {
-	// Check ends what has run out of time at now. If a client has waited for long, it returns
-	// its socket, or else -1.
+	// Check enforces the deadlines at now. It returns the file descriptor to poll for a hangup, or -1.
 	Check(now time.Duration) int32
-	// Hangup is called when the client of that socket has closed it.
+	// Hangup is called when the peer has closed the polled socket.
 	Hangup()
-	// Drain ends the connection as soon as no request is under way.
+	// Drain closes the connection as soon as it has no request in flight.
 	Drain()
-	// Abort ends it at once.
+	// Abort closes the connection immediately.
 	Abort()
 }
 
@@ -52,7 +50,7 @@ func NewSweeper() *Sweeper {
 	return s
 }
 
-// Now is the time since begun, a tick old at most.
+// Now returns the time since NewSweeper. It is at most one Tick old.
 func (s *Sweeper) Now() time.Duration { return time.Duration(s.now.Load()) }
 
 // Wall returns the wall-clock time that corresponds to Now.
@@ -82,7 +80,7 @@ func (s *Sweeper) Add(w Client) {
 	}
 }
 
-// Remove must come before the connection is closed: its socket may be another one's then.
+// Remove unregisters a connection. Call it before closing, because the file descriptor may be reused afterwards.
 func (s *Sweeper) Remove(w Client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -92,7 +90,7 @@ func (s *Sweeper) Remove(w Client) {
 	}
 }
 
-// Run looks at all connections until ctx ends, and calls rarely every few ticks.
+// Run checks all connections at each Tick until ctx ends. It calls rarely at every fifth tick.
 func (s *Sweeper) Run(ctx context.Context, rarely func()) {
 	t := time.NewTicker(Tick)
 	defer t.Stop()
@@ -124,7 +122,7 @@ func (s *Sweeper) sweep() {
 		return
 	}
 	if n, err := unix.Poll(s.polls, 0); n <= 0 || err != nil {
-		return // the next tick asks again
+		return // the next tick polls again
 	}
 	for i, p := range s.polls {
 		if p.Revents != 0 {
@@ -163,7 +161,7 @@ func (s *Sweeper) Wait(ctx context.Context) {
 	}
 }
 
-// Drain lets all connections end soon, those to come included.
+// Drain drains all connections, including future ones.
 func (s *Sweeper) Drain() {
 	s.draining.Store(true)
 	s.Each(Client.Drain)

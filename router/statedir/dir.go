@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// Dir is the router's own directory: files of 0600 in directories of 0700,
-// replaced atomically. No name leads out of it, links included.
+// Dir is a directory of private files (0600, in directories of 0700) that are replaced atomically. No name can escape
+// it, even through a symbolic link.
 type Dir struct{ path string }
 
 // New returns the Dir at path. It does not touch the disk.
@@ -80,7 +80,7 @@ func (d *Dir) Stat(name string) (info fs.FileInfo, err error) {
 	return info, err
 }
 
-// List returns the files below dir, by name; none if there is no dir.
+// List returns the files below dir, sorted by name. A missing dir is empty.
 func (d *Dir) List(dir string) (names []string, err error) {
 	err = d.within(func(root *os.Root) error {
 		return fs.WalkDir(root.FS(), dir, func(name string, e fs.DirEntry, err error) error {

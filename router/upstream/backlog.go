@@ -8,29 +8,30 @@ import (
 const (
 	// MinSlots is the number of requests that a replica gets before its speed is known.
 	MinSlots = 8
-	// backlogTime limits the work that waits inside a replica: more would take longer than this.
+	// backlogTime limits the queue inside a replica, as the time that it takes to work off.
 	backlogTime = time.Second
-	// queueingSlack is the delay that proves no queue: an answer that takes 1.5 times as long as the quickest one and this much more did not wait.
+	// queueingSlack is a tolerance: a response that takes at most 1.5 times the fastest one plus this much was not
+	// queued.
 	queueingSlack = 100 * time.Millisecond
-	// growth lets a replica have this many times the requests that it was seen to work on at once.
+	// growth is the factor by which a replica's requests may exceed its observed concurrency.
 	growth = 4
 )
 
-// backlog estimates how many requests wait inside a replica, by the order and the times of its answers.
-// Those that a later one has overtaken do not wait: the replica works on them, or holds them on purpose.
-// The zero backlog is that of a new replica.
+// backlog estimates how many requests are queued inside a replica, from the order and latency of its responses. A
+// request that a later one has overtaken is not queued: the replica is working on it or holding it on purpose. The zero
+// value suits a new replica.
 type backlog struct {
-	sent          atomic.Int64 // requests so far: the number of the last one
-	lastResponded atomic.Int64 // the highest number that was answered
-	interval      atomic.Int64 // nanoseconds from one answer to the next, by the newest
-	fastest       atomic.Int64 // nanoseconds that the quickest answer took; 0: there was none
-	concurrency   atomic.Int64 // the most requests that were not in the way of a later one
+	sent          atomic.Int64 // sequence number of the last request
+	lastResponded atomic.Int64 // the highest sequence number with a response
+	interval      atomic.Int64 // latest estimate of the nanoseconds between responses
+	fastest       atomic.Int64 // lowest latency in nanoseconds; 0 before the first response
+	concurrency   atomic.Int64 // the most concurrent requests that did not delay a later one
 }
 
-// Ticket is the place of a request in a backlog.
+// Ticket is the position of a request in a replica's backlog.
 type Ticket struct {
 	number int64
-	ahead  int64 // requests that may be in its way, itself included
+	ahead  int64 // requests that may delay it, including itself
 }
 
 // enter counts a request that is sent.
@@ -39,8 +40,7 @@ func (b *backlog) enter() Ticket {
 	return Ticket{n, max(1, n-b.lastResponded.Load())}
 }
 
-// responded counts the answer to the request with that turn, which took some time to begin. One that later
-// requests have overtaken tells nothing of them.
+// responded records the latency of the request with ticket t. A request that later ones have overtaken is ignored.
 func (b *backlog) responded(t Ticket, took time.Duration) {
 	for {
 		newest := b.lastResponded.Load()
@@ -54,7 +54,7 @@ func (b *backlog) responded(t Ticket, took time.Duration) {
 	took = max(1, took)
 	b.interval.Store(max(1, int64(took)/t.ahead))
 	quick := time.Duration(b.fastest.Load())
-	if quick == 0 || took < quick { // two at once may leave the slower one: it is about as quick
+	if quick == 0 || took < quick { // a race may keep the slower of two, which is close enough
 		quick = took
 		b.fastest.Store(int64(took))
 	}
@@ -63,8 +63,8 @@ func (b *backlog) responded(t Ticket, took time.Duration) {
 	}
 }
 
-// full reports whether a replica with load holders should get no more for now: it has many more than it
-// was seen to work on at once, and more than it answers within backlogTime.
+// full reports whether a replica with load requests in flight should get no more: it has far more than its observed
+// concurrency, and more than it can serve within backlogTime.
 func (b *backlog) full(load int64) bool {
 	n := min(load, b.sent.Load()-b.lastResponded.Load())
 	if n < max(MinSlots, growth*b.concurrency.Load()) {

@@ -13,35 +13,36 @@ import (
 	"paas/router/wire"
 )
 
-// connPool are the HTTP/1 connections to one replica. Nothing waits on idle ones: the request
-// that takes one finds out whether it is still good.
+// connPool holds the idle HTTP/1 connections to one replica. No goroutine watches them; the request that takes one
+// checks that it is still usable.
 type connPool struct {
 	dial        func(context.Context) (net.Conn, error)
 	clock       *socket.Sweeper
 	buffers     *wire.Lender
-	idleTimeout time.Duration // Limits.UpstreamIdle
+	idleTimeout time.Duration
 
 	mu   sync.Mutex
-	idle []*Conn // the one that was used last is the last
+	idle []*Conn // most recently used last
 }
 
-// Conn is one of them, and the answer that is read from it.
+// Conn is an HTTP/1 connection to a replica, with the state of the response that is being read. It serves one request
+// at a time.
 type Conn struct {
 	conn      net.Conn
-	fd        int // its socket, or -1
+	fd        int // file descriptor, or -1
 	pool      *connPool
-	idleSince time.Duration // idle since
+	idleSince time.Duration
 	reused    bool
 
 	response wire.Head
-	buf      []byte // lent while an answer is read
+	buf      []byte // pooled; held while a response is read
 	r, w     int    // the unread bytes of buf
 	body     framing
-	left     int64 // of a body by length
+	left     int64 // remaining bytes of a body with Content-Length
 	chunks   wire.Chunks
 }
 
-// framing says where the body of an answer ends (RFC 9112, 6.3).
+// framing is the way in which a response body is delimited (RFC 9112, 6.3).
 type framing uint8
 
 const (
@@ -51,8 +52,7 @@ const (
 	byClose
 )
 
-// get returns an idle connection or dials. A request that is sent with socket.ask finds out by itself whether
-// the connection is still silent.
+// get returns an idle connection or dials. If asks is set, it leaves the check for unsolicited bytes to Conn.RoundTrip.
 func (l *connPool) get(asks bool) (*Conn, error) {
 	for {
 		c := l.pop()
@@ -68,7 +68,6 @@ func (l *connPool) get(asks bool) (*Conn, error) {
 	return l.open()
 }
 
-// open dials.
 func (l *connPool) open() (*Conn, error) {
 	conn, err := l.dial(context.Background())
 	if err != nil {
@@ -105,9 +104,8 @@ func (l *connPool) expire(before time.Duration) {
 	}
 }
 
-// stillIdle reports whether an idle connection is open and silent, as far as the kernel knows. What a
-// replica sent without being asked, as the body of an answer that has none, would be taken for the
-// answer to the next request, and that is another client's.
+// stillIdle reports whether an idle connection is open and has no pending data. Unsolicited bytes, such as a body after
+// a bodiless response, would be taken as the response to another client's request.
 func (c *Conn) stillIdle() bool {
 	if c.fd < 0 {
 		return true
@@ -186,14 +184,14 @@ func (c *Conn) fill() error {
 	return err
 }
 
-// maxResponseHead bounds the head of an answer.
+// maxResponseHead limits the size of a response head, in bytes.
 const maxResponseHead = 256 << 10
 
 // ReadHead reads the next response head. method is that of the request.
 func (c *Conn) ReadHead(method []byte) error {
 	for seen := 0; ; {
 		if n := wire.HeadEnd(c.buf[c.r:c.w], seen); n > 0 {
-			if err := c.response.ParseAnswer(c.buf[c.r : c.r+n]); err != nil {
+			if err := c.response.ParseResponse(c.buf[c.r : c.r+n]); err != nil {
 				return err
 			}
 			c.r += n
@@ -220,7 +218,7 @@ func (c *Conn) ReadHead(method []byte) error {
 	return nil
 }
 
-// HasBody reports whether an answer can have a body.
+// HasBody reports whether a response can have a body.
 func HasBody(status int, method []byte) bool {
 	return status >= 200 && status != 204 && status != 304 && string(method) != "HEAD"
 }

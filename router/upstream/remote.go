@@ -27,12 +27,12 @@ var (
 	errHostDoubt = errors.New("the replica's host does not answer")
 )
 
-// Remote is another host as this router reaches it. What befalls the host befalls all
+// remote is another host as this router reaches it. What befalls the host befalls all
 // its replicas, and is found out once for all of them: see watchHost.
-type Remote struct {
+type remote struct {
 	node cluster.NodeID
 	// start has the host watched; see follow.
-	start func(*Remote)
+	start func(*remote)
 
 	standing standing
 
@@ -48,7 +48,7 @@ type Remote struct {
 }
 
 // ask notes a request that goes there.
-func (n *Remote) ask(now time.Time) {
+func (n *remote) ask(now time.Time) {
 	n.asked.Store(now.UnixNano())
 	if !n.watched.Load() && n.watched.CompareAndSwap(false, true) {
 		n.start(n)
@@ -57,7 +57,7 @@ func (n *Remote) ask(now time.Time) {
 
 // wanted reports whether the host should be watched at now: requests go there, or
 // went a moment ago, or would go if it were not left out.
-func (n *Remote) wanted(now time.Time) bool {
+func (n *remote) wanted(now time.Time) bool {
 	n.mu.Lock()
 	open := len(n.conns)
 	n.mu.Unlock()
@@ -65,7 +65,7 @@ func (n *Remote) wanted(now time.Time) bool {
 }
 
 // dial connects to a replica there with connect.
-func (n *Remote) dial(ctx context.Context, connect func(context.Context) (net.Conn, error)) (net.Conn, error) {
+func (n *remote) dial(ctx context.Context, connect func(context.Context) (net.Conn, error)) (net.Conn, error) {
 	if n.lost.Load() {
 		// net/http repeats a request on the same replica before anybody else may decide.
 		return nil, &HostError{errHostLost}
@@ -93,7 +93,7 @@ func (n *Remote) dial(ctx context.Context, connect func(context.Context) (net.Co
 }
 
 // giveUp ends dials that are under way: other hosts take the requests sooner.
-func (n *Remote) giveUp() {
+func (n *remote) giveUp() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for c, cancel := range n.dials {
@@ -103,7 +103,7 @@ func (n *Remote) giveUp() {
 }
 
 // cut ends the connections there: who waits on them learns that nothing will come.
-func (n *Remote) cut() {
+func (n *remote) cut() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.lost.Store(true)
@@ -116,7 +116,7 @@ func (n *Remote) cut() {
 // remoteConn is a connection to a replica on another host.
 type remoteConn struct {
 	net.Conn
-	host *Remote
+	host *remote
 	lost atomic.Bool
 }
 

@@ -11,43 +11,42 @@ import (
 	"paas/cluster"
 )
 
-// retiredBit is set in upstream.held while the replica is outside the table.
+// retiredBit is set in Replica.held while the replica is outside the table.
 const retiredBit = int64(1) << 62
 
-// UpstreamKey is what makes a replica the same one across tables. Another
-// address or protocol is another upstream: its connections are of no use.
-type UpstreamKey struct {
+// replicaKey identifies a replica across tables. A new address or protocol makes a new Replica, because the old
+// connections are useless.
+type replicaKey struct {
 	allocation cluster.AllocationID
 	node       cluster.NodeID
 	address    string
 	protocol   cluster.Protocol
 }
 
-// Replica is one replica as this router uses it: its load, what is
-// held against it and its own connections. It survives table changes for as long as the replica
-// is in the table or still has holders.
+// Replica is the router's state of one replica: its load, health and connections. It survives table changes while the
+// replica is in the table or has holders. It is safe for concurrent use.
 type Replica struct {
 	cluster.Upstream
 	ejection
 	silence
 	backlog  backlog
 	standing standing
-	stats    atomic.Pointer[Stats] // counts its answers while its app has a canary; nil: nobody does
-	host     *Remote               // nil: this one, or one that is not watched
+	stats    atomic.Pointer[Stats] // nil unless the app has a canary
+	host     *remote               // nil for this host, or if hosts are not probed
 	held     atomic.Int64          // holders, and retiredBit
 	pools    pools
 	conns    *connPool
-	changed  func() // called when what Status says of it changed
+	changed  func() // Config.Changed
 	round    uint64 // the last Set.round that listed it; guarded by Set.mu
 }
 
-func keyOf(u cluster.Upstream) UpstreamKey {
-	return UpstreamKey{u.Allocation, u.Node, u.Address, u.Protocol}
+func keyOf(u cluster.Upstream) replicaKey {
+	return replicaKey{u.Allocation, u.Node, u.Address, u.Protocol}
 }
 
-// Hold counts a request in. It fails when the replica has left the table, so
-// a caller that read an old table must read it again. Count and mark are one
-// word: nobody can slip in between the mark and a look at the count.
+// Hold counts a request in flight. It fails if the replica has left the table; the caller must then read the table
+// again. The count and the retired bit share one word, so no request can start after the replica was seen retired and
+// empty.
 func (u *Replica) Hold() bool {
 	for {
 		n := u.held.Load()
@@ -60,7 +59,7 @@ func (u *Replica) Hold() bool {
 	}
 }
 
-// Release undoes one hold.
+// Release undoes one Hold.
 func (u *Replica) Release() {
 	n := u.held.Add(-1)
 	if n&retiredBit == 0 {
@@ -72,14 +71,13 @@ func (u *Replica) Release() {
 	u.changed()
 }
 
-// retire refuses new holders and closes what is idle; connections that become
-// idle later are closed then.
+// retire refuses new holders and closes idle connections. The rest are closed when the last holder leaves.
 func (u *Replica) retire() {
 	u.held.Or(retiredBit)
 	u.closeIdle()
 }
 
-// closeIdle closes the connections on which nothing is under way.
+// closeIdle closes the connections without a request in flight.
 func (u *Replica) closeIdle() {
 	u.pools.closeIdle()
 	u.conns.expire(math.MaxInt64)
@@ -88,19 +86,20 @@ func (u *Replica) closeIdle() {
 // revive lets a replica that came back into the table be held again.
 func (u *Replica) revive() { u.held.And(^retiredBit) }
 
-// heard notes an answer, see silence.
+// heard records a sign of life; see silence.
 func (u *Replica) heard() {
 	if u.silence.heard() {
 		u.changed()
 	}
 }
 
-// Unavailable reports whether u is to be left out at now while there are others.
+// Unavailable reports whether u is ejected, silent or on an unreachable host. It should be used only if no other
+// replica is left.
 func (u *Replica) Unavailable(now time.Time) bool {
 	return u.mute.Load() || u.ejected(now) || u.host != nil && u.host.out.Load()
 }
 
-// asked notes a request that goes to u.
+// asked records a request to u.
 func (u *Replica) asked() {
 	u.silence.asked()
 	if u.host != nil {
@@ -108,10 +107,10 @@ func (u *Replica) asked() {
 	}
 }
 
-// Full reports whether u has so many requests that another one would only wait there.
+// Full reports whether another request would only queue inside u.
 func (u *Replica) Full() bool { return u.backlog.full(u.InFlight()) }
 
-// InFlight is the number of holders.
+// InFlight returns the number of holders.
 func (u *Replica) InFlight() int64 { return u.held.Load() &^ retiredBit }
 
 // DialError marks a failure before anything could be sent.
@@ -124,7 +123,7 @@ func (e *DialError) Unwrap() error { return e.err }
 // takes its idle connections with it and no others.
 type pools struct {
 	h2c   *http.Transport // HTTP/2 without TLS
-	calls *http.Transport // the same for gRPC, where an answer may begin late
+	calls *http.Transport // the same for gRPC, whose responses may begin late
 }
 
 func (p pools) closeIdle() {
@@ -132,14 +131,14 @@ func (p pools) closeIdle() {
 	p.calls.CloseIdleConnections()
 }
 
-func (s *Set) newPools(u cluster.Upstream, host *Remote) pools {
+func (s *Set) newPools(u cluster.Upstream, host *remote) pools {
 	p := pools{s.newTransport(u, host), s.newTransport(u, host)}
-	p.calls.ResponseHeaderTimeout = 0 // a call may wait for its first event: Limits.Idle counts
+	p.calls.ResponseHeaderTimeout = 0 // a call may wait for its first event; the router's idle timeout applies
 	return p
 }
 
-// newTransport is a pool of HTTP/2 connections to one replica.
-func (s *Set) newTransport(u cluster.Upstream, host *Remote) *http.Transport {
+// newTransport returns a pool of HTTP/2 connections to one replica.
+func (s *Set) newTransport(u cluster.Upstream, host *remote) *http.Transport {
 	t := &http.Transport{
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			c, err := s.connect(ctx, u, host)
@@ -148,7 +147,7 @@ func (s *Set) newTransport(u cluster.Upstream, host *Remote) *http.Transport {
 			}
 			return c, nil
 		},
-		DisableCompression:     true, // or it would ask for gzip on its own and unpack answers
+		DisableCompression:     true, // otherwise it would request gzip and decompress responses
 		MaxIdleConnsPerHost:    1024,
 		IdleConnTimeout:        s.config.IdleTimeout,
 		ResponseHeaderTimeout:  s.config.FirstByteTimeout,
@@ -160,7 +159,7 @@ func (s *Set) newTransport(u cluster.Upstream, host *Remote) *http.Transport {
 }
 
 // connect dials a replica.
-func (s *Set) connect(ctx context.Context, u cluster.Upstream, host *Remote) (net.Conn, error) {
+func (s *Set) connect(ctx context.Context, u cluster.Upstream, host *remote) (net.Conn, error) {
 	limit := s.config.ConnectTimeout
 	if host != nil {
 		limit = s.config.RemoteConnectTimeout
@@ -173,8 +172,8 @@ func (s *Set) connect(ctx context.Context, u cluster.Upstream, host *Remote) (ne
 	return host.dial(ctx, func(ctx context.Context) (net.Conn, error) { return s.config.Dial(ctx, u) })
 }
 
-// DialTCP is the default of Config.Dial.
-func DialTCP(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
+// dialTCP is the default of Config.Dial.
+func dialTCP(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 	var d net.Dialer
 	return d.DialContext(ctx, "tcp", u.Address)
 }

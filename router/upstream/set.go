@@ -45,22 +45,22 @@ type Set struct {
 	config    Config
 	log       *slog.Logger
 	ejections atomic.Uint64
-	watches   chan *Remote // hosts to start probing; never closed
+	watches   chan *remote // hosts to start probing; never closed
 
 	mu        sync.Mutex
 	round     uint64                     // number of RetireUnlisted calls so far
-	upstreams map[UpstreamKey]*Replica   // in the route table, or retired with requests in flight
-	remotes   map[cluster.NodeID]*Remote // the hosts of upstreams
+	upstreams map[replicaKey]*Replica    // in the route table, or retired with requests in flight
+	remotes   map[cluster.NodeID]*remote // the hosts of upstreams
 }
 
 // NewSet returns an empty Set.
 func NewSet(c Config) *Set {
 	if c.Dial == nil {
-		c.Dial = DialTCP
+		c.Dial = dialTCP
 	}
 	return &Set{
-		config: c, log: c.Logger, watches: make(chan *Remote, 64),
-		upstreams: map[UpstreamKey]*Replica{}, remotes: map[cluster.NodeID]*Remote{},
+		config: c, log: c.Logger, watches: make(chan *remote, 64),
+		upstreams: map[replicaKey]*Replica{}, remotes: map[cluster.NodeID]*remote{},
 	}
 }
 
@@ -157,8 +157,8 @@ func (s *Set) ExpireIdle() {
 	}
 }
 
-// Failed ejects a replica that refuses connections. Silence is judged elsewhere:
-// a request that was given up says nothing about it.
+// Failed records a failed request, and ejects the replica if it refused the connection. A canceled or timed-out request
+// is no evidence either way; pings detect silence.
 func (s *Set) Failed(up *Replica, err error) {
 	var dial *DialError
 	var timeout net.Error

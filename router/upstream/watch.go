@@ -51,7 +51,7 @@ func (s *Set) follow(ctx context.Context) error {
 }
 
 // startWatch asks follow to watch a host. If it is not there, the next request asks again.
-func (s *Set) startWatch(n *Remote) {
+func (s *Set) startWatch(n *remote) {
 	select {
 	case s.watches <- n:
 	default:
@@ -60,7 +60,7 @@ func (s *Set) startWatch(n *Remote) {
 }
 
 // watchHost keeps asking a host for signs of life while it is of interest.
-func (s *Set) watchHost(ctx context.Context, n *Remote) {
+func (s *Set) watchHost(ctx context.Context, n *remote) {
 	for ctx.Err() == nil && n.wanted(time.Now()) {
 		err := s.converse(ctx, n)
 		if err == nil || ctx.Err() != nil {
@@ -76,7 +76,7 @@ func (s *Set) watchHost(ctx context.Context, n *Remote) {
 
 // converse asks on one connection, until an answer does not come in time or nobody is
 // interested any more.
-func (s *Set) converse(ctx context.Context, n *Remote) error {
+func (s *Set) converse(ctx context.Context, n *remote) error {
 	dialing, cancel := context.WithTimeout(ctx, s.config.RemoteConnectTimeout)
 	defer cancel()
 	var armed atomic.Int64
@@ -127,7 +127,7 @@ func askForLife(conn net.Conn) error {
 // deaf reports whether all other hosts are out as well. Then it is this one that
 // hears nobody, and cutting what it has would only make it worse: requests go where
 // they went, as if nobody were out.
-func (s *Set) deaf(n *Remote) bool {
+func (s *Set) deaf(n *remote) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	others := 0
@@ -144,7 +144,7 @@ func (s *Set) deaf(n *Remote) bool {
 }
 
 // doubt leaves a host's replicas out until it answers.
-func (s *Set) doubt(n *Remote, err error) {
+func (s *Set) doubt(n *remote, err error) {
 	if n.standing.failed(time.Now()) {
 		s.log.Warn("host ejected: it does not answer", "node", string(n.node), "err", err)
 	}
@@ -159,7 +159,7 @@ func (s *Set) doubt(n *Remote, err error) {
 }
 
 // trust lets a host that answers take requests again.
-func (s *Set) trust(n *Remote) {
+func (s *Set) trust(n *remote) {
 	n.lost.Store(false)
 	if !n.out.Swap(false) {
 		return
@@ -169,7 +169,7 @@ func (s *Set) trust(n *Remote) {
 	}
 }
 
-func (s *Set) upstreamsOn(n *Remote) (out []*Replica) {
+func (s *Set) upstreamsOn(n *remote) (out []*Replica) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, u := range s.upstreams {
@@ -182,13 +182,13 @@ func (s *Set) upstreamsOn(n *Remote) (out []*Replica) {
 
 // remoteLocked returns the state kept for the host of a replica, new if there is none;
 // nil for this host, and if other hosts are not watched.
-func (s *Set) remoteLocked(id cluster.NodeID) *Remote {
+func (s *Set) remoteLocked(id cluster.NodeID) *remote {
 	if id == s.config.Node || s.config.Probe == nil {
 		return nil
 	}
 	n := s.remotes[id]
 	if n == nil {
-		n = &Remote{node: id, start: s.startWatch, conns: map[*remoteConn]struct{}{}, dials: map[*remoteConn]context.CancelFunc{}}
+		n = &remote{node: id, start: s.startWatch, conns: map[*remoteConn]struct{}{}, dials: map[*remoteConn]context.CancelFunc{}}
 		n.listed.Store(true)
 		s.remotes[id] = n
 	}
@@ -197,7 +197,7 @@ func (s *Set) remoteLocked(id cluster.NodeID) *Remote {
 
 // forgetRemotesLocked drops hosts without a replica.
 func (s *Set) forgetRemotesLocked() {
-	used := make(map[*Remote]bool, len(s.remotes))
+	used := make(map[*remote]bool, len(s.remotes))
 	for _, u := range s.upstreams {
 		used[u.host] = true
 	}

@@ -18,10 +18,10 @@ func TestARouterThatHearsNobodyIsDeaf(t *testing.T) {
 		"two of three":          {map[cluster.NodeID]bool{"b": true, "c": false}, false},
 		"everybody, of several": {map[cluster.NodeID]bool{"b": true, "c": true}, true},
 	} {
-		n := &Remote{node: "a"}
-		r := &Set{remotes: map[cluster.NodeID]*Remote{"a": n, "idle": {node: "idle"}}}
+		n := &remote{node: "a"}
+		r := &Set{remotes: map[cluster.NodeID]*remote{"a": n, "idle": {node: "idle"}}}
 		for id, out := range c.others {
-			o := &Remote{node: id}
+			o := &remote{node: id}
 			o.watched.Store(true)
 			o.out.Store(out)
 			r.remotes[id] = o

@@ -238,7 +238,7 @@ func TestOnlyTheRouterSaysHowARequestIsRead(t *testing.T) {
 	if err := h.ParseRequest([]byte(in)); err != nil {
 		t.Fatal(err)
 	}
-	if got := string(h.AppendRequest(nil)); got != "X_A: 1\r\n" || h.Switches {
-		t.Errorf("forwarded %q; asks for another protocol: %t", got, h.Switches)
+	if got := string(h.AppendRequest(nil)); got != "X_A: 1\r\n" || h.Upgrades {
+		t.Errorf("forwarded %q; asks for another protocol: %t", got, h.Upgrades)
 	}
 }

@@ -4,10 +4,10 @@ import "bytes"
 
 // Classes of bytes.
 const (
-	isToken  = 1 << iota // names and methods: RFC 9110, 5.6.2
-	isValue              // values of requests: visible characters, blanks, tabs, and all above ASCII
-	isTarget             // what has no blank and no control character
-	isAnswer             // values of answers: all but what ends a line or a string
+	isToken         = 1 << iota // names and methods: RFC 9110, 5.6.2
+	isValue                     // values of requests: visible characters, blanks, tabs, and all above ASCII
+	isTarget                    // neither a space nor a control character
+	isResponseValue             // values of responses: everything except NUL, CR and LF
 	isAlnum
 )
 
@@ -15,15 +15,15 @@ var classes = func() (t [256]uint8) {
 	for c := range 256 {
 		switch {
 		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z', '0' <= c && c <= '9':
-			t[c] = isToken | isValue | isTarget | isAnswer | isAlnum
+			t[c] = isToken | isValue | isTarget | isResponseValue | isAlnum
 		case bytes.IndexByte([]byte("!#$%&'*+-.^_`|~"), byte(c)) >= 0:
-			t[c] = isToken | isValue | isTarget | isAnswer
+			t[c] = isToken | isValue | isTarget | isResponseValue
 		case c > ' ' && c != 0x7f:
-			t[c] = isValue | isTarget | isAnswer
+			t[c] = isValue | isTarget | isResponseValue
 		case c == ' ', c == '\t':
-			t[c] = isValue | isAnswer
+			t[c] = isValue | isResponseValue
 		case c != 0 && c != '\r' && c != '\n':
-			t[c] = isAnswer
+			t[c] = isResponseValue
 		}
 	}
 	return t
@@ -41,10 +41,10 @@ func all(p []byte, class uint8) bool {
 // IsToken reports whether p can be the name of a field or a method.
 func IsToken(p []byte) bool { return len(p) > 0 && all(p, isToken) }
 
-// IsValue reports whether every client takes p as the value of a field.
+// IsValue reports whether every client accepts p as a header value.
 func IsValue(p []byte) bool { return all(p, isValue) }
 
-// fold reports whether p is a lower-case name in any case.
+// fold reports whether p equals the lower-case name, ignoring case.
 func fold(p []byte, name string) bool {
 	if len(p) != len(name) {
 		return false
@@ -60,8 +60,8 @@ func fold(p []byte, name string) bool {
 	return true
 }
 
-// begins is Alike for the beginning of p.
-func begins(p []byte, name string) bool {
+// hasPrefixAlike is like Alike for a prefix of p.
+func hasPrefixAlike(p []byte, name string) bool {
 	if len(p) < len(name) {
 		return false
 	}
@@ -80,11 +80,11 @@ func begins(p []byte, name string) bool {
 	return true
 }
 
-// Alike reports whether CGI, WSGI and Rack take p for a lower-case name: they cannot tell an underscore and the like
-// from a dash.
-func Alike(p []byte, name string) bool { return len(p) == len(name) && begins(p, name) }
+// Alike reports whether CGI, WSGI and Rack would read p as the lower-case name. They treat an underscore and other
+// punctuation like a dash.
+func Alike(p []byte, name string) bool { return len(p) == len(name) && hasPrefixAlike(p, name) }
 
-// cutLine takes a line off p. A line feed without a carriage return ends none.
+// cutLine cuts one CRLF-terminated line off p. It fails on a bare LF.
 func cutLine(p []byte) (line, rest []byte, ok bool) {
 	i := bytes.IndexByte(p, '\n')
 	if i < 1 || p[i-1] != '\r' {
@@ -107,8 +107,8 @@ func trimRight(p []byte) []byte {
 	return p
 }
 
-// Names reports whether a list of tokens, as Connection and Vary have them, names a lower-case one.
-func Names(list []byte, name string) bool {
+// HasToken reports whether a comma-separated list, as in Connection or Vary, contains the lower-case token.
+func HasToken(list []byte, name string) bool {
 	for len(list) > 0 {
 		var t []byte
 		t, list, _ = bytes.Cut(list, []byte(","))

@@ -10,10 +10,10 @@ const (
 	maxTrailers  = 16 << 10
 )
 
-// Chunks takes the framing off a chunked body (RFC 9112, 7.1). The zero value is at its start.
+// Chunks decodes a chunked body (RFC 9112, 7.1). The zero value is at the start of a body.
 type Chunks struct {
-	Left     uint64 // of this chunk
-	Trailers []byte // complete lines that may go on
+	Left     uint64 // bytes left in the current chunk
+	Trailers []byte // the trailer lines that may be forwarded
 	state    chunkState
 	trailing int // bytes of trailers so far
 }
@@ -27,8 +27,8 @@ const (
 	inTrailers
 )
 
-// Next returns the next data in p and how much of p is used up; done means that the body and
-// its trailers are complete. No data and not done means that more must come.
+// Next returns the next data in p and the number of bytes consumed. done is set when the body and its trailers are
+// complete. Without data or done, it needs more input.
 func (c *Chunks) Next(p []byte) (data []byte, used int, done bool, err error) {
 	for {
 		if c.state == inData {
@@ -59,7 +59,7 @@ func (c *Chunks) Next(p []byte) (data []byte, used int, done bool, err error) {
 	}
 }
 
-// take looks at a line between data.
+// take parses a line between chunks.
 func (c *Chunks) take(line []byte) (done, ok bool) {
 	switch c.state {
 	case afterData:
@@ -68,7 +68,7 @@ func (c *Chunks) take(line []byte) (done, ok bool) {
 	case inTrailers:
 		return len(line) == 0, len(line) == 0 || c.takeTrailer(line)
 	}
-	size, _, _ := bytes.Cut(line, []byte(";")) // extensions are for one connection only
+	size, _, _ := bytes.Cut(line, []byte(";")) // extensions are hop-by-hop
 	size = trimRight(size)
 	if len(size) == 0 || len(size) > 15 {
 		return false, false
@@ -87,8 +87,8 @@ func (c *Chunks) take(line []byte) (done, ok bool) {
 	return false, true
 }
 
-// takeTrailer keeps a trailer unless it is the router's or for one connection only. One that
-// changes the framing or the host is refused: RFC 9110, 6.5.1.
+// takeTrailer keeps a trailer unless it is hop-by-hop or owned by the router. It rejects trailers that change the
+// framing or the host (RFC 9110, 6.5.1).
 func (c *Chunks) takeTrailer(line []byte) bool {
 	i := bytes.IndexByte(line, ':')
 	if c.trailing += len(line); i <= 0 || !all(line[:i], isToken) || c.trailing > maxTrailers {

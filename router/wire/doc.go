@@ -1,12 +1,11 @@
-// Package wire reads and writes HTTP messages as bytes.
+// Package wire parses and writes HTTP messages as bytes.
 //
-// A head is read whole into one buffer and parsed once: all that Head holds are slices of
-// that buffer, without copies and maps. What goes on to the other side is written anew, field
-// by field, so that it has one meaning for everyone who reads it.
+// A head is read into one buffer and parsed once: a Head holds only slices of that buffer, without copies or maps.
+// Forwarded heads are rewritten field by field, so that every reader interprets them the same way.
 //
-// Requests come from strangers: what two parsers might understand differently is refused, and
-// whatever is accepted net/http accepts with the same meaning (agree_test.go). Answers come
-// from the apps that people run: what net/http forgives in them is forgiven here.
+// Requests are untrusted: anything that two parsers might read differently is rejected, and net/http accepts every
+// accepted request with the same meaning (agree_test.go). Responses come from users' apps, so the package tolerates
+// everything in them that net/http tolerates.
 //
-// The package does no I/O and keeps nothing between calls except the buffers that it lends.
+// The package does no I/O and keeps no state between calls except its buffer pools.
 package wire

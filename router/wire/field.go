@@ -1,21 +1,21 @@
 package wire
 
-// Kind says what a router has to do with a field. It is found out once, while parsing.
+// Kind classifies a field by how the router treats it. It is determined once, during parsing.
 type Kind uint8
 
 // Kinds of fields.
 const (
-	Plain      Kind = iota // goes on as it came
-	Hop                    // is for one connection only: RFC 9110, 7.6.1
-	Owned                  // says where a request comes from or ends, which only the router may say
-	Host                   // the name that a request is for
+	Plain      Kind = iota // forwarded unchanged
+	Hop                    // hop-by-hop: RFC 9110, 7.6.1
+	Owned                  // describes the origin or framing of a request; only the router may set it
+	Host                   // Host
 	Length                 // Content-Length
 	Encoding               // Transfer-Encoding
-	Connection             // names other fields for one connection only
+	Connection             // lists further hop-by-hop fields
 	Upgrade                // asks for another protocol
-	TE                     // says whether trailers are welcome
+	TE                     // TE, with which a client accepts trailers
 	Trailer                // names trailers
-	Date                   // when an answer was made
+	Date                   // Date
 )
 
 // Field is one field of a head, without the blanks around its value.
@@ -24,10 +24,10 @@ type Field struct {
 	Kind        Kind
 }
 
-// Is reports whether the field has a lower-case name.
+// Is reports whether the field has the given lower-case name, ignoring case.
 func (f Field) Is(name string) bool { return fold(f.Name, name) }
 
-// KindOf looks at the first letter first, because most names are plain.
+// KindOf classifies a field name. It switches on the first letter, because most names are Plain.
 func KindOf(name []byte) Kind {
 	if len(name) == 0 {
 		return Plain
@@ -38,7 +38,7 @@ func KindOf(name []byte) Kind {
 		case fold(name, "connection"):
 			return Connection
 		case Alike(name, "content-length"):
-			return spelt(name, "content-length", Length)
+			return kindIfExact(name, "content-length", Length)
 		}
 	case 'd':
 		if fold(name, "date") {
@@ -69,7 +69,7 @@ func KindOf(name []byte) Kind {
 	case 't':
 		switch {
 		case Alike(name, "transfer-encoding"):
-			return spelt(name, "transfer-encoding", Encoding)
+			return kindIfExact(name, "transfer-encoding", Encoding)
 		case fold(name, "te"):
 			return TE
 		case fold(name, "trailer"):
@@ -80,16 +80,16 @@ func KindOf(name []byte) Kind {
 			return Upgrade
 		}
 	case 'x':
-		if begins(name, "x-forwarded") || Alike(name, "x-real-ip") || Alike(name, "x-request-id") || Alike(name, "x-request-start") {
+		if hasPrefixAlike(name, "x-forwarded") || Alike(name, "x-real-ip") || Alike(name, "x-request-id") || Alike(name, "x-request-start") {
 			return Owned
 		}
 	}
 	return Plain
 }
 
-// spelt returns kind for a name with dashes. With anything else in their place only some servers take
-// it for the same, and read the body differently.
-func spelt(name []byte, lower string, kind Kind) Kind {
+// kindIfExact returns kind if name is spelled with dashes, and otherwise Owned. Only some servers treat the other
+// spellings as equal, so they would disagree about the body.
+func kindIfExact(name []byte, lower string, kind Kind) Kind {
 	if fold(name, lower) {
 		return kind
 	}

@@ -27,7 +27,7 @@ func AppendFrame(out []byte, kind, flags byte, stream uint32, n int) []byte {
 	return appendUint32(append(out, byte(n>>16), byte(n>>8), byte(n), kind, flags), stream)
 }
 
-// AppendNumber writes a frame that holds one number: a reset or a larger window.
+// AppendNumber appends a frame whose payload is one number: RST_STREAM or WINDOW_UPDATE.
 func AppendNumber(out []byte, kind byte, stream, n uint32) []byte {
 	return appendUint32(AppendFrame(out, kind, 0, stream, 4), n)
 }
@@ -36,7 +36,7 @@ func appendUint32(out []byte, n uint32) []byte {
 	return append(out, byte(n>>24), byte(n>>16), byte(n>>8), byte(n))
 }
 
-// AppendGoAway writes that no stream after last is served.
+// AppendGoAway appends a GOAWAY frame: no stream after last is served.
 func AppendGoAway(out []byte, last, code uint32) []byte {
 	return appendUint32(appendUint32(AppendFrame(out, FrameGoAway, 0, 0, 8), last), code)
 }
@@ -68,7 +68,7 @@ func AppendBlock(out []byte, stream uint32, block []byte, last bool, most int) [
 	}
 }
 
-// AppendStatus writes the status of an answer as the first field of a block.
+// AppendStatus appends :status, which must be the first field of a block.
 func AppendStatus(block []byte, status int) []byte {
 	switch status { // of the static table: RFC 7541, appendix A
 	case 200:
@@ -105,7 +105,7 @@ func AppendPair(block, name, value []byte) []byte {
 	return append(appendInt(block, 0, 7, len(value)), value...)
 }
 
-// staticName returns where the static table has a name that many answers have; 0 for others.
+// staticName returns the static table index of a common response header, or 0.
 func staticName(name []byte) int {
 	for _, s := range [...]struct {
 		name  string
@@ -119,7 +119,7 @@ func staticName(name []byte) int {
 	return 0
 }
 
-// appendInt: RFC 7541, 5.1.
+// appendInt appends an HPACK integer (RFC 7541, 5.1).
 func appendInt(out []byte, first byte, bits, n int) []byte {
 	most := 1<<bits - 1
 	if n < most {
@@ -153,8 +153,8 @@ func validValue(s string) bool {
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' }
 
-// ValidPseudo reports whether s can be the value of a pseudo-field: it goes into the first line of
-// a request, which blanks would divide.
+// ValidPseudo reports whether s is a valid pseudo-header value. It must have no spaces, because it goes into the HTTP/1
+// request line.
 func ValidPseudo(s string) bool {
 	for i := range len(s) {
 		if classes[s[i]]&isTarget == 0 {

@@ -6,33 +6,30 @@ import (
 	"strings"
 )
 
-// ErrMalformed says that a message breaks HTTP/1, or that two parsers might understand it
-// differently.
+// ErrMalformed means that a message violates HTTP/1, or that two parsers might read it differently.
 var ErrMalformed = errors.New("malformed or ambiguous HTTP/1 message")
 
 // maxFields bounds the fields of a head: each takes 56 bytes besides its text.
 const maxFields = 512
 
-// Head is a parsed request or answer. Its slices are good for as long as the buffer that was
-// parsed. A Head may be parsed into again.
+// Head is a parsed request or response head. Its slices are valid as long as the parsed buffer. A Head may be reused.
 type Head struct {
 	Method, Target []byte // of a request
-	Status         int    // of an answer
-	Line           []byte // of an answer: "200 OK"
+	Status         int    // of a response
+	Line           []byte // of a response: "200 OK"
 	Minor          byte   // the version is HTTP/1.Minor
 	Fields         []Field
 	Host           []byte // of a request; nil if it names none
-	Length         int64  // of the body; -1 if the head does not say it
+	Length         int64  // of the body; -1 if unknown
 	Chunked        bool
-	Closes, Keeps  bool // what Connection says of this connection
-	Switches       bool // asks for another protocol, or agrees to one
+	Closes, Keeps  bool // Connection has close, or keep-alive
+	Upgrades       bool // the message requests or accepts an upgrade
 	Dated          bool
-	named          bool // Connection names fields besides the usual ones
+	named          bool // Connection lists further fields
 }
 
-// HeadEnd returns the length of the head at the start of p, or 0 if more of it must come.
-// seen is the part of p that an earlier call has searched: a client that sends single bytes must
-// not make the router search all of them each time.
+// HeadEnd returns the length of the head at the start of p, or 0 if it is incomplete. seen is the number of bytes that
+// an earlier call has searched, so that a client sending single bytes cannot cause quadratic work.
 func HeadEnd(p []byte, seen int) int {
 	for i := max(0, seen-2); ; {
 		n := bytes.IndexByte(p[i:], '\n')
@@ -41,7 +38,7 @@ func HeadEnd(p []byte, seen int) int {
 		}
 		i += n + 1
 		switch {
-		case i < len(p) && p[i] == '\n': // wrong in requests, which ParseRequest then says
+		case i < len(p) && p[i] == '\n': // invalid in requests, which ParseRequest reports
 			return i + 1
 		case i+1 < len(p) && p[i] == '\r' && p[i+1] == '\n':
 			return i + 2
@@ -78,7 +75,7 @@ func (h *Head) ParseRequest(p []byte) error {
 	return h.checkRequest()
 }
 
-// checkRequest looks at what only the whole head tells.
+// checkRequest makes the checks that need the whole head.
 func (h *Head) checkRequest() error {
 	switch {
 	case h.Host == nil && h.Minor == 1: // RFC 9112, 3.2
@@ -93,8 +90,8 @@ func (h *Head) checkRequest() error {
 	return h.takeTarget()
 }
 
-// takeTarget wants a path, "*" for OPTIONS, or a whole address, whose host then replaces the
-// field (RFC 9112, 3.2). Paths go on as they came, so what a decoder would stumble over is refused.
+// takeTarget accepts a path, "*" for OPTIONS, or an absolute URL, whose host then replaces the Host header (RFC 9112,
+// 3.2). Paths are forwarded unchanged, so invalid percent-encoding is rejected.
 func (h *Head) takeTarget() error {
 	if h.Target[0] != '/' {
 		if string(h.Target) == "*" && string(h.Method) == "OPTIONS" {
@@ -147,7 +144,7 @@ func (h *Head) version(p []byte) bool {
 	return string(p) == "HTTP/1.1"
 }
 
-// add takes one field in. It reports false if the field makes the message ambiguous.
+// add appends a field. It reports false if the field makes the message ambiguous.
 func (h *Head) add(name, value []byte, request bool) bool {
 	if len(h.Fields) == maxFields {
 		return false
@@ -165,20 +162,20 @@ func (h *Head) add(name, value []byte, request bool) bool {
 			return false
 		}
 		if h.Length == n {
-			return true // apps that say it twice mean it once
+			return true // a repeated equal length is dropped
 		}
 		h.Length = n
 	case Encoding:
 		if !request && h.Minor == 0 {
-			return true // HTTP/1.0 knows no chunks, whatever the app says
+			return true // HTTP/1.0 has no chunks, so the header is ignored
 		}
 		if h.Chunked || !fold(value, "chunked") { // RFC 9112, 6.1 and 6.3
 			return false
 		}
 		h.Chunked = true
 	case Upgrade:
-		if request && Names(value, "h2c") {
-			return true // over HTTP/2 a replica would believe whatever the client says: RFC 9113, 3.1, has no such upgrade
+		if request && HasToken(value, "h2c") {
+			return true // the client could bypass the router's checks over HTTP/2; RFC 9113, 3.1, drops this upgrade
 		}
 	case Date:
 		h.Dated = true
@@ -187,7 +184,7 @@ func (h *Head) add(name, value []byte, request bool) bool {
 	return true
 }
 
-// finish works out what Connection means.
+// finish evaluates the Connection headers.
 func (h *Head) finish() {
 	upgrades, agreed := false, false
 	for _, f := range h.Fields {
@@ -199,13 +196,13 @@ func (h *Head) finish() {
 				h.Keeps = true
 				continue
 			}
-			h.Closes = h.Closes || Names(f.Value, "close")
-			h.Keeps = h.Keeps || Names(f.Value, "keep-alive")
-			agreed = agreed || Names(f.Value, "upgrade")
+			h.Closes = h.Closes || HasToken(f.Value, "close")
+			h.Keeps = h.Keeps || HasToken(f.Value, "keep-alive")
+			agreed = agreed || HasToken(f.Value, "upgrade")
 			h.named = h.named || !fold(f.Value, "close")
 		}
 	}
-	h.Switches = upgrades && agreed
+	h.Upgrades = upgrades && agreed
 }
 
 // KeepAlive reports whether the connection may carry another message after this one.
@@ -231,8 +228,7 @@ func (h *Head) Values(name string) (all []string) {
 	return all
 }
 
-// hidden reports whether Connection names f as one for this connection only. Framing is not
-// hidden that way.
+// hidden reports whether Connection lists f as hop-by-hop. Content-Length cannot be hidden that way.
 func (h *Head) hidden(f Field) bool {
 	if !h.named || f.Kind == Length {
 		return false
@@ -249,8 +245,8 @@ func (h *Head) hidden(f Field) bool {
 	return false
 }
 
-// AppendRequest writes the fields of a request that go on to a replica. The router adds Host,
-// the framing of a chunked body, and where the request came from.
+// AppendRequest appends the request headers that are forwarded to a replica. The router adds Host, chunked framing and
+// the forwarding headers.
 func (h *Head) AppendRequest(out []byte) []byte {
 	for _, f := range h.Fields {
 		switch f.Kind {
@@ -259,7 +255,7 @@ func (h *Head) AppendRequest(out []byte) []byte {
 				out = AppendField(out, f.Name, f.Value)
 			}
 		case TE:
-			if Names(f.Value, "trailers") {
+			if HasToken(f.Value, "trailers") {
 				out = append(out, "TE: trailers\r\n"...)
 			}
 		case Trailer:
@@ -269,7 +265,7 @@ func (h *Head) AppendRequest(out []byte) []byte {
 	return out
 }
 
-// AppendTrailerNames announces the trailers of a request that go on.
+// AppendTrailerNames appends Trailer headers for the request trailers that are forwarded.
 func AppendTrailerNames(out, list []byte) []byte {
 	for len(list) > 0 {
 		var name []byte
@@ -292,4 +288,13 @@ func digits(p []byte) (n int64, ok bool) {
 		n = 10*n + int64(c-'0')
 	}
 	return n, true
+}
+
+// Drop excludes all fields with the lower-case name from forwarding.
+func (h *Head) Drop(name string) {
+	for i := range h.Fields {
+		if h.Fields[i].Is(name) {
+			h.Fields[i].Kind = Hop
+		}
+	}
 }

@@ -5,18 +5,18 @@ import (
 	"sync"
 )
 
-// Sizes of lent buffers: most heads and answers fit into a small one.
+// Sizes of pooled buffers. Most heads and responses fit in a small one.
 const (
 	Small = 4 << 10
-	Big   = 36 << 10 // a head of 32 KiB, and what net/http forgives beyond
+	Big   = 36 << 10 // a head of 32 KiB, plus the slack that net/http allows
 )
 
 // Lender lends buffers. Slices of a buffer must not be used after it was put back. The zero
 // value is ready; it is safe for concurrent use.
 type Lender struct {
-	// Spoils makes tests see what goes on using a buffer, or puts it back twice: those that
-	// come back are filled with rubbish. It must be set before the first use.
-	Spoils     bool
+	// Poison fills returned buffers with garbage, so that tests detect a use after Put or a double Put. It must be set
+	// before the first use.
+	Poison     bool
 	small, big sync.Pool
 }
 
@@ -36,10 +36,10 @@ func (l *Lender) Big() []byte {
 	return new([Big]byte)[:]
 }
 
-// Put takes back what was lent, whatever its length is now, and ignores everything else.
+// Put returns a buffer to the pool, whatever its length. It ignores buffers of other capacities.
 func (l *Lender) Put(p []byte) {
-	if c := cap(p); l.Spoils && (c == Small || c == Big) {
-		spoil(p[:c])
+	if c := cap(p); l.Poison && (c == Small || c == Big) {
+		poison(p[:c])
 	}
 	switch cap(p) {
 	case Small:
@@ -49,21 +49,21 @@ func (l *Lender) Put(p []byte) {
 	}
 }
 
-const rubbish = 0xdb
+const garbage = 0xdb
 
 // fresh marks a buffer as lent again.
 func (l *Lender) fresh(p []byte) []byte {
-	if l.Spoils {
+	if l.Poison {
 		p[0] = 0
 	}
 	return p
 }
 
-func spoil(p []byte) {
-	if bytes.Count(p, []byte{rubbish}) == len(p) {
+func poison(p []byte) {
+	if bytes.Count(p, []byte{garbage}) == len(p) {
 		panic("a buffer was put back twice")
 	}
 	for i := range p {
-		p[i] = rubbish
+		p[i] = garbage
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"paas/identity"
 )
 
-// Store is the servers' side of Certificates, in memory, with an edge CA.
+// Store is an in-memory certs.Remote with an edge CA.
 type Store struct {
 	ca *identity.Authority
 
@@ -134,8 +134,7 @@ func (s *Store) Signatures() int {
 	return s.signed
 }
 
-// TempDir is t.TempDir in memory, where the machine has such a place. Routers sync each file that
-// they write, which takes long on a busy disk.
+// TempDir is like t.TempDir, but uses memory if possible. Routers sync each file, which is slow on a busy disk.
 func TempDir(t testing.TB) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("/dev/shm", "paas-router-test-")
@@ -150,12 +149,12 @@ func TempDir(t testing.TB) string {
 	return dir
 }
 
-// LookupLoopback resolves every name, so that no test asks the world.
+// LookupLoopback resolves every name to 127.0.0.1, so that tests make no DNS queries.
 func LookupLoopback(context.Context, string) ([]netip.Addr, error) {
 	return []netip.Addr{netip.MustParseAddr("127.0.0.1")}, nil
 }
 
-// DialRefused leaves it unclear where a name leads, as a firewall does.
+// DialRefused fails every connection, like a firewall.
 func DialRefused(context.Context, string, string) (net.Conn, error) {
 	return nil, errors.New("connection refused")
 }

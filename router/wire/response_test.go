@@ -27,7 +27,7 @@ func TestAnswersMeanTheSameToNetHTTP(t *testing.T) {
 		whole := bytes.Clone(p)
 		var h Head
 		end := HeadEnd(p, 0)
-		if end == 0 || h.ParseAnswer(p[:end]) != nil {
+		if end == 0 || h.ParseResponse(p[:end]) != nil {
 			if err == nil && !refusedAnswer(whole) {
 				t.Fatalf("refused, but net/http accepts it: %q", whole)
 			}
@@ -69,11 +69,11 @@ var goodStatus = regexp.MustCompile(`^HTTP/1\.[01] [1-9][0-9]{2}[ \r\n]`)
 func TestAnswersGoOn(t *testing.T) {
 	var h Head
 	in := []byte("HTTP/1.1 200 OK\nSet-Cookie: a=b;\r\n\tpath=/\r\nServer : x\r\nContent-Length: 3\r\nContent-Length: 3\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\nKeep-Alive: 5\r\nX-Request-Id: mine\r\n\r\n")
-	if err := h.ParseAnswer(in[:HeadEnd(in, 0)]); err != nil {
+	if err := h.ParseResponse(in[:HeadEnd(in, 0)]); err != nil {
 		t.Fatal(err)
 	}
 	want := "Set-Cookie: a=b;  \tpath=/\r\nServer: x\r\nContent-Length: 3\r\nX-Request-Id: mine\r\n"
-	if got := string(h.AppendAnswer(nil)); got != want || h.KeepAlive() {
+	if got := string(h.AppendResponse(nil)); got != want || h.KeepAlive() {
 		t.Errorf("got %q, want %q; keep alive %t", got, want, h.KeepAlive())
 	}
 }

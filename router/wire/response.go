@@ -2,10 +2,10 @@ package wire
 
 import "bytes"
 
-// ParseAnswer parses a whole head of an answer (RFC 9112, 4). Bare line feeds, folded lines, a
-// blank before a colon and repeated lengths that agree are forgiven, and fields whose names are
-// none are left out: apps that send them work behind other proxies. Folded lines are joined in p.
-func (h *Head) ParseAnswer(p []byte) error {
+// ParseResponse parses a complete response head (RFC 9112, 4). It tolerates bare line feeds, folded lines, a space
+// before the colon and repeated equal lengths, and skips fields with invalid names, because apps that send them work
+// behind other proxies. It unfolds lines in place in p.
+func (h *Head) ParseResponse(p []byte) error {
 	h.clear()
 	line, rest, ok := cutFolded(p)
 	if !ok || len(line) < 12 || line[8] != ' ' || !h.version(line[:8]) || len(line) > 12 && line[12] != ' ' {
@@ -13,7 +13,7 @@ func (h *Head) ParseAnswer(p []byte) error {
 	}
 	n, ok := digits(line[9:12])
 	h.Line, h.Status = line[9:], int(n)
-	if !ok || n < 100 || !all(h.Line, isAnswer) {
+	if !ok || n < 100 || !all(h.Line, isResponseValue) {
 		return ErrMalformed
 	}
 	for {
@@ -28,7 +28,7 @@ func (h *Head) ParseAnswer(p []byte) error {
 			return ErrMalformed
 		}
 		name := trimRight(line[:i])
-		if !all(line[i+1:], isAnswer) || IsToken(name) && !h.add(name, trim(line[i+1:]), false) {
+		if !all(line[i+1:], isResponseValue) || IsToken(name) && !h.add(name, trim(line[i+1:]), false) {
 			return ErrMalformed
 		}
 	}
@@ -36,7 +36,7 @@ func (h *Head) ParseAnswer(p []byte) error {
 	return nil
 }
 
-// cutFolded takes a line off p, with those that continue it.
+// cutFolded cuts one line off p, including its continuation lines.
 func cutFolded(p []byte) (line, rest []byte, ok bool) {
 	for from := 0; ; {
 		i := bytes.IndexByte(p[from:], '\n')
@@ -58,9 +58,8 @@ func cutFolded(p []byte) (line, rest []byte, ok bool) {
 	}
 }
 
-// AppendAnswer writes the fields of an answer that go on to a client. The framing of a chunked
-// body is the router's.
-func (h *Head) AppendAnswer(out []byte) []byte {
+// AppendResponse appends the response headers that are forwarded to a client. The router adds its own chunked framing.
+func (h *Head) AppendResponse(out []byte) []byte {
 	for _, f := range h.Fields {
 		if h.Passes(f) {
 			out = AppendField(out, f.Name, f.Value)
@@ -69,12 +68,12 @@ func (h *Head) AppendAnswer(out []byte) []byte {
 	return out
 }
 
-// Passes reports whether a field of an answer goes on to the client.
+// Passes reports whether a response header is forwarded to the client.
 func (h *Head) Passes(f Field) bool {
 	switch f.Kind {
-	case Plain, Owned, Host, Date, Trailer: // whose names mean something in requests only, or nothing
+	case Plain, Owned, Host, Date, Trailer: // these kinds are special only in requests, if at all
 		return !h.hidden(f)
-	case Length: // a body that is chunked has no other length, and some answers have none (RFC 9110, 8.6)
+	case Length: // chunked bodies and some statuses have no length (RFC 9110, 8.6)
 		return !h.Chunked && h.Status >= 200 && h.Status != 204
 	}
 	return false

@@ -9,19 +9,19 @@ import (
 	"paas/router/wire"
 )
 
-// Answer writes the head that a client gets of f, a form of e, into h, and returns the body: all of it, one part
-// (206), or none if the client has it already (304). h's fields are its own; their texts are e's.
-func (e *Entry) Answer(h *wire.Head, r *Request, f *Form, now time.Time) (body []byte) {
+// Respond writes the response head for f, a form of e, into h. It returns the whole body, a range of it (206), or none
+// if the client's copy is current (304). h owns its field slice, but the names and values point into e.
+func (e *Entry) Respond(h *wire.Head, r *Request, f *Form, now time.Time) (body []byte) {
 	*h = wire.Head{Status: e.Status, Line: e.Line, Minor: 1, Dated: true, Fields: h.Fields[:0]}
 	h.Fields = append(h.Fields, f.Fields...)
 	body = f.Body
 	switch {
 	case e.Status != http.StatusOK:
-	case e.Known(r):
+	case e.NotModified(r):
 		h.Status, h.Line, body = http.StatusNotModified, []byte("304 Not Modified"), nil
-		h.Fields = unchanged(h.Fields)
-	case r.Ranged && !r.Head && e.partly(r):
-		body = part(h, r.part, body)
+		h.Fields = notModifiedFields(h.Fields)
+	case r.Ranged && !r.Head && e.matchesIfRange(r):
+		body = applyRange(h, r.byteRange, body)
 	}
 	h.Length = int64(len(body))
 	if age := now.Sub(e.Born); age >= time.Second {
@@ -30,10 +30,10 @@ func (e *Entry) Answer(h *wire.Head, r *Request, f *Form, now time.Time) (body [
 	return body
 }
 
-// Known reports whether the client has e already (RFC 9110, 13.2.2).
-func (e *Entry) Known(r *Request) bool {
+// NotModified reports whether the client's copy matches e (RFC 9110, 13.2.2).
+func (e *Entry) NotModified(r *Request) bool {
 	if r.noneMatch != nil {
-		return len(e.tag) > 0 && lists(r.noneMatch, e.tag)
+		return len(e.tag) > 0 && containsTag(r.noneMatch, e.tag)
 	}
 	if r.modifiedSince == nil || len(e.modified) == 0 {
 		return false
@@ -46,9 +46,9 @@ func (e *Entry) Known(r *Request) bool {
 	return err == nil && err2 == nil && !changed.After(since)
 }
 
-// lists reports whether a list of entity tags has tag, weak or not. Tags may hold commas, so that it is searched
-// with its quotes.
-func lists(list, tag []byte) bool {
+// containsTag reports whether a list of entity tags contains tag, by weak comparison. Tags may contain commas, so the
+// search includes the quotes.
+func containsTag(list, tag []byte) bool {
 	if string(list) == "*" {
 		return true
 	}
@@ -56,8 +56,8 @@ func lists(list, tag []byte) bool {
 	return len(tag) > 1 && tag[0] == '"' && bytes.Contains(list, tag)
 }
 
-// unchanged leaves what an answer of 304 may say: nothing about a body (RFC 9110, 15.4.5).
-func unchanged(all []wire.Field) []wire.Field {
+// notModifiedFields removes the headers that describe a body, for a 304 response (RFC 9110, 15.4.5).
+func notModifiedFields(all []wire.Field) []wire.Field {
 	out := all[:0]
 	for _, f := range all {
 		if f.Kind == wire.Length || f.Is("content-type") || f.Is("content-encoding") || f.Is("content-language") || f.Is("accept-ranges") || f.Is("last-modified") {
@@ -68,20 +68,21 @@ func unchanged(all []wire.Field) []wire.Field {
 	return out
 }
 
-// partly reports whether the client's condition for a part holds: it has the rest of the same bytes.
-func (e *Entry) partly(r *Request) bool {
+// matchesIfRange reports whether the request's If-Range condition holds.
+func (e *Entry) matchesIfRange(r *Request) bool {
 	switch {
-	case r.partIf == nil:
+	case r.ifRange == nil:
 		return true
-	case r.partIf[0] == '"':
-		return bytes.Equal(r.partIf, e.tag)
+	case r.ifRange[0] == '"':
+		return bytes.Equal(r.ifRange, e.tag)
 	}
-	return len(e.modified) > 0 && bytes.Equal(r.partIf, e.modified)
+	return len(e.modified) > 0 && bytes.Equal(r.ifRange, e.modified)
 }
 
-// part cuts one part out of a body, and says so in h. A client that wants several parts gets the whole, which is allowed.
-func part(h *wire.Head, wanted, body []byte) []byte {
-	from, to, ok := partOf(wanted, int64(len(body)))
+// applyRange returns the requested range of body and updates h. For multiple ranges it returns the whole body, as the
+// RFC allows.
+func applyRange(h *wire.Head, wanted, body []byte) []byte {
+	from, to, ok := parseRange(wanted, int64(len(body)))
 	if !ok {
 		return body
 	}
@@ -101,8 +102,9 @@ func part(h *wire.Head, wanted, body []byte) []byte {
 	return body[from:to]
 }
 
-// partOf reads a Range that wants one part of size bytes: [from, to), empty if there is none such.
-func partOf(wanted []byte, size int64) (from, to int64, ok bool) {
+// parseRange parses a Range header with a single range of a body of size bytes. [from, to) is empty if the range is not
+// satisfiable.
+func parseRange(wanted []byte, size int64) (from, to int64, ok bool) {
 	list, ok := bytes.CutPrefix(wanted, []byte("bytes="))
 	first, last, dashed := bytes.Cut(bytes.TrimSpace(list), []byte("-"))
 	if !ok || !dashed {
@@ -119,7 +121,7 @@ func partOf(wanted []byte, size int64) (from, to int64, ok bool) {
 		if end, ok = number(last); end < from {
 			return 0, 0, false
 		}
-		to = min(size-1, end) + 1 // end may be the largest number
+		to = min(size-1, end) + 1 // end+1 could overflow
 	}
 	if from >= size {
 		return 0, 0, ok
