@@ -122,7 +122,7 @@ func (a *Agent) open() (err error) {
 	}
 	a.space = &spaceWatch{dir: c.Dir, root: a.engineRoot, filled: make(chan struct{}, 1), told: c.Measured}
 	if a.mirror != nil {
-		a.retain()
+		a.openRetention()
 	}
 	a.listenForCalls()
 	if c.Router != nil {

@@ -10,71 +10,67 @@ import (
 	"paas/router"
 )
 
-// Config makes an Agent.
+// Config configures an Agent.
 type Config struct {
-	// Dir keeps what the agent must know without a server; made if absent, 0700.
+	// Dir holds the state that the agent needs without a server. It is created with mode 0700 if absent.
 	Dir string
-	// Data is the directory of the host's whole state: what others are told who want
-	// to work for the same cluster here.
+	// Data is the host's data directory. It is shown to other processes that try to claim the same cluster on this
+	// host.
 	Data string
-	// Node returns the host's newest identity: its certificate is renewed while the
-	// agent runs, its ID and role never change.
+	// Node returns the host's current identity. Its certificate is renewed while the agent runs; its ID and role never
+	// change.
 	Node    func() *identity.Node
 	Cluster cluster.ClusterID
-	Name    string // host name, for people; "" means the host's own
+	Name    string // display name; "" means the host name
 	Zone    string
 	Version string
 	Labels  map[string]string
-	// Renew takes the host's next identity, which Node returns from then on; nil:
-	// a server of the same process renews it.
+	// Renew stores the host's renewed identity, which Node returns from then on. It is nil if a server in the same
+	// process renews the identity.
 	Renew func(*identity.Node) error
 	// Address is host:port of the node's port between hosts, "" if it has none.
 	Address string
-	// Listener is that port; nil if a server of the same process owns it. Run
-	// closes it.
+	// Listener listens on that port, and is closed by Run. It is nil if a server in the same process owns the port.
 	Listener net.Listener
-	// CallAddress is where the node hears hosts that have lost the others, and calls
-	// from when it has itself: the UDP port of this address's number. "" if it does
-	// neither.
+	// CallAddress is the UDP address for rediscovery: the node listens there for hosts that have lost the cluster, and
+	// calls from there when it has lost the cluster itself. "" disables both.
 	CallAddress string
-	// Met is told where another host answers; nil does not care.
+	// Met is called with the address at which another host was found. It may be nil.
 	Met func(id cluster.NodeID, address string)
-	// Measured is told how full the host's file systems are, every other second; nil does
-	// not care.
+	// Measured is called every two seconds with the usage of the host's file systems. It may be nil.
 	Measured func([]cluster.Space)
-	// Output takes what replicas print (CBOR of []cluster.OutputStream), if a server runs
-	// here; nil: the agent gives it to the nearest server.
+	// Output receives the logs of replicas (CBOR of []cluster.OutputStream) if a server runs on this host. If it is
+	// nil, the agent sends them to the nearest server.
 	Output func(ctx context.Context, lines []byte) error
-	// Removed is told each time a server says that this node was removed from the
-	// cluster. It belongs to who knows better, for a server runs on this host: what
-	// that says counts, and the agent goes on until Fence. nil: the word of one counts.
+	// Removed is called each time a server reports that this node was removed from the cluster. Set it if a server runs
+	// on this host: that server decides, and the agent keeps running until Fence. If it is nil, one server's report
+	// suffices.
 	Removed func()
-	// Apps says that the node runs replicas, Builds that a server on the same host
-	// builds images. Without both the agent needs no container engine and runs only
-	// the router.
+	// Apps is set if the node runs replicas, and Builds if a server on this host builds images. With neither, the agent
+	// needs no Docker and runs only the router.
 	Apps, Builds bool
-	// Share says how much of the machine the node plans with.
+	// Share is the part of the machine's resources that may be scheduled.
 	Share Share
 	// Servers are the addresses to dial first, host:port. The roster names more.
 	Servers []string
 	Router  *RouterConfig // nil: no router here
-	// Registry says where this host's engine gets images, if a server runs here; nil: the
-	// agent has a mirror of its own, which asks the servers.
+	// Registry returns the registry from which Docker pulls images, if a server runs on this host. If it is nil, the
+	// agent runs a mirror of the servers' registries.
 	Registry func() cluster.RegistryEndpoint
-	// Offer are more TCP ports of this host that containers and builds may reach.
+	// Offer lists further TCP ports of this host that containers and builds may reach.
 	Offer []uint16
 	// Carrier is the command that runs carrier.Serve. Links do not work without it.
 	Carrier []string
 	Logger  *slog.Logger // nil discards
 }
 
-// RouterConfig says where the node's router listens, and whom it believes.
+// RouterConfig configures the node's router.
 type RouterConfig struct {
 	HTTP, HTTPS string
-	HTTPSPort   int            // what clients see; 0 means the HTTPS listener's
-	HTTP3       bool           // over UDP, too, on the port with the number of HTTPS
+	HTTPSPort   int            // the public port; 0 means the HTTPS listener's
+	HTTP3       bool           // also serve HTTP/3, on the UDP port with the same number
 	Trusted     router.Proxies // in front of the router
-	// PlainLoopback answers private names without TLS on connections that never leave this host.
+	// PlainLoopback serves private names without TLS on loopback connections.
 	PlainLoopback bool
 	// Listen opens HTTP and HTTPS; nil means net.Listen.
 	Listen func(network, address string) (net.Listener, error)

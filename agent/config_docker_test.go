@@ -34,13 +34,12 @@ func (h *host) variant(lines ...string) cluster.Image {
 	return cluster.Image{Digest: out.ID}
 }
 
-// A script that sets the environment up for the web process does so for a one-off
-// command beside it.
+// An entrypoint script that prepares the environment of the web process does so for one-off commands too.
 func TestDockerRunGoesThroughTheEntrypoint(t *testing.T) {
 	h := newHost(t)
 	h.begin(enginetest.SetOf())
 	in := h.runRequest("sh", "-c", `echo "url: $DATABASE_URL"`)
-	in.Assignment.Process.Command = nil // web runs what the image says
+	in.Assignment.Process.Command = nil // web runs the image's command
 	in.Assignment.Image = h.variant(`ENTRYPOINT ["sh","-c","export DATABASE_URL=postgres://shop; exec \"$@\"","entry"]`, `CMD ["httpd","-f"]`)
 	s := newScreen()
 	code, err := h.calls.Run(t.Context(), in, s)

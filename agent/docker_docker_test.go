@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -44,6 +45,7 @@ type host struct {
 	m        *replica.Reconciler
 	disk     map[cluster.AllocationID]mesh.Observed
 	stop     func()
+	pid      atomic.Int64 // the process that the current life of the agent tracked last
 
 	mu   sync.Mutex
 	news []mesh.Observed // guarded by mu
@@ -89,12 +91,14 @@ func (h *host) begin(set *mesh.AssignmentSet) {
 		known = append(known, o)
 	}
 	h.board, h.pins = replica.NewBoard(known, h.keep, func(cluster.AllocationID) {}), images.NewPins()
+	h.pid.Store(0)
 	h.archive = logs.NewArchive()
 	life := engine.RandomName()
 	registry := func() cluster.RegistryEndpoint { return h.registry }
 	h.m = replica.New(replica.Config{
 		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Board: h.board, Pins: h.pins, Archive: h.archive,
-		TrackProcess: func(cluster.AllocationID, int) {}, Logger: slog.New(slog.DiscardHandler),
+		TrackProcess: func(_ cluster.AllocationID, pid int) { h.pid.Store(int64(pid)) },
+		Logger:       slog.New(slog.DiscardHandler),
 	}, set)
 	h.calls = calls.New(calls.Config{
 		Cluster: h.cluster, Life: life, Runtime: h.d.Runtime(), Registry: registry, Pins: h.pins, Archive: h.archive,
@@ -315,11 +319,7 @@ func TestDockerReadoptsWithoutRestart(t *testing.T) {
 	h.news = nil
 	h.mu.Unlock()
 	h.begin(set)
-	await.True(t, "adopted", func() bool {
-		h.m.Mu.Lock()
-		defer h.m.Mu.Unlock()
-		return len(h.m.Replicas) == 1
-	})
+	await.True(t, "adopted", func() bool { return h.pid.Load() != 0 })
 	after := h.inspect(o.ContainerID)
 	if !after.State.Running || after.State.StartedAt != before.State.StartedAt || after.RestartCount != 0 {
 		t.Errorf("container changed: %+v, was %+v", after.State, before.State)

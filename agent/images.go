@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// endpoint is where this host's engine gets images.
+// endpoint returns the registry from which this host's Docker pulls images.
 func (a *Agent) endpoint() cluster.RegistryEndpoint {
 	switch {
 	case a.config.Registry != nil:
@@ -19,7 +19,7 @@ func (a *Agent) endpoint() cluster.RegistryEndpoint {
 	return cluster.RegistryEndpoint{}
 }
 
-// openMirror opens the host's own way to images, where it was before.
+// openMirror opens the image mirror, on its previous port if possible.
 func (a *Agent) openMirror() error {
 	kept, err := a.memory.registry()
 	if err != nil {
@@ -45,7 +45,7 @@ func (a *Agent) openMirror() error {
 	return nil
 }
 
-// closeMirror is for an agent that never ran.
+// closeMirror closes the mirror of an agent that never ran.
 func (a *Agent) closeMirror() error {
 	if a.mirror == nil {
 		return nil
@@ -53,8 +53,8 @@ func (a *Agent) closeMirror() error {
 	return a.mirror.Close()
 }
 
-// retain makes what removes old images, which servers do for their own hosts.
-func (a *Agent) retain() {
+// openRetention sets up the removal of unused images. Servers do that themselves on their hosts.
+func (a *Agent) openRetention() {
 	known, err := a.memory.spared()
 	if err != nil {
 		a.log.Warn("the age of unused images is lost, it counts from now", "err", err)

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-// newGateway gives the gateway what it needs of the agent. It uses none of that before Run.
+// newGateway returns the gateway, wired to the agent. The gateway calls none of the functions before Run.
 func (a *Agent) newGateway() *gateway.Gateway {
 	a.carrier = &carrier.Client{Command: a.config.Carrier}
 	return gateway.New(gateway.Config{
@@ -29,7 +29,7 @@ func (a *Agent) newGateway() *gateway.Gateway {
 	})
 }
 
-// healthy returns where a healthy replica of this node answers.
+// healthy returns the address of a replica on this node, and whether it is healthy and confirmed to run there.
 func (a *Agent) healthy(ctx context.Context, id cluster.AllocationID) (netip.AddrPort, bool) {
 	seen, _ := a.board.Get(id)
 	address, err := netip.ParseAddrPort(seen.Observation.Address)

@@ -9,7 +9,7 @@ import (
 	"paas/scripts/released"
 )
 
-// TestReleasedAgentMemoryOpens reads what an agent of each release remembers.
+// TestReleasedAgentMemoryOpens reads the agent's state as each release wrote it.
 func TestReleasedAgentMemoryOpens(t *testing.T) { released.Each(t, checkReleasedAgentMemoryOpens) }
 
 func checkReleasedAgentMemoryOpens(t *testing.T, format int, dir string) {

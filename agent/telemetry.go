@@ -35,7 +35,8 @@ func (a *Agent) openLogs() (err error) {
 	return err
 }
 
-// sendOutput gives lines to the server of this host, or else to the nearest that takes them.
+// sendOutput returns the function that delivers logs: to this host's server, or else to the nearest server that accepts
+// them.
 func (a *Agent) sendOutput(client *http.Client) func(context.Context, []byte) error {
 	if a.config.Output != nil {
 		return a.config.Output
@@ -66,7 +67,7 @@ func postOutput(ctx context.Context, client *http.Client, server cluster.NodeID,
 	if resp.StatusCode/100 == 2 {
 		return nil
 	}
-	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // what there is of it helps
+	said, _ := io.ReadAll(io.LimitReader(resp.Body, 300)) // a partial text is still useful
 	err = fmt.Errorf("send output to server %s: %s: %s", server, resp.Status, said)
 	if resp.StatusCode == http.StatusBadRequest {
 		return cluster.Invalid("output", "the output cannot be kept").Wrap(err)

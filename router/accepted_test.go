@@ -13,8 +13,8 @@ import (
 	"paas/router/certs/certstest"
 )
 
-// accepted are requests that may look odd and are right, with what the replica has to see: method,
-// target, host and body. smuggles has those that are wrong. HHH is the host of the test.
+// accepted lists odd but valid requests, with the method, target, host and body that the replica must see. smuggles
+// lists invalid ones. HHH stands for the test's host.
 var accepted = []struct{ name, request, want string }{
 	{"plain", "GET / HTTP/1.1\r\nHost: HHH\r\n\r\n", "GET / HHH "},
 	{"lower-case field names", "GET / HTTP/1.1\r\nhost: HHH\r\n\r\n", "GET / HHH "},
@@ -75,7 +75,7 @@ func TestOddRequestsAreServed(t *testing.T) {
 		body, _ := io.ReadAll(req.Body)
 		fmt.Fprintf(w, "%s %s %s %s", req.Method, req.RequestURI, req.Host, body)
 	}))
-	replica.Config.DisableGeneralOptionsHandler = true // or net/http would answer "OPTIONS *" by itself
+	replica.Config.DisableGeneralOptionsHandler = true // otherwise net/http would handle "OPTIONS *"
 	replica.Start()
 	defer replica.Close()
 	r.SetTable(tableOf(1, routeTo(host, cluster.Upstream{Allocation: "a-1", Node: "n1", Zone: "a", Address: replica.Listener.Addr().String()})))

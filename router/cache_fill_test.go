@@ -8,7 +8,7 @@ import (
 	"paas/router/wire"
 )
 
-// endless is an answer of which another byte comes every ten seconds.
+// endless is a response that yields another byte every ten seconds.
 type endless struct {
 	parts int
 	ended bool

@@ -14,7 +14,7 @@ import (
 	"paas/scripts/await"
 )
 
-func TestCacheTellsVariantsApartAfterEarlyHints(t *testing.T) {
+func TestCacheSeparatesVariantsAfterEarlyHints(t *testing.T) {
 	a := startCached(t, nil, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Link", "</style.css>; rel=preload")
 		w.WriteHeader(http.StatusEarlyHints)
@@ -36,7 +36,7 @@ func TestCacheTellsVariantsApartAfterEarlyHints(t *testing.T) {
 	}
 }
 
-func TestCacheAsksForHeadsWithoutBodies(t *testing.T) {
+func TestCacheForwardsHEADRequests(t *testing.T) {
 	a := startCached(t, nil, func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Cache-Control", "s-maxage=60")
 		w.Header().Set("Etag", fmt.Sprintf(`"%d"`, time.Now().UnixNano()))
@@ -75,8 +75,7 @@ func TestClientsThatLeaveDoNotEndTheWaiting(t *testing.T) {
 	}
 }
 
-// TestCacheKeepsNothingThatMayBeCut: an answer without a length ends where the replica closes the connection, also because it
-// crashed. Events have no end.
+// A response without a length ends when the connection closes, which a crash also causes. Event streams never end.
 func TestCacheKeepsNothingThatMayBeCut(t *testing.T) {
 	for _, head := range []string{"Connection: close", "Content-Type: text/event-stream\r\nContent-Length: 4"} {
 		a := startCached(t, nil, func(w http.ResponseWriter, _ *http.Request) {
@@ -99,9 +98,8 @@ func TestCacheKeepsNothingThatMayBeCut(t *testing.T) {
 	}
 }
 
-// TestOldAnswersHideNoErrorsOfACanary: visitors get the old answer in place of an error, and the release that made the error is
-// judged by it all the same.
-func TestOldAnswersHideNoErrorsOfACanary(t *testing.T) {
+// Visitors get the stale response instead of an error, but the error still counts against the release.
+func TestStaleResponsesHideNoCanaryErrors(t *testing.T) {
 	for _, age := range []string{"s-maxage=60, stale-if-error=600", "s-maxage=0, stale-while-revalidate=600"} {
 		r := start(t, certstest.NewStore(t), nil)
 		var broken atomic.Bool

@@ -19,7 +19,7 @@ import (
 	"paas/scripts/await"
 )
 
-// cachedApp is an app whose answers say how often it was asked.
+// cachedApp is an app whose responses include its request count.
 type cachedApp struct {
 	*running
 	asked  atomic.Int64
@@ -27,7 +27,7 @@ type cachedApp struct {
 	up     cluster.Upstream
 }
 
-// startCached runs a router with one replica of release 1, which has shown that it has answers for all.
+// startCached runs a router with one replica of release 1, which has already sent a cacheable response.
 func startCached(t *testing.T, change func(*Config), h http.HandlerFunc) *cachedApp {
 	t.Helper()
 	a := &cachedApp{running: start(t, certstest.NewStore(t), change)}
@@ -78,7 +78,7 @@ func (a *cachedApp) send(t testing.TB, c *http.Client, method, path string, fiel
 	return resp, readAll(t, resp)
 }
 
-// counting answers with how often the app was asked.
+// counting responds with the app's request count.
 func (a *cachedApp) counting(fields ...string) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		for _, f := range fields {
@@ -91,7 +91,7 @@ func (a *cachedApp) counting(fields ...string) http.HandlerFunc {
 
 func (a *cachedApp) set(h http.HandlerFunc) { a.answer.Store(&h); a.asked.Store(0) }
 
-func TestCacheSharesOnlyWhatIsForAll(t *testing.T) {
+func TestCacheStoresOnlySharedResponses(t *testing.T) {
 	a := startCached(t, nil, nil)
 	clients := map[string]*http.Client{"HTTP/1": a.client1(t), "HTTP/2": a.client(t)}
 	for i, tt := range []struct {
@@ -189,7 +189,7 @@ func TestCacheByDefault(t *testing.T) {
 	}
 }
 
-func TestCacheSaysWhatItDid(t *testing.T) {
+func TestCacheReportsItsStatus(t *testing.T) {
 	a := startCached(t, nil, nil)
 	a.set(a.counting("Cache-Control: s-maxage=60", "Date: "+time.Now().Add(-20*time.Second).UTC().Format(http.TimeFormat)))
 	c := a.client(t)
@@ -217,7 +217,7 @@ func TestCacheSaysWhatItDid(t *testing.T) {
 	}
 }
 
-// TestCacheFollowsReleases: an answer is reachable exactly as long as its release serves.
+// A cached response is reachable exactly as long as its release serves.
 func TestCacheFollowsReleases(t *testing.T) {
 	a := startCached(t, nil, nil)
 	a.set(func(w http.ResponseWriter, r *http.Request) {
@@ -273,8 +273,8 @@ func TestCacheFollowsReleases(t *testing.T) {
 	}
 }
 
-// TestCacheAnswersForSleepingApps, and not for those that were switched off.
-func TestCacheAnswersForSleepingApps(t *testing.T) {
+// TestCacheServesSleepingApps, and not for those that were switched off.
+func TestCacheServesSleepingApps(t *testing.T) {
 	a := startCached(t, func(c *Config) { c.Limits.Wake = 50 * time.Millisecond }, nil)
 	a.set(a.counting("Cache-Control: s-maxage=60"))
 	c := a.client(t)
@@ -292,7 +292,7 @@ func TestCacheAnswersForSleepingApps(t *testing.T) {
 	}
 }
 
-func TestCacheAsksOnceForMany(t *testing.T) {
+func TestCacheCollapsesRequests(t *testing.T) {
 	var asked atomic.Int64
 	app := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/first" {
@@ -325,9 +325,9 @@ func TestCacheAsksOnceForMany(t *testing.T) {
 	})
 }
 
-// TestCacheLetsRequestsGoOn: requests for the same missing answer wait for the first one. They ask for themselves when that answer is
-// slow, or for one client only.
-func TestCacheLetsRequestsGoOn(t *testing.T) {
+// Requests for the same missing response wait for the first one. They go to a replica themselves if that response is
+// slow or private.
+func TestCacheReleasesWaitingRequests(t *testing.T) {
 	t.Parallel()
 	a := startCached(t, nil, nil)
 	release := make(chan struct{})
@@ -353,7 +353,7 @@ func TestCacheLetsRequestsGoOn(t *testing.T) {
 	all.Wait()
 }
 
-// TestCacheFillsWithoutItsClient: the one that asked leaves in the middle of the answer.
+// The requesting client leaves in the middle of the response.
 func TestCacheFillsWithoutItsClient(t *testing.T) {
 	t.Parallel()
 	a := startCached(t, nil, nil)
@@ -391,7 +391,7 @@ func TestCacheFillsWithoutItsClient(t *testing.T) {
 	}
 }
 
-func TestCacheAnswersConditionsAndParts(t *testing.T) {
+func TestCacheServesConditionalAndRangeRequests(t *testing.T) {
 	a := startCached(t, nil, nil)
 	changed := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	a.set(func(w http.ResponseWriter, r *http.Request) {
@@ -434,7 +434,7 @@ func TestCacheAnswersConditionsAndParts(t *testing.T) {
 	}
 }
 
-func TestCacheAsksWhetherItIsGood(t *testing.T) {
+func TestCacheRevalidates(t *testing.T) {
 	a := startCached(t, nil, nil)
 	var unchanged atomic.Int64
 	a.set(func(w http.ResponseWriter, r *http.Request) {
@@ -455,7 +455,7 @@ func TestCacheAsksWhetherItIsGood(t *testing.T) {
 	}
 }
 
-func TestCacheBridgesWhatIsStale(t *testing.T) {
+func TestCacheServesStaleResponses(t *testing.T) {
 	a := startCached(t, nil, nil)
 	old := "Date: " + time.Now().Add(-30*time.Second).UTC().Format(http.TimeFormat)
 	a.set(a.counting("Cache-Control: s-maxage=10, stale-while-revalidate=60", old))
@@ -476,7 +476,7 @@ func TestCacheBridgesWhatIsStale(t *testing.T) {
 	}
 }
 
-func TestCacheForgetsWhatIsChanged(t *testing.T) {
+func TestCacheInvalidatesAfterUnsafeRequests(t *testing.T) {
 	a := startCached(t, nil, nil)
 	a.set(a.counting("Cache-Control: s-maxage=60"))
 	c := a.client(t)
@@ -487,8 +487,8 @@ func TestCacheForgetsWhatIsChanged(t *testing.T) {
 	}
 }
 
-// TestCachePassesOnWhatIsLarge: whole, known to be large or not.
-func TestCachePassesOnWhatIsLarge(t *testing.T) {
+// TestCachePassesLargeResponses: whole, known to be large or not.
+func TestCachePassesLargeResponses(t *testing.T) {
 	a := startCached(t, nil, nil)
 	part := strings.Repeat("0123456789abcdef", 1<<12)
 	for _, proto := range []string{"HTTP/1", "HTTP/2"} {
@@ -518,7 +518,7 @@ func TestCachePassesOnWhatIsLarge(t *testing.T) {
 	}
 }
 
-// TestCacheCompressesOnce: text, for those who take it so.
+// Text is compressed once, for the clients that accept it.
 func TestCacheCompressesOnce(t *testing.T) {
 	a := startCached(t, nil, nil)
 	text := strings.Repeat("all work and no play ", 200)
@@ -547,7 +547,7 @@ func TestCacheCompressesOnce(t *testing.T) {
 	}
 }
 
-// TestCacheSurvivesRestarts: the next router answers without a replica.
+// The next router responds without a replica.
 func TestCacheSurvivesRestarts(t *testing.T) {
 	dir := t.TempDir()
 	keep := func(c *Config) { c.Dir, c.CacheDiskBytes = dir, 1<<20 }
@@ -567,7 +567,7 @@ func TestCacheSurvivesRestarts(t *testing.T) {
 	}
 }
 
-// BenchmarkCached is BenchmarkProxy for answers that the router has.
+// BenchmarkCached is like BenchmarkProxy, for cache hits.
 func BenchmarkCached(b *testing.B) {
 	for _, proto := range []string{"HTTP1", "HTTP2"} {
 		b.Run(proto, func(b *testing.B) {
@@ -624,8 +624,8 @@ func TestPurgeForgetsPaths(t *testing.T) {
 	}
 }
 
-// TestPurgeReachesWhatIsOnItsWay: an answer that began before a purge is not kept after it.
-func TestPurgeReachesWhatIsOnItsWay(t *testing.T) {
+// A response that began before a purge is not stored after it.
+func TestPurgeCoversResponsesInFlight(t *testing.T) {
 	a := startCached(t, nil, nil)
 	begun, release := make(chan struct{}), make(chan struct{})
 	a.set(func(w http.ResponseWriter, r *http.Request) {

@@ -66,8 +66,7 @@ func TestACanaryGetsItsShareOfTheRequests(t *testing.T) {
 	}
 }
 
-// TestNoRequestIsLostToACanary: one that takes no connections costs its requests a second try,
-// and is counted as having failed them.
+// Requests to a canary that refuses connections are retried, and count as its failures.
 func TestNoRequestIsLostToACanary(t *testing.T) {
 	deaf := cluster.Upstream{Allocation: "deaf", Node: "n1", Zone: "a"}
 	r := start(t, certstest.NewStore(t), func(c *Config) {
@@ -98,8 +97,8 @@ func TestNoRequestIsLostToACanary(t *testing.T) {
 	}
 }
 
-// TestFirstAnswersOfACanaryAreNotTimed: a program that has just started is slow for a while.
-func TestFirstAnswersOfACanaryAreNotTimed(t *testing.T) {
+// TestFirstResponsesOfACanaryAreNotTimed: a program that has just started is slow for a while.
+func TestFirstResponsesOfACanaryAreNotTimed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := &appLoad{}
 		c := l.canaryLocked(&cluster.RouteCanary{Release: 2, Percent: 10}, time.Now())

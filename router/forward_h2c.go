@@ -57,12 +57,15 @@ func (r *Router) sendStream(ex *exchange, up *upstream.Replica, q *request) (a r
 	ctx, cancel := context.WithCancel(context.Background())
 	f := &h2cReply{cancel: cancel, lend: &r.lend}
 	early := interimRelay{forward: q.client.sendInterim}
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused }, Got1xxResponse: func(status int, h textproto.MIMEHeader) error {
-		if status != http.StatusSwitchingProtocols {
-			early.add(headOf(status, http.Header(h), -1))
-		}
-		return nil
-	}})
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GotConn: func(c httptrace.GotConnInfo) { reused = c.Reused },
+		Got1xxResponse: func(status int, h textproto.MIMEHeader) error {
+			if status != http.StatusSwitchingProtocols {
+				early.add(headOf(status, http.Header(h), -1))
+			}
+			return nil
+		},
+	})
 	req, err := h2cRequest(q)
 	if err != nil {
 		cancel()

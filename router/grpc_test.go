@@ -32,7 +32,7 @@ type caller struct {
 	slow      chan struct{} // closed when slow calls are to be answered
 }
 
-// UnaryCall repeats the payload, or fails, or hangs, as the payload says.
+// UnaryCall echoes the payload, fails or hangs, depending on the payload.
 func (c *caller) UnaryCall(ctx context.Context, in *testpb.SimpleRequest) (*testpb.SimpleResponse, error) {
 	_ = grpc.SetTrailer(ctx, metadata.Pairs("x-sum", "42"))
 	switch string(in.Payload.GetBody()) {
@@ -123,8 +123,7 @@ func TestGRPCCalls(t *testing.T) {
 	await.True(t, "all calls to end", func() bool { return r.load("a-1") == 0 })
 }
 
-// TestSlowCallsAreNoSilence: a replica that speaks gRPC only refuses pings, and that is
-// an answer, too.
+// A replica that speaks only gRPC refuses pings, which also is a sign of life.
 func TestSlowCallsAreNoSilence(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Silence = brief })
@@ -184,7 +183,7 @@ func TestGRPCStreamsBothWaysAndDrains(t *testing.T) {
 	await.True(t, "the stream to be forgotten", func() bool { return len(r.Status().InFlight) == 0 })
 }
 
-func TestRouterAnswersGRPCWithAStatus(t *testing.T) {
+func TestGRPCFailuresHaveAStatus(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Idle = brief })
 	silent, replica, _ := grpcBackend(t, "a-2")
@@ -221,8 +220,7 @@ func TestCallEnds(t *testing.T) {
 	}
 }
 
-// TestReplicasKeepTheDeadlineOfACall: a replica that resets a call at the client's
-// deadline did nothing wrong, neither before its answer nor in the middle of it.
+// A replica that resets a call at the client's deadline is not at fault, either before or during its response.
 func TestReplicasKeepTheDeadlineOfACall(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), nil)
@@ -258,7 +256,7 @@ func TestReplicasKeepTheDeadlineOfACall(t *testing.T) {
 	}
 }
 
-// TestCallsMayWaitForTheirFirstEvent: the client of a call says how long it waits.
+// The client of a call decides how long it waits.
 func TestCallsMayWaitForTheirFirstEvent(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.FirstByte = 100 * time.Millisecond })

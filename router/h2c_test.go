@@ -19,7 +19,7 @@ import (
 func h2cBackend(t *testing.T, id cluster.AllocationID, both bool, h http.Handler) cluster.Upstream {
 	t.Helper()
 	s := httptest.NewUnstartedServer(h)
-	s.Config.DisableGeneralOptionsHandler = true // or net/http would answer pings by itself
+	s.Config.DisableGeneralOptionsHandler = true // otherwise net/http would handle the pings
 	s.Config.Protocols = new(http.Protocols)
 	s.Config.Protocols.SetUnencryptedHTTP2(true)
 	s.Config.Protocols.SetHTTP1(both)
@@ -28,7 +28,7 @@ func h2cBackend(t *testing.T, id cluster.AllocationID, both bool, h http.Handler
 	return cluster.Upstream{Allocation: id, Instance: "web.1", Node: "n1", Zone: "a", Address: s.Listener.Addr().String(), Protocol: cluster.ProtocolH2C}
 }
 
-// sayProtocol answers with the protocol, the host and the size of the request.
+// sayProtocol responds with the protocol, the host and the size of the request.
 var sayProtocol = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 	n, _ := io.Copy(io.Discard, r.Body)
 	fmt.Fprint(w, r.Proto, " ", r.Host, " ", r.RequestURI, " ", n)
@@ -74,8 +74,7 @@ func TestUpgradesReachH2CReplicasOverHTTP1(t *testing.T) {
 	}
 }
 
-// TestH2CReplicasHaveTheSameTime: an answer has to begin within Limits.FirstByte, and a
-// replica that is slow answers pings over HTTP/2.
+// A response must begin within Limits.FirstByte, and a slow replica responds to pings over HTTP/2.
 func TestH2CReplicasHaveTheSameTime(t *testing.T) {
 	amongFrozen(t, func(t *testing.T, b *bubble) {
 		up := b.freezing(t, "a-1", http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))

@@ -41,8 +41,8 @@ func rawBackend(t *testing.T, serve func(net.Conn, *bufio.Reader)) cluster.Upstr
 	return cluster.Upstream{Allocation: "raw", Node: "n1", Zone: "a", Address: l.Addr().String()}
 }
 
-// TestWhatFollowsABodyIsTheNextRequest: also when the one before failed. Each is logged as what it was.
-func TestWhatFollowsABodyIsTheNextRequest(t *testing.T) {
+// This also holds if the previous request failed. Each request is logged correctly.
+func TestBytesAfterABodyAreTheNextRequest(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		_, _ = io.Copy(io.Discard, req.Body)
@@ -84,8 +84,8 @@ func TestWhatFollowsABodyIsTheNextRequest(t *testing.T) {
 	}
 }
 
-// TestNoAnswerReachesAnotherClient: a replica may send more than it was asked for.
-func TestNoAnswerReachesAnotherClient(t *testing.T) {
+// TestNoResponseReachesAnotherClient: a replica may send more than it was asked for.
+func TestNoResponseReachesAnotherClient(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	late, sent := make(chan struct{}), make(chan struct{})
 	r.SetTable(tableOf(1, routeTo("a.localhost", rawBackend(t, func(c net.Conn, br *bufio.Reader) {
@@ -149,7 +149,7 @@ func TestThePlainPortServesNoApp(t *testing.T) {
 	}
 }
 
-// TestClientsThatLeaveAreNoticed: while they wait for a replica, and while their answer is silent.
+// A disconnect is noticed while the client waits for a replica, and while its response is stalled.
 func TestClientsThatLeaveAreNoticed(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), nil)
@@ -189,9 +189,8 @@ func TestClientsThatLeaveAreNoticed(t *testing.T) {
 	}
 }
 
-// TestConnectionsEndWithTheirLastAnswer: those that are asked to end while an answer is under way
-// are not kept for another request.
-func TestConnectionsEndWithTheirLastAnswer(t *testing.T) {
+// A connection that is drained during a response is not kept for another request.
+func TestConnectionsEndWithTheirLastResponse(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Shutdown = 1 << 40 })
 	more := make(chan struct{})
@@ -220,8 +219,8 @@ func TestConnectionsEndWithTheirLastAnswer(t *testing.T) {
 	})
 }
 
-// TestMessagesWithoutABodySaySo: HTTP/2 does not need a length for that, HTTP/1 does.
-func TestMessagesWithoutABodySaySo(t *testing.T) {
+// TestEmptyBodiesHaveALength: HTTP/2 does not need a length for that, HTTP/1 does.
+func TestEmptyBodiesHaveALength(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("a.localhost", rawBackend(t, func(c net.Conn, br *bufio.Reader) {
 		head, _ := http.ReadRequest(br)

@@ -13,15 +13,14 @@ import (
 	"pgregory.net/rapid"
 )
 
-// window is a small model of an HTTP/2 connection: what each side may still send, and how far each
-// stream has come.
+// window is a small model of an HTTP/2 connection: the window of each side, and the progress of each stream.
 type window struct {
 	f *frames
 
 	mu      sync.Mutex
 	wrong   string // the first rule that the router broke
 	up      int64  // of bodies, that the client may send
-	down    int64  // of answers, that the router may send
+	down    int64  // response bytes that the router may send
 	initial int64  // down of a new stream
 	streams map[uint32]*flow
 	order   []uint32
@@ -30,13 +29,13 @@ type window struct {
 // flow is one stream of it.
 type flow struct {
 	up, down   int64
-	app        int // what it does with the body
+	app        int // how the app treats the body
 	size, got  int64
 	sent, over bool // the client's end, and the router's
 	left       bool // the client has reset it
 }
 
-// listen follows what the router sends.
+// listen tracks the router's frames.
 func (w *window) listen() {
 	for {
 		in, err := w.f.ReadFrame()
@@ -94,7 +93,7 @@ func (w *window) take(in http2.Frame) (broken string) {
 	return ""
 }
 
-// step is one thing that a client does. Its numbers mean what they have to.
+// step is one action of a client. The meaning of its numbers depends on the action.
 type step struct {
 	what    string
 	on      int // the stream, by its place in order
@@ -136,12 +135,12 @@ func (w *window) act(x step) {
 	}
 }
 
-// What the app does with a body.
+// The ways in which the app treats a body.
 const (
 	leavesIt = iota
 	readsIt
 	answersFirst // and reads it then
-	isNotAsked   // because the router answers
+	isNotAsked   // because the router responds itself
 )
 
 func (w *window) open(size int64, app int, bare bool) {
@@ -187,7 +186,7 @@ func (w *window) allow(id uint32, n int64) {
 	w.f.must(w.f.WriteWindowUpdate(id, uint32(n)))
 }
 
-// begin changes what the router may send on each stream, which may become less than nothing.
+// begin changes the initial stream window, which may make windows negative.
 func (w *window) begin(n int64) {
 	w.mu.Lock()
 	for _, s := range w.streams {
@@ -198,7 +197,7 @@ func (w *window) begin(n int64) {
 	w.f.must(w.f.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize, Val: uint32(n)}))
 }
 
-// check compares the model with what is true whenever nothing moves.
+// check compares the model with the invariants that hold at rest.
 func (w *window) check() error {
 	synctest.Wait()
 	w.mu.Lock()
@@ -220,8 +219,8 @@ func (w *window) check() error {
 	return nil
 }
 
-// TestWindowsOfHTTP2: whatever a client does that it may do, both sides keep to what the other allows,
-// every answer comes when there is room for it, and what was taken from a window is given back.
+// For any legal client behavior, both sides respect the other's window, every response arrives when there is room, and
+// consumed window is refunded.
 func TestWindowsOfHTTP2(t *testing.T) {
 	app := http.HandlerFunc(func(rw http.ResponseWriter, r *http.Request) {
 		var app, size int
@@ -255,7 +254,7 @@ func TestWindowsOfHTTP2(t *testing.T) {
 	})
 }
 
-// play does all steps, and then what ends every stream.
+// play performs all steps, and then ends every stream.
 func (w *window) play(steps []step) error {
 	go w.listen()
 	for _, x := range steps {

@@ -102,7 +102,7 @@ func (f *frames) ended(id uint32) (status string, reset http2.ErrCode) {
 	}
 }
 
-// TestAWindowMayBecomeNegative: a client may take back what it allowed, while an answer is under way.
+// A client may shrink its window during a response.
 func TestAWindowMayBecomeNegative(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	more := make(chan struct{})
@@ -144,7 +144,7 @@ func TestRefusedBodiesGiveTheirWindowBack(t *testing.T) {
 	}
 }
 
-// TestFramesThatResetAreBounded: who makes the router reset streams and reads nothing is hung up on.
+// A client that provokes resets and reads nothing is disconnected.
 func TestFramesThatResetAreBounded(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), nil)
@@ -167,7 +167,7 @@ func TestFramesThatResetAreBounded(t *testing.T) {
 	}
 }
 
-// TestAllStreamsCanBeUsed: one that was answered makes room for the next one at once.
+// A completed stream frees its slot immediately.
 func TestAllStreamsCanBeUsed(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	var waiting atomic.Int64

@@ -13,7 +13,7 @@ import (
 	"paas/scripts/await"
 )
 
-// TestHTTP3ClientsHearOfACrash: the router that comes after one that was killed tells them at once.
+// The successor of a killed router resets its connections immediately.
 func TestHTTP3ClientsHearOfACrash(t *testing.T) {
 	r := start(t, certstest.NewStore(t), withHTTP3)
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x"))))
@@ -25,7 +25,7 @@ func TestHTTP3ClientsHearOfACrash(t *testing.T) {
 	}
 	next := start(t, r.store, func(c *Config) { c.HTTP3, c.Dir, c.HTTPS = true, r.config.Dir, r.HTTPSAddr().String() })
 	next.SetTable(table)
-	c.Timeout = 20 * time.Second // less than the 30 s after which the client gives the connection up by itself
+	c.Timeout = 20 * time.Second // less than the client's idle timeout of 30 s
 	resp, err := c.Get("https://a.localhost/")
 	if err != nil && !os.IsTimeout(err) {
 		resp, err = c.Get("https://a.localhost/")

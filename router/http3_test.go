@@ -46,8 +46,8 @@ func (r *running) client3(t testing.TB) *http.Client {
 	return &http.Client{Transport: tr, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 }
 
-// TestHTTP3AsksAsHTTP2: a replica gets the same head, and a client the same answer.
-func TestHTTP3AsksAsHTTP2(t *testing.T) {
+// The replica gets the same head, and the client the same response.
+func TestHTTP3ForwardsLikeHTTP2(t *testing.T) {
 	r := start(t, certstest.NewStore(t), withHTTP3)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		for _, own := range []string{"X-Request-Id", "X-Request-Start"} {
@@ -135,7 +135,7 @@ func TestHTTP3MovesBodies(t *testing.T) {
 	}
 }
 
-// TestHTTP3StreamsBothWays: what one side has sent the other one has, whatever comes later.
+// Data reaches the other side without waiting for later data.
 func TestHTTP3StreamsBothWays(t *testing.T) {
 	r := start(t, certstest.NewStore(t), withHTTP3)
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -182,7 +182,7 @@ func TestHTTP3StreamsBothWays(t *testing.T) {
 	}
 }
 
-// TestHTTP3Refuses what HTTP/2 refuses, with the same pages.
+// HTTP/3 refuses the same requests as HTTP/2, with the same pages.
 func TestHTTP3Refuses(t *testing.T) {
 	t.Parallel()
 	r := start(t, certstest.NewStore(t), func(c *Config) { withHTTP3(c); c.Limits.FirstByte = brief })
@@ -191,7 +191,7 @@ func TestHTTP3Refuses(t *testing.T) {
 		if req.URL.Path == "/cut" {
 			_, _ = io.WriteString(w, "half")
 			_ = http.NewResponseController(w).Flush()
-			<-seen // QUIC throws away what is on its way when a stream is reset
+			<-seen // QUIC discards data in flight when a stream is reset
 			panic(http.ErrAbortHandler)
 		}
 		<-req.Context().Done()
@@ -328,8 +328,8 @@ func TestHTTP3ShutdownLosesNothing(t *testing.T) {
 	}
 }
 
-// TestHTTP3ServesNewCertificatesAtOnce: the next connection has it.
-func TestHTTP3ServesNewCertificatesAtOnce(t *testing.T) {
+// TestHTTP3ServesNewCertificatesImmediately: the next connection has it.
+func TestHTTP3ServesNewCertificatesImmediately(t *testing.T) {
 	s := certstest.NewStore(t)
 	if err := s.StoreFile(t.Context(), "uploaded/00000000000a", uploadedPEM(t, "a.localhost")); err != nil {
 		t.Fatal(err)
@@ -411,7 +411,7 @@ func TestWebSocketsOverHTTP3(t *testing.T) {
 	await.True(t, "the replica to be free", func() bool { return r.load("a-1") == 0 })
 }
 
-// TestHTTP3NeedsItsPort: the error says which one.
+// The error names the port.
 func TestHTTP3NeedsItsPort(t *testing.T) {
 	r := start(t, certstest.NewStore(t), withHTTP3)
 	address := r.HTTPSAddr().String()

@@ -89,7 +89,7 @@ func (b *bubble) connectPlain() net.Conn {
 	return client
 }
 
-// ended reports after how long the router closed c; what it sent is discarded.
+// ended discards the router's output and returns how long it took to close c.
 func ended(c net.Conn) (time.Duration, string) {
 	start := time.Now()
 	b, _ := io.ReadAll(c)
@@ -103,7 +103,7 @@ func between(t *testing.T, what string, got, low, high time.Duration) {
 	}
 }
 
-// anyCertificate is one that clients in a bubble do not look at.
+// anyCertificate returns a certificate for clients that do not verify it.
 var anyCertificate = sync.OnceValue(func() tls.Certificate {
 	key := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)) // it signs much faster than one of RSA
 	template := &x509.Certificate{}
@@ -209,8 +209,8 @@ func TestSlowIsNotDead(t *testing.T) {
 	}
 }
 
-// TestAnAnswerThatBeganMayTakeItsTime: also if it began before the request was complete.
-func TestAnAnswerThatBeganMayTakeItsTime(t *testing.T) {
+// TestStartedResponseMayBeSlow: also if it began before the request was complete.
+func TestStartedResponseMayBeSlow(t *testing.T) {
 	early := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		rc := http.NewResponseController(w)
 		_ = rc.EnableFullDuplex()
@@ -265,8 +265,8 @@ func TestReplicaThatLeavesTheEndOfARequestIsGivenUp(t *testing.T) {
 	})
 }
 
-// TestConnectionsThatEndSaySo: a client must not send the next request on one.
-func TestConnectionsThatEndSaySo(t *testing.T) {
+// TestClosingConnectionsAnnounceIt: a client must not send the next request on one.
+func TestClosingConnectionsAnnounceIt(t *testing.T) {
 	inBubble(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(time.Hour) }), func(t *testing.T, b *bubble) {
 		c := b.connect()
 		go io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n\r\n")
@@ -291,8 +291,8 @@ func TestClientsThatReadNothingHoldNoOthersUp(t *testing.T) {
 	})
 }
 
-// TestManyAnswersMayWaitForASlowClient: what it asked for is no flood.
-func TestManyAnswersMayWaitForASlowClient(t *testing.T) {
+// Responses that the client requested do not count as a flood.
+func TestManyResponsesMayWaitForASlowClient(t *testing.T) {
 	app := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("X-Large", strings.Repeat("x", 8000)) })
 	inBubble(t, app, func(t *testing.T, b *bubble) {
 		c, err := b.connect2(t.Context())

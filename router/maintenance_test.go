@@ -9,8 +9,8 @@ import (
 	"paas/router/certs/certstest"
 )
 
-// TestStoppedAppsSaySo although a replica is still there to finish its requests.
-func TestStoppedAppsSaySo(t *testing.T) {
+// TestStoppedAppsShowAPage although a replica is still there to finish its requests.
+func TestStoppedAppsShowAPage(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	rt := routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))
 	rt.Stopped, rt.Idle = true, true
@@ -28,7 +28,7 @@ func TestStoppedAppsSaySo(t *testing.T) {
 	}
 }
 
-// TestMaintenanceShowsAPage while replicas go on running. Programs that ask for JSON get it.
+// The page is shown while the replicas keep running. Clients that accept JSON get JSON.
 func TestMaintenanceShowsAPage(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	const own = "<h1>Closed for the night</h1>"

@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// listenForFaults keeps what the router logs of faults of its own.
+// listenForFaults records the errors that the router logs.
 func (b *bubble) listenForFaults() {
 	b.log = &logged{}
 	b.r.log = slog.New(slog.NewTextHandler(b.log, &slog.HandlerOptions{Level: slog.LevelError}))
@@ -40,7 +40,7 @@ func drain1k(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(make([]byte, 1000))
 }
 
-// TestHTTP2NoiseHurtsNothing: frames of any kind, right and wrong, end in answers or in the connection's end.
+// Any sequence of valid and invalid frames ends in responses or a closed connection.
 func TestHTTP2NoiseHurtsNothing(t *testing.T) {
 	type frame struct {
 		kind, flags byte
@@ -116,8 +116,8 @@ func sendAll(c io.Writer, all []sentence, piece int) {
 	}
 }
 
-// TestRequestsOnOneConnection: however requests are cut into pieces, each gets its own answer, in
-// order, until the router says that it closes the connection.
+// However requests are split into packets, each gets its own response, in order, until the router announces that it
+// closes the connection.
 func TestRequestsOnOneConnection(t *testing.T) {
 	app := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !strings.HasPrefix(r.URL.Path, "/early") {

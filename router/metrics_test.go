@@ -12,8 +12,8 @@ import (
 	"paas/scripts/await"
 )
 
-// TestCountsBeginAtZero: also when an app was asked before its counts were read for the first
-// time, and whatever its answers are. What never occurs is not counted.
+// This also holds for any status if an app got requests before its first reading. Statuses that never occur are
+// omitted.
 func TestCountsBeginAtZero(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, routeTo("new.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

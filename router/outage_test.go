@@ -50,9 +50,9 @@ func keepPublic(t *testing.T, s *certstest.Store, directory, host string, serial
 	}
 }
 
-// TestOldCertificatesServeWhileTheAuthorityIsDown: it has been for a month, and the certificates
+// TestOldCertificatesServeWhileTheCAIsDown: it has been for a month, and the certificates
 // end in two days. All routers restart one after the other, the last time without any server.
-func TestOldCertificatesServeWhileTheAuthorityIsDown(t *testing.T) {
+func TestOldCertificatesServeWhileTheCAIsDown(t *testing.T) {
 	const directory = "https://127.0.0.1:1/dir" // nothing listens there
 	s, up := certstest.NewStore(t), backend(t, "a-1", say("x"))
 	var routes []cluster.Route
@@ -93,7 +93,7 @@ func TestOldCertificatesServeWhileTheAuthorityIsDown(t *testing.T) {
 		}
 	}
 	found := 0
-	for _, reading := range routers[0].Readings() { // what the alert is raised from
+	for _, reading := range routers[0].Readings() { // the alert is based on these
 		if slices.Contains(reading.Names, cluster.MetricCertificateExpiry) {
 			found++
 		}

@@ -20,7 +20,7 @@ import (
 	"paas/scripts/await"
 )
 
-// echoHeader is an app that answers with the request's headers.
+// echoHeader is an app that responds with the request's headers.
 func echoHeader(w http.ResponseWriter, req *http.Request) { _ = json.NewEncoder(w).Encode(req.Header) }
 
 func trusting(words ...string) func(*Config) {
@@ -32,8 +32,8 @@ func trusting(words ...string) func(*Config) {
 
 const traceparent = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
 
-// told holds what a proxy says of a request.
-const told = "X-Forwarded-For: 6.6.6.6, 198.51.100.7\r\nX-Request-ID: edge-1\r\nTraceparent: " + traceparent + "\r\n"
+// forwardedHeaders holds the forwarding headers of a request.
+const forwardedHeaders = "X-Forwarded-For: 6.6.6.6, 198.51.100.7\r\nX-Request-ID: edge-1\r\nTraceparent: " + traceparent + "\r\n"
 
 func TestTrustedProxiesAreBelieved(t *testing.T) {
 	r := start(t, certstest.NewStore(t), trusting("127.0.0.1"))
@@ -50,7 +50,7 @@ func TestTrustedProxiesAreBelieved(t *testing.T) {
 		{"X-Forwarded-Host: evil.example\r\nX-Forwarded-Proto: ftp\r\nX-Forwarded-Port: x\r\n", "https", "a.localhost", "443"},
 	} {
 		c := r.raw(t, "a.localhost")
-		fmt.Fprintf(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n%s%s\r\n", told, tt.more)
+		fmt.Fprintf(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\n%s%s\r\n", forwardedHeaders, tt.more)
 		got := readHeader(t, c)
 		got.Del("X-Request-Start")
 		want := http.Header{
@@ -83,7 +83,7 @@ func TestAProxyThatEndsTLSIsNotRedirected(t *testing.T) {
 	}
 }
 
-// TestPROXYProtocol: only proxies may say who is at the other end of a connection.
+// Only trusted proxies may name the client of a connection.
 func TestPROXYProtocol(t *testing.T) {
 	from := &net.TCPAddr{IP: net.ParseIP("198.51.100.7"), Port: 4711}
 	for _, trusted := range []string{"127.0.0.1", "192.0.2.1"} {
@@ -117,7 +117,7 @@ func TestPROXYProtocol(t *testing.T) {
 	}
 }
 
-// TestWithoutANameHostDecides: nginx names no server to what it proxies to.
+// nginx sends no SNI to its upstreams.
 func TestWithoutANameHostDecides(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("a"))), routeTo("b.localhost", backend(t, "b-1", say("b"))))

@@ -23,14 +23,14 @@ import (
 	"paas/scripts/await"
 )
 
-// model is a replica that answers in fake time: so many requests at once, the others one after the other.
+// model is a replica in fake time that serves a fixed number of requests concurrently and queues the rest.
 type model struct {
 	workers chan struct{} // nil: all at once
 	takes   func() time.Duration
 	served  []int // requests in the order in which they came; guarded by the site's mu
 }
 
-// modelOf answers workers requests at once, each after d; 0 workers answer all at once.
+// modelOf returns a model with the given concurrency and latency. 0 workers means no limit.
 func modelOf(workers int, takes func() time.Duration) *model {
 	m := &model{takes: takes}
 	if workers > 0 {
@@ -62,7 +62,7 @@ func newSite() *site {
 	return &site{r: newRouter(Config{Zone: "a"}), replicas: map[cluster.AllocationID]*model{}}
 }
 
-// serve lets models serve, beside those that do, and says whether more will come.
+// serve adds models to the route, and sets whether more replicas are starting.
 func (s *site) serve(grows bool, more ...*model) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +81,7 @@ func (s *site) serve(grows bool, more ...*model) {
 
 func (s *site) load() *appLoad { return s.r.table.Load().route("a.localhost").load }
 
-// visit sends one request, and returns how long its answer took to begin.
+// visit sends one request, and returns how long its response took to begin.
 func (s *site) visit(ctx context.Context, n int) (time.Duration, error) {
 	ex := &exchange{start: time.Now(), host: "a.localhost", load: s.load()}
 	ex.load.n.Add(1)
@@ -144,8 +144,8 @@ func TestAStepOfLoadMovesToNewReplicas(t *testing.T) {
 	}
 }
 
-// TestNewReplicaTakesWhatWaits: the same through sockets, with as many requests as an app may have.
-func TestNewReplicaTakesWhatWaits(t *testing.T) {
+// TestNewReplicaTakesQueuedRequests: the same through sockets, with as many requests as an app may have.
+func TestNewReplicaTakesQueuedRequests(t *testing.T) {
 	const most = upstream.MinSlots + 20
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.InFlight = most })
 	arrived, release := make(chan struct{}, most), make(chan struct{})
@@ -196,7 +196,7 @@ func TestNewReplicaTakesWhatWaits(t *testing.T) {
 	}
 }
 
-// TestGoodAppsDoNotWait: while more replicas start, those that answer without delay get all requests at once.
+// While more replicas start, a replica without a queue gets all requests immediately.
 func TestGoodAppsDoNotWait(t *testing.T) {
 	var mu sync.Mutex
 	var dice *rand.Rand

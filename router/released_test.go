@@ -13,7 +13,7 @@ import (
 	"paas/scripts/released"
 )
 
-// TestReleasedRouterFilesOpen reads what a router of each release keeps on disk.
+// TestReleasedRouterFilesOpen reads the router's files as each release wrote them.
 func TestReleasedRouterFilesOpen(t *testing.T) { released.Each(t, checkReleasedRouterFilesOpen) }
 
 func checkReleasedRouterFilesOpen(t *testing.T, format int, dir string) {

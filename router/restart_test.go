@@ -90,7 +90,7 @@ func TestRestartsUnderLoadLoseNoRequest(t *testing.T) {
 	t.Logf("%d requests", answered.Load())
 }
 
-func TestANewConnectionGetsItsFirstAnswerFromARouterThatEnds(t *testing.T) {
+func TestNewConnectionIsServedDuringShutdown(t *testing.T) {
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Shutdown = time.Minute })
 	r.SetTable(tableOf(1, routeTo("a.localhost", backend(t, "a-1", http.NotFoundHandler()))))
 	f := r.frames(t)

@@ -18,7 +18,7 @@ import (
 	"paas/router/certs/certstest"
 )
 
-// ruled is a route with rules; its replica answers with the Authorization that it got.
+// ruled returns a route with rules, whose replica echoes the Authorization header.
 func ruled(t *testing.T, rules cluster.TrafficRules, password string) cluster.Route {
 	rt := routeTo("a.localhost", backend(t, "a-1", http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if req.Header.Get("Upgrade") != "" {
@@ -90,7 +90,7 @@ func TestPasswordOpensTheApp(t *testing.T) {
 	}
 }
 
-// TestWrongPasswordsAreFew: each costs processor time. Who knows the right one is let in all the same.
+// Each guess costs CPU time. A client with the right password is admitted regardless.
 func TestWrongPasswordsAreFew(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{User: "staging"}, "correct horse")))
@@ -154,7 +154,7 @@ func TestUnchangedRulesAreReused(t *testing.T) {
 	}
 }
 
-// TestAddressesAndRates: the client is who the trusted proxy says. What was refused is in the log and in the metrics.
+// The client's address comes from the trusted proxy. Refusals appear in the log and the metrics.
 func TestAddressesAndRates(t *testing.T) {
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Trusted = access.Proxies{netip.MustParsePrefix("127.0.0.0/8")} })
 	r.SetTable(tableOf(1, ruled(t, cluster.TrafficRules{Allow: []string{"192.0.2.0/24", "2001:db8::/32"}, Deny: []string{"192.0.2.7/32"},
@@ -188,7 +188,7 @@ func TestAddressesAndRates(t *testing.T) {
 		}
 	}
 	r.rest(t)
-	_ = r.Readings() // introduces what came since
+	_ = r.Readings() // reports new counters as zero
 	text := fmt.Sprint(r.Readings(), r.Requests())
 	for _, want := range []string{`paas_router_errors_total{code="H-rate"}`, `paas_router_errors_total{code="H-address"}`, "403 ", "level warn", "H-address 198.51.100.1 ", "client 198.51.100.1", "client 2001:db8:1::3"} {
 		if !strings.Contains(text, want) {
@@ -203,7 +203,7 @@ func TestAddressesAndRates(t *testing.T) {
 	}
 }
 
-func TestRatesAreToldInWords(t *testing.T) {
+func TestRatesAreFormattedInWords(t *testing.T) {
 	for text, want := range map[string]string{"1/h": "1 request in an hour", "20/s": "20 requests in a second", "100/m": "100 requests in a minute"} {
 		rate, err := cluster.ParseRate(text)
 		if got := formatRate(rate); err != nil || got != want {

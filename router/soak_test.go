@@ -26,11 +26,11 @@ import (
 	"paas/wait"
 )
 
-// soakRound is the time under load between two looks at what the router holds.
+// soakRound is the time under load between two checks of the router's resources.
 const soakRound = time.Minute
 
-// TestFaultSoak keeps a router busy for PAAS_SOAK (half an hour) while its table changes a hundred times
-// a second. No request may fail, and what the process holds at rest must not grow.
+// TestFaultSoak keeps a router busy for PAAS_SOAK (half an hour) while its table changes a hundred times a second. No
+// request may fail, and the resources of the idle process must not grow.
 func TestFaultSoak(t *testing.T) {
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("PAAS_SOAK"), "30m"))
 	if err != nil {
@@ -66,7 +66,7 @@ type soak struct {
 	requests, changes atomic.Int64
 }
 
-// soaked answers with as many bytes as the query says, echoes what it is sent, and speaks WebSocket.
+// soaked responds with the number of bytes in the query, echoes request bodies, and speaks WebSocket.
 func soaked(w http.ResponseWriter, req *http.Request) {
 	if req.Header.Get("Upgrade") != "" {
 		c, err := websocket.Accept(w, req, nil)
@@ -82,11 +82,11 @@ func soaked(w http.ResponseWriter, req *http.Request) {
 		}
 	}
 	if req.Method == http.MethodPost {
-		body, _ := io.ReadAll(req.Body) // the client counts what comes back
+		body, _ := io.ReadAll(req.Body) // the client counts the echoed bytes
 		_, _ = w.Write(body)
 		return
 	}
-	n, _ := strconv.Atoi(req.URL.RawQuery) // none: an empty answer
+	n, _ := strconv.Atoi(req.URL.RawQuery) // without a number, the response is empty
 	_, _ = w.Write(bytes.Repeat([]byte{'x'}, n))
 }
 
@@ -140,7 +140,7 @@ func (s *soak) echo(ctx context.Context, c *http.Client) error {
 	return expect(ctx, c, http.MethodPost, soakURL, body, len(body))
 }
 
-// abandon leaves in the middle of an answer.
+// abandon disconnects in the middle of a response.
 func (s *soak) abandon(ctx context.Context, c *http.Client) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -156,7 +156,7 @@ func (s *soak) abandon(ctx context.Context, c *http.Client) error {
 	return resp.Body.Close()
 }
 
-// talk says something over a WebSocket. Its client makes a connection of HTTP/1 for it.
+// talk sends a message over a WebSocket, on a new HTTP/1 connection.
 func (s *soak) talk(ctx context.Context, _ *http.Client) error {
 	c, resp, err := websocket.Dial(ctx, soakURL, &websocket.DialOptions{HTTPClient: &http.Client{Transport: &http.Transport{TLSClientConfig: s.tls("a.localhost"), DialContext: s.dialer(), DisableKeepAlives: true}}})
 	if err != nil {

@@ -23,7 +23,7 @@ func asleep(ups ...cluster.Upstream) cluster.Route {
 	return rt
 }
 
-// TestRequestsWaitForASleepingApp: none is lost, and the leader is told at once.
+// No request is lost, and the leader is notified immediately.
 func TestRequestsWaitForASleepingApp(t *testing.T) {
 	r := start(t, certstest.NewStore(t), nil)
 	r.SetTable(tableOf(1, asleep()))
@@ -65,7 +65,7 @@ func TestRequestsWaitForASleepingApp(t *testing.T) {
 	}
 }
 
-// TestWaitingEnds: without a leader no replica comes, and clients are told.
+// Without a leader no replica starts, and clients get an error page.
 func TestWaitingEnds(t *testing.T) {
 	r := start(t, certstest.NewStore(t), func(c *Config) { c.Limits.Wake = 50 * time.Millisecond })
 	r.SetTable(tableOf(1, asleep()))

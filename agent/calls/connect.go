@@ -17,7 +17,7 @@ import (
 // dialTime bounds the connection to a container on this host.
 const dialTime = time.Second
 
-// Connect opens a connection to a port of a replica's container, and carries it over t.
+// Connect opens a TCP connection to a port of a replica's container and relays it over t.
 func (c *Handler) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Containers == nil {
 		return 0, engine.ErrNoApps
@@ -41,12 +41,11 @@ func (c *Handler) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Te
 		return 0, cluster.Errorf(cluster.KindUnavailable, "port", "%s takes no connection on port %d", in.Instance, in.Port).
 			Because("nothing listens there, or on 127.0.0.1 alone").WithHint("let it listen on 0.0.0.0; see what it says with: paas logs -a " + string(in.App)).Wrap(err)
 	}
-	return 0, carry(ctx, t, conn.(*net.TCPConn))
+	return 0, relay(ctx, t, conn.(*net.TCPConn))
 }
 
-// carry copies both ways until the replica has said all that it has to say, or the caller
-// leaves.
-func carry(ctx context.Context, t mesh.Terminal, conn *net.TCPConn) error {
+// relay copies both ways until the replica closes its side or the caller disconnects.
+func relay(ctx context.Context, t mesh.Terminal, conn *net.TCPConn) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { _ = conn.Close() }) // wakes both directions
 	defer stop()
@@ -58,7 +57,7 @@ func carry(ctx context.Context, t mesh.Terminal, conn *net.TCPConn) error {
 			cancel()
 			return
 		}
-		_ = conn.CloseWrite() // it fails if the replica has left, which the other direction notices
+		_ = conn.CloseWrite() // fails if the replica has closed, which the other direction notices
 	})
 	_, err := io.Copy(&frameWriter{ctx, t, mesh.FrameStdout}, conn)
 	if ctx.Err() != nil {

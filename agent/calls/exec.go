@@ -9,10 +9,9 @@ import (
 	"paas/cluster"
 )
 
-// Exec runs a command in a replica's container. When the caller goes the command
-// is killed as well as possible: Docker has no call for that, so it takes an
-// agent that runs as root on the engine's own host, and what the command itself
-// started may survive it until the replica ends.
+// Exec runs a command in a replica's container. If the caller disconnects, the command is killed on a best-effort
+// basis: Docker has no call for that, so the agent must run as root on Docker's host, and the command's children may
+// survive until the replica stops.
 func (c *Handler) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Terminals == nil {
 		return 0, engine.ErrNoApps
@@ -32,12 +31,12 @@ func (c *Handler) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal
 	}
 	s := &watched{Stream: opened}
 	if in.TTY && in.Rows > 0 {
-		_ = s.Resize(ctx, in.Rows, in.Cols) // a wrong size is no reason to refuse
+		_ = s.Resize(ctx, in.Rows, in.Cols) // a wrong size is not fatal
 	}
 	if err := connect(ctx, t, s, hangup); err != nil {
 		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = s.Signal(late, "KILL") // as well as possible
+		_ = s.Signal(late, "KILL") // best effort
 		return 0, err
 	}
 	if exit, why := refusedCommand(s.said); exit != 0 {

@@ -11,8 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// Copy copies files into a replica's container, or out of it, as tar. The image needs no
-// program for that.
+// Copy copies a tar stream into or out of a replica's container. The image needs no tar program.
 func (c *Handler) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Files == nil {
 		return 0, engine.ErrNoApps

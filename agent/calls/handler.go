@@ -37,7 +37,7 @@ type RouterCache interface {
 // Handler serves the requests that a server sends to this node. It is safe for concurrent use.
 type Handler struct {
 	config   Config
-	freezing sync.Mutex // held by frozen
+	freezing sync.Mutex // held by whileFrozen
 }
 
 var _ mesh.NodeCalls = (*Handler)(nil)
@@ -48,7 +48,7 @@ func New(c Config) *Handler { return &Handler{config: c} }
 // oneLine shortens an error of the engine for a message.
 func oneLine(s string) string { return api.Excerpt(s, 300) }
 
-// errNoRouter answers calls for the router of a node that has none.
+// errNoRouter is the error of a cache request on a node without a router.
 var errNoRouter = cluster.Errorf(cluster.KindUnavailable, "node", "this node has no router")
 
 func (c *Handler) Cache(_ context.Context, in mesh.CacheRequest) ([]cluster.CacheUse, error) {
@@ -67,7 +67,7 @@ func notRunning(app cluster.AppName, instance string) error {
 	return cluster.Conflict("instance", "%s does not run now", instance).WithHint("see what runs with: paas ps -a " + string(app))
 }
 
-// terminalError says to people why a command could not be attached to.
+// terminalError turns an engine error into a message for users.
 func terminalError(what string, err error) error {
 	switch {
 	case errors.Is(err, engine.ErrDown):

@@ -12,8 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// Run runs a command in a container of its own, which is removed when the
-// command ends or the caller goes. The command dies with its caller.
+// Run runs a command in a new container, which is removed when the command exits or the caller disconnects.
 func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
 	if c.config.Runtime.Terminals == nil {
 		return 0, engine.ErrNoApps
@@ -35,7 +34,7 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 		if err != nil {
 			return 0, terminalError("run the command", err)
 		}
-		s.Assignment.Process.KeepEntrypoint = setsUp(in.Assignment.Process, image, in.Command)
+		s.Assignment.Process.KeepEntrypoint = usesEntrypoint(in.Assignment.Process, image, in.Command)
 	}
 	id, err := c.config.Runtime.Containers.Create(ctx, s)
 	if err != nil {
@@ -44,11 +43,11 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 	defer func() {
 		late, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 		defer cancel()
-		_ = c.config.Runtime.Containers.Remove(late, id) // if it stays, the agent's next start removes it
+		_ = c.config.Runtime.Containers.Remove(late, id) // on failure, the agent's next start removes it
 	}()
 	attached, hangup := context.WithCancel(ctx)
 	defer hangup()
-	st, err := c.config.Runtime.Terminals.Attach(attached, id, s) // before the start: nothing printed is lost
+	st, err := c.config.Runtime.Terminals.Attach(attached, id, s) // before the start, so that no output is lost
 	if err != nil {
 		return 0, terminalError("run the command", err)
 	}
@@ -59,7 +58,7 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 		return 0, terminalError("run the command", err)
 	}
 	if in.TTY && in.Rows > 0 {
-		_ = st.Resize(ctx, in.Rows, in.Cols) // a wrong size is no reason to refuse
+		_ = st.Resize(ctx, in.Rows, in.Cols) // a wrong size is not fatal
 	}
 	if !in.TTY && in.Assignment.Type != cluster.ProcessRelease { // the server keeps a release command's output
 		kept := c.config.Logs.Capture(t, in.Assignment, in.Command)
@@ -72,7 +71,7 @@ func (c *Handler) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) 
 	return st.Exit(ctx)
 }
 
-// oneOff is what the command's container is made from.
+// oneOff returns the spec of the command's container.
 func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	if in.Assignment == nil {
 		return engine.Spec{}, errors.New("run: the request names no assignment")
@@ -93,11 +92,11 @@ func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 		OneOff: &engine.OneOff{Name: engine.RandomName(), Life: c.config.Life, TTY: in.TTY}}, nil
 }
 
-// setsUp reports whether a one-off command goes through the image's ENTRYPOINT, as the
-// process beside it does: a script that prepares the environment of any command. An
-// ENTRYPOINT without a CMD is the program itself, and so is one that the command names.
-func setsUp(p cluster.Process, image engine.ImageConfig, command []string) bool {
-	line := len(image.Entrypoint) == 3 && image.Entrypoint[1] == "-c" // it takes no arguments
+// usesEntrypoint reports whether a one-off command runs through the image's ENTRYPOINT, like the app's own process.
+// That holds for a script that prepares the environment for any command. It does not for an ENTRYPOINT that is the
+// program itself: one without a CMD, or one named by the command.
+func usesEntrypoint(p cluster.Process, image engine.ImageConfig, command []string) bool {
+	line := len(image.Entrypoint) == 3 && image.Entrypoint[1] == "-c" // the shell form takes no arguments
 	program := len(image.Entrypoint) == 1 && command[0] == image.Entrypoint[0]
 	if len(image.Entrypoint) == 0 || line || program {
 		return false

@@ -24,7 +24,7 @@ func TestCommandsGoThroughEntrypointsThatSetThingsUp(t *testing.T) {
 		"the program named by a command": {image: engine.ImageConfig{Entrypoint: program, Command: []string{"--port=1"}}, command: "/server"},
 		"a shell line":                   {image: engine.ImageConfig{Entrypoint: []string{"/bin/sh", "-c", "exec /server"}, Command: []string{"x"}}, command: "sh"},
 	} {
-		if got := setsUp(c.process, c.image, []string{c.command, "-x"}); got != c.want {
+		if got := usesEntrypoint(c.process, c.image, []string{c.command, "-x"}); got != c.want {
 			t.Errorf("%s: %v", name, got)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-// freezeTime limits how long a replica stands still for a copy of its volume.
+// freezeTime limits how long a replica is frozen while its volume is copied.
 const freezeTime = time.Minute
 
 // Volume reads or fills a volume.
@@ -29,7 +29,7 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 		err = snapshot.Extract(dir, mesh.Input(ctx, t))
 	default:
 		out := bufio.NewWriterSize(&frameWriter{ctx, t, mesh.FrameStdout}, maxFrame)
-		if err = snapshot.Write(out, dir, func(rest func() error) error { return c.frozen(ctx, in.Volume.Volume, rest) }); err == nil {
+		if err = snapshot.Write(out, dir, func(rest func() error) error { return c.whileFrozen(ctx, in.Volume.Volume, rest) }); err == nil {
 			err = out.Flush()
 		}
 	}
@@ -39,9 +39,10 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 	return 0, nil
 }
 
-// frozen calls work while the container that has a volume stands still. It fails if the volume may have changed meanwhile.
-func (c *Handler) frozen(ctx context.Context, volume cluster.VolumeID, work func() error) error {
-	c.freezing.Lock() // or one copy would thaw the container of another
+// whileFrozen calls work while the container that mounts a volume is frozen. It fails if the volume may have changed
+// meanwhile.
+func (c *Handler) whileFrozen(ctx context.Context, volume cluster.VolumeID, work func() error) error {
+	c.freezing.Lock() // otherwise one copy could thaw the container during another
 	defer c.freezing.Unlock()
 	user, err := c.userOf(ctx, volume)
 	if err != nil {
@@ -52,7 +53,7 @@ func (c *Handler) frozen(ctx context.Context, volume cluster.VolumeID, work func
 		if err := c.config.Runtime.VolumeData.Freeze(lasting, user); err != nil {
 			return fmt.Errorf("freeze its replica: %w", err)
 		}
-		thaw := func() { _ = c.config.Runtime.VolumeData.Thaw(lasting, user) } // it fails for a container that was thawed or stopped
+		thaw := func() { _ = c.config.Runtime.VolumeData.Thaw(lasting, user) } // fails if already thawed or stopped
 		defer thaw()
 		defer time.AfterFunc(freezeTime, thaw).Stop()
 	}

@@ -17,19 +17,20 @@ import (
 // SecretBytes is the length of Order.Secret.
 const SecretBytes = 32
 
-// Order says how a pair of sockets is carried.
+// Order describes how to relay a pair of sockets.
 type Order struct {
-	// App made the connection, which is reset if that app has Most open already.
+	// App opened the connection. The connection is reset if App already has Most connections open.
 	App  string
 	Most int
 	// Secret encrypts the second socket; nil if both lead to containers of this host.
 	Secret []byte
-	// Answers is set on the host that was called.
+	// Answers is set on the host that accepted the call.
 	Answers bool
 	// Fenced is set if the connection leads to a database on this host that has a standby. After a pause of the host,
 	// its responses are held until it proves to be the primary still.
 	Fenced bool
-	// Route names where the connection leads. An order with Cut has no sockets, and resets all connections of its route.
+	// Route identifies the connection's destination. An order with Cut has no sockets, and resets all connections of
+	// its route.
 	Route string
 	Cut   bool
 }
@@ -43,10 +44,10 @@ type Client struct {
 	orders *net.UnixConn // nil while there is no carrier; guarded by mu
 }
 
-// orderTime limits the wait for a carrier that takes no orders. Another one replaces it then.
+// orderTime limits the wait for an unresponsive carrier, which is then replaced.
 const orderTime = 5 * time.Second
 
-// Carry joins a container's socket and another one. The caller closes its own copies afterwards.
+// Carry hands a container's socket and its peer to the carrier. The caller closes its own copies afterwards.
 func (c *Client) Carry(o Order, container, other *net.TCPConn) error {
 	message, err := json.Marshal(o)
 	if err != nil {
@@ -68,7 +69,8 @@ func (c *Client) Carry(o Order, container, other *net.TCPConn) error {
 	})
 }
 
-// Cut resets the connections of a route. Those that the carrier of an earlier agent has end when their host is silent.
+// Cut resets the connections of a route. Connections in the carrier of an earlier agent end only when their host falls
+// silent.
 func (c *Client) Cut(route string) {
 	message, _ := json.Marshal(Order{Route: route, Cut: true}) // strings always encode
 	c.mu.Lock()
@@ -87,7 +89,7 @@ func withDescriptor(c *net.TCPConn, use func(fd int) error) error {
 	return errors.Join(closed, err)
 }
 
-// send gives the carrier up if it does not take the message.
+// send sends a message, and abandons the carrier if that fails.
 func (c *Client) send(message, rights []byte) error {
 	_ = c.orders.SetWriteDeadline(time.Now().Add(orderTime)) // a closed socket fails the write, too
 	_, _, err := c.orders.WriteMsgUnix(message, rights, nil)
@@ -109,7 +111,7 @@ func (c *Client) start() error {
 	defer ours.Close()
 	defer theirs.Close()
 	cmd := exec.Command(c.Command[0], c.Command[1:]...)
-	cmd.Args[0] = "paas" // in lists of processes
+	cmd.Args[0] = "paas" // shown in process lists
 	cmd.Stdin, cmd.Dir, cmd.Env = theirs, "/", []string{}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C and signals to the agent's group do not reach it
 	if err := cmd.Start(); err != nil {
@@ -124,7 +126,7 @@ func (c *Client) start() error {
 	return nil
 }
 
-// Close lets the carrier end with its last connection.
+// Close makes the carrier exit after its last connection.
 func (c *Client) Close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,7 +135,7 @@ func (c *Client) Close() {
 
 func (c *Client) leave() {
 	if c.orders != nil {
-		_ = c.orders.Close() // it has read or will read all that was sent
+		_ = c.orders.Close() // the carrier can still read the pending orders
 		c.orders = nil
 	}
 }

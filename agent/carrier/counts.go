@@ -2,13 +2,13 @@ package carrier
 
 import "sync"
 
-// Counts limits how much each owner has open. The zero value is ready; it is safe for concurrent use.
+// Counts limits the open connections per owner. The zero value is ready, and it is safe for concurrent use.
 type Counts[Owner comparable] struct {
 	mu sync.Mutex
 	of map[Owner]int
 }
 
-// Enter counts one more, unless the owner has most already.
+// Enter counts a connection. It reports false if the owner already has most.
 func (c *Counts[Owner]) Enter(o Owner, most int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -22,7 +22,7 @@ func (c *Counts[Owner]) Enter(o Owner, most int) bool {
 	return true
 }
 
-// Leave ends what Enter counted.
+// Leave undoes one Enter.
 func (c *Counts[Owner]) Leave(o Owner) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 // handshakeTime leaves the other host time to start its carrier.
 const handshakeTime = 10 * time.Second
 
-// secure begins TLS with the other host's carrier. Each proves that it has the key made of the secret.
+// secure performs the TLS handshake with the other host's carrier. Each side proves that it has the key derived from
+// the secret.
 func secure(conn net.Conn, o Order) (*tls.Conn, error) {
 	if len(o.Secret) != SecretBytes {
 		return nil, fmt.Errorf("the secret has %d bytes", len(o.Secret))
@@ -52,5 +53,5 @@ type tunnel struct {
 	socket *net.TCPConn
 }
 
-// CloseWrite ends the socket's direction, too: TLS gives up on its own last message if the reader is slow.
+// CloseWrite also half-closes the socket, because TLS gives up on its close_notify if the reader is slow.
 func (t tunnel) CloseWrite() error { return errors.Join(t.Conn.CloseWrite(), t.socket.CloseWrite()) }

@@ -14,11 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bufferBytes is the buffer of each direction: a whole record of TLS.
+// bufferBytes is the buffer size per direction: one TLS record.
 const bufferBytes = 16 << 10
 
-// Serve carries the connections that a Client passes over agent. It returns when the Client is
-// gone and all connections have ended.
+// Serve relays the connections that a Client passes over agent. It returns when the Client is gone and all connections
+// have ended.
 func Serve(agent *os.File) error {
 	conn, err := net.FileConn(agent)
 	if err != nil {
@@ -78,7 +78,7 @@ func sockets(rights []byte) (conns []*net.TCPConn) {
 		descriptors, _ := unix.ParseUnixRights(&m) // as above
 		for _, fd := range descriptors {
 			f := os.NewFile(uintptr(fd), "link")
-			conn, _ := net.FileConn(f) // the caller misses the connection
+			conn, _ := net.FileConn(f) // the caller notices the missing socket
 			_ = f.Close()
 			if tcp, ok := conn.(*net.TCPConn); ok {
 				// A host that loses power, or a container that is removed, may close nothing.
@@ -96,7 +96,7 @@ type side interface {
 	CloseWrite() error
 }
 
-// carry copies both ways until both sides have ended. If one breaks, the other sees a reset.
+// carry copies both ways until both sides have closed. If one side breaks, the other gets a reset.
 func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
 	defer container.Close()
 	defer other.Close()
@@ -110,7 +110,7 @@ func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
 		far = tunnel{secured, other}
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
-		go noticeSilence(ctx, other, func() { reset(container, other) })
+		go watchAcks(ctx, other, func() { reset(container, other) })
 	}
 	switch {
 	case o.Fenced && o.Answers:
@@ -121,18 +121,18 @@ func carry(o Order, container, other *net.TCPConn, pauses *pauseDetector) {
 	var back sync.WaitGroup
 	defer back.Wait()
 	back.Go(func() {
-		if pour(near, far) != nil {
+		if copyOneWay(near, far) != nil {
 			reset(container, other)
 		}
 	})
-	if pour(far, near) != nil {
+	if copyOneWay(far, near) != nil {
 		reset(container, other)
 	}
 }
 
-// pour copies one way. It returns the error of a side that cannot be read any more. A side that cannot be
-// written to may have sent last words, such as why it refuses a client: the other way passes these on, and then ends.
-func pour(to, from side) error {
+// copyOneWay copies until EOF and returns only read errors. A side that rejects writes may still have sent a final
+// message, such as why it refuses a client; the other direction forwards that and then ends.
+func copyOneWay(to, from side) error {
 	buffer := make([]byte, bufferBytes)
 	for {
 		n, err := from.Read(buffer)
@@ -142,7 +142,7 @@ func pour(to, from side) error {
 			}
 		}
 		if errors.Is(err, io.EOF) {
-			_ = to.CloseWrite() // as for a write
+			_ = to.CloseWrite() // ignored, like a write error
 			return nil
 		}
 		if err != nil {
@@ -151,7 +151,7 @@ func pour(to, from side) error {
 	}
 }
 
-// reset closes connections such that their peers see that they broke.
+// reset closes connections with a TCP reset.
 func reset(conns ...*net.TCPConn) {
 	for _, c := range conns {
 		_ = c.SetLinger(0) // fails only on a closed one

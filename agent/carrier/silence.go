@@ -11,10 +11,10 @@ import (
 // silenceTime is the time without an acknowledgement after which another host counts as gone.
 const silenceTime = 20 * time.Second
 
-// noticeSilence calls gone when the other host acknowledges nothing of what is sent to it, unless ctx
-// ends first. The kernel would send it again for a quarter of an hour, and probes only idle connections.
-// TCP_USER_TIMEOUT would also end connections whose reader is merely slow.
-func noticeSilence(ctx context.Context, conn *net.TCPConn, gone func()) {
+// watchAcks calls gone if the other host stops acknowledging data, unless ctx ends first. The kernel would retransmit
+// for 15 minutes, and keepalives cover only idle connections. TCP_USER_TIMEOUT would also end connections whose reader
+// is merely slow.
+func watchAcks(ctx context.Context, conn *net.TCPConn, gone func()) {
 	tick := time.NewTicker(silenceTime / 4)
 	defer tick.Stop()
 	for {

@@ -30,7 +30,7 @@ func TestEveryProgramOfALineFinishesItsWork(t *testing.T) {
 		for _, c := range []struct {
 			line string
 			up   int    // programs that run
-			done string // what they finished, sorted
+			done string // the programs that finished, sorted
 			exit int
 		}{
 			{`true && sh $P a`, 1, "a", 5},
@@ -53,8 +53,8 @@ func TestEveryProgramOfALineFinishesItsWork(t *testing.T) {
 	}
 }
 
-// stopLine runs a line as a container does, and stops it as docker-init does when the
-// variable says so: it signals the process group, or else the first process alone.
+// stopLine runs a command line like a container and stops it like docker-init: it signals the process group if
+// killGroup is set, and otherwise only the first process.
 func stopLine(t *testing.T, shell []string, line string, up int) (done string, exit int) {
 	t.Helper()
 	dir := t.TempDir()
@@ -101,7 +101,7 @@ func stopLine(t *testing.T, shell []string, line string, up int) (done string, e
 	return strings.Join(all, " "), cmd.ProcessState.ExitCode()
 }
 
-// A line that ends by itself ends as it always did.
+// A command line that exits normally is unaffected.
 func TestExitCodesOfLinesStay(t *testing.T) {
 	for _, shell := range shells {
 		if _, err := exec.LookPath(shell[0]); err != nil {
@@ -110,7 +110,7 @@ func TestExitCodesOfLinesStay(t *testing.T) {
 		for line, want := range map[string]int{"true && exit 3": 3, "false || true": 0, "true; false": 1, "sh -c 'exit 7' && true": 7, "nosuch && true": 127} {
 			command, _ := stoppable([]string{"/bin/sh", "-c", line}, nil)
 			cmd := exec.Command(shell[0], append(slices.Clone(shell[1:]), command[1:]...)...)
-			_ = cmd.Run() // the code is what counts
+			_ = cmd.Run() // only the exit code matters
 			if got := cmd.ProcessState.ExitCode(); got != want {
 				t.Errorf("%s: %s: exit code %d, want %d", shell[0], line, got, want)
 			}

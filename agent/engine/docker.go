@@ -28,7 +28,7 @@ import (
 // It is safe for concurrent use.
 type Docker struct {
 	cluster cluster.ClusterID
-	agreed  atomic.Pointer[agreement]
+	agreed  atomic.Pointer[versionedClient]
 
 	gives   atomic.Pointer[gifts] // nil: the engine was not asked yet, or has to be asked again
 	network chan struct{}         // capacity 1: one at a time makes the network
@@ -41,7 +41,7 @@ func NewDocker(id cluster.ClusterID) (*Docker, error) {
 		return nil, err
 	}
 	d := &Docker{cluster: id, network: make(chan struct{}, 1)}
-	d.agreed.Store(&agreement{client: c})
+	d.agreed.Store(&versionedClient{client: c})
 	return d, nil
 }
 
@@ -87,7 +87,7 @@ func (d *Docker) Watch(ctx context.Context, connected func(), news func(Event)) 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer d.askAgain() // the next engine on this socket may be another one
+	defer d.resetNegotiation() // the next engine on this socket may be another one
 	messages, errs := d.client().Events(ctx, events.ListOptions{Filters: f})
 	select {
 	case err := <-errs:

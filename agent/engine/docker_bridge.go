@@ -63,7 +63,7 @@ func (d *Docker) WatchBridge(ctx context.Context, look func(context.Context) err
 		filters.Arg("event", string(events.ActionConnect)), filters.Arg("event", string(events.ActionDisconnect)))
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer d.askAgain() // the next engine on this socket may be another one
+	defer d.resetNegotiation() // the next engine on this socket may be another one
 	messages, errs := d.client().Events(ctx, events.ListOptions{Filters: f})
 	for {
 		if err := look(ctx); err != nil {

@@ -14,22 +14,21 @@ import (
 	dockercontainer "github.com/docker/docker/api/types/container"
 )
 
-// ErrNoPath: the container has no such file or folder.
+// ErrNoPath means that the container has no such file or directory.
 var ErrNoPath = errors.New("no such file or folder")
 
-// CopyIn implements Files.
 func (d *Docker) CopyIn(ctx context.Context, id, to string, from io.Reader) error {
 	in, err := d.inspect(ctx, id)
 	if err != nil {
 		return err
 	}
 	folder, name := path.Clean("/"+to), ""
-	if at, err := d.look(ctx, id, folder); errors.Is(err, ErrNoPath) || err == nil && !at.Mode.IsDir() {
+	if at, err := d.statPath(ctx, id, folder); errors.Is(err, ErrNoPath) || err == nil && !at.Mode.IsDir() {
 		if strings.HasSuffix(to, "/") {
 			return fmt.Errorf("%w: %s", ErrNoPath, folder)
 		}
 		folder, name = path.Split(folder)
-		if at, err := d.look(ctx, id, folder); err != nil || !at.Mode.IsDir() {
+		if at, err := d.statPath(ctx, id, folder); err != nil || !at.Mode.IsDir() {
 			return fmt.Errorf("%w: %s", ErrNoPath, path.Clean(folder))
 		}
 	} else if err != nil {
@@ -39,22 +38,21 @@ func (d *Docker) CopyIn(ctx context.Context, id, to string, from io.Reader) erro
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		w.CloseWithError(renamed(w, from, name))
+		w.CloseWithError(copyRenamed(w, from, name))
 	}()
 	// Files belong to the user that the app runs as.
 	err = d.client().CopyToContainer(ctx, in.ID, folder, r, dockercontainer.CopyToContainerOptions{CopyUIDGID: true})
-	_ = r.CloseWithError(io.ErrClosedPipe) // the writer ends, too, if the engine did not read all
+	_ = r.CloseWithError(io.ErrClosedPipe) // stops the writer if Docker did not read everything
 	<-done
 	return d.engineError(err)
 }
 
-// CopyOut implements Files.
 func (d *Docker) CopyOut(ctx context.Context, id, from string, to io.Writer) error {
 	in, err := d.inspect(ctx, id)
 	if err != nil {
 		return err
 	}
-	at, err := d.look(ctx, id, path.Clean("/"+from))
+	at, err := d.statPath(ctx, id, path.Clean("/"+from))
 	if err != nil {
 		return err
 	}
@@ -62,15 +60,14 @@ func (d *Docker) CopyOut(ctx context.Context, id, from string, to io.Writer) err
 	if err != nil {
 		return d.engineError(err)
 	}
-	defer func() { _ = body.Close() }() // read to its end, or given up
+	defer func() { _ = body.Close() }() // nothing more is read
 	_, err = io.Copy(to, body)
 	return err
 }
 
-// look says what lies at a path, which is the link's target if it is one. Name is its
-// whole path.
-func (d *Docker) look(ctx context.Context, id, at string) (dockercontainer.PathStat, error) {
-	for range 2 { // the engine follows all links of a target
+// statPath describes the file at a path, following symbolic links. Name is set to its full path.
+func (d *Docker) statPath(ctx context.Context, id, at string) (dockercontainer.PathStat, error) {
+	for range 2 { // Docker resolves a link's target completely
 		st, err := d.client().ContainerStatPath(ctx, id, at)
 		if cerrdefs.IsNotFound(err) {
 			return st, fmt.Errorf("%w: %s", ErrNoPath, at)
@@ -87,9 +84,9 @@ func (d *Docker) look(ctx context.Context, id, at string) (dockercontainer.PathS
 	return dockercontainer.PathStat{}, fmt.Errorf("%w: %s", ErrNoPath, at)
 }
 
-// renamed copies a tar whose entries lie in one file or folder, which gets another name
-// unless that is "". Only files, folders and links pass.
-func renamed(to io.Writer, from io.Reader, name string) error {
+// copyRenamed copies a tar with a single top-level entry, renaming that entry unless name is "". Only files,
+// directories and symbolic links are copied.
+func copyRenamed(to io.Writer, from io.Reader, name string) error {
 	in, out := tar.NewReader(from), tar.NewWriter(to)
 	for {
 		h, err := in.Next()

@@ -16,7 +16,6 @@ import (
 	"github.com/docker/docker/api/types/registry"
 )
 
-// Has implements Images.
 func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
 	if err := d.negotiate(ctx); err != nil {
 		return false, err
@@ -28,11 +27,10 @@ func (d *Docker) Has(ctx context.Context, ref ImageRef) (bool, error) {
 	return err == nil, d.engineError(err)
 }
 
-// FetchSilence limits how long a fetch may go on without progress. Docker tries a layer
-// again by itself for half a minute, and a slow disk may unpack a large one for longer.
+// FetchSilence limits how long a pull may make no progress. Docker retries a layer for 30 seconds, and a slow disk may
+// take longer to unpack a large one.
 const FetchSilence = 5 * time.Minute
 
-// Config implements Images.
 func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) {
 	if err := d.negotiate(ctx); err != nil {
 		return ImageConfig{}, err
@@ -55,7 +53,6 @@ func (d *Docker) Config(ctx context.Context, ref ImageRef) (ImageConfig, error) 
 	return out, nil
 }
 
-// Fetch implements Images.
 func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error {
 	if has, err := d.Has(ctx, ref); has || err != nil {
 		return err
@@ -74,10 +71,10 @@ func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error
 	defer silence.Stop()
 	body, err := d.client().ImagePull(ctx, ref.String(), image.PullOptions{RegistryAuth: auth})
 	if err != nil {
-		return givenUp(ctx, pullError(err.Error(), d.engineError(err)))
+		return stallOr(ctx, pullError(err.Error(), d.engineError(err)))
 	}
-	defer func() { _ = body.Close() }() // read to its end, or given up
-	return givenUp(ctx, pulled(body, func() {
+	defer func() { _ = body.Close() }() // nothing more is read
+	return stallOr(ctx, followPull(body, func() {
 		silence.Reset(FetchSilence)
 		progress()
 	}))
@@ -86,15 +83,14 @@ func (d *Docker) Fetch(ctx context.Context, ref ImageRef, progress func()) error
 // errNoProgress ends a pull that hangs.
 var errNoProgress = errors.New("nothing more of the image arrived for 5 minutes")
 
-// givenUp is err, or that the pull was given up if that is why.
-func givenUp(ctx context.Context, err error) error {
+// stallOr returns errNoProgress if the pull failed because it stalled, and otherwise err.
+func stallOr(ctx context.Context, err error) error {
 	if err != nil && errors.Is(context.Cause(ctx), errNoProgress) {
 		return errNoProgress
 	}
 	return err
 }
 
-// Names implements Images.
 func (d *Docker) Names(ctx context.Context) ([]string, error) {
 	if err := d.negotiate(ctx); err != nil {
 		return nil, err
@@ -110,8 +106,8 @@ func (d *Docker) Names(ctx context.Context) ([]string, error) {
 	return out, nil
 }
 
-// digestNames are the names of an image that end with a digest, as pulls give them.
-// Containerd's image store lists them among the tags, and one alone among the digests.
+// digestNames returns the name@digest references of an image, which pulls create. The containerd image store lists them
+// among the tags, and only one among the digests.
 func digestNames(s image.Summary) []string {
 	var out []string
 	for _, name := range slices.Concat(s.RepoDigests, s.RepoTags) {
@@ -122,7 +118,6 @@ func digestNames(s image.Summary) []string {
 	return out
 }
 
-// Drop implements Images.
 func (d *Docker) Drop(ctx context.Context, name string) (bool, error) {
 	if err := d.negotiate(ctx); err != nil {
 		return false, err
@@ -137,9 +132,9 @@ func (d *Docker) Drop(ctx context.Context, name string) (bool, error) {
 	return false, d.engineError(err)
 }
 
-// pulled reads what the engine says of a pull to its end, and tells each progress: more
-// bytes of a layer, or its next step. The engine also repeats itself while nothing arrives.
-func pulled(said io.Reader, progress func()) error {
+// followPull reads Docker's pull messages to their end, and calls progress when a layer gains bytes or changes its
+// status. Docker also repeats messages while nothing arrives.
+func followPull(said io.Reader, progress func()) error {
 	type step struct {
 		ID, Status     string
 		ProgressDetail struct{ Current int64 }
@@ -164,10 +159,8 @@ func pulled(said io.Reader, progress func()) error {
 	}
 }
 
-// pullError finds out whether the registry denies that the image exists. The
-// engine gives no type for that: the registry's own words, fixed by the
-// distribution specification ("manifest unknown", "name unknown"), are all
-// there is.
+// pullError wraps err in ErrNoImage if the registry does not have the image. Docker has no error type for that, so it
+// matches the registry's messages, which the distribution specification fixes ("manifest unknown", "name unknown").
 func pullError(text string, err error) error {
 	if cerrdefs.IsNotFound(err) || strings.Contains(text, "manifest unknown") || strings.Contains(text, "name unknown") ||
 		strings.Contains(text, "repository name not known") {

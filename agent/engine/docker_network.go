@@ -15,14 +15,14 @@ const (
 	optionName = "com.docker.network.bridge.name"
 )
 
-// ensureNetwork makes the cluster's bridge network if it is missing. Containers
-// on it reach the outside and are reached by the host; they do not reach each
-// other. It is looked at before every container, for somebody may prune it.
+// ensureNetwork creates the cluster's bridge network if it is missing. Its containers can reach the outside and be
+// reached by the host, but cannot reach each other. It runs before each container is created, because the network may
+// be pruned.
 func (d *Docker) ensureNetwork(ctx context.Context) error {
 	select {
 	case d.network <- struct{}{}:
 		defer func() { <-d.network }()
-	case <-ctx.Done(): // whoever makes it may wait for an engine that hangs
+	case <-ctx.Done(): // the holder may be blocked on a hung Docker
 		return ctx.Err()
 	}
 	name := networkName(d.cluster)
@@ -38,7 +38,7 @@ func (d *Docker) ensureNetwork(ctx context.Context) error {
 	return nil
 }
 
-// inspectNetwork is the cluster's network; another's of its name is an error.
+// inspectNetwork returns the cluster's network. It fails if a foreign network has that name.
 func (d *Docker) inspectNetwork(ctx context.Context) (network.Inspect, error) {
 	name := networkName(d.cluster)
 	if err := d.negotiate(ctx); err != nil {
@@ -66,7 +66,7 @@ func (d *Docker) createNetwork(ctx context.Context, name string) error {
 	return nil
 }
 
-// removeNetwork removes the cluster's network, if it is the cluster's.
+// removeNetwork removes the cluster's network, if it exists.
 func (d *Docker) removeNetwork(ctx context.Context) error {
 	n, err := d.inspectNetwork(ctx)
 	if cerrdefs.IsNotFound(err) {
@@ -81,8 +81,8 @@ func (d *Docker) removeNetwork(ctx context.Context) error {
 	return nil
 }
 
-// hostAddress is what docker.HostName leads to in a new container. An engine without
-// a bridge of its own has the host on the cluster's network as well.
+// hostAddress returns the address of docker.HostName in a new container. If Docker has no default bridge, it is the
+// host's address on the cluster's network.
 func (d *Docker) hostAddress(ctx context.Context, g gifts) (string, error) {
 	if g.host != "" {
 		return g.host, nil
@@ -91,8 +91,8 @@ func (d *Docker) hostAddress(ctx context.Context, g gifts) (string, error) {
 	return host.Addr().String(), err
 }
 
-// HostPrefix returns the host's address on the cluster's network, with the network's length. It
-// makes the network if that is missing.
+// HostPrefix returns the host's address on the cluster's network, with the prefix length. It creates the network if
+// necessary.
 func (d *Docker) HostPrefix(ctx context.Context) (netip.Prefix, error) {
 	if err := d.ensureNetwork(ctx); err != nil {
 		return netip.Prefix{}, err
@@ -102,7 +102,7 @@ func (d *Docker) HostPrefix(ctx context.Context) (netip.Prefix, error) {
 		return netip.Prefix{}, err
 	}
 	for _, c := range n.IPAM.Config {
-		host, _ := netip.ParseAddr(c.Gateway) // one that is missing is no IPv4 address
+		host, _ := netip.ParseAddr(c.Gateway) // an invalid address fails Is4 below
 		if subnet, err := netip.ParsePrefix(c.Subnet); err == nil && host.Is4() {
 			return netip.PrefixFrom(host, subnet.Bits()), nil
 		}

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// VolumeNames are the engine's names of the volumes that a cluster has on this host.
+// VolumeNames returns the Docker names of a cluster's volumes on this host.
 func VolumeNames(ctx context.Context, id cluster.ClusterID) ([]string, error) {
 	d, err := NewDocker(id)
 	if err != nil {
@@ -30,8 +30,8 @@ func VolumeNames(ctx context.Context, id cluster.ClusterID) ([]string, error) {
 	return out, nil
 }
 
-// Purge removes every container, the network and the firewall table of a cluster
-// from this host. Named volumes stay. It tries everything before it says what did not go.
+// Purge removes a cluster's containers, network and firewall table from this host. Named volumes stay. It continues
+// after errors and returns all of them.
 func Purge(ctx context.Context, id cluster.ClusterID) error {
 	d, err := NewDocker(id)
 	if err != nil {
@@ -45,15 +45,14 @@ func Purge(ctx context.Context, id cluster.ClusterID) error {
 	return errors.Join(removeAll(ctx, d, all), d.removeNetwork(ctx), removeFirewall(id))
 }
 
-// removedAtOnce limits how many containers the engine removes at a time. One after
-// the other, those of a host with many apps take minutes.
-const removedAtOnce = 8
+// maxParallelRemovals limits concurrent container removals. Sequential removal takes minutes on a host with many apps.
+const maxParallelRemovals = 8
 
-// removeAll removes containers, and tries all before it says which stay.
+// removeAll removes containers. It continues after errors and returns all of them.
 func removeAll(ctx context.Context, from Containers, all []Container) error {
 	failed := make([]error, len(all))
 	var g errgroup.Group
-	g.SetLimit(removedAtOnce)
+	g.SetLimit(maxParallelRemovals)
 	for i, made := range all {
 		g.Go(func() error {
 			if err := from.Remove(ctx, made.ID); err != nil {
@@ -62,6 +61,6 @@ func removeAll(ctx context.Context, from Containers, all []Container) error {
 			return nil
 		})
 	}
-	_ = g.Wait() // failed has the errors, of all
+	_ = g.Wait() // the errors are in failed
 	return errors.Join(failed...)
 }

@@ -182,7 +182,7 @@ func TestPulled(t *testing.T) {
 		`{"errorDetail":{"message":"toomanyrequests"},"error":"toomanyrequests"}`: errors.New("toomanyrequests"),
 		`{"status":"Pull`: ErrDown,
 	} {
-		err := pulled(strings.NewReader(progress), func() {})
+		err := followPull(strings.NewReader(progress), func() {})
 		switch {
 		case want == nil && err == nil, errors.Is(err, want):
 		case want != nil && err != nil && want.Error() == err.Error():
@@ -199,7 +199,7 @@ func TestPullTellsProgress(t *testing.T) {
 		{"status":"Downloading","progressDetail":{"current":1,"total":9},"id":"a"}{"status":"Retrying in 5 seconds","id":"a"}
 		{"status":"Retrying in 4 seconds","id":"a"}{"status":"Downloading","progressDetail":{"current":2,"total":9},"id":"a"}`
 	n := 0
-	if err := pulled(strings.NewReader(said), func() { n++ }); err != nil || n != 3 {
+	if err := followPull(strings.NewReader(said), func() { n++ }); err != nil || n != 3 {
 		t.Errorf("%d steps of progress, want 3; %v", n, err)
 	}
 }

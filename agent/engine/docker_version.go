@@ -15,25 +15,24 @@ import (
 	"paas/docker"
 )
 
-// agreement is a client with the API version that it speaks. Its own negotiation
-// only ever lowers the version, so an engine that was exchanged gets a new client.
-type agreement struct {
-	client *client.Client
-	made   bool // this engine took part
+// versionedClient is a client with its API version. A client's own negotiation only lowers the version, so a replaced
+// Docker gets a new client.
+type versionedClient struct {
+	client     *client.Client
+	negotiated bool // the version was negotiated with the running Docker
 }
 
-// client speaks to the engine in the API version that both know now.
+// client returns the client with the current API version.
 func (d *Docker) client() *client.Client { return d.agreed.Load().client }
 
-// Close ends idle connections only.
+// Close closes idle connections.
 func (d *Docker) Close() error { return d.client().Close() }
 
-// negotiate agrees on the API version, once for each engine that listens here. A
-// version is never pinned: engines of different ages differ in what they still speak.
-// Each caller sends its own ping: the engine may hang, and deadlines differ.
+// negotiate negotiates the API version, once per Docker instance. The version is never pinned, because Docker releases
+// support different ranges. Each caller sends its own ping, since Docker may hang and deadlines differ.
 func (d *Docker) negotiate(ctx context.Context) error {
 	before := d.agreed.Load()
-	if before.made {
+	if before.negotiated {
 		return nil
 	}
 	c, err := docker.Connect()
@@ -47,35 +46,34 @@ func (d *Docker) negotiate(ctx context.Context) error {
 	}
 	c.NegotiateAPIVersionPing(ping)
 	old := c
-	if d.agreed.CompareAndSwap(before, &agreement{client: c, made: true}) {
+	if d.agreed.CompareAndSwap(before, &versionedClient{client: c, negotiated: true}) {
 		old = before.client
 	}
 	_ = old.Close() // idle connections only
 	return nil
 }
 
-// askAgain forgets what was agreed with the engine and what it has to give to
-// containers: after a restart it may be another version, or on a smaller machine.
-func (d *Docker) askAgain() {
-	if before := d.agreed.Load(); before.made {
-		d.agreed.CompareAndSwap(before, &agreement{client: before.client})
+// resetNegotiation discards the API version and the cached host properties. After a restart, Docker may have another
+// version or run on a smaller machine.
+func (d *Docker) resetNegotiation() {
+	if before := d.agreed.Load(); before.negotiated {
+		d.agreed.CompareAndSwap(before, &versionedClient{client: before.client})
 	}
 	d.gives.Store(nil)
 }
 
-// engineError is engineError of a call to d. An engine that no longer speaks the
-// agreed version is asked again, and counts as absent until then.
+// engineError is like the function engineError. In addition, if Docker rejects the API version, it schedules a new
+// negotiation and returns ErrDown.
 func (d *Docker) engineError(err error) error {
 	if !refusesVersion(err) {
 		return engineError(err)
 	}
-	d.askAgain()
+	d.resetNegotiation()
 	return fmt.Errorf("%w: %w", ErrDown, err)
 }
 
-// refusesVersion reports whether the engine speaks no such version as it was asked in.
-// It has no code for that, only these words: "client version 1.41 is too old. Minimum
-// supported API version is 1.44, …", or "… is too new. Maximum …".
+// refusesVersion reports whether Docker rejected the API version. There is no error code for that, only the text
+// "client version 1.41 is too old. Minimum supported API version is 1.44, …", or "… is too new. Maximum …".
 func refusesVersion(err error) bool {
 	if err == nil {
 		return false
@@ -84,7 +82,7 @@ func refusesVersion(err error) bool {
 	return found && (strings.Contains(text, " is too old. ") || strings.Contains(text, " is too new. "))
 }
 
-// engineError tells an absent engine from one that refuses.
+// engineError wraps err in ErrDown if Docker is unreachable.
 func engineError(err error) error {
 	var op *net.OpError
 	switch {

@@ -18,9 +18,8 @@ import (
 	"paas/cluster"
 )
 
-// volumeMounts are s's volumes as the engine wants them: named ones of the engine's
-// own, never a directory of the host. An empty one begins with what the image has at
-// its path, owners included, as everybody expects of Docker.
+// volumeMounts returns the Docker mounts of s. They are always named volumes, never host directories. As usual in
+// Docker, an empty volume is initialized with the image's files at its path, including their owners.
 func volumeMounts(s Spec) []mount.Mount {
 	var out []mount.Mount
 	for _, m := range s.Assignment.Mounts {
@@ -29,9 +28,9 @@ func volumeMounts(s Spec) []mount.Mount {
 	return out
 }
 
-// ensureVolume makes a volume that never was, and checks one that was: an engine
-// that has lost it, or whose disk is not mounted, must not begin with an empty one. It
-// returns what the engine calls the volume, which is the same after its app was renamed.
+// ensureVolume creates a fresh volume, or verifies an existing one: a replica must not start with an empty volume
+// because Docker lost it or its disk is not mounted. It returns the Docker name, which stays the same when the app is
+// renamed.
 func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (name string, err error) {
 	found, err := d.findVolume(ctx, cluster.VolumeRef{App: s.Assignment.App, Mount: m})
 	switch {
@@ -58,7 +57,7 @@ func (d *Docker) ensureVolume(ctx context.Context, s Spec, m cluster.Mount) (nam
 	return name, volumemark.Begin(made.Mountpoint)
 }
 
-// lostVolume is an ErrNoVolume that names the ways out. It has to fit the reason of an observation.
+// lostVolume returns an ErrNoVolume with the ways to recover. The text must fit in the reason of an observation.
 func lostVolume(app cluster.AppName, m cluster.Mount) error {
 	name, restore := string(m.Name), "volumes restore"
 	if m.Database {
@@ -68,10 +67,10 @@ func lostVolume(app cluster.AppName, m cluster.Mount) error {
 		name, ErrNoVolume, restore, cluster.AcceptLossAdvice(app, name))
 }
 
-// findVolume returns the volume that ref means; nil if the engine does not have it.
+// findVolume returns the volume that ref identifies, or nil if Docker does not have it.
 func (d *Docker) findVolume(ctx context.Context, ref cluster.VolumeRef) (*volume.Volume, error) {
 	if err := ref.Volume.Validate(); err != nil {
-		return nil, err // an empty ID would be every volume
+		return nil, err // an empty ID would match every volume
 	}
 	all, err := d.ownVolumes(ctx, ref.Volume)
 	var held []cluster.HeldVolume
@@ -142,7 +141,6 @@ func (d *Docker) usedUntil(ctx context.Context, id cluster.VolumeID) (until time
 	return until
 }
 
-// VolumeDir implements VolumeData.
 func (d *Docker) VolumeDir(ctx context.Context, app cluster.AppName, m cluster.Mount) (string, error) {
 	name, err := d.ensureVolume(ctx, Spec{Cluster: d.cluster, Assignment: mesh.Assignment{App: app}}, m)
 	if err != nil {
@@ -152,7 +150,6 @@ func (d *Docker) VolumeDir(ctx context.Context, app cluster.AppName, m cluster.M
 	return found.Mountpoint, d.engineError(err)
 }
 
-// Freeze implements VolumeData.
 func (d *Docker) Freeze(ctx context.Context, id string) error {
 	if _, err := d.inspect(ctx, id); err != nil {
 		return err
@@ -160,7 +157,6 @@ func (d *Docker) Freeze(ctx context.Context, id string) error {
 	return d.engineError(d.client().ContainerPause(ctx, id))
 }
 
-// Thaw implements VolumeData.
 func (d *Docker) Thaw(ctx context.Context, id string) error {
 	if _, err := d.inspect(ctx, id); err != nil {
 		return err
@@ -168,7 +164,7 @@ func (d *Docker) Thaw(ctx context.Context, id string) error {
 	return d.engineError(d.client().ContainerUnpause(ctx, id))
 }
 
-// ownVolumes are the cluster's volumes here; id "" is any.
+// ownVolumes returns the cluster's volumes with an ID, or all of them if id is "".
 func (d *Docker) ownVolumes(ctx context.Context, id cluster.VolumeID) ([]*volume.Volume, error) {
 	if err := d.negotiate(ctx); err != nil {
 		return nil, err
@@ -200,5 +196,5 @@ func (d *Docker) DestroyVolume(ctx context.Context, ref cluster.VolumeRef) error
 	return nil
 }
 
-// noForce: what a container has is not removed.
+// noForce keeps a volume that a container still uses.
 const noForce = false

@@ -17,13 +17,13 @@ type gatewayPorts struct{ tcp, udp uint16 }
 // linksChain names the chain that redirects to them.
 const linksChain = "links"
 
-// RedirectLinks sends what containers address to cluster.LinkNetwork to these ports of the host.
-// The rules hold when it returns. It is safe for concurrent use.
+// RedirectLinks redirects containers' packets for cluster.LinkNetwork to these ports of the host. The rules are in
+// effect when it returns. It is safe for concurrent use.
 func (f *Firewall) RedirectLinks(tcp, udp uint16) error {
 	before := f.gateway.Swap(&gatewayPorts{tcp, udp})
 	_, err := f.apply()
 	if err != nil {
-		f.gateway.Store(before) // a kernel that cannot redirect can still refuse
+		f.gateway.Store(before) // a kernel without redirects can still filter
 	}
 	return err
 }
@@ -31,7 +31,7 @@ func (f *Firewall) RedirectLinks(tcp, udp uint16) error {
 // redirected matches ct status dnat: IPS_DST_NAT of the kernel.
 const redirected = 1 << 5
 
-// passes lets redirected packets reach the gateway.
+// passes returns the rules that let redirected packets reach the gateway.
 func (p *gatewayPorts) passes() [][]expr.Any {
 	if p == nil {
 		return nil
@@ -44,7 +44,7 @@ func (p *gatewayPorts) passes() [][]expr.Any {
 	return [][]expr.Any{slices.Concat(wasRedirected, toPort(unix.IPPROTO_TCP, p.tcp)), slices.Concat(wasRedirected, toPort(unix.IPPROTO_UDP, p.udp))}
 }
 
-// chain redirects the packets that come from a bridge.
+// chain returns the chain that redirects packets from a bridge.
 func (p *gatewayPorts) chain(bridge string, shortcuts []Shortcut) firewallChain {
 	redirect := func(protocol byte, port uint16) []expr.Any {
 		return append(toNet(cluster.LinkNetwork()),

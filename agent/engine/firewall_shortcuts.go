@@ -14,18 +14,18 @@ import (
 	"paas/cluster"
 )
 
-// Shortcut lets the kernel connect a container to a database of the same host, so that no process copies
-// their bytes. Where the kernel cannot, the gateway takes the connection as it takes all others.
+// Shortcut is a DNAT rule that connects a container to a database on the same host, so that no process copies their
+// bytes. Where the kernel cannot do that, the gateway handles the connection as usual.
 type Shortcut struct {
 	From netip.Addr
 	Link netip.Addr // the address that From connects to
 	To   netip.AddrPort
 }
 
-// maxShortcuts keeps the table, and the kernel's answers to it, within a socket's buffer.
+// maxShortcuts keeps the table and the kernel's netlink replies within a socket buffer.
 const maxShortcuts = 40
 
-// SetShortcuts replaces all shortcuts. They hold for new connections when it returns. It is safe for concurrent use.
+// SetShortcuts replaces all shortcuts. They apply to new connections when it returns. It is safe for concurrent use.
 func (f *Firewall) SetShortcuts(all []Shortcut) error {
 	f.shortcuts.Store(&all)
 	_, err := f.apply()
@@ -35,7 +35,7 @@ func (f *Firewall) SetShortcuts(all []Shortcut) error {
 	return err
 }
 
-// usableShortcuts returns none unless answers between containers pass netfilter, and Docker lets them through.
+// usableShortcuts returns the shortcuts, or none unless bridged packets pass netfilter and Docker's rules accept them.
 func (f *Firewall) usableShortcuts() []Shortcut {
 	all := f.shortcuts.Load()
 	if all == nil || len(*all) == 0 {
@@ -50,8 +50,8 @@ func (f *Firewall) usableShortcuts() []Shortcut {
 	return (*all)[:min(len(*all), maxShortcuts)]
 }
 
-// shortcutPass checks, inserts or deletes the rule that lets shortcuts pass Docker's refusal of all traffic
-// between containers. Only the program iptables knows which of the kernel's two interfaces Docker's rules use.
+// shortcutPass checks, inserts or deletes the rule that exempts shortcuts from Docker's ban on traffic between
+// containers. It runs iptables, because only that program knows which of the kernel's two backends Docker uses.
 func shortcutPass(action string, id cluster.ClusterID) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

@@ -10,22 +10,21 @@ import (
 	"time"
 )
 
-// Counters hold what the kernel counted for one container.
+// Counters are the kernel's basic counters for one container.
 type Counters struct {
-	CPU         time.Duration // processor time since it started
-	MemoryBytes int64         // without file pages that the kernel can drop
+	CPU         time.Duration // CPU time since it started
+	MemoryBytes int64         // excluding inactive file pages
 }
 
-// Gauge reads the counters of one container. Looking up where they are is done once.
+// Gauge reads the counters of one container from its cgroups.
 type Gauge struct {
-	cpu, memory string // directories of its control groups
+	cpu, memory string // cgroup directories
 	quota, io   string // likewise, for Details
-	network     string // what its network counted
+	network     string // path of its net/dev file
 	unified     bool   // cgroup v2
 }
 
-// NewGauge finds the control groups of the container whose first process is pid. The
-// kernel knows them under every cgroup driver of the engine.
+// NewGauge finds the cgroups of the container whose main process is pid. This works with every cgroup driver of Docker.
 func NewGauge(pid int) (*Gauge, error) { return gaugeIn("/proc", "/sys/fs/cgroup", pid) }
 
 func gaugeIn(proc, root string, pid int) (*Gauge, error) {
@@ -66,7 +65,7 @@ func gaugeIn(proc, root string, pid int) (*Gauge, error) {
 	return g, nil
 }
 
-// Read fails when the container has ended.
+// Read returns the current counters. It fails if the container has exited.
 func (g *Gauge) Read() (Counters, error) {
 	if g.unified {
 		stat, err := os.ReadFile(filepath.Join(g.cpu, "cpu.stat"))
@@ -85,11 +84,11 @@ func (g *Gauge) Read() (Counters, error) {
 	return Counters{CPU: time.Duration(number(used)), MemoryBytes: g.workingSet("memory.usage_in_bytes", "total_inactive_file")}, nil
 }
 
-// workingSet is the memory in the file of that name without the pages under droppable.
+// workingSet returns the usage in the named file, minus the memory.stat entry droppable.
 func (g *Gauge) workingSet(name, droppable string) int64 {
 	used, err := os.ReadFile(filepath.Join(g.memory, name))
 	if err != nil {
-		return 0 // it has just ended: the next reading says so
+		return 0 // it has just exited, and the next Read fails
 	}
 	stat, err := os.ReadFile(filepath.Join(g.memory, "memory.stat"))
 	if err != nil {
@@ -98,7 +97,7 @@ func (g *Gauge) workingSet(name, droppable string) int64 {
 	return max(0, number(used)-field(stat, droppable))
 }
 
-// field returns the number behind a name of a file with one pair a line.
+// field returns the number for a key in a file of "key value" lines.
 func field(text []byte, name string) int64 {
 	for line := range bytes.Lines(text) {
 		if key, value, ok := bytes.Cut(line, []byte(" ")); ok && string(key) == name {
@@ -108,7 +107,7 @@ func field(text []byte, name string) int64 {
 	return 0
 }
 
-// number reads a number of the kernel's.
+// number parses a decimal number from a kernel file.
 func number(text []byte) int64 {
 	n, _ := strconv.ParseInt(string(bytes.TrimSpace(text)), 10, 64) // the kernel writes numbers only
 	return n

@@ -8,11 +8,10 @@ import (
 	"time"
 )
 
-// Details are counters of one container that only people and alerts look at. What the
-// kernel does not count is 0.
+// Details are the counters of a container that only metrics and alerts use. A counter that the kernel lacks is 0.
 type Details struct {
-	Throttled        time.Duration // it had to wait because of its CPU limit
-	LimitBytes       int64         // memory that it may use; 0: all
+	Throttled        time.Duration // time throttled by its CPU limit
+	LimitBytes       int64         // memory limit; 0 means none
 	OOMKills         int64         // processes that were killed because its memory ran out
 	DiskReadBytes    int64
 	DiskWrittenBytes int64
@@ -20,11 +19,11 @@ type Details struct {
 	SentBytes        int64
 }
 
-// unlimited is from where on a memory limit is none: without one the kernel names the
-// largest number of pages.
+// unlimited is the value from which a memory limit means none. Without a limit, the kernel reports its maximum number
+// of pages.
 const unlimited = 1 << 60
 
-// Details reads them.
+// Details returns the current detailed counters.
 func (g *Gauge) Details() Details {
 	var d Details
 	if g.unified {
@@ -36,7 +35,7 @@ func (g *Gauge) Details() Details {
 		d.Throttled = time.Duration(field(contents(g.quota, "cpu.stat"), "throttled_time"))
 		d.LimitBytes = field(contents(g.memory, "memory.stat"), "hierarchical_memory_limit")
 		d.OOMKills = field(contents(g.memory, "memory.oom_control"), "oom_kill")
-		d.DiskReadBytes, d.DiskWrittenBytes = diskOld(contents(g.io, "blkio.throttle.io_service_bytes_recursive"))
+		d.DiskReadBytes, d.DiskWrittenBytes = diskV1(contents(g.io, "blkio.throttle.io_service_bytes_recursive"))
 	}
 	if d.LimitBytes >= unlimited {
 		d.LimitBytes = 0
@@ -48,7 +47,7 @@ func (g *Gauge) Details() Details {
 	return d
 }
 
-// contents is a file's text; nothing if the kernel does not have the file.
+// contents returns the contents of a file, or nil if it is missing.
 func contents(dir, name string) []byte {
 	text, err := os.ReadFile(filepath.Join(dir, name))
 	if err != nil {
@@ -69,12 +68,12 @@ func diskUnified(text []byte) (read, written int64) {
 	return read, written
 }
 
-// diskOld sums up lines like "8:0 Read 10".
-func diskOld(text []byte) (read, written int64) {
+// diskV1 sums up cgroup v1 lines like "8:0 Read 10".
+func diskV1(text []byte) (read, written int64) {
 	for line := range bytes.Lines(text) {
 		f := bytes.Fields(line)
 		if len(f) != 3 {
-			continue // the sum of all
+			continue // the total
 		}
 		switch string(f[1]) {
 		case "Read":
@@ -86,8 +85,8 @@ func diskOld(text []byte) (read, written int64) {
 	return read, written
 }
 
-// NetworkBytes sums up what the network interfaces that counts accepts received and sent.
-// text is /proc/PID/net/dev.
+// NetworkBytes sums the received and sent bytes of the interfaces that counts accepts. text is the contents of
+// /proc/PID/net/dev.
 func NetworkBytes(text []byte, counts func(name string) bool) (received, sent int64) {
 	for line := range bytes.Lines(text) {
 		name, rest, ok := bytes.Cut(line, []byte(":"))

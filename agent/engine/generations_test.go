@@ -16,7 +16,7 @@ import (
 	"github.com/docker/docker/api/types/versions"
 )
 
-// generation is an engine by the versions of its API, as its /version says them.
+// generation is a Docker release, with the API versions that its /version reports.
 type generation struct{ engine, newest, oldest string }
 
 var (
@@ -81,7 +81,7 @@ func (s *socket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.WriteString(w, "[]")
 }
 
-// An engine is upgraded, or its upgrade is taken back, while the agent runs.
+// Docker is upgraded or downgraded while the agent runs.
 func TestAnExchangedEngineIsUnderstood(t *testing.T) {
 	for _, c := range []struct{ from, to generation }{{docker20, docker29}, {docker29, docker27}, {docker29, docker20}, {docker20, docker27}} {
 		t.Run(c.from.engine+" to "+c.to.engine, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestAnExchangedEngineIsUnderstood(t *testing.T) {
 
 // Without an event stream the refusal itself has to be enough: it counts as an engine
 // that is away, so that replicas wait, and the next call is understood.
-func TestARefusedVersionIsAgreedAnew(t *testing.T) {
+func TestRefusedVersionIsRenegotiated(t *testing.T) {
 	for _, c := range []struct{ from, to generation }{{docker20, docker29}, {docker29, docker27}} {
 		s := newSocket(t, c.from)
 		d, err := NewDocker("c0ffee")

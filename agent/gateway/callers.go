@@ -10,12 +10,12 @@ import (
 	"paas/api/mesh"
 )
 
-// callers remembers which container has which address. The engine gives an address to another
-// container only when that one starts, so each start ends what was known.
+// callers caches which container has which address. Docker reassigns an address only when a container starts, so each
+// start clears the cache.
 type callers struct {
 	mu       sync.Mutex
 	known    map[netip.Addr]engine.Container
-	starting int                        // starts under way
+	starting int                        // starts in progress
 	changes  uint64                     // counts the beginnings and ends of starts
 	oneOffs  map[string]mesh.Assignment // of one-off commands with links, by container
 }
@@ -56,19 +56,19 @@ func (c *callers) noteStarts(n int) {
 	clear(c.known)
 }
 
-// Watch returns containers whose beginnings and ends the gateway learns of. All containers of the host
-// have to be made through them.
+// Watch wraps containers so that the gateway learns of their creation, start and removal. All containers of the host
+// must be managed through the result.
 func (g *Gateway) Watch(containers engine.Containers) engine.Containers {
-	return watched{containers, g}
+	return watchedContainers{containers, g}
 }
 
-type watched struct {
+type watchedContainers struct {
 	engine.Containers
 	g *Gateway
 }
 
-// Create opens the gateway before it makes a container that has links.
-func (w watched) Create(ctx context.Context, s engine.Spec) (string, error) {
+// Create opens the gateway before it creates a container with links.
+func (w watchedContainers) Create(ctx context.Context, s engine.Spec) (string, error) {
 	if len(s.Assignment.Links) == 0 {
 		return w.Containers.Create(ctx, s)
 	}
@@ -85,8 +85,8 @@ func (w watched) Create(ctx context.Context, s engine.Spec) (string, error) {
 	return id, err
 }
 
-// Start forgets all addresses.
-func (w watched) Start(ctx context.Context, id string) error {
+// Start invalidates all cached addresses and suspends the shortcuts.
+func (w watchedContainers) Start(ctx context.Context, id string) error {
 	resume, err := w.g.suspendShortcuts()
 	if err != nil {
 		return fmt.Errorf("remove the shortcuts of links: %w", err)
@@ -98,7 +98,7 @@ func (w watched) Start(ctx context.Context, id string) error {
 }
 
 // Remove forgets a one-off command.
-func (w watched) Remove(ctx context.Context, id string) error {
+func (w watchedContainers) Remove(ctx context.Context, id string) error {
 	w.g.callers.mu.Lock()
 	delete(w.g.callers.oneOffs, id)
 	w.g.callers.mu.Unlock()

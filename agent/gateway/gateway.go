@@ -19,11 +19,11 @@ import (
 	"paas/wait"
 )
 
-// Config makes a Gateway.
+// Config configures a Gateway.
 type Config struct {
 	Node cluster.NodeID
 	Zone string
-	// Network is the engine's network of the cluster's containers.
+	// Network is the Docker network of the cluster's containers.
 	Network Network
 	// Redirect makes the firewall send packets for cluster.LinkNetwork to these ports of the host.
 	Redirect func(tcp, udp uint16) error
@@ -31,11 +31,11 @@ type Config struct {
 	Shortcut func([]engine.Shortcut) error
 	// Container returns the container of a replica of this host; "" if it has none.
 	Container func(cluster.AllocationID) string
-	// Assignments returns what the host is to run. The gateway only reads it.
+	// Assignments returns the host's assignments. The gateway does not modify them.
 	Assignments func() []mesh.Assignment
-	// Healthy returns where a replica of this host answers; false if it does not.
+	// Healthy returns the address of a replica on this host, and whether the replica is healthy.
 	Healthy func(context.Context, cluster.AllocationID) (netip.AddrPort, bool)
-	// Call asks another host's gateway for a replica. That one answers with Connect and Answer.
+	// Call requests a connection from another host's gateway, which handles it with Connect and Accept.
 	Call func(context.Context, cluster.NodeID, Call) (*tls.Conn, error)
 	// Resolvers returns the host's name servers.
 	Resolvers func() []netip.AddrPort
@@ -50,7 +50,8 @@ type Config struct {
 
 // Network describes the network of the cluster's containers.
 type Network interface {
-	// HostPrefix returns the host's address in the network, with the network's length. It makes the network if need be.
+	// HostPrefix returns the host's address in the network, with the prefix length. It creates the network if
+	// necessary.
 	HostPrefix(ctx context.Context) (netip.Prefix, error)
 	// Addresses returns the addresses of all containers, by their IDs.
 	Addresses(ctx context.Context) (map[string]netip.Addr, error)
@@ -66,10 +67,10 @@ type Gateway struct {
 	outages   outages
 	opens     chan chan<- error // asks Run to listen
 	started   chan struct{}     // asks Run for shortcuts now, because apps keep their first connections
-	busy      carrier.Counts[way]
+	busy      carrier.Counts[flow]
 }
 
-// New makes a Gateway. It starts nothing.
+// New returns a Gateway. It starts nothing.
 func New(c Config) *Gateway {
 	return &Gateway{config: c, opens: make(chan chan<- error), started: make(chan struct{}, 1),
 		callers: callers{known: map[netip.Addr]engine.Container{}, oneOffs: map[string]mesh.Assignment{}}}
@@ -82,10 +83,10 @@ type ports struct {
 	udp     *net.UDPConn
 }
 
-// retryTime is the pause between two looks whether containers that run already need the ports.
+// retryTime is the interval at which Run checks whether running containers need the ports.
 const retryTime = time.Second
 
-// Run answers containers until ctx ends. Open connections go on after that.
+// Run serves containers until ctx ends. Open connections continue after that.
 func (g *Gateway) Run(ctx context.Context) error {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -109,7 +110,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 				warned = true
 			}
 		}
-		for _, stale := range known.take(all) {
+		for _, stale := range known.update(all) {
 			g.config.Cut(stale)
 		}
 		if next = time.After(retryTime); p.tcp != nil {
@@ -130,10 +131,10 @@ func (g *Gateway) open(ctx context.Context) error {
 	}
 }
 
-// engineTime limits a question to the engine.
+// engineTime limits a request to Docker.
 const engineTime = 30 * time.Second
 
-// listen opens the ports unless they are open. A network that was made anew may have other addresses.
+// listen opens the ports unless they are already open. A recreated network may have other addresses.
 func (g *Gateway) listen(ctx context.Context, p *ports, work *sync.WaitGroup) error {
 	asking, cancel := context.WithTimeout(ctx, engineTime)
 	defer cancel()
@@ -156,7 +157,7 @@ func (g *Gateway) listen(ctx context.Context, p *ports, work *sync.WaitGroup) er
 	p.network = network
 	open := *p
 	work.Go(func() { g.accept(ctx, open, work) })
-	work.Go(func() { g.answerPackets(ctx, open, work) })
+	work.Go(func() { g.serveDNSPackets(ctx, open, work) })
 	return nil
 }
 
@@ -183,15 +184,15 @@ func (g *Gateway) accept(ctx context.Context, p ports, work *sync.WaitGroup) {
 		}
 		from := conn.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap()
 		to, err := destinationOf(conn)
-		if err != nil || !p.network.Contains(from) || !g.busy.Enter(way{from, to.Addr()}, maxBusy) {
+		if err != nil || !p.network.Contains(from) || !g.busy.Enter(flow{from, to.Addr()}, maxBusy) {
 			_ = conn.Close()
 			continue
 		}
 		work.Go(func() {
-			defer g.busy.Leave(way{from, to.Addr()})
+			defer g.busy.Leave(flow{from, to.Addr()})
 			defer conn.Close()
 			if to == netip.AddrPortFrom(cluster.LinkResolver(), dnsPort) {
-				g.answerStream(ctx, conn, from)
+				g.serveDNSStream(ctx, conn, from)
 			} else if err := g.forward(ctx, conn, from, to); err != nil {
 				g.config.Logger.Debug("connection of a link was refused", "from", from, "to", to, "err", err)
 				_ = conn.SetLinger(0) // the client sees a reset
@@ -200,8 +201,9 @@ func (g *Gateway) accept(ctx context.Context, p ports, work *sync.WaitGroup) {
 	}
 }
 
-// maxBusy limits the connections that are being opened, or the names that are being looked up, on one way.
+// maxBusy limits the pending connections or DNS queries per flow.
 const maxBusy = 512
 
-// way leads from a container to one of its links or to the name server. A link that is down holds up no other way.
-type way struct{ from, to netip.Addr }
+// flow is the traffic from a container to one of its links or to the name server. A link that is down delays no other
+// flow.
+type flow struct{ from, to netip.Addr }

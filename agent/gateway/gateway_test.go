@@ -30,7 +30,7 @@ func (e *oneAddress) At(context.Context, netip.Addr) (engine.Container, error) {
 
 func (e *oneAddress) Start(_ context.Context, id string) error { e.running = id; return nil }
 
-// hostResolver answers every name with 192.0.2.1.
+// hostResolver resolves every name to 192.0.2.1.
 func hostResolver(t *testing.T) netip.AddrPort {
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
 	if err != nil {
@@ -168,16 +168,16 @@ func TestFailoverCutsTheOldRouteOfALinkedDatabase(t *testing.T) {
 		return []mesh.Assignment{{Links: []mesh.Link{link}}}
 	}
 	known := primaries{}
-	known.take(on("1"))
-	if stale := known.take(on("2")); !slices.Equal(stale, []string{"db@1"}) {
+	known.update(on("1"))
+	if stale := known.update(on("2")); !slices.Equal(stale, []string{"db@1"}) {
 		t.Errorf("stale routes after a failover: %v", stale)
 	}
-	if known.take(nil); len(known) > 0 {
+	if known.update(nil); len(known) > 0 {
 		t.Errorf("without links it still knows %v", known)
 	}
 }
 
-func TestTheNearestHostIsAskedFirst(t *testing.T) {
+func TestNearestHostIsTriedFirst(t *testing.T) {
 	here, zone, far := mesh.LinkHost{Node: "1", Zone: "a"}, mesh.LinkHost{Node: "2", Zone: "a"}, mesh.LinkHost{Node: "3", Zone: "b"}
 	if got := New(Config{Node: "1", Zone: "a"}).nearestFirst([]mesh.LinkHost{far, zone, here}); !slices.Equal(got, []mesh.LinkHost{here, zone, far}) {
 		t.Errorf("got %v", got)

@@ -13,14 +13,14 @@ import (
 	"paas/cluster"
 )
 
-// shortcuts remembers what the firewall was told. An address may pass to another container during a
-// start, so there are no shortcuts while one goes on.
+// shortcuts tracks the shortcuts in the firewall. An address may pass to another container during a start, so there are
+// no shortcuts while a start is in progress.
 type shortcuts struct {
 	mu        sync.Mutex
 	set       []engine.Shortcut
 	known     bool                  // false while the firewall may have others: an earlier agent's, or after an error
 	used      bool                  // this agent has set some
-	starting  int                   // starts under way
+	starting  int                   // starts in progress
 	addresses map[string]netip.Addr // by container; nil after a start
 }
 

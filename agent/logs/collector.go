@@ -20,52 +20,52 @@ import (
 )
 
 const (
-	// spoolBytes limits the output that waits on the disk while no server takes it.
+	// spoolBytes limits the logs that are buffered on disk while no server accepts them.
 	spoolBytes = 256 << 20
-	// The agent gathers lines for gatherTime and then sends them together.
-	gatherTime = 200 * time.Millisecond
-	// With gatherBytes of them it sends them earlier.
-	gatherBytes = 512 << 10
-	// With gatherLimit of them it reads no more until the disk has taken some: the engine keeps
-	// what was not read. One record of the spool has room for them.
-	gatherLimit = 4 << 20
+	// batchInterval is how long lines are collected before they are sent together.
+	batchInterval = 200 * time.Millisecond
+	// batchBytes is the size at which a batch is sent early.
+	batchBytes = 512 << 10
+	// maxBatchBytes is the size at which reading pauses until the batch is on disk; Docker keeps the unread lines. A
+	// batch of this size fits in one spool record.
+	maxBatchBytes = 4 << 20
 	// finishTime bounds the wait for the last lines of a container that is to be removed.
 	finishTime = 2 * time.Second
-	// A container that is not followed is forgotten after strayTime: by then the replicas that
-	// an earlier life of the agent left are adopted.
+	// strayTime is how long after the agent's start the read positions of unfollowed containers are kept. By then the
+	// replicas of the previous run are adopted.
 	strayTime = time.Hour
 )
 
-// Collector reads what replicas print and sends it to the servers, which keep it. What no
-// server takes waits in the spool, and what was not read yet in the engine's own logs.
+// Collector reads the logs of replicas and sends them to the servers. Unsent lines wait in the spool, and unread lines
+// in Docker's log files. It is safe for concurrent use. Follow, Relabel, Finish, Forget and Capture may be called on a
+// nil Collector.
 type Collector struct {
 	logs  engine.LogSource
 	send  func(ctx context.Context, lines []byte) error
 	spool *spool
 	log   *slog.Logger
-	// requests returns what the router wrote down since it was called last; nil without one.
+	// requests is Config.Requests.
 	requests func() []cluster.OutputStream
 
-	since time.Time     // when this life of the agent began
-	begin chan struct{} // has a place for one signal: begun grew
-	full  chan struct{} // has a place for one signal: much was gathered
+	since time.Time     // when this run of the agent began
+	begin chan struct{} // capacity 1; signaled when pending grows
+	full  chan struct{} // capacity 1; signaled when the batch reaches batchBytes
 
-	mu       sync.Mutex
-	taken    chan struct{}            // closed when what was gathered goes to the spool
-	readers  map[string]*outputReader // by container; guarded by mu, as are taken and the fields below
-	begun    []*outputReader          // those that run has yet to start
-	read     map[string]int64         // until when a container's output is in the spool, in ns
-	gathered map[string]*cluster.OutputStream
-	size     int // of what was gathered, in bytes
+	mu      sync.Mutex
+	taken   chan struct{}               // closed when the batch goes to the spool
+	readers map[string]*containerReader // by container; guarded by mu, as are taken and the fields below
+	pending []*containerReader          // readers that Run has yet to start
+	read    map[string]int64            // by container: time of the last spooled line, in Unix nanoseconds
+	batch   map[string]*cluster.OutputStream
+	size    int // of the batch, in bytes
 }
 
-// spoolMark is a record that says what was read before: each file of the spool begins with
-// one.
+// spoolMark is a checkpoint of the read positions. Each spool file begins with one.
 type spoolMark struct {
 	Read map[string]int64 `json:"read"`
 }
 
-// The first byte of a record says what it holds.
+// The first byte of a record is its type.
 const (
 	recordMark  = 'm'
 	recordLines = 'l'
@@ -87,11 +87,11 @@ type Config struct {
 func New(c Config) (*Collector, error) {
 	o := &Collector{
 		logs: c.Source, send: c.Send, requests: c.Requests, log: c.Logger, since: time.Now(),
-		readers: map[string]*outputReader{}, read: map[string]int64{}, gathered: map[string]*cluster.OutputStream{},
+		readers: map[string]*containerReader{}, read: map[string]int64{}, batch: map[string]*cluster.OutputStream{},
 		full: make(chan struct{}, 1), begin: make(chan struct{}, 1), taken: make(chan struct{}),
 	}
 	var err error
-	o.spool, err = openSpool(filepath.Join(c.Dir, "output"), spoolBytes, o.mark, o.remember)
+	o.spool, err = openSpool(filepath.Join(c.Dir, "output"), spoolBytes, o.mark, o.restore)
 	return o, err
 }
 
@@ -104,13 +104,13 @@ func (o *Collector) mark() []byte {
 	}
 	text, err := cbor.Marshal(spoolMark{o.read})
 	if err != nil {
-		return []byte{recordMark} // numbers and names encode always
+		return []byte{recordMark} // cannot happen for strings and numbers
 	}
 	return append([]byte{recordMark}, text...)
 }
 
-// remember takes a record of an earlier life.
-func (o *Collector) remember(record []byte) {
+// restore recovers the read positions from a record of the previous run.
+func (o *Collector) restore(record []byte) {
 	if len(record) == 0 {
 		return
 	}
@@ -142,8 +142,8 @@ func labelOf(labels []string, name string) string {
 	return ""
 }
 
-// Follow reads the output of a container that runs from now on, from where it was read before. It
-// may be called again for the same container.
+// Follow starts reading the logs of a running container, from its last read position. It may be called again for the
+// same container.
 func (o *Collector) Follow(a mesh.Assignment, container string) {
 	if o == nil || container == "" {
 		return
@@ -163,9 +163,9 @@ func (o *Collector) Follow(a mesh.Assignment, container string) {
 	}
 }
 
-// open makes the reader of a container. The caller holds mu.
-func (o *Collector) open(a mesh.Assignment, container string) *outputReader {
-	r := &outputReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}), last: timeOf(o.read[container]),
+// open creates the reader of a container. The caller holds mu.
+func (o *Collector) open(a mesh.Assignment, container string) *containerReader {
+	r := &containerReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}), last: timeOf(o.read[container]),
 		labels: outputLabels(&a, container), born: a.Born}
 	o.readers[container] = r
 	o.start(r)
@@ -176,7 +176,7 @@ func outputLabels(a *mesh.Assignment, container string) []string {
 	return append(metrics.ReplicaLabels(a), "source", string(cluster.OutputApp), "container", container)
 }
 
-// Relabel is for a container whose app was renamed.
+// Relabel updates the labels of a container after its app was renamed.
 func (o *Collector) Relabel(a mesh.Assignment, container string) {
 	if o == nil {
 		return
@@ -188,20 +188,19 @@ func (o *Collector) Relabel(a mesh.Assignment, container string) {
 		return
 	}
 	r.labels, r.born = outputLabels(&a, container), a.Born
-	if s := o.gathered[container]; s != nil {
+	if s := o.batch[container]; s != nil {
 		s.Labels, s.Born = r.labels, r.born
 	}
 }
 
-// start has run read on. The caller holds mu.
-func (o *Collector) start(r *outputReader) {
-	o.begun = append(o.begun, r)
+// start makes Run start the reader. The caller holds mu.
+func (o *Collector) start(r *containerReader) {
+	o.pending = append(o.pending, r)
 	wait.Notify(o.begin)
 }
 
-// Finish waits until everything is read that an ended container printed: it is about to be
-// removed. If the agent was not running when it ended, its log is read now. It may be called
-// again until the container is gone and forget is called.
+// Finish waits until the logs of an exited container are read, before the container is removed. If it exited while the
+// agent was down, they are read now. Finish may be called repeatedly until Forget.
 func (o *Collector) Finish(ctx context.Context, a mesh.Assignment, container string) {
 	if o == nil || container == "" {
 		return
@@ -219,10 +218,10 @@ func (o *Collector) Finish(ctx context.Context, a mesh.Assignment, container str
 	case <-done:
 	case <-ctx.Done():
 	}
-	o.gather(true)
+	o.flush(true)
 }
 
-// Forget drops what is remembered of a container that was removed.
+// Forget drops the state of a removed container.
 func (o *Collector) Forget(container string) {
 	if o == nil {
 		return
@@ -244,37 +243,37 @@ func (o *Collector) Run(ctx context.Context) error {
 				return nil
 			}
 			o.mu.Lock()
-			begun := o.begun
-			o.begun = nil
+			begun := o.pending
+			o.pending = nil
 			o.mu.Unlock()
 			for _, r := range begun {
 				g.Go(func() error {
-					o.listen(ctx, r)
+					o.readContainer(ctx, r)
 					return nil
 				})
 			}
 		}
 	})
 	g.Go(func() error {
-		tick := time.NewTicker(gatherTime)
+		tick := time.NewTicker(batchInterval)
 		defer tick.Stop()
 		for {
 			select {
 			case <-tick.C:
 			case <-o.full:
 			case <-ctx.Done():
-				o.gather(true)
+				o.flush(true)
 				return nil
 			}
-			o.gather(false)
+			o.flush(false)
 		}
 	})
-	g.Go(func() error { return o.sends(ctx) })
+	g.Go(func() error { return o.sendSpool(ctx) })
 	err := g.Wait()
 	return errors.Join(err, o.spool.close())
 }
 
-// timeOf is a moment in ns; 0 is the zero time.
+// timeOf converts Unix nanoseconds. 0 is the zero time.
 func timeOf(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}
@@ -282,20 +281,20 @@ func timeOf(ns int64) time.Time {
 	return time.Unix(0, ns)
 }
 
-// gather puts what was read into the spool. It also says what was left out, of a replica
-// that is silent since or that ended.
-func (o *Collector) gather(all bool) {
+// flush writes the batch to the spool. It adds a notice of dropped lines for replicas that have been quiet since, or
+// for all replicas if all is set.
+func (o *Collector) flush(all bool) {
 	o.mu.Lock()
 	var streams []cluster.OutputStream
-	for container, s := range o.gathered {
+	for container, s := range o.batch {
 		if r := o.readers[container]; r != nil && r.quota.left > 0 && (all || time.Since(r.quota.leftLast) > time.Second) {
 			left, at := r.quota.told()
-			s.Lines = append(s.Lines, leftOut(left, at, r.quota.most))
+			s.Lines = append(s.Lines, droppedNotice(left, at, r.quota.most))
 		}
 		if len(s.Lines) > 0 {
 			streams = append(streams, *s)
 		} else if r := o.readers[container]; r == nil || r.quota.left == 0 {
-			delete(o.gathered, container)
+			delete(o.batch, container)
 		}
 		s.Lines = nil
 	}
@@ -322,7 +321,7 @@ func (o *Collector) gather(all bool) {
 		container := labelOf(s.Labels, "container")
 		r := o.readers[container]
 		if r == nil {
-			continue // a router's, or of a container that is gone
+			continue // a request log, or a removed container
 		}
 		o.read[container] = s.Lines[len(s.Lines)-1].At
 		if err != nil {

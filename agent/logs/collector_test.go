@@ -21,17 +21,17 @@ import (
 	"paas/wait"
 )
 
-// printer is an engine's log of one container.
-type printer struct {
+// fakeLog is an engine's log of one container.
+type fakeLog struct {
 	mu    sync.Mutex
 	lines []engine.LogEntry
 	ended bool
 	grown chan struct{}
 }
 
-func newPrinter() *printer { return &printer{grown: make(chan struct{})} }
+func newFakeLog() *fakeLog { return &fakeLog{grown: make(chan struct{})} }
 
-func (p *printer) change(f func()) {
+func (p *fakeLog) change(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	f()
@@ -39,7 +39,7 @@ func (p *printer) change(f func()) {
 	p.grown = make(chan struct{})
 }
 
-func (p *printer) print(n int) {
+func (p *fakeLog) print(n int) {
 	p.change(func() {
 		for range n {
 			i := len(p.lines)
@@ -48,8 +48,7 @@ func (p *printer) print(n int) {
 	})
 }
 
-// Logs implements engine.LogSource.
-func (p *printer) Logs(ctx context.Context, _ string, q engine.LogQuery, line func(engine.LogEntry) error) error {
+func (p *fakeLog) Logs(ctx context.Context, _ string, q engine.LogQuery, line func(engine.LogEntry) error) error {
 	for at := 0; ; {
 		p.mu.Lock()
 		lines, ended, grown := p.lines[at:], p.ended, p.grown
@@ -74,8 +73,8 @@ func (p *printer) Logs(ctx context.Context, _ string, q engine.LogQuery, line fu
 	}
 }
 
-// keeper is the servers' side.
-type keeper struct {
+// fakeServer is the servers' side.
+type fakeServer struct {
 	mu    sync.Mutex
 	down  bool
 	bad   int // parts that it cannot read
@@ -83,7 +82,7 @@ type keeper struct {
 	news  chan struct{}
 }
 
-func (k *keeper) take(_ context.Context, lines []byte) error {
+func (k *fakeServer) take(_ context.Context, lines []byte) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.down {
@@ -107,7 +106,7 @@ func (k *keeper) take(_ context.Context, lines []byte) error {
 }
 
 // await waits until n lines were kept.
-func (k *keeper) await(t *testing.T, n int) []string {
+func (k *fakeServer) await(t *testing.T, n int) []string {
 	t.Helper()
 	limit := time.After(20 * time.Second)
 	for {
@@ -125,7 +124,7 @@ func (k *keeper) await(t *testing.T, n int) []string {
 	}
 }
 
-func startOutputs(t *testing.T, dir string, p *printer, k *keeper) (*Collector, func()) {
+func startCollector(t *testing.T, dir string, p *fakeLog, k *fakeServer) (*Collector, func()) {
 	t.Helper()
 	o, err := New(Config{Dir: dir, Source: p, Send: k.take, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
@@ -142,12 +141,12 @@ func startOutputs(t *testing.T, dir string, p *printer, k *keeper) (*Collector, 
 	}
 }
 
-// TestOutputArrivesOnce: also when servers and the agent were away meanwhile.
-func TestOutputArrivesOnce(t *testing.T) {
+// TestLogsArriveOnce: also when servers and the agent were away meanwhile.
+func TestLogsArriveOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dir, p, k := t.TempDir(), newPrinter(), &keeper{news: make(chan struct{}, 1)}
+		dir, p, k := t.TempDir(), newFakeLog(), &fakeServer{news: make(chan struct{}, 1)}
 		a := mesh.Assignment{App: "blog", Type: "web", Slot: 1, Release: 3}
-		o, stop := startOutputs(t, dir, p, k)
+		o, stop := startCollector(t, dir, p, k)
 		p.print(10)
 		o.Follow(a, "c-1")
 		o.Follow(a, "c-1")
@@ -156,12 +155,12 @@ func TestOutputArrivesOnce(t *testing.T) {
 		k.down = true
 		k.mu.Unlock()
 		p.print(10)
-		stop() // the agent is upgraded while no server answers
+		stop() // the agent is upgraded while no server is reachable
 		p.print(10)
 		k.mu.Lock()
 		k.down = false
 		k.mu.Unlock()
-		o, stop = startOutputs(t, dir, p, k)
+		o, stop = startCollector(t, dir, p, k)
 		defer stop()
 		o.Follow(a, "c-1")
 		k.await(t, 30)
@@ -187,11 +186,11 @@ func TestOutputArrivesOnce(t *testing.T) {
 	})
 }
 
-// TestUnreadableOutputHoldsUpNoOther: the next lines arrive.
-func TestUnreadableOutputHoldsUpNoOther(t *testing.T) {
+// TestRejectedBatchBlocksNoOther: the next lines arrive.
+func TestRejectedBatchBlocksNoOther(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, k := newPrinter(), &keeper{news: make(chan struct{}, 1), bad: 1}
-		o, stop := startOutputs(t, t.TempDir(), p, k)
+		p, k := newFakeLog(), &fakeServer{news: make(chan struct{}, 1), bad: 1}
+		o, stop := startCollector(t, t.TempDir(), p, k)
 		defer stop()
 		p.print(1)
 		o.Follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
@@ -207,11 +206,11 @@ func TestUnreadableOutputHoldsUpNoOther(t *testing.T) {
 	})
 }
 
-// TestOutputOfARestartedContainerIsRead: "docker restart" starts the same one again.
-func TestOutputOfARestartedContainerIsRead(t *testing.T) {
+// TestLogsOfARestartedContainerAreRead: "docker restart" starts the same one again.
+func TestLogsOfARestartedContainerAreRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, k, a := newPrinter(), &keeper{news: make(chan struct{}, 1)}, mesh.Assignment{App: "blog", Type: "web", Slot: 1}
-		o, stop := startOutputs(t, t.TempDir(), p, k)
+		p, k, a := newFakeLog(), &fakeServer{news: make(chan struct{}, 1)}, mesh.Assignment{App: "blog", Type: "web", Slot: 1}
+		o, stop := startCollector(t, t.TempDir(), p, k)
 		defer stop()
 		p.print(3)
 		p.change(func() { p.ended = true })
@@ -226,16 +225,16 @@ func TestOutputOfARestartedContainerIsRead(t *testing.T) {
 	})
 }
 
-// TestReadersWaitForTheDisk: what it does not take in time stays in the engine's log.
+// Lines that the spool cannot take in time stay in Docker's log.
 func TestReadersWaitForTheDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newPrinter()
+		p := newFakeLog()
 		o, err := New(Config{Dir: t.TempDir(), Source: p, Send: nil, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer o.spool.close()
-		const lines = 2 * gatherLimit / engine.MaxLogText
+		const lines = 2 * maxBatchBytes / engine.MaxLogText
 		p.change(func() {
 			for i := range lines {
 				p.lines = append(p.lines, engine.LogEntry{At: time.Unix(1000, int64(i)), Text: strings.Repeat("x", engine.MaxLogText)})
@@ -243,14 +242,14 @@ func TestReadersWaitForTheDisk(t *testing.T) {
 			p.ended = true
 		})
 		o.Follow(mesh.Assignment{App: "blog", Type: "web", Slot: 1}, "c-1")
-		r := o.begun[0]
-		go o.listen(t.Context(), r)
+		r := o.pending[0]
+		go o.readContainer(t.Context(), r)
 		synctest.Wait()
-		if o.size <= gatherLimit || o.size > gatherLimit+2*engine.MaxLogText {
-			t.Errorf("%d bytes are gathered while the disk takes none, want about %d", o.size, gatherLimit)
+		if o.size <= maxBatchBytes || o.size > maxBatchBytes+2*engine.MaxLogText {
+			t.Errorf("%d bytes are gathered while the disk takes none, want about %d", o.size, maxBatchBytes)
 		}
 		for range 3 {
-			o.gather(false)
+			o.flush(false)
 			synctest.Wait()
 		}
 		select {
@@ -264,11 +263,11 @@ func TestReadersWaitForTheDisk(t *testing.T) {
 	})
 }
 
-// TestFloodsAreCut, and what is missing is told.
+// A flood is cut, and a notice reports the dropped lines.
 func TestFloodsAreCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p, k := newPrinter(), &keeper{news: make(chan struct{}, 1)}
-		o, stop := startOutputs(t, t.TempDir(), p, k)
+		p, k := newFakeLog(), &fakeServer{news: make(chan struct{}, 1)}
+		o, stop := startCollector(t, t.TempDir(), p, k)
 		defer stop()
 		const all = 200_000
 		p.print(all)
@@ -290,16 +289,16 @@ func TestFloodsAreCut(t *testing.T) {
 	})
 }
 
-// silentTerminal is a caller who takes everything.
+// silentTerminal discards all frames.
 type silentTerminal struct{ mesh.Terminal }
 
 func (silentTerminal) Send(context.Context, mesh.Frame) error { return nil }
 
-// TestRunOutputIsKept: a one-off command has no container whose log could be read later.
-func TestRunOutputIsKept(t *testing.T) {
+// TestOneOffOutputIsCollected: a one-off command has no container whose log could be read later.
+func TestOneOffOutputIsCollected(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		k := &keeper{news: make(chan struct{}, 1)}
-		o, stop := startOutputs(t, t.TempDir(), newPrinter(), k)
+		k := &fakeServer{news: make(chan struct{}, 1)}
+		o, stop := startCollector(t, t.TempDir(), newFakeLog(), k)
 		defer stop()
 		r := o.Capture(silentTerminal{}, &mesh.Assignment{App: "blog", Type: "run", Slot: 4711, Release: 3}, []string{"bin/task", "now"})
 		for _, f := range []mesh.Frame{{Kind: mesh.FrameStdout, Data: []byte("one\ntw")}, {Kind: mesh.FrameStderr, Data: []byte("ERROR three\n")}, {Kind: mesh.FrameStdout, Data: []byte("o")}} {

@@ -2,14 +2,14 @@ package logs
 
 import "strings"
 
-// levelOf guesses how bad a line is: from a field "level" or "severity", as structured logs
-// have it, or else from a word in capitals near its beginning. It is info if nothing says so.
+// levelOf guesses the level of a line: from a "level" or "severity" field in structured logs, or from an upper-case
+// word near its start. The default is "info".
 func levelOf(text string) string {
 	for _, key := range []string{"level", "severity", "lvl"} {
 		if i := strings.Index(text, key); i >= 0 && i < 400 {
 			rest := strings.TrimLeft(text[i+len(key):], `": =`)
 			if len(rest) == len(text)-i-len(key) {
-				continue // a word of a sentence
+				continue // an ordinary word, not a key
 			}
 			if l := levelWord(strings.ToLower(rest[:min(8, len(rest))])); l != "" {
 				return l
@@ -37,7 +37,7 @@ func levelOf(text string) string {
 
 func isLetter(b byte) bool { return b|0x20 >= 'a' && b|0x20 <= 'z' || b == '_' }
 
-// levelWord knows the words that programs use, by how they begin.
+// levelWord maps a level name to its level by prefix, or returns "".
 func levelWord(word string) string {
 	for _, w := range []struct{ begin, level string }{
 		{"err", "error"}, {"fatal", "error"}, {"panic", "error"}, {"crit", "error"}, {"alert", "error"}, {"emerg", "error"}, {"severe", "error"},

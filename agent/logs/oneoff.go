@@ -12,7 +12,7 @@ import (
 	"paas/wait"
 )
 
-// Capture keeps what a one-off command prints on its way to the caller.
+// Capture is a terminal that also collects the output of a one-off command as logs.
 type Capture struct {
 	mesh.Terminal
 
@@ -27,7 +27,7 @@ func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []strin
 	take := func(more ...string) func(string) {
 		return func(text string) {
 			if o != nil {
-				o.note(labels, a.Born, cluster.OutputLine{At: time.Now().UnixNano(), Text: text,
+				o.addDirect(labels, a.Born, cluster.OutputLine{At: time.Now().UnixNano(), Text: text,
 					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(), "command", strings.Join(command, " ")}, more...)})
 			}
 		}
@@ -35,7 +35,6 @@ func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []strin
 	return &Capture{Terminal: t, stdout: mesh.Lines{Take: take()}, stderr: mesh.Lines{Take: take("stream", "stderr")}}
 }
 
-// Send implements mesh.Terminal.
 func (r *Capture) Send(ctx context.Context, f mesh.Frame) error {
 	r.mu.Lock()
 	switch f.Kind {
@@ -48,7 +47,7 @@ func (r *Capture) Send(ctx context.Context, f mesh.Frame) error {
 	return r.Terminal.Send(ctx, f)
 }
 
-// Flush keeps the last lines if they do not end.
+// Flush collects the last lines if they lack a newline.
 func (r *Capture) Flush() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -56,18 +55,18 @@ func (r *Capture) Flush() {
 	r.stderr.Flush()
 }
 
-// note keeps a line that no container's log has.
-func (o *Collector) note(labels []string, born int64, l cluster.OutputLine) {
+// addDirect adds a line that is in no container's log.
+func (o *Collector) addDirect(labels []string, born int64, l cluster.OutputLine) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	key := fmt.Sprint(labels, born)
-	s := o.gathered[key]
+	s := o.batch[key]
 	if s == nil {
 		s = &cluster.OutputStream{Labels: labels, Born: born}
-		o.gathered[key] = s
+		o.batch[key] = s
 	}
 	s.Lines = append(s.Lines, l)
-	if o.size += len(l.Text) + 64; o.size > gatherBytes {
+	if o.size += len(l.Text) + 64; o.size > batchBytes {
 		wait.Notify(o.full)
 	}
 }

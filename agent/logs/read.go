@@ -12,27 +12,27 @@ import (
 	"paas/wait"
 )
 
-// keptRate limits the output that is kept of one replica, so that a flood does not delay others.
+// keptRate is the rate limit for one replica's logs, so that a flood does not delay other replicas.
 func keptRate() lineRate { return lineRate{lines: 10_000, bytes: 4 << 20} }
 
-// outputReader reads one container's output.
-type outputReader struct {
+// containerReader reads the logs of one container.
+type containerReader struct {
 	container string
 	labels    []string
 	born      int64         // of its app
-	done      chan struct{} // closed when everything was read; another one if the container runs again
-	quota     logQuota      // guarded by outputs.mu
-	last      time.Time     // of the newest line; for its goroutine
+	done      chan struct{} // closed at the end of the logs; replaced if the container restarts
+	quota     logQuota      // guarded by Collector.mu
+	last      time.Time     // time of the newest line; used only by its goroutine
 }
 
-// listen reads a container's output until it ended, or ctx does.
-func (o *Collector) listen(ctx context.Context, r *outputReader) {
+// readContainer reads a container's logs until it exits or ctx ends.
+func (o *Collector) readContainer(ctx context.Context, r *containerReader) {
 	for calm := false; ctx.Err() == nil; {
 		any := false
 		err := o.logs.Logs(ctx, r.container, engine.LogQuery{Tail: -1, Since: r.last, Follow: true}, func(e engine.LogEntry) error {
 			any, r.last = true, e.At
-			o.line(r, e)
-			return o.room(ctx)
+			o.addLine(r, e)
+			return o.awaitRoom(ctx)
 		})
 		switch {
 		case errors.Is(err, engine.ErrNoContainer), err == nil && !any && calm && ctx.Err() == nil:
@@ -41,41 +41,41 @@ func (o *Collector) listen(ctx context.Context, r *outputReader) {
 		case err != nil:
 			_ = wait.Sleep(ctx, time.Second)
 		}
-		// The engine ends the stream when the container ends, and when it is stopped
-		// itself. If nothing follows at once, it was the container.
+		// Docker ends the stream both when the container exits and when Docker itself stops. Two empty streams in a row
+		// mean that the container has exited.
 		calm = err == nil && !any
 	}
 }
 
-// line takes one line.
-func (o *Collector) line(r *outputReader, e engine.LogEntry) {
+// addLine adds a line to the batch, subject to the rate limit.
+func (o *Collector) addLine(r *containerReader, e engine.LogEntry) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	s := o.gathered[r.container]
+	s := o.batch[r.container]
 	if s == nil {
 		s = &cluster.OutputStream{Labels: r.labels, Born: r.born}
-		o.gathered[r.container] = s
+		o.batch[r.container] = s
 	}
-	if !r.quota.take(e.At, e.At, len(e.Text)) { // its own time: what waited for the agent may be read at once
+	if !r.quota.take(e.At, e.At, len(e.Text)) { // by the line's own time, so that a backlog is not dropped
 		return
 	}
 	if left, at := r.quota.told(); left > 0 {
-		s.Lines = append(s.Lines, leftOut(left, at, r.quota.most))
+		s.Lines = append(s.Lines, droppedNotice(left, at, r.quota.most))
 	}
 	l := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: []string{"level", levelOf(e.Text)}}
 	if e.Stderr {
 		l.Fields = append(l.Fields, "stream", "stderr")
 	}
 	s.Lines = append(s.Lines, l)
-	if o.size += len(e.Text) + 64; o.size > gatherBytes {
+	if o.size += len(e.Text) + 64; o.size > batchBytes {
 		wait.Notify(o.full)
 	}
 }
 
-// room waits while too much is gathered. It returns an error when ctx ends.
-func (o *Collector) room(ctx context.Context) error {
+// awaitRoom blocks while the batch is full. It returns an error when ctx ends.
+func (o *Collector) awaitRoom(ctx context.Context) error {
 	o.mu.Lock()
-	full, taken := o.size > gatherLimit, o.taken
+	full, taken := o.size > maxBatchBytes, o.taken
 	o.mu.Unlock()
 	if full {
 		select {
@@ -86,8 +86,8 @@ func (o *Collector) room(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// leftOut says that lines are missing.
-func leftOut(n int, at time.Time, most lineRate) cluster.OutputLine {
+// droppedNotice returns the line that reports n dropped lines.
+func droppedNotice(n int, at time.Time, most lineRate) cluster.OutputLine {
 	return cluster.OutputLine{At: at.UnixNano(), Fields: []string{"level", "warn", "left_out", strconv.Itoa(n)},
 		Text: fmt.Sprintf("… %s lines left out: more than %s lines or %d MiB in a second", thousands(n), thousands(int(most.lines)), int(most.bytes)>>20)}
 }

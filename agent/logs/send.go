@@ -10,13 +10,12 @@ import (
 )
 
 const (
-	// sendAgain is the pause after a try that failed, and readAgain that after the host refused
-	// to open a file.
+	// sendAgain is the delay after a failed send, and readAgain the delay after a spool file could not be opened.
 	sendAgain, readAgain = time.Second, 10 * time.Second
 )
 
-// sends gives the servers what the spool has, in its order.
-func (o *Collector) sends(ctx context.Context) error {
+// sendSpool sends the spooled records to the servers, oldest first.
+func (o *Collector) sendSpool(ctx context.Context) error {
 	in := &spoolReader{spool: o.spool}
 	defer in.close()
 	for told := false; ctx.Err() == nil; {
@@ -44,7 +43,7 @@ func (o *Collector) sends(ctx context.Context) error {
 		}
 		err = o.send(ctx, record[1:])
 		switch {
-		case cluster.KindOf(err) == cluster.KindInvalid: // it must not keep the next ones waiting
+		case cluster.KindOf(err) == cluster.KindInvalid: // it must not block later records
 			o.log.Error("a part of the output is left out, because no server can read it", "err", err)
 		case err != nil:
 			if !told && ctx.Err() == nil {

@@ -22,17 +22,17 @@ const (
 	spoolFiles = 64
 	// recordHead is the size of the header of each record: length and checksum, 4 bytes each.
 	recordHead = 8
-	// maxRecord bounds a record: a longer one is damage.
+	// maxRecord is the size limit of a record. A larger length indicates corruption.
 	maxRecord = 16 << 20
 	// ackName is the file with the number of the first record that was not sent.
 	ackName = "sent"
 )
 
-// errDamaged says that records cannot be read, now or later.
+// errDamaged means that records are permanently unreadable.
 var errDamaged = errors.New("the spool is damaged")
 
-// spool is a queue of records on the disk. When it is full, the oldest go. It survives the
-// end of its process; after the loss of power, the last seconds may be missing.
+// spool is a queue of records on disk that drops the oldest when it is full. It survives a restart of the process;
+// after a power loss, the last seconds may be missing.
 type spool struct {
 	dir   string
 	limit int64         // bytes
@@ -43,9 +43,9 @@ type spool struct {
 	write    *os.File
 	next     uint64 // number of the next record
 	sent     uint64 // number of the first record that was not sent
-	dropped  uint64 // records that went unsent, since the start
+	dropped  uint64 // unsent records dropped since the last call of lost
 	ack      *os.File
-	more     chan struct{} // has a place for one signal: there is a record
+	more     chan struct{} // capacity 1; signaled when a record is added
 }
 
 // segment is one file of records.
@@ -56,8 +56,8 @@ type segment struct {
 
 func (s *spool) path(first uint64) string { return filepath.Join(s.dir, fmt.Sprintf("%020d", first)) }
 
-// openSpool opens or makes a spool. Each of its files begins with what mark returns. It calls
-// seen for every record of the last file, so that the caller knows where it was.
+// openSpool opens or creates a spool. Each file begins with the record that mark returns. seen is called for every
+// record of the last file, so that the caller can recover its position.
 func openSpool(dir string, limit int64, mark func() []byte, seen func([]byte)) (*spool, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make spool: %w", err)
@@ -79,7 +79,7 @@ func openSpool(dir string, limit int64, mark func() []byte, seen func([]byte)) (
 	return s, nil
 }
 
-// load finds the files, and goes on writing behind the last whole record.
+// load finds the files and resumes writing after the last complete record.
 func (s *spool) load(seen func([]byte)) error {
 	files, err := os.ReadDir(s.dir)
 	if err != nil {
@@ -104,7 +104,7 @@ func (s *spool) load(seen func([]byte)) error {
 	for {
 		record, err := readRecord(s.write)
 		if err != nil {
-			break // its end, or the half of a record that was being written
+			break // the end, or a partly written record
 		}
 		s.next++
 		last.bytes += recordHead + int64(len(record))
@@ -118,14 +118,14 @@ func (s *spool) load(seen func([]byte)) error {
 	return err
 }
 
-// begin makes the next file. The caller holds mu, or is alone.
+// begin creates the next file. The caller holds mu or has exclusive access.
 func (s *spool) begin(first uint64) error {
 	f, err := os.OpenFile(s.path(first), os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	if s.write != nil {
-		_ = s.write.Close() // what it has was written
+		_ = s.write.Close() // its writes have succeeded
 	}
 	s.write, s.next = f, first
 	s.segments = append(s.segments, segment{first: first})
@@ -169,7 +169,7 @@ func (s *spool) add(record []byte) error {
 	return nil
 }
 
-// append writes a record to the last file. The caller holds mu, or is alone.
+// append writes a record to the last file. The caller holds mu or has exclusive access.
 func (s *spool) append(record []byte) error {
 	if len(record) > maxRecord {
 		return fmt.Errorf("a record has %d bytes, more than %d", len(record), maxRecord)
@@ -179,7 +179,7 @@ func (s *spool) append(record []byte) error {
 	binary.BigEndian.PutUint32(text[:4], uint32(len(record)))
 	binary.BigEndian.PutUint32(text[4:], crc32.ChecksumIEEE(record))
 	if _, err := s.write.WriteAt(append(text, record...), last.bytes); err != nil {
-		return err // the next record takes its place
+		return err // the next record overwrites it
 	}
 	last.bytes += recordHead + int64(len(record))
 	s.next++
@@ -211,7 +211,7 @@ type spoolReader struct {
 	*spool
 	file  *os.File
 	first uint64 // number of file's first record
-	at    uint64 // number of the record that file stands at
+	at    uint64 // number of the next record in file
 }
 
 // oldest returns the first record that was not sent, with its number; nil if all were. With
@@ -234,8 +234,8 @@ func (r *spoolReader) oldest() (record []byte, number uint64, err error) {
 	return record, want, nil
 }
 
-// seek opens the file of the first record that was not sent. It returns that record's number,
-// and the number behind the last record of the file: the same one if all were sent.
+// seek opens the file with the first unsent record. It returns that record's number and the number after the file's
+// last record. They are equal if everything was sent.
 func (r *spoolReader) seek() (want, end uint64, err error) {
 	r.mu.Lock() // until the file is open: a full spool removes it
 	defer r.mu.Unlock()
@@ -272,7 +272,7 @@ func (s *spool) done(number uint64) {
 	s.sent = number + 1
 	var text [8]byte
 	binary.BigEndian.PutUint64(text[:], s.sent)
-	_, _ = s.ack.WriteAt(text[:], 0) // else it is sent again, and found once
+	_, _ = s.ack.WriteAt(text[:], 0) // on failure it is sent again, and the server deduplicates it
 	s.trim()
 }
 

@@ -79,7 +79,7 @@ func TestSpoolIsAQueue(t *testing.T) {
 	})
 }
 
-// TestDamageCostsOneFile: the records of the others arrive, and each damage is told once.
+// The records of the other files arrive, and each damaged file is reported once.
 func TestDamageCostsOneFile(t *testing.T) {
 	s, _ := openTestSpool(t, t.TempDir(), spoolFiles*fileBytes)
 	defer s.close()
@@ -132,7 +132,7 @@ func TestDamageCostsOneFile(t *testing.T) {
 	}
 }
 
-// TestFullSpoolDropsTheOldest, counts them, and removes what was sent.
+// A full spool drops and counts the oldest records, and removes sent ones.
 func TestFullSpoolDropsTheOldest(t *testing.T) {
 	dir := t.TempDir()
 	s, _ := openTestSpool(t, dir, spoolFiles*fileBytes)

@@ -17,14 +17,14 @@ import (
 )
 
 const (
-	// expositionTime bounds an answer to Prometheus, which waits ten seconds by itself.
-	expositionTime = 9 * time.Second
-	// expositionPatience bounds a server's search for the one that leads.
-	expositionPatience = "3s"
+	// responseTimeout limits a response to Prometheus, whose own default timeout is 10 seconds.
+	responseTimeout = 9 * time.Second
+	// leaderPatience limits how long a server waits for a leader.
+	leaderPatience = "3s"
 )
 
-// Endpoint answers Prometheus on a host without a server. It keeps no measurements and knows no
-// tokens: a server judges the caller, and says what this host measured.
+// Endpoint serves /metrics on a host without a server. It stores no metrics and checks no tokens: it forwards the
+// request to a server, which authenticates the caller and returns this host's metrics.
 type Endpoint struct {
 	self    cluster.NodeID
 	servers func() []cluster.Member // the nearest first
@@ -37,11 +37,11 @@ func NewEndpoint(self cluster.NodeID, servers func() []cluster.Member, client *h
 	return &Endpoint{self: self, servers: servers, client: client, log: log}
 }
 
-// Serve answers on web until ctx ends.
+// Serve serves HTTP on web until ctx ends.
 func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
 	srv := &http.Server{Handler: e, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(e.log.Handler(), slog.LevelDebug)}
-	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // Prometheus asks again
+	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // Prometheus retries
 	defer stop()
 	if err := srv.Serve(web); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve measurements: %w", err)
@@ -49,17 +49,16 @@ func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
 	return nil
 }
 
-// ServeHTTP implements http.Handler.
 func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.URL.Path != "/metrics" || r.Method != http.MethodGet && r.Method != http.MethodHead {
 		api.WriteProblem(w, cluster.NotFound("route", "this host answers GET /metrics alone").
 			Because("no server runs here").WithHint("ask a server: paas nodes lists them"), "")
 		return
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), expositionTime)
+	ctx, cancel := context.WithTimeout(r.Context(), responseTimeout)
 	defer cancel()
-	resp, err := e.ask(ctx, r)
-	if err != nil { // it names hosts, which is nothing for strangers
+	resp, err := e.forward(ctx, r)
+	if err != nil { // err names hosts, so it is not shown to unauthenticated callers
 		e.log.Debug("no server gave this host's measurements", "err", err)
 		api.WriteProblem(w, cluster.Errorf(cluster.KindUnavailable, "no_server", "this host's measurements are not to be had now").
 			Because("no server answers this host").WithHint("try again; if it lasts, ask a server: paas doctor"), "")
@@ -73,17 +72,16 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	w.WriteHeader(resp.StatusCode)
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		panic(http.ErrAbortHandler) // half an answer must not look whole
+		panic(http.ErrAbortHandler) // a truncated response must not look complete
 	}
 }
 
-// ask passes the caller's question on to the first server that can answer it. The caller closes the
-// body.
-func (e *Endpoint) ask(ctx context.Context, r *http.Request) (*http.Response, error) {
+// forward sends the request to the first server that is available. The caller closes the body.
+func (e *Endpoint) forward(ctx context.Context, r *http.Request) (*http.Response, error) {
 	err := errors.New("no server is known")
 	for _, m := range e.servers() {
 		var resp *http.Response
-		resp, err = e.client.Do(e.question(ctx, r, m.ID))
+		resp, err = e.client.Do(e.serverRequest(ctx, r, m.ID))
 		if err == nil && resp.StatusCode != http.StatusServiceUnavailable {
 			return resp, nil
 		}
@@ -98,13 +96,13 @@ func (e *Endpoint) ask(ctx context.Context, r *http.Request) (*http.Response, er
 	return nil, err
 }
 
-// question is r for a server, limited to this host. Who asked, by which name and from where, counts
-// there as if they had asked the server itself.
-func (e *Endpoint) question(ctx context.Context, r *http.Request, server cluster.NodeID) *http.Request {
-	from, _, _ := net.SplitHostPort(r.RemoteAddr) // of net/http, which writes it so
+// serverRequest rewrites r for a server, restricted to this host. The caller's credentials, host name and address are
+// preserved.
+func (e *Endpoint) serverRequest(ctx context.Context, r *http.Request, server cluster.NodeID) *http.Request {
+	from, _, _ := net.SplitHostPort(r.RemoteAddr) // net/http always sets host:port
 	q := (&http.Request{Method: r.Method, Host: r.Host, URL: &url.URL{Scheme: "https", Host: string(server), Path: "/metrics",
 		RawQuery: url.Values{"node": {string(e.self)}}.Encode()},
-		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderPatience: {expositionPatience}}}).WithContext(ctx)
+		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderPatience: {leaderPatience}}}).WithContext(ctx)
 	for _, name := range []string{"Authorization", "Origin", "Sec-Fetch-Site", "User-Agent"} {
 		if values := r.Header[name]; values != nil {
 			q.Header[name] = values

@@ -19,8 +19,7 @@ const (
 	sectorBytes = 512
 )
 
-// read measures everything that is kept for people: the host, its replicas, and what its
-// router sent to apps. The server adds which node that was.
+// read samples the metrics of the host, its replicas and the other sources. The server adds the node label.
 func (m *Meter) read() []cluster.Reading {
 	all := []cluster.Reading{m.hostReading("/proc")}
 	all = append(all, m.diskReadings()...)
@@ -55,16 +54,16 @@ func (m *Meter) hostReading(proc string) cluster.Reading {
 		r.Add(cluster.MetricNodeDiskWritten, written)
 	}
 	if text, err := os.ReadFile(proc + "/net/dev"); err == nil {
-		received, sent := engine.NetworkBytes(text, leadsOut)
+		received, sent := engine.NetworkBytes(text, isExternal)
 		r.Add(cluster.MetricNodeNetworkReceived, float64(received))
 		r.Add(cluster.MetricNodeNetworkSent, float64(sent))
 	}
 	return r
 }
 
-// leadsOut reports whether a network interface leads out of the host: not to itself, and
-// not to containers, whose bytes pass the host's own interface, too.
-func leadsOut(name string) bool {
+// isExternal reports whether a network interface leads out of the host. Container interfaces are excluded, because
+// their traffic also passes the host's interface.
+func isExternal(name string) bool {
 	for _, inside := range []string{"lo", "veth", "docker", "br-", "paas"} {
 		if strings.HasPrefix(name, inside) {
 			return false
@@ -73,7 +72,7 @@ func leadsOut(name string) bool {
 	return true
 }
 
-// diskReadings are the file systems that the node depends on.
+// diskReadings returns the usage of the file systems that the node depends on.
 func (m *Meter) diskReadings() []cluster.Reading {
 	if m.config.Spaces == nil {
 		return nil
@@ -88,8 +87,8 @@ func (m *Meter) diskReadings() []cluster.Reading {
 	return all
 }
 
-// replicaReading is false for a replica that this node has no task for any more.
-func (m *Meter) replicaReading(id cluster.AllocationID, g *measured) (cluster.Reading, bool) {
+// replicaReading returns the metrics of a replica, or false if it is no longer assigned to this node.
+func (m *Meter) replicaReading(id cluster.AllocationID, g *trackedGauge) (cluster.Reading, bool) {
 	if m.config.Assignment == nil {
 		return cluster.Reading{}, false
 	}
@@ -118,7 +117,7 @@ func ReplicaLabels(a *mesh.Assignment) []string {
 	return []string{"app", string(a.App), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}
 }
 
-// memoryOf reads how much memory there is, and how much of it programs can have.
+// memoryOf returns the available and the total memory, in bytes.
 func memoryOf(path string) (free, all float64) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -133,8 +132,7 @@ func memoryOf(path string) (free, all float64) {
 	return 1024 * kib["MemAvailable:"], 1024 * kib["MemTotal:"]
 }
 
-// pressure reads the seconds in which at least one program waited for a resource. Old
-// kernels, and some that are built without, do not count them.
+// pressure returns the seconds in which at least one task waited for a resource. ok is false on kernels without PSI.
 func pressure(path string) (waited float64, ok bool) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -149,8 +147,7 @@ func pressure(path string) (waited float64, ok bool) {
 	return µs / 1e6, err == nil
 }
 
-// diskBytes sums up what whole disks read and wrote: partitions and what lies on other
-// disks would count twice.
+// diskBytes sums the bytes that whole disks have read and written. Partitions and stacked devices would count twice.
 func diskBytes(text []byte) (read, written float64) {
 	for line := range bytes.Lines(text) { // 8 0 sda reads merged sectors ms writes merged sectors …
 		f := bytes.Fields(line)
@@ -164,7 +161,7 @@ func diskBytes(text []byte) (read, written float64) {
 	return read, written
 }
 
-// wholeDisk knows the names of disks: sda, vda, xvda, nvme0n1, mmcblk0.
+// wholeDisk reports whether name is a whole disk, like sda, vda, xvda, nvme0n1 or mmcblk0.
 func wholeDisk(name string) bool {
 	switch {
 	case strings.HasPrefix(name, "nvme"), strings.HasPrefix(name, "mmcblk"):

@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// meterEvery sets the pace of measurements: each heartbeat has news. A replica costs
-// some 50 µs of processor time.
+// meterEvery is the interval between usage samples, so that each heartbeat has one. A replica costs about 50 µs of CPU
+// time.
 const meterEvery = time.Second
 
 // Config names the sources of a Meter. Each may be nil, but Canaries is required with Traffic, and Assignment with
@@ -34,17 +34,17 @@ type Meter struct {
 	config Config
 	gauge  func(pid int) (gauge, error)
 
-	mu      sync.Mutex
-	running map[cluster.AllocationID]int // its first process
-	newest  *cluster.Usage               // nil when it was taken
-	news    []cluster.Reading            // likewise
-	own     []cluster.Reading            // apps' own metrics: a part of all news until they are read again
+	mu       sync.Mutex
+	running  map[cluster.AllocationID]int // main process IDs
+	newest   *cluster.Usage               // nil once taken
+	readings []cluster.Reading            // likewise
+	scraped  []cluster.Reading            // the apps' own metrics, added to every sample until the next scrape
 
-	// For run's goroutine only.
+	// Used only by Run's goroutine.
 	at       time.Time
 	readAt   time.Time // when the last readings were made
 	host     hostTimes
-	gauges   map[cluster.AllocationID]*measured
+	gauges   map[cluster.AllocationID]*trackedGauge
 	requests map[cluster.AppName]cluster.Traffic
 }
 
@@ -54,25 +54,25 @@ type gauge interface {
 	Details() engine.Details
 }
 
-// measured is one replica's gauge with what it said last.
-type measured struct {
+// trackedGauge is a replica's gauge with its previous counters.
+type trackedGauge struct {
 	gauge
 	pid  int
 	last engine.Counters
 }
 
-// hostTimes hold the times that the kernel counted for all processors since the host began.
+// hostTimes are the CPU ticks of all cores since boot.
 type hostTimes struct{ busy, all uint64 }
 
 // New returns a Meter. It starts nothing.
 func New(c Config) *Meter {
 	return &Meter{
 		config: c, gauge: func(pid int) (gauge, error) { return engine.NewGauge(pid) }, running: map[cluster.AllocationID]int{},
-		gauges: map[cluster.AllocationID]*measured{}, requests: map[cluster.AppName]cluster.Traffic{},
+		gauges: map[cluster.AllocationID]*trackedGauge{}, requests: map[cluster.AppName]cluster.Traffic{},
 	}
 }
 
-// Track measures the replica whose first process is pid from now on; 0 ends that.
+// Track starts measuring the replica whose main process is pid. A pid of 0 stops that.
 func (m *Meter) Track(id cluster.AllocationID, pid int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -83,7 +83,7 @@ func (m *Meter) Track(id cluster.AllocationID, pid int) {
 	m.running[id] = pid
 }
 
-// TakeUsage returns the newest measurement once, then nil until there is another.
+// TakeUsage returns the latest usage sample once, and then nil until there is a new one.
 func (m *Meter) TakeUsage() *cluster.Usage {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -96,14 +96,14 @@ func (m *Meter) TakeUsage() *cluster.Usage {
 func (m *Meter) TakeReadings() []cluster.Reading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	news := m.news
-	m.news = nil
+	news := m.readings
+	m.readings = nil
 	return news
 }
 
-// measureNews measures unless the last measurement waits to be taken: the kernel and the
-// router count on, so the next one holds what happened since.
-func (m *Meter) measureNews(now time.Time) {
+// sample takes a sample, unless the previous one has not been taken yet. The counters are cumulative, so the next
+// sample covers the gap.
+func (m *Meter) sample(now time.Time) {
 	m.mu.Lock()
 	waits := m.newest != nil
 	m.mu.Unlock()
@@ -118,15 +118,15 @@ func (m *Meter) measureNews(now time.Time) {
 	defer m.mu.Unlock()
 	m.newest = u
 	if news != nil {
-		m.news = append(news, m.own...)
+		m.readings = append(news, m.scraped...)
 	}
 }
 
-// tookMetrics takes what replicas say of themselves.
-func (m *Meter) tookMetrics(all []cluster.Reading) {
+// setScraped stores the result of a scrape.
+func (m *Meter) setScraped(all []cluster.Reading) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.own = all
+	m.scraped = all
 }
 
 // Run measures the host and scrapes the metrics of apps until ctx ends.
@@ -134,12 +134,12 @@ func (m *Meter) Run(ctx context.Context) error {
 	if m.config.Observed != nil {
 		var scraping sync.WaitGroup
 		defer scraping.Wait()
-		scraping.Go(func() { newScraper(m.scrapeTargets, m.tookMetrics).run(ctx) })
+		scraping.Go(func() { newScraper(m.scrapeTargets, m.setScraped).run(ctx) })
 	}
 	tick := time.NewTicker(meterEvery)
 	defer tick.Stop()
 	for {
-		m.measureNews(time.Now())
+		m.sample(time.Now())
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
@@ -148,7 +148,7 @@ func (m *Meter) Run(ctx context.Context) error {
 	}
 }
 
-// measure returns what happened since it was called last; nil at the first time.
+// measure returns the usage since the previous call, or nil on the first call.
 func (m *Meter) measure(now time.Time) *cluster.Usage {
 	first, passed := m.at.IsZero(), now.Sub(m.at)
 	m.at = now
@@ -156,7 +156,7 @@ func (m *Meter) measure(now time.Time) *cluster.Usage {
 	u.CPUPercent, u.MemoryPercent = m.machine()
 	u.Replicas = m.replicas(passed)
 	if m.config.Traffic != nil {
-		u.Traffic, u.Canaries = m.sent(m.config.Traffic()), m.config.Canaries()
+		u.Traffic, u.Canaries = m.trafficDelta(m.config.Traffic()), m.config.Canaries()
 	}
 	if first {
 		return nil
@@ -164,7 +164,7 @@ func (m *Meter) measure(now time.Time) *cluster.Usage {
 	return u
 }
 
-// machine returns how busy the whole host is.
+// machine returns the host's CPU and memory usage, in percent.
 func (m *Meter) machine() (cpu, memory float64) {
 	if now, ok := readHostTimes("/proc/stat"); ok {
 		if all := now.all - m.host.all; all > 0 {
@@ -175,7 +175,7 @@ func (m *Meter) machine() (cpu, memory float64) {
 	return cpu, usedMemory("/proc/meminfo")
 }
 
-// replicas reads every gauge. A replica that has just come is in the next measurement.
+// replicas reads every gauge. A new replica first appears in the next sample.
 func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 	m.mu.Lock()
 	running := make(map[cluster.AllocationID]int, len(m.running))
@@ -193,9 +193,9 @@ func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 		if !known {
 			source, err := m.gauge(pid)
 			if err != nil {
-				continue // it has just ended
+				continue // it has just exited
 			}
-			g = &measured{gauge: source, pid: pid}
+			g = &trackedGauge{gauge: source, pid: pid}
 		}
 		now, err := g.Read()
 		if err != nil {
@@ -211,13 +211,13 @@ func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 	return all
 }
 
-// sent returns what is new in the router's counts, without apps that had no requests.
-func (m *Meter) sent(counts []cluster.Traffic) (all []cluster.Traffic) {
+// trafficDelta returns the increase of the router's counters, omitting apps without requests.
+func (m *Meter) trafficDelta(counts []cluster.Traffic) (all []cluster.Traffic) {
 	now := make(map[cluster.AppName]cluster.Traffic, len(counts))
 	for _, c := range counts {
 		now[c.App] = c
 		last := m.requests[c.App]
-		if restarted(&c, &last) { // the router forgot the app, and met it again
+		if restarted(&c, &last) { // the router dropped the app and added it again
 			last = cluster.Traffic{}
 		}
 		c.Requests -= last.Requests
@@ -232,7 +232,7 @@ func (m *Meter) sent(counts []cluster.Traffic) (all []cluster.Traffic) {
 	return all
 }
 
-// restarted reports whether counts began anew after last: they never shrink.
+// restarted reports whether the counters were reset after last. Otherwise they never decrease.
 func restarted(now, last *cluster.Traffic) bool {
 	for i, n := range now.Latencies {
 		if n < last.Latencies[i] {
@@ -253,20 +253,20 @@ func readHostTimes(path string) (t hostTimes, ok bool) {
 	if len(f) < 9 || f[0] != "cpu" {
 		return t, false
 	}
-	for i, word := range f[1:9] { // guests' time, which follows, is in the user's already
+	for i, word := range f[1:9] { // guest time, which follows, is included in user time
 		n, err := strconv.ParseUint(word, 10, 64)
 		if err != nil {
 			return t, false
 		}
 		t.all += n
-		if i != 3 && i != 4 { // idle, and idle while a disk is waited for
+		if i != 3 && i != 4 { // idle and iowait
 			t.busy += n
 		}
 	}
 	return t, true
 }
 
-// usedMemory is the percentage of the host's memory that programs cannot have.
+// usedMemory returns the percentage of the host's memory that is not available.
 func usedMemory(path string) float64 {
 	free, all := memoryOf(path)
 	if all == 0 {

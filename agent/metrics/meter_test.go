@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// busyGauge counts half a second of processor time at each reading, until it ends.
+// busyGauge adds half a second of CPU time at each reading, until it ends.
 type busyGauge struct {
 	read  int
 	ended bool
@@ -57,7 +57,7 @@ func TestMeterMeasuresReplicas(t *testing.T) {
 	if got := next(); len(got) != 1 || got[0] != (cluster.ReplicaUsage{ID: "a-1", CPUMilli: 500, MemoryBytes: 7 << 20}) {
 		t.Errorf("half a second of a second: %+v", got)
 	}
-	m.Track("a-1", 18) // it was started anew: its counters begin at zero
+	m.Track("a-1", 18) // it was restarted, so its counters begin at zero
 	if got := next(); len(got) != 0 {
 		t.Errorf("after a restart: %+v", got)
 	}
@@ -86,11 +86,11 @@ func TestMeterMeasuresTraffic(t *testing.T) {
 		{[]cluster.Traffic{{App: "a", Requests: 15, Latencies: slow}}, nil},
 		{[]cluster.Traffic{{App: "a", Requests: 4}}, []cluster.Traffic{{App: "a", Requests: 4}}},
 		{[]cluster.Traffic{{App: "a", Requests: 7, Latencies: slow}}, []cluster.Traffic{{App: "a", Requests: 3, Latencies: slow}}},
-		// Begun anew, with more requests than before.
+		// Reset, with more requests than before.
 		{[]cluster.Traffic{{App: "a", Requests: 9, Latencies: cluster.Latencies{2: 9}}}, []cluster.Traffic{{App: "a", Requests: 9, Latencies: cluster.Latencies{2: 9}}}},
 	}
 	for i, s := range steps {
-		got := m.sent(s.counts)
+		got := m.trafficDelta(s.counts)
 		if len(got) != len(s.want) || len(got) == 1 && got[0] != s.want[0] {
 			t.Errorf("step %d: %+v, want %+v", i, got, s.want)
 		}
@@ -103,7 +103,7 @@ func TestMeterLosesNothing(t *testing.T) {
 	m.config.Canaries = func() []cluster.Comparison { return nil }
 	m.config.Traffic = func() []cluster.Traffic { return []cluster.Traffic{{App: "a", Requests: requests}} }
 	second := func() {
-		m.measureNews(at)
+		m.sample(at)
 		at, requests = at.Add(time.Second), requests+10
 	}
 	second()

@@ -20,24 +20,24 @@ import (
 )
 
 const (
-	// The agent reads apps' own metrics every scrapeEvery.
+	// scrapeEvery is the interval between scrapes of the apps' own metrics.
 	scrapeEvery = 15 * time.Second
 	scrapeTime  = 5 * time.Second
-	// maxScrape and maxAppSeries bound what one replica may say, in bytes and in samples.
+	// maxScrape and maxAppSeries limit the response of one replica, in bytes and in samples.
 	maxScrape    = 4 << 20
 	maxAppSeries = 1000
-	// maxSeriesName bounds a name with its labels, and maxOwnBytes what all replicas of a
-	// host say: it travels in a heartbeat.
+	// maxSeriesName limits a name with its labels. maxOwnBytes limits the samples of all replicas on a host, which
+	// travel in a heartbeat.
 	maxSeriesName = 1000
 	maxOwnBytes   = 4 << 20
-	// scrapesAtOnce limits the replicas that are asked at the same time.
-	scrapesAtOnce = 8
+	// maxParallelScrapes limits how many replicas are scraped concurrently.
+	maxParallelScrapes = 8
 )
 
-// scraper reads the metrics that replicas offer themselves, as their paas.toml says.
+// scraper scrapes the metrics endpoints that apps declare in paas.toml.
 type scraper struct {
 	running func() []scrapeTarget
-	took    func([]cluster.Reading)
+	store   func([]cluster.Reading)
 	client  *http.Client
 }
 
@@ -50,12 +50,12 @@ type scrapeTarget struct {
 }
 
 func newScraper(running func() []scrapeTarget, took func([]cluster.Reading)) *scraper {
-	return &scraper{running: running, took: took, client: &http.Client{Timeout: scrapeTime,
-		Transport:     &http.Transport{DisableKeepAlives: true}, // without the proxy that the host may use: it knows no containers
+	return &scraper{running: running, store: took, client: &http.Client{Timeout: scrapeTime,
+		Transport:     &http.Transport{DisableKeepAlives: true}, // no proxy: the host's proxy cannot reach containers
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") }}}
 }
 
-// run reads until ctx ends.
+// run scrapes until ctx ends.
 func (s *scraper) run(ctx context.Context) {
 	tick := time.NewTicker(scrapeEvery)
 	defer tick.Stop()
@@ -68,7 +68,7 @@ func (s *scraper) run(ctx context.Context) {
 		targets := s.running()
 		all := make([]cluster.Reading, len(targets))
 		var g errgroup.Group
-		g.SetLimit(scrapesAtOnce)
+		g.SetLimit(maxParallelScrapes)
 		for i, t := range targets {
 			g.Go(func() error {
 				all[i] = s.read(ctx, t)
@@ -76,11 +76,11 @@ func (s *scraper) run(ctx context.Context) {
 			})
 		}
 		_ = g.Wait() // none returns an error
-		s.took(bounded(all, maxOwnBytes))
+		s.store(bounded(all, maxOwnBytes))
 	}
 }
 
-// bounded leaves out the readings of replicas that find no room in most bytes.
+// bounded drops the samples of replicas that do not fit in most bytes.
 func bounded(all []cluster.Reading, most int) []cluster.Reading {
 	size := 0
 	for i := range all {
@@ -100,10 +100,10 @@ func bounded(all []cluster.Reading, most int) []cluster.Reading {
 	return all
 }
 
-// read asks one replica. What it says is in the reading, and whether it could be asked.
+// read scrapes one replica. The result includes whether the scrape succeeded.
 func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.Reading {
 	r := cluster.Reading{Labels: t.labels, Born: t.born}
-	left, err := s.ask(ctx, t, &r)
+	left, err := s.fetch(ctx, t, &r)
 	up := 1.0
 	if err != nil {
 		r.Names, r.Values, up = nil, nil, 0
@@ -113,7 +113,7 @@ func (s *scraper) read(ctx context.Context, t scrapeTarget) cluster.Reading {
 	return r
 }
 
-func (s *scraper) ask(ctx context.Context, t scrapeTarget, r *cluster.Reading) (left int, err error) {
+func (s *scraper) fetch(ctx context.Context, t scrapeTarget, r *cluster.Reading) (left int, err error) {
 	host, port, err := net.SplitHostPort(t.address)
 	if err != nil {
 		return 0, err
@@ -138,8 +138,8 @@ func (s *scraper) ask(ctx context.Context, t scrapeTarget, r *cluster.Reading) (
 	return parseExposition(io.LimitReader(resp.Body, maxScrape), r, maxAppSeries)
 }
 
-// parseExposition reads samples in Prometheus' text format and adds at most so many of them
-// to r. It returns how many were left out; lines that cannot be read are among them.
+// parseExposition parses the Prometheus text format and adds up to most samples to r. It returns the number of dropped
+// samples, including malformed lines.
 func parseExposition(from io.Reader, r *cluster.Reading, most int) (left int, err error) {
 	lines := bufio.NewScanner(from)
 	lines.Buffer(nil, 64<<10)
@@ -149,7 +149,7 @@ func parseExposition(from io.Reader, r *cluster.Reading, most int) (left int, er
 			continue
 		}
 		name, value, ok := parseSample(line)
-		if !ok || len(r.Names) >= most || len(name) > maxSeriesName || strings.HasPrefix(name, "paas_") { // those are the platform's
+		if !ok || len(r.Names) >= most || len(name) > maxSeriesName || strings.HasPrefix(name, "paas_") { // reserved for the platform
 			left++
 			continue
 		}
@@ -158,8 +158,7 @@ func parseExposition(from io.Reader, r *cluster.Reading, most int) (left int, er
 	return left, lines.Err()
 }
 
-// parseSample reads `name{label="value"} 1.5 1700000000000`. The time is left out: the one
-// who reads sets it.
+// parseSample parses `name{label="value"} 1.5 1700000000000`. It ignores the timestamp.
 func parseSample(line string) (name string, value float64, ok bool) {
 	end := strings.IndexAny(line, "{ \t")
 	if end <= 0 || !isMetricName(line[:end]) {
@@ -184,8 +183,8 @@ func parseSample(line string) (name string, value float64, ok bool) {
 	return name, value, err == nil
 }
 
-// parseLabels reads what follows "{" up to "}". Characters that need an escape become ones
-// that need none, and labels of the platform's own names get a name of their own.
+// parseLabels parses the labels between "{" and "}". It replaces characters that need escaping, and prefixes the
+// platform's own label names with "exported_".
 func parseLabels(text string) (labels, after string, ok bool) {
 	var all []string
 	seen := map[string]bool{}
@@ -236,7 +235,7 @@ func isMetricName(s string) bool {
 	return s != ""
 }
 
-// scrapeTargets are the replicas here that have metrics of their own.
+// scrapeTargets returns the running replicas that expose metrics.
 func (m *Meter) scrapeTargets() []scrapeTarget {
 	var all []scrapeTarget
 	seen := m.config.Observed()

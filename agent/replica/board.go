@@ -11,23 +11,23 @@ import (
 	"paas/wait"
 )
 
-// evidenceSent bounds the last words at the beginning of a session, in bytes: without
-// them the session is worth more than none.
-const evidenceSent = 4 << 20
+// maxInitialLogBytes limits the crash logs that are sent when a session begins, so that their size cannot prevent the
+// session.
+const maxInitialLogBytes = 4 << 20
 
-// Board holds the newest observation of every allocation, and which of them the
-// server has not been sent. It is safe for concurrent use.
+// Board holds the latest observation of every allocation, and the changes that have not been sent to a server. It is
+// safe for concurrent use.
 type Board struct {
-	keep func(mesh.Observed) // makes it durable
+	keep func(mesh.Observed) // persists an observation
 	drop func(cluster.AllocationID)
 
-	changed chan struct{} // capacity 1; sent by put, never closed
+	changed chan struct{} // capacity 1; never closed
 
 	mu     sync.Mutex
 	newest map[cluster.AllocationID]mesh.Observed
 	unsent []mesh.Observed // in order
 	gone   []cluster.VolumeID
-	// fetching are those of whose image more arrived since takeFetching.
+	// fetching holds the allocations whose image pull has progressed since TakeFetching.
 	fetching map[cluster.AllocationID]bool
 }
 
@@ -46,7 +46,7 @@ func (b *Board) Changed() <-chan struct{} { return b.changed }
 // Notify signals Changed.
 func (b *Board) Notify() { wait.Notify(b.changed) }
 
-// Put records news. What changes nothing is not news.
+// Put records an observation, unless it equals the previous one.
 func (b *Board) Put(o mesh.Observed) {
 	b.mu.Lock()
 	old, ok := b.newest[o.ID]
@@ -56,22 +56,22 @@ func (b *Board) Put(o mesh.Observed) {
 	}
 	b.unsent = append(b.unsent, o)
 	if len(o.Log) == 0 {
-		o.Log = old.Log // the next leader must hear it, too, and it may have restarted since
+		o.Log = old.Log // kept for a new or restarted leader
 	}
 	b.newest[o.ID] = o
 	b.mu.Unlock()
 	wait.Notify(b.changed)
-	b.keep(o) // last and unlocked: a slow disk delays no news, and an allocation has one writer
+	b.keep(o) // last and unlocked, so that a slow disk delays no report; each allocation has one writer
 }
 
-// fetches notes that more of an allocation's image arrived: the next heartbeat says so.
-func (b *Board) fetches(id cluster.AllocationID) {
+// notePullProgress records that an allocation's image pull has progressed, for the next heartbeat.
+func (b *Board) notePullProgress(id cluster.AllocationID) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.fetching[id] = true
 }
 
-// TakeFetching returns those that were noted since it was called last.
+// TakeFetching returns the allocations whose image pull has progressed since the previous call.
 func (b *Board) TakeFetching() []cluster.AllocationID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -82,15 +82,15 @@ func (b *Board) TakeFetching() []cluster.AllocationID {
 	return slices.Sorted(maps.Keys(b.fetching))
 }
 
-// lose records that nothing is left of a destroyed volume.
-func (b *Board) lose(id cluster.VolumeID) {
+// noteDestroyed records that a volume has been destroyed.
+func (b *Board) noteDestroyed(id cluster.VolumeID) {
 	b.mu.Lock()
 	b.gone = append(b.gone, id)
 	b.mu.Unlock()
 	wait.Notify(b.changed)
 }
 
-// TakeGone is what was lost since the last time.
+// TakeGone returns the volumes that were destroyed since the previous call.
 func (b *Board) TakeGone() []cluster.VolumeID {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -99,7 +99,7 @@ func (b *Board) TakeGone() []cluster.VolumeID {
 	return out
 }
 
-// Get is the newest observation of id.
+// Get returns the latest observation of id.
 func (b *Board) Get(id cluster.AllocationID) (mesh.Observed, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -107,7 +107,7 @@ func (b *Board) Get(id cluster.AllocationID) (mesh.Observed, bool) {
 	return o, ok
 }
 
-// forget drops what is known of id.
+// forget drops the observation of id.
 func (b *Board) forget(id cluster.AllocationID) {
 	b.mu.Lock()
 	delete(b.newest, id)
@@ -115,8 +115,8 @@ func (b *Board) forget(id cluster.AllocationID) {
 	b.drop(id)
 }
 
-// TakeAll returns everything, for the beginning of a session, and counts it as sent. The last
-// words of what ended are in it: servers keep them in memory only.
+// TakeAll returns all observations for a new session, and marks them as sent. They include crash logs, which servers
+// keep only in memory.
 func (b *Board) TakeAll() []mesh.Observed {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -127,14 +127,14 @@ func (b *Board) TakeAll() []mesh.Observed {
 		for _, line := range all[i].Log {
 			spent += len(line)
 		}
-		if spent > evidenceSent {
+		if spent > maxInitialLogBytes {
 			all[i].Log = nil
 		}
 	}
 	return all
 }
 
-// Snapshot is the newest observation of every allocation.
+// Snapshot returns the latest observation of every allocation.
 func (b *Board) Snapshot() map[cluster.AllocationID]cluster.Observation {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -145,7 +145,7 @@ func (b *Board) Snapshot() map[cluster.AllocationID]cluster.Observation {
 	return out
 }
 
-// Take returns what changed since the last take or takeAll, in order.
+// Take returns the changes since the last Take or TakeAll, in order.
 func (b *Board) Take() []mesh.Observed {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -38,7 +38,7 @@ func TestBoard(t *testing.T) {
 	}
 	for i := range 100 {
 		b.Put(mesh.Observed{ID: cluster.AllocationID(fmt.Sprintf("b-%d", i)), Observation: cluster.Observation{State: cluster.AllocationBackoff},
-			Log: []string{strings.Repeat("x", evidenceSent/10)}})
+			Log: []string{strings.Repeat("x", maxInitialLogBytes/10)}})
 	}
 	with := 0
 	for _, o := range b.TakeAll() {

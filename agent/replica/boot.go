@@ -12,11 +12,9 @@ import (
 	"paas/wait"
 )
 
-// What a replica that boots is waited for.
-
-// tellWait sets how long a replica boots before its status says why it is not healthy yet,
-// and how often that may change.
-const tellWait = 3 * time.Second
+// bootReportDelay is how long a replica boots before its status explains why it is not healthy, and how often that
+// reason may change.
+const bootReportDelay = 3 * time.Second
 
 // port returns the port that checks and requests go to; 0 if the replica listens on none.
 func (r *replica) port() int {
@@ -26,26 +24,26 @@ func (r *replica) port() int {
 	return r.assignment().Process.Port
 }
 
-// portOf is the port of an address, 0 without one.
+// portOf returns the port of an address, or 0.
 func portOf(address string) int {
 	_, text, err := net.SplitHostPort(address)
 	if err != nil {
 		return 0
 	}
-	port, _ := strconv.Atoi(text) // 0 for what is none
+	port, _ := strconv.Atoi(text) // 0 if it is not a number
 	return port
 }
 
-// tellBoot reports why a booting replica is not healthy yet. One that listens on
-// another port, which its image exposes, is asked and served there from now on.
-func (r *replica) tellBoot(ctx context.Context, last error) {
+// reportBoot publishes why a booting replica is not healthy yet. If the replica listens on another port that its image
+// exposes, checks and requests switch to that port.
+func (r *replica) reportBoot(ctx context.Context, last error) {
 	reason := last.Error()
-	var answer *answerError
+	var answer *statusError
 	if listening := r.listening(r.pid); !errors.As(last, &answer) && !r.onPort(listening) {
 		if port := r.exposed(ctx, listening); port != 0 {
 			r.log.Info("replica listens on another port, which its image exposes", "port", port)
 			r.elsewhere = port
-			wait.Notify(r.poke) // for its address
+			wait.Notify(r.poke) // to update its address
 			return
 		}
 		reason = cluster.NotListeningYet(r.port(), listening)
@@ -56,20 +54,20 @@ func (r *replica) tellBoot(ctx context.Context, last error) {
 	}
 }
 
-// onPort reports whether the replica's own port is among those it listens on.
+// onPort reports whether the replica listens on its expected port.
 func (r *replica) onPort(listening []string) bool {
 	return slices.Contains(listening, strconv.Itoa(r.port()))
 }
 
-// exposed is the only port that the replica listens on and its image exposes, if it
-// does not listen on its own at all; else 0.
+// exposed returns the single port that the replica listens on and its image exposes. It returns 0 if there is no such
+// port, or the replica listens on its expected port.
 func (r *replica) exposed(ctx context.Context, listening []string) int {
 	if len(listening) == 0 || r.onPort(listening) {
 		return 0
 	}
 	image, err := r.runtime.Images.Config(ctx, r.spec().Image)
 	if err != nil {
-		return 0 // the next look asks again
+		return 0 // the next check retries
 	}
 	found := 0
 	for _, port := range image.Ports {

@@ -43,7 +43,7 @@ func TestAnExposedPortThatIsListenedOnIsUsed(t *testing.T) {
 				if c.address == "" {
 					return
 				}
-				n.stop() // the next agent goes on asking there
+				n.stop() // the next agent keeps checking that port
 				n.begin(set)
 				time.Sleep(time.Minute)
 				if o := n.last().Observation; o.State != cluster.AllocationHealthy || o.Address != c.address {
@@ -68,7 +68,7 @@ func TestAnEndIsForLackOfMemoryOnlyIfThatEndedIt(t *testing.T) {
 	})
 }
 
-func TestACrashIsToldForAnHour(t *testing.T) {
+func TestCrashIsReportedForAnHour(t *testing.T) {
 	inBubble(t, func(n *node) {
 		set := enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...))
 		n.begin(set)

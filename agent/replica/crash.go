@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// crashNoted sets how long a replica that is well again says why it last ended.
+// crashNoted is how long a recovered replica reports its last crash.
 const crashNoted = time.Hour
 
-// crash is an end of a replica that was its own doing. The zero value is none.
+// crash is an exit that the replica itself caused. The zero value is none.
 type crash struct {
 	why string
 	at  time.Time
@@ -17,7 +17,7 @@ type crash struct {
 // crashHead begins the reason of a healthy replica that crashed before.
 const crashHead = "crashed before: "
 
-// note is the reason of a replica that has been well since c; "" after crashNoted.
+// note returns the reason for a replica that has recovered from c, or "" after crashNoted.
 func (c crash) note(now time.Time) string {
 	if c.why == "" || now.Sub(c.at) >= crashNoted {
 		return ""
@@ -25,8 +25,8 @@ func (c crash) note(now time.Time) string {
 	return crashHead + c.why
 }
 
-// calms fires when a healthy replica has no more to say of c.
-func (c crash) calms(p phase) *time.Timer {
+// expiry returns a timer that fires when a healthy replica stops reporting c.
+func (c crash) expiry(p phase) *time.Timer {
 	if c.why != "" && p == phaseHealthy {
 		return time.NewTimer(time.Until(c.at.Add(crashNoted)))
 	}
@@ -35,9 +35,9 @@ func (c crash) calms(p phase) *time.Timer {
 	return t
 }
 
-// noted reads such a reason back after a restart of the agent. The container that runs
-// was started right after the crash.
-func noted(reason string, started time.Time) crash {
+// parseCrash recovers a crash from a reason after the agent has restarted. The running container started right after
+// the crash.
+func parseCrash(reason string, started time.Time) crash {
 	why, ok := strings.CutPrefix(reason, crashHead)
 	if !ok {
 		return crash{}

@@ -23,8 +23,8 @@ func (m *Reconciler) NewDiskCheck() *diskcheck.Checker {
 // plainVolumes returns the volumes of the replicas that should run, including those that crash. It leaves out
 // databases, which the leader tests with a commit.
 func (m *Reconciler) plainVolumes() (all []cluster.VolumeRef) {
-	m.Mu.Lock()
-	defer m.Mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.set == nil {
 		return nil
 	}

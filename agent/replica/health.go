@@ -39,7 +39,7 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 	defer timer.Stop()
 	limit := r.bootTimer(check)
 	defer limit.Stop()
-	calm := r.crash.calms(r.phase)
+	calm := r.crash.expiry(r.phase)
 	defer calm.Stop()
 	var last error
 	told := begun
@@ -65,8 +65,8 @@ func (r *replica) attend(live context.Context) (happening, []string) {
 			if h := r.judge(check, last); h != nothing {
 				return h, r.evidence(live, h)
 			}
-			if r.phase == phaseStarting && time.Since(told) >= tellWait {
-				r.tellBoot(live, last)
+			if r.phase == phaseStarting && time.Since(told) >= bootReportDelay {
+				r.reportBoot(live, last)
 				told = time.Now()
 			}
 			timer.Reset(r.nextWait(check, time.Since(begun)))
@@ -177,7 +177,7 @@ func (r *replica) look(ctx context.Context) (happening, []string) {
 // bootReason explains why a replica did not get healthy in time.
 func (r *replica) bootReason(c cluster.Check, last error) string {
 	limit := cmp.Or(c.Boot, cluster.DefaultBootLimit)
-	var answer *answerError
+	var answer *statusError
 	if errors.As(last, &answer) {
 		return fmt.Sprintf("%s for %gs", answer, limit.Seconds())
 	}

@@ -75,7 +75,7 @@ func (v *Inventory) Take() *mesh.VolumeReport {
 	return v.newest
 }
 
-// Resend makes take return the list again, for a new session.
+// Resend makes Take return the list again, for a new session.
 func (v *Inventory) Resend() {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -88,7 +88,9 @@ func (r *replica) fetch(ctx, live context.Context) (happening, []string) {
 		return nothing, nil
 	}
 	defer release()
-	err = patiently(live, func() error { return r.runtime.Images.Fetch(live, ref, func() { r.board.fetches(r.assignment().ID) }) })
+	err = patiently(live, func() error {
+		return r.runtime.Images.Fetch(live, ref, func() { r.board.notePullProgress(r.assignment().ID) })
+	})
 	if err == nil {
 		return r.launch(ctx, live)
 	}
@@ -183,7 +185,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 	if err != nil {
 		return engine.Container{}, err
 	}
-	r.outputs.Forget(r.obs.ContainerID) // the new one took its place
+	r.logs.Forget(r.obs.ContainerID) // the new one took its place
 	r.obs.ContainerID, r.elsewhere = id, 0
 	r.oom.Store(false)
 	r.killed.Store(false)
@@ -198,7 +200,7 @@ func (r *replica) start(ctx context.Context, s engine.Spec) (engine.Container, e
 func (r *replica) see(c engine.Container) {
 	r.obs.ContainerID, r.obs.StartedAt, r.pid = c.ID, c.StartedAt.UTC(), c.PID
 	r.trackProcess(r.assignment().ID, r.pid)
-	r.outputs.Follow(r.assignment(), c.ID)
+	r.logs.Follow(r.assignment(), c.ID)
 	r.obs.Address = ""
 	if port := r.port(); port != 0 && c.IP != "" {
 		r.obs.Address = net.JoinHostPort(c.IP, strconv.Itoa(port))
@@ -251,7 +253,7 @@ func (r *replica) vanish(ctx context.Context) (happening, []string) {
 func (r *replica) discard(ctx context.Context, id string, grace time.Duration) error {
 	err := patiently(ctx, func() error { return r.runtime.Containers.Stop(ctx, id, grace) })
 	if errors.Is(err, engine.ErrNoContainer) {
-		r.outputs.Forget(id)
+		r.logs.Forget(id)
 		return nil
 	}
 	if err != nil {
@@ -263,7 +265,7 @@ func (r *replica) discard(ctx context.Context, id string, grace time.Duration) e
 	r.preserve(ctx, id)
 	err = patiently(ctx, func() error { return r.runtime.Containers.Remove(ctx, id) })
 	if err == nil {
-		r.outputs.Forget(id)
+		r.logs.Forget(id)
 	}
 	return err
 }
@@ -271,7 +273,7 @@ func (r *replica) discard(ctx context.Context, id string, grace time.Duration) e
 // preserve keeps the last lines of a container that is about to go.
 func (r *replica) preserve(ctx context.Context, id string) {
 	if id != "" {
-		r.outputs.Finish(ctx, r.assignment(), id)
+		r.logs.Finish(ctx, r.assignment(), id)
 		r.archive.Save(ctx, r.runtime.Logs, r.assignment().ID, id)
 	}
 }

@@ -46,7 +46,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		synctest.Wait()
 		disks := n.m.NewDiskCheck()
 		meter := metrics.New(metrics.Config{Assignment: n.m.Assignment, Sources: []func() []cluster.Reading{disks.Readings}})
-		n.m.shared.outputs, n.m.shared.trackProcess = out, meter.Track
+		n.m.shared.logs, n.m.shared.trackProcess = out, meter.Track
 		ctx, cancel := context.WithCancel(n.t.Context())
 		var loops sync.WaitGroup
 		for _, run := range []func(context.Context) error{out.Run, meter.Run, disks.Run} {
@@ -64,7 +64,7 @@ func TestAgentForgetsOldNames(t *testing.T) {
 		synctest.Wait()
 
 		roots, engine := []any{n.m, meter, disks}, reflect.TypeFor[enginetest.Fake]() // Docker's labels cannot change
-		if fields := namesearch.InMemory(roots, "gazette", engine); !slices.Contains(fields, "outputReader.labels") {
+		if fields := namesearch.InMemory(roots, "gazette", engine); !slices.Contains(fields, "containerReader.labels") {
 			n.t.Errorf("the search finds the current name only in %v", fields)
 		}
 		for _, old := range []string{"journal", "bakery"} {

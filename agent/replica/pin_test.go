@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// What is about to be started is not removed, even if nobody knows of it yet.
+// The image of a replica that is about to start is kept, even if it is not listed as assigned.
 func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 	inBubble(t, func(n *node) {
 		image := engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"}, Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:1"}}

@@ -13,13 +13,13 @@ import (
 	"paas/cluster"
 )
 
-// answerError is a check that was answered, but not well.
-type answerError struct {
+// statusError is a health check that got a failing HTTP status.
+type statusError struct {
 	path   string
 	status int
 }
 
-func (e *answerError) Error() string { return fmt.Sprintf("GET %s answered %d", e.path, e.status) }
+func (e *statusError) Error() string { return fmt.Sprintf("GET %s answered %d", e.path, e.status) }
 
 // checkReplica is the real prober.
 func checkReplica(ctx context.Context, p cluster.Process, address string) error {
@@ -30,7 +30,7 @@ func checkReplica(ctx context.Context, p cluster.Process, address string) error 
 		return checkHTTP(ctx, p, address)
 	}
 	if p.Protocol == cluster.ProtocolH2C {
-		return greet(ctx, address)
+		return checkH2C(ctx, address)
 	}
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
@@ -40,8 +40,8 @@ func checkReplica(ctx context.Context, p cluster.Process, address string) error 
 	return conn.Close()
 }
 
-// checkHTTP asks once, on a connection of its own, and follows no redirect:
-// where one leads is not this replica's health.
+// checkHTTP sends one request on a new connection. It follows no redirect, because the target's health is not this
+// replica's.
 func checkHTTP(ctx context.Context, p cluster.Process, address string) error {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+p.Check.Path, nil)
 	if err != nil {
@@ -54,36 +54,36 @@ func checkHTTP(ctx context.Context, p cluster.Process, address string) error {
 	defer t.CloseIdleConnections()
 	res, err := t.RoundTrip(req)
 	if err != nil && p.Protocol == cluster.ProtocolH2C && ctx.Err() == nil {
-		if unlike := greet(ctx, address); unlike != nil {
-			return unlike // net/http's words for it name frames
+		if unlike := checkH2C(ctx, address); unlike != nil {
+			return unlike // clearer than net/http's error about frames
 		}
 	}
 	if err != nil {
 		return plainDialError(err, address)
 	}
-	_ = res.Body.Close() // unread on purpose: the status is the answer
+	_ = res.Body.Close() // only the status matters
 	if res.StatusCode < 200 || res.StatusCode > 399 {
-		return &answerError{p.Check.Path, res.StatusCode}
+		return &statusError{p.Check.Path, res.StatusCode}
 	}
 	return nil
 }
 
 // Frames of HTTP/2 (RFC 9113, 3.4 and 4.1) that carry no request.
 const (
-	h2Greeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"      // the preface, and SETTINGS without any
+	h2Greeting = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + "\x00\x00\x00\x04\x00\x00\x00\x00\x00"      // the preface and an empty SETTINGS
 	h2Farewell = "\x00\x00\x08\x07\x00\x00\x00\x00\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00" // GOAWAY: no stream, no error
 	h2Settings = 4                                                                                // the type of SETTINGS
 )
 
-// greet connects and says hello in HTTP/2. The app itself notices no request.
-func greet(ctx context.Context, address string) error {
+// checkH2C connects and exchanges the HTTP/2 preface. The app sees no request.
+func checkH2C(ctx context.Context, address string) error {
 	var d net.Dialer
 	conn, err := d.DialContext(ctx, "tcp", address)
 	if err != nil {
 		return plainDialError(err, address)
 	}
 	defer func() { _ = conn.Close() }()
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // long past: reading ends
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // in the past, which interrupts the read
 	defer stop()
 	var head [9]byte
 	_, err = io.WriteString(conn, h2Greeting)
@@ -97,11 +97,11 @@ func greet(ctx context.Context, address string) error {
 		_, port, _ := net.SplitHostPort(address)
 		return fmt.Errorf(`port %s does not speak HTTP/2 without TLS: serve h2c there, or remove protocol = "h2c" from paas.toml`, port)
 	}
-	_, _ = io.WriteString(conn, h2Farewell) // it greeted: that was the question
+	_, _ = io.WriteString(conn, h2Farewell) // the check has already succeeded
 	return nil
 }
 
-// plainDialError says in people's words why address did not answer.
+// plainDialError describes a connection failure for users.
 func plainDialError(err error, address string) error {
 	_, port, _ := net.SplitHostPort(address)
 	what := "port " + port

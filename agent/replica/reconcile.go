@@ -19,28 +19,28 @@ import (
 )
 
 const (
-	// pollInterval is the slow look at the engine behind its event stream.
+	// pollInterval is the interval of the poll that backs up Docker's event stream.
 	pollInterval = 10 * time.Second
 	// reconcileRetry is the wait after a failed pass, doubling up to the poll.
 	reconcileRetry = 500 * time.Millisecond
 )
 
-// Reconciler makes the node have what is assigned to it. It is level-triggered:
-// every pass reads the newest assignments and what the engine has.
+// Reconciler makes the node run its assignments. It is level-triggered: every pass reads the latest assignments and
+// lists the containers. It is safe for concurrent use.
 type Reconciler struct {
 	shared *shared
 	log    *slog.Logger
-	dirty  chan struct{} // capacity 1: look again; never closed
+	dirty  chan struct{} // capacity 1; requests a pass; never closed
 
-	Mu       sync.Mutex // guards what follows
+	mu       sync.Mutex // guards the next three fields
 	set      *mesh.AssignmentSet
 	fresh    bool // set came from a server, not from disk
-	Replicas map[cluster.AllocationID]*replica
+	replicas map[cluster.AllocationID]*replica
 
-	// For run's goroutine only.
+	// Used only by Run's goroutine.
 	sweeping map[string]chan struct{} // containers being removed, closed when done
 	removals *removals
-	work     sync.WaitGroup // replicas, sweeps and ends of volumes
+	work     sync.WaitGroup // replicas, and removals of containers and volumes
 }
 
 // Config configures a Reconciler.
@@ -63,7 +63,7 @@ type Config struct {
 func New(c Config, set *mesh.AssignmentSet) *Reconciler {
 	return newReconciler(&shared{
 		cluster: c.Cluster, life: c.Life, runtime: c.Runtime, registry: c.Registry, board: c.Board, inventory: c.Inventory,
-		pins: c.Pins, archive: c.Archive, outputs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
+		pins: c.Pins, archive: c.Archive, logs: c.Logs, trackProcess: c.TrackProcess, log: c.Logger,
 		probe: checkReplica, listening: listeningPorts, users: newUsers(),
 		starts: make(chan struct{}, startLimit(runtime.NumCPU())),
 	}, set)
@@ -71,21 +71,21 @@ func New(c Config, set *mesh.AssignmentSet) *Reconciler {
 
 func newReconciler(s *shared, set *mesh.AssignmentSet) *Reconciler {
 	return &Reconciler{shared: s, log: s.log, dirty: make(chan struct{}, 1), set: set,
-		Replicas: map[cluster.AllocationID]*replica{}, sweeping: map[string]chan struct{}{}, removals: newRemovals()}
+		replicas: map[cluster.AllocationID]*replica{}, sweeping: map[string]chan struct{}{}, removals: newRemovals()}
 }
 
-// Assign replaces what the node should have.
+// Assign replaces the node's assignments.
 func (m *Reconciler) Assign(set *mesh.AssignmentSet) {
-	m.Mu.Lock()
+	m.mu.Lock()
 	m.set, m.fresh = set, true
-	m.Mu.Unlock()
+	m.mu.Unlock()
 	wait.Notify(m.dirty)
 }
 
-// Assignment is what is assigned under id.
+// Assignment returns the assignment with an ID, which may be of a replica that is still stopping.
 func (m *Reconciler) Assignment(id cluster.AllocationID) (mesh.Assignment, bool) {
-	m.Mu.Lock()
-	defer m.Mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.set != nil {
 		for _, a := range m.set.Assignments {
 			if a.ID == id {
@@ -93,16 +93,16 @@ func (m *Reconciler) Assignment(id cluster.AllocationID) (mesh.Assignment, bool)
 			}
 		}
 	}
-	if r, ok := m.Replicas[id]; ok {
+	if r, ok := m.replicas[id]; ok {
 		return r.assignment(), true
 	}
 	return mesh.Assignment{}, false
 }
 
-// Images are those of everything that is assigned or still has a replica.
+// Images returns the images of all assignments and remaining replicas.
 func (m *Reconciler) Images() []engine.ImageRef {
-	m.Mu.Lock()
-	defer m.Mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	var out []engine.ImageRef
 	add := func(a mesh.Assignment) {
 		out = append(out, engine.ImageRef{Registry: m.shared.registry(), Image: a.Image})
@@ -112,14 +112,14 @@ func (m *Reconciler) Images() []engine.ImageRef {
 			add(a)
 		}
 	}
-	for _, r := range m.Replicas {
+	for _, r := range m.replicas {
 		add(r.assignment())
 	}
 	return out
 }
 
-// Run reconciles until ctx ends, then waits for the replicas. settled is called
-// after each good pass over a server's set.
+// Run reconciles until ctx ends, and then waits for the replicas' goroutines. settled is called after each successful
+// pass over a set from a server.
 func (m *Reconciler) Run(ctx context.Context, settled func()) error {
 	defer m.work.Wait()
 	tick := time.NewTicker(pollInterval)
@@ -131,14 +131,14 @@ func (m *Reconciler) Run(ctx context.Context, settled func()) error {
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-m.dirty: // the watcher's word that the engine is back waits for no retry
+		case <-m.dirty: // also when Docker is back, without waiting for the retry
 		case <-retry.C:
 		case <-tick.C:
 		}
 		fresh, err := m.pass(ctx)
 		switch {
 		case err != nil && ctx.Err() == nil:
-			m.log.Debug("reconcile pass not done", "err", err) // the engine's watcher says once that it is gone
+			m.log.Debug("reconcile pass not done", "err", err) // the watcher warns once that Docker is down
 			retry.Reset(delay)
 			delay = min(2*delay, pollInterval)
 		case err == nil:
@@ -153,11 +153,11 @@ func (m *Reconciler) Run(ctx context.Context, settled func()) error {
 
 // pass compares and acts once. It reports whether it worked on a server's set.
 func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
-	m.Mu.Lock()
+	m.mu.Lock()
 	set, fresh := m.set, m.fresh
-	m.Mu.Unlock()
+	m.mu.Unlock()
 	if set == nil {
-		return false, nil // never told anything: nothing here is known to be unwanted
+		return false, nil // without assignments, no container is known to be unwanted
 	}
 	all, err := m.shared.runtime.Containers.List(ctx)
 	if err != nil {
@@ -171,17 +171,16 @@ func (m *Reconciler) pass(ctx context.Context) (fresh bool, err error) {
 	return fresh, nil
 }
 
-// known is what diff must know of the allocations here. Replicas are looked at
-// before the board: one that ends has put its end there before it is gone, and
-// would otherwise be seen as neither, and be started again.
+// known returns the local state that diff needs. It reads the replicas before the board: an ending replica writes to
+// the board before it is deleted, so in the other order it could be missed in both and started again.
 func (m *Reconciler) known() map[cluster.AllocationID]known {
 	out := map[cluster.AllocationID]known{}
-	m.Mu.Lock()
-	for id, r := range m.Replicas {
+	m.mu.Lock()
+	for id, r := range m.replicas {
 		a := r.assignment()
 		out[id] = known{Desired: a.Desired, App: a.App}
 	}
-	m.Mu.Unlock()
+	m.mu.Unlock()
 	for id, o := range m.shared.board.Snapshot() {
 		k := out[id]
 		k.State, k.Container = o.State, o.ContainerID
@@ -190,11 +189,11 @@ func (m *Reconciler) known() map[cluster.AllocationID]known {
 	return out
 }
 
-// unswept is all without the containers that are being removed already.
+// unswept removes the containers that are already being removed from all.
 func (m *Reconciler) unswept(all []engine.Container) []engine.Container {
 	for id, done := range m.sweeping {
 		select {
-		case <-done: // if it did not go, it is tried again
+		case <-done: // if it still exists, it is tried again
 			delete(m.sweeping, id)
 		default:
 		}
@@ -212,22 +211,22 @@ func (m *Reconciler) act(ctx context.Context, a action) {
 	case actionRemove:
 		m.sweep(ctx, a.Container)
 	case actionTell, actionStop, actionLook:
-		m.Mu.Lock()
-		r := m.Replicas[a.ID]
-		m.Mu.Unlock()
-		if r != nil { // else it has ended since diff saw it, which makes another pass
+		m.mu.Lock()
+		r := m.replicas[a.ID]
+		m.mu.Unlock()
+		if r != nil { // otherwise it has ended since the diff, which triggers another pass
 			r.act(a)
 		}
 	}
 }
 
-// act does what is for a replica to do.
+// act applies an action to the replica.
 func (r *replica) act(a action) {
 	switch a.Kind {
 	case actionTell:
 		r.update(a.Assignment)
 		if o, ok := r.board.Get(a.ID); ok {
-			r.outputs.Relabel(a.Assignment, o.Observation.ContainerID)
+			r.logs.Relabel(a.Assignment, o.Observation.ContainerID)
 		}
 	case actionStop:
 		want := r.assignment()
@@ -238,22 +237,22 @@ func (r *replica) act(a action) {
 	}
 }
 
-// start gives an allocation its replica.
+// start starts the goroutine of an allocation.
 func (m *Reconciler) start(ctx context.Context, a action) {
 	r := newReplica(m.shared, a.Assignment, a.Container)
-	m.Mu.Lock()
-	m.Replicas[a.ID] = r
-	m.Mu.Unlock()
+	m.mu.Lock()
+	m.replicas[a.ID] = r
+	m.mu.Unlock()
 	m.work.Go(func() {
 		r.run(ctx)
-		m.Mu.Lock()
-		delete(m.Replicas, a.ID)
-		m.Mu.Unlock()
+		m.mu.Lock()
+		delete(m.replicas, a.ID)
+		m.mu.Unlock()
 		wait.Notify(m.dirty)
 	})
 }
 
-// sweep removes a container that belongs to nobody, as gently as a replica's.
+// sweep stops a stray container gracefully and removes it.
 func (m *Reconciler) sweep(ctx context.Context, id string) {
 	m.log.Info("removing a container that nobody wants", "container", id)
 	done := make(chan struct{})
@@ -271,11 +270,11 @@ func (m *Reconciler) sweep(ctx context.Context, id string) {
 	})
 }
 
-// look makes the replica of an allocation look at its container.
+// look makes the replica of an event inspect its container.
 func (m *Reconciler) look(e engine.Event) {
-	m.Mu.Lock()
-	r := m.Replicas[e.Allocation]
-	m.Mu.Unlock()
+	m.mu.Lock()
+	r := m.replicas[e.Allocation]
+	m.mu.Unlock()
 	if r == nil {
 		return
 	}
@@ -288,20 +287,20 @@ func (m *Reconciler) look(e engine.Event) {
 	wait.Notify(r.poke)
 }
 
-// lookAll makes everybody look, after a time in which news may have been missed.
+// lookAll makes all replicas inspect their containers, after events may have been missed.
 func (m *Reconciler) lookAll() {
-	m.Mu.Lock()
-	for _, r := range m.Replicas {
+	m.mu.Lock()
+	for _, r := range m.replicas {
 		wait.Notify(r.poke)
 	}
-	m.Mu.Unlock()
+	m.mu.Unlock()
 	wait.Notify(m.dirty)
 }
 
-// Assignments returns what the node is to run. Callers must not change it.
+// Assignments returns the node's assignments. The caller must not modify them.
 func (m *Reconciler) Assignments() []mesh.Assignment {
-	m.Mu.Lock()
-	defer m.Mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.set == nil {
 		return nil
 	}

@@ -24,11 +24,11 @@ func TestActionForAnEndedReplicaHasNoEffect(t *testing.T) {
 		m.shared.board.Put(mesh.Observed{ID: "a-1", Observation: ended})
 		m.shared.board.Take()
 		other := newReplica(m.shared, enginetest.Assignment("a-2"), "")
-		m.Replicas["a-2"] = other
+		m.replicas["a-2"] = other
 
 		m.act(t.Context(), action{Kind: kind, ID: "a-1", Assignment: enginetest.Assignment("a-1")})
 
-		if m.Replicas["a-1"] != nil {
+		if m.replicas["a-1"] != nil {
 			t.Errorf("action %v started the replica again", kind)
 		}
 		if o, _ := m.shared.board.Get("a-1"); o.Observation != ended || len(m.shared.board.Take()) > 0 {
@@ -44,14 +44,14 @@ func TestAReplicaThatEndsIsNeverSeenAsOneToStart(t *testing.T) {
 	m := quietReconciler()
 	for range 2000 {
 		m.shared.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationPulling}})
-		m.Replicas["a-1"] = newReplica(m.shared, enginetest.Assignment("a-1"), "")
+		m.replicas["a-1"] = newReplica(m.shared, enginetest.Assignment("a-1"), "")
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
 			m.shared.board.Put(mesh.Observed{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationFailed}})
-			m.Mu.Lock()
-			defer m.Mu.Unlock()
-			delete(m.Replicas, "a-1")
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			delete(m.replicas, "a-1")
 		}()
 		k := m.known()["a-1"]
 		<-ended

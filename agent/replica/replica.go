@@ -55,7 +55,7 @@ type shared struct {
 	inventory    *Inventory   // may be nil
 	watched      watchClock
 	trackProcess func(id cluster.AllocationID, pid int)
-	outputs      *logs.Collector // nil: none is kept
+	logs         *logs.Collector // nil: none is kept
 	log          *slog.Logger
 }
 
@@ -103,7 +103,7 @@ func newReplica(s *shared, want mesh.Assignment, found string) *replica {
 	}
 	if last, ok := s.board.Get(want.ID); ok {
 		r.obs = last.Observation
-		r.crash = noted(r.obs.Reason, r.obs.StartedAt)
+		r.crash = parseCrash(r.obs.Reason, r.obs.StartedAt)
 	}
 	r.update(want)
 	return r

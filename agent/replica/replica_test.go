@@ -219,7 +219,7 @@ func TestBootLimitFailsWithTheReason(t *testing.T) {
 		"wrong port": {errors.New("port 8080 refuses connections"),
 			"does not listen on port 8080 yet (listening: 3000): listen on $PORT, which is 8080, or set in paas.toml: [process.web] port = 3000",
 			"did not listen on port 8080 within 60s (listening: 3000)", 0},
-		"bad answer": {&answerError{"/up", 503}, "GET /up answered 503", "GET /up answered 503 for 60s", 0},
+		"bad answer": {&statusError{"/up", 503}, "GET /up answered 503", "GET /up answered 503 for 60s", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {
@@ -259,7 +259,7 @@ func TestAnEngineThatIsBackIsUsedAtOnce(t *testing.T) {
 
 func TestSlowBootIsHealthyAtOnceWhenItListens(t *testing.T) {
 	inBubble(t, func(n *node) {
-		n.setCheck(&answerError{"/up", 503})
+		n.setCheck(&statusError{"/up", 503})
 		n.begin(enginetest.SetOf(enginetest.Assignment("a-1", enginetest.Sleep()...)))
 		defer func() { n.stop() }()
 		time.Sleep(10 * time.Second)

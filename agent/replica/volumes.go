@@ -20,7 +20,7 @@ import (
 // The end of a session ends nobody. It looks the same whether this node is cut off
 // or all servers are dead, and then apps have to go on serving; and since the data
 // is here and never moves, no replacement can have been started elsewhere. Only who
-// is told that this node was removed ends what it runs (reconciler.fence): the
+// is told that this node was removed ends what it runs (Reconciler.Fence): the
 // cluster has given its work to somebody else, and a worker that goes on here takes
 // jobs twice.
 
@@ -110,8 +110,8 @@ func (r *replica) evict(ctx context.Context, a mesh.Assignment) error {
 // keep their data. The set that is left is what the agent has from now on; nil if
 // nothing has to end.
 func (m *Reconciler) Fence() *mesh.AssignmentSet {
-	m.Mu.Lock()
-	defer m.Mu.Unlock()
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	if m.set == nil {
 		return nil
 	}
@@ -195,7 +195,7 @@ func (m *Reconciler) destroyVolume(ctx context.Context, set *mesh.AssignmentSet,
 	switch {
 	case err == nil:
 		m.log.Info("volume destroyed", "volume", id)
-		m.shared.board.lose(id)
+		m.shared.board.noteDestroyed(id)
 	case ctx.Err() == nil:
 		m.log.Warn("volume not destroyed", "volume", id, "err", err)
 	}

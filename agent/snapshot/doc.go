@@ -1,9 +1,9 @@
-// Package snapshot turns the folder of a volume into a tar that shows one moment, and back.
+// Package snapshot writes a crash-consistent tar of a volume's directory, and extracts it.
 //
-// Write reads everything while the replica runs. Then it freezes the replica, and adds what changed
-// meanwhile: a later entry replaces an earlier one, and an entry with the PAX record PAAS.removed
-// takes one away. The result equals the folder after a crash of the replica at that moment.
+// Write first reads everything while the replica runs. Then it freezes the replica and appends the changes: a later
+// entry replaces an earlier one, and an entry with the PAX record PAAS.removed deletes one. The result equals the
+// directory after a crash of the replica at that moment.
 //
-// Folders, files, symbolic and hard links keep their owners, modes and times. Sockets, pipes, devices and
-// extended attributes are left out. No link is followed out of the folder.
+// Directories, files, symbolic links and hard links keep their owners, modes and times. Sockets, pipes, devices and
+// extended attributes are omitted. No link is followed out of the directory.
 package snapshot

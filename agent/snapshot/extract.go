@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Extract fills an empty folder from what Write wrote. The data is on disk when it returns.
+// Extract fills an empty directory from the output of Write. The data is on disk when it returns.
 func Extract(dir string, from io.Reader) error {
 	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
 		return errors.New("the volume is not empty")
@@ -36,7 +36,7 @@ func Extract(dir string, from io.Reader) error {
 		}
 	}
 	for name, at := range folders {
-		_ = root.Chtimes(name, at, at) // it may have gone with its parent
+		_ = root.Chtimes(name, at, at) // it may have been removed with its parent
 	}
 	if _, err := io.Copy(io.Discard, from); err != nil { // only the input's end shows that its sender succeeded
 		return err

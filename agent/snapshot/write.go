@@ -25,18 +25,18 @@ type stamp struct {
 	changed syscall.Timespec
 }
 
-// pass is one walk through the folder.
+// pass is one walk through the directory.
 type pass struct {
 	root *os.Root
 	tar  *tar.Writer
-	// settled is the time since which a change may still go on without a newer stamp.
+	// settled is the time after which a file may change again without getting a newer stamp.
 	settled time.Time
 	before  map[string]stamp // of the first pass; nil during that
 	seen    map[string]stamp
 	linked  map[uint64]string // first names of files that have several
 }
 
-// Write writes the snapshot of a folder. frozen has to call rest while nothing changes the folder.
+// Write writes the snapshot of a directory. frozen must call rest while nothing changes the directory.
 func Write(to io.Writer, dir string, frozen func(rest func() error) error) error {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
@@ -63,7 +63,7 @@ func syncAll(root *os.Root) error {
 	return errors.Join(unix.Syncfs(int(dir.Fd())), dir.Close())
 }
 
-// unreadable leaves a name to the second pass, which fails on it.
+// unreadable defers a failure to the second pass, where it is an error.
 func (p *pass) unreadable(name string, err error) error {
 	if p.before != nil {
 		return fmt.Errorf("read %q: %w", name, err)
@@ -72,7 +72,7 @@ func (p *pass) unreadable(name string, err error) error {
 	return nil
 }
 
-// add writes what changed at and below name.
+// add writes the changed entries at and below name.
 func (p *pass) add(name string) error {
 	info, err := p.root.Lstat(name)
 	if err != nil {
@@ -127,7 +127,7 @@ func (p *pass) addFolder(h *tar.Header, now stamp) error {
 	return nil
 }
 
-// addRemoved names what is gone from folders that are still there.
+// addRemoved writes deletion entries for files that are gone from directories that still exist.
 func (p *pass) addRemoved() error {
 	for _, name := range slices.Sorted(maps.Keys(p.before)) {
 		_, there := p.seen[name]

@@ -14,7 +14,7 @@ import (
 	"paas/router/upstream"
 )
 
-// Dialer is the near end of tunnels: how this node's router gets to other hosts.
+// Dialer opens tunnels from this node to other hosts.
 type Dialer struct {
 	dial func(ctx context.Context, id cluster.NodeID, alpn string) (*tls.Conn, error)
 }
@@ -24,15 +24,15 @@ func NewDialer(dial func(ctx context.Context, id cluster.NodeID, alpn string) (*
 	return Dialer{dial}
 }
 
-// Upstream connects to a replica on another host. An error that says nothing of the
-// replica but of its host is a *router.HostError.
+// Upstream connects to a replica on another host. A failure of the host rather than the replica is an
+// *upstream.HostError.
 func (r Dialer) Upstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
 	conn, status, err := r.open(ctx, u.Node, preface{Version: tunnelVersion, Allocation: u.Allocation, Instance: u.Instance, Address: u.Address})
 	if err != nil {
 		return nil, err
 	}
 	if status != tunnelOpen {
-		_ = conn.Close() // it was answered
+		_ = conn.Close() // the tunnel was refused
 		return nil, cluster.Errorf(cluster.KindUnavailable, "tunnel", "replica %s on node %s cannot be reached at %s", u.Instance, u.Node, u.Address).
 			Because("%s", status)
 	}
@@ -48,26 +48,26 @@ func (r Dialer) Server(ctx context.Context, id cluster.NodeID) (net.Conn, error)
 	return conn, nil
 }
 
-// Probe connects to the echo of another host's far end.
+// Probe opens a connection on which another host echoes each byte.
 func (r Dialer) Probe(ctx context.Context, id cluster.NodeID) (net.Conn, error) {
 	conn, status, err := r.open(ctx, id, preface{Version: tunnelVersion})
 	if err != nil {
 		return nil, err
 	}
 	if status != tunnelOpen {
-		_ = conn.Close() // it was answered
+		_ = conn.Close() // the tunnel was refused
 		return nil, fmt.Errorf("ask node %s for its echo: %s", id, status)
 	}
 	return conn, nil
 }
 
-// open sends a preface and returns the answer.
+// open sends a preface and returns the status.
 func (r Dialer) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Conn, tunnelStatus, error) {
 	conn, err := r.dial(ctx, id, mesh.ALPNTunnel)
 	if err != nil {
 		return nil, 0, &upstream.HostError{Err: err}
 	}
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // long past: reading ends
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // in the past, which interrupts the read
 	var status [1]byte
 	err = p.write(conn)
 	if err == nil {
@@ -77,7 +77,7 @@ func (r Dialer) open(ctx context.Context, id cluster.NodeID, p preface) (*tls.Co
 		err = ctx.Err()
 	}
 	if err != nil {
-		_ = conn.NetConn().Close() // it is no tunnel
+		_ = conn.NetConn().Close() // no tunnel was established
 		return nil, 0, &upstream.HostError{Err: fmt.Errorf("open tunnel to node %s: %w", id, err)}
 	}
 	return conn, tunnelStatus(status[0]), nil
@@ -90,7 +90,7 @@ func (r Dialer) Link(ctx context.Context, id cluster.NodeID, call gateway.Call) 
 		return nil, err
 	}
 	if status != tunnelOpen {
-		_ = conn.Close() // it was answered
+		_ = conn.Close() // the tunnel was refused
 		return nil, fmt.Errorf("reach %s on node %s: %s", call.To, id, status)
 	}
 	return conn, nil

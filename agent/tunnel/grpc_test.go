@@ -37,7 +37,7 @@ func (c *callee) UnaryCall(ctx context.Context, in *testpb.SimpleRequest) (*test
 	return &testpb.SimpleResponse{Payload: in.Payload}, grpc.SetTrailer(ctx, metadata.Pairs("x-sum", "42"))
 }
 
-// FullDuplexCall repeats each message as it comes, and says how many there were in a trailer.
+// FullDuplexCall echoes each message, and reports their number in a trailer.
 func (c *callee) FullDuplexCall(s grpc.BidiStreamingServer[testpb.StreamingOutputCallRequest, testpb.StreamingOutputCallResponse]) error {
 	for n := 0; ; n++ {
 		in, err := s.Recv()
@@ -54,7 +54,7 @@ func (c *callee) FullDuplexCall(s grpc.BidiStreamingServer[testpb.StreamingOutpu
 	}
 }
 
-// TestTunnelCarriesGRPC: calls reach replicas of another host as they do those of this one.
+// Calls reach replicas on another host like local ones.
 func TestTunnelCarriesGRPC(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -89,7 +89,7 @@ func TestTunnelCarriesGRPC(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range []string{"one", "two", "three"} { // each waits for its answer
+	for _, text := range []string{"one", "two", "three"} { // each waits for its response
 		if err := stream.Send(&testpb.StreamingOutputCallRequest{Payload: &testpb.Payload{Body: []byte(text)}}); err != nil {
 			t.Fatal(err)
 		}

@@ -262,7 +262,7 @@ func (t *Server) serveLink(ctx context.Context, conn *tls.Conn, call gateway.Cal
 	if answer(conn, tunnelOpen) != nil {
 		return
 	}
-	if err := t.gateway.Answer(conn, call, replica); err != nil {
+	if err := t.gateway.Accept(conn, call, replica); err != nil {
 		t.log.Warn("connection of a link was lost", "app", string(call.To), "err", err)
 	}
 }

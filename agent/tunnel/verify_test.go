@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-func TestOnlyWhatIsThereIsDialed(t *testing.T) {
+func TestOnlyConfirmedReplicasAreDialed(t *testing.T) {
 	up := cluster.Upstream{Allocation: "a-1", Instance: "web.1", Address: "172.18.0.2:8080"}
 	there := engine.Container{ID: "c1", Allocation: "a-1", Running: true, IP: "172.18.0.2"}
 	for name, c := range map[string]struct {

@@ -22,7 +22,7 @@ const (
 
 // preface is the first thing that the near end of a tunnel says: which replica it
 // wants, and where it believes that to be. Without an Allocation it wants none, but
-// to have each byte sent back: see tunnels.echo.
+// to have each byte sent back: see Server.echo.
 type preface struct {
 	Version    uint8                `cbor:"1,keyasint"`
 	Allocation cluster.AllocationID `cbor:"2,keyasint,omitempty"`

@@ -20,20 +20,20 @@ import (
 
 const markFile = "paas-mark.json"
 
-// mark is what was last seen of a volume while all was well.
+// mark is the last good state of a volume.
 type mark struct {
 	Directory directory             `json:"directory"`
 	Content   cluster.VolumeContent `json:"content"`
 }
 
-// directory identifies one across restarts, which a device number does not survive.
+// directory identifies a directory across reboots, which a device number would not.
 type directory struct {
 	Inode uint64 `json:"inode"`
 	Born  int64  `json:"born"` // Unix nanoseconds; 0 if the file system does not record it
 }
 
-// sight is a volume's directory as it is now.
-type sight struct {
+// dirState is the current state of a volume's directory.
+type dirState struct {
 	directory
 	changed time.Time
 	empty   bool
@@ -41,7 +41,7 @@ type sight struct {
 
 // Begin marks the directory of a volume that was just created. It does nothing without access to it.
 func Begin(dir string) error {
-	now, err := see(dir)
+	now, err := statDir(dir)
 	if err != nil {
 		return nil
 	}
@@ -49,13 +49,13 @@ func Begin(dir string) error {
 }
 
 // Look returns the content of the volume in dir, and updates its mark. usedUntil returns the last moment at which a
-// container is known to have run with the volume: what emptied the directory until then counts as the app.
-// The content is valid also if the mark could not be written. It is safe for concurrent use.
+// container is known to have run with the volume; if the directory was emptied before that, the app did it. The content
+// is valid even if the mark could not be written. Look is safe for concurrent use.
 func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error) {
 	if _, err := os.Stat(filepath.Dir(dir)); err != nil || !filepath.IsAbs(dir) {
 		return cluster.ContentUnknown, nil // paas is not root, or the engine runs in a virtual machine
 	}
-	now, err := see(dir)
+	now, err := statDir(dir)
 	if errors.Is(err, fs.ErrPermission) {
 		return cluster.ContentUnknown, nil
 	}
@@ -64,7 +64,7 @@ func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error)
 	}
 	last := read(dir)
 	next := mark{now.directory, judge(last, now, usedUntil)}
-	beginning := last == mark{} && now.empty && time.Since(now.changed) < time.Minute // Begin may be at work
+	beginning := last == mark{} && now.empty && time.Since(now.changed) < time.Minute // Begin may be running
 	if next == last || next.Content == cluster.ContentLost || beginning {
 		return next.Content, nil
 	}
@@ -72,7 +72,7 @@ func Look(dir string, usedUntil func() time.Time) (cluster.VolumeContent, error)
 }
 
 // judge compares a directory with its mark, which is zero for a volume of an older version.
-func judge(last mark, now sight, usedUntil func() time.Time) cluster.VolumeContent {
+func judge(last mark, now dirState, usedUntil func() time.Time) cluster.VolumeContent {
 	switch {
 	case !now.empty:
 		return cluster.ContentData // also in another directory: an operator may have copied it to a new disk
@@ -88,21 +88,21 @@ func judge(last mark, now sight, usedUntil func() time.Time) cluster.VolumeConte
 	return cluster.ContentEmptied
 }
 
-func see(dir string) (sight, error) {
+func statDir(dir string) (dirState, error) {
 	f, err := os.Open(dir)
 	if err != nil {
-		return sight{}, err
+		return dirState{}, err
 	}
 	defer f.Close()
 	names, err := f.Readdirnames(maxIgnored + 1)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return sight{}, err
+		return dirState{}, err
 	}
 	var stat unix.Stat_t
 	if err := unix.Fstat(int(f.Fd()), &stat); err != nil {
-		return sight{}, err
+		return dirState{}, err
 	}
-	s := sight{directory: directory{Inode: stat.Ino}, changed: time.Unix(stat.Ctim.Unix())}
+	s := dirState{directory: directory{Inode: stat.Ino}, changed: time.Unix(stat.Ctim.Unix())}
 	s.empty = !slices.ContainsFunc(names, isData)
 	var more unix.Statx_t
 	if unix.Statx(int(f.Fd()), "", unix.AT_EMPTY_PATH, unix.STATX_BTIME, &more) == nil && more.Mask&unix.STATX_BTIME != 0 {

@@ -18,8 +18,8 @@ func addr(n uint32) netip.Addr {
 	return netip.AddrFrom4(b)
 }
 
-// TestRateHolds: in no period are there more than twice the requests of a rate, over a long time there are as many as it
-// says, and who asks again after the time that a refusal names is answered.
+// No period has more than twice the rate's requests, the long-term rate is met, and a client that waits for the
+// returned time is admitted.
 func TestRateHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		rate := cluster.Rate{Requests: rapid.IntRange(1, 200).Draw(t, "requests"), Per: rapid.SampledFrom([]time.Duration{time.Second, time.Minute, time.Hour}).Draw(t, "per")}

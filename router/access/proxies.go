@@ -104,10 +104,11 @@ func (p Proxies) Listener(l net.Listener, headerTimeout time.Duration) net.Liste
 	if len(p) == 0 {
 		return l
 	}
-	return &proxyproto.Listener{Listener: l, ReadHeaderTimeout: headerTimeout, ConnPolicy: func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
+	policy := func(o proxyproto.ConnPolicyOptions) (proxyproto.Policy, error) {
 		if a, ok := ParseAddr(o.Upstream.String()); ok && p.Trusts(a) {
 			return proxyproto.USE, nil
 		}
 		return proxyproto.SKIP, nil
-	}}
+	}
+	return &proxyproto.Listener{Listener: l, ReadHeaderTimeout: headerTimeout, ConnPolicy: policy}
 }

@@ -59,8 +59,7 @@ func TestClientAddressIsTheFirstFromTheRightThatIsNoProxy(t *testing.T) {
 	}
 }
 
-// FuzzForgedForwarding: whatever a client wrote before a proxy added its address, the
-// client stays who it is.
+// No X-Forwarded-For prefix that a client forges changes its address.
 func FuzzForgedForwarding(f *testing.F) {
 	for _, s := range []string{"", "6.6.6.6", "10.0.0.9, ", ",,", "[::1]:1", "unknown"} {
 		f.Add(s)

@@ -21,7 +21,7 @@ func TestUnchangedRulesKeepTheirState(t *testing.T) {
 	}
 }
 
-// TestClientsHaveGuessesOfTheirOwn: one that has none left does not decide for others who send the same credentials.
+// A client without guesses left does not affect others that send the same credentials.
 func TestClientsHaveGuessesOfTheirOwn(t *testing.T) {
 	passwords := identity.NewPasswords()
 	hash, err := passwords.Hash(t.Context(), "correct horse")
@@ -33,7 +33,7 @@ func TestClientsHaveGuessesOfTheirOwn(t *testing.T) {
 	out, other, now := netip.MustParseAddr("192.0.2.1"), netip.MustParseAddr("192.0.2.2"), time.Now()
 	for g.attempts.take(out, now) == 0 {
 	}
-	var waiting wrongGuess // what the first client sends
+	var waiting wrongGuess // the first client's guess
 	mac := hmac.New(sha256.New, g.key)
 	mac.Write([]byte("staging:correct horse"))
 	waiting.client, waiting.digest = clientKey(out), [sha256.Size]byte(mac.Sum(nil))

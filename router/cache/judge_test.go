@@ -11,8 +11,8 @@ import (
 	"paas/router/wire"
 )
 
-// answer parses the head of one with these fields.
-func answer(t testing.TB, status string, fields ...string) *wire.Head {
+// responseHead parses a response head with these fields.
+func responseHead(t testing.TB, status string, fields ...string) *wire.Head {
 	t.Helper()
 	var h wire.Head
 	if err := h.ParseResponse([]byte("HTTP/1.1 " + status + "\r\n" + strings.Join(append(fields, "\r\n"), "\r\n"))); err != nil {
@@ -69,22 +69,21 @@ func TestJudgeReadsTimes(t *testing.T) {
 		{"Cache-Control: s-maxage=60\nTrailer: Digest", 0, 0, 0, false},
 		{"Cache-Control: s-maxage=60\nContent-Range: bytes 0-1/2", 0, 0, 0, false},
 	} {
-		terms, ok := Judge(answer(t, "200 OK", strings.Split(tt.fields, "\n")...), request(), Shared, now)
+		terms, ok := Judge(responseHead(t, "200 OK", strings.Split(tt.fields, "\n")...), request(), Shared, now)
 		left := max(0, terms.Fresh-now.Sub(terms.Born))
 		if ok != tt.ok || ok && (left != tt.left || terms.Stale != tt.stale || terms.IfError != tt.error) {
 			t.Errorf("%q: %v, fresh for %s, stale for %s, %s after errors", tt.fields, ok, left, terms.Stale, terms.IfError)
 		}
 	}
 	for _, status := range []string{"206 Partial Content", "304 Not Modified", "500 Internal Server Error", "503 Service Unavailable", "201 Created"} {
-		if _, ok := Judge(answer(t, status, "Cache-Control: s-maxage=60"), request(), Shared, now); ok {
+		if _, ok := Judge(responseHead(t, status, "Cache-Control: s-maxage=60"), request(), Shared, now); ok {
 			t.Errorf("%s is kept", status)
 		}
 	}
 }
 
-// TestJudgeNeedsAWord: whatever else an answer says, other clients get it only if it says so, and never with what
-// forbids it.
-func TestJudgeNeedsAWord(t *testing.T) {
+// A response is shared only if it opts in, and never if another directive forbids that.
+func TestJudgeRequiresOptIn(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
 	words := []string{"public", "private", "no-store", "no-cache", "max-age=60", "s-maxage=60", "must-revalidate", "stale-while-revalidate=9", "immutable", "x=\"public\""}
 	rapid.Check(t, func(t *rapid.T) {
@@ -118,9 +117,9 @@ func TestJudgeNeedsAWord(t *testing.T) {
 
 func TestRenewalKeepsTheHeadersOfTheBody(t *testing.T) {
 	now := time.Now()
-	old := NewEntry(answer(t, "200 OK", "Cache-Control: public, max-age=2", "Content-Type: text/css", "Content-Encoding: gzip", "X-Hop: stored"), request(), Terms{}, "")
+	old := NewEntry(responseHead(t, "200 OK", "Cache-Control: public, max-age=2", "Content-Type: text/css", "Content-Encoding: gzip", "X-Hop: stored"), request(), Terms{}, "")
 	old.Complete([]byte("body"))
-	update := answer(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html", "Content-Encoding: gzip", "Content-Length: 0",
+	update := responseHead(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html", "Content-Encoding: gzip", "Content-Length: 0",
 		"Connection: X-Hop", "X-Hop: 304", "Vary: Origin")
 	e, ok := old.Renewed(update, request("Origin: a"), Shared, now, "")
 	if !ok || e.Fresh != 9*time.Second || e.matches(request("Origin: b")) {
@@ -156,7 +155,7 @@ func TestEntryAt(t *testing.T) {
 
 func TestVariantsFitRequests(t *testing.T) {
 	kept := func(vary string, fields ...string) *Entry {
-		return NewEntry(answer(t, "200 OK", "Vary: "+vary), request(fields...), Terms{}, "")
+		return NewEntry(responseHead(t, "200 OK", "Vary: "+vary), request(fields...), Terms{}, "")
 	}
 	for _, tt := range []struct {
 		vary, first, second string
@@ -177,9 +176,9 @@ func TestVariantsFitRequests(t *testing.T) {
 	}
 }
 
-func TestRevalidatingAsksForAll(t *testing.T) {
+func TestRevalidatingRequestsTheWholeResponse(t *testing.T) {
 	own := "HEAD /a?b HTTP/1.1\r\nHost: a\r\nRange: bytes=1-2\r\nIf-None-Match: \"x\"\r\nAccept: */*\r\nIf-Range: \"x\"\r\nif-modified-since: y\r\n\r\n"
-	e := NewEntry(answer(t, "200 OK", `ETag: "mine"`, "Last-Modified: then"), request(), Terms{}, "")
+	e := NewEntry(responseHead(t, "200 OK", `ETag: "mine"`, "Last-Modified: then"), request(), Terms{}, "")
 	for want, entry := range map[string]*Entry{"": nil, "If-None-Match: \"mine\"\r\n": e} {
 		if got, want := string(Revalidating([]byte(own), entry)), "GET /a?b HTTP/1.1\r\nHost: a\r\nAccept: */*\r\n"+want+"\r\n"; got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -12,7 +12,7 @@ type Scope struct {
 	App cluster.AppName
 	// Edition distinguishes the release from all others, including releases of earlier apps with the same name.
 	Edition int64
-	// Policy is the one that admitted the entries, so that none is served after the app changes to a stricter one.
+	// Policy admitted the entries. It is in the key so that none is served after the app changes to a stricter one.
 	Policy Policy
 }
 

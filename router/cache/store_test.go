@@ -18,7 +18,7 @@ import (
 )
 
 func entryOf(t testing.TB, body string, fields ...string) *Entry {
-	e := NewEntry(answer(t, "200 OK", fields...), request(), Terms{Born: time.Now(), Fresh: time.Hour}, "now")
+	e := NewEntry(responseHead(t, "200 OK", fields...), request(), Terms{Born: time.Now(), Fresh: time.Hour}, "now")
 	e.Complete([]byte(body))
 	return e
 }
@@ -175,8 +175,8 @@ func TestDiskKeepsItsLimitAndReleases(t *testing.T) {
 	await.True(t, "all to go", func() bool { all, _ := os.ReadDir(dir); return len(all) == 0 })
 }
 
-// TestPurgeReachesWhatIsBeingRead: an answer that comes from the disk while it is purged does not stay in memory.
-func TestPurgeReachesWhatIsBeingRead(t *testing.T) {
+// A response that is loaded from disk during a purge does not stay in memory.
+func TestPurgeCoversEntriesBeingLoaded(t *testing.T) {
 	d, _ := startDisk(t, t.TempDir(), 1<<20, func(Scope) bool { return true })
 	s, scope, key := NewStore(1<<20, d), Scope{"a", 1, Shared}, "https://a/"
 	for round := range 100 {
@@ -195,8 +195,8 @@ func TestPurgeReachesWhatIsBeingRead(t *testing.T) {
 	}
 }
 
-// TestOlderAnswersStayAway: an answer that is not worth a file takes the place of one that was.
-func TestOlderAnswersStayAway(t *testing.T) {
+// A response that is too short-lived for the disk still replaces an older file.
+func TestReplacedEntryDoesNotReturnFromDisk(t *testing.T) {
 	d, _ := startDisk(t, t.TempDir(), 1<<20, func(Scope) bool { return true })
 	s, scope, key := NewStore(1<<20, d), Scope{"a", 1, Shared}, "https://a/"
 	s.Put(scope, key, entryOf(t, "old"))
@@ -212,7 +212,7 @@ func TestOlderAnswersStayAway(t *testing.T) {
 	}
 }
 
-// TestNothingWaitsForABrokenDisk: neither what has no body, nor anything else.
+// Nothing is queued for a broken disk, not even entries without a body.
 func TestNothingWaitsForABrokenDisk(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "file")
 	if err := os.WriteFile(dir, nil, 0o600); err != nil {

@@ -188,8 +188,7 @@ func refusing(t *testing.T) ACMEConfig {
 	return ACMEConfig{Directory: s.URL + "/dir", Email: "ops@example.com", CA: string(ca), Cluster: "0123456789abcdef"}
 }
 
-// TestRetryAfterHoldsForTheWholeDomain: the authority is asked once, and what it said is
-// kept for the other hosts and the other routers.
+// The CA is contacted once, and its Retry-After applies to the other hosts and routers.
 func TestRetryAfterHoldsForTheWholeDomain(t *testing.T) {
 	s := certstest.NewStore(t)
 	c := refusing(t)
@@ -211,7 +210,7 @@ func TestRetryAfterHoldsForTheWholeDomain(t *testing.T) {
 	await.True(t, "a certificate of the edge CA", func() bool { return m.find("shop.example.com", kindEdge) != nil })
 }
 
-func TestRetriesWaitForServersAndAuthorities(t *testing.T) {
+func TestRetriesWaitForServersAndCAs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		orders := retry{kind: kindACME}
 		in := func(d time.Duration) error {

@@ -25,7 +25,7 @@ func newTestStorage(t testing.TB, s *certstest.Store, node cluster.NodeID) *stor
 	return newStorage(newLocalStorage(d), s, node, slog.New(slog.DiscardHandler))
 }
 
-func TestStorageReadsFromDiskWhenNoServerAnswers(t *testing.T) {
+func TestStorageReadsFromDiskWithoutServers(t *testing.T) {
 	ctx := t.Context()
 	s := certstest.NewStore(t)
 	st := newTestStorage(t, s, "n1")
@@ -73,7 +73,7 @@ func TestStorageReadsFromDiskWhenNoServerAnswers(t *testing.T) {
 	}
 }
 
-func TestLeaseIsExclusiveRenewedAndOutlivesNobody(t *testing.T) {
+func TestLeaseIsExclusiveRenewedAndExpires(t *testing.T) {
 	s := certstest.NewStore(t)
 	a, b := newTestStorage(t, s, "n1"), newTestStorage(t, s, "n2")
 	synctest.Test(t, func(t *testing.T) {
@@ -97,7 +97,7 @@ func TestLeaseIsExclusiveRenewedAndOutlivesNobody(t *testing.T) {
 		}
 		wg.Wait()
 
-		// A router that dies holds nobody up for longer than the lease.
+		// A dead router blocks others for no longer than the lease.
 		if err := s.Lock(t.Context(), "x", "n3/dead", leaseTTL); err != nil {
 			t.Fatal(err)
 		}

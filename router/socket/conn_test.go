@@ -32,8 +32,8 @@ func connPair(t *testing.T) (*Conn, *net.TCPConn) {
 	return Wrap(near).(*Conn), far.(*net.TCPConn)
 }
 
-// TestAskReadsTheAnswer also sends a request that is larger than the kernel takes at once.
-func TestAskReadsTheAnswer(t *testing.T) {
+// TestRoundTripReadsTheResponse also sends a request that is larger than the kernel takes at once.
+func TestRoundTripReadsTheResponse(t *testing.T) {
 	near, far := connPair(t)
 	for _, size := range []int{1, 4 << 10, 16 << 20, 1} {
 		request := bytes.Repeat([]byte("r"), size)
@@ -52,8 +52,8 @@ func TestAskReadsTheAnswer(t *testing.T) {
 	}
 }
 
-// TestAskSendsOnlyIntoSilence: what came before the request would be taken for its answer.
-func TestAskSendsOnlyIntoSilence(t *testing.T) {
+// Bytes that arrived before the request would be taken for its response.
+func TestRoundTripSendsOnlyWhenIdle(t *testing.T) {
 	for name, disturb := range map[string]func(far *net.TCPConn) error{
 		"spoke":  func(far *net.TCPConn) error { _, err := far.Write([]byte("x")); return err },
 		"closed": (*net.TCPConn).CloseWrite,
@@ -74,7 +74,7 @@ func TestAskSendsOnlyIntoSilence(t *testing.T) {
 	}
 }
 
-func TestAskEnds(t *testing.T) {
+func TestRoundTripEndsOnDeadlineAndClose(t *testing.T) {
 	near, far := connPair(t)
 	var p [16]byte
 	_ = near.SetDeadline(time.Now().Add(time.Millisecond))

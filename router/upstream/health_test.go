@@ -35,7 +35,7 @@ func TestEjectionDoublesAndIsForgiven(t *testing.T) {
 	})
 }
 
-func TestStandingIsToldOncePerBout(t *testing.T) {
+func TestEjectionIsLoggedOncePerOutage(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s standing
 		quiet := func() {

@@ -12,8 +12,7 @@ import (
 	"testing"
 )
 
-// Requests are put together from these: mostly good lines, and what people send who hope that
-// two parsers disagree.
+// Requests are assembled from these lines: mostly valid ones, and some that attackers use to make two parsers disagree.
 var (
 	firstLines = []string{"GET / HTTP/1.1\r\n", "GET / HTTP/1.1\r\n", "POST /a%2Fb?x=|{ HTTP/1.1\r\n", "POST /p HTTP/1.1\r\n", "PUT /p HTTP/1.1\r\n", "GET http://a.example/x HTTP/1.1\r\n",
 		"GET https://a.example?q HTTP/1.1\r\n", "OPTIONS * HTTP/1.1\r\n", "GET /\xc3\xa4 HTTP/1.1\r\n", "GET  / HTTP/1.1\r\n", "GET / HTTP/1.2\r\n", "GET / HTTP/1.0\r\n", "GET / http/1.1\r\n",
@@ -88,9 +87,8 @@ var refusals = []struct {
 	{"a trailer must not change the framing or the host", regexp.MustCompile(`(?i)\r\n0+\r\n(.*\r\n)*(host|content-length|transfer-encoding):`)},
 }
 
-// checkRequest holds for every input: what is accepted net/http accepts too, with the same
-// meaning, the same body and the same beginning of the next request. What goes on to a replica
-// is one request for net/http and no more.
+// checkRequest checks a property of every input: net/http accepts each accepted request with the same meaning, body and
+// start of the next request, and reads the forwarded bytes as exactly one request.
 func checkRequest(t *testing.T, p []byte) (accepted bool) {
 	t.Helper()
 	theirs := bufio.NewReader(bytes.NewReader(p))
@@ -136,7 +134,7 @@ func explained(p []byte, h *Head) bool {
 	return false
 }
 
-// checkForwarded reads what goes on to a replica.
+// checkForwarded parses the bytes that are forwarded to a replica.
 func checkForwarded(t *testing.T, p []byte, h *Head, body []byte) {
 	t.Helper()
 	out := append(append(append(append([]byte{}, h.Method...), ' '), h.Target...), " HTTP/1.1\r\nHost: a.example\r\n"...)
@@ -229,9 +227,9 @@ func TestHeadEndInPieces(t *testing.T) {
 	}
 }
 
-// TestOnlyTheRouterSaysHowARequestIsRead: some servers cannot tell an underscore from a dash, and
-// over HTTP/2, to which others change when they are asked, the client would say everything itself.
-func TestOnlyTheRouterSaysHowARequestIsRead(t *testing.T) {
+// Some servers treat an underscore like a dash, and others upgrade to HTTP/2 on request, where the client would control
+// all headers.
+func TestOnlyTheRouterSetsRequestFraming(t *testing.T) {
 	var h Head
 	in := "POST / HTTP/1.1\r\nHost: a.example\r\nContent_Length: 3\r\nTransfer_Encoding: chunked\r\nTransfer.Encoding: chunked\r\n" +
 		"Connection: Upgrade\r\nUpgrade: H2C\r\nHTTP2-Settings: AAMAAABkAAQAoAAAAAIAAAAA\r\nX_A: 1\r\n\r\n"

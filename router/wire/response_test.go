@@ -16,9 +16,8 @@ var (
 		"Server : x\r\n", "X: a\x01b\r\n", "NoColon\r\n", "Connection: close\r\n", "Connection: X\r\n", "X: y\r\n", "Date: Thu, 01 Jan 1970 00:00:00 GMT\r\n"}
 )
 
-// TestAnswersMeanTheSameToNetHTTP: an answer that is accepted has the same status, fields and
-// body for net/http, whatever the app forgot.
-func TestAnswersMeanTheSameToNetHTTP(t *testing.T) {
+// An accepted response has the same status, fields and body for net/http, even if it is sloppy.
+func TestResponsesMeanTheSameToNetHTTP(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	accepted, forgiven, n := 0, 0, 50000
 	for range n {
@@ -28,7 +27,7 @@ func TestAnswersMeanTheSameToNetHTTP(t *testing.T) {
 		var h Head
 		end := HeadEnd(p, 0)
 		if end == 0 || h.ParseResponse(p[:end]) != nil {
-			if err == nil && !refusedAnswer(whole) {
+			if err == nil && !refusedResponse(whole) {
 				t.Fatalf("refused, but net/http accepts it: %q", whole)
 			}
 			continue
@@ -58,15 +57,15 @@ func TestAnswersMeanTheSameToNetHTTP(t *testing.T) {
 	}
 }
 
-// refusedAnswer knows what net/http forgives and this package does not: versions and statuses that
-// do not exist, and line ends inside of values.
-func refusedAnswer(p []byte) bool {
+// refusedResponse lists the inputs that only net/http tolerates: invalid versions and statuses, and line ends inside
+// values.
+func refusedResponse(p []byte) bool {
 	return !goodStatus.Match(p) || bytes.ContainsAny(p, "\x00") || bytes.Contains(bytes.ReplaceAll(p, []byte("\r\n"), nil), []byte("\r"))
 }
 
 var goodStatus = regexp.MustCompile(`^HTTP/1\.[01] [1-9][0-9]{2}[ \r\n]`)
 
-func TestAnswersGoOn(t *testing.T) {
+func TestResponsesAreForwarded(t *testing.T) {
 	var h Head
 	in := []byte("HTTP/1.1 200 OK\nSet-Cookie: a=b;\r\n\tpath=/\r\nServer : x\r\nContent-Length: 3\r\nContent-Length: 3\r\nConnection: close, X-Hop\r\nX-Hop: 1\r\nKeep-Alive: 5\r\nX-Request-Id: mine\r\n\r\n")
 	if err := h.ParseResponse(in[:HeadEnd(in, 0)]); err != nil {

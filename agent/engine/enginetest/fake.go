@@ -15,15 +15,16 @@ import (
 	"paas/wait"
 )
 
-// Fake is an engine in memory. It keeps time like everybody in a bubble.
+// Fake is an in-memory container engine that works in a synctest bubble. Tests may read and change the exported fields
+// while they hold Mu.
 type Fake struct {
 	Mu          sync.Mutex
 	Images      map[string]bool
 	ImageConfig engine.ImageConfig // of every image
-	Registry    map[string]error   // what Fetch says; absent: ErrNoImage
+	Registry    map[string]error   // the result of Fetch; ErrNoImage if absent
 	containers  map[string]*fakeContainer
 	Volumes     map[cluster.VolumeID]bool
-	Shared      []string // containers that ran with one volume at a time
+	Shared      []string // pairs of allocations that ran with the same volume concurrently
 	down        bool
 	made        int
 	watchers    []chan engine.Event
@@ -45,7 +46,7 @@ func (f *Fake) Runtime() engine.Runtime {
 	return engine.Runtime{Images: f, Containers: f, Volumes: f, Engine: f, Logs: f}
 }
 
-// lock begins a call; with an error when the engine is down.
+// lock locks f, or returns engine.ErrDown without locking.
 func (f *Fake) lock() error {
 	f.Mu.Lock()
 	if f.down {
@@ -212,7 +213,7 @@ func (f *Fake) Start(_ context.Context, id string) error {
 	return nil
 }
 
-// finish ends a container and tells the watchers. Callers hold mu.
+// finish stops a container and notifies the watchers. The caller holds Mu.
 func (f *Fake) finish(c *fakeContainer, code int) {
 	if !c.Running {
 		return
@@ -342,14 +343,14 @@ func (f *Fake) Logs(_ context.Context, id string, q engine.LogQuery, line func(e
 	return err
 }
 
-// Kill ends a container behind the agent's back.
+// Kill makes a container exit with code, as if it had crashed.
 func (f *Fake) Kill(id string, code int) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
 	f.finish(f.containers[id], code)
 }
 
-// Signal ends a container as the engine does for somebody, and when it stops itself.
+// Signal stops a container with a kill event, as "docker stop" and a Docker shutdown do.
 func (f *Fake) Signal(id string, code int) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()

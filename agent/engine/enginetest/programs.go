@@ -19,7 +19,7 @@ func IgnoreTERM() []string {
 	return []string{"sh", "-c", "trap '' TERM; echo deaf; while :; do sleep 1; done"}
 }
 
-// program is how the fake plays one of them.
+// program describes how the fake simulates a command.
 type program struct {
 	output      []string
 	ends        bool
@@ -41,7 +41,7 @@ func programs() map[string]program {
 	}
 }
 
-// Assignment makes one that runs command.
+// Assignment returns an assignment of the app "blog" that runs command.
 func Assignment(id cluster.AllocationID, command ...string) mesh.Assignment {
 	return mesh.Assignment{ID: id, App: "blog", Type: "web", Slot: 1, Release: 1, Desired: cluster.DesiredRun,
 		Image:   cluster.Image{Digest: "sha256:present"},

@@ -17,10 +17,11 @@ import (
 
 const (
 	dnsPort = 53
-	// nameSeconds is the time to live of a link's name.
-	nameSeconds = 5
-	// questionTime limits the wait for the next question over TCP, and the search for one answer.
-	questionTime = 5 * time.Second
+	// nameTTL is the DNS time to live of a link's name, in seconds.
+	nameTTL = 5
+	// queryTimeout limits the resolution of one query. A TCP connection gets twice as long for each query and its
+	// response.
+	queryTimeout = 5 * time.Second
 )
 
 // HostResolvers returns the host's name servers, and those behind systemd's resolver on loopback.
@@ -40,8 +41,8 @@ func HostResolvers() []netip.AddrPort {
 	return all
 }
 
-// containerResolvers lists the name servers of a container with links: the gateway, and those of
-// the host that answer it while the agent restarts.
+// containerResolvers returns the name servers of a container with links: the gateway, and the host's own servers as a
+// fallback while the agent restarts.
 func (g *Gateway) containerResolvers() []string {
 	all := []string{cluster.LinkResolver().String()}
 	for _, server := range g.config.Resolvers() {
@@ -52,8 +53,8 @@ func (g *Gateway) containerResolvers() []string {
 	return all
 }
 
-// answerPackets answers questions over UDP until the port is closed.
-func (g *Gateway) answerPackets(ctx context.Context, p ports, work *sync.WaitGroup) {
+// serveDNSPackets serves DNS over UDP until the port is closed.
+func (g *Gateway) serveDNSPackets(ctx context.Context, p ports, work *sync.WaitGroup) {
 	packet := make([]byte, dns.DefaultMsgSize)
 	for {
 		n, client, err := p.udp.ReadFromUDPAddrPort(packet)
@@ -61,23 +62,23 @@ func (g *Gateway) answerPackets(ctx context.Context, p ports, work *sync.WaitGro
 			return
 		}
 		question, from := new(dns.Msg), client.Addr().Unmap()
-		if err != nil || !p.network.Contains(from) || question.Unpack(packet[:n]) != nil || !g.busy.Enter(way{from, cluster.LinkResolver()}, maxBusy) {
+		if err != nil || !p.network.Contains(from) || question.Unpack(packet[:n]) != nil || !g.busy.Enter(flow{from, cluster.LinkResolver()}, maxBusy) {
 			continue
 		}
 		work.Go(func() {
-			defer g.busy.Leave(way{from, cluster.LinkResolver()})
+			defer g.busy.Leave(flow{from, cluster.LinkResolver()})
 			if answer, err := g.resolve(ctx, "udp", question, from).Pack(); err == nil {
-				_, _ = p.udp.WriteToUDPAddrPort(answer, client) // the client asks again
+				_, _ = p.udp.WriteToUDPAddrPort(answer, client) // the client retries
 			}
 		})
 	}
 }
 
-// answerStream answers questions over one TCP connection.
-func (g *Gateway) answerStream(ctx context.Context, conn net.Conn, from netip.Addr) {
+// serveDNSStream serves DNS over one TCP connection.
+func (g *Gateway) serveDNSStream(ctx context.Context, conn net.Conn, from netip.Addr) {
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
 	stream := dns.Conn{Conn: conn}
-	for conn.SetDeadline(time.Now().Add(2*questionTime)) == nil {
+	for conn.SetDeadline(time.Now().Add(2*queryTimeout)) == nil {
 		question, err := stream.ReadMsg()
 		if err != nil || stream.WriteMsg(g.resolve(ctx, "tcp", question, from)) != nil {
 			return
@@ -85,34 +86,34 @@ func (g *Gateway) answerStream(ctx context.Context, conn net.Conn, from netip.Ad
 	}
 }
 
-// resolve answers for the links of the container that asks. The host's name servers answer all other
-// names: clouds have their own below .internal, too.
+// resolve resolves the link names of the querying container, and forwards all other names to the host's name servers.
+// That includes other names under .internal, which clouds use too.
 func (g *Gateway) resolve(ctx context.Context, network string, question *dns.Msg, from netip.Addr) *dns.Msg {
 	if len(question.Question) != 1 {
 		return new(dns.Msg).SetRcodeFormatError(question)
 	}
-	ctx, cancel := context.WithTimeout(ctx, questionTime)
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	q := question.Question[0]
 	if address, ok := g.addressOf(ctx, strings.ToLower(q.Name), from); ok {
 		answer := new(dns.Msg).SetReply(question)
 		answer.Authoritative, answer.RecursionAvailable = true, true
 		if q.Qtype == dns.TypeA {
-			answer.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: nameSeconds}, A: address.AsSlice()}}
+			answer.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: nameTTL}, A: address.AsSlice()}}
 		}
 		return answer
 	}
 	client := dns.Client{Net: network}
 	for _, server := range g.config.Resolvers() {
 		if answer, _, err := client.ExchangeContext(ctx, question, server.String()); err == nil {
-			answer.Compress = true // so that it is no longer than it came
+			answer.Compress = true // keeps it within its original size
 			return answer
 		}
 	}
 	return new(dns.Msg).SetRcode(question, dns.RcodeServerFailure)
 }
 
-// addressOf returns the address of a name, if it is that of a link of the container at from.
+// addressOf returns the address of name if it is a link of the container at from.
 func (g *Gateway) addressOf(ctx context.Context, name string, from netip.Addr) (netip.Addr, bool) {
 	if !strings.HasSuffix(name, ".internal.") {
 		return netip.Addr{}, false

@@ -40,9 +40,8 @@ func listenAsHost(t *testing.T, n *identity.Node, protocols func(context.Context
 	return l.Addr().String()
 }
 
-// TestAgentsAnswerPrometheus with what a server says of this host. The nearest server has no
-// leader, and the last one judges tokens.
-func TestAgentsAnswerPrometheus(t *testing.T) {
+// The agent forwards /metrics to a server. The nearest server has no leader, and the other one checks tokens.
+func TestAgentServesMetrics(t *testing.T) {
 	ca, err := identity.NewAuthority("test", time.Now())
 	if err != nil {
 		t.Fatal(err)

@@ -23,11 +23,11 @@ const (
 	waitTime = 10 * time.Second
 	// hostTime limits the attempt with one host.
 	hostTime = 2 * time.Second
-	// roundPause lies between two attempts with all hosts.
+	// roundPause is the delay between two rounds over all hosts.
 	roundPause = 200 * time.Millisecond
 )
 
-// forward joins a container's connection to the nearest healthy replica of the app that it is meant for.
+// forward connects a container's connection to the nearest healthy replica of the linked app.
 func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Addr, to netip.AddrPort) error {
 	ctx, cancel := context.WithTimeout(ctx, waitTime)
 	defer cancel()
@@ -57,7 +57,7 @@ func (g *Gateway) forward(ctx context.Context, conn *net.TCPConn, from netip.Add
 	}
 }
 
-// nearestFirst orders hosts: this one, those of its zone, the others. Equally near ones take turns by chance.
+// nearestFirst sorts hosts: this host, then its zone, then the rest. Ties are shuffled.
 func (g *Gateway) nearestFirst(hosts []mesh.LinkHost) []mesh.LinkHost {
 	distance := func(h mesh.LinkHost) int {
 		switch {

@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 )
 
-// Call asks a host for a connection to one of its replicas of an app.
+// Call is a request to a host for a connection to one of its replicas of an app.
 type Call struct {
 	From cluster.AppName `cbor:"1,keyasint"`
 	To   cluster.AppName `cbor:"2,keyasint"`
@@ -36,7 +36,7 @@ func (g *Gateway) Connect(ctx context.Context, call Call) (*net.TCPConn, error) 
 	return nil, last
 }
 
-// replicasFor yields the healthy replicas of this host that may answer a call, with their addresses, in random order.
+// replicasFor yields this host's healthy replicas that may serve a call, with their addresses, in random order.
 func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.AllocationID, netip.AddrPort] {
 	return func(yield func(cluster.AllocationID, netip.AddrPort) bool) {
 		all := g.config.Assignments()
@@ -56,8 +56,8 @@ func (g *Gateway) replicasFor(ctx context.Context, call Call) iter.Seq2[cluster.
 	}
 }
 
-// Answer hands the tunnel of a call and the replica's connection to the carrier. It closes the tunnel.
-func (g *Gateway) Answer(tunnel *tls.Conn, call Call, replica *net.TCPConn) error {
+// Accept hands the tunnel of a call and the replica's connection to the carrier. It closes the tunnel.
+func (g *Gateway) Accept(tunnel *tls.Conn, call Call, replica *net.TCPConn) error {
 	order := carrier.Order{App: string(call.From), Most: g.config.Most, Answers: true, Fenced: g.isFenced(call)}
 	return g.carryOver(tunnel, order, replica)
 }
@@ -69,11 +69,11 @@ func (g *Gateway) isFenced(call Call) bool {
 		slices.ContainsFunc(g.config.Assignments(), func(a mesh.Assignment) bool { return a.App == call.To && a.Fenced })
 }
 
-// carryOver hands the socket below a tunnel to the carrier, with a secret that only the tunnel's two ends
-// know (RFC 8446, 7.5). Nothing unread is left in the tunnel's buffer: the host that was called sends
-// nothing after its answer until the caller's carrier has spoken.
+// carryOver hands the socket under a tunnel to the carrier, with a secret that only the tunnel's two ends know (RFC
+// 8446, 7.5). The tunnel's buffer is empty at this point: after its status byte, the called host sends nothing until
+// the caller's carrier has written.
 func (g *Gateway) carryOver(tunnel *tls.Conn, order carrier.Order, container *net.TCPConn) (err error) {
-	defer tunnel.NetConn().Close() // TLS's own good-bye would get into the carriers' stream
+	defer tunnel.NetConn().Close() // a TLS close_notify would corrupt the carriers' stream
 	socket, ok := tunnel.NetConn().(*net.TCPConn)
 	if !ok {
 		return errors.New("the tunnel is no TCP connection")

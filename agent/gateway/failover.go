@@ -7,12 +7,12 @@ import (
 	"paas/cluster"
 )
 
-// primaries holds the host on which each linked database took writes last.
+// primaries holds the last known primary host of each linked database.
 type primaries map[cluster.AppName]cluster.NodeID
 
-// take learns of failovers, and returns the routes that lead to former primaries. Their hosts may
-// be dead, and clients would wait there for an answer.
-func (p primaries) take(all []mesh.Assignment) (stale []string) {
+// update detects failovers, and returns the routes to former primaries. Their hosts may be dead, and clients would wait
+// there for a response.
+func (p primaries) update(all []mesh.Assignment) (stale []string) {
 	linked := map[cluster.AppName]bool{}
 	for _, a := range all {
 		for _, l := range a.Links {
