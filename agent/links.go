@@ -25,7 +25,8 @@ func (a *Agent) newGateway() *gateway.Gateway {
 		Shortcut:    func(all []engine.Shortcut) error { return a.wall.SetShortcuts(all) },
 		Container:   func(id cluster.AllocationID) string { seen, _ := a.board.Get(id); return seen.Observation.ContainerID },
 		Assignments: func() []mesh.Assignment { return a.reconciler.Assignments() },
-		Resolvers:   gateway.HostResolvers, Carry: a.carrier.Carry, Cut: a.carrier.Cut, Most: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
+		Resolvers:   gateway.HostResolvers, Carry: a.carrier.Carry, Cut: a.carrier.Cut,
+		Most: tunnel.MaxOpenFor(hostMemory()), Logger: a.log,
 	})
 }
 

@@ -72,12 +72,16 @@ func (rt *route) closed() (f failure, closed bool) {
 }
 
 var (
-	failPassword = failure{status: http.StatusUnauthorized, code: "H-password", title: "Password needed", text: "This site is open to those who know its name and password."}
-	failAddress  = failure{status: http.StatusForbidden, code: "H-address", title: "Not for this address", text: "This site does not answer the address that you come from.",
+	failPassword = failure{status: http.StatusUnauthorized, code: "H-password", title: "Password needed",
+		text: "This site is open to those who know its name and password."}
+	failAddress = failure{status: http.StatusForbidden, code: "H-address", title: "Not for this address",
+		text:   "This site does not answer the address that you come from.",
 		advice: "See which addresses it answers with", run: "paas traffic"}
-	failRate = failure{status: http.StatusTooManyRequests, code: "H-rate", title: "Too many requests", text: "Your address has sent more requests than this site takes from one.",
+	failRate = failure{status: http.StatusTooManyRequests, code: "H-rate", title: "Too many requests",
+		text:   "Your address has sent more requests than this site takes from one.",
 		advice: "See how many that are with", run: "paas traffic"}
-	failGuesses = failure{status: http.StatusTooManyRequests, code: "H-guesses", title: "Too many wrong passwords", text: "Your address has tried too many passwords. Wait a minute."}
+	failGuesses = failure{status: http.StatusTooManyRequests, code: "H-guesses", title: "Too many wrong passwords",
+		text: "Your address has tried too many passwords. Wait a minute."}
 )
 
 // byRule reports whether a status is one with which traffic rules refuse requests.

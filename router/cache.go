@@ -84,7 +84,8 @@ func (r *Router) compressedForm(e *cache.Entry) *cache.Form {
 			fields = append(fields, wire.Field{Name: []byte("Vary"), Value: []byte("Accept-Encoding")})
 		}
 		length := strconv.AppendInt(nil, int64(out.Len()), 10)
-		return &cache.Form{Body: bytes.Clone(out.Bytes()), Fields: append(fields, wire.Field{Name: []byte("Content-Length"), Value: length, Kind: wire.Length})}
+		return &cache.Form{Body: bytes.Clone(out.Bytes()),
+			Fields: append(fields, wire.Field{Name: []byte("Content-Length"), Value: length, Kind: wire.Length})}
 	})
 	if made && f != nil {
 		r.cache.store.Grow(e, int64(len(f.Body)))

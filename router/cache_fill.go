@@ -57,11 +57,13 @@ func (v *cacheLookup) fill(a reply, e *cache.Entry) *cacheFill {
 	if f.scope.Edition == 0 || f.room > v.r.cache.store.Largest() || !v.r.cache.store.Reserve(f.room) {
 		return nil
 	}
-	f.head = wire.Head{Status: h.Status, Line: e.Line, Minor: 1, Dated: true, Length: h.Length, Fields: append([]wire.Field(nil), e.Fields...)}
+	f.head = wire.Head{Status: h.Status, Line: e.Line, Minor: 1, Dated: true, Length: h.Length,
+		Fields: append([]wire.Field(nil), e.Fields...)}
 	if h.Chunked {
 		f.head.Length = -1
 	} else if length := h.Get("content-length"); length != nil {
-		f.head.Fields = append(f.head.Fields, wire.Field{Name: []byte("Content-Length"), Value: bytes.Clone(length), Kind: wire.Length})
+		f.head.Fields = append(f.head.Fields, wire.Field{Name: []byte("Content-Length"), Value: bytes.Clone(length),
+			Kind: wire.Length})
 	}
 	f.body = make([]byte, 0, f.room)
 	f.more.L = &f.mu

@@ -186,11 +186,14 @@ func (v *cacheLookup) refresh(old *cache.Entry) {
 		f.end()
 		return
 	}
-	ex := &exchange{origin: v.ex.origin, start: time.Now(), host: v.ex.host, authority: v.ex.authority, load: v.ex.app, app: &appLoad{}}
+	ex := &exchange{origin: v.ex.origin, start: time.Now(), host: v.ex.host, authority: v.ex.authority, load: v.ex.app,
+		app: &appLoad{}}
 	ex.id = newRequestID()
 	alone := v.r.startBackground()
-	q := &request{method: []byte(http.MethodGet), out: cache.Revalidating(v.q.out, old), repeats: true, client: alone, progress: &alone.progress}
-	again := &cacheLookup{r: v.r, ex: ex, q: q, req: cache.ReadRequest(q.out), load: v.load, scope: v.scope, key: slices.Clone(v.key), flight: f,
+	q := &request{method: []byte(http.MethodGet), out: cache.Revalidating(v.q.out, old), repeats: true, client: alone,
+		progress: &alone.progress}
+	again := &cacheLookup{r: v.r, ex: ex, q: q, req: cache.ReadRequest(q.out), load: v.load, scope: v.scope,
+		key: slices.Clone(v.key), flight: f,
 		purges: v.purges, changed: v.changed}
 	v.r.active.Go(func() {
 		defer alone.end()

@@ -65,7 +65,8 @@ func (v *cacheLookup) current(edition int64) bool {
 
 // respond serves a request from the cache or forwards it to a replica.
 func (r *Router) respond(ex *exchange, q *request) (reply, error) {
-	plain := q.repeats && !ex.upgrade && !ex.grpc && ex.app != nil && (string(q.method) == http.MethodGet || string(q.method) == http.MethodHead)
+	plain := q.repeats && !ex.upgrade && !ex.grpc && ex.app != nil &&
+		(string(q.method) == http.MethodGet || string(q.method) == http.MethodHead)
 	if plain && ex.app.cached.shares.Load() {
 		if v := r.newLookup(ex, q); v != nil {
 			return v.respond()

@@ -97,7 +97,8 @@ func textual(contentType []byte) bool {
 	switch string(kind) {
 	case "text/event-stream":
 		return false
-	case "application/javascript", "application/json", "application/xml", "application/wasm", "application/x-javascript", "font/ttf", "font/otf":
+	case "application/javascript", "application/json", "application/xml", "application/wasm", "application/x-javascript",
+		"font/ttf", "font/otf":
 		return true
 	}
 	return bytes.HasPrefix(kind, []byte("text/")) || bytes.HasSuffix(kind, []byte("+json")) || bytes.HasSuffix(kind, []byte("+xml"))

@@ -226,7 +226,8 @@ func (e *takenError) Unwrap() error { return e.err }
 // sends no orderly close either.
 func unread(err error) bool {
 	var host *upstream.HostError
-	return errors.As(err, &host) || errors.Is(err, socket.ErrNotIdle) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF)
+	return errors.As(err, &host) || errors.Is(err, socket.ErrNotIdle) || errors.Is(err, syscall.ECONNRESET) ||
+		errors.Is(err, syscall.EPIPE) || errors.Is(err, io.ErrUnexpectedEOF)
 }
 
 // mayRepeat reports whether a failed request may go to another replica.

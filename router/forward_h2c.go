@@ -49,7 +49,8 @@ func (r *Router) sendH2C(ex *exchange, up *upstream.Replica, q *request) (reply,
 func diedWithRequest(q *request, err error) bool {
 	var dial *upstream.DialError
 	var timeout net.Error
-	return err != nil && q.progress.endCause() == notEnded && !errors.As(err, &dial) && !(errors.As(err, &timeout) && timeout.Timeout())
+	return err != nil && q.progress.endCause() == notEnded && !errors.As(err, &dial) &&
+		!(errors.As(err, &timeout) && timeout.Timeout())
 }
 
 // sendStream sends a request on a new stream. reused reports whether the connection had served other requests.

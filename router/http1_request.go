@@ -144,7 +144,8 @@ func (o *origin) append(out []byte) []byte {
 	if strings.Contains(quoted, ":") {
 		quoted = `"[` + quoted + `]"`
 	}
-	for _, line := range [...][2]string{{"X-Forwarded-For", o.client}, {"X-Forwarded-Proto", o.scheme}, {"X-Forwarded-Host", o.public}, {"X-Forwarded-Port", o.port},
+	for _, line := range [...][2]string{{"X-Forwarded-For", o.client}, {"X-Forwarded-Proto", o.scheme},
+		{"X-Forwarded-Host", o.public}, {"X-Forwarded-Port", o.port},
 		{"X-Real-Ip", o.client}, {"Forwarded", "for=" + quoted + `;host="` + o.public + `";proto=` + o.scheme}} {
 		out = append(append(append(append(out, line[0]...), ": "...), line[1]...), "\r\n"...)
 	}
@@ -295,7 +296,8 @@ func (s *http1Conn) refuse(f failure) bool {
 // sendOwn sends a response that the router generated. It reports whether the connection can be reused.
 func (s *http1Conn) sendOwn(status int, fields [][2]string, body []byte) bool {
 	s.ex.status = status
-	keep := status != http.StatusBadRequest && !s.unread.Load() && !s.halted.Load() && s.progress.endCause() == notEnded && s.keepAlive()
+	keep := status != http.StatusBadRequest && !s.unread.Load() && !s.halted.Load() &&
+		s.progress.endCause() == notEnded && s.keepAlive()
 	out := append(strconv.AppendInt([]byte("HTTP/1.1 "), int64(status), 10), ' ')
 	out = append(append(out, http.StatusText(status)...), "\r\n"...)
 	for _, field := range fields {

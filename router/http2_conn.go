@@ -75,7 +75,8 @@ type http2Conn struct {
 
 // serveHTTP2 serves a connection, and then closes it.
 func (r *Router) serveHTTP2(c *tls.Conn, sni string) {
-	s := &http2Conn{r: r, conn: c, sni: sni, peer: r.peerOf(c), streams: map[uint32]*stream{}, window: 65535, initial: 65535, frame: maxFrame}
+	s := &http2Conn{r: r, conn: c, sni: sni, peer: r.peerOf(c), streams: map[uint32]*stream{}, window: 65535,
+		initial: 65535, frame: maxFrame}
 	s.room.L = &s.mu
 	s.out = wire.AppendSettings(s.out, [2]uint32{uint32(http2.SettingMaxConcurrentStreams), maxStreams},
 		[2]uint32{uint32(http2.SettingInitialWindowSize), streamWindow}, [2]uint32{uint32(http2.SettingMaxHeaderListSize), maxBlock},

@@ -198,6 +198,8 @@ func (h *headerDecoder) complete() bool {
 	if h.authority == "" {
 		h.authority = h.host
 	}
-	return !h.malformed && (h.method == "CONNECT") == (h.protocol != "") && !strings.Contains(strings.ToLower(h.protocol), "h2c") && wire.IsToken([]byte(h.method)) && h.scheme != "" && h.path != "" && h.authority != "" && (h.host == "" || h.host == h.authority) &&
+	return !h.malformed && (h.method == "CONNECT") == (h.protocol != "") &&
+		!strings.Contains(strings.ToLower(h.protocol), "h2c") && wire.IsToken([]byte(h.method)) && h.scheme != "" &&
+		h.path != "" && h.authority != "" && (h.host == "" || h.host == h.authority) &&
 		(h.path[0] == '/' && wire.ValidPath([]byte(h.path)) || h.path == "*" && h.method == "OPTIONS")
 }

@@ -218,7 +218,8 @@ func (st *stream) fetch(bare bool) (a reply, refused bool) {
 	}
 	head := st.compose(st.out[len(st.out):], bare) // after the header lines, where there usually is room
 	q := &st.request
-	*q = request{method: append(st.verb[:0], st.method...), out: head, chunked: !bare && st.length < 0, repeats: bare && !ex.upgrade && idempotent(st.method), client: st, progress: &st.progress}
+	*q = request{method: append(st.verb[:0], st.method...), out: head, chunked: !bare && st.length < 0,
+		repeats: bare && !ex.upgrade && idempotent(st.method), client: st, progress: &st.progress}
 	if !bare {
 		q.upload = func(to body) { st.uploading.Go(func() { st.upload(to) }) }
 	}
@@ -315,7 +316,8 @@ func (st *stream) refuse(f failure) bool {
 	if ex.grpc {
 		ex.status = http.StatusOK
 		block := wire.AppendPair(wire.AppendStatus(nil, http.StatusOK), []byte("content-type"), []byte(grpcType))
-		block = wire.AppendPair(wire.AppendPair(block, []byte("x-router-error"), []byte(f.code)), []byte("x-request-id"), []byte(ex.id))
+		block = wire.AppendPair(wire.AppendPair(block, []byte("x-router-error"), []byte(f.code)), []byte("x-request-id"),
+			[]byte(ex.id))
 		return st.send(appendStatusOf(block, f), nil, true) == nil
 	}
 	fields, body := f.answer(st.accept, ex.id)

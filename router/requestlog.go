@@ -39,7 +39,8 @@ func (l *requestLog) add(ex *exchange, method, path []byte) {
 		return
 	}
 	if l.left > 0 {
-		l.lines = append(l.lines, cluster.OutputLine{At: now.UnixNano(), Text: "… " + strconv.Itoa(l.left) + " requests left out: more than " + strconv.Itoa(maxRequestLines) + " in a second",
+		text := "… " + strconv.Itoa(l.left) + " requests left out: more than " + strconv.Itoa(maxRequestLines) + " in a second"
+		l.lines = append(l.lines, cluster.OutputLine{At: now.UnixNano(), Text: text,
 			Fields: []string{"level", "warn", "left_out", strconv.Itoa(l.left)}})
 		l.left = 0
 	}
@@ -57,8 +58,8 @@ func lineOf(ex *exchange, method string, rawPath []byte, now time.Time) cluster.
 	}
 	took := milliseconds(now.Sub(ex.start))
 	text := method + " " + path + " " + status + " " + took + " ms"
-	f := []string{"level", level, "method", method, "path", path, "status", status, "ms", took, "request", ex.id, "host", ex.host, "protocol", ex.protocol,
-		"bytes", strconv.FormatInt(ex.sent, 10)}
+	f := []string{"level", level, "method", method, "path", path, "status", status, "ms", took, "request", ex.id,
+		"host", ex.host, "protocol", ex.protocol, "bytes", strconv.FormatInt(ex.sent, 10)}
 	if ex.replica != "" {
 		f = append(f, "replica", string(ex.replica), "app_ms", milliseconds(ex.answered))
 	}

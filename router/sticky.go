@@ -84,7 +84,8 @@ func shared(h *wire.Head) bool {
 		if !f.Is("cache-control") {
 			continue
 		}
-		if control := bytes.ToLower(f.Value); bytes.Contains(control, []byte("public")) || bytes.Contains(control, []byte("s-maxage")) {
+		if control := bytes.ToLower(f.Value); bytes.Contains(control, []byte("public")) ||
+			bytes.Contains(control, []byte("s-maxage")) {
 			return true
 		}
 	}

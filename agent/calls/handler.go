@@ -71,11 +71,13 @@ func notRunning(app cluster.AppName, instance string) error {
 func terminalError(what string, err error) error {
 	switch {
 	case errors.Is(err, engine.ErrDown):
-		return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot %s", what).Because("the node's container engine is not running").Wrap(err)
+		return cluster.Errorf(cluster.KindUnavailable, "engine", "cannot %s", what).
+			Because("the node's container engine is not running").Wrap(err)
 	case errors.Is(err, engine.ErrNoContainer):
 		return cluster.Errorf(cluster.KindConflict, "instance", "cannot %s", what).Because("its container is gone").Wrap(err)
 	case errors.Is(err, engine.ErrNoImage):
-		return cluster.Errorf(cluster.KindUnavailable, "image", "cannot %s", what).Because("its image is neither on the node nor in the registry").Wrap(err)
+		return cluster.Errorf(cluster.KindUnavailable, "image", "cannot %s", what).
+			Because("its image is neither on the node nor in the registry").Wrap(err)
 	}
 	return cluster.Errorf(cluster.KindInvalid, "command", "cannot %s", what).Because("%s", oneLine(err.Error())).Wrap(err)
 }

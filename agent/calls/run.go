@@ -88,7 +88,8 @@ func (c *Handler) oneOff(in mesh.RunRequest) (engine.Spec, error) {
 	if len(in.Command) > 0 {
 		a.Process.Command = in.Command
 	}
-	return engine.Spec{Cluster: c.config.Cluster, Assignment: a, Image: engine.ImageRef{Registry: c.config.Registry(), Image: a.Image},
+	return engine.Spec{Cluster: c.config.Cluster, Assignment: a,
+		Image:  engine.ImageRef{Registry: c.config.Registry(), Image: a.Image},
 		OneOff: &engine.OneOff{Name: engine.RandomName(), Life: c.config.Life, TTY: in.TTY}}, nil
 }
 

@@ -29,7 +29,8 @@ func (c *Handler) Volume(ctx context.Context, in mesh.VolumeRequest, t mesh.Term
 		err = snapshot.Extract(dir, mesh.Input(ctx, t))
 	default:
 		out := bufio.NewWriterSize(&frameWriter{ctx, t, mesh.FrameStdout}, maxFrame)
-		if err = snapshot.Write(out, dir, func(rest func() error) error { return c.whileFrozen(ctx, in.Volume.Volume, rest) }); err == nil {
+		frozen := func(rest func() error) error { return c.whileFrozen(ctx, in.Volume.Volume, rest) }
+		if err = snapshot.Write(out, dir, frozen); err == nil {
 			err = out.Flush()
 		}
 	}

@@ -82,7 +82,8 @@ func sockets(rights []byte) (conns []*net.TCPConn) {
 			_ = f.Close()
 			if tcp, ok := conn.(*net.TCPConn); ok {
 				// A host that loses power, or a container that is removed, may close nothing.
-				_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 2 * time.Second, Count: 5})
+				_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second,
+					Interval: 2 * time.Second, Count: 5})
 				conns = append(conns, tcp)
 			}
 		}

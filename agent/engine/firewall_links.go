@@ -38,10 +38,12 @@ func (p *gatewayPorts) passes() [][]expr.Any {
 	}
 	wasRedirected := []expr.Any{
 		&expr.Ct{Key: expr.CtKeySTATUS, Register: 1},
-		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(redirected), Xor: make([]byte, 4)},
+		&expr.Bitwise{SourceRegister: 1, DestRegister: 1, Len: 4, Mask: binaryutil.NativeEndian.PutUint32(redirected),
+			Xor: make([]byte, 4)},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: 1, Data: make([]byte, 4)},
 	}
-	return [][]expr.Any{slices.Concat(wasRedirected, toPort(unix.IPPROTO_TCP, p.tcp)), slices.Concat(wasRedirected, toPort(unix.IPPROTO_UDP, p.udp))}
+	return [][]expr.Any{slices.Concat(wasRedirected, toPort(unix.IPPROTO_TCP, p.tcp)),
+		slices.Concat(wasRedirected, toPort(unix.IPPROTO_UDP, p.udp))}
 }
 
 // chain returns the chain that redirects packets from a bridge.
@@ -49,11 +51,13 @@ func (p *gatewayPorts) chain(bridge string, shortcuts []Shortcut) firewallChain 
 	redirect := func(protocol byte, port uint16) []expr.Any {
 		return append(toNet(cluster.LinkNetwork()),
 			&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: 1}, &expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: []byte{protocol}},
-			&expr.Immediate{Register: 1, Data: binaryutil.BigEndian.PutUint16(port)}, &expr.Redir{RegisterProtoMin: 1, Flags: unix.NF_NAT_RANGE_PROTO_SPECIFIED})
+			&expr.Immediate{Register: 1, Data: binaryutil.BigEndian.PutUint16(port)},
+			&expr.Redir{RegisterProtoMin: 1, Flags: unix.NF_NAT_RANGE_PROTO_SPECIFIED})
 	}
 	rules := [][]expr.Any{fromElsewhere(bridge)}
 	for _, s := range shortcuts {
 		rules = append(rules, s.rule())
 	}
-	return firewallChain{name: linksChain, hook: nftables.ChainHookPrerouting, rules: append(rules, redirect(unix.IPPROTO_TCP, p.tcp), redirect(unix.IPPROTO_UDP, p.udp))}
+	return firewallChain{name: linksChain, hook: nftables.ChainHookPrerouting,
+		rules: append(rules, redirect(unix.IPPROTO_TCP, p.tcp), redirect(unix.IPPROTO_UDP, p.udp))}
 }

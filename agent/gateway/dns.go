@@ -62,7 +62,8 @@ func (g *Gateway) serveDNSPackets(ctx context.Context, p ports, work *sync.WaitG
 			return
 		}
 		question, from := new(dns.Msg), client.Addr().Unmap()
-		if err != nil || !p.network.Contains(from) || question.Unpack(packet[:n]) != nil || !g.busy.Enter(flow{from, cluster.LinkResolver()}, maxBusy) {
+		if err != nil || !p.network.Contains(from) || question.Unpack(packet[:n]) != nil ||
+			!g.busy.Enter(flow{from, cluster.LinkResolver()}, maxBusy) {
 			continue
 		}
 		work.Go(func() {
@@ -99,7 +100,8 @@ func (g *Gateway) resolve(ctx context.Context, network string, question *dns.Msg
 		answer := new(dns.Msg).SetReply(question)
 		answer.Authoritative, answer.RecursionAvailable = true, true
 		if q.Qtype == dns.TypeA {
-			answer.Answer = []dns.RR{&dns.A{Hdr: dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: nameTTL}, A: address.AsSlice()}}
+			header := dns.RR_Header{Name: q.Name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: nameTTL}
+			answer.Answer = []dns.RR{&dns.A{Hdr: header, A: address.AsSlice()}}
 		}
 		return answer
 	}

@@ -165,7 +165,8 @@ func (o *Collector) Follow(a mesh.Assignment, container string) {
 
 // open creates the reader of a container. The caller holds mu.
 func (o *Collector) open(a mesh.Assignment, container string) *containerReader {
-	r := &containerReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}), last: timeOf(o.read[container]),
+	r := &containerReader{container: container, quota: logQuota{most: keptRate()}, done: make(chan struct{}),
+		last:   timeOf(o.read[container]),
 		labels: outputLabels(&a, container), born: a.Born}
 	o.readers[container] = r
 	o.start(r)

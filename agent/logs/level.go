@@ -40,7 +40,8 @@ func isLetter(b byte) bool { return b|0x20 >= 'a' && b|0x20 <= 'z' || b == '_' }
 // levelWord maps a level name to its level by prefix, or returns "".
 func levelWord(word string) string {
 	for _, w := range []struct{ begin, level string }{
-		{"err", "error"}, {"fatal", "error"}, {"panic", "error"}, {"crit", "error"}, {"alert", "error"}, {"emerg", "error"}, {"severe", "error"},
+		{"err", "error"}, {"fatal", "error"}, {"panic", "error"}, {"crit", "error"}, {"alert", "error"},
+		{"emerg", "error"}, {"severe", "error"},
 		{"warn", "warn"}, {"info", "info"}, {"notice", "info"}, {"debug", "debug"}, {"trace", "debug"}, {"verbose", "debug"},
 	} {
 		if strings.HasPrefix(word, w.begin) {

@@ -28,7 +28,8 @@ func (o *Collector) Capture(t mesh.Terminal, a *mesh.Assignment, command []strin
 		return func(text string) {
 			if o != nil {
 				o.addDirect(labels, a.Born, cluster.OutputLine{At: time.Now().UnixNano(), Text: text,
-					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(), "command", strings.Join(command, " ")}, more...)})
+					Fields: append([]string{"level", levelOf(text), "instance", a.Instance(),
+						"command", strings.Join(command, " ")}, more...)})
 			}
 		}
 	}

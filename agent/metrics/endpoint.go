@@ -39,7 +39,8 @@ func NewEndpoint(self cluster.NodeID, servers func() []cluster.Member, client *h
 
 // Serve serves HTTP on web until ctx ends.
 func (e *Endpoint) Serve(ctx context.Context, web *mesh.Handover) error {
-	srv := &http.Server{Handler: e, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute, IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
+	srv := &http.Server{Handler: e, ReadTimeout: 10 * time.Second, WriteTimeout: time.Minute,
+		IdleTimeout: 2 * time.Minute, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(e.log.Handler(), slog.LevelDebug)}
 	stop := context.AfterFunc(ctx, func() { _ = srv.Close() }) // Prometheus retries
 	defer stop()
@@ -65,7 +66,8 @@ func (e *Endpoint) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer resp.Body.Close()
-	for _, name := range []string{"Content-Type", "Content-Length", "Cache-Control", "Www-Authenticate", "Retry-After", "X-Content-Type-Options", "X-Request-Id"} {
+	for _, name := range []string{"Content-Type", "Content-Length", "Cache-Control", "Www-Authenticate", "Retry-After",
+		"X-Content-Type-Options", "X-Request-Id"} {
 		if values := resp.Header[name]; values != nil {
 			w.Header()[name] = values
 		}
@@ -102,7 +104,8 @@ func (e *Endpoint) serverRequest(ctx context.Context, r *http.Request, server cl
 	from, _, _ := net.SplitHostPort(r.RemoteAddr) // net/http always sets host:port
 	q := (&http.Request{Method: r.Method, Host: r.Host, URL: &url.URL{Scheme: "https", Host: string(server), Path: "/metrics",
 		RawQuery: url.Values{"node": {string(e.self)}}.Encode()},
-		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderPatience: {leaderPatience}}}).WithContext(ctx)
+		Header: http.Header{"X-Real-Ip": {from}, "X-Forwarded-Proto": {"https"}, api.HeaderPatience: {leaderPatience}}}).
+		WithContext(ctx)
 	for _, name := range []string{"Authorization", "Origin", "Sec-Fetch-Site", "User-Agent"} {
 		if values := r.Header[name]; values != nil {
 			q.Header[name] = values

@@ -203,7 +203,8 @@ func (m *Meter) replicas(passed time.Duration) (all []cluster.ReplicaUsage) {
 			continue
 		}
 		if known {
-			all = append(all, cluster.ReplicaUsage{ID: id, CPUMilli: int64(1000 * (now.CPU - g.last.CPU) / passed), MemoryBytes: now.MemoryBytes})
+			all = append(all, cluster.ReplicaUsage{ID: id, CPUMilli: int64(1000 * (now.CPU - g.last.CPU) / passed),
+				MemoryBytes: now.MemoryBytes})
 		}
 		g.last = now
 		m.gauges[id] = g

@@ -242,7 +242,8 @@ func (m *Meter) scrapeTargets() []scrapeTarget {
 	for _, id := range slices.Sorted(maps.Keys(seen)) {
 		w, ok := m.config.Assignment(id)
 		if ok && w.Process.Metrics != "" && seen[id].Address != "" {
-			all = append(all, scrapeTarget{labels: ReplicaLabels(&w), born: w.Born, address: seen[id].Address, metrics: w.Process.Metrics})
+			all = append(all, scrapeTarget{labels: ReplicaLabels(&w), born: w.Born, address: seen[id].Address,
+				metrics: w.Process.Metrics})
 		}
 	}
 	return all

@@ -33,7 +33,8 @@ type Board struct {
 
 // NewBoard returns a Board with the known observations. keep and drop persist its changes.
 func NewBoard(known []mesh.Observed, keep func(mesh.Observed), drop func(cluster.AllocationID)) *Board {
-	b := &Board{keep: keep, drop: drop, changed: make(chan struct{}, 1), newest: map[cluster.AllocationID]mesh.Observed{}, fetching: map[cluster.AllocationID]bool{}}
+	b := &Board{keep: keep, drop: drop, changed: make(chan struct{}, 1), newest: map[cluster.AllocationID]mesh.Observed{},
+		fetching: map[cluster.AllocationID]bool{}}
 	for _, o := range known {
 		b.newest[o.ID] = o
 	}

@@ -69,5 +69,6 @@ func extract(root *os.Root, h *tar.Header, content io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
-	return errors.Join(root.Lchown(h.Name, h.Uid, h.Gid), root.Chmod(h.Name, h.FileInfo().Mode()), root.Chtimes(h.Name, h.ModTime, h.ModTime))
+	return errors.Join(root.Lchown(h.Name, h.Uid, h.Gid), root.Chmod(h.Name, h.FileInfo().Mode()),
+		root.Chtimes(h.Name, h.ModTime, h.ModTime))
 }

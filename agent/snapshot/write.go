@@ -43,7 +43,8 @@ func Write(to io.Writer, dir string, frozen func(rest func() error) error) error
 		return err
 	}
 	defer root.Close()
-	p := &pass{root: root, tar: tar.NewWriter(to), settled: time.Now().Add(-time.Second), seen: map[string]stamp{}, linked: map[uint64]string{}}
+	p := &pass{root: root, tar: tar.NewWriter(to), settled: time.Now().Add(-time.Second), seen: map[string]stamp{},
+		linked: map[uint64]string{}}
 	// A write to a mapped page stamps its file only if the page was clean.
 	if err := errors.Join(syncAll(root), p.add(".")); err != nil {
 		return err
@@ -86,7 +87,8 @@ func (p *pass) add(name string) error {
 	if p.seen[name] = now; time.Unix(stat.Ctim.Unix()).After(p.settled) {
 		p.seen[name] = stamp{}
 	}
-	h := &tar.Header{Name: name, Mode: int64(stat.Mode & 0o7777), Uid: int(stat.Uid), Gid: int(stat.Gid), ModTime: info.ModTime(), Format: tar.FormatPAX}
+	h := &tar.Header{Name: name, Mode: int64(stat.Mode & 0o7777), Uid: int(stat.Uid), Gid: int(stat.Gid),
+		ModTime: info.ModTime(), Format: tar.FormatPAX}
 	switch {
 	case info.IsDir():
 		return p.addFolder(h, now)
@@ -135,7 +137,8 @@ func (p *pass) addRemoved() error {
 			continue
 		}
 		if parent, err := p.root.Lstat(path.Dir(name)); err == nil && parent.IsDir() {
-			if err := p.tar.WriteHeader(&tar.Header{Name: name, Typeflag: tar.TypeReg, PAXRecords: map[string]string{removedRecord: "1"}}); err != nil {
+			h := &tar.Header{Name: name, Typeflag: tar.TypeReg, PAXRecords: map[string]string{removedRecord: "1"}}
+			if err := p.tar.WriteHeader(h); err != nil {
 				return err
 			}
 		}

@@ -27,13 +27,15 @@ func NewDialer(dial func(ctx context.Context, id cluster.NodeID, alpn string) (*
 // Upstream connects to a replica on another host. A failure of the host rather than the replica is an
 // *upstream.HostError.
 func (r Dialer) Upstream(ctx context.Context, u cluster.Upstream) (net.Conn, error) {
-	conn, status, err := r.open(ctx, u.Node, preface{Version: tunnelVersion, Allocation: u.Allocation, Instance: u.Instance, Address: u.Address})
+	conn, status, err := r.open(ctx, u.Node, preface{Version: tunnelVersion, Allocation: u.Allocation,
+		Instance: u.Instance, Address: u.Address})
 	if err != nil {
 		return nil, err
 	}
 	if status != tunnelOpen {
 		_ = conn.Close() // the tunnel was refused
-		return nil, cluster.Errorf(cluster.KindUnavailable, "tunnel", "replica %s on node %s cannot be reached at %s", u.Instance, u.Node, u.Address).
+		return nil, cluster.Errorf(cluster.KindUnavailable, "tunnel", "replica %s on node %s cannot be reached at %s",
+			u.Instance, u.Node, u.Address).
 			Because("%s", status)
 	}
 	return conn, nil

@@ -50,7 +50,8 @@ func NewEntry(h *wire.Head, r *Request, t Terms, date string) *Entry {
 // Complete adds the whole body, which the caller must not modify afterwards.
 func (e *Entry) Complete(body []byte) {
 	e.Body = body
-	e.Fields = append(e.Fields, wire.Field{Name: []byte("Content-Length"), Value: strconv.AppendInt(nil, int64(len(body)), 10), Kind: wire.Length})
+	e.Fields = append(e.Fields, wire.Field{Name: []byte("Content-Length"),
+		Value: strconv.AppendInt(nil, int64(len(body)), 10), Kind: wire.Length})
 }
 
 // copyFields copies the headers that may be sent to other clients.

@@ -67,7 +67,8 @@ func (r *Request) take(name, value []byte) {
 	case is(name, "if-range"):
 		r.ifRange = value
 	case is(name, "if-match"), is(name, "if-unmodified-since"), // and overrides with which one client could poison the cache:
-		wire.Alike(name, "x-original-url"), wire.Alike(name, "x-rewrite-url"), wire.Alike(name, "x-http-method-override"), wire.Alike(name, "x-http-method"), wire.Alike(name, "x-method-override"), wire.Alike(name, "x-host"):
+		wire.Alike(name, "x-original-url"), wire.Alike(name, "x-rewrite-url"), wire.Alike(name, "x-http-method-override"),
+		wire.Alike(name, "x-http-method"), wire.Alike(name, "x-method-override"), wire.Alike(name, "x-host"):
 		r.Bypass = true
 	}
 }

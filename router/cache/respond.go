@@ -60,7 +60,8 @@ func containsTag(list, tag []byte) bool {
 func notModifiedFields(all []wire.Field) []wire.Field {
 	out := all[:0]
 	for _, f := range all {
-		if f.Kind == wire.Length || f.Is("content-type") || f.Is("content-encoding") || f.Is("content-language") || f.Is("accept-ranges") || f.Is("last-modified") {
+		if f.Kind == wire.Length || f.Is("content-type") || f.Is("content-encoding") || f.Is("content-language") ||
+			f.Is("accept-ranges") || f.Is("last-modified") {
 			continue
 		}
 		out = append(out, f)

@@ -120,7 +120,8 @@ func (i acmeIssuer) Issue(ctx context.Context, csr *x509.CertificateRequest) (*c
 // does not listen itself.
 func (c *Manager) newACMEIssuer(cfg *certmagic.Config, s *storage, a ACMEConfig, log *zap.Logger) (acmeIssuer, error) {
 	// Without TestCA, certmagic would send repeated orders to a staging directory.
-	template := certmagic.ACMEIssuer{CA: a.Directory, TestCA: a.Directory, Email: a.Email, Profile: a.Profile, Agreed: true, Logger: log}
+	template := certmagic.ACMEIssuer{CA: a.Directory, TestCA: a.Directory, Email: a.Email, Profile: a.Profile,
+		Agreed: true, Logger: log}
 	if a.CA != "" {
 		template.TrustedRoots = x509.NewCertPool()
 		if !template.TrustedRoots.AppendCertsFromPEM([]byte(a.CA)) {

@@ -143,7 +143,8 @@ const (
 // before they expire.
 func (c *Manager) deleteExpired(ctx context.Context) {
 	for ctx.Err() == nil {
-		err := certmagic.CleanStorage(ctx, c.local, certmagic.CleanStorageOptions{Logger: c.zap(), ExpiredCerts: true, ExpiredCertGracePeriod: keepExpiredFor})
+		err := certmagic.CleanStorage(ctx, c.local, certmagic.CleanStorageOptions{Logger: c.zap(), ExpiredCerts: true,
+			ExpiredCertGracePeriod: keepExpiredFor})
 		if err != nil && ctx.Err() == nil {
 			c.log.Warn("ended certificates not deleted", "err", err)
 		}

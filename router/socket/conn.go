@@ -145,7 +145,8 @@ func (s *Conn) exchange(fd uintptr) bool {
 // IsIdle reports whether a connection is open and has no pending data, as far as the kernel knows.
 func IsIdle(fd uintptr) bool {
 	var b [1]byte
-	_, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b[0])), 1, syscall.MSG_PEEK|syscall.MSG_DONTWAIT, 0, 0)
+	_, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&b[0])), 1,
+		syscall.MSG_PEEK|syscall.MSG_DONTWAIT, 0, 0)
 	return errno == syscall.EAGAIN
 }
 
@@ -157,7 +158,8 @@ func (s *Conn) failed(op string, errno syscall.Errno) error {
 func (s *Conn) receive(fd uintptr) bool {
 	t := &s.in
 	for {
-		n, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&t.p[0])), uintptr(len(t.p)), syscall.MSG_DONTWAIT, 0, 0)
+		n, _, errno := syscall.RawSyscall6(syscall.SYS_RECVFROM, fd, uintptr(unsafe.Pointer(&t.p[0])), uintptr(len(t.p)),
+			syscall.MSG_DONTWAIT, 0, 0)
 		switch errno {
 		case syscall.EINTR:
 			continue
@@ -175,7 +177,8 @@ func (s *Conn) receive(fd uintptr) bool {
 func (s *Conn) transmit(fd uintptr) bool {
 	t := &s.out
 	for t.n < len(t.p) {
-		n, _, errno := syscall.RawSyscall6(syscall.SYS_SENDTO, fd, uintptr(unsafe.Pointer(&t.p[t.n])), uintptr(len(t.p)-t.n), syscall.MSG_DONTWAIT|syscall.MSG_NOSIGNAL, 0, 0)
+		n, _, errno := syscall.RawSyscall6(syscall.SYS_SENDTO, fd, uintptr(unsafe.Pointer(&t.p[t.n])),
+			uintptr(len(t.p)-t.n), syscall.MSG_DONTWAIT|syscall.MSG_NOSIGNAL, 0, 0)
 		switch errno {
 		case syscall.EINTR:
 			continue

@@ -80,7 +80,8 @@ func KindOf(name []byte) Kind {
 			return Upgrade
 		}
 	case 'x':
-		if hasPrefixAlike(name, "x-forwarded") || Alike(name, "x-real-ip") || Alike(name, "x-request-id") || Alike(name, "x-request-start") {
+		if hasPrefixAlike(name, "x-forwarded") || Alike(name, "x-real-ip") || Alike(name, "x-request-id") ||
+			Alike(name, "x-request-start") {
 			return Owned
 		}
 	}

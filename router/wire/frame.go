@@ -110,8 +110,10 @@ func staticName(name []byte) int {
 	for _, s := range [...]struct {
 		name  string
 		index int
-	}{{"content-type", 31}, {"content-length", 28}, {"date", 33}, {"set-cookie", 55}, {"cache-control", 24}, {"server", 54}, {"vary", 59}, {"etag", 34}, {"last-modified", 44},
-		{"location", 46}, {"content-encoding", 26}, {"expires", 36}, {"accept-ranges", 18}, {"content-range", 30}, {"link", 45}, {"retry-after", 53}, {"age", 21}} {
+	}{{"content-type", 31}, {"content-length", 28}, {"date", 33}, {"set-cookie", 55}, {"cache-control", 24},
+		{"server", 54}, {"vary", 59}, {"etag", 34}, {"last-modified", 44},
+		{"location", 46}, {"content-encoding", 26}, {"expires", 36}, {"accept-ranges", 18}, {"content-range", 30},
+		{"link", 45}, {"retry-after", 53}, {"age", 21}} {
 		if fold(name, s.name) {
 			return s.index
 		}

@@ -38,7 +38,8 @@ type fakeContainer struct {
 
 // New returns a running engine without images, containers or volumes.
 func New() *Fake {
-	return &Fake{Images: map[string]bool{}, Registry: map[string]error{}, containers: map[string]*fakeContainer{}, Volumes: map[cluster.VolumeID]bool{}}
+	return &Fake{Images: map[string]bool{}, Registry: map[string]error{}, containers: map[string]*fakeContainer{},
+		Volumes: map[cluster.VolumeID]bool{}}
 }
 
 // Runtime returns f as an engine.Runtime, without terminals, files and volume data.
@@ -168,7 +169,8 @@ func (f *Fake) Create(_ context.Context, s engine.Spec) (string, error) {
 		}
 	}
 	f.made++
-	c := &fakeContainer{spec: s, Container: engine.Container{ID: fmt.Sprintf("c%d", f.made), Allocation: s.Assignment.ID, App: s.Assignment.App,
+	c := &fakeContainer{spec: s, Container: engine.Container{ID: fmt.Sprintf("c%d", f.made), Allocation: s.Assignment.ID,
+		App:      s.Assignment.App,
 		Instance: s.Assignment.Instance(), Spec: s.Hash(), Created: true, Image: s.Image.String()}}
 	for _, m := range s.Assignment.Mounts {
 		c.Volumes = append(c.Volumes, m.Volume)
@@ -190,7 +192,8 @@ func (f *Fake) Start(_ context.Context, id string) error {
 		return engine.ErrNoContainer
 	}
 	for _, o := range f.containers {
-		if o != c && o.Running && slices.ContainsFunc(o.Volumes, func(v cluster.VolumeID) bool { return slices.Contains(c.Volumes, v) }) {
+		if o != c && o.Running && slices.ContainsFunc(o.Volumes,
+			func(v cluster.VolumeID) bool { return slices.Contains(c.Volumes, v) }) {
 			f.Shared = append(f.Shared, string(o.Allocation)+" and "+string(c.Allocation))
 		}
 	}

@@ -44,9 +44,10 @@ func programs() map[string]program {
 // Assignment returns an assignment of the app "blog" that runs command.
 func Assignment(id cluster.AllocationID, command ...string) mesh.Assignment {
 	return mesh.Assignment{ID: id, App: "blog", Type: "web", Slot: 1, Release: 1, Desired: cluster.DesiredRun,
-		Image:   cluster.Image{Digest: "sha256:present"},
-		Process: cluster.Process{Command: command, Port: 8080, Check: cluster.Check{Kind: cluster.CheckTCP}, MemoryBytes: 64 << 20, CPUMilli: 100},
-		Env:     map[string]cluster.Redacted{"PORT": "8080"}}
+		Image: cluster.Image{Digest: "sha256:present"},
+		Process: cluster.Process{Command: command, Port: 8080, Check: cluster.Check{Kind: cluster.CheckTCP},
+			MemoryBytes: 64 << 20, CPUMilli: 100},
+		Env: map[string]cluster.Redacted{"PORT": "8080"}}
 }
 
 // SetOf returns a set of assignments at index 1.
