@@ -1,29 +1,31 @@
-// Package router is the data plane: it terminates TLS for every routed host
-// name, chooses a healthy replica and streams requests to it and answers back.
+// Package router is the data plane: it terminates TLS for every routed host name, chooses a healthy replica, and
+// streams requests and responses.
 //
-// It owns its listeners, the route table it was last given (kept on disk, so a
-// restarted router serves before any server is reached), the certificates of
-// the table's hosts, and the balancing state of each replica. It never decides
-// what runs where and never talks to the store: tables come in through
-// SetTable, certificate storage through Config.Certificates.
+// It owns its listeners, the last route table (kept on disk, so that a restarted router serves before it reaches a
+// server), the certificates of the table's hosts, and the balancing state of each replica. It never decides where
+// replicas run and never talks to the store: tables arrive through SetTable, and certificate storage through
+// Config.Certificates.
 //
-//	socket → trust (PROXY protocol) → listen (TLS, ALPN) → client1 (HTTP/1) or client2 with
-//	       its streams (HTTP/2) → admit (host, table, limits) → ask (choose, try again) → link
-//	       (HTTP/1) or framed (HTTP/2, for gRPC and for apps that want it) → container
-//	UDP socket → quicport (QUIC) → client3 with its streams (HTTP/3) → admit, as above
+// A request passes these files:
 //
-// Between admit and ask, the cache answers what it has (cached.go, lookup.go), and what it may keep is read into it on
-// the way to the client (fill.go). Package cache decides, and holds the answers.
+//	TCP: listen.go (PROXY protocol, TLS, ALPN) → http1_*.go or http2_*.go
+//	UDP: http3_*.go (QUIC)
+//	  → admit.go (host, rules, limits) → cache_*.go → forward.go (queue.go, retries) → container
 //
-// wire parses and writes messages; this package moves them. Deadlines cost a store each: one
-// sweeper looks at all connections (sweep.go), and each exchange has a pace that it judges
-// (pace.go). Silent answers, readers that pause and uploads that pause have the same time.
+// The packages below it are:
 //
-// While a replica starts that is needed, requests wait in their app's line and not in
-// the replicas that serve (wake.go, line.go; DESIGN.md says why).
+//	wire      parses and writes HTTP messages
+//	socket    TCP connections, and the sweeper that enforces the timeouts of progress.go
+//	access    address lists, rate limits, basic authentication, trusted proxies
+//	cache     decides which responses are cacheable, and stores them
+//	upstream  balancing, connections to replicas, ejection
+//	certs     obtains and serves certificates
+//	statedir  the files that survive a restart
 //
-// The invariant everything else leans on: a request holds a count on the
-// replica it goes to, and a replica that left the table takes no new holders.
-// So once Status reports a table's index, a replica outside that table with no
-// count in InFlight never sees another request.
+// While a needed replica starts, requests wait in their app's queue rather than in the running replicas. DESIGN.md
+// explains why.
+//
+// Draining relies on one invariant: a request holds a count on its replica, and a replica that has left the table
+// takes no new holders. So once Status reports a table's index, a replica outside that table with no count in InFlight
+// never gets another request.
 package router
