@@ -6,21 +6,21 @@ import (
 	"strings"
 )
 
-// codeHelp explains codes of errors: those that --json and the API's problems have, those on
-// the router's pages, and those of failed deployments.
+// codeHelp explains error codes, as they appear in --json output, API problems, the router's error pages and failed
+// deployments.
 type codeHelp struct {
 	codes string // separated by spaces
-	why   string // what it means
-	do    string // the way out; commands stand in back quotes, which people do not see
+	why   string // the cause
+	do    string // the remedy; commands are in back quotes, which are not printed
 }
 
-// allCodes are the pages of all codes. An error says more than its code does: it names what it
-// is about. So a page is for who has the code alone.
+// allCodes returns the help for all codes. It is written for readers who have only the code, without the error's more
+// specific message.
 func allCodes() []codeHelp {
-	return slices.Concat(requestCodes, deployCodes, appCodes, peopleCodes, hostCodes, valueCodes)
+	return slices.Concat(requestCodes, deployCodes, appCodes, userCodes, hostCodes, valueCodes)
 }
 
-// codePage is the help for a code, also for an exit code; "" if there is none.
+// codePage returns the help for an error code or exit code, or "" if there is none.
 func codePage(code string) string {
 	if line := exitLine(code); line != "" {
 		return "exit code " + line + "\n\nAll of them: paas help exit-codes\n"
@@ -28,14 +28,14 @@ func codePage(code string) string {
 	for _, h := range allCodes() {
 		for c := range strings.FieldsSeq(h.codes) {
 			if strings.EqualFold(c, code) {
-				return fmt.Sprintf("error code %s\n\n  Why     %s\n  Do      %s\n", c, wrapped(h.why), wrapped(h.do))
+				return fmt.Sprintf("error code %s\n\n  Why     %s\n  Do      %s\n", c, wrapText(h.why), wrapText(h.do))
 			}
 		}
 	}
 	return ""
 }
 
-// codeNames are all codes, sorted.
+// codeNames returns all codes, sorted.
 func codeNames() []string {
 	var names []string
 	for _, h := range allCodes() {
@@ -45,7 +45,7 @@ func codeNames() []string {
 	return names
 }
 
-// exitLine is the line of an exit code in the topic about them.
+// exitLine returns the line for code in the exit-codes topic.
 func exitLine(code string) string {
 	if strings.Trim(code, "0123456789") != "" || code == "" {
 		return ""
@@ -61,8 +61,8 @@ func exitLine(code string) string {
 // codeWidth limits the lines of a page, in characters.
 const codeWidth = 90
 
-// wrapped breaks text into lines that begin below its first.
-func wrapped(text string) string {
+// wrapText wraps text and indents the continuation lines.
+func wrapText(text string) string {
 	var b strings.Builder
 	at := 0
 	for word := range strings.FieldsSeq(strings.ReplaceAll(text, "`", "")) {
@@ -79,16 +79,16 @@ func wrapped(text string) string {
 	return b.String()
 }
 
-// codeList names all codes, for who looks for one.
+// codeList returns the page that lists all codes.
 func codeList() string {
 	var b strings.Builder
 	b.WriteString("codes of errors\n\n  --json has them, the answers of the API, and the router's pages. Each has a page: paas help code CODE\n\n  ")
-	b.WriteString(strings.ReplaceAll(wrapped(strings.Join(codeNames(), " ")), "\n          ", "\n  "))
+	b.WriteString(strings.ReplaceAll(wrapText(strings.Join(codeNames(), " ")), "\n          ", "\n  "))
 	b.WriteString("\n")
 	return b.String()
 }
 
-// valueCodes are about single arguments, flags and files of this program.
+// valueCodes cover invalid arguments, flags and files.
 var valueCodes = []codeHelp{
 	{"arguments flag topic shell color progress all num lines since log-level", "An argument or flag of the command is missing, not known, or has a value that it cannot have.", "The message names it and what it takes. All of a command's: `paas help COMMAND`"},
 	{"file secret basic-auth directory man", "A file or the input cannot be read or written, or is not what the command needs.", "Check its path and rights. A value that - stands for comes from the input."},

@@ -1,6 +1,6 @@
 package cli
 
-// appCodes are about apps and what belongs to them.
+// appCodes cover apps and their resources.
 var appCodes = []codeHelp{
 	{"link", "The link cannot be made or is not there. Often the app has the variable already.", "Choose another variable: `paas link APP OTHER --as NAME`. List the links: `paas links -a APP`"},
 	{"linked", "Other apps are linked to the app or service, so it is not destroyed.", "Unlink each of them: `paas unlink APP OTHER`"},

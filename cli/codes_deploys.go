@@ -1,6 +1,6 @@
 package cli
 
-// deployCodes are about builds, releases and pushes.
+// deployCodes cover builds, releases and pushes.
 var deployCodes = []codeHelp{
 	{"buildpacks", "The image that paas.toml names as builder is no builder of Cloud Native Buildpacks, or none of its buildpacks recognises the app.", "Name another builder, or remove the line: `paas help paas.toml`"},
 	{"rollout.crashed", "A new replica ended by itself before the release counted as healthy. The release before it serves.", "See its last lines: `paas logs --release VERSION -a APP`. Mend it and deploy again."},

@@ -1,6 +1,6 @@
 package cli
 
-// hostCodes are about hosts, servers and the cluster.
+// hostCodes cover nodes, servers and the cluster.
 var hostCodes = []codeHelp{
 	{"node node_id", "There is no such host, it is not connected, or it does not do this kind of work. Of a build: the source does not say how Node.js runs it.", "See the hosts: `paas nodes`; or read the build's log: `paas builds log -a APP`"},
 	{"node_ambiguous", "The beginning of a name or ID fits more than one host.", "Write the whole name: `paas nodes`"},

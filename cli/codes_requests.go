@@ -1,6 +1,6 @@
 package cli
 
-// requestCodes are about requests: those of visitors to the router, and those to the API.
+// requestCodes cover requests to the router and to the API.
 var requestCodes = []codeHelp{
 	{"H-bad-request", "400: the router cannot read the request in one way only, so it passes it on to no app.", "Send requests as HTTP wants them: one Host, one length, no line breaks in headers. A proxy before the router may have changed them."},
 	{"H-no-host", "404: no app has the host name that the request was for.", "Check the spelling, or give the name to an app: `paas domains add HOST -a APP`"},

@@ -16,11 +16,10 @@ import (
 	"paas/cluster"
 )
 
-// codeArgument is which argument of these functions is the code of an error.
+// codeArgument maps error constructors to the index of their code argument.
 var codeArgument = map[string]int{"Invalid": 0, "NotFound": 0, "Conflict": 0, "Errorf": 1, "Failed": 0, "FailedAt": 0, "unavailable": 0}
 
-// sourceCodes are the codes that the program's source names: in calls that make errors, and as
-// the field of a failure.
+// sourceCodes returns the codes that the source passes to error constructors or assigns to a failure's field.
 func sourceCodes(t *testing.T) map[string]string {
 	t.Helper()
 	constants, found, named := map[string]string{}, map[string]string{}, map[string]string{}
@@ -82,7 +81,7 @@ func sourceCodes(t *testing.T) map[string]string {
 	}
 	for name, value := range constants {
 		isCode := strings.HasPrefix(strings.ToLower(name), "code") && strings.Trim(value, "abcdefghijklmnopqrstuvwxyz._") == ""
-		if named[name] != "" && strings.HasSuffix(name, "File") || isCode { // other names are parameters, whose values stand where they come from
+		if named[name] != "" && strings.HasSuffix(name, "File") || isCode { // other names are parameters, whose values are found at the call sites
 			found[value] = name
 		}
 	}
@@ -98,7 +97,6 @@ func ofPackage(e ast.Expr, name string) bool {
 	return ok && x.Name == name
 }
 
-// Who has nothing but a code, from a script or a page, finds out what it means.
 func TestEveryCodeHasHelp(t *testing.T) {
 	found := sourceCodes(t)
 	if len(found) < 250 || found["H-timeout"] == "" || found["app_name"] == "" || found["rollout.oom"] == "" {

@@ -1,7 +1,7 @@
 package cli
 
-// peopleCodes are about who may do what, and how people and tokens get in.
-var peopleCodes = []codeHelp{
+// userCodes cover authentication and authorization.
+var userCodes = []codeHelp{
 	{"token token_id", "The token is missing, unknown, expired or revoked.", "Log in again: `paas login URL`; or ask an admin for a token: `paas token create --name NAME`"},
 	{"one_time_token", "A token that works once was used for something else than logging in.", "Log in with it: `paas login URL --token TOKEN`"},
 	{"token_name token_exists scope ttl expires_at", "A token needs a name of its own, a scope and a time that it is good for.", "For example: `paas token create --name ci --scope deploy --ttl 30d`"},

@@ -132,7 +132,6 @@ func TestClusterTopicsHaveTheNumbers(t *testing.T) {
 	}
 }
 
-// Each command on the page is one that this program or git has.
 func TestTheSamplesPageNamesCommandsThatExist(t *testing.T) {
 	page, err := os.ReadFile("apps/sample/index.html")
 	if err != nil {

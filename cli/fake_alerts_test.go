@@ -13,8 +13,7 @@ import (
 	alertnotify "paas/server/notify"
 )
 
-// fakeAlerts is a cluster with one alert that fires, and a target that takes tests and one
-// that does not.
+// fakeAlerts has one firing alert, one target that accepts test messages and one that fails.
 type fakeAlerts struct {
 	mu    sync.Mutex
 	rules []cluster.AlertRule // guarded by mu

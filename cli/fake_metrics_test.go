@@ -7,7 +7,7 @@ import (
 	"paas/api"
 )
 
-// Metrics knows one name, and has measured nothing else.
+// Metrics lists one metric name and returns no series for other queries.
 func (f *fake) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
 	if !strings.Contains(q.Query, "count by (__name__)") {
 		return []api.Series{}, nil

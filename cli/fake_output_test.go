@@ -7,7 +7,7 @@ import (
 	"paas/cluster"
 )
 
-// SearchOutput finds a line of each search for web's output, and nothing else.
+// SearchOutput returns one line of web.1, unless the search is for another process type.
 func (f *fake) SearchOutput(_ context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
 	if q.Process != "" && q.Process != "web" {
 		return nil

@@ -12,8 +12,7 @@ import (
 	"paas/cli/display"
 )
 
-// tooLong returns the lines of text that no terminal of that width shows whole. One long word is as
-// it is.
+// tooLong returns the lines of text that exceed width, except those that are a single word.
 func tooLong(text string, width int) (out []string) {
 	for line := range strings.SplitSeq(display.Visible(text), "\n") {
 		if utf8.RuneCountInString(line) > width && len(strings.Fields(strings.TrimSuffix(line, ` \`))) > 1 {
@@ -23,7 +22,7 @@ func tooLong(text string, width int) (out []string) {
 	return out
 }
 
-// everyVerb calls f with each command that does something.
+// everyVerb calls f for each runnable command.
 func everyVerb(f func(v *command.Verb)) {
 	var walk func(v *command.Verb)
 	walk = func(v *command.Verb) {
@@ -37,7 +36,7 @@ func everyVerb(f func(v *command.Verb)) {
 	walk(verbs())
 }
 
-// TestHelpFitsTheTerminal reads all pages: none is too wide, and no word of any is lost.
+// No help page is too wide, and wrapping loses no word.
 func TestHelpFitsTheTerminal(t *testing.T) {
 	p := &command.Program{Root: verbs(), Out: &display.Output{OutStyle: display.Style{Color: true}}}
 	pages := map[string]func(width int) string{"paas": func(int) string { return p.RootHelp() }}

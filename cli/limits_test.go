@@ -9,7 +9,7 @@ import (
 	"paas/router"
 )
 
-// TestLimitsTopicHasTheRoutersNumbers holds what the help says against the defaults.
+// The numbers in the limits topic match the router's defaults.
 func TestLimitsTopicHasTheRoutersNumbers(t *testing.T) {
 	l := router.Limits{}.WithDefaults()
 	for what, value := range map[string]string{
@@ -27,7 +27,7 @@ func TestLimitsTopicHasTheRoutersNumbers(t *testing.T) {
 	}
 }
 
-// TestLimitsPageHasTheTopicsNumbers finds each limit of the topic on the page in docs.
+// Every limit in the topic also appears in docs/limits.md.
 func TestLimitsPageHasTheTopicsNumbers(t *testing.T) {
 	page := documents(t)["../docs/limits.md"]
 	found := regexp.MustCompile(`(?m)^  (\d\S*(?: \S+)*)  +\S`).FindAllStringSubmatch(topics["limits"], -1)

@@ -13,8 +13,7 @@ import (
 	"paas/cluster"
 )
 
-// writeManual writes a page for each command that people see, and for each topic, as man reads
-// them. They are made from what the help is made from.
+// writeManual writes a man page for each visible command and each topic, from the same data as the help.
 func writeManual(in *command.Invocation, dir string) error {
 	pages := map[string]string{"paas.1": rootPage(in.Root), "paas-codes.7": codesPage()}
 	addPages(pages, in.Root)
@@ -36,7 +35,7 @@ func writeManual(in *command.Invocation, dir string) error {
 	})
 }
 
-// addPages adds those of the commands below v.
+// addPages adds the pages of the commands below v.
 func addPages(pages map[string]string, v *command.Verb) {
 	for _, s := range v.Verbs {
 		if s.Hidden {
@@ -47,7 +46,7 @@ func addPages(pages map[string]string, v *command.Verb) {
 	}
 }
 
-// pageName is "paas-config-set", as git names its pages.
+// pageName returns a name in git's style, such as "paas-config-set".
 func pageName(v *command.Verb) string { return "paas-" + strings.ReplaceAll(v.Path(), " ", "-") }
 
 func rootPage(root *command.Verb) string {
@@ -114,10 +113,10 @@ func manHead(name string, chapter int) string {
 
 func section(title, text string) string { return ".SH " + title + "\n" + text + "\n" }
 
-// literal is text whose lines stay as they are.
+// literal formats text with its line breaks preserved.
 func literal(text string) string { return ".nf\n" + roff(strings.TrimRight(text, "\n")) + "\n.fi" }
 
-// roff is text that no formatter takes for commands of its own.
+// roff escapes text so that the formatter reads none of it as a request.
 func roff(text string) string {
 	text = strings.NewReplacer(`\`, `\e`, "-", `\-`, "…", "...", "→", "->", "✓", "*").Replace(text)
 	lines := strings.Split(text, "\n")

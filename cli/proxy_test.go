@@ -12,7 +12,7 @@ import (
 	"paas/cli/oneoff"
 )
 
-// The fake answers in capital letters.
+// The fake echoes in upper case.
 func TestProxyCarriesConnectionsBothWays(t *testing.T) {
 	srv, err := newFake()
 	if err != nil {

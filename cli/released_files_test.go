@@ -9,8 +9,7 @@ import (
 	formats "paas/scripts/released"
 )
 
-// TestReleasedContextsOpen reads the command line's own files as each release left
-// them.
+// The context files that each release wrote can still be read.
 func TestReleasedContextsOpen(t *testing.T) { formats.Each(t, checkReleasedContextsOpen) }
 
 func checkReleasedContextsOpen(t *testing.T, _ int, dir string) {

@@ -60,7 +60,7 @@ func TestReleasedCommandsAreAccepted(t *testing.T) {
 	}
 }
 
-// checkExitCode reads "3 not_found".
+// checkExitCode checks a line such as "3 not_found".
 func checkExitCode(t *testing.T, line string) {
 	t.Helper()
 	want, name, _ := strings.Cut(line, " ")
@@ -122,8 +122,8 @@ func dashed(flag string) string {
 	return "--" + flag
 }
 
-// accept reads words as the program does, up to the command's own code: it is the command
-// called path, with so many arguments, and flag is set.
+// accept parses words as the program does, and checks the command's path, the number of arguments, and that flag is
+// set.
 func accept(t *testing.T, path, flag string, words []string, arguments int) {
 	t.Helper()
 	root := verbs()

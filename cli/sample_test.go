@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The sample's page tells people to commit: that works where git knows no author, too.
+// The sample's page suggests a commit, which must work even if git has no author configured.
 func TestTheSampleTakesCommitsWithoutAnIdentity(t *testing.T) {
 	home := t.TempDir()
 	for k, v := range map[string]string{"HOME": home, "XDG_CONFIG_HOME": "", "GIT_CONFIG_NOSYSTEM": "1", "GIT_CEILING_DIRECTORIES": home} {

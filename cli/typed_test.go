@@ -15,9 +15,9 @@ import (
 	"paas/cluster"
 )
 
-// TestLinesAsPeopleTypeThem has what people bring along from other tools. The folder's app is shop,
-// and blog is another one; an empty folder has none.
-func TestLinesAsPeopleTypeThem(t *testing.T) {
+// These command lines follow the habits of other tools. The directory's app is shop, and blog is another app; an empty
+// directory has none.
+func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 	srv, err := newFake()
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +37,7 @@ func TestLinesAsPeopleTypeThem(t *testing.T) {
 		t.Fatal(said)
 	}
 	for _, c := range []struct {
-		folder, line string // words are apart by a |
+		folder, line string // words are separated by |
 		code         int
 		said         string
 		unsaid       string
@@ -122,8 +122,8 @@ func TestLinesAsPeopleTypeThem(t *testing.T) {
 	}
 }
 
-// refusal returns the program's error for a line that no server is asked about.
-func refusal(t *testing.T, words []string) *cluster.Error {
+// usageError returns the error for a command line that is rejected before any request.
+func usageError(t *testing.T, words []string) *cluster.Error {
 	t.Helper()
 	p := &command.Program{Stdin: strings.NewReader(""), Out: display.NewOutput(&bytes.Buffer{}, &bytes.Buffer{}, os.Getenv), Env: func(string) string { return "" }, Root: verbs()}
 	err := p.Run(t.Context(), words)
@@ -144,14 +144,14 @@ func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
 			if !command.TakesValue(f) || command.MeansNone(f) {
 				continue
 			}
-			if e := refusal(t, slices.Concat(path, []string{"--" + f.Names()[0], ""}, needed)); e.Reason != why {
+			if e := usageError(t, slices.Concat(path, []string{"--" + f.Names()[0], ""}, needed)); e.Reason != why {
 				t.Errorf("paas %s --%s '': %v", v.Path(), f.Names()[0], e)
 			}
 		}
 		if v.Takes.Max == 0 || v.Belongs != command.NoHandover && v.Takes.Min == 0 {
 			return
 		}
-		if e := refusal(t, append(path, slices.Concat([]string{""}, needed[min(1, len(needed)):])...)); e.Reason != why {
+		if e := usageError(t, append(path, slices.Concat([]string{""}, needed[min(1, len(needed)):])...)); e.Reason != why {
 			t.Errorf("paas %s '': %v", v.Path(), e)
 		}
 	})
@@ -168,7 +168,7 @@ func TestAllTimesAreAskedForInTheSameWords(t *testing.T) {
 			found++
 			for _, value := range []string{"5", "5 min"} {
 				line := slices.Concat(strings.Fields(v.Path()), []string{"--" + f.Names()[0], value}, slices.Repeat([]string{"x"}, v.Takes.Min))
-				if e := refusal(t, line); e.Hint != command.DurationHint || !strings.Contains(e.Message, f.Names()[0]) {
+				if e := usageError(t, line); e.Hint != command.DurationHint || !strings.Contains(e.Message, f.Names()[0]) {
 					t.Errorf("paas %q: %v", line, e)
 				}
 			}

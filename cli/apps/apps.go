@@ -280,8 +280,8 @@ func destroyApp(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// adviceOnKeptData returns the lines that say how to recover or delete the data that destroying app keeps. It is
-// called before the destroy, which ends the caller's role in the app.
+// adviceOnKeptData returns hints on how to recover or delete the data that remains after app is destroyed. Call it
+// before the destroy, which ends the caller's role in the app.
 func adviceOnKeptData(ctx context.Context, in *command.Invocation, app *api.AppInfo) (lines []string) {
 	volumes, err := in.Client.Volumes(ctx, app.Name)
 	if err != nil {

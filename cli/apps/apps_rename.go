@@ -43,7 +43,7 @@ func renameApp(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	app.GitURL = deploy.GitURL(in, app.GitURL)
-	led := leadRemotes(ctx, in, old, app)
+	led := updateRemotes(ctx, in, old, app)
 	return in.Print(app, func(o *display.Output) {
 		o.Done("App %s is called %s now  %s", in.App, app.Name, app.URL)
 		if app.Service != nil {
@@ -62,11 +62,11 @@ func renameApp(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// leadRemotes has those remotes of the work tree here lead to app that led to it under its old name.
-func leadRemotes(ctx context.Context, in *command.Invocation, old, app *api.AppInfo) (led []string) {
+// updateRemotes points the work tree's remotes that use the app's old name at its new URL.
+func updateRemotes(ctx context.Context, in *command.Invocation, old, app *api.AppInfo) (led []string) {
 	dir, err := os.Getwd()
 	if err != nil {
-		return nil // nothing is linked where there is nothing
+		return nil // without a working directory there are no remotes
 	}
 	root := command.RepositoryRoot(dir)
 	if root == "" {

@@ -90,7 +90,7 @@ func explainAutoscale(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// setAutoscale changes what was named, and begins with the defaults.
+// setAutoscale applies the given flags to the current policy, or to the defaults if there is none.
 func setAutoscale(ctx context.Context, in *command.Invocation) error {
 	t := cluster.ProcessType(in.Arg(0))
 	list, err := in.Client.Autoscales(ctx, in.App)
@@ -115,7 +115,7 @@ func setAutoscale(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if in.IsSet("schedule") {
-		policy.Schedule = schedule(in.StringSlice("schedule"))
+		policy.Schedule = joinSchedule(in.StringSlice("schedule"))
 	}
 	if in.IsSet("query") {
 		policy.Query = in.String("query")
@@ -141,8 +141,8 @@ func setAutoscale(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// schedule puts lines together that were cut at the commas of their lists.
-func schedule(parts []string) (lines []string) {
+// joinSchedule rejoins schedule lines that the flag parser split at commas.
+func joinSchedule(parts []string) (lines []string) {
 	line := ""
 	for _, part := range parts {
 		if line += part; strings.Contains(part, "=") {

@@ -18,7 +18,7 @@ import (
 	"paas/cluster/dotenv"
 )
 
-// utf16le writes text as PowerShell 5 does, without a mark. It takes Latin letters only.
+// utf16le encodes text as PowerShell 5 does, without a byte order mark. It supports Latin letters only.
 func utf16le(text string) string {
 	var b strings.Builder
 	for _, r := range text {
@@ -78,7 +78,7 @@ func TestDotenvLeavesOutWhatThePlatformSets(t *testing.T) {
 	}
 }
 
-// A password that Windows saved is the same one, and so is a value from its shell.
+// A secret is the same in every encoding that Windows editors and shells produce.
 func TestSecretsOfOneLineInEveryForm(t *testing.T) {
 	for form, file := range map[string]string{
 		"as it is": "s3cret", "LF": "s3cret\n", "CRLF": "s3cret\r\n", "mark": "\ufeffs3cret\r\n", "UTF-16": "\xff\xfe" + utf16le("s3cret\r\n"), "NUL at the end": "s3cret\x00", "more lines": "s3cret\r\nx\r\n",
@@ -163,7 +163,7 @@ func TestParseAssignments(t *testing.T) {
 	}
 }
 
-// TestExportedValuesAreReadBack by config import, and by a shell.
+// Both config import and a shell read exported values back unchanged.
 func TestExportedValuesAreReadBack(t *testing.T) {
 	sh, err := exec.LookPath("sh")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// TestStatusSaysWhyTheNewestReleaseDoesNotServe, unless a newer one does or is on its way.
+// Status reports a failed release unless a newer one is serving or rolling out.
 func TestStatusSaysWhyTheNewestReleaseDoesNotServe(t *testing.T) {
 	relapsed := &cluster.Deployment{Release: 4, State: cluster.DeploymentFailed, FinishedAt: time.Now().Add(-time.Minute),
 		Failure: &cluster.Failure{Code: cluster.CodeRelapsed, Message: "web.1 on vm exited with code 3 after 3.0s"}}

@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// TestPsNamesATypeThatThereIs: an app of workers has no web to scale.
-func TestPsNamesATypeThatThereIs(t *testing.T) {
+// An app that has only workers has no web process to scale.
+func TestPsSuggestsAnExistingProcessType(t *testing.T) {
 	for want, types := range map[cluster.ProcessType][]cluster.ProcessType{
 		"worker": {"release", "worker"}, "web": {"api", "web", "worker"}, "clock": {"worker", "clock"},
 	} {

@@ -36,11 +36,11 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(list, func(o *display.Output) {
-		routing.TellMaintenance(in, list)
+		routing.WarnMaintenance(in, list)
 		awaited := awaitedVolumes(ctx, in, list)
 		if len(list.Allocations) == 0 && len(awaited) > 0 { // the advice below would disturb the operation
 			o.Notef("Nothing runs.\n")
-			TellOperations(o, awaited...)
+			PrintOperations(o, awaited...)
 			return
 		}
 		if len(list.Allocations) == 0 && list.Processes[cluster.ProcessWeb].Asleep {
@@ -48,7 +48,7 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 			return
 		}
 		if len(list.Allocations) == 0 && len(stopped(list)) > 0 {
-			tellStopped(in, list)
+			printStopped(in, list)
 			return
 		}
 		if len(list.Allocations) == 0 {
@@ -68,8 +68,8 @@ func listProcesses(ctx context.Context, in *command.Invocation) error {
 		if o.OutTTY {
 			o.Notef("%s\n", o.ErrStyle.Dim("  scale    "+formation(list)))
 		}
-		if !TellOperations(o, awaited...) {
-			tellStopped(in, list)
+		if !PrintOperations(o, awaited...) {
+			printStopped(in, list)
 		}
 		tellAsleep(in, list)
 		tellUnplaced(ctx, in, list)

@@ -102,7 +102,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 			}
 		}
 		o.Done("%s  %s", strings.Join(parts, ", "), o.OutStyle.Dim(display.ShortDuration(time.Since(began))))
-		tellStopped(in, list)
+		printStopped(in, list)
 	})
 }
 

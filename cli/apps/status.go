@@ -57,7 +57,7 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 			}
 			fields = append(fields, [2]string{"Disk", o.State(g, low.Node+" "+low.Path+" "+low.String())})
 		}
-		o.Fields(append(fields, observe.TellAlerts(o, s.Alerts)...))
+		o.Fields(append(fields, observe.AlertFields(o, s.Alerts)...))
 		o.Next("paas apps", "paas nodes")
 	})
 }
@@ -83,8 +83,8 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	if o.OutTTY {
 		o.Fields([][2]string{{"  scale", formation(list)}, {"  domains", display.Join(app.Domains)}})
 	}
-	routing.TellMaintenance(in, list)
-	tellStopped(in, list)
+	routing.WarnMaintenance(in, list)
+	printStopped(in, list)
 	tellAsleep(in, list)
 	tellLoad(ctx, in)
 	tellDeployment(in, app, list)
@@ -102,7 +102,7 @@ func tellLoad(ctx context.Context, in *command.Invocation) {
 		return // an older server, or nothing runs
 	}
 	a := u.Apps[0]
-	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, observe.Latency(a.P95), observe.Processors(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
 // tellDeployment says how long the app's deployment goes on, what it waits for, and how to
@@ -120,7 +120,7 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 		}
 		waits = cluster.Waits(all, x.Release, nil) // what has no place is told below
 	}
-	if deploy.TellCanary(in, app) {
+	if deploy.PrintCanary(in, app) {
 		return
 	}
 	in.Out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))

@@ -13,43 +13,43 @@ import (
 	"paas/cluster"
 )
 
-// watchEvery is the time between two looks at the status.
-const watchEvery = 2 * time.Second
+// watchInterval is the time between two polls of the status.
+const watchInterval = 2 * time.Second
 
-// statusOrWatch shows the status once, or with --watch until Ctrl-C: on a terminal always the
-// newest, elsewhere each that differs from the one before by more than ages.
+// statusOrWatch prints the status once, or with --watch until Ctrl-C. A terminal always shows the newest status; other
+// outputs get each status that differs from the previous one in more than ages.
 func statusOrWatch(ctx context.Context, in *command.Invocation) error {
 	if !in.Bool("watch") {
 		return showStatus(ctx, in)
 	}
-	tick := time.NewTicker(watchEvery)
+	tick := time.NewTicker(watchInterval)
 	defer tick.Stop()
 	shown, compared := in.Out, withoutAges
 	if shown.OutTTY && !shown.JSON {
 		compared = func(text string) string { return text }
 	}
-	err := watch(ctx, tick.C, compared, func() (glimpse, error) {
-		var s glimpse
+	err := watch(ctx, tick.C, compared, func() (capturedOutput, error) {
+		var s capturedOutput
 		o := *shown
 		o.Out, o.Err = &s.out, &s.err
 		in.Out = &o
 		defer func() { in.Out = shown }()
 		err := showStatus(ctx, in)
 		return s, err
-	}, func(s *glimpse, err error) { drawStatus(shown, s, err) })
+	}, func(s *capturedOutput, err error) { drawStatus(shown, s, err) })
 	if ctx.Err() != nil {
 		return display.ExitStatus(display.ExitInterrupted)
 	}
 	return err
 }
 
-// glimpse holds the output of a command at one time.
-type glimpse struct{ out, err bytes.Buffer }
+// capturedOutput holds the output of one poll.
+type capturedOutput struct{ out, err bytes.Buffer }
 
-// watch shows what look finds: now, and at every tick if it has changed, as far as compared
-// leaves the text. It ends with ctx, or with an error of the first look; later ones are shown,
-// because a server may be away for a moment.
-func watch(ctx context.Context, tick <-chan time.Time, compared func(string) string, look func() (glimpse, error), show func(*glimpse, error)) error {
+// watch calls look now and at every tick, and shows the result if its text, as normalized by compared, has changed. It
+// returns when ctx ends or the first look fails. Later errors are only shown, because a server may be briefly
+// unavailable.
+func watch(ctx context.Context, tick <-chan time.Time, compared func(string) string, look func() (capturedOutput, error), show func(*capturedOutput, error)) error {
 	last := ""
 	for first := true; ; first = false {
 		s, err := look()
@@ -74,11 +74,11 @@ func watch(ctx context.Context, tick <-chan time.Time, compared func(string) str
 
 func withoutAges(text string) string { return ageRE().ReplaceAllString(text, "…") }
 
-// ageRE finds ages, the load and the index, which change although nothing happened.
+// ageRE matches ages, the load and the Raft index, which change even in an idle cluster.
 var ageRE = cluster.Pattern(`  load  .*|\b[0-9]+(?:s|m|h|d)\b|index [0-9]+|"index": [0-9]+`)
 
-// drawStatus shows a glimpse: instead of the last one on a terminal, else below it.
-func drawStatus(o *display.Output, s *glimpse, err error) {
+// drawStatus prints s. On a terminal it replaces the previous status.
+func drawStatus(o *display.Output, s *capturedOutput, err error) {
 	switch {
 	case err != nil:
 		o.Show(err)

@@ -18,9 +18,9 @@ func TestWatchShowsWhatChanged(t *testing.T) {
 	answers := []string{"web.1 healthy 3s  load  0.1 requests/s", "web.1 healthy 5s  load  0.3 requests/s", "web.1 failed 1s", "", "", "web.1 healthy 1m"}
 	asked := 0
 	var shown []string
-	err := watch(ctx, tick, withoutAges, func() (glimpse, error) {
+	err := watch(ctx, tick, withoutAges, func() (capturedOutput, error) {
 		defer func() { asked++ }()
-		var s glimpse
+		var s capturedOutput
 		if asked == len(answers) {
 			cancel()
 			return s, ctx.Err()
@@ -30,7 +30,7 @@ func TestWatchShowsWhatChanged(t *testing.T) {
 		}
 		s.out.WriteString(answers[asked])
 		return s, nil
-	}, func(s *glimpse, err error) {
+	}, func(s *capturedOutput, err error) {
 		if err != nil {
 			shown = append(shown, err.Error())
 			return
@@ -41,7 +41,7 @@ func TestWatchShowsWhatChanged(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || !slices.Equal(shown, want) {
 		t.Errorf("got %q, %v, want %q", shown, err, want)
 	}
-	if err := watch(t.Context(), nil, withoutAges, func() (glimpse, error) { return glimpse{}, away }, nil); !errors.Is(err, away) {
+	if err := watch(t.Context(), nil, withoutAges, func() (capturedOutput, error) { return capturedOutput{}, away }, nil); !errors.Is(err, away) {
 		t.Errorf("a first error: %v", err)
 	}
 }

@@ -23,8 +23,8 @@ func startProcesses(ctx context.Context, in *command.Invocation) error {
 	return switchProcesses(ctx, in, true)
 }
 
-// processTypes are the arguments as process types. One replica is none: it is refused by name, since
-// other tools stop and restart single ones.
+// processTypes parses the arguments as process types. It rejects a replica name with a specific error, because other
+// tools stop and restart single replicas.
 func processTypes(in *command.Invocation) (types []cluster.ProcessType, err error) {
 	for _, w := range in.Args {
 		t, slot, _ := strings.Cut(w, ".")
@@ -56,7 +56,7 @@ func switchProcesses(ctx context.Context, in *command.Invocation, start bool) er
 	if in.JSONStream() {
 		return nil
 	}
-	if in.Out.JSON && !in.Bool("detach") { // as it is now, not as it was when asked
+	if in.Out.JSON && !in.Bool("detach") { // print the state after the change
 		if list, err = in.Client.Processes(ctx, in.App); err != nil {
 			return err
 		}
@@ -85,8 +85,8 @@ func stopped(list *api.ProcessList) (types []string) {
 	return types
 }
 
-// tellStopped says what was stopped, and how it starts.
-func tellStopped(in *command.Invocation, list *api.ProcessList) {
+// printStopped lists the stopped process types and the command that starts them.
+func printStopped(in *command.Invocation, list *api.ProcessList) {
 	if types := stopped(list); len(types) > 0 {
 		in.Out.Notef("Stopped: %s\n", strings.Join(types, " "))
 		in.Out.Next("paas ps start -a " + string(list.App))

@@ -51,7 +51,7 @@ func JudgeVolumes(all []api.VolumeInfo) (out []display.Finding) {
 				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})
 		}
 		if v.Missing {
-			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: WaysOutOfLoss(&v),
+			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: RecoveryOptions(&v),
 				Text: fmt.Sprintf("volume %s of app %s is missing or empty on %s", v.Name, v.App, v.NodeName)})
 		}
 	}
@@ -79,8 +79,9 @@ func VolumeOperation(v *api.VolumeInfo) string {
 	return fmt.Sprintf("%s is in progress (%s)", v.Operation(), phase)
 }
 
-// TellOperations notes the operations on volumes with their commands, and reports whether there is any.
-func TellOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) {
+// PrintOperations prints the operations in progress on volumes, with commands to watch and cancel them. It reports
+// whether there are any.
+func PrintOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) {
 	for _, v := range volumes {
 		text := VolumeOperation(&v)
 		if text == "" {
@@ -107,8 +108,8 @@ func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.Proce
 	})
 }
 
-// WaysOutOfLoss returns the ways to recover from the loss of v's data, with their commands.
-func WaysOutOfLoss(v *api.VolumeInfo) string {
+// RecoveryOptions returns the ways to recover from the loss of v's data, with their commands.
+func RecoveryOptions(v *api.VolumeInfo) string {
 	restore := fmt.Sprintf("paas volumes restore %s NEW -a %s", v.Name, v.App)
 	if v.Service {
 		restore = fmt.Sprintf("paas services restore %s NEW", v.App)

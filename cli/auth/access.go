@@ -60,10 +60,10 @@ func removeAccess(ctx context.Context, in *command.Invocation) error {
 	}{in.App, name}, func(o *display.Output) { o.Done("%s has no role in %s any more", name, in.App) })
 }
 
-// added is a person's role in an app and how they log in, with --json.
-type added struct {
+// addedAccess is the JSON output of "access add".
+type addedAccess struct {
 	*api.Access
-	// Login is a whole command line. It holds a token if the person has no login yet.
+	// Login is a complete login command. It includes a token if the user has no credentials yet.
 	Login string `json:"login"`
 }
 
@@ -84,7 +84,7 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	return in.Print(added{a, line}, func(o *display.Output) {
+	return in.Print(addedAccess{a, line}, func(o *display.Output) {
 		o.Done("%s is %s in %s", a.User, a.Role, in.App)
 		if link != nil {
 			o.Notef("  %s logs in with this line. It works once, until %s:\n", name, link.ExpiresAt.Local().Format("2006-01-02 15:04"))
@@ -101,8 +101,8 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// createWithAccess makes a person who has a role in the app alone. unknown is why the role
-// could not be given before. A name that is almost another person's is not taken for a new one.
+// createWithAccess creates a user whose only role is in the app. unknown is the error of the earlier attempt to grant
+// the role. A name that is close to an existing user's is treated as a typo and rejected.
 func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
 	if near := display.AsError(unknown); near.Reason != "" {
 		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
@@ -117,8 +117,8 @@ func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.
 	return &api.Access{User: u.Name, Name: string(u.Name), Role: role}, nil
 }
 
-// loginLine is the command with which a person logs in. Those who have a login need no
-// token, and only an owner of the cluster can make one; link is nil then.
+// loginLine returns the command with which a user logs in. link is nil if the user already has credentials, or if the
+// caller is not a cluster owner and so cannot create a token.
 func loginLine(ctx context.Context, in *command.Invocation, name cluster.UserName) (line string, link *api.LoginLink, err error) {
 	people, err := in.Client.Users(ctx)
 	known, invited := false, false
@@ -127,7 +127,7 @@ func loginLine(ctx context.Context, in *command.Invocation, name cluster.UserNam
 	}
 	switch {
 	case cluster.KindOf(err) == cluster.KindForbidden:
-		known = true // as far as it can be known
+		known = true // assumed, because it cannot be checked
 	case err != nil:
 		return "", nil, err
 	}

@@ -65,7 +65,7 @@ func login(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if t.Token == "" {
-		if t.Token, err = askInBrowser(ctx, in, t); err != nil {
+		if t.Token, err = loginInBrowser(ctx, in, t); err != nil {
 			return err
 		}
 	}

@@ -10,12 +10,11 @@ import (
 	"paas/cluster"
 )
 
-// devicePoll is the interval at which the command line asks whether a person agreed.
+// devicePoll is the interval at which the CLI polls for the user's approval.
 const devicePoll = time.Second
 
-// askInBrowser logs t in with the help of a browser: it shows an address, and waits until a
-// person who is logged in there agrees.
-func askInBrowser(ctx context.Context, in *command.Invocation, t *command.Target) (cluster.Redacted, error) {
+// loginInBrowser returns a token for t. It prints a URL and waits until a signed-in user approves the login there.
+func loginInBrowser(ctx context.Context, in *command.Invocation, t *command.Target) (cluster.Redacted, error) {
 	client, err := t.Client(in.Version)
 	if err != nil {
 		return "", err

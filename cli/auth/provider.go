@@ -57,7 +57,7 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// printProvider shows p and what to enter there.
+// printProvider prints p and the values to enter at the provider.
 func printProvider(o *display.Output, p *api.ProviderInfo) {
 	rows := [][]string{{"name", display.OneLine(p.Name)}, {"address", display.OneLine(p.Issuer)}, {"client ID", display.OneLine(p.ClientID)}}
 	for _, g := range p.Groups {
@@ -77,7 +77,7 @@ func printProvider(o *display.Output, p *api.ProviderInfo) {
 	o.Table([]string{"PROVIDER", ""}, rows)
 }
 
-// shortSpan is a duration without the zeros at its end: 24h.
+// shortSpan formats d without trailing zero units: 24h.
 func shortSpan(d time.Duration) string {
 	text := strings.TrimSuffix(d.String(), "0s")
 	if trimmed, ok := strings.CutSuffix(text, "h0m"); ok {

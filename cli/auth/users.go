@@ -66,7 +66,7 @@ func listUsers(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// loginText says how a person can get in.
+// loginText describes how a user can log in.
 func loginText(u *api.UserInfo) string {
 	with := display.OneLine(u.LogsInWith())
 	switch {

@@ -35,7 +35,7 @@ func whoami(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// roleText names a person's role in the cluster, and higher ones in single apps.
+// roleText describes a user's cluster role and any higher roles in single apps.
 func roleText(r cluster.Rights) string {
 	var parts []string
 	if r.Role != cluster.RoleNone || len(r.Apps) == 0 {

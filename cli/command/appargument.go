@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// People who come from other tools name the app without a flag: "ps blog".
+// Users of other tools pass the app as an argument: "ps blog".
 
 // takesApp reports whether --app names the one app that v is about.
 func (v *Verb) takesApp() bool {
@@ -21,8 +21,8 @@ func (v *Verb) takesApp() bool {
 	return one
 }
 
-// readApp takes an argument as the app where it can be nothing else: the only one of a command
-// that takes none, and the first of one too many for a command that only looks.
+// readApp treats an argument as the app if it can mean nothing else: the only argument of a command that takes none, or
+// the first argument of a read-only command that got one too many.
 func readApp(a ParsedLine) ParsedLine {
 	most := a.Verb.Takes.Max
 	if a.Verb.NumberFirst && len(a.Args) == most {
@@ -34,7 +34,7 @@ func readApp(a ParsedLine) ParsedLine {
 	if most > 0 && (a.Verb.Changes || a.Verb.Needs < NeedsApp || a.names("app") || a.names("remote")) {
 		return a
 	}
-	if a.Stray != "" && a.Verb.nearestSub(a.Stray) != "" { // a command, mistyped
+	if a.Stray != "" && a.Verb.nearestSub(a.Stray) != "" { // a mistyped sub-command
 		return a
 	}
 	a.appArg, a.Stray = a.Args[0], ""
@@ -47,8 +47,7 @@ func (a ParsedLine) names(name string) bool {
 	return slices.ContainsFunc(a.Flags, func(f string) bool { return strings.HasPrefix(f, "--"+name+"=") })
 }
 
-// onlyApp makes one --app of several: a list for commands that take one. All others are refused
-// two apps, since either could be meant.
+// onlyApp merges repeated --app flags into one list. It returns an error if a command that takes a single app gets two.
 func onlyApp(a ParsedLine) (ParsedLine, error) {
 	if !a.Verb.takesApp() {
 		return a, nil
@@ -56,7 +55,7 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 	for _, name := range []string{"app", "remote"} {
 		prefix := "--" + name + "="
 		var values, flags []string
-		at := -1 // where the first of them stands
+		at := -1 // index of the first occurrence
 		for _, f := range a.Flags {
 			value, ok := strings.CutPrefix(f, prefix)
 			if ok && !slices.Contains(values, value) {
@@ -81,7 +80,7 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 	return a, nil
 }
 
-// appLine is the line of a command whose first argument is meant as the app, as it has to be written.
+// appLine returns the corrected command line for args whose first element is meant as the app.
 func appLine(v *Verb, args []string) string {
 	line := "paas " + v.Path() + " -a " + args[0]
 	if v.Belongs != NoHandover && len(args) > 1 {
@@ -93,8 +92,8 @@ func appLine(v *Verb, args []string) string {
 	return line
 }
 
-// argumentApp is the app that the first argument names, "" if there is none of that name, or if the
-// command could not do without the argument.
+// argumentApp returns the app that the first argument names. It returns "" if no such app exists or the command
+// requires the argument.
 func (in *Invocation) argumentApp(ctx context.Context) cluster.AppName {
 	if len(in.Args) <= in.Verb.Takes.Min || in.Client == nil || !in.Verb.takesApp() {
 		return ""
@@ -109,7 +108,7 @@ func (in *Invocation) argumentApp(ctx context.Context) cluster.AppName {
 	return app
 }
 
-// ShiftApp takes the first argument as the app, if there is one of that name.
+// ShiftApp consumes the first argument as the app if such an app exists, and reports whether it did.
 func (in *Invocation) ShiftApp(ctx context.Context) bool {
 	app := in.argumentApp(ctx)
 	if app == "" {
@@ -119,11 +118,11 @@ func (in *Invocation) ShiftApp(ctx context.Context) bool {
 	return true
 }
 
-// hintApp adds to an error what an argument may have been meant as: an app, or a sub-command if it
-// was taken as an app that there is not.
+// hintApp adds a hint to err if an argument may have been meant as an app, or if an unknown app may have been meant as
+// a sub-command.
 func (in *Invocation) hintApp(ctx context.Context, err error) error {
 	var e *cluster.Error
-	var told *display.CodedError // whose exit code has to stay
+	var told *display.CodedError // its exit code must be preserved
 	if errors.As(err, &told) || !errors.As(err, &e) || e.Kind != cluster.KindInvalid && e.Kind != cluster.KindNotFound {
 		return err
 	}

@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// BucketFlags give access to a bucket.
+// BucketFlags returns the flags for a bucket's credentials, region and CA.
 func BucketFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
@@ -19,7 +19,7 @@ func BucketFlags() []cli.Flag {
 	}
 }
 
-// BucketAt reads bucketFlags.
+// BucketAt returns the bucket at url and its secret key, as BucketFlags describe them.
 func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, error) {
 	bucket := &cluster.Bucket{URL: url, KeyID: in.String("key-id"), Region: in.String("region")}
 	if name := in.String("ca"); name != "" {

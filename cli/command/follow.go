@@ -193,12 +193,12 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 // ErrWaited ends a wait that has seen enough.
 var ErrWaited = errors.New("seen enough")
 
-// TaskFlags is waitFlags for work that cannot be left to the cluster.
+// TaskFlags returns WaitFlags without --detach, for work that stops when the client disconnects.
 func TaskFlags(own ...cli.Flag) []cli.Flag {
 	return slices.DeleteFunc(WaitFlags(own...), func(f cli.Flag) bool { return f.Names()[0] == "detach" })
 }
 
-// Task follows long work on the data of the app, and prints the server's last word.
+// Task shows the progress of a long operation on the app's data, and prints the server's final message.
 func (in *Invocation) Task(ctx context.Context, work func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	var last api.Progress
 	leave := func() DetachNotice {

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-// OpenInput opens a file that a person named; "-" is stdin. The caller closes it.
+// OpenInput opens the named file, or stdin for "-". The caller closes it.
 func OpenInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	if name == "-" {
 		return io.NopCloser(stdin), nil
@@ -25,8 +25,8 @@ func OpenInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	return f, nil
 }
 
-// DecodeText is the text of a file in whichever form it was saved. What is certainly none of
-// them stays as it is, for a judge that knows what it needs.
+// DecodeText decodes a text file in any supported encoding. Other data is returned unchanged, for the caller to
+// validate.
 func DecodeText(data []byte) string {
 	if text, err := plain.Text(data); err == nil {
 		return text
@@ -34,8 +34,8 @@ func DecodeText(data []byte) string {
 	return string(data)
 }
 
-// SecretIn reads the secret in the first line of an input, byte by byte: older backups were
-// sealed with what their file holds, a carriage return included.
+// SecretIn returns the exact bytes of the first line of an input. Older backups were encrypted with these bytes,
+// including a carriage return.
 func (in *Invocation) SecretIn(name string) (cluster.Redacted, error) {
 	r, err := OpenInput(name, in.Stdin)
 	if err != nil {
@@ -47,8 +47,8 @@ func (in *Invocation) SecretIn(name string) (cluster.Redacted, error) {
 	return cluster.Redacted(line), err
 }
 
-// PasswordIn reads a password that others know, too, from the first line of an input: the
-// form in which the file was saved is no part of it.
+// PasswordIn reads a password from the first line of an input. It decodes the text, because the password is shared with
+// other systems and must not depend on the file's encoding.
 func (in *Invocation) PasswordIn(name string) (cluster.Redacted, error) {
 	r, err := OpenInput(name, in.Stdin)
 	if err != nil {
@@ -58,7 +58,7 @@ func (in *Invocation) PasswordIn(name string) (cluster.Redacted, error) {
 	return FirstLine(r)
 }
 
-// FirstLine is the text of the first line, without its end.
+// FirstLine returns the decoded first line of r, without the line ending.
 func FirstLine(r io.Reader) (cluster.Redacted, error) {
 	data, err := readSecret(r)
 	line, _, _ := strings.Cut(DecodeText(data), "\n")
@@ -73,16 +73,16 @@ func readSecret(r io.Reader) ([]byte, error) {
 	return data, nil
 }
 
-// CheckText refuses a secret that JSON would change on its way: the server would store another one,
-// and the person could not use theirs. what names the secret in the error: password.
-func CheckText(what string, secret cluster.Redacted) error {
+// CheckText rejects a secret that is not UTF-8. JSON encoding would alter it, and the server would store a secret that
+// the user does not know. name identifies the secret in the error, such as "password".
+func CheckText(name string, secret cluster.Redacted) error {
 	if utf8.ValidString(secret.Reveal()) {
 		return nil
 	}
-	return cluster.Invalid(what, "the %s is not text", what).Because("it holds bytes that are not UTF-8")
+	return cluster.Invalid(name, "the %s is not text", name).Because("it holds bytes that are not UTF-8")
 }
 
-// maxCertificateFile is far more than a chain with its key has.
+// maxCertificateFile is far above the size of a chain with its key, in bytes.
 const maxCertificateFile = 256 << 10
 
 // ReadCertificateFile reads a certificate or key file of at most 256 KiB.

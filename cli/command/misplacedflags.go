@@ -11,21 +11,19 @@ import (
 	"paas/cluster"
 )
 
-// misplaced is a flag that stands among the words of a command for a container, and chooses where
-// it runs if it is meant for us.
-type misplaced struct {
-	at, words int    // where it stands, and how many words it has
+// misplacedFlag is a flag inside a container's command line that may have been meant to select the app or context.
+type misplacedFlag struct {
+	at, words int    // its index and its length in words
 	flag      string // ours: "-a"
 	value     string
 }
 
-// lookers are programs whose own -a takes no value, so that a name after it is the next argument, as in
-// "ls -a tmp". They change nothing: if an app was meant and mistyped, the wrong one is only looked at.
-var lookers = []string{"[", "df", "diff", "du", "grep", "id", "ls", "netstat", "ps", "ss", "strings", "test", "uname", "which", "who"}
+// readOnlyPrograms have a -a flag without a value, so a name after it is an ordinary argument, as in "ls -a tmp". They
+// change nothing, so running one in the wrong app after a typo is harmless.
+var readOnlyPrograms = []string{"[", "df", "diff", "du", "grep", "id", "ls", "netstat", "ps", "ss", "strings", "test", "uname", "which", "who"}
 
-// findMisplaced looks through a command's words up to a "--". chooses says whether a value is one
-// that the flag of that name could have.
-func findMisplaced(words []string, chooses func(flag, value string) bool) (m misplaced, found bool) {
+// findMisplaced searches a command's words up to "--". chooses reports whether value is plausible for flag.
+func findMisplaced(words []string, chooses func(flag, value string) bool) (m misplacedFlag, found bool) {
 	for i, word := range words {
 		if word == "--" {
 			break
@@ -37,14 +35,14 @@ func findMisplaced(words []string, chooses func(flag, value string) bool) (m mis
 			value, n = words[i+1], 2
 		}
 		if flag != "" && value != "" && chooses(flag, value) {
-			return misplaced{i, n, flag, value}, true
+			return misplacedFlag{i, n, flag, value}, true
 		}
 	}
-	return misplaced{}, false
+	return misplacedFlag{}, false
 }
 
-// checkHandover refuses "run rake db:migrate -a staging": it would run in the app of this folder.
-// What stands after "--" is the command's own, whatever it looks like.
+// checkHandover rejects "run rake db:migrate -a staging", which would run in the app of the current directory. Words
+// after "--" always belong to the container's command.
 func (in *Invocation) checkHandover(ctx context.Context) error {
 	if !in.line.bare || in.Verb.Needs < NeedsApp {
 		return nil
@@ -71,16 +69,16 @@ func (in *Invocation) checkHandover(ctx context.Context) error {
 			"\nif it is the command's own: " + line("", command))
 }
 
-// couldChoose reports whether a flag after the command may be meant to choose where it runs. Every
-// name could be an app's, also one that is mistyped or of another cluster; behind lookers only that of
-// an app that there is. Other programs use -r and -c for much else.
+// couldChoose reports whether a flag after the command may be meant to select where it runs. After -a every valid name
+// counts, since it may be mistyped or belong to another cluster; for readOnlyPrograms only an existing app does. Other
+// programs use -r and -c for many other purposes.
 func (in *Invocation) couldChoose(ctx context.Context, program, flag, value string) bool {
 	switch flag {
 	case "-a":
 		if in.line.names("app") || in.line.names("remote") || cluster.AppName(value).Validate() != nil {
 			return false
 		}
-		return !slices.Contains(lookers, path.Base(program)) || in.mayBeApp(ctx, cluster.AppName(value))
+		return !slices.Contains(readOnlyPrograms, path.Base(program)) || in.mayBeApp(ctx, cluster.AppName(value))
 	case "-c":
 		return !in.line.names("context") && slices.Contains(in.ContextNames(), value)
 	}
@@ -94,8 +92,8 @@ func (in *Invocation) couldChoose(ctx context.Context, program, flag, value stri
 	return strings.Contains(GitRemotes(ctx, dir)[value], "/git/")
 }
 
-// mayBeApp reports whether there is an app of that name, or no answer that says otherwise. One that
-// the caller may not see is none that they mean.
+// mayBeApp reports whether the app exists or the lookup was inconclusive. An app that the caller may not see counts as
+// absent.
 func (in *Invocation) mayBeApp(ctx context.Context, name cluster.AppName) bool {
 	_, err := in.Client.App(ctx, name)
 	kind := cluster.KindOf(err)

@@ -2,8 +2,8 @@ package command
 
 import "strings"
 
-// StringSlice returns the values of a flag that may be repeated. One may also stand for several,
-// with commas between. Where values have commas of their own, see values.
+// StringSlice returns the values of a repeatable flag, each split at commas. Use FlagValues for values that may contain
+// commas.
 func (in *Invocation) StringSlice(flag string) []string {
 	var all []string
 	for _, text := range in.Context.StringSlice(flag) {
@@ -12,8 +12,8 @@ func (in *Invocation) StringSlice(flag string) []string {
 	return all
 }
 
-// FlagValues reads those of a flag that may be repeated. Only where each part between commas is a
-// value by itself do commas part them: "ops=viewer,devs=viewer" is two, "cn=ops,dc=example=viewer" one.
+// FlagValues parses the values of a repeatable flag. It splits at commas only if every part is a valid value:
+// "ops=viewer,devs=viewer" is two values, "cn=ops,dc=example=viewer" is one.
 func FlagValues[T any](in *Invocation, flag string, read func(string) (T, error)) ([]T, error) {
 	var all []T
 	for _, text := range in.Context.StringSlice(flag) {

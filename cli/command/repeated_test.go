@@ -9,8 +9,8 @@ import (
 	"paas/cluster"
 )
 
-// repeats is an invocation that was given a flag with these values.
-func repeats(t *testing.T, texts ...string) *Invocation {
+// withRepeatedFlag returns an invocation that has the flag --x once for each text.
+func withRepeatedFlag(t *testing.T, texts ...string) *Invocation {
 	t.Helper()
 	var in *Invocation
 	app := &cli.App{DisableSliceFlagSeparator: true, Flags: []cli.Flag{&cli.StringSliceFlag{Name: "x"}}, Action: func(c *cli.Context) error {
@@ -34,7 +34,7 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 		{[]string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}, []string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}},
 		{[]string{"Admins, Europe=owner"}, []string{"Admins, Europe=owner"}},
 	} {
-		groups, err := FlagValues(repeats(t, c.given...), "x", cluster.ParseGroupRole)
+		groups, err := FlagValues(withRepeatedFlag(t, c.given...), "x", cluster.ParseGroupRole)
 		var got []string
 		for _, g := range groups {
 			got = append(got, g.String())
@@ -43,10 +43,10 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 			t.Errorf("%q: %q, %v", c.given, got, err)
 		}
 	}
-	if _, err := FlagValues(repeats(t, "a=viewer,b"), "x", cluster.ParseGroupRole); cluster.KindOf(err) != cluster.KindInvalid {
+	if _, err := FlagValues(withRepeatedFlag(t, "a=viewer,b"), "x", cluster.ParseGroupRole); cluster.KindOf(err) != cluster.KindInvalid {
 		t.Errorf("a value that is none: %v", err)
 	}
-	if got := repeats(t, "a, b", "c").StringSlice("x"); !slices.Equal(got, []string{"a", "b", "c"}) {
+	if got := withRepeatedFlag(t, "a, b", "c").StringSlice("x"); !slices.Equal(got, []string{"a", "b", "c"}) {
 		t.Errorf("%q", got)
 	}
 }

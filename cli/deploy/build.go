@@ -38,7 +38,7 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 			WithHint("see the Dockerfile: paas build --explain\nbuild and roll out: paas deploy\nlist the builds: paas builds")
 	}
 	dir := cmp.Or(in.Arg(0), ".")
-	if err := folderAt(dir, dir); err != nil {
+	if err := checkDir(dir, dir); err != nil {
 		return err
 	}
 	source, err := os.MkdirTemp("", "paas-build-")
@@ -66,7 +66,7 @@ func explainBuild(ctx context.Context, in *command.Invocation) error {
 	return saveDockerfile(in, filepath.Join(dir, filepath.FromSlash(e.folder), "Dockerfile"), e.dockerfile)
 }
 
-// copySource copies what a deploy of dir would send: what is ignored decides nothing.
+// copySource copies the files that a deploy of dir would send, so that ignored files do not affect detection.
 func copySource(ctx context.Context, dir, to string) error {
 	r, w := io.Pipe()
 	archived := make(chan error, 1) // sent once
@@ -76,17 +76,17 @@ func copySource(ctx context.Context, dir, to string) error {
 		archived <- err
 	}()
 	err := source.Unpack(ctx, r, to, source.Limits{})
-	_ = r.Close() // ends an archive that was refused
+	_ = r.Close() // stops the archiver if unpacking failed
 	if bad := <-archived; bad != nil && !errors.Is(bad, io.ErrClosedPipe) {
 		return bad
 	}
 	return err
 }
 
-// explanation says how a tree is built.
+// explanation describes how a source tree is built.
 type explanation struct {
 	notes      []string
-	folder     string // of the app in the tree
+	folder     string // the app's directory in the tree
 	dockerfile string // "" if none is written
 }
 
@@ -126,7 +126,7 @@ func explain(tree fs.FS) (*explanation, error) {
 	return e, nil
 }
 
-// saveDockerfile writes a new file and replaces none.
+// saveDockerfile writes a new file. It never overwrites.
 func saveDockerfile(in *command.Invocation, path, text string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {

@@ -55,7 +55,7 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 		if err != nil {
 			return fmt.Errorf("find the current folder: %w", err)
 		}
-		source, err := sourceOf(cwd, in.Arg(0), in.Source)
+		source, err := chooseSource(cwd, in.Arg(0), in.Source)
 		if err != nil {
 			return err
 		}

@@ -125,9 +125,9 @@ func promoteDeployment(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// TellCanary says that the app's deployment is a canary, what follows, and how to end it either
-// way. It reports whether it is one.
-func TellCanary(in *command.Invocation, app *api.AppInfo) bool {
+// PrintCanary reports whether the app's deployment is a canary. If so, it prints the next step and the commands that
+// promote and cancel it.
+func PrintCanary(in *command.Invocation, app *api.AppInfo) bool {
 	c, x := app.Canary, app.Deployment
 	if c == nil || x == nil || c.Release != x.Release {
 		return false

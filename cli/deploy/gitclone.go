@@ -29,7 +29,7 @@ func gitClone(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	name, dir, err := cloneOf(in)
+	name, dir, err := cloneArguments(in)
 	if err != nil {
 		return err
 	}
@@ -37,15 +37,15 @@ func gitClone(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	made, err := newFolder(dir)
+	made, err := createCloneDir(dir)
 	if err != nil {
 		return err
 	}
 	branch, err := cloneRepository(ctx, in, dir, remote, app)
 	if err != nil {
-		return errors.Join(err, emptied(dir, made))
+		return errors.Join(err, removeFailedClone(dir, made))
 	}
-	return in.Print(cloned{app.Name, dir, branch}, func(o *display.Output) {
+	return in.Print(cloneResult{app.Name, dir, branch}, func(o *display.Output) {
 		if branch == "" {
 			o.Done("%s is connected to %s, whose repository is empty", dir, name)
 			o.Notef("  Nothing was pushed to it yet: paas deploy keeps no source.\n")
@@ -57,8 +57,8 @@ func gitClone(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// cloneOf reads which app's repository belongs where.
-func cloneOf(in *command.Invocation) (app cluster.AppName, dir string, err error) {
+// cloneArguments returns the app to clone and the target directory.
+func cloneArguments(in *command.Invocation) (app cluster.AppName, dir string, err error) {
 	words := in.Args
 	if in.IsSet("app") {
 		words = append([]string{in.String("app")}, words...)
@@ -79,16 +79,15 @@ func cloneOf(in *command.Invocation) (app cluster.AppName, dir string, err error
 	return app, words[1], app.Validate()
 }
 
-// cloned describes a new clone, with --json.
-type cloned struct {
+// cloneResult is the JSON output of "git clone".
+type cloneResult struct {
 	App    cluster.AppName `json:"app"`
 	Dir    string          `json:"dir"`
 	Branch string          `json:"branch"` // "" if the repository is empty
 }
 
-// cloneRepository makes a work tree in dir, which is empty, and returns its branch. The work tree is
-// connected before anything is fetched: a plain git clone knows neither the server's
-// authority nor the login.
+// cloneRepository creates a work tree in the empty directory dir and returns its branch. It configures the remote
+// before it fetches, because a plain git clone has neither the server's CA nor the credentials.
 func cloneRepository(ctx context.Context, in *command.Invocation, dir, remote string, app *api.AppInfo) (string, error) {
 	if _, err := command.Git(ctx, dir, "init", "--quiet"); err != nil {
 		return "", err
@@ -113,7 +112,7 @@ func cloneRepository(ctx context.Context, in *command.Invocation, dir, remote st
 	return branch, err
 }
 
-// deployedBranch is which of the branches a clone begins on: the one that deploys the app.
+// deployedBranch returns the branch to check out, preferring the branch that deploys the app.
 func deployedBranch(deploys string, branches []string) string {
 	for _, b := range []string{deploys, "main", "master"} {
 		if b != "" && slices.Contains(branches, b) {
@@ -126,8 +125,8 @@ func deployedBranch(deploys string, branches []string) string {
 	return slices.Min(branches)
 }
 
-// newFolder makes dir, which may be there already if it is empty. made says whether it was not.
-func newFolder(dir string) (made bool, err error) {
+// createCloneDir creates dir, or accepts an existing empty one. made reports whether it was created.
+func createCloneDir(dir string) (made bool, err error) {
 	inside, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(inside) > 0:
@@ -143,8 +142,8 @@ func newFolder(dir string) (made bool, err error) {
 	return true, nil
 }
 
-// emptied removes what a clone left in dir that did not work, and dir if the clone made it.
-func emptied(dir string, made bool) error {
+// removeFailedClone removes the files of a failed clone, and dir itself if the clone created it.
+func removeFailedClone(dir string, made bool) error {
 	if made {
 		return os.RemoveAll(dir)
 	}

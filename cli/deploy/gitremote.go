@@ -174,7 +174,7 @@ func NewName(in *command.Invocation, dir, root string) (cluster.AppName, error) 
 	return name, nil
 }
 
-// presentURL returns a remote's URL with the app's present name, if it has one that the app had before.
+// presentURL replaces a former name of the app in a remote's URL with the current name.
 func presentURL(remote string, app *api.AppInfo) string {
 	u, err := url.Parse(remote)
 	if err != nil {

@@ -41,7 +41,7 @@ func Rebuild(ctx context.Context, in *command.Invocation) error {
 	return in.Report(res, time.Since(began))
 }
 
-// rebuildApp rebuilds the app on base images that were asked for since then.
+// rebuildApp rebuilds the app on base images that were checked for updates after since.
 func rebuildApp(ctx context.Context, in *command.Invocation, since time.Time) (*api.DeployResult, error) {
 	d := &Rollout{Invocation: in}
 	err := in.Follow(ctx, d.Leave, func(ctx context.Context, report func(api.Progress)) error {
@@ -52,8 +52,8 @@ func rebuildApp(ctx context.Context, in *command.Invocation, since time.Time) (*
 	return d.Result, err
 }
 
-// rebuilt is the result for one of all apps.
-type rebuilt struct {
+// rebuildResult is the outcome of "rebuild --all" for one app.
+type rebuildResult struct {
 	App     cluster.AppName        `json:"app"`
 	State   string                 `json:"state"` // "rebuilt", "begun" with --detach, "unchanged", "failed", "empty" without a release
 	Release cluster.ReleaseVersion `json:"release,omitempty"`
@@ -70,10 +70,10 @@ func rebuildAll(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	in.Header()
-	began, all, end := time.Now(), []rebuilt{}, error(nil)
+	began, all, end := time.Now(), []rebuildResult{}, error(nil)
 	for _, app := range apps {
 		if app.Current == 0 {
-			all = append(all, rebuilt{App: app.Name, State: "empty"})
+			all = append(all, rebuildResult{App: app.Name, State: "empty"})
 			continue
 		}
 		in.App = app.Name
@@ -97,10 +97,10 @@ func rebuildAll(ctx context.Context, in *command.Invocation) error {
 	return end
 }
 
-// rebuildNext rebuilds one of all apps. It shows the error, which it returns.
-func rebuildNext(ctx context.Context, in *command.Invocation, since time.Time) (rebuilt, error) {
+// rebuildNext rebuilds one app for --all. It both prints and returns the error.
+func rebuildNext(ctx context.Context, in *command.Invocation, since time.Time) (rebuildResult, error) {
 	res, err := rebuildApp(ctx, in, since)
-	one := rebuilt{App: in.App, State: "unchanged"}
+	one := rebuildResult{App: in.App, State: "unchanged"}
 	switch {
 	case err != nil:
 		if !in.Out.JSON && !in.JSONStream() {
@@ -116,8 +116,8 @@ func rebuildNext(ctx context.Context, in *command.Invocation, since time.Time) (
 	return one, err
 }
 
-// printRebuilt shows what became of all apps.
-func printRebuilt(o *display.Output, all []rebuilt) {
+// printRebuilt prints the outcome for each app.
+func printRebuilt(o *display.Output, all []rebuildResult) {
 	if len(all) == 0 {
 		o.Notef("No apps yet.\n")
 		return

@@ -31,7 +31,7 @@ func releaseOutput(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	w := &counting{to: in.Out.Out}
+	w := &countingWriter{to: in.Out.Out}
 	if in.Out.JSON {
 		lines := &mesh.Lines{Take: func(text string) { _ = in.Out.Line(releaseLine{version, text}) }} // a closed pipe ends us by signal
 		defer lines.Flush()
@@ -47,7 +47,7 @@ func releaseOutput(ctx context.Context, in *command.Invocation) error {
 	return err
 }
 
-// commandVersion is the argument, or the newest release whose command was run.
+// commandVersion returns the release that the argument names, or the newest release whose command has run.
 func commandVersion(ctx context.Context, in *command.Invocation) (cluster.ReleaseVersion, error) {
 	if s := in.Arg(0); s != "" {
 		return cluster.ParseReleaseVersion(s)
@@ -65,13 +65,13 @@ func commandVersion(ctx context.Context, in *command.Invocation) (cluster.Releas
 		WithHint("say what runs before each release goes live: a line \"release: COMMAND\" in the Procfile")
 }
 
-// counting counts the bytes that pass.
-type counting struct {
+// countingWriter counts the bytes written through it.
+type countingWriter struct {
 	to io.Writer
 	n  int64
 }
 
-func (c *counting) Write(p []byte) (int, error) {
+func (c *countingWriter) Write(p []byte) (int, error) {
 	n, err := c.to.Write(p)
 	c.n += int64(n)
 	return n, err

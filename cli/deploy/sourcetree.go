@@ -14,22 +14,22 @@ import (
 // sourceTree describes the files that paas deploy sends.
 type sourceTree struct {
 	dir string
-	// appFolder says that dir is a folder of a repository, so that the folder in the app's
-	// settings, which counts from the repository's root, is not looked for in it.
+	// appFolder means that dir is a subdirectory of a repository. The directory in the app's settings is relative to
+	// the repository's root, so it must not be applied again.
 	appFolder bool
-	note      string // for who may not expect it; "" when there is nothing to say
+	note      string // explains a choice that may surprise the user; may be empty
 }
 
-// sourceOf chooses what to send. A folder that is named goes as it lies there. Without one
-// the app decides: who works in a folder of its repository means all of it, but who names
-// the app means the folder that they are in. source says how the app was found.
-func sourceOf(cwd, arg, source string) (sourceTree, error) {
+// chooseSource selects the directory to deploy. A directory argument is sent as it is. Otherwise an app inferred from a
+// repository deploys the whole repository, and an explicitly named app deploys the current directory. source is the way
+// in which the app was found.
+func chooseSource(cwd, arg, source string) (sourceTree, error) {
 	if arg != "" {
 		dir := arg
 		if !filepath.IsAbs(dir) {
 			dir = filepath.Join(cwd, dir)
 		}
-		return treeAt(filepath.Clean(dir)), folderAt(dir, arg)
+		return treeAt(filepath.Clean(dir)), checkDir(dir, arg)
 	}
 	top := appRoot(cwd, source == "paas.toml")
 	if top == "" || top == cwd {
@@ -59,8 +59,8 @@ func treeAt(dir string) sourceTree {
 	return sourceTree{dir: dir, appFolder: top != "" && top != dir}
 }
 
-// appRoot is the folder at or above dir that belongs to the app as a whole: that of the
-// paas.toml that names it, if one does, else the root of the repository; "" outside of one.
+// appRoot returns the app's top directory at or above dir: the directory of the paas.toml that names the app, or else
+// the repository's root. It returns "" outside a repository.
 func appRoot(dir string, named bool) string {
 	top := command.RepositoryRoot(dir)
 	if top == "" || !named {
@@ -69,7 +69,7 @@ func appRoot(dir string, named bool) string {
 	for ; dir != top; dir = filepath.Dir(dir) {
 		data, _, err := detect.ReadManifest(os.DirFS(dir))
 		if err != nil {
-			continue // one that cannot be read names no app
+			continue // an unreadable manifest names no app
 		}
 		if name, err := detect.ManifestApp(data); err == nil && name != "" {
 			break
@@ -78,8 +78,8 @@ func appRoot(dir string, named bool) string {
 	return dir
 }
 
-// folderAt refuses what is no folder; people called it name.
-func folderAt(dir, name string) error {
+// checkDir returns an error unless dir is a directory. name is the path as the user typed it.
+func checkDir(dir, name string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
 		return cluster.NotFound("folder", "no folder %s", name).Because("%v", err)

@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// tree writes files into a new folder; a name that ends in / is a folder.
+// tree writes files into a new directory; a name that ends in / is a directory.
 func tree(t *testing.T, names ...string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -57,7 +57,7 @@ func TestWhatDeploySends(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := tree(t, c.files...)
-			got, err := sourceOf(filepath.Join(dir, c.cwd), c.arg, c.source)
+			got, err := chooseSource(filepath.Join(dir, c.cwd), c.arg, c.source)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -71,7 +71,7 @@ func TestWhatDeploySends(t *testing.T) {
 	}
 	dir := tree(t, "index.html")
 	for arg, kind := range map[string]cluster.Kind{"docs": cluster.KindNotFound, "index.html": cluster.KindInvalid} {
-		if _, err := sourceOf(dir, arg, "--app"); cluster.KindOf(err) != kind || !strings.Contains(err.Error(), "folder") || strings.Contains(err.(*cluster.Error).Message, dir) {
+		if _, err := chooseSource(dir, arg, "--app"); cluster.KindOf(err) != kind || !strings.Contains(err.Error(), "folder") || strings.Contains(err.(*cluster.Error).Message, dir) {
 			t.Errorf("%s: %v", arg, err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// Columns returns the width that data may take: the terminal's. 0 means no limit, for programs.
+// Columns returns the width of the terminal on stdout, or 0 (no limit) if stdout is not a terminal.
 func (o *Output) Columns() int {
 	if !o.OutTTY {
 		return 0
@@ -22,10 +22,10 @@ func (o *Output) Columns() int {
 }
 
 const (
-	// fullLine is the least length of a line of prose that goes on in the next one.
+	// fullLine is the minimum length of a line of prose that continues on the next line.
 	fullLine = 70
-	// leastProse is the least width of a column of prose.
-	leastProse = 20
+	// minProseWidth is the minimum width of a column of prose.
+	minProseWidth = 20
 )
 
 var (
@@ -33,10 +33,10 @@ var (
 	gapRE    = cluster.Pattern(`\S( {2,})\S`)
 )
 
-// Visible is a text without what only colours it.
+// Visible returns s without colour escape sequences.
 func Visible(s string) string { return escapeRE().ReplaceAllString(s, "") }
 
-// FitPage breaks the lines of a page that are too long for width, and keeps its columns. 0 is no limit.
+// FitPage wraps the lines of a page to width and preserves its columns. A width of 0 means no limit.
 func FitPage(page string, width int) string {
 	if width <= 0 {
 		return page
@@ -50,7 +50,7 @@ func FitPage(page string, width int) string {
 	}
 	last := ""
 	for line := range strings.SplitSeq(page, "\n") {
-		if len(paragraph) > 0 && goesOn(last, line) {
+		if len(paragraph) > 0 && continuesOn(last, line) {
 			paragraph = append(paragraph, strings.TrimSpace(line))
 		} else {
 			end()
@@ -62,18 +62,18 @@ func FitPage(page string, width int) string {
 	return strings.Join(out, "\n")
 }
 
-// goesOn reports whether the prose of one line goes on in the next.
-func goesOn(line, next string) bool {
+// continuesOn reports whether the prose of line continues on next.
+func continuesOn(line, next string) bool {
 	a, b := Visible(line), Visible(next)
 	return utf8.RuneCountInString(a) >= fullLine && strings.TrimSpace(b) != "" && indent(a) == indent(b) && gaps(a) == nil && gaps(b) == nil
 }
 
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
 
-// gaps are the places between columns.
+// gaps returns the positions of the spaces between columns.
 func gaps(line string) [][]int { return gapRE().FindAllStringSubmatchIndex(line, -1) }
 
-// fitLine breaks a line at its blanks. What follows stands under the last column that has prose.
+// fitLine wraps a line at spaces. Continuation lines are aligned with the last column of prose.
 func fitLine(line string, width int) []string {
 	plain := Visible(line)
 	if utf8.RuneCountInString(plain) <= width {
@@ -81,7 +81,7 @@ func fitLine(line string, width int) []string {
 	}
 	under := proseColumn(plain)
 	column := utf8.RuneCountInString(plain[:under])
-	if width-column >= leastProse {
+	if width-column >= minProseWidth {
 		head, rest := splitVisible(line, column)
 		return wrapWords(head, strings.Fields(rest), column, width)
 	}
@@ -91,7 +91,7 @@ func fitLine(line string, width int) []string {
 	return append(out, wrapWords(strings.Repeat(" ", in+4), strings.Fields(rest), in+4, width)...)
 }
 
-// proseColumn finds the beginning of the last column that has several words, or else of the second one.
+// proseColumn returns the offset of the last column that has several words, or else of the second column.
 func proseColumn(plain string) int {
 	all := gaps(plain)
 	end := len(plain)
@@ -108,7 +108,7 @@ func proseColumn(plain string) int {
 	return indent(plain)
 }
 
-// splitVisible parts a line after so many columns; escape sequences take none.
+// splitVisible splits a line after the given number of columns. Escape sequences have no width.
 func splitVisible(line string, columns int) (head, rest string) {
 	at := 0
 	for columns > 0 && at < len(line) {
@@ -123,7 +123,7 @@ func splitVisible(line string, columns int) (head, rest string) {
 	return line[:at], line[at:]
 }
 
-// wrapWords writes words after head, as many in a line as fit; further lines begin at column under.
+// wrapWords appends words to head and wraps them to width. Continuation lines start at column under.
 func wrapWords(head string, words []string, under, width int) []string {
 	var out []string
 	line, used, empty := head, utf8.RuneCountInString(Visible(head)), true
@@ -154,15 +154,14 @@ func FitCommand(command string, width int) []string {
 	return lines
 }
 
-// shellWords finds words with their quotes.
+// shellWords matches shell words, including their quotes.
 var shellWords = cluster.Pattern(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 
-// fitColumns narrows columns until a row fits width, the widest first, and none below its longest word.
-// If that is not enough they stay as wide as they are, and the last ones begin a line of their own. It
-// returns the columns that begin lines.
+// fitColumns shrinks columns until a row fits width, the widest first, and none below its longest word. If that is not
+// enough, the widths are kept and the last columns move to further lines. It returns the columns that start lines.
 func fitColumns(widths, words []int, width int) (begins []int) {
 	narrow := slices.Clone(widths)
-	for total(narrow) > width {
+	for rowWidth(narrow) > width {
 		widest := -1
 		for i, w := range narrow {
 			if w > words[i] && (widest < 0 || w > narrow[widest]) {
@@ -178,8 +177,8 @@ func fitColumns(widths, words []int, width int) (begins []int) {
 	return []int{0}
 }
 
-// total is the width of a row.
-func total(widths []int) int {
+// rowWidth returns the width of a row, including the gaps.
+func rowWidth(widths []int) int {
 	sum := 2 * (len(widths) - 1)
 	for _, w := range widths {
 		sum += w
@@ -200,7 +199,7 @@ func foldColumns(widths []int, width int) []int {
 	return begins
 }
 
-// fitCell breaks a cell into lines of so many columns, between words if that is possible.
+// fitCell wraps a cell to width, between words if possible.
 func fitCell(cell string, width int) []string {
 	if utf8.RuneCountInString(cell) <= width {
 		return []string{cell}

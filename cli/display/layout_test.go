@@ -51,7 +51,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	if diff := cmp.Diff(want, align([][]string{head, row}, Style{}, 56)); diff != "" {
 		t.Error(diff)
 	}
-	want = "APP   STATE\n  URL\nblog  ✓ healthy\n  https://blog.localhost\n" // no word is cut for want of room
+	want = "APP   STATE\n  URL\nblog  ✓ healthy\n  https://blog.localhost\n" // words are not broken to save space
 	if diff := cmp.Diff(want, align([][]string{{"APP", "STATE", "URL"}, {"blog", "✓ healthy", "https://blog.localhost"}}, Style{}, 30)); diff != "" {
 		t.Error(diff)
 	}
@@ -60,8 +60,7 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	}
 }
 
-// overlongLines returns the lines of text that no terminal of that width shows whole. One long word is as
-// it is.
+// overlongLines returns the lines of text that exceed width, except those that are a single word.
 func overlongLines(text string, width int) (out []string) {
 	for line := range strings.SplitSeq(Visible(text), "\n") {
 		if utf8.RuneCountInString(line) > width && len(strings.Fields(strings.TrimSuffix(line, ` \`))) > 1 {

@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// checkApps looks at the app that is meant here, as other commands find it. Without one, the first app
-// that should answer shows whether requests come through.
+// checkApps checks the app that other commands would infer here. Without one, it probes the first app that should be
+// serving.
 func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c *api.Client, s *api.ClusterStatus) []display.Finding {
 	apps, err := c.Apps(ctx)
 	if err != nil {
@@ -24,17 +24,17 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	found, err := in.InferApp(ctx)
 	if err != nil {
 		e := display.AsError(err)
-		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message, e.Reason), checkAnswer(ctx, apps, s)}
+		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message, e.Reason), probeApps(ctx, apps, s)}
 	}
 	if found.App == "" {
-		return []display.Finding{checkAnswer(ctx, apps, s)}
+		return []display.Finding{probeApps(ctx, apps, s)}
 	}
 	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.App })
 	if i < 0 {
 		return []display.Finding{display.Warning("app", "see which there are: paas apps", "there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.App)), found.Source),
-			checkAnswer(ctx, apps, s)}
+			probeApps(ctx, apps, s)}
 	}
-	out := []display.Finding{checkAnswer(ctx, apps[i:i+1], s)}
+	out := []display.Finding{probeApps(ctx, apps[i:i+1], s)}
 	list, err := c.Processes(ctx, found.App)
 	if err != nil {
 		return append(out, display.Broken("replicas", err))
@@ -42,7 +42,7 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	return append(out, judgeReplicas(list, time.Now())...)
 }
 
-// judgeReplicas tells of replicas that end by themselves.
+// judgeReplicas reports replicas that crash.
 func judgeReplicas(list *api.ProcessList, now time.Time) (out []display.Finding) {
 	do := "see what it printed: paas logs -a " + string(list.App)
 	for _, text := range apps.Crashing(list, now) {
@@ -59,8 +59,8 @@ func judgeReplicas(list *api.ProcessList, now time.Time) (out []display.Finding)
 	return out
 }
 
-// checkAnswer goes the whole way of a request to the first of apps that should answer.
-func checkAnswer(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) display.Finding {
+// probeApps sends a request through the router to the first app that should be serving.
+func probeApps(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) display.Finding {
 	for _, a := range infos {
 		if a.Current == 0 || a.Wanted == 0 || a.Service != nil {
 			continue
@@ -74,7 +74,7 @@ func checkAnswer(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus)
 			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).Because("%v", display.Innermost(err)).
 				WithHint("see: paas status -a "+string(a.Name)+"\nand whether its name leads to a router of the cluster"))
 		}
-		_ = res.Body.Close() // HEAD has none
+		_ = res.Body.Close() // a response to HEAD has no body
 		return display.Fine("apps", "%s answers (%s)", a.URL, res.Status)
 	}
 	if len(infos) == 1 && infos[0].Service == nil {

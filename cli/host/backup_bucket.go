@@ -21,12 +21,12 @@ func passphraseFlag() cli.Flag {
 	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
 }
 
-// sourceFlags select a backup in a bucket.
+// sourceFlags returns the flags that select a backup in a bucket.
 func sourceFlags() []cli.Flag {
 	return append(command.BucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
 }
 
-// restoreFlags are those of a restore from a bucket.
+// restoreFlags returns the flags of a restore from a bucket.
 func restoreFlags() []cli.Flag {
 	return append(sourceFlags(), &cli.StringFlag{Name: "wait-for-hosts", Value: "1m",
 		Usage: "`DURATION` to wait for hosts that still have volumes, before restoring these from the bucket"})
@@ -36,7 +36,7 @@ func isBucket(source string) bool {
 	return strings.HasPrefix(source, "https://") || strings.HasPrefix(source, "http://")
 }
 
-// noBucketFlags refuses the flags that only a bucket takes.
+// noBucketFlags rejects the flags that apply only to a bucket.
 func noBucketFlags(in *command.Invocation, hint string) error {
 	for _, name := range []string{"key-id", "secret", "region", "ca", "backup", "wait-for-hosts"} {
 		if in.IsSet(name) {
@@ -46,7 +46,7 @@ func noBucketFlags(in *command.Invocation, hint string) error {
 	return nil
 }
 
-// bucketSource reads restoreFlags, as far as the verb has them.
+// bucketSource reads those restoreFlags that the command has.
 func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {
 	from.Backup = in.String("backup")
 	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
@@ -92,7 +92,7 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// printBucketContents lists the volumes of a backup, and the apps that it cannot bring back.
+// printBucketContents lists the volumes of a backup, and the apps that it cannot restore.
 func printBucketContents(o *display.Output, b *server.BucketBackup) {
 	for _, v := range b.Volumes {
 		if v.Until.IsZero() {
@@ -136,7 +136,7 @@ func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string)
 // restoredMark is the file in a data directory that names the bucket from which it was restored.
 const restoredMark = "restored-from"
 
-// checkRestore refuses restore flags of a server that cannot work, before anything starts.
+// checkRestore rejects invalid combinations of a server's restore flags before anything starts.
 func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 	url := in.String("restore")
 	switch {

@@ -19,27 +19,26 @@ import (
 	"paas/server"
 )
 
-// saveBackup writes a backup to a file that is complete or absent: it has another name until
-// all of it was read back and found good.
+// saveBackup writes a backup file atomically: the file has a temporary name until it has been verified.
 func saveBackup(ctx context.Context, in *command.Invocation, name string, ask api.MakeBackup) (*server.Verified, int64, error) {
 	taken := cluster.Conflict("file", "%s is there already", name).WithHint("choose another name: paas backup create FILE")
 	if _, err := os.Lstat(name); !errors.Is(err, fs.ErrNotExist) {
 		return nil, 0, taken
 	}
-	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*") // for its owner only
+	f, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*") // readable by its owner only
 	if err != nil {
 		return nil, 0, cluster.Invalid("file", "%s cannot be written", name).Because("%v", err)
 	}
-	defer os.Remove(f.Name()) // what a name was given to has two until here
+	defer os.Remove(f.Name()) // after os.Link the file has both names
 	v, size, err := makeBackup(ctx, in, f, ask)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return nil, 0, err
 	}
-	err = os.Link(f.Name(), name) // replaces nothing
+	err = os.Link(f.Name(), name) // never overwrites
 	if errors.Is(err, fs.ErrExist) {
 		return nil, 0, taken
 	}
-	if err != nil { // some file systems have no second names
+	if err != nil { // some file systems have no hard links
 		err = os.Rename(f.Name(), name)
 	}
 	if err != nil {
@@ -48,7 +47,7 @@ func saveBackup(ctx context.Context, in *command.Invocation, name string, ask ap
 	return v, size, identity.SyncDir(filepath.Dir(name))
 }
 
-// makeBackup writes a backup to w, reads it as it passes, and returns what it holds and how long it is.
+// makeBackup writes a backup to w and verifies it on the way. It returns a summary and the size in bytes.
 func makeBackup(ctx context.Context, in *command.Invocation, w io.Writer, ask api.MakeBackup) (*server.Verified, int64, error) {
 	type verdict struct {
 		*server.Verified
@@ -58,15 +57,15 @@ func makeBackup(ctx context.Context, in *command.Invocation, w io.Writer, ask ap
 	judged := make(chan verdict, 1)
 	go func() {
 		v, err := server.VerifyBackup(ask.Passphrase, read)
-		_, _ = io.Copy(io.Discard, read) // or the rest would wait for a reader
+		_, _ = io.Copy(io.Discard, read) // drain the pipe so that the writer does not block
 		judged <- verdict{v, err}
 	}()
-	size := &growth{every: time.Second, say: func(text string) { printBackupSize(in.Out, text) }}
+	size := &sizeReporter{interval: time.Second, report: func(text string) { printBackupSize(in.Out, text) }}
 	if !in.Out.ErrTTY {
-		size.every = 10 * time.Second // each text is a line there
+		size.interval = 10 * time.Second // every report adds a line there
 	}
 	err := in.Client.Backup(ctx, ask, io.MultiWriter(w, copied, size))
-	_ = copied.CloseWithError(err) // never fails; nil is the end
+	_ = copied.CloseWithError(err) // never fails; nil means EOF
 	end := <-judged
 	size.end()
 	if err != nil {
@@ -78,35 +77,34 @@ func makeBackup(ctx context.Context, in *command.Invocation, w io.Writer, ask ap
 	return end.Verified, size.bytes, nil
 }
 
-// growth counts bytes, and says now and then how many there are.
-type growth struct {
-	bytes int64
-	every time.Duration
-	said  time.Time
-	spoke bool
-	say   func(text string)
+// sizeReporter counts the bytes written to it and reports the total periodically.
+type sizeReporter struct {
+	bytes      int64
+	interval   time.Duration
+	lastReport time.Time
+	reported   bool
+	report     func(text string)
 }
 
-// Write implements io.Writer.
-func (g *growth) Write(p []byte) (int, error) {
-	if g.said.IsZero() {
-		g.said = time.Now() // a small file is done before it says anything
+func (g *sizeReporter) Write(p []byte) (int, error) {
+	if g.lastReport.IsZero() {
+		g.lastReport = time.Now() // small backups finish before the first report
 	}
 	g.bytes += int64(len(p))
-	if time.Since(g.said) >= g.every {
-		g.said, g.spoke = time.Now(), true
-		g.say(plain.Bytes(g.bytes) + " so far")
+	if time.Since(g.lastReport) >= g.interval {
+		g.lastReport, g.reported = time.Now(), true
+		g.report(plain.Bytes(g.bytes) + " so far")
 	}
 	return len(p), nil
 }
 
-func (g *growth) end() {
-	if g.spoke {
-		g.say("")
+func (g *sizeReporter) end() {
+	if g.reported {
+		g.report("")
 	}
 }
 
-// printBackupSize replaces the line that it wrote before on a terminal. Elsewhere each text has its line.
+// printBackupSize overwrites the previous report on a terminal, and prints one line per report elsewhere.
 func printBackupSize(o *display.Output, text string) {
 	switch {
 	case o.ErrTTY:

@@ -11,7 +11,7 @@ import (
 func TestAGrowingBackupSaysItsSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said []string
-		g := &growth{every: time.Second, say: func(text string) { said = append(said, text) }}
+		g := &sizeReporter{interval: time.Second, report: func(text string) { said = append(said, text) }}
 		for range 5 {
 			_, _ = g.Write(make([]byte, 1<<20))
 			time.Sleep(600 * time.Millisecond)
@@ -21,7 +21,7 @@ func TestAGrowingBackupSaysItsSize(t *testing.T) {
 			t.Errorf("it said %q, want %q", said, want)
 		}
 		said = nil
-		small := &growth{every: time.Second, say: g.say}
+		small := &sizeReporter{interval: time.Second, report: g.report}
 		_, _ = small.Write(make([]byte, 1<<20))
 		if small.end(); said != nil {
 			t.Errorf("a small one said %q", said)

@@ -18,8 +18,8 @@ func TestNewFlags(t *testing.T) {
 	}
 }
 
-// TestAgain: the command that starts a host again has all flags that it was started with.
-func TestAgain(t *testing.T) {
+// The suggested restart command keeps all flags of the running host.
+func TestRestartCommandKeepsFlags(t *testing.T) {
 	for name, c := range map[string]struct {
 		running []string
 		want    string

@@ -19,7 +19,7 @@ import (
 	"paas/router"
 )
 
-// useHTTP3 reads --http3 for a router whose HTTPS is at addr, and sees whether it can have the UDP port.
+// useHTTP3 reads --http3 and checks that the UDP port of addr, the router's HTTPS address, is free.
 func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 	if !in.Bool("http3") {
 		return false, nil

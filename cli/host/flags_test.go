@@ -98,7 +98,7 @@ func refused(t *testing.T, args []string, err error, code string) {
 	}
 }
 
-// TestHTTP3NeedsAFreeUDPPort: that the TCP port of the number is free says nothing of it.
+// A free TCP port does not imply that the UDP port of the same number is free.
 func TestHTTP3NeedsAFreeUDPPort(t *testing.T) {
 	// Other tests bind 127.0.0.1, so they leave this port free once it is closed.
 	taken, err := net.ListenPacket("udp", "127.0.0.3:0")

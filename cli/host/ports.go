@@ -125,12 +125,12 @@ func listeners(table io.Reader, port int, inodes map[string]bool) {
 	}
 }
 
-// http3Flag is that of commands that run a router.
+// http3Flag returns the --http3 flag of commands that run a router.
 func http3Flag() cli.Flag {
 	return &cli.BoolFlag{Name: "http3", Usage: "answer over HTTP/3, too, on the UDP port with the number of --https: firewalls have to let it through", EnvVars: []string{"PAAS_HTTP3"}}
 }
 
-// trustFlag is that of commands that run a router.
+// trustFlag returns the --trust-proxy flag of commands that run a router.
 func trustFlag() cli.Flag {
 	return &cli.StringSliceFlag{Name: "trust-proxy", Usage: "`CIDR` or address of a load balancer or CDN in front, or cloudflare or fastly: what it says of clients counts; may be repeated"}
 }

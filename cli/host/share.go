@@ -20,7 +20,7 @@ import (
 	"paas/cluster"
 )
 
-// shareFlags are those of commands that run apps on their machine.
+// shareFlags returns the flags that limit how much of this machine apps may use.
 func shareFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "host-memory", Usage: "plan as if this host had `SIZE` of memory, such as 2G: the rest is for other programs", DefaultText: "all", EnvVars: []string{"PAAS_HOST_MEMORY"}},
@@ -28,46 +28,45 @@ func shareFlags() []cli.Flag {
 	}
 }
 
-// A smaller share has room for nothing.
+// No replica fits into a smaller share.
 const (
-	leastHostMemory = 128 << 20
-	leastHostCPUs   = 0.1
+	minHostMemory = 128 << 20
+	minHostCPUs   = 0.1
 )
 
-// hostShare reads what shareFlags say.
+// hostShare parses shareFlags.
 func hostShare(in *command.Invocation) (agent.Share, error) {
 	var s agent.Share
 	if text := in.String("host-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
-		if !ok || n < leastHostMemory {
-			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s", display.OneLine(text), plain.Bytes(leastHostMemory)).WithHint("write it as 2G or 512M")
+		if !ok || n < minHostMemory {
+			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s", display.OneLine(text), plain.Bytes(minHostMemory)).WithHint("write it as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
 	if text := in.String("host-cpus"); text != "" {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
-		if err != nil || !(n >= leastHostCPUs && n < math.MaxInt32) { // nor NaN
-			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g", display.OneLine(text), leastHostCPUs).WithHint("write it as 2 or 1.5")
+		if err != nil || !(n >= minHostCPUs && n < math.MaxInt32) { // also rejects NaN
+			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g", display.OneLine(text), minHostCPUs).WithHint("write it as 2 or 1.5")
 		}
 		s.CPUMilli = int64(math.Round(n * 1000))
 	}
 	return s, nil
 }
 
-// checkedShare reads shareFlags and refuses more than the engine's machine has.
-// Without the engine's answer it is taken: the agent never plans with more than there is.
+// checkedShare parses shareFlags and rejects a share that exceeds the Docker host. If Docker does not respond the share
+// is accepted, because the agent caps it anyway.
 func checkedShare(ctx context.Context, in *command.Invocation) (agent.Share, error) {
 	s, err := hostShare(in)
 	if err != nil || s == (agent.Share{}) {
 		return s, err
 	}
 	f := askEngine(ctx)
-	return s, judgeShare(s, f.Memory, f.CPUs)
+	return s, checkShare(s, f.Memory, f.CPUs)
 }
 
-// judgeShare refuses a share of a machine with so much memory, in bytes, and so many
-// processors; 0 is not known.
-func judgeShare(s agent.Share, memory int64, cpus int) error {
+// checkShare rejects a share that exceeds memory (in bytes) or cpus. A limit of 0 is unknown.
+func checkShare(s agent.Share, memory int64, cpus int) error {
 	if memory > 0 && s.MemoryBytes > memory {
 		return cluster.Invalid("host-memory", "--host-memory %s is more than this host has", plain.Bytes(s.MemoryBytes)).
 			Because("it has %s", plain.Bytes(memory)).WithHint("name less, or leave the flag and PAAS_HOST_MEMORY out to plan with all of it")
@@ -79,8 +78,8 @@ func judgeShare(s agent.Share, memory int64, cpus int) error {
 	return nil
 }
 
-// shareOfBuilds returns what the steps of all builds get on a machine with that share, unless
-// flags say more; zero fields are the builder's own defaults.
+// shareOfBuilds returns the default limits of all build steps together on a machine with share s. Zero fields select
+// the builder's own defaults.
 func shareOfBuilds(s agent.Share) (l builder.Limits) {
 	if s.MemoryBytes > 0 {
 		l.MemoryBytes = max(cgroup.DefaultMemory(s.MemoryBytes), leastBuildMemory)

@@ -11,9 +11,9 @@ func TestShareOfTheHostIsReadAndBounded(t *testing.T) {
 	for _, c := range []struct {
 		args []string
 		want agent.Share
-		code string // of the refusal
+		code string // of the expected error
 	}{
-		{nil, agent.Share{}, ""}, // all of it
+		{nil, agent.Share{}, ""}, // the whole machine
 		{[]string{"--host-memory=2G", "--host-cpus=2"}, agent.Share{MemoryBytes: 2 << 30, CPUMilli: 2000}, ""},
 		{[]string{"--host-memory=128M", "--host-cpus=0.1"}, agent.Share{MemoryBytes: 128 << 20, CPUMilli: 100}, ""},
 		{[]string{"--host-cpus= 1.5 "}, agent.Share{CPUMilli: 1500}, ""},
@@ -50,16 +50,16 @@ func TestMoreThanTheHostHasIsRefused(t *testing.T) {
 		says  string
 	}{
 		{agent.Share{}, "", ""},
-		{agent.Share{MemoryBytes: 4 << 30, CPUMilli: 2000}, "", ""}, // all of it, said aloud
+		{agent.Share{MemoryBytes: 4 << 30, CPUMilli: 2000}, "", ""}, // the whole machine, explicitly
 		{agent.Share{MemoryBytes: 4<<30 + 1}, "host-memory", "it has 4.0 GiB"},
 		{agent.Share{CPUMilli: 2001}, "host-cpus", "it has 2"},
 	} {
-		err := judgeShare(c.share, 4<<30, 2)
+		err := checkShare(c.share, 4<<30, 2)
 		refused(t, []string{c.code}, err, c.code)
 		if err != nil && !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%+v: %v does not say %q", c.share, err, c.says)
 		}
-		if err := judgeShare(c.share, 0, 0); err != nil {
+		if err := checkShare(c.share, 0, 0); err != nil {
 			t.Errorf("%+v of a machine that is not known: %v", c.share, err)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// notify tells systemd, if it started us with Type=notify (sd_notify(3)). It passes files along.
+// notify sends state and file descriptors to systemd, if it started this process with Type=notify (sd_notify(3)).
 func notify(env func(string) string, state string, files ...int) error {
 	name := env("NOTIFY_SOCKET")
 	if name == "" {
@@ -29,22 +29,22 @@ func notify(env func(string) string, state string, files ...int) error {
 	return errors.Join(unix.Sendmsg(socket, []byte(state), rights, &unix.SockaddrUnix{Name: name}, 0), unix.Close(socket))
 }
 
-// keptPorts opens the router's ports and leaves them with systemd, which hands them to the next
-// process (sd_listen_fds(3)). Connections wait in the kernel while paas restarts.
-type keptPorts struct {
+// portStore opens the router's ports and stores them with systemd, which passes them to the next process
+// (sd_listen_fds(3)). Connections wait in the kernel while paas restarts.
+type portStore struct {
 	env       func(string) string
 	inherited map[string]*os.File // by address
 }
 
-// firstInherited is the number of the first file that systemd passes.
+// firstInherited is the first file descriptor that systemd passes.
 const firstInherited = 3
 
-// portName names an address for systemd, whose names have no colons.
+// portName encodes an address as a descriptor name, which must not contain colons.
 func portName(address string) string { return hex.EncodeToString([]byte(address)) }
 
-// inheritPorts takes those ports of the previous process whose addresses are wanted, and gives up the others.
-func inheritPorts(env func(string) string, wanted ...string) *keptPorts {
-	k := &keptPorts{env: env, inherited: map[string]*os.File{}}
+// inheritPorts adopts the previous process's listeners on the wanted addresses, and closes the others.
+func inheritPorts(env func(string) string, wanted ...string) *portStore {
+	k := &portStore{env: env, inherited: map[string]*os.File{}}
 	if env("LISTEN_PID") != strconv.Itoa(os.Getpid()) || env("LISTEN_FDNAMES") == "" {
 		return k
 	}
@@ -61,8 +61,8 @@ func inheritPorts(env func(string) string, wanted ...string) *keptPorts {
 	return k
 }
 
-// free reports why address cannot be listened on.
-func (k *keptPorts) free(flag, address string) error {
+// free returns an error if address cannot be listened on.
+func (k *portStore) free(flag, address string) error {
 	if k.inherited[address] != nil {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (k *keptPorts) free(flag, address string) error {
 }
 
 // listen returns the inherited listener of an address, or a new one.
-func (k *keptPorts) listen(network, address string) (net.Listener, error) {
+func (k *portStore) listen(network, address string) (net.Listener, error) {
 	if f := k.inherited[address]; f != nil {
 		defer f.Close() // the listener has a copy
 		return net.FileListener(f)
@@ -79,7 +79,7 @@ func (k *keptPorts) listen(network, address string) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	// If systemd does not get it, only a restart is worse: the port is closed for that moment.
+	// If this fails, the port is merely closed for a moment during the next restart.
 	if raw, err := l.(*net.TCPListener).SyscallConn(); err == nil {
 		_ = raw.Control(func(fd uintptr) { _ = notify(k.env, "FDSTORE=1\nFDNAME="+portName(address), int(fd)) })
 	}

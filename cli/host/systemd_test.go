@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The test plays systemd: it takes the port of one process and gives it to the next.
+// The test acts as systemd: it receives the listener of one process and passes it to the next.
 func TestAPortStaysOpenBetweenTwoProcesses(t *testing.T) {
 	must := func(err error) {
 		t.Helper()
@@ -39,7 +39,7 @@ func TestAPortStaysOpenBetweenTwoProcesses(t *testing.T) {
 	must(err)
 	defer visitor.Close()
 
-	kept := &keptPorts{inherited: map[string]*os.File{address: os.NewFile(uintptr(files[0]), "port")}}
+	kept := &portStore{inherited: map[string]*os.File{address: os.NewFile(uintptr(files[0]), "port")}}
 	must(kept.free("https", address))
 	next, err := kept.listen("tcp", address)
 	must(err)

@@ -20,31 +20,30 @@ import (
 )
 
 const (
-	// telemetryCommand is the hidden command of the process that keeps measurements.
+	// telemetryCommand is the hidden command of the process that stores metrics and logs.
 	telemetryCommand = "telemetry-stores"
-	// The process gets a tenth of the host's memory, within these bounds.
+	// The process gets 10 % of the host's memory, within these bounds.
 	telemetryMemoryMin = 60 << 20
 	telemetryMemoryMax = 400 << 20
-	// Metrics get a twentieth of the disk, within these bounds.
+	// Metrics get 5 % of the disk, within these bounds.
 	metricsDiskMin = 256 << 20
 	metricsDiskMax = 10 << 30
-	// Output gets a tenth of the disk, within these bounds; the last two days always stay.
-	outputDiskMin = 512 << 20
-	outputDiskMax = 50 << 30
-	// Measurements leave at least this part of the disk free, and at least reserveMin.
+	// Logs get 10 % of the disk, within these bounds; the last two days are always kept.
+	logsDiskMin = 512 << 20
+	logsDiskMax = 50 << 30
+	// The stores leave 1/reservePart of the disk free, and at least reserveMin.
 	reservePart = 20
 	reserveMin  = 64 << 20
-	// Measurements are deleted after measurementsKeep, or earlier if the disk space runs out.
-	measurementsKeep = 30 * 24 * time.Hour
-	auditKeep        = 366 * 24 * time.Hour
+	// Metrics and logs are deleted after telemetryRetention, or earlier if the disk fills up.
+	telemetryRetention = 30 * 24 * time.Hour
+	auditRetention     = 366 * 24 * time.Hour
 )
 
 func telemetryFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "no-telemetry", Usage: "keep no measurements on this host: they need some 50 MB of memory", EnvVars: []string{"PAAS_NO_TELEMETRY"}}
 }
 
-// addTelemetry has the server run the process that keeps measurements, unless it was told
-// not to.
+// addTelemetry configures the server to run the telemetry process, unless --no-telemetry is set.
 func addTelemetry(in *command.Invocation, c *server.Config) {
 	if in.Bool("no-telemetry") {
 		return
@@ -61,8 +60,8 @@ func TelemetryStoresVerb() *command.Verb {
 			if in.Int64("memory") < telemetryMemoryMin {
 				return cluster.Invalid("memory", "--memory %d is too little", in.Int64("memory")).Because("it is at least %d", telemetryMemoryMin)
 			}
-			signal.Ignore(os.Interrupt, syscall.SIGTERM) // the end of stdin is the sign to end, after the server
-			syscall.Umask(0o077)                         // the databases give their files wider modes, and output may hold secrets
+			signal.Ignore(os.Interrupt, syscall.SIGTERM) // the process exits when stdin closes, after the server
+			syscall.Umask(0o077)                         // the databases create files with wider modes, and logs may hold secrets
 			dir, err := os.Getwd()
 			if err != nil {
 				return fmt.Errorf("find the working directory: %w", err)
@@ -73,8 +72,8 @@ func TelemetryStoresVerb() *command.Verb {
 			}
 			disk := int64(fs.Blocks) * fs.Bsize
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
-				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax), ReserveBytes: max(disk/reservePart, reserveMin), Keep: measurementsKeep,
-				OutputBytes: min(max(disk/10, outputDiskMin), outputDiskMax), KeepAudit: auditKeep,
+				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax), ReserveBytes: max(disk/reservePart, reserveMin), Keep: telemetryRetention,
+				OutputBytes: min(max(disk/10, logsDiskMin), logsDiskMax), KeepAudit: auditRetention,
 				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.Stdin)
 		}}
 }

@@ -276,7 +276,7 @@ func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
 	if link := dashboardLink(in, r); link != "" {
 		o.Printf("\n  Open the dashboard (this address works once, for ten minutes; another one: paas open --dashboard):\n    %s\n\n", s.Bold(link))
 	}
-	if tunnel := oneoff.ThroughSSH(in.Env, web.HTTP, web.HTTPS); tunnel != "" {
+	if tunnel := oneoff.SSHTunnelCommand(in.Env, web.HTTP, web.HTTPS); tunnel != "" {
 		o.Printf("  You are here through SSH. For these addresses in a browser on your own machine, run there:\n    %s\n\n", tunnel)
 	}
 	for _, note := range r.Notes {

@@ -27,7 +27,6 @@ func TestUpSaysThatHTTP3IsOn(t *testing.T) {
 	}
 }
 
-// The first address that people read opens without a warning where there is such a one.
 func TestUpNamesTheAddressThatOpensWithoutAWarning(t *testing.T) {
 	for _, tt := range []struct {
 		r    command.UpRecord

@@ -97,7 +97,7 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// targetPassword reads that of a mail server; "" without --password-file.
+// targetPassword reads the password of a mail server. It returns "" without --password-file.
 func targetPassword(in *command.Invocation) (cluster.Redacted, error) {
 	name := in.String("password-file")
 	if name == "" {
@@ -121,7 +121,7 @@ func removeTarget(ctx context.Context, in *command.Invocation) error {
 	return in.Print(struct{}{}, func(o *display.Output) { o.Done("%s is told of alerts no more", name) })
 }
 
-// testAlerts fails if a target did not take the message.
+// testAlerts sends a test message and fails if a target rejects it.
 func testAlerts(ctx context.Context, in *command.Invocation) error {
 	list, err := in.Client.TestAlertTargets(ctx, cluster.TargetName(in.Arg(0)))
 	if err != nil {

@@ -64,7 +64,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 		o.Notef("\n")
 		var rows [][]string
 		for _, r := range list.Rules {
-			rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity), lasting(r.For), queryText(o, r.Query)})
+			rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity), durationText(r.For), queryText(o, r.Query)})
 		}
 		o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
 		for _, r := range list.Rules {
@@ -98,7 +98,7 @@ func ruleState(o *display.Output, r *api.AlertRuleInfo, silences []cluster.Silen
 	return o.State(display.Good, "on")
 }
 
-// queryText is a whole query for programs, and its beginning for people: --json has the rest.
+// queryText returns the query, truncated on a terminal.
 func queryText(o *display.Output, query string) string {
 	text := []rune(display.OneLine(query))
 	if o.OutTTY && len(text) > queryWidth {
@@ -107,7 +107,7 @@ func queryText(o *display.Output, query string) string {
 	return string(text)
 }
 
-func lasting(d time.Duration) string {
+func durationText(d time.Duration) string {
 	if d == 0 {
 		return "-"
 	}
@@ -130,13 +130,13 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(r, func(o *display.Output) {
 		o.Done("%s fires when this has an answer: %s", r.Name, display.OneLine(r.Query))
-		if found != nil { // else the server is older than the question
-			warnUnmeasured(o, found.Unmeasured)
+		if found != nil { // nil from servers that cannot check rules
+			warnUnknownMetrics(o, found.Unmeasured)
 		}
 	})
 }
 
-// printAlertMatches lists what a rule would find now.
+// printAlertMatches lists the series that a rule matches now.
 func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 	switch {
 	case c.Problem != "":
@@ -153,11 +153,11 @@ func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 			o.Notef("and %d more\n", more)
 		}
 	}
-	warnUnmeasured(o, c.Unmeasured)
+	warnUnknownMetrics(o, c.Unmeasured)
 }
 
-// warnUnmeasured names metrics that have no data yet: they may come, or be misspelt.
-func warnUnmeasured(o *display.Output, all []cluster.UnknownMetric) {
+// warnUnknownMetrics warns of metrics without data, which may be new or misspelt.
+func warnUnknownMetrics(o *display.Output, all []cluster.UnknownMetric) {
 	for _, m := range all {
 		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", display.OneLine(m.Name))
 		if len(m.Near) > 0 {
@@ -217,7 +217,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// parseSilence reads a time like 2h or 7d; 0 is none.
+// parseSilence parses a duration such as 2h or 7d; 0 ends a silence.
 func parseSilence(text string) (time.Duration, error) {
 	if text == "0" {
 		return 0, nil
@@ -229,8 +229,8 @@ func parseSilence(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// TellAlerts lists what fires, for the status of the cluster.
-func TellAlerts(o *display.Output, alerts []cluster.Alert) (fields [][2]string) {
+// AlertFields returns the firing alerts as fields of the cluster's status.
+func AlertFields(o *display.Output, alerts []cluster.Alert) (fields [][2]string) {
 	for i, a := range alerts {
 		if i == 5 {
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})

@@ -49,15 +49,15 @@ func listDrains(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, d := range list {
-			rows = append(rows, []string{string(d.Name), linesOf(&d.Drain), d.Address, strconv.FormatUint(d.Sent, 10), strconv.FormatUint(d.Waiting, 10),
+			rows = append(rows, []string{string(d.Name), drainScope(&d.Drain), d.Address, strconv.FormatUint(d.Sent, 10), strconv.FormatUint(d.Waiting, 10),
 				strconv.FormatUint(d.Lost, 10), drainError(o, &d)})
 		}
 		o.Table([]string{"NAME", "LINES OF", "TARGET", "SENT", "WAITING", "LOST", "LAST ERROR"}, rows)
 	})
 }
 
-// linesOf says whose lines a drain gets.
-func linesOf(d *cluster.Drain) string {
+// drainScope describes which logs a drain receives.
+func drainScope(d *cluster.Drain) string {
 	of := "all"
 	if d.App != "" {
 		of = string(d.App)
@@ -97,7 +97,7 @@ func addDrain(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(d)
 	}
-	made := fmt.Sprintf("drain %s sends lines of %s to %s", d.Name, linesOf(&d.Drain), d.Address)
+	made := fmt.Sprintf("drain %s sends lines of %s to %s", d.Name, drainScope(&d.Drain), d.Address)
 	if d.Key == "" {
 		in.Out.Done("%s", made)
 		in.Out.Next("paas drains test " + string(d.Name))

@@ -61,13 +61,13 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 		return printLogLine(in.Out, l)
 	}
 	if isSearch(in) || process == oneOffs || process == cluster.ProcessRelease { // these have no replicas to ask
-		q, err := runSearch(in, process, instance)
+		q, err := parseSearch(in, process, instance)
 		if err != nil {
 			return err
 		}
 		err = searchLogs(ctx, in, q, show)
 		if err == nil && lines == 0 {
-			tellUnknownType(ctx, in, process, instance)
+			hintUnknownType(ctx, in, process, instance)
 		}
 		return endOfLogs(ctx, in, err, lines)
 	}
@@ -89,7 +89,7 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if err == nil && lines == 0 {
-		tellUnknownType(ctx, in, process, instance)
+		hintUnknownType(ctx, in, process, instance)
 	}
 	return endOfLogs(ctx, in, err, lines)
 }
@@ -194,8 +194,7 @@ func colorInstance(s display.Style, name string) string {
 	return s.Sgr([]string{"36", "35", "34", "32", "33", "96", "95", "94"}[sum%8], name)
 }
 
-// liveLogs shows what the replicas of several apps printed last, by time, then, with --follow, what
-// they print.
+// liveLogs prints the latest lines of several apps' replicas in time order, and with --follow streams new ones.
 func liveLogs(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string, show func(mesh.LogLine) error) error {
 	q := cluster.OutputSearch{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}

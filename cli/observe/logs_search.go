@@ -19,16 +19,15 @@ import (
 )
 
 const (
-	// A follower searches for new lines every searchAgain, if only the servers have them.
-	searchAgain = time.Second
+	// searchInterval is the time between two searches when following logs that only the servers have.
+	searchInterval = time.Second
 	// Lines that reach the servers up to searchDelay late are still shown.
 	searchDelay = 5 * time.Second
-	// maxShown limits the lines that are remembered to show each of them once.
+	// maxShown limits the lines that are remembered for deduplication.
 	maxShown = 100_000
-	// recentLines limits how many lines of a replica are looked through that may have come to the
-	// servers after the search.
+	// recentLines limits how many of a replica's latest lines are read to find lines that the search missed.
 	recentLines = 1000
-	// oneOffs is the process type under which the output of paas run is kept.
+	// oneOffs is the process type under which the logs of paas run are stored.
 	oneOffs cluster.ProcessType = "run"
 )
 
@@ -44,13 +43,13 @@ func searchFlags() []cli.Flag {
 	}
 }
 
-// isSearch reports whether the line asks for what the servers keep.
+// isSearch reports whether the flags require a search of the stored logs.
 func isSearch(in *command.Invocation) bool {
 	return in.Bool("all") || slices.ContainsFunc(searchFlags(), func(f cli.Flag) bool { return in.IsSet(f.Names()[0]) })
 }
 
-// runSearch turns the flags into a search.
-func runSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
+// parseSearch builds a log search from the flags.
+func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
 	q := cluster.OutputSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"), Query: in.String("query")}
 	if in.App != "" {
 		q.Apps = append([]cluster.AppName{in.App}, in.Others...)
@@ -63,10 +62,10 @@ func runSearch(in *command.Invocation, process cluster.ProcessType, instance str
 	}
 	var err error
 	now := time.Now()
-	if q.Since, err = Moment("since", in.String("since"), now); err != nil {
+	if q.Since, err = ParseTime("since", in.String("since"), now); err != nil {
 		return q, err
 	}
-	if q.Until, err = Moment("until", in.String("until"), now); err != nil {
+	if q.Until, err = ParseTime("until", in.String("until"), now); err != nil {
 		return q, err
 	}
 	if text := in.String("release"); text != "" {
@@ -83,8 +82,8 @@ func runSearch(in *command.Invocation, process cluster.ProcessType, instance str
 	return q, nil
 }
 
-// Moment reads how long ago something was, or when.
-func Moment(flag, text string, now time.Time) (time.Time, error) {
+// ParseTime parses an absolute time, or a duration before now.
+func ParseTime(flag, text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
@@ -104,9 +103,9 @@ func Moment(flag, text string, now time.Time) (time.Time, error) {
 	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, display.OneLine(text)).WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
 }
 
-// tellUnknownType says which process types the app has after a search for one that it does not
-// have. Nothing is wrong with that: an older release may have had it.
-func tellUnknownType(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string) {
+// hintUnknownType lists the app's process types after a search for another type. That is no error, because an older
+// release may have had the type.
+func hintUnknownType(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string) {
 	if name, _, _ := strings.Cut(instance, "."); name != "" {
 		process = cluster.ProcessType(name)
 	}
@@ -115,7 +114,7 @@ func tellUnknownType(ctx context.Context, in *command.Invocation, process cluste
 	}
 	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil || len(list.Formation) == 0 {
-		return // the hint is worth no error
+		return // the hint is optional
 	}
 	var known []string
 	for t := range list.Formation {
@@ -132,15 +131,15 @@ func tellUnknownType(ctx context.Context, in *command.Invocation, process cluste
 	in.Out.Notef("%s\n", text)
 }
 
-// follower shows lines once each, also those that come to the servers late.
+// follower prints each line once, including lines that reach the servers late.
 type follower struct {
 	show   func(mesh.LogLine) error
 	newest time.Time       // of the lines that were shown, by their hosts' clocks
-	shown  map[string]bool // lines of the last moments
+	shown  map[string]bool // recently printed lines
 	recent int             // how many lines of each replica may be missing in the search; -1: none
 }
 
-// line shows a line unless it was shown.
+// line prints l unless it has been printed before.
 func (f *follower) line(l mesh.LogLine) error {
 	key := l.At.Format(time.RFC3339Nano) + string(l.App) + l.Instance + l.Source + l.Text
 	if f.shown[key] {
@@ -153,7 +152,7 @@ func (f *follower) line(l mesh.LogLine) error {
 	return f.show(l)
 }
 
-// searchLogs shows what the servers keep, then, with --follow, what comes.
+// searchLogs prints the stored lines that match q, and with --follow streams new ones.
 func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSearch, show func(mesh.LogLine) error) error {
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	follow := in.Bool("follow")
@@ -176,7 +175,7 @@ func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSea
 	}
 	for {
 		select {
-		case <-time.After(searchAgain):
+		case <-time.After(searchInterval):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -191,7 +190,7 @@ func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSea
 	}
 }
 
-// followReplicas shows what the replicas of several apps print, as they print it.
+// followReplicas streams the logs of the replicas of several apps.
 func followReplicas(ctx context.Context, in *command.Invocation, q cluster.OutputSearch, f *follower) error {
 	matches, err := regexp.Compile(q.Grep)
 	if err != nil {
@@ -210,7 +209,7 @@ func followReplicas(ctx context.Context, in *command.Invocation, q cluster.Outpu
 				mu.Lock()
 				defer mu.Unlock()
 				if l.At.Sub(since) > 2*searchDelay {
-					return f.show(l) // the search showed nothing as new
+					return f.show(l) // newer than all results of the search
 				}
 				return f.line(l)
 			})

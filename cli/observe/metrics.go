@@ -20,8 +20,8 @@ import (
 const (
 	// chartWidth is the number of values in a chart.
 	chartWidth = 60
-	// leastWindow is the least time that rates are means of: it holds four readings.
-	leastWindow = 4 * cluster.ReadingInterval
+	// minRateWindow is the shortest window of a rate. It holds four samples.
+	minRateWindow = 4 * cluster.ReadingInterval
 	// maxSince is the longest time that a chart shows.
 	maxSince = 366 * 24 * time.Hour
 )
@@ -36,21 +36,21 @@ func MetricsVerb() *command.Verb {
 		Examples: []string{"paas metrics -a blog", "paas metrics --all --since 24h", "paas metrics 'sum(rate(paas_router_requests_total[1m]))by(app)'"}}
 }
 
-// chart is one query with its name and unit for people.
+// chart is a query with its title and unit.
 type chart struct {
 	title string
 	query string // $W stands for the window of rates, $A for the app
-	by    string // the label that tells its lines apart; "" if it has one line
+	by    string // the label that distinguishes its series; "" for a single series
 	unit  func(float64) string
 }
 
-// appCharts are those of one app. Without requests there are no errors.
+// appCharts returns the charts of one app. The error rate is 0 while there are no requests.
 func appCharts() []chart {
 	return []chart{
 		{"requests/s", `sum(rate(paas_router_requests_total{app="$A"}[$W]))`, "", number},
 		{"errors", `100 * sum(rate(paas_router_requests_total{app="$A",code_class="5xx"}[$W])) / (sum(rate(paas_router_requests_total{app="$A"}[$W])) > 0) or 0 * sum(rate(paas_router_requests_total{app="$A"}[$W]))`, "", percent},
 		{"p95", `histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket{app="$A"}[$W])))`, "", latencySeconds},
-		{"CPU", `sum by (process) (rate(paas_instance_cpu_seconds_total{app="$A"}[$W]))`, "process", processorsUsed},
+		{"CPU", `sum by (process) (rate(paas_instance_cpu_seconds_total{app="$A"}[$W]))`, "process", cpusUsed},
 		{"memory", `sum by (process) (paas_instance_memory_bytes{app="$A"})`, "process", display.BytesUsed},
 		{"replicas", `sum by (process) (paas_app_instances{app="$A",state="healthy"})`, "process", number},
 	}
@@ -69,14 +69,14 @@ func clusterCharts() []chart {
 		{"host CPU", `100 * sum by (node) (rate(paas_node_cpu_seconds_total[$W])) / sum by (node) (paas_node_cpus)`, "node", percent},
 		{"host memory", `100 * sum by (node) (paas_node_memory_used_bytes) / sum by (node) (paas_node_memory_bytes)`, "node", percent},
 		{"requests/s", `sum by (app) (rate(paas_router_requests_total[$W]))`, "app", number},
-		{"app CPU", `sum by (app) (rate(paas_instance_cpu_seconds_total[$W]))`, "app", processorsUsed},
+		{"app CPU", `sum by (app) (rate(paas_instance_cpu_seconds_total[$W]))`, "app", cpusUsed},
 		{"app memory", `sum by (app) (paas_instance_memory_bytes)`, "app", display.BytesUsed},
 	}
 }
 
 func metrics(ctx context.Context, in *command.Invocation) error {
 	end := time.Now().Truncate(time.Second)
-	from, err := Moment("since", in.String("since"), end)
+	from, err := ParseTime("since", in.String("since"), end)
 	if err != nil {
 		return err
 	}
@@ -102,12 +102,12 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 		}
 	case in.App != "":
 		at.App, charts = in.App, appCharts()
-		if app, err := in.Client.App(ctx, in.App); err == nil && app.Service != nil { // a destroyed app still has measurements
+		if app, err := in.Client.App(ctx, in.App); err == nil && app.Service != nil { // a destroyed app still has metrics
 			charts = append(serviceCharts(), charts...)
 		}
 	}
-	fill := strings.NewReplacer("$W", fmt.Sprintf("%ds", int(max(leastWindow, step).Seconds())), "$A", string(in.App))
-	var all []drawn
+	fill := strings.NewReplacer("$W", fmt.Sprintf("%ds", int(max(minRateWindow, step).Seconds())), "$A", string(in.App))
+	var all []chartSeries
 	for _, c := range charts {
 		at.Query = c.query
 		if in.Arg(0) == "" {
@@ -118,18 +118,19 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 		for _, s := range series {
-			all = append(all, drawn{Chart: c.name(s.Labels), Series: s, unit: c.unit})
+			all = append(all, chartSeries{Chart: c.name(s.Labels), Series: s, unit: c.unit})
 		}
 	}
 	return in.Print(all, func(o *display.Output) {
 		if printCharts(o, all, at); len(all) == 0 && in.Arg(0) != "" {
-			offerMetrics(ctx, in, at)
+			suggestMetrics(ctx, in, at)
 		}
 	})
 }
 
-// offerMetrics helps those whose query found nothing: with the app that it names, or with the names of what was measured.
-func offerMetrics(ctx context.Context, in *command.Invocation, at api.MetricsQuery) {
+// suggestMetrics prints hints after a query without results: commands for the app that it names, or the names of the
+// stored metrics.
+func suggestMetrics(ctx context.Context, in *command.Invocation, at api.MetricsQuery) {
 	if name := cluster.AppName(in.Arg(0)); name.Validate() == nil {
 		if _, err := in.Client.App(ctx, name); err == nil {
 			in.Out.Next("paas metrics -a "+string(name), "paas metrics --all")
@@ -139,7 +140,7 @@ func offerMetrics(ctx context.Context, in *command.Invocation, at api.MetricsQue
 	at.Query = `count by (__name__) ({__name__=~"paas_.+",__name__!~".+_(bucket|sum)"})`
 	series, err := in.Client.Metrics(ctx, at)
 	if err != nil || len(series) == 0 {
-		return // what was asked for has its answer
+		return // the hint is optional
 	}
 	var names []string
 	for _, s := range series {
@@ -150,14 +151,14 @@ func offerMetrics(ctx context.Context, in *command.Invocation, at api.MetricsQue
 	in.Out.Next("paas metrics " + names[0])
 }
 
-// drawn is one line of a chart.
-type drawn struct {
+// chartSeries is one series of a chart.
+type chartSeries struct {
 	Chart string `json:"chart"`
 	api.Series
 	unit func(float64) string
 }
 
-// name is the chart's title and what tells this line apart.
+// name returns the chart's title with the labels that identify a series.
 func (c chart) name(labels map[string]string) string {
 	if c.by != "" {
 		return strings.TrimSpace(c.title + " " + labels[c.by])
@@ -177,7 +178,7 @@ func (c chart) name(labels map[string]string) string {
 
 // printCharts prints one line for each series: a chart on a terminal, and its newest, lowest and
 // highest value.
-func printCharts(o *display.Output, all []drawn, at api.MetricsQuery) {
+func printCharts(o *display.Output, all []chartSeries, at api.MetricsQuery) {
 	var rows [][]string
 	head := []string{"METRIC", "NOW", "LOWEST", "HIGHEST"}
 	if o.OutTTY {
@@ -207,7 +208,7 @@ func printCharts(o *display.Output, all []drawn, at api.MetricsQuery) {
 	o.Table(head, rows)
 }
 
-// sparkline draws points as bars from 0 to high, and what was not measured as blanks.
+// sparkline draws points as bars from 0 to high, and missing samples as blanks.
 func sparkline(points []api.Point, at api.MetricsQuery, high float64) string {
 	const bars = "▁▂▃▄▅▆▇█"
 	line := []rune(strings.Repeat(" ", chartWidth))
@@ -235,7 +236,7 @@ func number(v float64) string {
 	return fmt.Sprintf("%.3g", v)
 }
 
-func percent(v float64) string        { return fmt.Sprintf("%.1f%%", v) }
-func processorsUsed(v float64) string { return Processors(int64(math.Round(1000 * v))) }
+func percent(v float64) string  { return fmt.Sprintf("%.1f%%", v) }
+func cpusUsed(v float64) string { return CPUs(int64(math.Round(1000 * v))) }
 
 func latencySeconds(v float64) string { return Latency(time.Duration(v * float64(time.Second))) }

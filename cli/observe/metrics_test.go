@@ -18,7 +18,7 @@ import (
 	"paas/telemetry/stores"
 )
 
-// TestErrorsNeedRequests: a minute after the last request, which failed, no share of requests fails.
+// A minute after the last request, which failed, the error rate is back at 0.
 func TestErrorsNeedRequests(t *testing.T) {
 	socket := filepath.Join(t.TempDir(), "s")
 	life, end := io.Pipe()

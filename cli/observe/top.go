@@ -18,7 +18,7 @@ const (
 	topEvery = 2 * time.Second
 	// topReplicas limits how many replicas a terminal shows.
 	topReplicas = 20
-	// ClearScreen moves the cursor to the corner and clears what is below it.
+	// ClearScreen moves the cursor to the top left and clears the screen.
 	ClearScreen = "\x1b[H\x1b[J"
 )
 
@@ -61,20 +61,20 @@ func top(ctx context.Context, in *command.Invocation) error {
 	}
 }
 
-// printUsage prints three tables, for programs with a first column that says which.
+// printUsage prints the tables of hosts, apps and replicas. Outside a terminal, the first column names the table.
 func printUsage(o *display.Output, u *api.Usage, live bool) {
 	var hosts, apps, replicas [][]string
 	for _, h := range u.Hosts {
 		hosts = append(hosts, []string{h.Name, h.Zone, fmt.Sprintf("%.0f%%", h.CPUPercent), fmt.Sprintf("%.0f%%", h.MemoryPercent), strconv.Itoa(h.Replicas)})
 	}
 	for _, a := range u.Apps {
-		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), Processors(a.CPUMilli), plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
+		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
 	}
 	for i, r := range u.Replicas {
 		if live && i == topReplicas {
 			break
 		}
-		replicas = append(replicas, []string{string(r.App) + " " + r.Instance, r.Node, Processors(r.CPUMilli), plain.Bytes(r.MemoryBytes), share(r.MemoryBytes, r.LimitBytes)})
+		replicas = append(replicas, []string{string(r.App) + " " + r.Instance, r.Node, CPUs(r.CPUMilli), plain.Bytes(r.MemoryBytes), share(r.MemoryBytes, r.LimitBytes)})
 	}
 	for _, t := range []struct {
 		kind string
@@ -104,8 +104,8 @@ func printUsage(o *display.Output, u *api.Usage, live bool) {
 	}
 }
 
-// Processors formats milli-CPU as a number of CPUs.
-func Processors(milli int64) string { return fmt.Sprintf("%.2f", float64(milli)/1000) }
+// CPUs formats milli-CPU as a number of CPUs.
+func CPUs(milli int64) string { return fmt.Sprintf("%.2f", float64(milli)/1000) }
 
 // Latency formats a response time.
 func Latency(d time.Duration) string {

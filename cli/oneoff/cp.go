@@ -25,35 +25,35 @@ func CopyVerb() *command.Verb {
 		Examples: []string{"paas cp seed.sql web.1:/tmp/", "paas cp web.1:/app/log ./log -a blog"}}
 }
 
-// place is one end of a copy: a path here, or one in a replica.
-type place struct {
-	instance string // "" is here
+// copyPath is the source or target of a copy: a local path, or a path in a replica.
+type copyPath struct {
+	instance string // "" for a local path
 	path     string
 }
 
 // remoteRE matches the beginning of a path in a replica.
 var remoteRE = cluster.Pattern(`^([a-z][a-z0-9_-]{0,62}(?:\.[0-9]{1,5})?):(.*)$`)
 
-func parsePlace(word string) (place, error) {
+func parseCopyPath(word string) (copyPath, error) {
 	m := remoteRE().FindStringSubmatch(word)
 	switch {
 	case word == "" || strings.ContainsRune(word, 0):
-		return place{}, cluster.Invalid("path", "%q is no path", display.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "%q is no path", display.OneLine(word))
 	case m == nil:
-		return place{path: word}, nil
+		return copyPath{path: word}, nil
 	case !strings.HasPrefix(m[2], "/"):
-		return place{}, cluster.Invalid("path", "%s is no whole path", display.OneLine(word)).
+		return copyPath{}, cluster.Invalid("path", "%s is no whole path", display.OneLine(word)).
 			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + display.OneLine(m[2]) + "; a file here that is named so: ./" + display.OneLine(word))
 	}
-	return place{m[1], m[2]}, nil
+	return copyPath{m[1], m[2]}, nil
 }
 
 func runCopy(ctx context.Context, in *command.Invocation) error {
-	from, err := parsePlace(in.Arg(0))
+	from, err := parseCopyPath(in.Arg(0))
 	if err != nil {
 		return err
 	}
-	to, err := parsePlace(in.Arg(1))
+	to, err := parseCopyPath(in.Arg(1))
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func runCopy(ctx context.Context, in *command.Invocation) error {
 		return cluster.Invalid("arguments", "nothing was copied").Because("one of the two has to be in a replica, and the other one here").
 			WithHint("for example: paas cp FILE web.1:/tmp/")
 	}
-	var done copied
+	var done copyResult
 	if to.instance != "" {
 		done, err = copyIn(ctx, in, from.path, to)
 	} else {
@@ -75,16 +75,16 @@ func runCopy(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// copied describes a finished copy, with --json.
-type copied struct {
+// copyResult is the JSON output of a copy.
+type copyResult struct {
 	Files int   `json:"files"`
 	Bytes int64 `json:"bytes"`
 }
 
-// copyIn sends a file or folder to a replica while it is read.
-func copyIn(ctx context.Context, in *command.Invocation, source string, to place) (copied, error) {
+// copyIn streams a file or directory to a replica.
+func copyIn(ctx context.Context, in *command.Invocation, source string, to copyPath) (copyResult, error) {
 	if _, err := os.Stat(source); err != nil {
-		return copied{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", display.OneLine(source), display.Innermost(err))
+		return copyResult{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", display.OneLine(source), display.Innermost(err))
 	}
 	r, w := io.Pipe()
 	p := &packer{}
@@ -95,32 +95,32 @@ func copyIn(ctx context.Context, in *command.Invocation, source string, to place
 		packed <- err
 	}()
 	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: to.instance, Path: to.path, In: true}, &mesh.Bytes{In: r, Out: io.Discard})
-	_ = r.CloseWithError(io.ErrClosedPipe) // the packer ends, too, if it was refused
+	_ = r.CloseWithError(io.ErrClosedPipe) // stops the packer if the upload was rejected
 	if bad := <-packed; bad != nil && !errors.Is(bad, io.ErrClosedPipe) {
-		return p.copied, fmt.Errorf("read %s: %w", source, bad)
+		return p.copyResult, fmt.Errorf("read %s: %w", source, bad)
 	}
-	return p.copied, err
+	return p.copyResult, err
 }
 
-// copyOut writes what a replica sends. The target's folder has to be there.
-func copyOut(ctx context.Context, in *command.Invocation, from place, target string) (copied, error) {
+// copyOut copies from a replica to target, whose parent directory must exist.
+func copyOut(ctx context.Context, in *command.Invocation, from copyPath, target string) (copyResult, error) {
 	if info, err := os.Stat(target); err == nil && info.IsDir() {
 		target = filepath.Join(target, path.Base(path.Clean(from.path)))
 	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(target))); err != nil || strings.HasSuffix(target, "/") {
-		return copied{}, cluster.NotFound("path", "nothing was copied").Because("there is no folder %s", filepath.Dir(target+"x"))
+		return copyResult{}, cluster.NotFound("path", "nothing was copied").Because("there is no folder %s", filepath.Dir(target+"x"))
 	}
 	r, w := io.Pipe()
 	u := &unpacker{target: target}
 	unpacked := make(chan error, 1) // sent once
 	go func() {
 		err := u.unpack(r)
-		_ = r.CloseWithError(err) // the replica is not listened to any longer
+		_ = r.CloseWithError(err) // stops the download
 		unpacked <- err
 	}()
 	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: from.instance, Path: from.path}, &mesh.Bytes{In: strings.NewReader(""), Out: w})
 	_ = w.CloseWithError(err)
 	if bad := <-unpacked; bad != nil && err == nil {
-		return u.copied, bad
+		return u.copyResult, bad
 	}
-	return u.copied, err
+	return u.copyResult, err
 }

@@ -12,15 +12,15 @@ import (
 	"paas/cluster"
 )
 
-func TestParsePlace(t *testing.T) {
-	for word, want := range map[string]place{"web.1:/data/": {"web.1", "/data/"}, "web:/x:y": {"web", "/x:y"}, "./web.1:/x": {path: "./web.1:/x"},
+func TestParseCopyPath(t *testing.T) {
+	for word, want := range map[string]copyPath{"web.1:/data/": {"web.1", "/data/"}, "web:/x:y": {"web", "/x:y"}, "./web.1:/x": {path: "./web.1:/x"},
 		"a/b": {path: "a/b"}, "/a:b": {path: "/a:b"}} {
-		if got, err := parsePlace(word); err != nil || got != want {
+		if got, err := parseCopyPath(word); err != nil || got != want {
 			t.Errorf("%s: got %+v, %v", word, got, err)
 		}
 	}
 	for _, word := range []string{"", "web.1:data", "web.1:", "a\x00b"} {
-		if _, err := parsePlace(word); cluster.KindOf(err) != cluster.KindInvalid {
+		if _, err := parseCopyPath(word); cluster.KindOf(err) != cluster.KindInvalid {
 			t.Errorf("%q: %v", word, err)
 		}
 	}
@@ -44,10 +44,10 @@ func TestCopiesArriveAsTheyWere(t *testing.T) {
 	if err := p.pack(t.Context(), source, &b); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second one over the first
+	for range 2 { // the second copy overwrites the first
 		u := &unpacker{target: target}
-		if err := u.unpack(bytes.NewReader(b.Bytes())); err != nil || u.copied != (copied{2, 18}) || p.copied != u.copied {
-			t.Errorf("got %+v of %+v, %v", u.copied, p.copied, err)
+		if err := u.unpack(bytes.NewReader(b.Bytes())); err != nil || u.copyResult != (copyResult{2, 18}) || p.copyResult != u.copyResult {
+			t.Errorf("got %+v of %+v, %v", u.copyResult, p.copyResult, err)
 		}
 	}
 	text, err := os.ReadFile(filepath.Join(target, "link"))
@@ -57,7 +57,7 @@ func TestCopiesArriveAsTheyWere(t *testing.T) {
 	}
 }
 
-// A replica may send what it likes.
+// An archive from a replica is untrusted.
 func TestCopiesStayWhereTheyBelong(t *testing.T) {
 	file := func(name string) tar.Header { return tar.Header{Name: name, Typeflag: tar.TypeReg, Size: 4} }
 	dir := tar.Header{Name: "x/", Typeflag: tar.TypeDir}

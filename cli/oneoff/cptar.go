@@ -16,15 +16,15 @@ import (
 	"paas/cluster"
 )
 
-// packer writes a file or folder as tar.
-type packer struct{ copied }
+// packer writes a file or directory as a tar archive.
+type packer struct{ copyResult }
 
 func (p *packer) pack(ctx context.Context, source string, w io.Writer) error {
 	whole, err := filepath.Abs(source)
 	if err != nil {
 		return err
 	}
-	if whole, err = filepath.EvalSymlinks(whole); err != nil { // who names a link means what is behind it
+	if whole, err = filepath.EvalSymlinks(whole); err != nil { // a link that is named as the source is followed
 		return err
 	}
 	top := filepath.Base(filepath.Clean(source))
@@ -48,7 +48,7 @@ func (p *packer) pack(ctx context.Context, source string, w io.Writer) error {
 	return errors.Join(err, out.Close())
 }
 
-// entry adds a file, a folder or a link; other kinds are left out.
+// entry adds a file, directory or link, and skips other file types.
 func (p *packer) entry(out *tar.Writer, at, name string, d fs.DirEntry) error {
 	info, err := d.Info()
 	if err != nil {
@@ -67,7 +67,7 @@ func (p *packer) entry(out *tar.Writer, at, name string, d fs.DirEntry) error {
 	if err != nil {
 		return err
 	}
-	h.Name, h.Uid, h.Gid, h.Uname, h.Gname = name, 0, 0, "", "" // the replica's user gets it
+	h.Name, h.Uid, h.Gid, h.Uname, h.Gname = name, 0, 0, "", "" // the replica's user becomes the owner
 	if err := out.WriteHeader(h); err != nil || !info.Mode().IsRegular() {
 		return err
 	}
@@ -81,25 +81,25 @@ func (p *packer) entry(out *tar.Writer, at, name string, d fs.DirEntry) error {
 	return err
 }
 
-// unpacker writes a tar of one file or folder under another name. A replica may send
-// anything: nothing is written outside of target, not even through links.
+// unpacker extracts an archive of one file or directory under another name. The archive is untrusted: nothing is
+// written outside target, not even through links.
 type unpacker struct {
-	copied
+	copyResult
 	target string
-	root   *os.Root // target, if it is a folder
+	root   *os.Root // target, if it is a directory
 }
 
 func (u *unpacker) unpack(r io.Reader) error {
 	in := tar.NewReader(r)
 	defer func() {
 		if u.root != nil {
-			_ = u.root.Close() // only a folder
+			_ = u.root.Close() // a directory handle has nothing to flush
 		}
 	}()
 	for {
 		h, err := in.Next()
 		if errors.Is(err, io.EOF) {
-			_, err = io.Copy(io.Discard, r) // padding: who writes it must not meet a closed pipe
+			_, err = io.Copy(io.Discard, r) // drain the padding, so that the writer meets no closed pipe
 			return err
 		}
 		if err != nil {
@@ -120,7 +120,7 @@ func (u *unpacker) unpack(r io.Reader) error {
 	}
 }
 
-// top writes what was asked for: one file, or the folder that the rest lies in.
+// top extracts the top-level entry: a single file, or the directory that holds the other entries.
 func (u *unpacker) top(h *tar.Header, in io.Reader) error {
 	switch {
 	case u.root != nil:
@@ -147,7 +147,7 @@ func (u *unpacker) inside(name string, h *tar.Header, in io.Reader) error {
 		return u.root.MkdirAll(name, 0o755)
 	}
 	if info, err := u.root.Lstat(name); err == nil && !info.IsDir() {
-		if err := u.root.Remove(name); err != nil { // a link that is written through would lead elsewhere
+		if err := u.root.Remove(name); err != nil { // writing through an existing link would change its target
 			return err
 		}
 	}
@@ -164,7 +164,7 @@ func (u *unpacker) inside(name string, h *tar.Header, in io.Reader) error {
 		}
 		return u.fill(f, in)
 	}
-	return nil // sockets and devices mean nothing here
+	return nil // sockets and devices are skipped
 }
 
 func (u *unpacker) fill(f *os.File, in io.Reader) error {
@@ -173,7 +173,7 @@ func (u *unpacker) fill(f *os.File, in io.Reader) error {
 	return errors.Join(err, f.Close())
 }
 
-// modeOf keeps of a file's rights only whether it is a program.
+// modeOf returns the mode of an extracted file. Only the executable bit is preserved.
 func modeOf(h *tar.Header) fs.FileMode {
 	if h.Mode&0o111 != 0 {
 		return 0o755

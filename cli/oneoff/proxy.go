@@ -60,7 +60,7 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 			instance = string(app.Service.Process())
 		}
 	}
-	if err := hasReplica(ctx, in, instance); err != nil {
+	if err := checkReplica(ctx, in, instance); err != nil {
 		return err
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(local)))
@@ -81,8 +81,8 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 	return ForwardConnections(ctx, in, l, mesh.ConnectRequest{App: in.App, Instance: instance, Port: remote})
 }
 
-// hasReplica refuses the name of what does not run, before a port is opened for it.
-func hasReplica(ctx context.Context, in *command.Invocation, name string) error {
+// checkReplica returns an error unless name is a running replica or process type, before a port is opened for it.
+func checkReplica(ctx context.Context, in *command.Invocation, name string) error {
 	list, err := in.Client.Processes(ctx, in.App)
 	if err != nil {
 		return err
@@ -105,8 +105,7 @@ func hasReplica(ctx context.Context, in *command.Invocation, name string) error 
 	return e
 }
 
-// ForwardConnections carries the connections that l takes until ctx ends, which is how it is meant to
-// end.
+// ForwardConnections forwards the connections that l accepts to a replica. It returns nil when ctx ends.
 func ForwardConnections(ctx context.Context, in *command.Invocation, l net.Listener, to mesh.ConnectRequest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	stop := context.AfterFunc(ctx, func() { _ = l.Close() }) // wakes Accept
@@ -127,7 +126,7 @@ func ForwardConnections(ctx context.Context, in *command.Invocation, l net.Liste
 			wake := context.AfterFunc(ctx, func() { _ = conn.Close() })
 			defer wake()
 			if _, err := in.Client.Connect(ctx, to, &mesh.Bytes{In: conn, Out: conn}); err != nil && cluster.KindOf(err) != cluster.KindInternal && ctx.Err() == nil {
-				e := display.AsError(err) // one that this machine's program broke off is none
+				e := display.AsError(err) // a connection that the local client closed is no error
 				in.Out.Warnf("%s: %s", e.Message, e.Reason)
 			}
 		})

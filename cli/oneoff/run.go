@@ -109,7 +109,7 @@ func chooseReplica(ctx context.Context, in *command.Invocation) (string, error) 
 // AttachTerminal connects a remote command to this terminal or pipe; its exit code
 // becomes ours.
 func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string, run func(context.Context, *command.Terminal) (int, error)) error {
-	if err := wordsAreText(in); err != nil {
+	if err := checkCommandText(in); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(ctx)

@@ -11,7 +11,7 @@ import (
 	"paas/cli/command"
 )
 
-// TestConfigValuesKeepTheirCommas is about paas run --env.
+// Values of paas run --env may contain commas.
 func TestConfigValuesKeepTheirCommas(t *testing.T) {
 	set := flag.NewFlagSet("run", flag.ContinueOnError)
 	set.Var(cli.NewStringSlice("HOSTS=a,b", "A=1,B=2"), "env", "")

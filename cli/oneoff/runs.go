@@ -22,9 +22,9 @@ func RunsVerb() *command.Verb {
 		}}
 }
 
-// startRun starts a command that goes on without this program.
+// startRun starts a detached command.
 func startRun(ctx context.Context, in *command.Invocation, env map[string]cluster.Redacted) error {
-	if err := wordsAreText(in); err != nil {
+	if err := checkCommandText(in); err != nil {
 		return err
 	}
 	run, err := in.Client.StartRun(ctx, in.App, api.StartRun{Command: in.Args, Env: env})
@@ -38,8 +38,8 @@ func startRun(ctx context.Context, in *command.Invocation, env map[string]cluste
 	})
 }
 
-// wordsAreText refuses a command that no program could be given.
-func wordsAreText(in *command.Invocation) error {
+// checkCommandText rejects arguments that contain NUL bytes or invalid UTF-8.
+func checkCommandText(in *command.Invocation) error {
 	for i, word := range in.Args {
 		if !utf8.ValidString(word) || strings.ContainsRune(word, 0) {
 			return cluster.Invalid("command", "word %d of the command is not text", i+1).Because("it holds a NUL byte, or bytes that are not UTF-8").

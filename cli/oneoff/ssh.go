@@ -9,9 +9,9 @@ import (
 	"paas/cli/display"
 )
 
-// ThroughSSH is the command that brings loopback ports of this machine to the one that a person
-// sits at; "" unless they are logged in here through SSH.
-func ThroughSSH(env func(string) string, ports ...int) string {
+// SSHTunnelCommand returns the ssh command that forwards loopback ports of this machine to the user's own. It returns
+// "" outside an SSH session.
+func SSHTunnelCommand(env func(string) string, ports ...int) string {
 	fields := strings.Fields(env("SSH_CONNECTION")) // address and port of the client, then ours
 	if len(fields) != 4 {
 		return ""

@@ -13,7 +13,7 @@ func TestThroughSSH(t *testing.T) {
 		env := func(name string) string {
 			return map[string]string{"SSH_CONNECTION": c.connection, "USER": c.user}[name]
 		}
-		if got := ThroughSSH(env, 8443, 8080, 8080); got != c.want {
+		if got := SSHTunnelCommand(env, 8443, 8080, 8080); got != c.want {
 			t.Errorf("%q: %q, want %q", c.connection, got, c.want)
 		}
 	}

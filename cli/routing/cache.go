@@ -66,7 +66,7 @@ func cacheRows(all []cluster.CacheUse) (rows [][]string) {
 	return rows
 }
 
-// warnSilentRouters warns of nodes whose router did not answer.
+// warnSilentRouters warns of nodes whose router did not respond.
 func warnSilentRouters(o *display.Output, names []string, what string) {
 	if len(names) > 0 {
 		o.Warnf("the router of %s did not answer: what it keeps %s", strings.Join(names, ", "), what)
@@ -74,7 +74,7 @@ func warnSilentRouters(o *display.Output, names []string, what string) {
 }
 
 func purgeCache(ctx context.Context, in *command.Invocation) error {
-	quoted := unexpanded(in.Args, isFile)
+	quoted := guessGlob(in.Args, isFile)
 	if err := cluster.ValidateCachePaths(in.Args); err != nil {
 		if quoted != "" {
 			return display.AsError(err).WithHint(quoteHint(quoted, in.App))
@@ -110,9 +110,9 @@ func quoteHint(quoted string, app cluster.AppName) string {
 	return "these are files of this machine: a shell puts them in the place of a *, unless it is quoted: paas cache purge '" + quoted + "' -a " + string(app)
 }
 
-// unexpanded is the pattern that a shell seems to have replaced by words: several, all files of one folder. It is "" if
-// they look typed.
-func unexpanded(words []string, exists func(string) bool) string {
+// guessGlob returns the pattern that a shell appears to have expanded into words, which are then several files of one
+// directory. Otherwise it returns "".
+func guessGlob(words []string, exists func(string) bool) string {
 	if len(words) < 2 {
 		return ""
 	}

@@ -59,7 +59,7 @@ func coveredNames(c cluster.Certificate) string {
 	return strings.Join(names, " ")
 }
 
-// UploadedFacts is an uploaded certificate for doctor's judge.
+// UploadedFacts converts an uploaded certificate for JudgeCertificate.
 func UploadedFacts(c cluster.Certificate) CertFacts {
 	return CertFacts{Of: coveredNames(c), NotBefore: c.NotBefore, NotAfter: c.NotAfter, Do: RenewsUploaded}
 }
@@ -80,23 +80,23 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	others, _ := in.Client.Certificates(ctx) // only for a remark: it was added
+	others, _ := in.Client.Certificates(ctx) // only for a hint; the certificate has been added
 	return in.Print(c, func(o *display.Output) {
 		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate), c.NotAfter.Local().Format(time.DateOnly))
 		if c.Alone {
 			o.Warnf("no intermediate certificate came with it: some clients will not trust it. Add its chain: paas certs add cert.pem key.pem chain.pem")
 		}
 		for _, old := range others {
-			if hosts := ownBeside(old, c.Certificate); hosts != "" {
+			if hosts := hostsKeepingCertificate(old, c.Certificate); hosts != "" {
 				o.Notef("  %s  keeps certificate %s until %s; to serve the new one there, too: paas certs remove %s\n", hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
 			}
 		}
 	})
 }
 
-// ownBeside names the hosts that a wildcard of the added certificate covers and that the old
-// one is served for, since it has exactly their names; "" if there are none.
-func ownBeside(old, added cluster.Certificate) string {
+// hostsKeepingCertificate returns the hosts that a wildcard of added covers but that keep old, because an exact name
+// takes precedence. It returns "" if there are none.
+func hostsKeepingCertificate(old, added cluster.Certificate) string {
 	var hosts []string
 	for _, h := range old.Names {
 		if _, parent, _ := strings.Cut(string(h), "."); !slices.Contains(added.Names, h) && slices.Contains(added.Names, cluster.Hostname("*."+parent)) {

@@ -14,7 +14,7 @@ func TestHostsThatKeepTheirOwnCertificateBesideAWildcard(t *testing.T) {
 		"a.b.example.com":             {"*.b.example.com"},
 		"":                            {"a.example.com"},
 	} {
-		if got := ownBeside(old, cluster.Certificate{Names: names}); got != want {
+		if got := hostsKeepingCertificate(old, cluster.Certificate{Names: names}); got != want {
 			t.Errorf("beside %v: %q, want %q", names, got, want)
 		}
 	}

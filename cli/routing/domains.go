@@ -143,7 +143,7 @@ func addDomain(ctx context.Context, in *command.Invocation) error {
 		s = &api.ClusterStatus{} // what was added stays: the port is all that is not known
 	}
 	return in.Print(d, func(o *display.Output) {
-		o.Done("%s %s  %s", d.Host, leads(d), s.Ports().URL(d.Host))
+		o.Done("%s %s  %s", d.Host, routeText(d), s.Ports().URL(d.Host))
 		for _, line := range afterAdd(d, in.Target.Server) {
 			o.Notef("  %s\n", line)
 		}
@@ -205,7 +205,7 @@ func redirectFlag() []cli.Flag {
 	return []cli.Flag{&cli.StringFlag{Name: "redirect", Usage: "send visitors to that `HOST` of the app, with the same path and query (308)"}}
 }
 
-// redirectTarget is the host that visitors are to be sent to; "" if the app itself is to answer.
+// redirectTarget parses --redirect. It returns "" if the app itself serves the domain.
 func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
 	if in.String("redirect") == "" {
 		return "", nil
@@ -214,8 +214,8 @@ func redirectTarget(in *command.Invocation) (cluster.Hostname, error) {
 	return cmp.Or(host, cluster.Hostname(in.String("redirect"))), err
 }
 
-// leads says what visitors of a host name meet.
-func leads(d *api.DomainInfo) string {
+// routeText describes where requests for a domain go.
+func routeText(d *api.DomainInfo) string {
 	if d.Redirect != "" {
 		return "redirects to " + string(d.Redirect)
 	}

@@ -11,9 +11,8 @@ import (
 	"paas/cluster"
 )
 
-// ParseHost reads a host name as people have it at hand: copied from a browser, with capital letters, or
-// with letters that DNS has only in their encoded form ("müller.example").
-// "" stays "": the flag was not given.
+// ParseHost normalizes a host name. It accepts a URL copied from a browser, upper case, and internationalized names
+// ("müller.example"). It returns "" for "", which stands for an absent flag.
 func ParseHost(text string) (cluster.Hostname, error) {
 	name := strings.TrimSpace(text)
 	if strings.Contains(name, "/") {

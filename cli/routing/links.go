@@ -93,7 +93,7 @@ func unlinkApp(ctx context.Context, in *command.Invocation) error {
 	return finishLink(ctx, in, res, string(in.App)+" is not linked to "+string(to)+" any more")
 }
 
-// releaseWithout replaces the replicas that have a link's variable, so that the link's end fails no request.
+// releaseWithout deploys a release without the link's variable, so that removing the link fails no request.
 func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppName) error {
 	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
@@ -115,7 +115,7 @@ func releaseWithout(ctx context.Context, in *command.Invocation, to cluster.AppN
 	return err
 }
 
-// finishLink says what became of the link, and follows its release if there is one.
+// finishLink prints text, and follows the resulting deployment if there is one.
 func finishLink(ctx context.Context, in *command.Invocation, res *api.DeployResult, text string) error {
 	if !in.Out.JSON && !in.JSONStream() {
 		if in.Out.Done("%s", text); res.Deployment == "" {

@@ -40,13 +40,13 @@ func showMaintenance(ctx context.Context, in *command.Invocation) error {
 			o.Printf("Maintenance of %s is off: visitors reach it.\n", in.App)
 			return
 		}
-		o.Printf("%s\n", maintained(a.Maintenance))
+		o.Printf("%s\n", maintenanceText(a.Maintenance))
 		o.Next("paas maintenance off -a " + string(in.App))
 	})
 }
 
-// maintained says what visitors get in place of an app, and since when.
-func maintained(m *cluster.Maintenance) string {
+// maintenanceText describes the maintenance page, and when and by whom it was turned on.
+func maintenanceText(m *cluster.Maintenance) string {
 	page := "a page"
 	if m.Own {
 		page = "the app's own page"
@@ -54,10 +54,10 @@ func maintained(m *cluster.Maintenance) string {
 	return "Maintenance is on: visitors get " + page + " (" + m.By + ", " + display.Ago(m.Since) + ")"
 }
 
-// TellMaintenance is for who looks at an app that no visitor reaches.
-func TellMaintenance(in *command.Invocation, list *api.ProcessList) {
+// WarnMaintenance prints a warning if the app is in maintenance mode.
+func WarnMaintenance(in *command.Invocation, list *api.ProcessList) {
 	if list.Maintenance != nil {
-		in.Out.Warnf("%s", maintained(list.Maintenance))
+		in.Out.Warnf("%s", maintenanceText(list.Maintenance))
 		in.Out.Next("paas maintenance off -a " + string(list.App))
 	}
 }

@@ -30,12 +30,12 @@ func TrafficVerb() *command.Verb {
 					&cli.StringFlag{Name: "cache", Usage: "`on` caches all responses that are marked for shared caches, off none"},
 				}, Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
 			{Name: "unset", Aliases: []string{"rm"}, Summary: "take rules away", Args: "RULE...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
-				About: "RULE is one of: " + strings.Join(trafficWords, ", ") + ".", Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
+				About: "RULE is one of: " + strings.Join(trafficRules, ", ") + ".", Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
 		}}
 }
 
-// trafficWords are the rules by the names of their flags.
-var trafficWords = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache"}
+// trafficRules names the rules as their flags do.
+var trafficRules = []string{"basic-auth", "allow", "deny", "rate", "sticky", "cache"}
 
 func showTraffic(ctx context.Context, in *command.Invocation) error {
 	info, err := in.Client.Traffic(ctx, in.App)
@@ -132,7 +132,7 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 		case "cache":
 			change.Cache, change.CacheAll = new(true), new(false)
 		default:
-			return cluster.Invalid("rule", "there is no rule %q", word).Because("rules are %s", strings.Join(trafficWords, ", ")).WithHint("see what the app has: paas traffic")
+			return cluster.Invalid("rule", "there is no rule %q", word).Because("rules are %s", strings.Join(trafficRules, ", ")).WithHint("see what the app has: paas traffic")
 		}
 	}
 	return changeTraffic(ctx, in, change)

@@ -46,10 +46,10 @@ func ServicesVerb() *command.Verb {
 			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a service; its volume stays", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
 				About: "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
 				Flags: []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}}, Examples: []string{"paas services destroy db --confirm db"}},
-		}, serviceCareVerbs()...)}
+		}, serviceAdminVerbs()...)}
 }
 
-// service is an app that is a service, with its recipe.
+// service is a database app with its recipe.
 type service struct {
 	*api.AppInfo
 	recipe *services.Recipe
@@ -155,7 +155,7 @@ func planOf(s *api.AppInfo) string {
 	return services.PlanOf(*s.Service, s.Release).String()
 }
 
-// linkedTo names those of apps that are linked to another one.
+// linkedTo returns the names of the apps that are linked to the app to.
 func linkedTo(apps []api.AppInfo, to cluster.AppName) []string {
 	names := []string{}
 	for _, a := range apps {
@@ -228,7 +228,7 @@ func (s service) healthFields() (fields [][2]string) {
 	return fields
 }
 
-// dataFields says where a service's data and its copies are.
+// dataFields returns the locations of a service's data and its copies.
 func (s service) dataFields(volumes []api.VolumeInfo, archives []api.ArchiveInfo) [][2]string {
 	fields := [][2]string{{"Data", "-"}, {"Standby", "none"}}
 	for _, v := range volumes {

@@ -22,8 +22,8 @@ func syncFlag() cli.Flag {
 	return &cli.BoolFlag{Name: "sync", Usage: "a standby for which each commit waits"}
 }
 
-// serviceCareVerbs lists the commands that keep a service's data safe.
-func serviceCareVerbs() []*command.Verb {
+// serviceAdminVerbs returns the commands that protect and maintain a service's data.
+func serviceAdminVerbs() []*command.Verb {
 	return []*command.Verb{
 		{Name: "backup", Summary: "make a full backup now", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Flags: backUpFlags(),
 			Run: onService(func(ctx context.Context, in *command.Invocation, s service) error {

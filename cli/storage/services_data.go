@@ -41,7 +41,7 @@ func importServiceVerb() *command.Verb {
 		Examples: []string{"paas services import db latest.dump"}}
 }
 
-// exec asks for one of the recipe's scripts in the service's container.
+// exec returns the request that runs one of the recipe's scripts in the service's container.
 func (s service) exec(script services.Script, args ...string) mesh.ExecRequest {
 	return mesh.ExecRequest{App: s.Name, Instance: string(s.Service.Process()), Command: s.recipe.Command(*s.Service, script, args...)}
 }
@@ -54,7 +54,8 @@ func openConsole(ctx context.Context, in *command.Invocation, s service) error {
 	})
 }
 
-// transferData runs a script between from and to. refusal says what did not happen if it fails.
+// transferData runs a script with from as its input and to as its output. refusal is the error message if the script
+// fails.
 func transferData(ctx context.Context, in *command.Invocation, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
 	code, err := in.Client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.Out.Err})
 	if err == nil && code != 0 {

@@ -79,7 +79,7 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 		for _, v := range list {
 			adviseOnLoss(o, &v)
 		}
-		apps.TellOperations(o, list...)
+		apps.PrintOperations(o, list...)
 	})
 }
 
@@ -140,7 +140,7 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
 			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
 		adviseOnLoss(o, v)
-		apps.TellOperations(o, *v)
+		apps.PrintOperations(o, *v)
 	})
 }
 

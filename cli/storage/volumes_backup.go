@@ -31,7 +31,7 @@ func momentFlag() cli.Flag {
 
 // restoreMoment reads --to; zero without it.
 func restoreMoment(in *command.Invocation) (time.Time, error) {
-	to, err := observe.Moment("to", in.String("to"), time.Now())
+	to, err := observe.ParseTime("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
 		return to, cluster.Invalid("to", "nothing was restored").Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
 	}
@@ -144,7 +144,7 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	return append(fields, [2]string{"Rehearsal", rehearsal})
 }
 
-// afterLostConnection explains what becomes of a move, clone or restore in app if err is a broken connection.
+// afterLostConnection adds a hint about the fate of a move, clone or restore if err is a broken connection.
 func afterLostConnection(err error, app cluster.AppName) error {
 	e, ok := errors.AsType[*cluster.Error](err)
 	if !ok || e.Code != "broken" {

@@ -34,10 +34,10 @@ func volumeRecoveryVerbs() []*command.Verb {
 	}
 }
 
-// adviseOnLoss names the ways out for a volume whose data is missing.
+// adviseOnLoss prints the recovery options for a volume whose data is missing.
 func adviseOnLoss(o *display.Output, v *api.VolumeInfo) {
 	if v.Missing && !v.Restoring {
-		o.Warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, apps.WaysOutOfLoss(v))
+		o.Warnf("volume %s of app %s is missing or empty on %s; %s", v.Name, v.App, v.NodeName, apps.RecoveryOptions(v))
 	}
 }
 
