@@ -16,12 +16,12 @@ import (
 type accountPage struct {
 	Me      *api.Actor
 	May     string
-	Factors *api.Factors // nil if the visitor is no person, who could have some
-	// Named is an address at which browsers have passkeys; "" if this one is.
+	Factors *api.Factors // nil for a token without a user
+	// Named is an address of the dashboard at which passkeys work; "" if they work at the current one.
 	Named string
 }
 
-// showAccount is for the visitor alone.
+// showAccount shows the signed-in user's own settings.
 func showAccount(ctx context.Context, v *visit) (*view, error) {
 	held := v.actor.Held()
 	p := &accountPage{Me: v.actor, May: held.String()}
@@ -31,11 +31,11 @@ func showAccount(ctx context.Context, v *visit) (*view, error) {
 			return nil, err
 		}
 		p.Factors = f
-		if !named(v.request) {
+		if !hasHostName(v.request) {
 			p.Named = namedAddress(v.request, v.status.Domain)
 		}
 	}
-	page := v.about("account", "Your account", "/account")
+	page := v.clusterView("account", "Your account", "/account")
 	page.Request, page.Body = "/v1/whoami", p
 	return page, nil
 }
@@ -44,8 +44,7 @@ func changePassword(ctx context.Context, v *visit) (string, error) {
 	return "/account", v.api.ChangePassword(ctx, api.ChangePassword{Old: cluster.Redacted(v.request.PostFormValue("old")), New: cluster.Redacted(v.request.PostFormValue("new"))})
 }
 
-// codesPage is a step on the way to a second factor: a key to put into an app, or the recovery
-// codes.
+// codesPage is a step of the TOTP setup: the key for an authenticator app, or the recovery codes.
 type codesPage struct {
 	Problem          string
 	Picture          *qrCode
@@ -67,7 +66,7 @@ func (v *visit) keyView(p *codesPage) (*view, error) {
 	if p.Picture, err = qrCodeOf(p.URL); err != nil {
 		return nil, cluster.Invalid("key", "there is no key to show").WithHint("begin again on the page of your account").Wrap(err)
 	}
-	page := v.about("codes", "Codes from an app", "/account")
+	page := v.clusterView("codes", "Codes from an app", "/account")
 	page.Body = p
 	return page, nil
 }
@@ -94,7 +93,7 @@ func (v *visit) recoveryView(made *api.RecoveryCodes, err error) (*view, error) 
 	for _, code := range made.Codes {
 		p.Recovery = append(p.Recovery, code.Reveal())
 	}
-	page := v.about("codes", "Recovery codes", "/account")
+	page := v.clusterView("codes", "Recovery codes", "/account")
 	page.Body = p
 	return page, nil
 }
@@ -103,7 +102,7 @@ func turnOffCodes(ctx context.Context, v *visit) (string, error) {
 	return "/account", v.api.TurnOffCodes(ctx, api.Code{Code: cluster.Redacted(v.request.PostFormValue("code"))})
 }
 
-// codeOf is the code of an error of the API's; "" if it has none.
+// codeOf returns the code of an API error, or "".
 func codeOf(err error) string {
 	var e *cluster.Error
 	if errors.As(err, &e) {
@@ -114,7 +113,7 @@ func codeOf(err error) string {
 
 func askResetLogin(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("user")
-	return confirm(v.about("", "People", "/people"), &confirmation{Question: "Let " + name + " begin again?",
+	return confirm(v.clusterView("", "People", "/people"), &confirmation{Question: "Let " + name + " begin again?",
 		Text:   []string{"Password, second factor and passkeys are void, and all browsers of this person are logged out. You get an address to send to them, with which they choose a new password."},
 		Action: "/people/" + name + "/reset", Button: "Reset the login", Keep: "Keep it", Back: "/people", Risky: true}, "paas users reset-login "+name), nil
 }
@@ -128,9 +127,8 @@ func resetLogin(ctx context.Context, v *visit) (*view, error) {
 	return v.linkView(ctx, name, link)
 }
 
-// named reports whether the browser opened the dashboard by a name: it has no passkeys for
-// IP addresses.
-func named(r *http.Request) bool {
+// hasHostName reports whether the browser opened the dashboard by a host name. Passkeys do not work for IP addresses.
+func hasHostName(r *http.Request) bool {
 	host := hostOf(r)
 	_, err := netip.ParseAddr(host)
 	return host != "" && err != nil
@@ -148,7 +146,7 @@ func hostOf(r *http.Request) string {
 	return host
 }
 
-// namedAddress returns the address at which the same dashboard has a name, in a cluster with a domain.
+// namedAddress returns the dashboard's address under the cluster's domain.
 func namedAddress(r *http.Request, domain cluster.Hostname) string {
 	if domain != "localhost" {
 		return "https://" + string(domain)
@@ -160,23 +158,23 @@ func namedAddress(r *http.Request, domain cluster.Hostname) string {
 	return "http://localhost:" + port
 }
 
-// originOf is the origin that the browser states.
+// originOf returns the request's Origin header.
 func originOf(r *http.Request) api.PasskeyOrigin {
 	return api.PasskeyOrigin{Origin: r.Header.Get("Origin")}
 }
 
-// answerOf is the browser's answer to a question for a passkey.
-func answerOf(r *http.Request) api.PasskeyAnswer {
+// passkeyResponse reads the browser's response to a WebAuthn challenge from the form.
+func passkeyResponse(r *http.Request) api.PasskeyAnswer {
 	return api.PasskeyAnswer{Ticket: cluster.Redacted(r.PostFormValue("ticket")), Answer: cluster.Redacted(r.PostFormValue("answer"))}
 }
 
-// askPasskey gives the script of the login page a question.
+// askPasskey sends a WebAuthn login challenge to the script of the login page.
 func (d *Dashboard) askPasskey(w http.ResponseWriter, r *http.Request) {
 	q, err := d.config.API.As("", r.RemoteAddr, nil).AskPasskey(r.Context(), originOf(r))
-	d.sendQuestion(w, q, err)
+	d.sendChallenge(w, q, err)
 }
 
-// startPasskey gives the script of the account page a question.
+// startPasskey sends a WebAuthn registration challenge to the script of the account page.
 func (d *Dashboard) startPasskey(w http.ResponseWriter, r *http.Request) {
 	v, err := d.visit(r)
 	if err == nil {
@@ -186,25 +184,24 @@ func (d *Dashboard) startPasskey(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		q, err = v.api.StartPasskey(r.Context(), originOf(r))
 	}
-	d.sendQuestion(w, q, err)
+	d.sendChallenge(w, q, err)
 }
 
-func (d *Dashboard) sendQuestion(w http.ResponseWriter, q *api.PasskeyQuestion, err error) {
+func (d *Dashboard) sendChallenge(w http.ResponseWriter, q *api.PasskeyQuestion, err error) {
 	if err != nil {
 		http.Error(w, sentence(err), api.StatusOf(cluster.KindOf(err)))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(map[string]any{"ticket": q.Ticket, "options": json.RawMessage(q.Options)}) // a browser that left needs nothing
+	_ = json.NewEncoder(w).Encode(map[string]any{"ticket": q.Ticket, "options": json.RawMessage(q.Options)}) // fails only if the browser has left
 }
 
-// signInWithPasskey logs the person in whose passkey answered. After a password, only their own
-// counts.
+// signInWithPasskey signs in the owner of the passkey. After a password, only that user's passkeys are accepted.
 func (d *Dashboard) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
-	made, err := d.config.API.As("", r.RemoteAddr, nil).UsePasskey(r.Context(), api.UsePasskey{PasskeyAnswer: answerOf(r),
+	made, err := d.config.API.As("", r.RemoteAddr, nil).UsePasskey(r.Context(), api.UsePasskey{PasskeyAnswer: passkeyResponse(r),
 		User: cluster.UserName(r.PostFormValue("user")), Name: browserName(r.UserAgent())})
 	if err != nil {
-		d.door(w, r, api.StatusOf(cluster.KindOf(err)), door{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
+		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
 		return
 	}
 	d.signedIn(w, r, made)
@@ -212,7 +209,7 @@ func (d *Dashboard) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
 
 func addPasskey(ctx context.Context, v *visit) (string, error) {
 	name := cmp.Or(v.request.PostFormValue("name"), browserName(v.request.UserAgent()))
-	return "/account", v.api.AddPasskey(ctx, api.AddPasskey{PasskeyAnswer: answerOf(v.request), Name: name, Password: cluster.Redacted(v.request.PostFormValue("password"))})
+	return "/account", v.api.AddPasskey(ctx, api.AddPasskey{PasskeyAnswer: passkeyResponse(v.request), Name: name, Password: cluster.Redacted(v.request.PostFormValue("password"))})
 }
 
 func removePasskey(ctx context.Context, v *visit) (string, error) {

@@ -10,38 +10,38 @@ import (
 	"paas/cluster"
 )
 
-// outcome is a page that shows once what came of a form: a key, or what others answered.
+// outcome is a page that shows a form's result once: a new secret, or the responses to a test.
 type outcome struct {
 	Heading, Line string
-	Key           string // that signatures are checked with; "" is none
-	Password      string // that was made just now; "" is none
-	Answers       []answer
+	Key           string // verifies signatures; may be empty
+	Password      string // just generated; may be empty
+	Answers       []testResult
 	// Test is the address of a form that sends a test; "" offers none.
 	Test string
-	Name string // what is tested
+	Name string // the target to test
 	Back string
 }
 
-// answer holds the words of one target after a test.
-type answer struct {
+// testResult is the response of one target to a test.
+type testResult struct {
 	Name, Text string
 	OK         bool
 	Took       string
 }
 
-// result is the view of an outcome.
-func result(page *view, o *outcome, command string) *view {
+// outcomeView returns the view of an outcome.
+func outcomeView(page *view, o *outcome, command string) *view {
 	page.page, page.Command, page.Body = "outcome", command, o
 	return page
 }
 
 func newTarget(_ context.Context, v *visit) (*view, error) {
-	page := v.about("target", "New target · Alerts", "/alerts")
+	page := v.clusterView("target", "New target · Alerts", "/alerts")
 	page.Command, page.Body = "paas alerts targets add NAME --webhook URL", struct{}{}
 	return page, nil
 }
 
-// addTarget adds a target. It asks first if that replaces another one.
+// addTarget adds a target. It asks for confirmation before it replaces one.
 func addTarget(ctx context.Context, v *visit) (*view, error) {
 	form := v.request.PostForm
 	name := cluster.TargetName(strings.TrimSpace(form.Get("target")))
@@ -56,7 +56,7 @@ func addTarget(ctx context.Context, v *visit) (*view, error) {
 		for _, f := range []string{"kind", "url", "to", "from", "smtp", "user", "password"} {
 			fields[f] = form.Get(f)
 		}
-		return confirm(v.about("", "Alerts", "/alerts"), &confirmation{Question: "Replace the target " + string(name) + "?", Text: []string{fmt.Sprintf("It is there already (%s, %s). That address is told of alerts no more.", all[i].Kind, all[i].Shown)},
+		return confirm(v.clusterView("", "Alerts", "/alerts"), &confirmation{Question: "Replace the target " + string(name) + "?", Text: []string{fmt.Sprintf("It is there already (%s, %s). That address is told of alerts no more.", all[i].Kind, all[i].Shown)},
 			Action: "/alerts/targets", Fields: fields, Button: "Replace it", Keep: "Keep it", Back: "/alerts", Risky: true}, ""), nil
 	}
 	t, err := v.api.SetAlertTarget(ctx, name, in)
@@ -64,10 +64,10 @@ func addTarget(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	o := &outcome{Heading: string(t.Name) + " is told of alerts", Line: fmt.Sprintf("It is reached at %s (%s).", t.Shown, t.Kind), Key: t.Key, Test: "/alerts/test", Name: string(t.Name), Back: "/alerts"}
-	return result(v.about("", "Alerts", "/alerts"), o, "paas alerts test "+string(t.Name)), nil
+	return outcomeView(v.clusterView("", "Alerts", "/alerts"), o, "paas alerts test "+string(t.Name)), nil
 }
 
-// testTargets sends a test to one target, or to all, and shows what they answered.
+// testTargets sends a test message to one target, or to all, and shows the responses.
 func testTargets(ctx context.Context, v *visit) (*view, error) {
 	name := cluster.TargetName(v.request.PostFormValue("name"))
 	all, err := v.api.TestAlertTargets(ctx, name)
@@ -80,17 +80,17 @@ func testTargets(ctx context.Context, v *visit) (*view, error) {
 		if !a.OK {
 			failed++
 		}
-		o.Answers = append(o.Answers, answer{string(a.Target), a.Answer, a.OK, delay(a.Took)})
+		o.Answers = append(o.Answers, testResult{string(a.Target), a.Answer, a.OK, delay(a.Took)})
 	}
 	if failed > 0 {
 		o.Heading, o.Line = capital(count(failed, "target", "targets"))+" did not take the test", "Add a target of the same name with the right address to correct it."
 	}
-	return result(v.about("", "Test · Alerts", "/alerts"), o, strings.TrimSpace("paas alerts test "+string(name))), nil
+	return outcomeView(v.clusterView("", "Test · Alerts", "/alerts"), o, strings.TrimSpace("paas alerts test "+string(name))), nil
 }
 
 func askRemoveTarget(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("target")
-	return confirm(v.about("", "Alerts", "/alerts"), &confirmation{Question: "Remove the target " + name + "?", Text: []string{"It is told of alerts no more, also not of the end of those that fire."},
+	return confirm(v.clusterView("", "Alerts", "/alerts"), &confirmation{Question: "Remove the target " + name + "?", Text: []string{"It is told of alerts no more, also not of the end of those that fire."},
 		Action: "/alerts/targets/" + name + "/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts", Risky: true}, "paas alerts targets remove "+name), nil
 }
 

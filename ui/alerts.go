@@ -14,8 +14,7 @@ import (
 )
 
 const (
-	// The page searches the newest alertEvents events for those of alerts, and lists up to
-	// alertEventsShown of them.
+	// The page searches the newest alertEvents events for alert events, and lists up to alertEventsShown of them.
 	alertEvents, alertEventsShown = 200, 10
 )
 
@@ -28,14 +27,14 @@ type alertsPage struct {
 	Lately        []cluster.Event // the newest first
 }
 
-// firingAlert is an alert with the names of the targets that know of it.
+// firingAlert is an alert with the names of the targets that were notified.
 type firingAlert struct {
 	cluster.Alert
 	Told   string
-	Labels string // as a silence has them
+	Labels string // in the format of a silence
 }
 
-// silence is one with its labels one by one, as the form that ends it sends them.
+// silence is a cluster.Silence with its labels as a list, for the form that ends it.
 type silence struct {
 	cluster.Silence
 	Each []string
@@ -61,20 +60,20 @@ func showAlerts(ctx context.Context, v *visit) (*view, error) {
 	}
 	p.Rules, p.Silences = all.Rules, silencesOf(all.Silences, "")
 	for i := range all.Alerts {
-		p.Alerts = append(p.Alerts, firingAlert{all.Alerts[i], toldOf(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
+		p.Alerts = append(p.Alerts, firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
 	}
 	for _, e := range slices.Backward(events) {
 		if strings.HasPrefix(e.Action, "alert.") && len(p.Lately) < alertEventsShown {
 			p.Lately = append(p.Lately, e)
 		}
 	}
-	page := v.about("alerts", "Alerts", "/alerts")
+	page := v.clusterView("alerts", "Alerts", "/alerts")
 	page.Command, page.Request, page.Body = "paas alerts", "/v1/alerts", p
 	return page, nil
 }
 
-// toldOf says which targets know of an alert; "" if there is none to know of it.
-func toldOf(a *cluster.Alert, targets []api.AlertTargetInfo) string {
+// notifiedTargets describes which targets were notified of an alert. It returns "" if there are no targets.
+func notifiedTargets(a *cluster.Alert, targets []api.AlertTargetInfo) string {
 	var names []string
 	for _, t := range targets {
 		if a.Told[t.Name] != cluster.NewsNone {
@@ -106,17 +105,17 @@ func silencesOf(all []cluster.Silence, rule cluster.AlertName) (out []silence) {
 	return out
 }
 
-// rulePage has the form of a rule, and for one that is there all else that can be done with it.
+// rulePage holds a rule's form and, for an existing rule, its other actions.
 type rulePage struct {
 	Heading    string
 	Rule       api.AlertRuleInfo
 	For        string
 	Severities []cluster.Severity
 	New        bool
-	Fixed      bool // no query finds it, so it has no form
+	Fixed      bool // the rule has no query, and so no form
 	Found      *api.AlertCheck
 	Silences   []silence
-	Labels     string // that the form of a silence begins with
+	Labels     string // initial value of the silence form
 	Reason     string
 }
 
@@ -131,18 +130,18 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 		return nil, cluster.NotFound("alert", "there is no alert rule %s", name).WithHint("the page Alerts lists them")
 	}
 	r := all.Rules[i]
-	p := &rulePage{Heading: string(name), Rule: r, For: lasting(r.For), Severities: cluster.Severities(), Fixed: name == cluster.AlertUnmeasured, Silences: silencesOf(all.Silences, name),
+	p := &rulePage{Heading: string(name), Rule: r, For: shortDuration(r.For), Severities: cluster.Severities(), Fixed: name == cluster.AlertUnmeasured, Silences: silencesOf(all.Silences, name),
 		Labels: v.request.URL.Query().Get("labels")}
 	if !p.Fixed {
 		p.Found, err = v.findings(ctx, name, api.SetAlertRule{Query: r.Query, For: r.For, Severity: r.Severity, Summary: r.Summary})
-		if cluster.KindOf(err) == cluster.KindInvalid { // the rule says so itself, see Problem
+		if cluster.KindOf(err) == cluster.KindInvalid { // the rule's Problem shows the error
 			err = nil
 		}
-		if allowed(err) != nil {
+		if ignoreForbidden(err) != nil {
 			return nil, err
 		}
 	}
-	page := v.about("rule", string(name)+" · Alerts", "/alerts")
+	page := v.clusterView("rule", string(name)+" · Alerts", "/alerts")
 	page.Command, page.Body = "paas alerts", p
 	if v.may("silence-alerts", "") {
 		page.Command += " silence " + string(name) + " --for 2h"
@@ -150,14 +149,14 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 	return page, nil
 }
 
-// newRule shows the form of a rule that is not there yet, or the one that was filled in.
+// newRule shows the form for a new rule, filled with the posted values if there are any.
 func newRule(_ context.Context, v *visit) (*view, error) {
 	p := &rulePage{Heading: "A new rule", New: true, For: "5m", Severities: cluster.Severities()}
 	p.Rule.Severity = cluster.SeverityWarning
 	if form := v.request.PostForm; form.Has("query") {
 		p.Rule.Name, p.Rule.Query, p.Rule.Summary, p.Rule.Severity, p.For = cluster.AlertName(form.Get("rule")), form.Get("query"), form.Get("summary"), cluster.Severity(form.Get("severity")), form.Get("for")
 	}
-	page := v.about("rule", "New rule · Alerts", "/alerts")
+	page := v.clusterView("rule", "New rule · Alerts", "/alerts")
 	page.Command, page.Body = "paas alerts add NAME --query 'PROMQL' --for 5m --summary 'TEXT'", p
 	return page, nil
 }
@@ -178,7 +177,7 @@ func (v *visit) ruleOf() (name cluster.AlertName, r api.SetAlertRule, err error)
 	return name, r, err
 }
 
-// checkRule shows what a rule finds now, before it is saved.
+// checkRule previews the alerts of a rule before it is saved.
 func checkRule(ctx context.Context, v *visit) (*view, error) {
 	name, r, err := v.ruleOf()
 	if err != nil {
@@ -189,7 +188,7 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	c := &confirmation{Question: "Save the rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save", Keep: "Save nothing", Back: "/alerts", Again: "/alerts/new",
-		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": lasting(r.For), "severity": string(r.Severity), "summary": r.Summary}, Warning: unmeasuredText(found.Unmeasured)}
+		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": shortDuration(r.For), "severity": string(r.Severity), "summary": r.Summary}, Warning: unmeasuredText(found.Unmeasured)}
 	switch {
 	case found.Problem != "":
 		c.Text = []string{"What it finds now is not known: " + found.Problem + "."}
@@ -205,7 +204,7 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 		}
 		c.Text, c.Changes = []string{capital(count(found.Total, "alert begins", "alerts begin")) + " " + afterText(r.For) + "."}, []changes{lines}
 	}
-	return confirm(v.about("", "Alerts", "/alerts"), c, fmt.Sprintf("paas alerts add %s --query %s --for %s --severity %s --summary %s", name, quoted(r.Query), lasting(r.For), r.Severity, quoted(r.Summary))), nil
+	return confirm(v.clusterView("", "Alerts", "/alerts"), c, fmt.Sprintf("paas alerts add %s --query %s --for %s --severity %s --summary %s", name, shellQuote(r.Query), shortDuration(r.For), r.Severity, shellQuote(r.Summary))), nil
 }
 
 func afterText(d time.Duration) string {
@@ -244,7 +243,7 @@ func switchRule(ctx context.Context, v *visit) (string, error) {
 
 func askRemoveRule(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("rule")
-	return confirm(v.about("", "Alerts", "/alerts"), &confirmation{Question: "Remove the rule " + name + "?", Text: []string{"What it found counts as ended. If every cluster has a rule of this name, that one is back."},
+	return confirm(v.clusterView("", "Alerts", "/alerts"), &confirmation{Question: "Remove the rule " + name + "?", Text: []string{"What it found counts as ended. If every cluster has a rule of this name, that one is back."},
 		Action: "/alerts/rules/" + name + "/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts/rules/" + name, Risky: true}, "paas alerts remove "+name), nil
 }
 
@@ -252,7 +251,7 @@ func removeRule(ctx context.Context, v *visit) (string, error) {
 	return "/alerts", v.api.RemoveAlertRule(ctx, cluster.AlertName(v.request.PathValue("rule")))
 }
 
-// silenceRule keeps alerts of a rule from targets; for no time, it ends the silence.
+// silenceRule silences a rule's alerts. A duration of 0 ends the silence.
 func silenceRule(ctx context.Context, v *visit) (string, error) {
 	form := v.request.PostForm
 	in := api.SilenceAlerts{Labels: map[string]string{}, Reason: strings.TrimSpace(form.Get("reason"))}
@@ -292,8 +291,8 @@ func addLabels(all map[string]string, text string) error {
 	return nil
 }
 
-// lasting is a duration as people type it: "5m", not "5m0s".
-func lasting(d time.Duration) string {
+// shortDuration formats d as users type it: "5m", not "5m0s".
+func shortDuration(d time.Duration) string {
 	text := d.String()
 	for _, end := range []struct{ long, short string }{{"m0s", "m"}, {"h0m", "h"}} {
 		if cut, ok := strings.CutSuffix(text, end.long); ok {

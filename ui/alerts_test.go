@@ -22,7 +22,7 @@ func TestLabelsAreReadAsTheyAreWritten(t *testing.T) {
 	}
 }
 
-// FuzzLabels: what was read is read again from the text that shows it.
+// Parsed labels survive a round trip through their text.
 func FuzzLabels(f *testing.F) {
 	for _, text := range []string{"", "node=h4 path=/my disk", "a==b c", "=", "h4", "a=1 a=2"} {
 		f.Add(text)
@@ -50,7 +50,7 @@ func TestRuleFormsAreRead(t *testing.T) {
 		"not a time":   {url.Values{"rule": {"busy"}, "query": {"up"}, "for": {"soon"}}, "busy", api.SetAlertRule{}, true},
 		"just minutes": {url.Values{"rule": {"busy"}, "query": {"up"}, "for": {"5"}}, "busy", api.SetAlertRule{}, true},
 	} {
-		v := posted("mine", c.form)
+		v := postedForm("mine", c.form)
 		_ = v.request.ParseForm() // it is well-formed
 		rule, got, err := v.ruleOf()
 		if (err != nil) != c.fails || rule != c.rule || err == nil && got != c.want {
@@ -62,7 +62,7 @@ func TestRuleFormsAreRead(t *testing.T) {
 func TestDurationsAreShownAsTheyAreTyped(t *testing.T) {
 	for _, text := range []string{"30s", "5m", "10m", "1h", "10h", "1h30m", "1m30s", "24h", "0s"} {
 		d, err := time.ParseDuration(text)
-		if got := lasting(d); err != nil || got != text {
+		if got := shortDuration(d); err != nil || got != text {
 			t.Errorf("%s is shown as %s (%v)", text, got, err)
 		}
 	}
@@ -72,7 +72,7 @@ func TestPagesSayWhichTargetsKnow(t *testing.T) {
 	a := &cluster.Alert{Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}
 	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}}, api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "mail"}}
 	for want, targets := range map[string][]api.AlertTargetInfo{"": nil, "Told: ops.": {mail, ops}, "No target was told yet.": {mail}} {
-		if got := toldOf(a, targets); got != want {
+		if got := notifiedTargets(a, targets); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
@@ -91,7 +91,7 @@ func TestDrainsSayWhatBecomesOfLines(t *testing.T) {
 		"One drain sends lines on":                       {drainsPage{Drains: []drainRow{row(false)}}, 0, 0},
 		"One drain of two cannot send":                   {drainsPage{Drains: []drainRow{row(false), row(true)}}, 1, 0},
 	} {
-		if got, _ := c.p.speak(c.failing, c.others); got != want {
+		if got, _ := c.p.headline(c.failing, c.others); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

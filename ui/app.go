@@ -16,13 +16,13 @@ import (
 	"paas/cluster"
 )
 
-// appFacts are the answers that an app's first page is made from.
+// appFacts holds the API responses for an app's main page.
 type appFacts struct {
 	app       *api.AppInfo
 	processes *api.ProcessList
 	releases  []cluster.Release
 	usage     *api.Usage
-	times     times
+	times     timeAxis
 	rates     []api.Series
 	errors    []api.Series
 	delays    []api.Series
@@ -38,16 +38,16 @@ const lastLines = 6
 
 func showApp(ctx context.Context, v *visit) (*view, error) {
 	name := cluster.AppName(v.request.PathValue("app"))
-	f := appFacts{times: timesOf(v.now, hour)}
+	f := appFacts{times: timeAxisOf(v.now, hour)}
 	g, each := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.app, err = v.api.App(each, name); return err })
 	g.Go(func() (err error) { f.processes, err = v.api.Processes(each, name); return err })
 	g.Go(func() (err error) { f.releases, err = v.api.Releases(each, name, 5); return err })
-	g.Go(func() (err error) { f.usage, err = v.api.Usage(each, name); return unmeasured(err) })
+	g.Go(func() (err error) { f.usage, err = v.api.Usage(each, name); return ignoreMetricsError(err) })
 	for i, to := range []*[]api.Series{&f.rates, &f.delays, &f.errors} {
 		g.Go(func() (err error) {
 			*to, err = v.metrics(each, api.MetricsQuery{Query: f.times.window(appMetrics[i].query), App: name, Start: f.times.start, End: f.times.end(), Step: f.times.step})
-			return unmeasured(err)
+			return ignoreMetricsError(err)
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -55,7 +55,7 @@ func showApp(ctx context.Context, v *visit) (*view, error) {
 	}
 	if last := f.app.Last; newestFailed(f.app) {
 		q := cluster.OutputSearch{Apps: []cluster.AppName{name}, Sources: []cluster.OutputSource{cluster.OutputApp}, Release: last.Release, Last: lastLines}
-		_ = unmeasured(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
+		_ = ignoreMetricsError(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			f.last = append(f.last, rowOfLine(l, ""))
 			return nil
 		}))
@@ -115,11 +115,11 @@ func (v *visit) appRail(a *api.AppInfo) []link {
 	return append(rail, link{Address: at + "/access", Name: "Access"}, link{Address: at + "/settings", Name: "Settings"})
 }
 
-// appPage is an app's first page.
+// appPage is an app's main page.
 type appPage struct {
 	App           *api.AppInfo
 	Heading, Line string
-	Why           *why
+	Why           *failureNote
 	First         bool // nothing was ever deployed
 	Stopped       bool
 	Paused        string // process types that were stopped while others run: "clock, worker"
@@ -130,8 +130,8 @@ type appPage struct {
 	Service       *serviceFacts // nil for an app
 }
 
-// why explains what failed, with the last lines of it.
-type why struct {
+// failureNote explains a failure, with its last log lines.
+type failureNote struct {
 	Title, Text string
 	Deploy      cluster.DeploymentID
 	Lines       []logRow
@@ -154,12 +154,12 @@ type replicaRow struct {
 // releaseRow is a release in the list.
 type releaseRow struct {
 	Release   cluster.ReleaseVersion
-	Condition condition // "" for those that served before
+	Condition condition // "" for former releases
 	Word      string
 	Text, By  string
 	Commit    string
 	At        time.Time
-	// Returnable says that a rollback may lead there.
+	// Returnable is set if the app can be rolled back to this release.
 	Returnable bool
 }
 
@@ -167,7 +167,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	a := f.app
 	t := traffic{Rate: newestOf(f.rates), P95: time.Duration(newestOf(f.delays) * float64(time.Millisecond))}
 	t.Errors = t.Rate * newestOf(f.errors) / 100
-	j := judge(a, t)
+	j := healthOf(a, t)
 	p := &appPage{App: a, Heading: string(a.Name) + " is well", Charts: appCharts(f), Releases: releaseRows(a, f.releases),
 		Stopped: stopped(a), Paused: strings.Join(paused(a), ", ")}
 	p.Replicas, p.Where = replicaRows(f.processes, f.usage)
@@ -181,8 +181,8 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	if a.Pair != nil {
 		p.Line = fmt.Sprintf("%s. %s.1 takes writes. Standby: %s.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair)
 	}
-	if j.Condition == odd && newestFailed(a) {
-		p.Why = &why{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, ago(a.Last.FinishedAt, now)), Text: failure(a), Deploy: a.Last.ID, Lines: f.last}
+	if j.Condition == degraded && newestFailed(a) {
+		p.Why = &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, ago(a.Last.FinishedAt, now)), Text: failure(a), Deploy: a.Last.ID, Lines: f.last}
 	}
 	switch {
 	case a.Maintenance != nil && !a.Destroying:
@@ -193,7 +193,7 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 		p.Heading = fmt.Sprintf("%s did not start", a.Name)
 	case p.Stopped:
 		p.Heading, p.Line = string(a.Name)+" is stopped", j.Sentence
-	case j.Condition != well:
+	case j.Condition != healthy:
 		p.Heading = string(a.Name) + ": " + j.Note
 		if j.Sentence != "" {
 			p.Line = j.Sentence
@@ -215,7 +215,7 @@ func newestOf(all []api.Series) float64 {
 	return 0
 }
 
-// appCharts are the first of appMetrics, in their order.
+// appCharts returns the first three charts of appMetrics.
 func appCharts(f *appFacts) []chart {
 	var out []chart
 	marks := marksOf(f.releases, f.times)
@@ -228,7 +228,7 @@ func appCharts(f *appFacts) []chart {
 	return out
 }
 
-// replicaRows are the replicas that run or should, and where.
+// replicaRows returns the rows of the running and desired replicas, and a summary of their placement.
 func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where string) {
 	uses := map[string]api.ReplicaUsageNow{}
 	if u != nil {
@@ -243,7 +243,7 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 			continue
 		}
 		nodes[a.NodeName], zones[a.Zone] = true, true
-		r := replicaRow{Name: a.Instance, Condition: conditionOf(a), State: wordOf(a), Reason: api.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
+		r := replicaRow{Name: a.Instance, Condition: conditionOf(a), State: replicaState(a), Reason: api.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
 			Restarts: a.Observed.Restarts, Since: a.Observed.StartedAt}
 		if use, ok := uses[a.Instance]; ok {
 			r.CPU, r.Memory = percent(float64(use.CPUMilli)/1000), size(use.MemoryBytes)
@@ -258,7 +258,7 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 	}
 	slices.SortFunc(rows, func(a, b replicaRow) int {
 		urgent := 0
-		if len(rows) > rowsShown { // the page begins with what needs a look
+		if len(rows) > rowsShown { // list the unhealthy ones first
 			urgent = cmp.Compare(a.Condition.urgency(), b.Condition.urgency())
 		}
 		return cmp.Or(urgent, cluster.CompareNames(a.Name, b.Name))
@@ -269,8 +269,8 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 	return rows, where
 }
 
-// wordOf is a replica's state as people read it.
-func wordOf(a *api.AllocationInfo) string {
+// replicaState returns a replica's state for display.
+func replicaState(a *api.AllocationInfo) string {
 	return api.InstanceNews{State: a.Observed.State, Desired: a.Desired}.Word()
 }
 
@@ -279,9 +279,9 @@ func conditionOf(a *api.AllocationInfo) condition {
 	case a.Desired != cluster.DesiredRun:
 		return off
 	case a.Observed.State == cluster.AllocationHealthy:
-		return well
-	case a.Observed.State < cluster.AllocationHealthy && a.Observed.ExitCode == 0: // else it ended, and starts again
-		return moving
+		return healthy
+	case a.Observed.State < cluster.AllocationHealthy && a.Observed.ExitCode == 0: // otherwise it exited and is restarting
+		return changing
 	}
 	return broken
 }
@@ -296,30 +296,30 @@ func releaseRows(a *api.AppInfo, all []cluster.Release) []releaseRow {
 		}
 		switch {
 		case r.Version == a.Current:
-			row.Condition, row.Word = well, "serves"
+			row.Condition, row.Word = healthy, "serves"
 		case r.State == cluster.ReleaseFailed:
 			row.Condition, row.Word = broken, "failed"
 		case r.State == cluster.ReleasePending:
-			row.Condition, row.Word = moving, "rolling out"
+			row.Condition, row.Word = changing, "rolling out"
 		}
 		rows = append(rows, row)
 	}
 	return rows
 }
 
-// serviceFacts adds what only a service has to an app's first page.
+// serviceFacts holds the parts of the main page that only a database service has.
 type serviceFacts struct {
-	// Backups is nil if it has none, or if Unknown says why they cannot be shown.
+	// Backups is nil if there are none, or if Unknown holds the error that prevented loading them.
 	Backups *api.ArchiveInfo
 	Unknown string
-	Linked  []cluster.AppName // only those that the visitor may see
+	Linked  []cluster.AppName // only apps that the user may see
 	Charts  []chart
 }
 
 // spansShown limits the restorable times on the page to the newest ones.
 const spansShown = 3
 
-func (v *visit) serviceFacts(ctx context.Context, name cluster.AppName, t times) (*serviceFacts, error) {
+func (v *visit) serviceFacts(ctx context.Context, name cluster.AppName, t timeAxis) (*serviceFacts, error) {
 	metrics := []struct{ title, unit, class, query string }{
 		{"Operations", "/s", "area", "sum(rate(paas_service_operations_total[WINDOW]))"},
 		{"Connections", "", "hot", "max(paas_service_connections)"},
@@ -331,7 +331,7 @@ func (v *visit) serviceFacts(ctx context.Context, name cluster.AppName, t times)
 		g.Go(func() error {
 			all, err := v.metrics(ctx, api.MetricsQuery{Query: t.window(m.query), App: name, Start: t.start, End: t.end(), Step: t.step})
 			f.Charts[i] = chartOf(m.title, m.unit, m.class, all, t)
-			return unmeasured(err)
+			return ignoreMetricsError(err)
 		})
 	}
 	g.Go(func() error {
@@ -354,7 +354,7 @@ func (v *visit) serviceFacts(ctx context.Context, name cluster.AppName, t times)
 	return f, g.Wait()
 }
 
-// serviceRail leaves out the pages whose changes a service refuses.
+// serviceRail removes the pages whose changes do not apply to a service.
 func serviceRail(rail []link) []link {
 	return slices.DeleteFunc(rail, func(l link) bool { return l.Name == "Config" || l.Name == "Domains" || l.Name == "Scale" })
 }

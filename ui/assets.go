@@ -15,14 +15,14 @@ import (
 //go:embed assets
 var assetFiles embed.FS
 
-// asset is a file that every page may load. Its address holds the hash of all files, so that
-// browsers keep it for good, and scripts find one another.
+// asset is a static file. Its URL holds the hash of all assets, so browsers can cache it forever and scripts can import
+// each other by relative URL.
 type asset struct {
 	address, media string
 	plain, gzipped []byte
 }
 
-// assets are all files by address, and their addresses by name.
+// assets indexes the files by URL, and their URLs by name.
 type assets struct {
 	files     map[string]*asset
 	addresses map[string]string
@@ -60,7 +60,7 @@ func loadAssets() (*assets, error) {
 	})
 }
 
-// hashOf is a short hash of all files.
+// hashOf returns a short hash of all files.
 func hashOf(files fs.FS) (string, error) {
 	h := sha256.New()
 	err := fs.WalkDir(files, ".", func(file string, d fs.DirEntry, err error) error {
@@ -76,7 +76,6 @@ func hashOf(files fs.FS) (string, error) {
 	return hex.EncodeToString(h.Sum(nil)[:6]), err
 }
 
-// ServeHTTP implements http.Handler.
 func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	f := a.files[r.URL.Path]
 	if f == nil {
@@ -91,10 +90,10 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		h.Set("Content-Encoding", "gzip")
 		body = f.gzipped
 	}
-	_, _ = w.Write(body) // a browser that left needs nothing
+	_, _ = w.Write(body) // fails only if the browser has left
 }
 
-// mediaOf does not ask the host: what that says of .js differs.
+// mediaOf returns the media type of a file. It avoids the host's MIME table, whose entry for .js varies.
 func mediaOf(name string) string {
 	return map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(name)]
 }

@@ -21,8 +21,8 @@ const sparkWidth, sparkHeight = 72, 20
 // spark is a small chart: the path of its line, and of the area below it.
 type spark struct{ Line, Area string }
 
-// sparkOf draws values from 0 to top, or to the highest if that is more. Where there is no
-// value the line goes on from the last one.
+// sparkOf draws values on a scale from 0 to top, or to the highest value if that is more. Gaps repeat the previous
+// value.
 func sparkOf(values []float64, top float64) spark {
 	if len(values) < 2 {
 		return spark{}
@@ -36,8 +36,7 @@ func sparkOf(values []float64, top float64) spark {
 	return spark{Line: line, Area: area}
 }
 
-// pathOf draws values from the bottom, where 0 is, to the top, and the area below them. Both
-// begin at the first value.
+// pathOf returns the SVG paths of a line and of the area below it, with 0 at the bottom. Both start at the first value.
 func pathOf(values []float64, top, width, height float64) (line, area string) {
 	first := slices.IndexFunc(values, func(v float64) bool { return !math.IsNaN(v) })
 	if first < 0 {
@@ -71,7 +70,7 @@ func coordinate(v float64) string {
 	return strings.TrimSuffix(strconv.FormatFloat(v, 'f', 1, 64), ".0")
 }
 
-// valuesOf puts a series on a regular time axis; NaN where nothing was measured.
+// valuesOf resamples a series to n regular steps. Steps without data are NaN.
 func valuesOf(s api.Series, start time.Time, step time.Duration, n int) []float64 {
 	out := make([]float64, n)
 	for i := range out {
@@ -86,33 +85,33 @@ func valuesOf(s api.Series, start time.Time, step time.Duration, n int) []float6
 }
 
 const (
-	// chartTop and chartBottom are where the lines of a chart lie in its drawing.
+	// chartTop and chartBottom bound the plot area in the drawing's coordinates.
 	chartTop, chartBottom = 20, 132
 )
 
-// chart is a line over time with its scales. Its text keeps its size while the line
-// stretches: positions from left to right are per cent.
+// chart is a line chart with its axes. Horizontal positions are percentages, so that the line stretches while the text
+// keeps its size.
 type chart struct {
 	Title, Now, Summary string
-	Class               string // how the line looks
+	Class               string // CSS class of the line
 	Line, Area          string
-	Levels              []level
-	Times               []moment
+	Levels              []gridLine
+	Times               []timeTick
 	Marks               []mark
 }
 
-// level is a horizontal line of the scale.
-type level struct {
+// gridLine is a horizontal line of the scale.
+type gridLine struct {
 	Y    string
 	Text string
 }
 
-// moment is a time on the axis. Browsers write At in their own time zone, and Form says how
-// much of it.
-type moment struct{ X, Anchor, Text, At, Form string }
+// timeTick is a label on the time axis. The browser formats At in its own time zone, with the precision that Form
+// selects.
+type timeTick struct{ X, Anchor, Text, At, Form string }
 
-// chartOf draws the first of some series.
-func chartOf(title, unit, class string, all []api.Series, t times) chart {
+// chartOf draws the first of the series.
+func chartOf(title, unit, class string, all []api.Series, t timeAxis) chart {
 	c := chart{Title: title, Class: class}
 	values := []float64{}
 	if len(all) > 0 {
@@ -122,7 +121,7 @@ func chartOf(title, unit, class string, all []api.Series, t times) chart {
 	for i, v := range values {
 		if !math.IsNaN(v) {
 			highest, measured = max(highest, v), true
-			if i >= t.n-2 { // the last value may be on its way
+			if i >= t.n-2 { // the newest value may not have arrived yet
 				newest = v
 			}
 		}
@@ -148,20 +147,20 @@ func chartOf(title, unit, class string, all []api.Series, t times) chart {
 		if i == 2 {
 			text += unit
 		}
-		c.Levels = append(c.Levels, level{coordinate(chartBottom - share*(chartBottom-chartTop)), text})
+		c.Levels = append(c.Levels, gridLine{coordinate(chartBottom - share*(chartBottom-chartTop)), text})
 	}
 	form, name := "15:04", "minute"
 	if t.end().Sub(t.start) > 25*time.Hour {
 		form, name = "2 Jan", "day"
 	}
-	for _, share := range []float64{0.125, 0.375, 0.625, 0.875} { // as far from one another as from the ends
+	for _, share := range []float64{0.125, 0.375, 0.625, 0.875} { // centred in four equal parts
 		at := t.start.Add(time.Duration(share * float64(t.end().Sub(t.start))))
-		c.Times = append(c.Times, moment{coordinate(share*100) + "%", "middle", at.UTC().Format(form), at.UTC().Format(time.RFC3339), name})
+		c.Times = append(c.Times, timeTick{coordinate(share*100) + "%", "middle", at.UTC().Format(form), at.UTC().Format(time.RFC3339), name})
 	}
 	return c
 }
 
-// roundUp is the next number that reads well at the top of a scale.
+// roundUp returns the next round number for the top of a scale.
 func roundUp(v float64) float64 {
 	if v <= 0 {
 		return 1
@@ -175,7 +174,7 @@ func roundUp(v float64) float64 {
 	return v
 }
 
-// amount has three digits that count: "0.25", "12.5", "1340".
+// amount formats v with three significant digits: "0.25", "12.5", "1340".
 func amount(v float64) string {
 	if v >= 100 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
@@ -189,12 +188,12 @@ type qrCode struct {
 	Path string
 }
 
-// quiet is the empty edge that readers need, in squares.
-const quiet = 4
+// quietZone is the width of the empty border that scanners need, in modules.
+const quietZone = 4
 
 // qrCodeOf draws text as a QR code.
 func qrCodeOf(text string) (*qrCode, error) {
-	code, err := qr.Encode(text, qr.L) // a screen has no scratches to correct
+	code, err := qr.Encode(text, qr.L) // a screen needs little error correction
 	if err != nil {
 		return nil, fmt.Errorf("draw QR code: %w", err)
 	}
@@ -206,27 +205,27 @@ func qrCodeOf(text string) (*qrCode, error) {
 				run++
 			}
 			if run > 0 {
-				fmt.Fprintf(&path, "M%d %dh%dv1h-%dz", x+quiet, y+quiet, run, run)
+				fmt.Fprintf(&path, "M%d %dh%dv1h-%dz", x+quietZone, y+quietZone, run, run)
 				x += run
 			}
 		}
 	}
-	return &qrCode{Size: code.Size + 2*quiet, Path: path.String()}, nil
+	return &qrCode{Size: code.Size + 2*quietZone, Path: path.String()}, nil
 }
 
-// bar is a line of the waterfall: a time on an axis that all bars share, in per cent.
+// bar is a row of the waterfall chart. Positions are percentages of the shared time axis.
 type bar struct {
 	Name      string
 	Condition condition // of a replica; "" is a phase
 	Node      string
-	Parts     []part
+	Parts     []barSegment
 	Note      string
 }
 
-// part is a stretch of a bar.
-type part struct{ Class, X, Width string }
+// barSegment is a part of a bar.
+type barSegment struct{ Class, X, Width string }
 
-// draw makes the waterfall.
+// draw builds the waterfall chart.
 func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	begin, end := d.begun(), d.ended()
 	if end.IsZero() {
@@ -235,22 +234,22 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	}
 	whole := max(end.Sub(begin), time.Second)
 	at := func(t time.Time) float64 { return min(100, max(0, float64(t.Sub(begin))/float64(whole)*100)) }
-	stretch := func(class string, from, to time.Time) part {
+	stretch := func(class string, from, to time.Time) barSegment {
 		if to.IsZero() || to.After(end) {
 			to = end
 		}
-		return part{class, coordinate(at(from)) + "%", coordinate(max(0.3, at(to)-at(from))) + "%"}
+		return barSegment{class, coordinate(at(from)) + "%", coordinate(max(0.3, at(to)-at(from))) + "%"}
 	}
 	for i, share := range []float64{0, 1. / 3, 2. / 3, 1} {
 		anchor := []string{"start", "middle", "middle", "end"}[i]
-		p.Axis = append(p.Axis, moment{X: coordinate(share*100) + "%", Anchor: anchor, Text: took(time.Duration(share * float64(whole)))})
+		p.Axis = append(p.Axis, timeTick{X: coordinate(share*100) + "%", Anchor: anchor, Text: formatElapsed(time.Duration(share * float64(whole)))})
 	}
 	if b := d.Build; b != nil {
 		class, until := "", b.FinishedAt
 		if until.IsZero() {
 			class, until = "live", now
 		}
-		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []part{stretch(class, b.CreatedAt, b.FinishedAt)}, Note: took(until.Sub(b.CreatedAt))})
+		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []barSegment{stretch(class, b.CreatedAt, b.FinishedAt)}, Note: formatElapsed(until.Sub(b.CreatedAt))})
 	}
 	r := d.Rollout
 	if r == nil {
@@ -260,23 +259,23 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	if until.IsZero() {
 		class, until = "live", now
 	}
-	p.Bars = append(p.Bars, bar{Name: "Roll out", Parts: []part{stretch(class, r.CreatedAt, r.FinishedAt)}, Note: took(until.Sub(r.CreatedAt))})
+	p.Bars = append(p.Bars, bar{Name: "Roll out", Parts: []barSegment{stretch(class, r.CreatedAt, r.FinishedAt)}, Note: formatElapsed(until.Sub(r.CreatedAt))})
 	var each []bar
 	for i := range list.Allocations {
 		x := &list.Allocations[i]
 		if x.Release != r.Release || x.CreatedAt.Before(r.CreatedAt.Add(-time.Second)) || !r.FinishedAt.IsZero() && x.CreatedAt.After(r.FinishedAt) {
 			continue
 		}
-		b := bar{Name: x.Instance, Condition: conditionOf(x), Node: x.NodeName, Note: wordOf(x)}
+		b := bar{Name: x.Instance, Condition: conditionOf(x), Node: x.NodeName, Note: replicaState(x)}
 		if x.HealthyAt.IsZero() {
-			b.Parts = []part{stretch("live", x.CreatedAt, time.Time{})}
+			b.Parts = []barSegment{stretch("live", x.CreatedAt, time.Time{})}
 		} else {
-			b.Parts = []part{stretch("wait", x.CreatedAt, x.HealthyAt), stretch("good", x.HealthyAt, time.Time{})}
-			b.Note = took(x.HealthyAt.Sub(x.CreatedAt))
+			b.Parts = []barSegment{stretch("wait", x.CreatedAt, x.HealthyAt), stretch("good", x.HealthyAt, time.Time{})}
+			b.Note = formatElapsed(x.HealthyAt.Sub(x.CreatedAt))
 		}
 		each = append(each, b)
 	}
-	if len(each) > rowsShown { // the page begins with those that need a look
+	if len(each) > rowsShown { // list the unhealthy ones first
 		slices.SortStableFunc(each, func(a, b bar) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
 	}
 	p.Bars, p.Replicas = append(p.Bars, each...), len(each)

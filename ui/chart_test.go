@@ -9,7 +9,7 @@ import (
 	"rsc.io/qr"
 )
 
-// TestChartsBeginWithTheFirstValue: before an app existed there is a gap, not a line at 0.
+// The time before an app existed is a gap, not a line at 0.
 func TestChartsBeginWithTheFirstValue(t *testing.T) {
 	gap := math.NaN()
 	for name, c := range map[string]struct {
@@ -49,7 +49,7 @@ func TestQRCodesAreDrawnWhole(t *testing.T) {
 	}
 	for y := range p.Size {
 		for x := range p.Size {
-			if black := want.Black(x-quiet, y-quiet); dark[[2]int{x, y}] != black {
+			if black := want.Black(x-quietZone, y-quietZone); dark[[2]int{x, y}] != black {
 				t.Fatalf("the square at %d, %d is dark: %t, want %t", x, y, !black, black)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 	"paas/cluster"
 )
 
-// about is the beginning of a page about the whole cluster.
-func (v *visit) about(page, title, here string) *view {
+// clusterView starts the view of a cluster-wide page.
+func (v *visit) clusterView(page, title, here string) *view {
 	return &view{page: page, Title: title, Here: here, Rail: v.rail()}
 }
 
@@ -35,7 +35,7 @@ type nodeZone struct {
 	Nodes []nodeCard
 }
 
-// nodeCard is a node on the map. Shares are per cent.
+// nodeCard is a node on the cluster map. Shares are percentages.
 type nodeCard struct {
 	api.NodeInfo
 	Condition      condition
@@ -45,19 +45,18 @@ type nodeCard struct {
 	MemoryReserved int
 	CPUUsed        int
 	Disk           int
-	Chosen         []placed // of the app that is looked for
-	Replicas       []placed // all others
+	Chosen         []replicaGroup // replicas of the selected app
+	Replicas       []replicaGroup // all others
 }
 
-// replicasShown limits the replicas that a node on the map lists. It folds more than these,
-// because the other nodes have to stay in sight.
+// replicasShown limits the replicas that a node card lists. Longer lists are folded, to keep the other nodes in view.
 const replicasShown = 12
 
 // Folded reports whether the card shows the number of replicas instead of their names.
 func (c nodeCard) Folded() bool { return len(c.Replicas) > replicasShown }
 
-// placed are the replicas of one process type on a node.
-type placed struct {
+// replicaGroup holds the replicas of one process type on a node.
+type replicaGroup struct {
 	App   cluster.AppName
 	Name  string
 	State condition // "" is healthy
@@ -70,7 +69,7 @@ func showCluster(ctx context.Context, v *visit) (*view, error) {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { nodes, err = v.api.Nodes(ctx); return err })
 	g.Go(func() (err error) { apps, err = v.api.Apps(ctx); return err })
-	g.Go(func() (err error) { usage, err = v.api.Usage(ctx, ""); return unmeasured(err) })
+	g.Go(func() (err error) { usage, err = v.api.Usage(ctx, ""); return ignoreMetricsError(err) })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
@@ -78,15 +77,15 @@ func showCluster(ctx context.Context, v *visit) (*view, error) {
 	for i := range apps {
 		p.Apps = append(p.Apps, apps[i].Name)
 	}
-	p.place(nodes, usage, v.now)
-	p.speak(nodes)
-	page := v.about("cluster", "Cluster", "/cluster")
+	p.groupByZone(nodes, usage, v.now)
+	p.headline(nodes)
+	page := v.clusterView("cluster", "Cluster", "/cluster")
 	page.Command, page.Request, page.Body = "paas nodes", "/v1/nodes", p
 	return page, nil
 }
 
-// place puts nodes into their zones.
-func (p *clusterPage) place(nodes []api.NodeInfo, usage *api.Usage, now time.Time) {
+// groupByZone puts nodes into their zones.
+func (p *clusterPage) groupByZone(nodes []api.NodeInfo, usage *api.Usage, now time.Time) {
 	hosts, running := map[string]api.HostUsage{}, map[string][]api.ReplicaUsageNow{}
 	if usage != nil {
 		for _, h := range usage.Hosts {
@@ -104,10 +103,10 @@ func (p *clusterPage) place(nodes []api.NodeInfo, usage *api.Usage, now time.Tim
 			if r.App == p.Shown {
 				list = &n.Chosen
 			}
-			*list = append(*list, placed{App: r.App, Name: string(r.App) + "." + r.Instance})
+			*list = append(*list, replicaGroup{App: r.App, Name: string(r.App) + "." + r.Instance})
 		}
-		for _, list := range [][]placed{n.Chosen, n.Replicas} {
-			slices.SortFunc(list, func(a, b placed) int { return cluster.CompareNames(a.Name, b.Name) })
+		for _, list := range [][]replicaGroup{n.Chosen, n.Replicas} {
+			slices.SortFunc(list, func(a, b replicaGroup) int { return cluster.CompareNames(a.Name, b.Name) })
 		}
 		z := zones[n.Zone]
 		if z == nil {
@@ -124,14 +123,14 @@ func (p *clusterPage) place(nodes []api.NodeInfo, usage *api.Usage, now time.Tim
 }
 
 func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) nodeCard {
-	c := nodeCard{NodeInfo: *n, Condition: well, Word: "up"}
+	c := nodeCard{NodeInfo: *n, Condition: healthy, Word: "up"}
 	switch {
 	case n.State != cluster.NodeUp:
 		c.Condition, c.Word = broken, "down for "+ago(n.StateAt, now)
 	case n.Draining:
-		c.Condition, c.Word = moving, "draining"
+		c.Condition, c.Word = changing, "draining"
 	case n.Cordoned:
-		c.Condition, c.Word = odd, "takes nothing new"
+		c.Condition, c.Word = degraded, "takes nothing new"
 	}
 	if h, ok := hosts[n.Name]; ok {
 		c.MemoryUsed, c.CPUUsed = int(h.MemoryPercent), int(h.CPUPercent)
@@ -145,7 +144,7 @@ func cardOf(n *api.NodeInfo, hosts map[string]api.HostUsage, now time.Time) node
 	return c
 }
 
-func (p *clusterPage) speak(nodes []api.NodeInfo) {
+func (p *clusterPage) headline(nodes []api.NodeInfo) {
 	s := p.Status
 	var down []string
 	replicas := 0
@@ -184,7 +183,7 @@ func showNode(ctx context.Context, v *visit) (*view, error) {
 	var usage *api.Usage
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { n, err = v.api.Node(ctx, v.request.PathValue("node")); return err })
-	g.Go(func() (err error) { usage, err = v.api.Usage(ctx, ""); return unmeasured(err) })
+	g.Go(func() (err error) { usage, err = v.api.Usage(ctx, ""); return ignoreMetricsError(err) })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
@@ -197,9 +196,9 @@ func showNode(ctx context.Context, v *visit) (*view, error) {
 	p := &nodePage{Node: n, Card: cardOf(&n.NodeInfo, hosts, v.now)}
 	p.Card.Alone = true
 	for _, r := range n.Replicas {
-		p.Replicas = append(p.Replicas, nodeReplica{r, conditionOf(&r.AllocationInfo), wordOf(&r.AllocationInfo)})
+		p.Replicas = append(p.Replicas, nodeReplica{r, conditionOf(&r.AllocationInfo), replicaState(&r.AllocationInfo)})
 	}
-	page := v.about("node", n.Name, "/cluster")
+	page := v.clusterView("node", n.Name, "/cluster")
 	page.Command, page.Request, page.Body = "paas nodes info "+n.Name, "/v1/nodes/"+n.Name, p
 	return page, nil
 }
@@ -220,14 +219,14 @@ func askRemoveNode(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	at := "/nodes/" + n.Name
-	return confirm(v.about("", n.Name, "/cluster"), &confirmation{Question: "Remove " + n.Name + " from the cluster?",
+	return confirm(v.clusterView("", n.Name, "/cluster"), &confirmation{Question: "Remove " + n.Name + " from the cluster?",
 		Text: []string{"It has to be down, or drained. The host can only come back with a new join string."}, Action: at + "/remove", Name: n.Name, Button: "Remove it", Keep: "Keep it", Back: at, Risky: true},
 		"paas nodes remove "+n.Name), nil
 }
 
 func removeNode(ctx context.Context, v *visit) (string, error) {
 	node := v.request.PathValue("node")
-	if err := v.typed(node); err != nil {
+	if err := v.checkTypedName(node); err != nil {
 		return "", err
 	}
 	_, err := v.api.RemoveNode(ctx, node, api.RemoveNode{})
@@ -258,7 +257,7 @@ func showEvents(ctx context.Context, v *visit) (*view, error) {
 	}
 	p.More = len(p.Events) == eventsListed
 	slices.Reverse(p.Events)
-	page := v.about("events", "Events", "/events")
+	page := v.clusterView("events", "Events", "/events")
 	page.Command, page.Request, page.Body = "paas events", "/v1/events", p
 	if p.App != "" {
 		page.Command, page.Request = page.Command+" -a "+string(p.App), page.Request+"?app="+string(p.App)
@@ -297,21 +296,21 @@ func showBuilds(ctx context.Context, v *visit) (*view, error) {
 	p := &buildsPage{Rows: slices.Concat(rows...)}
 	slices.SortFunc(p.Rows, func(a, b buildRow) int { return b.At.Compare(a.At) })
 	p.Rows = p.Rows[:min(100, len(p.Rows))]
-	page := v.about("builds", "Builds", "/builds")
+	page := v.clusterView("builds", "Builds", "/builds")
 	page.Command, page.Body = "paas builds -a APP", p
 	return page, nil
 }
 
 type palettePage struct {
-	App   cluster.AppName // that is open; "" on pages about the whole cluster
+	App   cluster.AppName // the open app; "" on cluster-wide pages
 	Here  []link          // its pages
 	Apps  []api.AppInfo
 	Nodes []api.NodeInfo
-	Pages []link // about the whole cluster; the notes are keys
+	Pages []link // cluster-wide pages; the notes are keyboard shortcuts
 }
 
-// keysOf returns the keys that lead to a page from everywhere; "" if there are none.
-func keysOf(address string) string {
+// shortcutOf returns the keyboard shortcut of a page, or "".
+func shortcutOf(address string) string {
 	switch address {
 	case "/":
 		return "g o"
@@ -323,8 +322,8 @@ func keysOf(address string) string {
 	return ""
 }
 
-// placesOf lists the pages of an app, and parts of them that people look for.
-func (v *visit) placesOf(a *api.AppInfo) (all []link) {
+// paletteLinks lists an app's pages and their most wanted sections.
+func (v *visit) paletteLinks(a *api.AppInfo) (all []link) {
 	for _, l := range v.appRail(a) {
 		if l.Address != "" {
 			all = append(all, link{Address: l.Address, Name: string(a.Name) + ": " + strings.ToLower(l.Name)})
@@ -336,23 +335,23 @@ func (v *visit) placesOf(a *api.AppInfo) (all []link) {
 	return append(all, link{Address: "/apps/" + string(a.Name) + "/settings#traffic-h", Name: string(a.Name) + ": traffic rules"})
 }
 
-// showPalette lists where a search may lead.
+// showPalette lists the destinations of the command palette.
 func showPalette(ctx context.Context, v *visit) (*view, error) {
 	p := &palettePage{}
 	var err error
 	if p.Apps, err = v.api.Apps(ctx); err != nil {
 		return nil, err
 	}
-	if p.Nodes, err = v.api.Nodes(ctx); allowed(err) != nil {
+	if p.Nodes, err = v.api.Nodes(ctx); ignoreForbidden(err) != nil {
 		return nil, err
 	}
 	if app := cluster.AppName(v.request.URL.Query().Get("app")); app != "" {
-		if a, err := v.api.App(ctx, app); err == nil { // else it is gone, or not for this reader
-			p.App, p.Here = app, v.placesOf(a)
+		if a, err := v.api.App(ctx, app); err == nil { // otherwise it is gone, or hidden from this user
+			p.App, p.Here = app, v.paletteLinks(a)
 		}
 	}
 	for _, l := range v.rail() {
-		l.Note = keysOf(l.Address)
+		l.Note = shortcutOf(l.Address)
 		p.Pages = append(p.Pages, l)
 	}
 	return &view{page: "palette", Title: "Search", Here: "/", Body: p}, nil

@@ -20,12 +20,12 @@ type configPage struct {
 	App           *api.AppInfo
 	Heading, Line string
 	Keys          []configRow
-	Added         []configRow // keys to be, and empty rows for more
-	Problem       string      // why the changes cannot be made as they were typed
-	Env           string      // a .env file that cannot be read yet
+	Added         []configRow // new keys, and empty rows for more
+	Problem       string      // why the entered changes are invalid
+	Env           string      // a .env file that does not parse
 }
 
-// configRow is a key with what was typed for it.
+// configRow is a key with the value entered for it.
 type configRow struct {
 	api.ConfigKey
 	Value   string
@@ -36,13 +36,13 @@ func showConfig(ctx context.Context, v *visit) (*view, error) {
 	return v.configView(ctx, api.ChangeConfig{}, nil)
 }
 
-// moreConfig shows the form again with the changes that it led to.
+// moreConfig returns from the preview to the form, with the pending changes filled in.
 func moreConfig(ctx context.Context, v *visit) (*view, error) {
 	in, err := v.configChange()
 	return v.configView(ctx, in, err)
 }
 
-// configView is the page with changes that wait in its form, and why they cannot be made.
+// configView returns the config page with pending changes in its form, and their validation error if any.
 func (v *visit) configView(ctx context.Context, wait api.ChangeConfig, problem error) (*view, error) {
 	a, err := v.appOf(ctx)
 	if err != nil {
@@ -57,14 +57,14 @@ func (v *visit) configView(ctx context.Context, wait api.ChangeConfig, problem e
 		p.Line = "Values can be replaced here, never read. The first release gets them."
 	}
 	if !v.may("change-config", a.Name) {
-		p.Line = v.who("change-config") + " can change them. Pages never show their values."
+		p.Line = v.requiredRole("change-config") + " can change them. Pages never show their values."
 	}
 	if n := len(wait.Set) + len(wait.Unset); n > 0 {
 		p.Heading = capital(count(n, "change waits", "changes wait")) + " for you"
 	}
 	if problem != nil {
 		p.Heading, p.Problem = "Nothing was changed yet", sentence(problem)
-		if text := v.request.PostForm.Get("env"); unread(text) != nil {
+		if text := v.request.PostForm.Get("env"); dotenvError(text) != nil {
 			p.Env = text
 		}
 	}
@@ -79,7 +79,7 @@ func (p *configPage) fill(keys []api.ConfigKey, wait api.ChangeConfig) {
 	added := maps.Clone(wait.Set)
 	for _, k := range keys {
 		p.Keys = append(p.Keys, configRow{k, wait.Set[k.Key].Reveal(), slices.Contains(wait.Unset, k.Key)})
-		if added[k.Key] != "" { // an empty value stands in a row of its own: here it would be no change
+		if added[k.Key] != "" { // an empty value needs a row of its own, because here it means no change
 			delete(added, k.Key)
 		}
 	}
@@ -89,25 +89,25 @@ func (p *configPage) fill(keys []api.ConfigKey, wait api.ChangeConfig) {
 	p.Added = append(p.Added, make([]configRow, spareRows)...)
 }
 
-// The names of the form's fields for the value of a key: empty is no change in setPrefix, and
-// an empty value in putPrefix.
+// Prefixes of the form fields that hold a key's value. An empty field means no change with setPrefix, and an empty
+// value with putPrefix.
 const setPrefix, putPrefix = "set.", "put."
 
-// unread says why a .env file cannot be read.
-func unread(text string) error {
+// dotenvError returns the error of parsing a .env file.
+func dotenvError(text string) error {
 	_, _, err := dotenv.Parse(text)
 	return err
 }
 
-// configChange reads all changes of a form, also when it returns an error: a .env file, new values by key, rows with a name
-// and a value, and keys to remove. What stands later in this list counts.
+// configChange reads a form's changes, even if it returns an error: a .env file, new values by key, rows with a name
+// and a value, and keys to remove. Later items in this list override earlier ones.
 func (v *visit) configChange() (api.ChangeConfig, error) {
 	in, form := api.ChangeConfig{Set: map[string]cluster.Redacted{}}, v.request.PostForm
 	file, _, err := dotenv.Parse(form.Get("env")) // an empty one has no keys
 	for k, value := range file {
 		in.Set[k] = cluster.Redacted(value)
 	}
-	text := func(s string) cluster.Redacted { return cluster.Redacted(strings.ReplaceAll(s, "\r\n", "\n")) } // forms end lines so
+	text := func(s string) cluster.Redacted { return cluster.Redacted(strings.ReplaceAll(s, "\r\n", "\n")) } // browsers send CRLF
 	for field, values := range form {                                                                        // each key once: order does not matter
 		if k, ok := strings.CutPrefix(field, setPrefix); ok && values[0] != "" {
 			in.Set[k] = text(values[0])
@@ -132,7 +132,7 @@ func (v *visit) configChange() (api.ChangeConfig, error) {
 	return in, err
 }
 
-// checkChange says why changes of config cannot be made.
+// checkChange validates the keys and values of a config change.
 func checkChange(in api.ChangeConfig) error {
 	for _, k := range slices.Sorted(maps.Keys(in.Set)) {
 		if k == "" {
@@ -154,8 +154,8 @@ func checkChange(in api.ChangeConfig) error {
 	return nil
 }
 
-// askConfig shows what the changes of a form do together. The values go on in the form:
-// nothing keeps them until they are applied.
+// askConfig previews the changes of a form. The values travel in hidden fields, and are not stored until they are
+// applied.
 func askConfig(ctx context.Context, v *visit) (*view, error) {
 	a, err := v.appOf(ctx)
 	if err != nil {
@@ -188,7 +188,7 @@ func askConfig(ctx context.Context, v *visit) (*view, error) {
 	return confirm(v.appView(a, "", "Config", "/config"), c, configCommand(a.Name, in)), nil
 }
 
-// configLines are the changes of config, without any value.
+// configLines describes a config change without revealing values.
 func configLines(in api.ChangeConfig, keys []api.ConfigKey) []change {
 	var lines []change
 	for _, k := range slices.Sorted(maps.Keys(in.Set)) {
@@ -208,7 +208,7 @@ func configLines(in api.ChangeConfig, keys []api.ConfigKey) []change {
 	return lines
 }
 
-// configCommand does the same in a terminal. It has no value in it.
+// configCommand returns the equivalent CLI command, with placeholders for values.
 func configCommand(app cluster.AppName, in api.ChangeConfig) string {
 	var all []string
 	switch keys := slices.Sorted(maps.Keys(in.Set)); len(keys) {

@@ -18,13 +18,13 @@ import (
 	"paas/cluster"
 )
 
-// Config says what a Dashboard is made of.
+// Config holds the dependencies of a Dashboard.
 type Config struct {
-	// API asks the cluster; every request uses it on behalf of its own session.
+	// API is the client that each request uses with its own session's token.
 	API *api.Client
-	// Routes say who may do what. Pages offer only what the API would not refuse.
+	// Routes is the API's route table. Pages offer only the actions that it permits.
 	Routes []api.Route
-	// Cluster tells the cookies of several clusters on one host apart.
+	// Cluster distinguishes the cookies of several clusters on one host.
 	Cluster cluster.ClusterID
 	Logger  *slog.Logger
 }
@@ -36,18 +36,18 @@ type Dashboard struct {
 	pages  *pages
 	mux    *http.ServeMux
 	guard  *http.CrossOriginProtection
-	// routes are the API's by name.
+	// routes are the API's routes by name.
 	routes map[string]*api.Route
-	// shown are the patterns of page.
+	// shown holds the patterns that were registered with page.
 	shown map[string]bool
 
-	measurements measurements
+	queries queryCache
 }
 
-// New prepares the pages.
+// New parses the templates and registers the routes.
 func New(c Config) (*Dashboard, error) {
 	d := &Dashboard{config: c, log: c.Logger.With("component", "dashboard"), mux: http.NewServeMux(), guard: http.NewCrossOriginProtection(),
-		measurements: measurements{all: map[measurement]*measured{}}}
+		queries: queryCache{all: map[queryKey]*queryResult{}}}
 	d.routes, d.shown = map[string]*api.Route{}, map[string]bool{}
 	for i := range c.Routes {
 		d.routes[c.Routes[i].Name] = &c.Routes[i]
@@ -71,7 +71,7 @@ func New(c Config) (*Dashboard, error) {
 	return d, nil
 }
 
-// page serves what show returns, to people who are logged in.
+// page serves the view that show returns to signed-in users.
 func (d *Dashboard) page(pattern string, show func(context.Context, *visit) (*view, error)) {
 	d.shown[pattern] = true
 	d.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -89,11 +89,9 @@ func (d *Dashboard) page(pattern string, show func(context.Context, *visit) (*vi
 	})
 }
 
-// policy tells browsers to load only files of this server, and to run no script and apply no
-// style that stands in the page itself.
+// policy is the Content-Security-Policy. It allows only this server's files, and no inline scripts or styles.
 const policy = "default-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'self'; object-src 'none'"
 
-// ServeHTTP implements http.Handler.
 func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h := w.Header()
 	h.Set("Content-Security-Policy", policy)
@@ -114,7 +112,7 @@ func (d *Dashboard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	d.mux.ServeHTTP(w, r)
 }
 
-// visit is one request of a person who is logged in.
+// visit is one request of a signed-in user.
 type visit struct {
 	request *http.Request
 	api     *api.Client
@@ -122,22 +120,22 @@ type visit struct {
 	routes  map[string]*api.Route
 	session cluster.Redacted
 	now     time.Time
-	// status is the cluster as it was before the page asked for anything else.
+	// status is the cluster's status from before the page's other requests.
 	status *api.ClusterStatus
 
-	measurements *measurements
+	queries *queryCache
 
 	mu sync.Mutex
-	// lost says that no server leads, and why: what the page shows may be old. Guarded by mu.
+	// lost is the error of a request that found no leader; the page may then be stale. Guarded by mu.
 	lost error
 }
 
-// errLoggedOut sends people to the login page.
+// errLoggedOut causes a redirect to the login page.
 var errLoggedOut = errors.New("no session")
 
-// visit finds out who asks. It returns a visit also with an error.
+// visit authenticates r. It returns a visit even with an error.
 func (d *Dashboard) visit(r *http.Request) (*visit, error) {
-	v := &visit{request: r, routes: d.routes, session: d.sessionOf(r), now: time.Now(), measurements: &d.measurements}
+	v := &visit{request: r, routes: d.routes, session: d.sessionOf(r), now: time.Now(), queries: &d.queries}
 	if v.session == "" {
 		return v, errLoggedOut
 	}
@@ -156,19 +154,19 @@ func (d *Dashboard) visit(r *http.Request) (*visit, error) {
 	return v, err
 }
 
-// liveHeartbeat is the interval of signs of life on a quiet stream of changes. The script
-// counts a stream as lost when two are missing.
+// liveHeartbeat is the interval between heartbeats on an idle change stream. The script considers the stream lost after
+// two missed heartbeats.
 const liveHeartbeat = 2 * time.Second
 
-// liveEnd makes the script load its page again: the session is over, so the login page comes.
+// liveEnd makes the script reload its page when the session has ended, which shows the login page.
 const liveEnd = "event: end\ndata: {}\n\n"
 
-// live tells the script which apps changed, as server-sent events whose IDs are Raft
-// indexes. One tab of a browser reads it for all.
+// live streams the names of changed apps as server-sent events whose IDs are Raft indexes. One tab reads it for the
+// whole browser.
 func (d *Dashboard) live(w http.ResponseWriter, r *http.Request) {
 	v, err := d.visit(r)
 	w.Header().Set("Content-Type", "text/event-stream")
-	if errors.Is(err, errLoggedOut) { // an error status would only make the script ask again
+	if errors.Is(err, errLoggedOut) { // an error status would only make the script retry
 		_, _ = io.WriteString(w, liveEnd)
 		return
 	}
@@ -176,40 +174,40 @@ func (d *Dashboard) live(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "the server cannot tell who asks; try again", http.StatusServiceUnavailable)
 		return
 	}
-	since, _ := strconv.ParseUint(r.URL.Query().Get("since"), 10, 64) // what is no number asks for everything
+	since, _ := strconv.ParseUint(r.URL.Query().Get("since"), 10, 64) // an invalid number requests all changes
 	if last, err := strconv.ParseUint(r.Header.Get("Last-Event-ID"), 10, 64); err == nil {
 		since = max(since, last)
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	out := &events{w: w, rc: http.NewResponseController(w), gone: cancel}
-	out.say("retry: 500\n\n")
+	out := &eventWriter{w: w, rc: http.NewResponseController(w), gone: cancel}
+	out.send("retry: 500\n\n")
 	var beat sync.WaitGroup
 	var granted sync.Once
 	err = v.api.FollowChanges(ctx, since, func(c cluster.Changes) error {
-		granted.Do(func() { beat.Go(func() { out.beat(ctx) }) }) // an earlier sign of life would hide that no server leads
+		granted.Do(func() { beat.Go(func() { out.beat(ctx) }) }) // an earlier heartbeat would hide that there is no leader
 		body, err := json.Marshal(c)
 		if err == nil {
-			out.say(fmt.Sprintf("id: %d\ndata: %s\n\n", c.Index, body))
+			out.send(fmt.Sprintf("id: %d\ndata: %s\n\n", c.Index, body))
 		}
 		return err
 	})
 	cancel()
 	beat.Wait()
 	if cluster.KindOf(err) == cluster.KindUnauthenticated {
-		out.say(liveEnd)
+		out.send(liveEnd)
 	}
 }
 
-// events writes a stream for two goroutines.
-type events struct {
+// eventWriter serializes the writes of two goroutines to a stream.
+type eventWriter struct {
 	mu   sync.Mutex
 	w    http.ResponseWriter // guarded by mu
 	rc   *http.ResponseController
 	gone context.CancelFunc
 }
 
-func (e *events) say(text string) {
+func (e *eventWriter) send(text string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	_ = e.rc.SetWriteDeadline(time.Now().Add(6 * liveHeartbeat)) // fails only on a dead connection
@@ -218,13 +216,13 @@ func (e *events) say(text string) {
 	}
 }
 
-func (e *events) beat(ctx context.Context) {
+func (e *eventWriter) beat(ctx context.Context) {
 	tick := time.NewTicker(liveHeartbeat)
 	defer tick.Stop()
 	for {
 		select {
 		case <-tick.C:
-			e.say("event: beat\ndata: {}\n\n")
+			e.send("event: beat\ndata: {}\n\n")
 		case <-ctx.Done():
 			return
 		}

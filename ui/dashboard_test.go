@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// TestTheStreamTellsThatTheSessionIsOver asks without a session. Browsers do not tell a script
-// the status of a refused stream, so it must learn from the stream itself that people must log in.
-func TestTheStreamTellsThatTheSessionIsOver(t *testing.T) {
+// Browsers hide the status of a rejected event stream from the script, so the stream itself must report a missing
+// session.
+func TestStreamReportsEndedSession(t *testing.T) {
 	d, err := New(Config{Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)

@@ -15,8 +15,7 @@ import (
 	"paas/cluster"
 )
 
-// deploy is one way from a push to replicas: a build, a release that came of it, and its
-// rollout. Any of them may be missing.
+// deploy joins a build, the resulting release and its rollout. Any of them may be missing.
 type deploy struct {
 	ID      string // of the deployment, or of the build if there is none
 	Build   *cluster.Build
@@ -31,7 +30,7 @@ func (d *deploy) begun() time.Time {
 	return d.Rollout.CreatedAt
 }
 
-// ended is zero while it goes on.
+// ended returns the end time, or zero while the deploy is in progress.
 func (d *deploy) ended() time.Time {
 	if d.Rollout != nil {
 		return d.Rollout.FinishedAt
@@ -39,30 +38,30 @@ func (d *deploy) ended() time.Time {
 	return d.Build.FinishedAt
 }
 
-// state describes the outcome in a word and a shape.
+// state returns the deploy's condition and its label.
 func (d *deploy) state() (condition, string) {
 	if d.Rollout == nil {
 		switch d.Build.State {
 		case cluster.BuildRunning:
-			return moving, "building"
+			return changing, "building"
 		case cluster.BuildCancelled:
 			return off, "stopped"
 		case cluster.BuildFailed:
 			return broken, "not built"
 		}
-		return well, "built"
+		return healthy, "built"
 	}
 	switch d.Rollout.State {
 	case cluster.DeploymentSucceeded:
-		return well, "done"
+		return healthy, "done"
 	case cluster.DeploymentFailed:
 		return broken, "failed"
 	case cluster.DeploymentCancelled:
 		return off, "stopped"
 	case cluster.DeploymentReleasing:
-		return moving, "runs its release command"
+		return changing, "runs its release command"
 	}
-	return moving, "rolling out"
+	return changing, "rolling out"
 }
 
 // deploysOf joins an app's builds and deployments, the newest first.
@@ -97,7 +96,7 @@ func deploysOf(builds []cluster.Build, rollouts []cluster.Deployment, releases [
 	return out
 }
 
-// deploys asks for everything that deploysOf joins.
+// deploys fetches the inputs of deploysOf and joins them.
 func (v *visit) deploys(ctx context.Context, app cluster.AppName) ([]deploy, error) {
 	var builds []cluster.Build
 	var rollouts []cluster.Deployment
@@ -141,15 +140,15 @@ func rowOf(d *deploy, now time.Time) deployRow {
 		r.Release = d.Rollout.Release.String()
 	}
 	if end := d.ended(); !end.IsZero() {
-		r.Took = took(end.Sub(d.begun()))
+		r.Took = formatElapsed(end.Sub(d.begun()))
 	} else {
-		r.Took = took(now.Sub(d.begun())) + " so far"
+		r.Took = formatElapsed(now.Sub(d.begun())) + " so far"
 	}
 	return r
 }
 
-// took is a time of work: "1 m 10 s".
-func took(d time.Duration) string {
+// formatElapsed formats the duration of a step: "1 m 10 s".
+func formatElapsed(d time.Duration) string {
 	switch {
 	case d < 10*time.Second:
 		return fmt.Sprintf("%.1f s", d.Seconds())
@@ -187,13 +186,13 @@ type deployPage struct {
 	Row           deployRow
 	Heading, Line string
 	Method        string
-	Axis          []moment
-	Now           string // where the present is, in per cent; "" when it is over
+	Axis          []timeTick
+	Now           string // position of the current time, as a percentage; "" when finished
 	Bars          []bar
 	Replicas      int // counts the bars of replicas, which come last
 	Log           []string
-	Unread        string // why the log is not there, if a server has it that does not answer
-	Follow        string // the address of a log that grows
+	Unread        string // why the log is missing, if the server that has it does not respond
+	Follow        string // the URL of a log that is still being written
 	Cancel        bool
 	Promote       bool // it is a canary
 	Failure       string
@@ -237,14 +236,14 @@ func showDeploy(ctx context.Context, v *visit) (*view, error) {
 	return page, nil
 }
 
-// buildLog is the end of a log that is complete. One that is gone is empty.
+// buildLog returns the last lines of a finished build's log. A deleted log is empty.
 func (v *visit) buildLog(ctx context.Context, b *cluster.Build) ([]string, error) {
 	var text strings.Builder
-	if err := v.api.BuildLog(ctx, b.App, b.ID, &text); allowed(err) != nil && !notThere(err) {
+	if err := v.api.BuildLog(ctx, b.App, b.ID, &text); ignoreForbidden(err) != nil && !isNotFound(err) {
 		return nil, err
 	}
 	if text.Len() == 0 {
-		return nil, nil // it is gone, or a developer's business
+		return nil, nil // deleted, or the user lacks the developer role
 	}
 	lines := strings.Split(strings.TrimRight(text.String(), "\n"), "\n")
 	return lines[max(0, len(lines)-logShown):], nil
@@ -255,17 +254,17 @@ func (d *Dashboard) followBuild(w http.ResponseWriter, r *http.Request) {
 	v, err := d.visit(r)
 	if err == nil {
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
-		err = v.api.BuildLog(r.Context(), cluster.AppName(r.PathValue("app")), cluster.BuildID(r.PathValue("id")), flushed{w})
+		err = v.api.BuildLog(r.Context(), cluster.AppName(r.PathValue("app")), cluster.BuildID(r.PathValue("id")), flushWriter{w})
 	}
 	if err != nil && r.Context().Err() == nil {
-		panic(http.ErrAbortHandler) // the script reads on after a connection that broke
+		panic(http.ErrAbortHandler) // the script resumes after a broken connection
 	}
 }
 
-// flushed sends every piece at once.
-type flushed struct{ w http.ResponseWriter }
+// flushWriter flushes after every write.
+type flushWriter struct{ w http.ResponseWriter }
 
-func (f flushed) Write(p []byte) (int, error) {
+func (f flushWriter) Write(p []byte) (int, error) {
 	n, err := f.w.Write(p)
 	if err == nil {
 		err = http.NewResponseController(f.w).Flush()
@@ -279,18 +278,18 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	if d.Build != nil {
 		p.Method = d.Build.Reason
 	}
-	healthy := 0
+	ready := 0
 	if d.Rollout != nil {
 		for i := range list.Allocations {
 			x := &list.Allocations[i]
 			if x.Release == d.Rollout.Release && x.Desired == cluster.DesiredRun && x.Observed.State == cluster.AllocationHealthy {
-				healthy++
+				ready++
 			}
 		}
 	}
 	name := cmp.Or(p.Row.Release, "This build")
 	switch p.Row.Condition {
-	case well:
+	case healthy:
 		p.Heading, p.Line = name+" serves", "It took "+p.Row.Took+"."
 		if d.Rollout == nil {
 			p.Heading = "The image is built"
@@ -302,8 +301,8 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 		if d.Rollout != nil {
 			p.Heading = name + " " + d.Rollout.Fate()
 		}
-	case moving:
-		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, healthy, replicas(a.Wanted)), "What ran before serves until each new replica is healthy."
+	case changing:
+		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, replicas(a.Wanted)), "What ran before serves until each new replica is healthy."
 		if d.Rollout == nil {
 			p.Heading, p.Line = "Building", "Then it is rolled out."
 		}
@@ -315,12 +314,12 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	} else if d.Build != nil {
 		p.Failure = api.PlainText(d.Build.Failure)
 	}
-	p.tellCanary(a, d)
+	p.describeCanary(a, d)
 	p.draw(d, list, now)
 	return p
 }
 
-// deployAgain starts a release that failed once more.
+// deployAgain retries a failed release.
 func deployAgain(ctx context.Context, v *visit) (string, error) {
 	app := cluster.AppName(v.request.PathValue("app"))
 	version, err := releaseOf(v.request.PostFormValue("release"))
@@ -343,7 +342,7 @@ func cancelDeploy(ctx context.Context, v *visit) (string, error) {
 	return to, v.api.CancelDeployment(ctx, app, cluster.DeploymentID(id))
 }
 
-// canaryTime says until when a's canary lasts, and what happens then.
+// canaryTime describes when a's canary ends and the step that follows.
 func canaryTime(a *api.AppInfo) string {
 	if a.Canary.Since.IsZero() {
 		return fmt.Sprintf(". %s serves.", a.Current)
@@ -351,8 +350,8 @@ func canaryTime(a *api.AppInfo) string {
 	return fmt.Sprintf(" until %s UTC. If it does as well as %s, it replaces that then.", a.Canary.Ends().UTC().Format("15:04"), a.Current)
 }
 
-// tellCanary says of a deploy that it is a canary, or how it did as one.
-func (p *deployPage) tellCanary(a *api.AppInfo, d *deploy) {
+// describeCanary adds the state or the result of a canary to the page.
+func (p *deployPage) describeCanary(a *api.AppInfo, d *deploy) {
 	switch {
 	case d.Rollout == nil:
 	case a.Canary != nil && a.Canary.Release == d.Rollout.Release:
@@ -363,7 +362,7 @@ func (p *deployPage) tellCanary(a *api.AppInfo, d *deploy) {
 	}
 }
 
-// promoteDeploy ends a canary at once.
+// promoteDeploy promotes a canary immediately.
 func promoteDeploy(ctx context.Context, v *visit) (string, error) {
 	app, id := cluster.AppName(v.request.PathValue("app")), v.request.PathValue("id")
 	return fmt.Sprintf("/apps/%s/deploys/%s", app, id), v.api.PromoteDeployment(ctx, app, cluster.DeploymentID(id))

@@ -26,7 +26,7 @@ func TestDeploysJoinBuildsAndRollouts(t *testing.T) {
 		id    string
 		build bool
 		state condition
-	}{{"b-5", true, moving}, {"d-6", false, well}, {"b-3", true, broken}, {"d-4", false, broken}, {"d-2", true, well}}
+	}{{"b-5", true, changing}, {"d-6", false, healthy}, {"b-3", true, broken}, {"d-4", false, broken}, {"d-2", true, healthy}}
 	if len(all) != len(want) {
 		t.Fatalf("%d deploys, want %d", len(all), len(want))
 	}
@@ -40,7 +40,7 @@ func TestDeploysJoinBuildsAndRollouts(t *testing.T) {
 
 func TestMarksDoNotOverlap(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
-	axis := times{start: at, step: time.Minute, n: 101}
+	axis := timeAxis{start: at, step: time.Minute, n: 101}
 	release := func(v cluster.ReleaseVersion, minute int) cluster.Release {
 		return cluster.Release{Version: v, CreatedAt: at.Add(time.Duration(minute) * time.Minute)}
 	}

@@ -1,9 +1,8 @@
-// Package ui is the dashboard: pages that Go renders from the API's answers, one style
-// sheet and one script that keeps them live.
+// Package ui is the dashboard: pages that Go renders from API responses, one style sheet, and scripts that keep the
+// pages live.
 //
-// It asks the API as every other client does, with the token of the browser's session: it
-// can do nothing that the API cannot, and the API's one gate decides. It keeps no state. A
-// page is a function of what the API says and of its address; when something changes, the
-// script fetches the page again and puts what differs in place. Pages load nothing from
-// other hosts, and work without the script as far as they can.
+// It calls the API like any other client, with the token of the browser's session, so the API alone authorizes. It
+// keeps no state. A page is a function of its URL and the API's responses; after a change, the script fetches the page
+// again and patches the differences. Pages load nothing from other hosts, and work without the script as far as they
+// can.
 package ui

@@ -12,7 +12,7 @@ import (
 type domainsPage struct {
 	App     *api.AppInfo
 	Domains []api.DomainInfo
-	// Targets are those that visitors of another one can be sent to.
+	// Targets are the domains that another domain can redirect to.
 	Targets []cluster.Hostname
 }
 
@@ -69,7 +69,7 @@ func changeTraffic(ctx context.Context, v *visit) (string, error) {
 	return v.settings(), err
 }
 
-// makePassword closes the app to all who do not know the password, which the page shows once.
+// makePassword protects the app with a generated password, which the page shows once.
 func makePassword(ctx context.Context, v *visit) (*view, error) {
 	user := v.request.PostFormValue("user")
 	info, err := v.api.ChangeTraffic(ctx, v.appInPath(), api.ChangeTraffic{User: &user})
@@ -81,10 +81,10 @@ func makePassword(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	o := &outcome{Heading: string(a.Name) + " asks for a password", Line: "The name that goes with it is " + info.User + ".", Password: info.Password.Reveal(), Back: v.settings()}
-	return result(v.appView(a, "settings", "Settings", "/settings"), o, fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
+	return outcomeView(v.appView(a, "settings", "Settings", "/settings"), o, fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
 }
 
-// endPassword opens the app to all.
+// endPassword removes the app's password.
 func endPassword(ctx context.Context, v *visit) (string, error) {
 	_, err := v.api.ChangeTraffic(ctx, v.appInPath(), api.ChangeTraffic{User: new(string)})
 	return v.settings(), err
@@ -92,7 +92,7 @@ func endPassword(ctx context.Context, v *visit) (string, error) {
 
 func (v *visit) appInPath() cluster.AppName { return cluster.AppName(v.request.PathValue("app")) }
 
-// settings is the address of the app's settings.
+// settings returns the URL of the app's settings.
 func (v *visit) settings() string { return fmt.Sprintf("/apps/%s/settings", v.appInPath()) }
 
 func askMaintenance(ctx context.Context, v *visit) (*view, error) {

@@ -17,7 +17,7 @@ type drainsPage struct {
 	Sources       []cluster.OutputSource
 }
 
-// drainRow is a drain with whose lines it gets.
+// drainRow is a drain with a description of its scope.
 type drainRow struct {
 	api.DrainInfo
 	Of string
@@ -28,7 +28,7 @@ func showDrains(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := v.about("drains", "Drains", "/drains")
+	page := v.clusterView("drains", "Drains", "/drains")
 	page.Command, page.Request, page.Body = "paas drains", "/v1/drains", p
 	return page, nil
 }
@@ -64,14 +64,14 @@ func (v *visit) drains(ctx context.Context, app cluster.AppName) (*drainsPage, e
 		if d.Failing {
 			failing++
 		}
-		p.Drains = append(p.Drains, drainRow{d, linesOfDrain(&d.Drain)})
+		p.Drains = append(p.Drains, drainRow{d, drainScope(&d.Drain)})
 	}
-	p.Heading, p.Line = p.speak(failing, others)
+	p.Heading, p.Line = p.headline(failing, others)
 	return p, nil
 }
 
-// speak is the page's first sentence, and the one below it.
-func (p *drainsPage) speak(failing, others int) (heading, line string) {
+// headline returns the page's heading and the line below it.
+func (p *drainsPage) headline(failing, others int) (heading, line string) {
 	whose := "Lines of all apps and of the cluster"
 	if p.App != "" {
 		whose = "Lines of " + string(p.App)
@@ -91,8 +91,8 @@ func (p *drainsPage) speak(failing, others int) (heading, line string) {
 	return heading, line
 }
 
-// linesOfDrain says whose lines a drain gets: "shop: app, router".
-func linesOfDrain(d *cluster.Drain) string {
+// drainScope describes which logs a drain receives: "shop: app, router".
+func drainScope(d *cluster.Drain) string {
 	of := "everything"
 	if d.App != "" {
 		of = string(d.App)
@@ -107,10 +107,10 @@ func linesOfDrain(d *cluster.Drain) string {
 	return of
 }
 
-// place is the page that a drain of an app, or of the cluster, is listed on.
-func (v *visit) place(ctx context.Context, app cluster.AppName) (*view, string, error) {
+// drainsView returns the view and URL of the page that lists the drains of an app, or of the cluster.
+func (v *visit) drainsView(ctx context.Context, app cluster.AppName) (*view, string, error) {
 	if app == "" {
-		return v.about("", "Drains", "/drains"), "/drains", nil
+		return v.clusterView("", "Drains", "/drains"), "/drains", nil
 	}
 	a, err := v.api.App(ctx, app)
 	if err != nil {
@@ -119,7 +119,7 @@ func (v *visit) place(ctx context.Context, app cluster.AppName) (*view, string, 
 	return v.appView(a, "", "Drains", "/drains"), "/apps/" + string(app) + "/drains", nil
 }
 
-// addDrain makes a drain, and shows its key once.
+// addDrain creates a drain, and shows its key once.
 func addDrain(ctx context.Context, v *visit) (*view, error) {
 	form := v.request.PostForm
 	in := api.AddDrain{Name: cluster.DrainName(strings.TrimSpace(form.Get("drain"))), App: cluster.AppName(form.Get("app")), URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))),
@@ -137,7 +137,7 @@ func addDrain(ctx context.Context, v *visit) (*view, error) {
 		}
 		in.Headers[name] = cluster.Redacted(value)
 	}
-	page, back, err := v.place(ctx, in.App)
+	page, back, err := v.drainsView(ctx, in.App)
 	if err != nil {
 		return nil, err
 	}
@@ -146,13 +146,13 @@ func addDrain(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	o := &outcome{Heading: fmt.Sprintf("%s sends lines on", d.Name), Line: fmt.Sprintf("They go to %s.", d.Address), Key: d.Key, Test: "/drains/" + string(d.Name) + "/test", Back: back}
-	return result(page, o, "paas drains test "+string(d.Name)), nil
+	return outcomeView(page, o, "paas drains test "+string(d.Name)), nil
 }
 
-// testDrain sends one line, and shows what the target answered.
+// testDrain sends one line, and shows the destination's response.
 func testDrain(ctx context.Context, v *visit) (*view, error) {
 	name := cluster.DrainName(v.request.PathValue("drain"))
-	page, back, err := v.place(ctx, cluster.AppName(v.request.PostFormValue("app")))
+	page, back, err := v.drainsView(ctx, cluster.AppName(v.request.PostFormValue("app")))
 	if err != nil {
 		return nil, err
 	}
@@ -160,13 +160,13 @@ func testDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: "The line arrived", Answers: []answer{{string(name), t.Answer, true, delay(t.Took)}}, Test: "/drains/" + string(name) + "/test", Back: back}
-	return result(page, o, "paas drains test "+string(name)), nil
+	o := &outcome{Heading: "The line arrived", Answers: []testResult{{string(name), t.Answer, true, delay(t.Took)}}, Test: "/drains/" + string(name) + "/test", Back: back}
+	return outcomeView(page, o, "paas drains test "+string(name)), nil
 }
 
 func askRemoveDrain(ctx context.Context, v *visit) (*view, error) {
 	name, app := v.request.PathValue("drain"), v.request.URL.Query().Get("app")
-	page, back, err := v.place(ctx, cluster.AppName(app))
+	page, back, err := v.drainsView(ctx, cluster.AppName(app))
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func askRemoveDrain(ctx context.Context, v *visit) (*view, error) {
 }
 
 func removeDrain(ctx context.Context, v *visit) (string, error) {
-	_, back, err := v.place(ctx, cluster.AppName(v.request.PostFormValue("app")))
+	_, back, err := v.drainsView(ctx, cluster.AppName(v.request.PostFormValue("app")))
 	if err != nil {
 		return "", err
 	}

@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 )
 
-// action serves a form that changes something. do returns the page to go on with.
+// action serves a form that changes something. do returns the URL to redirect to.
 func (d *Dashboard) action(pattern string, do func(context.Context, *visit) (string, error)) {
 	d.mux.HandleFunc("POST "+pattern, func(w http.ResponseWriter, r *http.Request) {
 		v, err := d.visit(r)
@@ -35,9 +35,8 @@ func (d *Dashboard) action(pattern string, do func(context.Context, *visit) (str
 	})
 }
 
-// question serves a form whose answer is a page of its own: a question that shows the effect
-// of what was typed, or something that is shown only once.
-func (d *Dashboard) question(pattern string, show func(context.Context, *visit) (*view, error)) {
+// formPage serves a form whose response is a page: a preview of the change, or a result that is shown only once.
+func (d *Dashboard) formPage(pattern string, show func(context.Context, *visit) (*view, error)) {
 	d.page("POST "+pattern, func(ctx context.Context, v *visit) (*view, error) {
 		if err := v.checkForm(); err != nil {
 			return nil, err
@@ -46,36 +45,36 @@ func (d *Dashboard) question(pattern string, show func(context.Context, *visit) 
 	})
 }
 
-// confirmation is a page between a wish and the change: it shows the effect first.
+// confirmation is a page that previews a change and asks the user to confirm it.
 type confirmation struct {
 	Question string
 	Text     []string
 	Changes  []changes
 	Warning  string
-	// Action takes the form, with Fields in it.
+	// Action is the URL that receives the form, with Fields as hidden fields.
 	Action string
 	Fields map[string]string
-	// Name has to be typed before something is gone for good; "" needs no such step.
+	// Name must be typed to confirm an irreversible deletion; "" skips that step.
 	Name string
-	// Long is text that may be added; nil offers no field.
+	// Long is an optional text area; nil offers none.
 	Long         *longField
 	Button, Keep string
-	Back         string // where Keep leads
-	// Again is the address of the form that led here, which gets Fields; "" offers no way back.
+	Back         string // the URL behind Keep
+	// Again is the URL of the original form, which gets Fields for editing; "" offers no way back.
 	Again string
 	Risky bool
 }
 
-// longField takes several lines of text.
+// longField is a text area.
 type longField struct{ Name, Label, Placeholder string }
 
-// changes are lines that come, go or become others.
+// changes is a titled list of additions, removals and modifications.
 type changes struct {
 	Title string
 	Lines []change
 }
 
-// change is one of them. Its sign says which.
+// change is one line of changes.
 type change struct {
 	Sign string // "+", "−" or "~"; others are no change
 	Name string
@@ -87,39 +86,39 @@ func (c change) Class() string {
 	return map[string]string{"+": "add", "−": "del", "~": "chg"}[c.Sign]
 }
 
-// confirm is the view of a confirmation.
+// confirm returns the view of a confirmation.
 func confirm(page *view, c *confirmation, command string) *view {
 	page.page, page.Title, page.Command, page.Request, page.Body = "confirm", c.Question, command, "", c
 	return page
 }
 
-// typed refuses a form in which the name was not repeated.
-func (v *visit) typed(name string) error {
+// checkTypedName returns an error unless the user typed name into the form.
+func (v *visit) checkTypedName(name string) error {
 	if strings.TrimSpace(v.request.PostFormValue("name")) == name {
 		return nil
 	}
 	return cluster.Invalid("confirm", "nothing was changed").Because("the name that was typed is not %s", name).WithHint("go back, and type the name")
 }
 
-// fieldOfPage names the field that holds the address of the form's page, where the browser shows another one.
+// fieldOfPage is the form field that holds the URL of the form's page, when the browser shows another URL.
 const fieldOfPage = "page-of-form"
 
-// kept is an answer that is changed before it is sent.
-type kept struct {
+// responseBuffer records a response so that it can be edited before it is sent.
+type responseBuffer struct {
 	header http.Header
 	status int
 	body   bytes.Buffer
 }
 
-func (k *kept) Header() http.Header { return k.header }
+func (k *responseBuffer) Header() http.Header { return k.header }
 
-func (k *kept) WriteHeader(status int) { k.status = status }
+func (k *responseBuffer) WriteHeader(status int) { k.status = status }
 
-func (k *kept) Write(b []byte) (int, error) { return k.body.Write(b) }
+func (k *responseBuffer) Write(b []byte) (int, error) { return k.body.Write(b) }
 
-// again answers a form that changed nothing with the page that it stands on: with why beside
-// it, and with what was typed. It reports false if no page has that form.
-func (d *Dashboard) again(w http.ResponseWriter, r *http.Request, why error) bool {
+// redisplayForm responds to a rejected form with the page that contains it, with the error and the entered values. It
+// returns false if no page has that form.
+func (d *Dashboard) redisplayForm(w http.ResponseWriter, r *http.Request, why error) bool {
 	var e *cluster.Error
 	if r.Method != http.MethodPost || !errors.As(why, &e) {
 		return false
@@ -131,12 +130,12 @@ func (d *Dashboard) again(w http.ResponseWriter, r *http.Request, why error) boo
 		}
 		if form := formIn(page, r); form != nil {
 			refill(form, r.PostForm)
-			explain(form, advice(e))
+			insertError(form, advice(e))
 			for f := range elements(page, atom.Form) {
 				f.AppendChild(element(atom.Input, "type", "hidden", "name", fieldOfPage, "value", address))
 			}
 			for body := range elements(page, atom.Body) {
-				set(body, "data-answer", "") // the browser's address does not bring it back
+				set(body, "data-answer", "") // reloading the browser's URL does not reproduce this page
 			}
 			var out bytes.Buffer
 			if err := html.Render(&out, page); err != nil {
@@ -144,14 +143,14 @@ func (d *Dashboard) again(w http.ResponseWriter, r *http.Request, why error) boo
 			}
 			w.Header().Set("Content-Type", "text/html; charset=utf-8")
 			w.WriteHeader(api.StatusOf(cluster.KindOf(why)))
-			_, _ = w.Write(out.Bytes()) // a browser that left needs nothing
+			_, _ = w.Write(out.Bytes()) // fails only if the browser has left
 			return true
 		}
 	}
 	return false
 }
 
-// pagesOfForm lists where the form of r may stand, the likeliest address first.
+// pagesOfForm lists the URLs that may contain the form of r, the likeliest first.
 func pagesOfForm(r *http.Request) []string {
 	var all []string
 	if at := r.PostForm.Get(fieldOfPage); at != "" {
@@ -166,7 +165,7 @@ func pagesOfForm(r *http.Request) []string {
 	return slices.Compact(all)
 }
 
-// pageAt returns the page at an address as the sender of r sees it; nil if there is none.
+// pageAt renders the page at address for the sender of r. It returns nil if there is none.
 func (d *Dashboard) pageAt(r *http.Request, address string) *html.Node {
 	at, err := url.Parse(address)
 	if err != nil {
@@ -178,7 +177,7 @@ func (d *Dashboard) pageAt(r *http.Request, address string) *html.Node {
 	if _, pattern := d.mux.Handler(ask); !d.shown[pattern] {
 		return nil
 	}
-	answer := &kept{header: http.Header{}, status: http.StatusOK}
+	answer := &responseBuffer{header: http.Header{}, status: http.StatusOK}
 	d.mux.ServeHTTP(answer, ask)
 	if answer.status != http.StatusOK {
 		return nil
@@ -190,7 +189,7 @@ func (d *Dashboard) pageAt(r *http.Request, address string) *html.Node {
 	return page
 }
 
-// advice is an error in sentences, without the hints that are for a command line.
+// advice formats an error with its hint, unless the hint is for the CLI.
 func advice(e *cluster.Error) string {
 	if e.Hint == "" || strings.Contains(e.Hint, "paas ") || strings.Contains(e.Hint, "--") {
 		return sentence(e)
@@ -198,11 +197,11 @@ func advice(e *cluster.Error) string {
 	return sentence(e) + " " + capital(e.Hint) + "."
 }
 
-// formIn finds the form that was sent. Of several with one address it is the one with the same hidden fields.
+// formIn finds the submitted form in page. Of several with the same action, it prefers matching hidden fields.
 func formIn(page *html.Node, r *http.Request) *html.Node {
 	var first *html.Node
 	for f := range elements(page, atom.Form) {
-		if !strings.EqualFold(get(f, "method"), http.MethodPost) || !leadsTo(f, r.URL.Path) {
+		if !strings.EqualFold(get(f, "method"), http.MethodPost) || !submitsTo(f, r.URL.Path) {
 			continue
 		}
 		same := true
@@ -220,8 +219,8 @@ func formIn(page *html.Node, r *http.Request) *html.Node {
 	return first
 }
 
-// leadsTo reports whether a form, or one of its buttons, is sent to a path.
-func leadsTo(form *html.Node, path string) bool {
+// submitsTo reports whether a form, or one of its buttons, submits to path.
+func submitsTo(form *html.Node, path string) bool {
 	is := func(address string) bool {
 		u, err := url.Parse(address)
 		return err == nil && address != "" && u.Path == path

@@ -9,9 +9,9 @@ import (
 	"golang.org/x/net/html/atom"
 )
 
-// refill puts what was typed back into the fields of a form. Passwords are typed again.
+// refill restores the submitted values into the fields of a form, except passwords.
 func refill(form *html.Node, typed url.Values) {
-	taken := map[string]int{} // of each name, which several fields may have
+	taken := map[string]int{} // values used per name, since fields may share a name
 	for field := range form.Descendants() {
 		if field.Type != html.ElementNode {
 			continue
@@ -56,8 +56,8 @@ func optionValue(o *html.Node) string {
 	return o.FirstChild.Data
 }
 
-// explain puts a message in front of a form, and the focus into its first field, so that the browser scrolls there.
-func explain(form *html.Node, text string) {
+// insertError puts a message before a form and focuses its first field, so that the browser scrolls there.
+func insertError(form *html.Node, text string) {
 	const id = "form-problem"
 	note := element(atom.P, "class", "note more", "role", "alert", "id", id)
 	note.AppendChild(&html.Node{Type: html.TextNode, Data: text})
@@ -74,7 +74,7 @@ func explain(form *html.Node, text string) {
 	}
 }
 
-// elements are those of one kind below a node.
+// elements yields the descendants of a node that have the given tag.
 func elements(below *html.Node, kind atom.Atom) iter.Seq[*html.Node] {
 	return func(yield func(*html.Node) bool) {
 		for n := range below.Descendants() {
@@ -85,7 +85,7 @@ func elements(below *html.Node, kind atom.Atom) iter.Seq[*html.Node] {
 	}
 }
 
-// element makes one with attributes: a name and a value for each.
+// element creates an element. attributes alternate between names and values.
 func element(kind atom.Atom, attributes ...string) *html.Node {
 	n := &html.Node{Type: html.ElementNode, DataAtom: kind, Data: kind.String()}
 	for i := 0; i < len(attributes); i += 2 {
@@ -109,7 +109,7 @@ func set(n *html.Node, name, value string) {
 	n.Attr = append(n.Attr, html.Attribute{Key: name, Val: value})
 }
 
-// toggle sets an attribute that needs no value, or takes it away.
+// toggle sets or removes a boolean attribute.
 func toggle(n *html.Node, name string, is bool) {
 	n.Attr = slices.DeleteFunc(n.Attr, func(a html.Attribute) bool { return a.Key == name })
 	if is {

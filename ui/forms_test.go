@@ -23,8 +23,8 @@ func TestLoginLeadsToNoOtherSite(t *testing.T) {
 	}
 }
 
-// posted is the visit of a form.
-func posted(session cluster.Redacted, form url.Values) *visit {
+// postedForm returns a visit that submits form.
+func postedForm(session cluster.Redacted, form url.Values) *visit {
 	r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(form.Encode()))
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	return &visit{request: r, session: session}
@@ -32,7 +32,7 @@ func posted(session cluster.Redacted, form url.Values) *visit {
 
 func TestFormsOfOtherSessionsAreRefused(t *testing.T) {
 	for key, good := range map[string]bool{formKey("mine"): true, formKey("another"): false, "": false} {
-		if err := posted("mine", url.Values{"key": {key}}).checkForm(); (err == nil) != good {
+		if err := postedForm("mine", url.Values{"key": {key}}).checkForm(); (err == nil) != good {
 			t.Errorf("key %q: %v", key, err)
 		}
 	}
@@ -55,9 +55,9 @@ func TestConfigFormsAreReadWhole(t *testing.T) {
 		"only a value":  {url.Values{"name": {""}, "value": {"1"}}, nil, 0, true},
 		"both at once":  {url.Values{"set.A": {"1"}, "unset": {"A"}}, nil, 0, true},
 		"not a file":    {url.Values{"env": {"what is this"}}, nil, 0, true},
-		"a broken file": {url.Values{"env": {"A=1\nB='2"}, "set.C": {"3"}}, map[string]string{"C": "3"}, 0, true}, // the form keeps what can be read
+		"a broken file": {url.Values{"env": {"A=1\nB='2"}, "set.C": {"3"}}, map[string]string{"C": "3"}, 0, true}, // the form keeps the valid changes
 	} {
-		v := posted("mine", c.form)
+		v := postedForm("mine", c.form)
 		_ = v.request.ParseForm() // it is well-formed
 		in, err := v.configChange()
 		if (err != nil) != c.fails {
@@ -77,8 +77,8 @@ func TestConfigFormsAreReadWhole(t *testing.T) {
 	}
 }
 
-// TestChangesThatWaitFillTheForm: people may go back from the preview and lose nothing.
-func TestChangesThatWaitFillTheForm(t *testing.T) {
+// Going back from the preview loses no input.
+func TestPendingChangesFillTheForm(t *testing.T) {
 	p := &configPage{}
 	p.fill([]api.ConfigKey{{Key: "A"}, {Key: "B"}, {Key: "C"}}, api.ChangeConfig{Set: map[string]cluster.Redacted{"A": "1", "C": "", "N": "2", "M": "3"}, Unset: []string{"B"}})
 	if len(p.Keys) != 3 || p.Keys[0].Value != "1" || p.Keys[0].Removed || !p.Keys[1].Removed || p.Keys[2].Value != "" || p.Keys[2].Removed {

@@ -11,7 +11,7 @@ import (
 )
 
 func TestADatabaseThatRefusesWritesSaysWhy(t *testing.T) {
-	got := judge(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"}, traffic{})
+	got := healthOf(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"}, traffic{})
 	if got.Condition != broken || got.Note != "writes fail" || !strings.Contains(got.Sentence, "disk is full") {
 		t.Errorf("the verdict is %+v", got)
 	}
@@ -33,27 +33,27 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 		want condition
 		note string
 	}{
-		"well":                           {app(nil), traffic{Rate: 10}, well, ""},
+		"well":                           {app(nil), traffic{Rate: 10}, healthy, ""},
 		"no replica":                     {app(func(a *api.AppInfo) { a.Healthy = 0 }), traffic{}, broken, "does not answer"},
-		"replicas that start":            {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), traffic{}, moving, "is starting"},
+		"replicas that start":            {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 3 }), traffic{}, changing, "is starting"},
 		"one that starts, two that ail":  {app(func(a *api.AppInfo) { a.Healthy, a.Starting = 0, 1 }), traffic{}, broken, "does not answer"},
-		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), traffic{}, odd, "2 of 3"},
+		"some replicas":                  {app(func(a *api.AppInfo) { a.Healthy = 2 }), traffic{}, degraded, "2 of 3"},
 		"lost requests":                  {app(nil), traffic{Rate: 100, Errors: 2}, broken, "loses requests"},
-		"one lost request":               {app(nil), traffic{Rate: 0.02, Errors: 0.01}, well, ""},
-		"rolling out":                    {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), traffic{}, moving, "v8 rolling out"},
-		"a canary that starts":           {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10} }), traffic{}, moving, "v8 starts as a canary"},
-		"a canary":                       {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10, Since: time.Now()} }), traffic{}, moving, "v8 gets 10 % of the requests"},
+		"one lost request":               {app(nil), traffic{Rate: 0.02, Errors: 0.01}, healthy, ""},
+		"rolling out":                    {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), traffic{}, changing, "v8 rolling out"},
+		"a canary that starts":           {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10} }), traffic{}, changing, "v8 starts as a canary"},
+		"a canary":                       {app(func(a *api.AppInfo) { a.Canary = &cluster.Canary{Release: 8, Percent: 10, Since: time.Now()} }), traffic{}, changing, "v8 gets 10 % of the requests"},
 		"lost requests while it rolls":   {app(func(a *api.AppInfo) { a.Deployment = &cluster.Deployment{Release: 8} }), traffic{Rate: 10, Errors: 5}, broken, "loses requests"},
-		"a release that did not start":   {app(func(a *api.AppInfo) { a.Last = failed }), traffic{}, odd, "v8 did not start"},
-		"a release that did not stay up": {app(func(a *api.AppInfo) { a.Last = relapsed }), traffic{}, odd, "v8 did not stay up"},
-		"an older failure":               {app(func(a *api.AppInfo) { a.Last, a.Current = failed, 9 }), traffic{}, well, ""},
+		"a release that did not start":   {app(func(a *api.AppInfo) { a.Last = failed }), traffic{}, degraded, "v8 did not start"},
+		"a release that did not stay up": {app(func(a *api.AppInfo) { a.Last = relapsed }), traffic{}, degraded, "v8 did not stay up"},
+		"an older failure":               {app(func(a *api.AppInfo) { a.Last, a.Current = failed, 9 }), traffic{}, healthy, ""},
 		"no release":                     {app(func(a *api.AppInfo) { a.Current, a.Healthy, a.Wanted = 0, 0, 0 }), traffic{}, off, "no release yet"},
-		"maintenance":                    {app(func(a *api.AppInfo) { a.Maintenance = &cluster.Maintenance{} }), traffic{}, odd, "maintenance"},
+		"maintenance":                    {app(func(a *api.AppInfo) { a.Maintenance = &cluster.Maintenance{} }), traffic{}, degraded, "maintenance"},
 		"stopped":                        {app(func(a *api.AppInfo) { a.Healthy, a.Wanted, a.Stopped = 0, 0, []cluster.ProcessType{"web"} }), traffic{}, off, "stopped"},
 		"scaled to none":                 {app(func(a *api.AppInfo) { a.Healthy, a.Wanted = 0, 0 }), traffic{}, off, "scaled to 0"},
-		"being destroyed with failures":  {app(func(a *api.AppInfo) { a.Destroying, a.Healthy = true, 0 }), traffic{}, moving, "destroyed"},
+		"being destroyed with failures":  {app(func(a *api.AppInfo) { a.Destroying, a.Healthy = true, 0 }), traffic{}, changing, "destroyed"},
 	} {
-		if got := judge(c.app, c.seen); got.Condition != c.want || !strings.Contains(got.Note, c.note) {
+		if got := healthOf(c.app, c.seen); got.Condition != c.want || !strings.Contains(got.Note, c.note) {
 			t.Errorf("%s: %s, %q; want %s, %q", name, got.Condition, got.Note, c.want, c.note)
 		}
 	}
@@ -101,10 +101,10 @@ func TestLongListsBeginWithWhatNeedsALook(t *testing.T) {
 	}
 }
 
-// TestReplicasThatEndedStandOut: one that ended is red until it serves again.
-func TestReplicasThatEndedStandOut(t *testing.T) {
+// A replica that exited is red until it serves again.
+func TestExitedReplicasAreRed(t *testing.T) {
 	for want, o := range map[condition]cluster.Observation{
-		well: {State: cluster.AllocationHealthy, ExitCode: 137}, moving: {State: cluster.AllocationStarting}, broken: {State: cluster.AllocationStarting, ExitCode: 137},
+		healthy: {State: cluster.AllocationHealthy, ExitCode: 137}, changing: {State: cluster.AllocationStarting}, broken: {State: cluster.AllocationStarting, ExitCode: 137},
 	} {
 		if got := conditionOf(&api.AllocationInfo{Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: o}}); got != want {
 			t.Errorf("%+v is %s, want %s", o, got, want)
@@ -119,7 +119,7 @@ func TestTextIsForPeople(t *testing.T) {
 		"0": percent(0), "< 0.01 %": percent(0.00001), "0.02 %": percent(0.0002), "1.8 %": percent(0.018), "54 %": percent(0.54),
 		"182 ms": delay(182 * time.Millisecond), "2.1 s": delay(2100 * time.Millisecond),
 		"one app": count(1, "app", "apps"), "three apps": count(3, "app", "apps"), "40 apps": count(40, "app", "apps"),
-		"1 m 10 s": took(70 * time.Second), "1.4 s": took(1400 * time.Millisecond), "ML": initials("mara lindqvist-x"),
+		"1 m 10 s": formatElapsed(70 * time.Second), "1.4 s": formatElapsed(1400 * time.Millisecond), "ML": initials("mara lindqvist-x"),
 		"999": grouped(999), "1\u2009000": grouped(1000), "1\u2009482\u2009911": grouped(1482911),
 	} {
 		if got != want {
@@ -128,7 +128,7 @@ func TestTextIsForPeople(t *testing.T) {
 	}
 }
 
-// TestAssetsStaySmall holds the budget of what browsers load: 60 KB of script, 20 KB of styles.
+// The budget for assets is 60 KB of script and 20 KB of styles.
 func TestAssetsStaySmall(t *testing.T) {
 	files, err := loadAssets()
 	if err != nil {

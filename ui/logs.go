@@ -26,7 +26,7 @@ const (
 	linesSaved = 1_000_000
 )
 
-// logSearch is a search as the page's address has it.
+// logSearch holds the search parameters in the page's URL.
 type logSearch struct {
 	Words, Level, Process, Since string
 	At                           string // the line that a link points to
@@ -36,7 +36,7 @@ func logSearchOf(q url.Values) logSearch {
 	return logSearch{Words: strings.TrimSpace(q.Get("q")), Level: q.Get("level"), Process: q.Get("process"), Since: cmp.Or(q.Get("since"), "1h"), At: q.Get("at")}
 }
 
-// spans are the times that people choose from.
+// spans are the time ranges that the page offers.
 var spans = []struct {
 	Value, Name string
 	d           time.Duration
@@ -51,7 +51,7 @@ func spanOf(value string) time.Duration {
 	return time.Hour
 }
 
-// search is s as the API has it.
+// search converts s to an API request.
 func (s logSearch) search(app cluster.AppName, now time.Time, last int) cluster.OutputSearch {
 	q := cluster.OutputSearch{Apps: []cluster.AppName{app}, Sources: []cluster.OutputSource{cluster.OutputApp}, Level: s.Level, Query: s.Words, Since: now.Add(-spanOf(s.Since)), Last: last}
 	if process, _, one := strings.Cut(s.Process, "."); one {
@@ -59,13 +59,13 @@ func (s logSearch) search(app cluster.AppName, now time.Time, last int) cluster.
 	} else {
 		q.Process = cluster.ProcessType(process)
 	}
-	if at, err := time.Parse(time.RFC3339Nano, s.At); err == nil { // what came around a line
+	if at, err := time.Parse(time.RFC3339Nano, s.At); err == nil { // show the context of a line
 		q.Since, q.Until = at.Add(-time.Minute), at.Add(time.Minute)
 	}
 	return q
 }
 
-// query is s as an address has it.
+// query encodes s as a URL query.
 func (s logSearch) query() string {
 	q := url.Values{}
 	for k, v := range map[string]string{"q": s.Words, "level": s.Level, "process": s.Process, "since": s.Since, "at": s.At} {
@@ -85,17 +85,17 @@ type logsPage struct {
 	Follow    string
 	Download  string
 	Whole     bool // all lines that match are there
-	Kept      bool // the servers keep output
+	Kept      bool // the servers store logs
 }
 
 // logRow is a line as the page shows it.
 type logRow struct {
 	ID, Clock, Millis string
-	Class, Level      string // of the shape
+	Class, Level      string // of the icon
 	Source, Text      string
-	Address           string // shows what came around it
+	Address           string // shows the line's context
 	Here              bool
-	Left              int // lines that are left out here
+	Left              int // the number of lines dropped here
 }
 
 func rowOfLine(l mesh.LogLine, at string) logRow {
@@ -132,7 +132,7 @@ func showLogs(ctx context.Context, v *visit) (*view, error) {
 		p.Lines = append(p.Lines, rowOfLine(l, s.At))
 		return nil
 	})
-	if cluster.KindOf(err) == cluster.KindUnavailable || notThere(err) { // the servers keep no output: replicas have theirs
+	if cluster.KindOf(err) == cluster.KindUnavailable || isNotFound(err) { // the servers store no logs: read the replicas' own
 		p.Kept, err = false, v.api.Logs(ctx, mesh.LogsRequest{App: a.Name, Lines: linesShown}, func(l mesh.LogLine) error {
 			l.App = a.Name
 			p.Lines = append(p.Lines, rowOfLine(l, s.At))
@@ -149,20 +149,20 @@ func showLogs(ctx context.Context, v *visit) (*view, error) {
 	page := v.appView(a, "logs", "Logs", "/logs")
 	page.Command = fmt.Sprintf("paas logs -a %s --since %s", a.Name, s.Since)
 	if s.Words != "" {
-		page.Command += " --query " + quoted(s.Words)
+		page.Command += " --query " + shellQuote(s.Words)
 	}
 	if s.Level != "" {
-		page.Command += " --level " + quoted(s.Level)
+		page.Command += " --level " + shellQuote(s.Level)
 	}
 	page.Request, page.Body = "/v1/apps/"+string(a.Name)+"/logs", p
 	return page, nil
 }
 
-// quoted is a word that a shell takes as it is.
-func quoted(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+// shellQuote quotes s as one shell word.
+func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// notThere reports whether err says that something is missing, which some pages expect.
-func notThere(err error) bool { return cluster.KindOf(err) == cluster.KindNotFound }
+// isNotFound reports whether err has KindNotFound.
+func isNotFound(err error) bool { return cluster.KindOf(err) == cluster.KindNotFound }
 
 // saveLogs sends all lines that match as a text file.
 func (d *Dashboard) saveLogs(w http.ResponseWriter, r *http.Request) {
@@ -189,27 +189,26 @@ func (d *Dashboard) saveLogs(w http.ResponseWriter, r *http.Request) {
 	case !begun:
 		d.fail(w, r, v, err)
 	case err != nil && r.Context().Err() == nil:
-		panic(http.ErrAbortHandler) // the only way left to say that the file is not whole
+		panic(http.ErrAbortHandler) // the only way left to signal an incomplete file
 	}
 }
 
 const (
-	// followPause is between two searches for new lines.
+	// followPause is the interval between searches for new lines.
 	followPause = 500 * time.Millisecond
-	// lateLines bounds how long a node's lines may take to the servers.
+	// lateLines bounds the delay with which a node's lines reach the servers.
 	lateLines = 5 * time.Second
-	// feedPause is between two batches of lines for a page. The first line after a pause
-	// comes at once.
+	// feedPause is the interval between batches of lines. The first line after an idle time is sent immediately.
 	feedPause = 250 * time.Millisecond
-	// busyPause is the same while lines are left out: all that the page shows changes with
-	// each batch, and people want to read some of it.
+	// busyPause replaces feedPause while lines are dropped. Each batch then replaces the whole page, and users need
+	// time to read.
 	busyPause = time.Second
 	// feedLines and feedNotices limit the lines of a batch, so that a page has room for all of it.
 	feedLines, feedNotices = linesShown - feedNotices - 1, 49
 )
 
-// followLogs streams new lines as list items of HTML. Without a filter they come from the
-// replicas themselves, else from what the servers keep.
+// followLogs streams new lines as HTML list items. Without a filter they come from the replicas, otherwise from the
+// stored logs.
 func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 	v, err := d.visit(r)
 	if err != nil {
@@ -228,7 +227,7 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 		f.write(ctx, w, d.pages.all["logs"].Lookup("log-row"))
 	})
 	send := func(l mesh.LogLine) error {
-		if l.At.After(since.Add(-lateLines)) { // the script leaves out what it has
+		if l.At.After(since.Add(-lateLines)) { // the script skips duplicates
 			l.App = app
 			f.add(l)
 		}
@@ -243,7 +242,7 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 		}
 		err = v.api.Logs(ctx, q, send)
 	} else {
-		err = v.followSearch(ctx, s.search(app, v.now, 0), since, send) // all lines: the feed counts what it leaves out
+		err = v.followSearch(ctx, s.search(app, v.now, 0), since, send) // all lines, so that the feed can count the dropped ones
 	}
 	close(f.more)
 	writing.Wait()
@@ -252,7 +251,7 @@ func (d *Dashboard) followLogs(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// followSearch repeats a search for what came after the last line, and sends each line once.
+// followSearch polls for lines after the last one, and sends each line once.
 func (v *visit) followSearch(ctx context.Context, q cluster.OutputSearch, since time.Time, send func(mesh.LogLine) error) error {
 	if since.IsZero() {
 		since = v.now
@@ -279,7 +278,7 @@ func (v *visit) followSearch(ctx context.Context, q cluster.OutputSearch, since 
 			return err
 		}
 		late = lateLines
-		if found > linesShown { // more than the page shows: to read them all again would cost more than late ones are worth
+		if found > linesShown { // more than the page shows: rereading them all would cost more than late lines are worth
 			late = 0
 		}
 		maps.DeleteFunc(shown, func(_ string, at time.Time) bool { return at.Before(since.Add(-2 * lateLines)) })
@@ -291,14 +290,14 @@ func (v *visit) followSearch(ctx context.Context, q cluster.OutputSearch, since 
 	}
 }
 
-// feed holds lines on their way to a page. When more come than a page shows, the oldest are
-// left out and counted, because they would leave the page before a person could read them.
+// feed buffers lines on their way to a page. When more arrive than a page shows, the oldest are dropped and counted,
+// because they would scroll away unread.
 type feed struct {
 	more chan struct{} // has a value when there are lines; closed after the last one
 
 	mu    sync.Mutex
 	lines []mesh.LogLine // guarded by mu
-	left  int            // lines left out before them, guarded by mu
+	left  int            // lines dropped before them, guarded by mu
 }
 
 func newFeed() *feed { return &feed{more: make(chan struct{}, 1)} }
@@ -316,8 +315,7 @@ func (f *feed) add(l mesh.LogLine) {
 	}
 }
 
-// cut leaves out what is too much, but not what says that lines are missing elsewhere. The
-// caller holds mu.
+// cut drops excess lines, but keeps notices about lines that were lost elsewhere. The caller holds mu.
 func (f *feed) cut() {
 	over, notices := len(f.lines)-feedLines, 0
 	f.lines = slices.DeleteFunc(f.lines, func(l mesh.LogLine) bool {
@@ -333,7 +331,7 @@ func (f *feed) cut() {
 	})
 }
 
-// take returns the lines that came since the last time, and how many more there were.
+// take returns the buffered lines and the number of dropped ones, and resets both.
 func (f *feed) take() (lines []mesh.LogLine, left int) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -11,8 +11,7 @@ import (
 	"paas/api/mesh"
 )
 
-// TestFeedCountsWhatItLeavesOut sends lines at several speeds: each is a row or counted, rows
-// stay few, and what says that lines are missing elsewhere stays.
+// At every speed, each line is either shown or counted, the rows stay few, and notices about lost lines are kept.
 func TestFeedCountsWhatItLeavesOut(t *testing.T) {
 	files, err := loadAssets()
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-// metricsPage has one chart for each question.
+// metricsPage has one chart for each query.
 type metricsPage struct {
 	App    *api.AppInfo
 	Since  string
@@ -41,7 +41,7 @@ func showMetrics(ctx context.Context, v *visit) (*view, error) {
 	if since == "" {
 		since = "1h"
 	}
-	t := timesOf(v.now, spanOf(since))
+	t := timeAxisOf(v.now, spanOf(since))
 	p := &metricsPage{App: a, Since: since, Spans: spans, Charts: make([]chart, len(appMetrics))}
 	releases, err := v.api.Releases(ctx, a.Name, releasesShown)
 	if err != nil {
@@ -54,7 +54,7 @@ func showMetrics(ctx context.Context, v *visit) (*view, error) {
 			all, err := v.metrics(ctx, api.MetricsQuery{Query: t.window(m.query), App: a.Name, Start: t.start, End: t.end(), Step: t.step})
 			p.Charts[i] = chartOf(m.title, m.unit, m.class, all, t)
 			p.Charts[i].Marks = marks
-			return unmeasured(err)
+			return ignoreMetricsError(err)
 		})
 	}
 	if err := g.Wait(); err != nil {
@@ -65,17 +65,16 @@ func showMetrics(ctx context.Context, v *visit) (*view, error) {
 	return page, nil
 }
 
-// mark is a release on the time axis. Its text stands on its line, and is left out where a newer
-// one's leaves no room.
+// mark is a release on the time axis. Its label is omitted where the label of a newer release leaves no room.
 type mark struct{ X, Text, Class string }
 
-// markWidth is the room that a mark's text needs, in per cent of a narrow chart.
+// markWidth is the width of a mark's label, as a percentage of a narrow chart.
 const markWidth = 15.0
 
 // marksOf places the releases, which come newest first.
-func marksOf(all []cluster.Release, t times) []mark {
+func marksOf(all []cluster.Release, t timeAxis) []mark {
 	var out []mark
-	free := 100.0 + markWidth/2 // texts may stand left of it
+	free := 100.0 + markWidth/2 // labels may be placed left of it
 	for _, r := range all {
 		if r.CreatedAt.Before(t.start) {
 			break
@@ -94,87 +93,85 @@ func marksOf(all []cluster.Release, t times) []mark {
 	return out
 }
 
-// times places the values of a chart on its axis.
-type times struct {
+// timeAxis places the values of a chart.
+type timeAxis struct {
 	start time.Time
 	step  time.Duration
 	n     int
 }
 
-// timesOf covers the last d with about sixty values.
-func timesOf(now time.Time, d time.Duration) times {
+// timeAxisOf covers the last d with about sixty values.
+func timeAxisOf(now time.Time, d time.Duration) timeAxis {
 	step := max(15*time.Second, (d / 60).Truncate(time.Second))
 	n := int(d/step) + 1
-	return times{now.Add(-d).Truncate(step), step, n}
+	return timeAxis{now.Add(-d).Truncate(step), step, n}
 }
 
-func (t times) end() time.Time { return t.start.Add(time.Duration(t.n-1) * t.step) }
+func (t timeAxis) end() time.Time { return t.start.Add(time.Duration(t.n-1) * t.step) }
 
-// window fills the time over which rates are taken into a query.
-func (t times) window(query string) string {
+// window substitutes the rate window for WINDOW in a query.
+func (t timeAxis) window(query string) string {
 	return strings.ReplaceAll(query, "WINDOW", fmt.Sprintf("%ds", int(max(2*time.Minute, 2*t.step).Seconds())))
 }
 
 const (
-	// measuredFor limits how long pages share the answer to a question about measurements. New
-	// values come every 15 seconds.
-	measuredFor = 3 * time.Second
-	// measuringFor bounds a question whose browser may have left.
-	measuringFor = 20 * time.Second
+	// queryTTL limits how long pages share a query's result. New samples arrive every 15 seconds.
+	queryTTL = 3 * time.Second
+	// queryTimeout bounds a query, which continues if its browser leaves.
+	queryTimeout = 20 * time.Second
 )
 
-// measurements are answers of the last moments. Each change of the cluster makes all tabs of a
-// browser ask for their page again, and most of a page's time goes into its charts.
-type measurements struct {
+// queryCache holds recent query results. Each change of the cluster makes all tabs of a browser refetch their page, and
+// charts take most of a page's time.
+type queryCache struct {
 	mu  sync.Mutex
-	all map[measurement]*measured // guarded by mu
+	all map[queryKey]*queryResult // guarded by mu
 }
 
-// measurement is a question of one session: others may see less, or more.
-type measurement struct {
-	session  cluster.Redacted
-	question any
+// queryKey identifies a query of one session. Results are not shared between sessions, whose rights differ.
+type queryKey struct {
+	session cluster.Redacted
+	query   any
 }
 
-type measured struct {
-	until  time.Time     // zero while the answer is on its way; guarded by the mutex of measurements
-	ready  chan struct{} // closed when the other fields are there
-	answer any
-	err    error
+type queryResult struct {
+	until time.Time     // zero while the query is in flight; guarded by the queryCache's mutex
+	ready chan struct{} // closed when the other fields are set
+	value any
+	err   error
 }
 
-// metrics returns the answer to q. Callers do not change it: other pages show it, too.
+// metrics returns the result of q. Callers must not modify it, because other pages share it.
 func (v *visit) metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error) {
-	return shared(ctx, v, q, func(ctx context.Context) ([]api.Series, error) { return v.api.Metrics(ctx, q) })
+	return cached(ctx, v, q, func(ctx context.Context) ([]api.Series, error) { return v.api.Metrics(ctx, q) })
 }
 
-// ruleCheck names a rule and what it would be.
+// ruleCheck is the cache key for the evaluation of a rule.
 type ruleCheck struct {
 	name cluster.AlertName
 	rule api.SetAlertRule
 }
 
-// findings returns what a rule finds now. Callers do not change it: other pages show it, too.
+// findings evaluates a rule. Callers must not modify the result, because other pages share it.
 func (v *visit) findings(ctx context.Context, name cluster.AlertName, r api.SetAlertRule) (*api.AlertCheck, error) {
-	return shared(ctx, v, ruleCheck{name, r}, func(ctx context.Context) (*api.AlertCheck, error) { return v.api.CheckAlertRule(ctx, name, r) })
+	return cached(ctx, v, ruleCheck{name, r}, func(ctx context.Context) (*api.AlertCheck, error) { return v.api.CheckAlertRule(ctx, name, r) })
 }
 
-// shared returns the answer that a page of the same session got to the same question lately, or
-// asks.
-func shared[T any](ctx context.Context, v *visit, question any, ask func(context.Context) (T, error)) (T, error) {
-	m, first := v.measurements.find(measurement{v.session, question}, v.now)
+// cached returns the session's recent result for the same query, or runs the query.
+func cached[T any](ctx context.Context, v *visit, question any, ask func(context.Context) (T, error)) (T, error) {
+	m, first := v.queries.find(queryKey{v.session, question}, v.now)
 	if first {
 		func() {
 			began := time.Now()
-			defer func() { v.measurements.keep(m, v.now.Add(time.Since(began))) }()
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), measuringFor) // other pages may wait when this one's browser has left
+			defer func() { v.queries.keep(m, v.now.Add(time.Since(began))) }()
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), queryTimeout) // other pages may be waiting when this browser leaves
 			defer cancel()
-			m.answer, m.err = ask(ctx)
+			m.value, m.err = ask(ctx)
 		}()
 	}
 	select {
 	case <-m.ready:
-		answer, _ := m.answer.(T) // nil if ask panicked, which ended its own page
+		answer, _ := m.value.(T) // nil if the query panicked in another request
 		return answer, m.err
 	case <-ctx.Done():
 		var none T
@@ -182,8 +179,8 @@ func shared[T any](ctx context.Context, v *visit, question any, ask func(context
 	}
 }
 
-// find returns an answer that is new enough, or on its way. The first one who asks has to bring it.
-func (s *measurements) find(key measurement, now time.Time) (m *measured, first bool) {
+// find returns the entry for key, fresh or in flight. If first is set, the entry is new and the caller must fill it.
+func (s *queryCache) find(key queryKey, now time.Time) (m *queryResult, first bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k, m := range s.all {
@@ -194,15 +191,15 @@ func (s *measurements) find(key measurement, now time.Time) (m *measured, first 
 	if m := s.all[key]; m != nil {
 		return m, false
 	}
-	m = &measured{ready: make(chan struct{})}
+	m = &queryResult{ready: make(chan struct{})}
 	s.all[key] = m
 	return m, true
 }
 
-// keep offers the answer to others, for a time that begins when it is there.
-func (s *measurements) keep(m *measured, now time.Time) {
+// keep publishes a result, and starts its lifetime.
+func (s *queryCache) keep(m *queryResult, now time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	m.until = now.Add(measuredFor)
+	m.until = now.Add(queryTTL)
 	close(m.ready)
 }

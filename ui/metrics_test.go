@@ -12,30 +12,29 @@ import (
 	"paas/cluster"
 )
 
-// TestPagesShareMeasurements asks the same question from several pages: a session asks the
-// cluster once in a while, and never gets another one's answer.
-func TestPagesShareMeasurements(t *testing.T) {
+// Pages of one session share a query's result for a while, and never get the result of another session.
+func TestPagesShareQueryResults(t *testing.T) {
 	var asked atomic.Int64
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		asked.Add(1)
 		w.Header().Set("Content-Type", "application/json")
-		_, _ = w.Write([]byte(`[{"labels":{"app":"shop"},"points":[]}]`)) // the test sees what is missing
+		_, _ = w.Write([]byte(`[{"labels":{"app":"shop"},"points":[]}]`)) // a failed write fails the test later
 	}))
 	defer srv.Close()
 	client, err := api.NewClient(api.ClientConfig{URL: srv.URL})
 	if err != nil {
 		t.Fatal(err)
 	}
-	now, shared := time.Now(), &measurements{all: map[measurement]*measured{}}
+	now, shared := time.Now(), &queryCache{all: map[queryKey]*queryResult{}}
 	for i, c := range []struct {
 		session cluster.Redacted
 		after   time.Duration
 		query   string
 		asked   int64
-	}{{"a", 0, "up", 1}, {"a", time.Second, "up", 1}, {"b", time.Second, "up", 2}, {"a", time.Second, "down", 3}, {"a", measuredFor + time.Minute, "up", 4}} {
-		v := &visit{api: client, session: c.session, now: now.Add(c.after), measurements: shared}
+	}{{"a", 0, "up", 1}, {"a", time.Second, "up", 1}, {"b", time.Second, "up", 2}, {"a", time.Second, "down", 3}, {"a", queryTTL + time.Minute, "up", 4}} {
+		v := &visit{api: client, session: c.session, now: now.Add(c.after), queries: shared}
 		gone, leave := context.WithCancel(t.Context())
-		leave() // a browser that leaves does not spoil the answer for others
+		leave() // a browser that leaves does not cancel the query for others
 		_, _ = v.metrics(gone, api.MetricsQuery{Query: c.query, Start: now, End: now, Step: time.Second})
 		series, err := v.metrics(t.Context(), api.MetricsQuery{Query: c.query, Start: now, End: now, Step: time.Second})
 		if err != nil || len(series) != 1 || asked.Load() != c.asked {

@@ -20,12 +20,11 @@ const (
 	hour, sparkStep = time.Hour, 150 * time.Second
 	sparkPoints     = int(hour/sparkStep) + 1
 	eventsShown     = 8
-	// nowWindow is the time that the newest numbers are about. A failure of before is only in the charts.
+	// nowWindow is the window of the current figures. Earlier failures appear only in the charts.
 	nowWindow = "2m"
 )
 
-// clusterFacts are the answers that the overview is made from, without those that the visitor
-// may not see.
+// clusterFacts holds the API responses for the overview, without the parts that the user may not see.
 type clusterFacts struct {
 	apps   []api.AppInfo
 	usage  *api.Usage
@@ -39,24 +38,24 @@ type clusterFacts struct {
 // trafficSeries is the traffic of each app.
 type trafficSeries struct{ rates, errors, delays []api.Series }
 
-// allowed drops the error of a part that the visitor may not see.
-func allowed(err error) error {
+// ignoreForbidden drops the error of a part that the user may not see.
+func ignoreForbidden(err error) error {
 	if cluster.KindOf(err) == cluster.KindForbidden {
 		return nil
 	}
 	return err
 }
 
-// unmeasured drops any error of measurements: pages do without them.
-func unmeasured(error) error { return nil }
+// ignoreMetricsError drops any error of a metrics query, because pages work without charts.
+func ignoreMetricsError(error) error { return nil }
 
 func overview(ctx context.Context, v *visit) (*view, error) {
 	f := clusterFacts{start: v.now.Add(-hour).Truncate(sparkStep)}
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { f.apps, err = v.api.Apps(ctx); return err })
-	g.Go(func() (err error) { f.nodes, err = v.api.Nodes(ctx); return allowed(err) })
+	g.Go(func() (err error) { f.nodes, err = v.api.Nodes(ctx); return ignoreForbidden(err) })
 	g.Go(func() (err error) { f.events, err = v.api.Events(ctx, "", eventsShown); return err })
-	g.Go(func() (err error) { f.usage, err = v.api.Usage(ctx, ""); return unmeasured(err) })
+	g.Go(func() (err error) { f.usage, err = v.api.Usage(ctx, ""); return ignoreMetricsError(err) })
 	latest := v.now.Truncate(cluster.ReadingInterval)
 	for _, q := range []struct {
 		past, now *[]api.Series
@@ -68,28 +67,28 @@ func overview(ctx context.Context, v *visit) (*view, error) {
 	} {
 		g.Go(func() (err error) {
 			*q.past, err = v.metrics(ctx, api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", "5m"), Start: f.start, End: f.start.Add(hour), Step: sparkStep})
-			return unmeasured(err)
+			return ignoreMetricsError(err)
 		})
 		g.Go(func() (err error) {
 			*q.now, err = v.metrics(ctx, api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", nowWindow), Start: latest, End: latest, Step: sparkStep})
-			return unmeasured(err)
+			return ignoreMetricsError(err)
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
 	page := &view{page: "overview", Title: "Overview", Here: "/", Rail: v.rail(), Command: "paas status --cluster", Request: "/v1/status", Body: overviewOf(&f, v.now)}
-	if len(f.apps) == 0 && v.sees() {
+	if len(f.apps) == 0 && v.seesCluster() {
 		page.page, page.Title, page.Command = "empty", "Welcome", ""
 		page.Body = &firstSteps{Domain: string(v.status.Domain)}
 	}
 	return page, nil
 }
 
-// rail lists the pages about the whole cluster that the visitor may see.
+// rail lists the cluster-wide pages that the user may see.
 func (v *visit) rail() []link {
 	rail := []link{{Address: "/", Name: "Overview"}}
-	if v.status == nil || !v.sees() {
+	if v.status == nil || !v.seesCluster() {
 		return append(rail, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"}, link{Address: "/account", Name: "You"})
 	}
 	s := v.status
@@ -111,14 +110,14 @@ func (v *visit) rail() []link {
 // overviewPage is the first page of the dashboard.
 type overviewPage struct {
 	Heading, Line string
-	Needs         []need
+	Needs         []attentionItem
 	Zones         []zone
 	Apps          []appRow
 	Events        []cluster.Event
 }
 
-// need is a problem that a person should look at.
-type need struct {
+// attentionItem is a problem that needs the user's attention.
+type attentionItem struct {
 	Condition     condition
 	Name, Address string
 	Text, Action  string
@@ -155,7 +154,7 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	for i := range f.apps {
 		a := &f.apps[i]
 		t := traffics[a.Name]
-		j := judge(a, t)
+		j := healthOf(a, t)
 		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.word(), Note: j.Note, Cells: cellsOf(a.Healthy, a.Wanted, j.Condition),
 			Rate: "–", P95: "–", Errors: "–", Release: a.Current, Lossy: t.errorShare() >= lossShare}
 		if values := rates[a.Name]; values != nil {
@@ -173,9 +172,9 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 			row.At, row.By = a.Release.CreatedAt, a.Release.CreatedBy
 		}
 		p.Apps = append(p.Apps, row)
-		if j.Condition == broken || j.Condition == odd || j.Condition == moving && j.Sentence != "" {
-			n := need{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name), Text: j.Sentence, Since: j.Since,
-				Action: map[condition]string{broken: "See why", odd: "See why", moving: "Watch"}[j.Condition]}
+		if j.Condition == broken || j.Condition == degraded || j.Condition == changing && j.Sentence != "" {
+			n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name), Text: j.Sentence, Since: j.Since,
+				Action: map[condition]string{broken: "See why", degraded: "See why", changing: "Watch"}[j.Condition]}
 			if a.Maintenance != nil {
 				n.Action = "Open app"
 			}
@@ -184,20 +183,20 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	}
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.State == cluster.NodeDown {
-			p.Needs = append(p.Needs, need{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "Open node", Since: n.StateAt,
+			p.Needs = append(p.Needs, attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "Open node", Since: n.StateAt,
 				Text: "Node down. What ran there is started elsewhere."})
 		}
 	}
-	slices.SortStableFunc(p.Needs, func(a, b need) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
+	slices.SortStableFunc(p.Needs, func(a, b attentionItem) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
 	slices.SortStableFunc(p.Apps, func(a, b appRow) int {
 		return cmp.Or(cmp.Compare(min(2, a.Condition.urgency()), min(2, b.Condition.urgency())), cluster.CompareNames(string(a.Name), string(b.Name)))
 	})
-	p.Heading, p.Line = p.speak(f)
+	p.Heading, p.Line = p.headline(f)
 	return p
 }
 
-// speak is the page's first sentence, and the one below it.
-func (p *overviewPage) speak(f *clusterFacts) (heading, line string) {
+// headline returns the page's heading and the line below it.
+func (p *overviewPage) headline(f *clusterFacts) (heading, line string) {
 	apps, nodes, idle := 0, 0, 0
 	for _, a := range p.Apps {
 		if a.Condition == off {
@@ -206,7 +205,7 @@ func (p *overviewPage) speak(f *clusterFacts) (heading, line string) {
 	}
 	for _, n := range p.Needs {
 		switch {
-		case n.Condition == moving:
+		case n.Condition == changing:
 		case len(n.Address) > 6 && n.Address[:6] == "/apps/":
 			apps++
 		default:
@@ -262,7 +261,7 @@ func healthyOf(apps []api.AppInfo) (n int) {
 	return n
 }
 
-// trafficOf is each app's newest values.
+// trafficOf returns each app's newest values.
 func trafficOf(f *trafficSeries) map[cluster.AppName]traffic {
 	out := map[cluster.AppName]traffic{}
 	for _, s := range f.rates {
@@ -292,7 +291,7 @@ func newest(s api.Series) float64 {
 	return s.Points[len(s.Points)-1].Value
 }
 
-// byApp are the values of each app's small chart.
+// byApp returns the values of each app's small chart.
 func byApp(all []api.Series, start time.Time) map[cluster.AppName][]float64 {
 	out := map[cluster.AppName][]float64{}
 	for _, s := range all {

@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// An app that got one request, which failed, and none since loses nothing now. The charts remember it.
+// An app whose only request failed long ago is healthy now. The charts still show the failure.
 func TestOldFailuresAreOnlyInCharts(t *testing.T) {
 	now := time.Date(2026, 1, 2, 10, 0, 0, 0, time.UTC)
 	start := now.Add(-hour)
@@ -22,7 +22,7 @@ func TestOldFailuresAreOnlyInCharts(t *testing.T) {
 	if row := overviewOf(&f, now).Apps[0]; row.Errors != "0" || row.Lossy || row.Mishaps.Line == "" {
 		t.Errorf("the list says %+v", row)
 	}
-	times := timesOf(now, hour)
+	times := timeAxisOf(now, hour)
 	if c := chartOf("Response time, p95", " ms", "hot", at(nil, 5*time.Minute, 20), times); c.Now != "" || c.Line == "" {
 		t.Errorf("the chart of something that was measured 5 min ago says %q now", c.Now)
 	}

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// askTime bounds how long the login page waits to learn the provider's name.
-	askTime = 4 * time.Second
-	// maxReturn bounds the address to go on with that a cookie carries, in bytes.
+	// providerNameTimeout bounds how long the login page waits for the provider's name.
+	providerNameTimeout = 4 * time.Second
+	// maxReturn limits the return URL in a cookie, in bytes.
 	maxReturn = 1000
 )
 
-// providerName is the identity provider's name for the login page. Without an answer the page
-// goes without it: a password works all the same.
+// providerName returns the identity provider's name for the login page. On an error it returns "", since passwords
+// still work.
 func (d *Dashboard) providerName(r *http.Request) string {
-	ctx, cancel := context.WithTimeout(r.Context(), askTime)
+	ctx, cancel := context.WithTimeout(r.Context(), providerNameTimeout)
 	defer cancel()
-	client := d.config.API.As("", r.RemoteAddr, func(error) {}) // an old answer will do
+	client := d.config.API.As("", r.RemoteAddr, func(error) {}) // a stale response is acceptable
 	ways, err := client.SignInWays(ctx)
 	if err != nil {
 		d.log.Debug("login page without provider", "err", err)
@@ -34,7 +34,7 @@ func (d *Dashboard) providerName(r *http.Request) string {
 	return ways.Provider
 }
 
-// origin is the dashboard's address as the browser has it.
+// origin returns the dashboard's origin as the browser sees it.
 func origin(r *http.Request) string {
 	if secure(r) {
 		return "https://" + r.Host
@@ -42,9 +42,9 @@ func origin(r *http.Request) string {
 	return "http://" + r.Host
 }
 
-// questionCookie keeps the question to the provider until the answer comes. Its value is the
-// question, which only servers can read, and the page to go on with.
-func (d *Dashboard) questionCookie(r *http.Request, value string, ends time.Time) *http.Cookie {
+// signInCookie holds a pending sign-in until the provider's callback: the request's state, which only servers can
+// decrypt, and the return URL.
+func (d *Dashboard) signInCookie(r *http.Request, value string, ends time.Time) *http.Cookie {
 	c := &http.Cookie{Name: d.cookieName(r) + "-provider", Value: value, Path: "/", Expires: ends, HttpOnly: true, Secure: secure(r), SameSite: http.SameSiteLaxMode}
 	if value == "" {
 		c.MaxAge = -1
@@ -52,7 +52,7 @@ func (d *Dashboard) questionCookie(r *http.Request, value string, ends time.Time
 	return c
 }
 
-// toProvider sends a browser to the identity provider.
+// toProvider redirects the browser to the identity provider.
 func (d *Dashboard) toProvider(w http.ResponseWriter, r *http.Request) {
 	to := ownAddress(r.URL.Query().Get("to"))
 	if len(to) > maxReturn {
@@ -60,41 +60,40 @@ func (d *Dashboard) toProvider(w http.ResponseWriter, r *http.Request) {
 	}
 	begun, err := d.config.API.As("", r.RemoteAddr, nil).BeginSignIn(r.Context(), api.BeginSignIn{Redirect: origin(r) + api.SignInPath})
 	if err != nil {
-		d.notSignedIn(w, r, err, to)
+		d.signInFailed(w, r, err, to)
 		return
 	}
-	http.SetCookie(w, d.questionCookie(r, begun.Question.Reveal()+"."+base64.RawURLEncoding.EncodeToString([]byte(to)), begun.ExpiresAt))
+	http.SetCookie(w, d.signInCookie(r, begun.Question.Reveal()+"."+base64.RawURLEncoding.EncodeToString([]byte(to)), begun.ExpiresAt))
 	http.Redirect(w, r, begun.URL, http.StatusSeeOther)
 }
 
-// fromProvider takes a browser back with the provider's answer.
+// fromProvider handles the provider's callback.
 func (d *Dashboard) fromProvider(w http.ResponseWriter, r *http.Request) {
 	question, to := "", "/"
-	if c, err := r.Cookie(d.questionCookie(r, "", time.Time{}).Name); err == nil {
+	if c, err := r.Cookie(d.signInCookie(r, "", time.Time{}).Name); err == nil {
 		text, page, _ := strings.Cut(c.Value, ".")
 		if plain, err := base64.RawURLEncoding.DecodeString(page); err == nil {
 			question, to = text, ownAddress(string(plain))
 		}
 	}
-	http.SetCookie(w, d.questionCookie(r, "", time.Time{}))
+	http.SetCookie(w, d.signInCookie(r, "", time.Time{}))
 	answer := r.URL.Query()
 	if code := answer.Get("error"); code != "" {
-		d.notSignedIn(w, r, providerSaid(code), to)
+		d.signInFailed(w, r, providerError(code), to)
 		return
 	}
 	made, err := d.config.API.As("", r.RemoteAddr, nil).FinishSignIn(r.Context(), api.FinishSignIn{Question: cluster.Redacted(question),
 		Code: cluster.Redacted(answer.Get("code")), State: answer.Get("state"), Name: browserName(r.UserAgent())})
 	if err != nil {
-		d.notSignedIn(w, r, err, to)
+		d.signInFailed(w, r, err, to)
 		return
 	}
 	d.keepSession(w, r, made)
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
-// providerSaid is the error for a code that a provider sends instead of an answer. Anybody can
-// make a link with one, so that no other text is shown.
-func providerSaid(code string) error {
+// providerError converts the error code in a callback. Anyone can forge such a link, so only short codes are displayed.
+func providerError(code string) error {
 	e := cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in")
 	if len(code) > 50 || strings.Trim(code, "abcdefghijklmnopqrstuvwxyz_") != "" {
 		return e.Because("the identity provider refused")
@@ -102,13 +101,13 @@ func providerSaid(code string) error {
 	return e.Because("the identity provider says %s", strings.ReplaceAll(code, "_", " "))
 }
 
-// notSignedIn shows the login page again, and why.
-func (d *Dashboard) notSignedIn(w http.ResponseWriter, r *http.Request, err error, to string) {
+// signInFailed shows the login page again with the error.
+func (d *Dashboard) signInFailed(w http.ResponseWriter, r *http.Request, err error, to string) {
 	problem := sentence(err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Hint != "" && !strings.Contains(e.Hint, "\n") {
 		problem += " " + capital(e.Hint) + "."
 	}
-	d.door(w, r, api.StatusOf(cluster.KindOf(err)), door{Title: "Sign in", Problem: problem, Login: true, To: to})
+	d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: problem, Login: true, To: to})
 }
 
 type providerPage struct {
@@ -128,12 +127,12 @@ func showProvider(ctx context.Context, v *visit) (*view, error) {
 		lines = append(lines, g.String())
 	}
 	body.Groups = strings.Join(lines, "\n")
-	page := v.about("provider", "Identity provider", "/people")
+	page := v.clusterView("provider", "Identity provider", "/people")
 	page.Command, page.Request, page.Body = "paas users provider", "/v1/provider", body
 	return page, nil
 }
 
-// setProvider takes what the form has, and leaves the rest as it is.
+// setProvider updates the settings that the form has, and keeps the others.
 func setProvider(ctx context.Context, v *visit) (string, error) {
 	p, err := v.api.Provider(ctx)
 	if err != nil {
@@ -161,7 +160,7 @@ func setProvider(ctx context.Context, v *visit) (string, error) {
 }
 
 func askRemoveProvider(_ context.Context, v *visit) (*view, error) {
-	return confirm(v.about("", "Identity provider", "/people"), &confirmation{Question: "Remove the identity provider?",
+	return confirm(v.clusterView("", "Identity provider", "/people"), &confirmation{Question: "Remove the identity provider?",
 		Text:   []string{"People can no longer sign in through it. They stay, with their roles. Those without a password need an invitation then."},
 		Action: "/provider/remove", Button: "Remove it", Keep: "Keep it", Back: "/provider", Risky: true}, "paas users provider remove"), nil
 }
@@ -170,7 +169,7 @@ func removeProvider(ctx context.Context, v *visit) (string, error) {
 	return "/people", v.api.RemoveProvider(ctx)
 }
 
-// loginWith is the address that leads to the provider, and then to a page.
+// loginWith returns the URL that signs in through the provider and then returns to the page to.
 func loginWith(to string) string {
 	if to = ownAddress(to); to == "/" {
 		return "/login/provider"

@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// The list has releasesShown releases, and up to releasesAll when the address says "all".
+// The list has releasesShown releases, or up to releasesAll with "all" in the URL.
 const releasesShown, releasesAll = 20, 1000
 
 // appOf returns the app that the address names.
@@ -20,7 +20,7 @@ func (v *visit) appOf(ctx context.Context) (*api.AppInfo, error) {
 	return v.api.App(ctx, cluster.AppName(v.request.PathValue("app")))
 }
 
-// appView is the beginning of a page of an app.
+// appView starts the view of an app's page.
 func (v *visit) appView(a *api.AppInfo, page, title, under string) *view {
 	at := "/apps/" + string(a.Name)
 	return &view{page: page, Title: title + " · " + string(a.Name), App: a.Name, Here: at + under, Rail: v.appRail(a)}
@@ -52,7 +52,7 @@ func showReleases(ctx context.Context, v *visit) (*view, error) {
 		p.Heading = fmt.Sprintf("%s has served for %s", a.Current, ago(a.Release.CreatedAt, v.now))
 		p.Line = "You can return to any release below that served once: its image is still here."
 		if !v.may("rollback", a.Name) {
-			p.Line = v.who("rollback") + " can return to any release below that served once."
+			p.Line = v.requiredRole("rollback") + " can return to any release below that served once."
 		}
 	}
 	page := v.appView(a, "releases", "Releases", "/releases")
@@ -60,7 +60,7 @@ func showReleases(ctx context.Context, v *visit) (*view, error) {
 	return page, nil
 }
 
-// releaseOf reads a version as addresses have it: "v7".
+// releaseOf parses a version such as "v7".
 func releaseOf(text string) (cluster.ReleaseVersion, error) {
 	n, err := strconv.Atoi(strings.TrimPrefix(text, "v"))
 	if err != nil || n <= 0 {
@@ -69,7 +69,7 @@ func releaseOf(text string) (cluster.ReleaseVersion, error) {
 	return cluster.ReleaseVersion(n), nil
 }
 
-// askRollback shows what a rollback changes.
+// askRollback previews a rollback.
 func askRollback(ctx context.Context, v *visit) (*view, error) {
 	a, err := v.appOf(ctx)
 	if err != nil {
@@ -100,7 +100,7 @@ func askRollback(ctx context.Context, v *visit) (*view, error) {
 	return confirm(v.appView(a, "", "Rollback", "/releases"), c, fmt.Sprintf("paas rollback %s -a %s", to, a.Name)), nil
 }
 
-// rollbackChanges compares the release that serves with one from before.
+// rollbackChanges compares the current release with an older one.
 func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []changes {
 	var code changes
 	for _, r := range all {
@@ -123,7 +123,7 @@ func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []changes
 	return []changes{code, config}
 }
 
-// configChanges says which keys differ. Values are secrets.
+// configChanges lists the keys that differ, without their secret values.
 func configChanges(now, next map[string]cluster.Secret) []change {
 	var out []change
 	for _, d := range cluster.ConfigDifferences(now, next) {

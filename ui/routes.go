@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-// clusterRoutes lists the pages about the whole cluster, and their forms.
+// clusterRoutes registers the cluster-wide pages and their forms.
 func (d *Dashboard) clusterRoutes() {
 	d.page("GET /{$}", overview)
 	d.page("GET /cluster", showCluster)
@@ -22,17 +22,17 @@ func (d *Dashboard) clusterRoutes() {
 	d.page("GET /events", showEvents)
 	d.alertRoutes()
 	d.page("GET /drains", showDrains)
-	d.question("/drains", addDrain)
-	d.question("/drains/{drain}/test", testDrain)
+	d.formPage("/drains", addDrain)
+	d.formPage("/drains/{drain}/test", testDrain)
 	d.page("GET /drains/{drain}/remove", needs("remove-drain", askRemoveDrain))
 	d.action("/drains/{drain}/remove", removeDrain)
-	d.page("GET /people", showPeople)
-	d.question("/people", invite)
-	d.action("/people/{user}", changePerson)
-	d.page("GET /people/{user}/remove", needs("remove-user", askRemovePerson))
-	d.action("/people/{user}/remove", removePerson)
+	d.page("GET /people", showUsers)
+	d.formPage("/people", invite)
+	d.action("/people/{user}", changeUser)
+	d.page("GET /people/{user}/remove", needs("remove-user", askRemoveUser))
+	d.action("/people/{user}/remove", removeUser)
 	d.page("GET /people/{user}/reset", needs("reset-login", askResetLogin))
-	d.question("/people/{user}/reset", resetLogin)
+	d.formPage("/people/{user}/reset", resetLogin)
 	d.page("GET /provider", needs("show-provider", showProvider))
 	d.action("/provider", setProvider)
 	d.page("GET /provider/remove", needs("remove-provider", askRemoveProvider))
@@ -43,9 +43,9 @@ func (d *Dashboard) clusterRoutes() {
 	d.action("/device", allowDevice)
 	d.page("GET /account", showAccount)
 	d.action("/account/password", changePassword)
-	d.question("/account/codes/start", startCodes)
-	d.question("/account/codes", turnOnCodes)
-	d.question("/account/codes/recovery", renewRecoveryCodes)
+	d.formPage("/account/codes/start", startCodes)
+	d.formPage("/account/codes", turnOnCodes)
+	d.formPage("/account/codes/recovery", renewRecoveryCodes)
 	d.action("/account/codes/off", turnOffCodes)
 	d.mux.HandleFunc("POST /account/passkeys/start", d.startPasskey)
 	d.action("/account/passkeys", addPasskey)
@@ -63,8 +63,8 @@ func (d *Dashboard) clusterRoutes() {
 func (d *Dashboard) alertRoutes() {
 	d.page("GET /alerts", showAlerts)
 	d.page("GET /alerts/new", needs("set-alert-rule", newRule))
-	d.question("/alerts/new", newRule)
-	d.question("/alerts/check", checkRule)
+	d.formPage("/alerts/new", newRule)
+	d.formPage("/alerts/check", checkRule)
 	d.action("/alerts/rules", saveRule)
 	d.page("GET /alerts/rules/{rule}", showRule)
 	d.action("/alerts/rules/{rule}/switch", switchRule)
@@ -72,13 +72,13 @@ func (d *Dashboard) alertRoutes() {
 	d.page("GET /alerts/rules/{rule}/remove", needs("remove-alert-rule", askRemoveRule))
 	d.action("/alerts/rules/{rule}/remove", removeRule)
 	d.page("GET /alerts/targets/new", needs("set-alert-target", newTarget))
-	d.question("/alerts/targets", addTarget)
+	d.formPage("/alerts/targets", addTarget)
 	d.page("GET /alerts/targets/{target}/remove", needs("remove-alert-target", askRemoveTarget))
 	d.action("/alerts/targets/{target}/remove", removeTarget)
-	d.question("/alerts/test", testTargets)
+	d.formPage("/alerts/test", testTargets)
 }
 
-// appRoutes lists the pages of an app, and their forms.
+// appRoutes registers the pages of an app and their forms.
 func (d *Dashboard) appRoutes() {
 	d.page("GET /apps/{app}", showApp)
 	d.page("GET /apps/{app}/restart", needs("restart", askRestart))
@@ -105,8 +105,8 @@ func (d *Dashboard) appRoutes() {
 	d.page("GET /apps/{app}/releases/{release}/back", needs("rollback", askRollback))
 	d.action("/apps/{app}/releases/{release}/back", rollBack)
 	d.page("GET /apps/{app}/config", showConfig)
-	d.question("/apps/{app}/config/more", moreConfig)
-	d.question("/apps/{app}/config/check", askConfig)
+	d.formPage("/apps/{app}/config/more", moreConfig)
+	d.formPage("/apps/{app}/config/check", askConfig)
 	d.action("/apps/{app}/config", changeConfig)
 	d.page("GET /apps/{app}/scale", showScale)
 	d.action("/apps/{app}/scale", scale)
@@ -128,19 +128,19 @@ func (d *Dashboard) appRoutes() {
 	d.action("/apps/{app}/settings", changeSettings)
 	d.action("/apps/{app}/rename", renameApp)
 	d.action("/apps/{app}/traffic", changeTraffic)
-	d.question("/apps/{app}/traffic/password", makePassword)
+	d.formPage("/apps/{app}/traffic/password", makePassword)
 	d.action("/apps/{app}/traffic/open", endPassword)
 	d.page("GET /apps/{app}/destroy", needs("destroy-app", askDestroyApp))
 	d.action("/apps/{app}/destroy", destroyApp)
 }
 
-// noPage is for addresses that lead nowhere.
+// noPage handles unknown URLs.
 func noPage(context.Context, *visit) (*view, error) {
 	return nil, cluster.NotFound("page", "there is no such page").WithHint("go on from the overview")
 }
 
-// pageAbove returns the page that a request for the address of a form is led to; "" for all other
-// requests. Browsers keep such an address in their history when the form was answered with a page.
+// pageAbove returns the page to redirect to if r is a GET for a form's action URL, and "" otherwise. Browsers keep such
+// a URL in their history when the form's response was a page.
 func (d *Dashboard) pageAbove(r *http.Request) string {
 	if r.Method != http.MethodGet || d.serves(http.MethodGet, r.URL.Path) || !d.serves(http.MethodPost, r.URL.Path) {
 		return ""
@@ -152,7 +152,7 @@ func (d *Dashboard) pageAbove(r *http.Request) string {
 	return (&url.URL{Path: at}).String()
 }
 
-// serves reports whether an address has a page, or takes a form.
+// serves reports whether a route matches method and address.
 func (d *Dashboard) serves(method, address string) bool {
 	_, pattern := d.mux.Handler(&http.Request{Method: method, URL: &url.URL{Path: address}})
 	return pattern != "/"

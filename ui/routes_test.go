@@ -6,9 +6,8 @@ import (
 	"testing"
 )
 
-// TestAddressesOfFormsLeadToPages asks for addresses that stay in a browser's history after a form
-// was answered with a page.
-func TestAddressesOfFormsLeadToPages(t *testing.T) {
+// A form's action URL stays in the browser's history if the response was a page, so it must redirect to a page.
+func TestFormURLsRedirectToPages(t *testing.T) {
 	d, err := New(Config{Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
@@ -17,7 +16,7 @@ func TestAddressesOfFormsLeadToPages(t *testing.T) {
 		"/alerts/check": "/alerts", "/alerts/test": "/alerts", "/alerts/targets": "/alerts", "/alerts/rules/memory/silence": "/alerts/rules/memory",
 		"/apps/shop/config/check": "/apps/shop/config", "/apps/shop/config/more": "/apps/shop/config", "/apps/shop/deploys/d-5/cancel": "/apps/shop/deploys/d-5",
 		"/drains/logs/test": "/drains", "/people/maria@example.com": "/people", "/account/codes/recovery": "/account", "/login/code": "/login", "/enter": "/", "/logout": "/",
-		"/drains": "/login?to=%2Fdrains", "/nowhere": "/login?to=%2Fnowhere", // pages, and what is none, ask for a login first
+		"/drains": "/login?to=%2Fdrains", "/nowhere": "/login?to=%2Fnowhere", // pages and unknown URLs require a login first
 	} {
 		w := httptest.NewRecorder()
 		d.ServeHTTP(w, httptest.NewRequest("GET", address, nil))

@@ -17,11 +17,11 @@ import (
 )
 
 const (
-	// runsShown limits the commands that ended, and runEvents the events in which they are looked for.
+	// runsShown limits the finished commands on the page, and runEvents the events that are searched for them.
 	runsShown, runEvents = 20, 500
 	// runLines limits the lines of all commands together.
 	runLines = 500
-	// oneOffs is the process type that the output of one-off commands is kept as.
+	// oneOffs is the process type under which the logs of one-off commands are stored.
 	oneOffs cluster.ProcessType = "run"
 )
 
@@ -34,14 +34,14 @@ type runsPage struct {
 // runRow is a one-off command that runs, or one that ended after it was started detached.
 type runRow struct {
 	Name      string // "run.4711"
-	ID        string // on the page: names return after a while
+	ID        string // unique on the page, since names are reused
 	Condition condition
 	Word      string // "runs", "exited with code 1"
 	Text      string // by whom and where
 	Began     time.Time
 	Ended     time.Time // zero while it runs
-	Lines     []logRow  // the last ones that it printed
-	Output    string    // the address of all of them
+	Lines     []logRow  // its last log lines
+	Output    string    // the URL of its full log
 }
 
 func showRuns(ctx context.Context, v *visit) (*view, error) {
@@ -71,7 +71,7 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 			}
 		}
 		q := cluster.OutputSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.OutputSource{cluster.OutputApp}, Process: oneOffs, Since: since, Last: runLines}
-		_ = unmeasured(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
+		_ = ignoreMetricsError(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			l.App = a.Name
 			addOutput(p.Rows, l)
 			return nil
@@ -82,11 +82,11 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 	return page, nil
 }
 
-// runRows lists the commands that run, and below them those that ended, both the newest first. Events come in their order.
+// runRows lists the running commands, then the finished ones, each newest first. events is in chronological order.
 func runRows(running []api.OneOffRun, events []cluster.Event) []runRow {
 	var rows, ended []runRow
 	for _, r := range running {
-		row := runRow{Name: r.Instance, ID: r.Instance, Condition: moving, Word: "runs", Text: fmt.Sprintf("%s on %s, by %s", r.Release, r.NodeName, r.StartedBy), Began: r.StartedAt}
+		row := runRow{Name: r.Instance, ID: r.Instance, Condition: changing, Word: "runs", Text: fmt.Sprintf("%s on %s, by %s", r.Release, r.NodeName, r.StartedBy), Began: r.StartedAt}
 		if !r.Detached {
 			row.Word = "runs attached"
 		}
@@ -106,7 +106,7 @@ func runRows(running []api.OneOffRun, events []cluster.Event) []runRow {
 	return append(rows, ended[:min(len(ended), runsShown)]...)
 }
 
-// endedRun is a command that ended. The event of its beginning is zero if that was long ago.
+// endedRun returns the row of a finished command. began is zero if the start event is too old.
 func endedRun(began, end cluster.Event) runRow {
 	r := runRow{Name: end.Target, ID: fmt.Sprintf("%s-%d", end.Target, end.Index), Condition: broken, Word: strings.TrimPrefix(end.Text, end.Target+" "), Began: began.At, Ended: end.At}
 	if began.At.IsZero() {
@@ -116,14 +116,14 @@ func endedRun(began, end cluster.Event) runRow {
 	}
 	switch r.Word {
 	case "exited with code 0":
-		r.Condition = well
+		r.Condition = healthy
 	case "was stopped":
 		r.Condition = off
 	}
 	return r
 }
 
-// addOutput gives a line to the command that printed it. Lines come in their order, and a command keeps the last few.
+// addOutput appends a line to the command that printed it. Lines arrive in order, and each command keeps the last few.
 func addOutput(rows []runRow, l mesh.LogLine) {
 	const late = time.Minute // clocks of hosts differ
 	for i := range rows {
@@ -135,7 +135,7 @@ func addOutput(rows []runRow, l mesh.LogLine) {
 	}
 }
 
-// spanBack returns the shortest time to search that reaches back to t.
+// spanBack returns the shortest search range that reaches back to t.
 func spanBack(t, now time.Time) string {
 	for _, s := range spans {
 		if now.Sub(t) < s.d {

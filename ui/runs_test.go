@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 )
 
-// TestRunsThatEndedSayHow has a name twice: each command gets its own beginning and its own output.
-func TestRunsThatEndedSayHow(t *testing.T) {
+// Two commands share a name, and each gets its own start time and logs.
+func TestFinishedRunsShowTheirResult(t *testing.T) {
 	at := func(minutes int) time.Time {
 		return time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(minutes) * time.Minute)
 	}

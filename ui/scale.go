@@ -28,8 +28,8 @@ type scaledProcess struct {
 	Most     int    // of the slider
 	Fits     string // per cent of the slider
 	Now      string
-	Auto     *api.AutoscaleInfo // nil: people decide
-	Stopped  bool               // Quantity replicas come when it is started
+	Auto     *api.AutoscaleInfo // nil if scaled manually
+	Stopped  bool               // Quantity replicas start when it is resumed
 }
 
 func showScale(ctx context.Context, v *visit) (*view, error) {
@@ -43,7 +43,7 @@ func showScale(ctx context.Context, v *visit) (*view, error) {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() (err error) { list, err = v.api.Processes(ctx, a.Name); return err })
 	g.Go(func() (err error) { auto, err = v.api.Autoscales(ctx, a.Name); return err })
-	g.Go(func() (err error) { nodes, err = v.api.Nodes(ctx); return allowed(err) })
+	g.Go(func() (err error) { nodes, err = v.api.Nodes(ctx); return ignoreForbidden(err) })
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func showScale(ctx context.Context, v *visit) (*view, error) {
 	if len(p.Types) > 0 {
 		p.Heading, p.Line = capital(replicas(a.Wanted)), "A change takes effect at once. Requests go on while replicas come and go."
 		if !v.may("scale", a.Name) {
-			p.Line = v.who("scale") + " can change this."
+			p.Line = v.requiredRole("scale") + " can change this."
 		}
 	}
 	page := v.appView(a, "scale", "Scale", "/scale")
@@ -158,8 +158,8 @@ func paused(a *api.AppInfo) (types []string) {
 	return types
 }
 
-// typeInForm returns the process type that a form or an address names, and the page that has the form: without
-// a type it is about the whole app.
+// typeInForm returns the process type in the form or URL, and the page that has the form. Without a type, the action
+// applies to the whole app.
 func (v *visit) typeInForm() (types []cluster.ProcessType, page string) {
 	at := "/apps/" + string(v.appInPath())
 	if t := v.request.FormValue("type"); t != "" {
@@ -196,14 +196,14 @@ func stop(ctx context.Context, v *visit) (string, error) {
 	return back, err
 }
 
-// start waits a moment for the replicas: before there are any, the app would look broken.
+// start waits briefly for the replicas, because the app would look broken before they exist.
 func start(ctx context.Context, v *visit) (string, error) {
 	types, back := v.typeInForm()
 	if _, err := v.api.Stop(ctx, v.appInPath(), api.Stop{Types: types, Start: true}); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, changeWait)
 	defer cancel()
-	_ = v.api.Settle(ctx, v.appInPath(), types, func(api.Progress) {}) // the page shows how far it came
+	_ = v.api.Settle(ctx, v.appInPath(), types, func(api.Progress) {}) // the page shows the progress
 	return back, nil
 }

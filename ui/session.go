@@ -25,10 +25,10 @@ func (d *Dashboard) cookieName(r *http.Request) string {
 	return name
 }
 
-// secure reports whether the browser speaks TLS, to this server or to a router.
+// secure reports whether the browser uses TLS, to this server or to a router.
 func secure(r *http.Request) bool { return r.TLS != nil }
 
-// sessionOf is the request's token; "" if there is none.
+// sessionOf returns the request's session token, or "".
 func (d *Dashboard) sessionOf(r *http.Request) cluster.Redacted {
 	c, err := r.Cookie(d.cookieName(r))
 	if err != nil {
@@ -46,8 +46,7 @@ func (d *Dashboard) dropSession(w http.ResponseWriter, r *http.Request) {
 	http.SetCookie(w, &http.Cookie{Name: d.cookieName(r), Path: "/", MaxAge: -1, HttpOnly: true, Secure: secure(r), SameSite: http.SameSiteLaxMode})
 }
 
-// formKey returns the key that every form of a session carries. It proves that the form came
-// from this dashboard, because another site's page cannot know it.
+// formKey returns the CSRF token that every form of a session carries. Another site's page cannot know it.
 func formKey(session cluster.Redacted) string {
 	mac := hmac.New(sha256.New, []byte(session.Reveal()))
 	mac.Write([]byte("form"))
@@ -69,15 +68,15 @@ func (v *visit) checkForm() error {
 		WithHint("load the page again, then repeat the change")
 }
 
-// showEnter asks for one more step: programs that look at links to preview them must not
-// use up a link that works once. The script takes the step by itself.
+// showEnter shows a form instead of signing in, so that link previews do not use up a single-use link. The script
+// submits the form automatically.
 func (d *Dashboard) showEnter(w http.ResponseWriter, r *http.Request) {
 	token := r.URL.Query().Get("token")
-	if token == "" { // the form's own address, in the history of a browser
+	if token == "" { // the form's action URL, from the browser's history
 		http.Redirect(w, r, "/", http.StatusSeeOther)
 		return
 	}
-	d.door(w, r, http.StatusOK, door{Title: "Open the dashboard", Token: token})
+	d.renderLogin(w, r, http.StatusOK, loginPage{Title: "Open the dashboard", Token: token})
 }
 
 // enter exchanges a one-time token for a session.
@@ -89,19 +88,19 @@ func (d *Dashboard) enter(w http.ResponseWriter, r *http.Request) {
 		if cluster.KindOf(err) != cluster.KindUnauthenticated {
 			why = sentence(err)
 		}
-		d.door(w, r, api.StatusOf(cluster.KindOf(err)), door{Title: "Sign in", Problem: why})
+		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: why})
 		return
 	}
 	d.keepSession(w, r, made)
 	to := "/"
 	if made.Invited {
-		to = "/account" // who was invited chooses a password first
+		to = "/account" // an invited user chooses a password first
 	}
 	http.Redirect(w, r, to, http.StatusSeeOther)
 }
 
 func (d *Dashboard) showLogin(w http.ResponseWriter, r *http.Request) {
-	d.door(w, r, http.StatusOK, door{Title: "Sign in", Login: true, To: r.URL.Query().Get("to")})
+	d.renderLogin(w, r, http.StatusOK, loginPage{Title: "Sign in", Login: true, To: r.URL.Query().Get("to")})
 }
 
 // logout ends the session on all servers.
@@ -121,7 +120,7 @@ func (d *Dashboard) logout(w http.ResponseWriter, r *http.Request) {
 	http.Redirect(w, r, "/login", http.StatusSeeOther)
 }
 
-// browserName says for the list of tokens which browser holds one.
+// browserName derives a session's label from the User-Agent header.
 func browserName(agent string) string {
 	browser, system := "browser", ""
 	for _, b := range [][2]string{{"Edg/", "Edge"}, {"OPR/", "Opera"}, {"Firefox/", "Firefox"}, {"Chrome/", "Chrome"}, {"Safari/", "Safari"}} {
@@ -139,7 +138,7 @@ func browserName(agent string) string {
 	return browser + system
 }
 
-// loginFor leads back to the page that was asked for.
+// loginFor returns the login URL that returns to the requested page.
 func loginFor(r *http.Request) string {
 	if r.Method != http.MethodGet || r.URL.Path == "/" {
 		return "/login"
@@ -147,7 +146,7 @@ func loginFor(r *http.Request) string {
 	return "/login?" + url.Values{"to": {r.URL.RequestURI()}}.Encode()
 }
 
-// themeOf is the visitor's own choice of day or night; "" follows the system.
+// themeOf returns the user's choice of the light or dark theme; "" follows the system.
 func themeOf(r *http.Request) string {
 	if c, err := r.Cookie("paas-theme"); err == nil && (c.Value == "light" || c.Value == "dark") {
 		return c.Value
@@ -155,26 +154,25 @@ func themeOf(r *http.Request) string {
 	return ""
 }
 
-// signIn logs a person in who knows their password, or asks for their second factor: some
-// password managers fill it in at once.
+// signIn checks a password and, if needed, the second factor. Some password managers submit both together.
 func (d *Dashboard) signIn(w http.ResponseWriter, r *http.Request) {
 	client := d.config.API.As("", r.RemoteAddr, nil)
 	made, err := client.CreateSession(r.Context(), api.CreateSession{User: cluster.UserName(strings.TrimSpace(r.PostFormValue("user"))), Password: cluster.Redacted(r.PostFormValue("password")), Name: browserName(r.UserAgent())})
 	if err != nil {
-		d.door(w, r, api.StatusOf(cluster.KindOf(err)), door{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
+		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
 		return
 	}
 	switch {
 	case made.SecondFactor == nil:
 		d.signedIn(w, r, made.NewToken)
 	case r.PostFormValue("code") == "":
-		d.door(w, r, http.StatusOK, door{Title: "One more step", Second: made.SecondFactor, To: r.PostFormValue("to")})
+		d.renderLogin(w, r, http.StatusOK, loginPage{Title: "One more step", Second: made.SecondFactor, To: r.PostFormValue("to")})
 	default:
 		d.showFactor(w, r, made.SecondFactor)
 	}
 }
 
-// finishSignIn takes the second factor after the password.
+// finishSignIn checks the second factor after the password.
 func (d *Dashboard) finishSignIn(w http.ResponseWriter, r *http.Request) {
 	d.showFactor(w, r, &api.SecondFactor{Ticket: cluster.Redacted(r.PostFormValue("ticket")), User: cluster.UserName(r.PostFormValue("user"))})
 }
@@ -187,11 +185,11 @@ func (d *Dashboard) showFactor(w http.ResponseWriter, r *http.Request, second *a
 		d.signedIn(w, r, made)
 		return
 	}
-	page := door{Title: "One more step", Problem: sentence(err), Second: second, To: r.PostFormValue("to")}
+	page := loginPage{Title: "One more step", Problem: sentence(err), Second: second, To: r.PostFormValue("to")}
 	if codeOf(err) == api.CodeTicket {
 		page.Title, page.Login, page.Second = "Sign in", true, nil
 	}
-	d.door(w, r, api.StatusOf(cluster.KindOf(err)), page)
+	d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), page)
 }
 
 func (d *Dashboard) signedIn(w http.ResponseWriter, r *http.Request, made *api.NewToken) {
@@ -199,8 +197,7 @@ func (d *Dashboard) signedIn(w http.ResponseWriter, r *http.Request, made *api.N
 	http.Redirect(w, r, ownAddress(r.PostFormValue("to")), http.StatusSeeOther)
 }
 
-// ownAddress is to if it is a page of the dashboard, else the overview: a link to the login
-// page must not lead to another site.
+// ownAddress returns to if it is a URL of the dashboard, and the overview otherwise. This prevents open redirects.
 func ownAddress(to string) string {
 	u, err := url.Parse(to)
 	if err != nil || u.Scheme != "" || u.Host != "" || u.Opaque != "" || !strings.HasPrefix(u.Path, "/") || strings.HasPrefix(u.Path, "//") || strings.Contains(to, `\`) {
@@ -209,7 +206,7 @@ func ownAddress(to string) string {
 	return u.RequestURI()
 }
 
-// askDevice asks whether a command line may act for the visitor.
+// askDevice asks the user to approve a CLI login.
 func askDevice(ctx context.Context, v *visit) (*view, error) {
 	code := strings.ToUpper(strings.TrimSpace(v.request.URL.Query().Get("code")))
 	x, err := v.api.Device(ctx, code)
@@ -219,7 +216,7 @@ func askDevice(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return confirm(v.about("", "Log in", "/account"), &confirmation{Question: fmt.Sprintf("Is this your command line: %s?", code),
+	return confirm(v.clusterView("", "Log in", "/account"), &confirmation{Question: fmt.Sprintf("Is this your command line: %s?", code),
 		Text:    []string{fmt.Sprintf("%s, at %s, began to log in %s ago. It may then do what you may.", x.Name, x.Source, ago(x.StartAt, v.now))},
 		Warning: "Agree only if you started it yourself, and it shows the same code.",
 		Action:  "/device", Fields: map[string]string{"code": code}, Button: "Log it in", Keep: "No", Back: "/"}, ""), nil

@@ -11,8 +11,8 @@ import (
 	"paas/cluster"
 )
 
-// patience limits how long a page waits for a change before it leaves that to the server.
-const patience = 2 * time.Second
+// changeWait limits how long a page waits for a change to finish. The server completes it in any case.
+const changeWait = 2 * time.Second
 
 type settingsPage struct {
 	App     *api.AppInfo
@@ -66,14 +66,14 @@ func askDestroyApp(ctx context.Context, v *visit) (*view, error) {
 
 func destroyApp(ctx context.Context, v *visit) (string, error) {
 	app := cluster.AppName(v.request.PathValue("app"))
-	if err := v.typed(string(app)); err != nil {
+	if err := v.checkTypedName(string(app)); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, changeWait)
 	defer cancel()
 	err := v.api.DestroyApp(ctx, app, app)
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = nil // it goes on; the overview shows it
+		err = nil // it continues, and the overview shows it
 	}
 	return "/", err
 }

@@ -49,16 +49,15 @@ func showTerminal(ctx context.Context, v *visit) (*view, error) {
 }
 
 const (
-	// frameEvery is the least time between two pictures of a terminal.
+	// frameEvery is the minimum interval between screen updates.
 	frameEvery = 33 * time.Millisecond
 	maxColumns = 300
 	maxRows    = 200
-	// maxTyped bounds what waits for a program that reads nothing, maxFrame one message.
+	// maxTyped limits the input that is buffered for a program that does not read, and maxFrame one message.
 	maxTyped, maxFrame = 1 << 20, 32 << 10
 )
 
-// shell is one terminal: a program in a replica, an emulator that knows what it shows, and a
-// browser that draws that.
+// shell connects a program in a replica, a terminal emulator, and the browser that draws the emulator's screen.
 type shell struct {
 	conn *websocket.Conn
 	// frames go to the program.
@@ -66,10 +65,10 @@ type shell struct {
 
 	mu      sync.Mutex
 	screen  *vt.Emulator  // guarded by mu, but for Read
-	changed chan struct{} // capacity 1: the screen shows something else
+	changed chan struct{} // capacity 1: the screen has changed
 
-	// Who writes to the emulator holds mu, and waits until Read took it. So what Read returns
-	// is kept here until the program takes it.
+	// A write to the emulator holds mu and blocks until Read consumes it. So the result of Read is buffered here until
+	// the program reads it.
 	inputs sync.Mutex
 	typed  []byte        // guarded by inputs
 	more   chan struct{} // capacity 1: typed has something
@@ -82,32 +81,32 @@ func (d *Dashboard) terminal(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, "log in first", http.StatusUnauthorized)
 		return
 	}
-	conn, err := websocket.Accept(w, r, nil) // it refuses other sites' pages
+	conn, err := websocket.Accept(w, r, nil) // it rejects cross-origin requests
 	if err != nil {
-		return // it has answered
+		return // Accept has sent the response
 	}
-	defer func() { _ = conn.CloseNow() }() // good-byes were said below
+	defer func() { _ = conn.CloseNow() }() // the close handshake is below
 	g, ctx := errgroup.WithContext(r.Context())
 	s := &shell{conn: conn, frames: make(chan mesh.Frame), screen: vt.NewEmulator(80, 24), changed: make(chan struct{}, 1), more: make(chan struct{}, 1)}
 	g.Go(func() error { return s.draw(ctx) })
 	g.Go(func() error { return s.listen(ctx) })
-	g.Go(s.answer)
+	g.Go(s.readEmulator)
 	g.Go(func() error { return s.forward(ctx) })
 	g.Go(func() error {
-		defer func() { _ = s.screen.Close() }() // answer ends
+		defer func() { _ = s.screen.Close() }() // stops readEmulator
 		code, err := v.api.Exec(ctx, mesh.ExecRequest{App: cluster.AppName(r.PathValue("app")), Instance: r.URL.Query().Get("replica"), Command: []string{"sh"}, TTY: true, Rows: 24, Cols: 80}, s)
 		text := "The shell has ended."
 		if err != nil {
 			text = sentence(err)
 		}
-		_ = s.say(ctx, picture{Ended: text, Code: code}) // a browser that left needs nothing
+		_ = s.sendUpdate(ctx, screenUpdate{Ended: text, Code: code}) // fails only if the browser has left
 		return io.EOF
 	})
-	_ = g.Wait() // its end was told
+	_ = g.Wait() // the result has been sent
 	_ = conn.Close(websocket.StatusNormalClosure, "")
 }
 
-// Send implements mesh.Terminal: it takes what the program prints.
+// Send writes the program's output to the emulator.
 func (s *shell) Send(_ context.Context, f mesh.Frame) error {
 	s.mu.Lock()
 	_, err := s.screen.Write(f.Data)
@@ -116,7 +115,7 @@ func (s *shell) Send(_ context.Context, f mesh.Frame) error {
 	return err
 }
 
-// Recv implements mesh.Terminal: it returns what the program gets.
+// Recv returns the program's next input.
 func (s *shell) Recv(ctx context.Context) (mesh.Frame, error) {
 	select {
 	case f := <-s.frames:
@@ -142,8 +141,8 @@ func (s *shell) give(ctx context.Context, f mesh.Frame) error {
 	}
 }
 
-// answer keeps what the emulator makes of keys, and its answers to the program.
-func (s *shell) answer() error {
+// readEmulator buffers the emulator's output for the program: encoded keys, and replies to the program's queries.
+func (s *shell) readEmulator() error {
 	buf := make([]byte, 4096)
 	for {
 		n, err := s.screen.Read(buf)
@@ -162,7 +161,7 @@ func (s *shell) answer() error {
 	}
 }
 
-// forward gives the program what was typed.
+// forward sends the buffered input to the program.
 func (s *shell) forward(ctx context.Context) error {
 	for {
 		select {
@@ -190,7 +189,7 @@ type input struct {
 	Cols, Rows int
 }
 
-// keys are the emulator's codes by the names that browsers have for keys.
+// keys maps the browser's key names to the emulator's codes.
 func keys() map[string]rune {
 	return map[string]rune{"Enter": vt.KeyEnter, "Backspace": vt.KeyBackspace, "Tab": vt.KeyTab, "Escape": vt.KeyEscape, "Delete": vt.KeyDelete, "Insert": vt.KeyInsert,
 		"ArrowUp": vt.KeyUp, "ArrowDown": vt.KeyDown, "ArrowLeft": vt.KeyLeft, "ArrowRight": vt.KeyRight, "Home": vt.KeyHome, "End": vt.KeyEnd, "PageUp": vt.KeyPgUp, "PageDown": vt.KeyPgDown}
@@ -240,15 +239,15 @@ func (s *shell) listen(ctx context.Context) error {
 	}
 }
 
-// picture has the lines, as HTML, that differ from those the browser shows.
-type picture struct {
+// screenUpdate holds the HTML of the lines that changed since the last update.
+type screenUpdate struct {
 	Lines map[int]string `json:"lines,omitempty"`
 	Rows  int            `json:"rows"`
 	Ended string         `json:"ended,omitempty"`
 	Code  int            `json:"code,omitempty"`
 }
 
-func (s *shell) say(ctx context.Context, p picture) error {
+func (s *shell) sendUpdate(ctx context.Context, p screenUpdate) error {
 	data, err := json.Marshal(p)
 	if err != nil {
 		return err
@@ -265,7 +264,7 @@ func (s *shell) draw(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		p := picture{Lines: map[int]string{}}
+		p := screenUpdate{Lines: map[int]string{}}
 		s.mu.Lock()
 		p.Rows = s.screen.Height()
 		now := linesOf(s.screen)
@@ -276,7 +275,7 @@ func (s *shell) draw(ctx context.Context) error {
 			}
 		}
 		last = now
-		if err := s.say(ctx, p); err != nil {
+		if err := s.sendUpdate(ctx, p); err != nil {
 			return err
 		}
 		select {

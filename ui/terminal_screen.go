@@ -11,8 +11,8 @@ import (
 	"github.com/charmbracelet/x/vt"
 )
 
-// linesOf is a terminal's screen as HTML, line by line. Pages may hold no styles of their
-// own, so colours are classes: the sixteen of terminals, and the nearest one for all others.
+// linesOf renders a terminal's screen as lines of HTML. Inline styles are forbidden, so colours are classes: the
+// sixteen ANSI colours, and the nearest of them for any other.
 func linesOf(screen *vt.Emulator) []string {
 	lines, cursor := make([]string, screen.Height()), screen.CursorPosition()
 	for y := range lines {
@@ -71,7 +71,7 @@ func classesOf(s *uv.Style) string {
 	return strings.Join(all, " ")
 }
 
-// colorOf is the number of the nearest of a terminal's sixteen colours; -1 is none.
+// colorOf returns the index of the nearest ANSI colour, or -1 for none.
 func colorOf(c color.Color) int {
 	switch c := c.(type) {
 	case nil:

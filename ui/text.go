@@ -42,7 +42,7 @@ func ago(t, now time.Time) string {
 	return span(now.Sub(t))
 }
 
-// span is a duration in the largest unit that it fills.
+// span formats a duration in the largest unit that it fills.
 func span(d time.Duration) string {
 	const day = 24 * time.Hour
 	for _, u := range []struct {
@@ -50,7 +50,7 @@ func span(d time.Duration) string {
 		name, all string
 	}{{365 * day, "year", "years"}, {30 * day, "month", "months"}, {day, "day", "days"}, {time.Hour, "h", "h"}, {time.Minute, "min", "min"}, {time.Second, "s", "s"}} {
 		if u.name == "month" && d < 100*day {
-			continue // "in 2 months" would be said of 60 days, and of 89
+			continue // "2 months" would cover both 60 and 89 days
 		}
 		if n := d / u.one; n == 1 {
 			return "1 " + u.name
@@ -61,7 +61,7 @@ func span(d time.Duration) string {
 	return "0 s"
 }
 
-// size is a number of bytes for people: "311 MB".
+// size formats a number of bytes: "311 MB".
 func size(n int64) string {
 	units := []string{"B", "KB", "MB", "GB", "TB"}
 	v, u := float64(n), 0
@@ -74,7 +74,7 @@ func size(n int64) string {
 	return strconv.FormatFloat(v, 'f', 0, 64) + " " + units[u]
 }
 
-// percent is a share with as many digits as say something; "0" is exactly none.
+// percent formats a share with its significant digits; "0" is exactly zero.
 func percent(share float64) string {
 	p := share * 100
 	switch {
@@ -90,7 +90,7 @@ func percent(share float64) string {
 	return strconv.FormatFloat(p, 'f', 0, 64) + " %"
 }
 
-// rate is a number a second: "412", "0.3".
+// rate formats a rate per second: "412", "0.3".
 func rate(v float64) string {
 	switch {
 	case v == 0 || math.IsNaN(v):
@@ -103,7 +103,7 @@ func rate(v float64) string {
 	return strconv.FormatFloat(v, 'f', 0, 64)
 }
 
-// delay is a time that people wait: "182 ms", "2.1 s".
+// delay formats a latency: "182 ms", "2.1 s".
 func delay(d time.Duration) string {
 	if d < 995*time.Millisecond {
 		return fmt.Sprintf("%d ms", max(1, d.Round(time.Millisecond)/time.Millisecond))
@@ -111,7 +111,7 @@ func delay(d time.Duration) string {
 	return strconv.FormatFloat(d.Seconds(), 'f', 1, 64) + " s"
 }
 
-// number writes small numbers as words, as sentences have them.
+// number spells out numbers up to twelve.
 func number(n int) string {
 	words := []string{"no", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten", "eleven", "twelve"}
 	if n >= 0 && n < len(words) {
@@ -120,7 +120,7 @@ func number(n int) string {
 	return strconv.Itoa(n)
 }
 
-// count is "one app", "three apps".
+// count formats a number with its noun: "one app", "three apps".
 func count(n int, one, more string) string {
 	if n == 1 {
 		return "one " + one
@@ -128,7 +128,7 @@ func count(n int, one, more string) string {
 	return number(n) + " " + more
 }
 
-// grouped is a count with a thin space after each thousand: "1 482 911".
+// grouped formats n with a thin space between thousands: "1 482 911".
 func grouped(n uint64) string {
 	text := strconv.FormatUint(n, 10)
 	for i := len(text) - 3; i > 0; i -= 3 {
@@ -142,7 +142,7 @@ func capital(s string) string {
 	return string(unicode.ToUpper(r)) + s[n:]
 }
 
-// sentence is an error as one sentence for people.
+// sentence formats an error as one sentence.
 func sentence(err error) string {
 	var e *cluster.Error
 	if !errors.As(err, &e) {
@@ -151,10 +151,10 @@ func sentence(err error) string {
 	return capital(e.Error()) + "."
 }
 
-// shortCommit is the part of a hash that people use.
+// shortCommit abbreviates a commit hash.
 func shortCommit(hash string) string { return hash[:min(7, len(hash))] }
 
-// initials are one or two letters for who is logged in.
+// initials returns one or two letters for a user's avatar.
 func initials(name string) string {
 	var out []rune
 	for _, word := range strings.FieldsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }) {

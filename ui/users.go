@@ -11,23 +11,23 @@ import (
 	"paas/cluster"
 )
 
-// roles are those that a form offers, the lowest first.
+// roles returns the roles that a form offers, the lowest first.
 func roles() []cluster.Role {
 	return []cluster.Role{cluster.RoleViewer, cluster.RoleDeveloper, cluster.RoleOperator, cluster.RoleOwner}
 }
 
-type peoplePage struct {
+type usersPage struct {
 	Heading, Line string
-	People        []person
+	People        []userRow
 	Tokens        []tokenRow
 	Roles         []cluster.Role
 	Apps          []cluster.AppName
-	Link          *api.LoginLink // of a person who was just invited
+	Link          *api.LoginLink // of a user that was just invited
 	Name          cluster.UserName
 }
 
-// person is a row of the list of people.
-type person struct {
+// userRow is a row in the list of users.
+type userRow struct {
 	api.UserInfo
 	Title string // the full name, or the name
 	For   string
@@ -39,8 +39,8 @@ type tokenRow struct {
 	Here bool // this browser holds it
 }
 
-// reach says where rights hold: "everything", "blog, shop".
-func reach(r cluster.Rights) string {
+// rightsScope describes where rights apply: "everything", "blog, shop".
+func rightsScope(r cluster.Rights) string {
 	apps := slices.Sorted(maps.Keys(r.Apps))
 	if r.Role != cluster.RoleNone && len(apps) == 0 {
 		return "everything"
@@ -55,33 +55,33 @@ func reach(r cluster.Rights) string {
 	return strings.Join(parts, ", ")
 }
 
-func showPeople(ctx context.Context, v *visit) (*view, error) {
-	p, err := v.people(ctx)
+func showUsers(ctx context.Context, v *visit) (*view, error) {
+	p, err := v.usersPage(ctx)
 	if cluster.KindOf(err) == cluster.KindForbidden {
-		return showAccount(ctx, v) // people are an owner's business
+		return showAccount(ctx, v) // only owners manage users
 	}
 	if err != nil {
 		return nil, err
 	}
-	return v.peopleView(p)
+	return v.usersView(p)
 }
 
-func (v *visit) peopleView(p *peoplePage) (*view, error) {
-	page := v.about("people", "People", "/people")
+func (v *visit) usersView(p *usersPage) (*view, error) {
+	page := v.clusterView("people", "People", "/people")
 	page.Command, page.Request, page.Body = "paas users", "/v1/users", p
 	return page, nil
 }
 
-// people lists persons and tokens.
-func (v *visit) people(ctx context.Context) (*peoplePage, error) {
-	p := &peoplePage{Roles: roles(), Heading: "You are on your own", Line: "Invite the people who work with you. Each gets a role, for everything or for single apps."}
+// usersPage fetches the users and tokens.
+func (v *visit) usersPage(ctx context.Context) (*usersPage, error) {
+	p := &usersPage{Roles: roles(), Heading: "You are on your own", Line: "Invite the people who work with you. Each gets a role, for everything or for single apps."}
 	users, err := v.api.Users(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for i := range users {
 		u := &users[i]
-		x := person{UserInfo: *u, Title: u.FullName, For: reach(u.Rights), Me: u.Name == v.actor.User}
+		x := userRow{UserInfo: *u, Title: u.FullName, For: rightsScope(u.Rights), Me: u.Name == v.actor.User}
 		if x.Title == "" {
 			x.Title = string(u.Name)
 		}
@@ -120,10 +120,10 @@ func (v *visit) rightsOf() (cluster.Role, map[cluster.AppName]cluster.Role, erro
 	return role, nil, nil
 }
 
-// invite lets a person in and shows the address for them, once.
+// invite creates a user if needed, and shows the invitation link once.
 func invite(ctx context.Context, v *visit) (*view, error) {
 	name := cluster.UserName(strings.ToLower(strings.TrimSpace(v.request.PostFormValue("name"))))
-	if v.request.PostFormValue("role") != "" { // else the person is there already
+	if v.request.PostFormValue("role") != "" { // otherwise the user exists already
 		role, apps, err := v.rightsOf()
 		if err != nil {
 			return nil, err
@@ -139,17 +139,17 @@ func invite(ctx context.Context, v *visit) (*view, error) {
 	return v.linkView(ctx, name, link)
 }
 
-// linkView is the list of people with the address for one of them.
+// linkView returns the list of users with the invitation link of one.
 func (v *visit) linkView(ctx context.Context, name cluster.UserName, link *api.LoginLink) (*view, error) {
-	p, err := v.people(ctx)
+	p, err := v.usersPage(ctx)
 	if err != nil {
 		return nil, err
 	}
 	p.Link, p.Name = link, name
-	return v.peopleView(p)
+	return v.usersView(p)
 }
 
-func changePerson(ctx context.Context, v *visit) (string, error) {
+func changeUser(ctx context.Context, v *visit) (string, error) {
 	var role cluster.Role
 	if err := role.UnmarshalText([]byte(v.request.PostFormValue("role"))); err != nil {
 		return "", err
@@ -158,13 +158,13 @@ func changePerson(ctx context.Context, v *visit) (string, error) {
 	return "/people", err
 }
 
-func askRemovePerson(_ context.Context, v *visit) (*view, error) {
+func askRemoveUser(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("user")
-	return confirm(v.about("", "People", "/people"), &confirmation{Question: "Remove " + name + "?", Text: []string{"All browsers and tokens of this person are logged out. What they made stays."},
+	return confirm(v.clusterView("", "People", "/people"), &confirmation{Question: "Remove " + name + "?", Text: []string{"All browsers and tokens of this person are logged out. What they made stays."},
 		Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Keep", Back: "/people", Risky: true}, "paas users remove "+name), nil
 }
 
-func removePerson(ctx context.Context, v *visit) (string, error) {
+func removeUser(ctx context.Context, v *visit) (string, error) {
 	return "/people", v.api.RemoveUser(ctx, cluster.UserName(v.request.PathValue("user")))
 }
 

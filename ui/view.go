@@ -26,18 +26,16 @@ type view struct {
 	Title string
 	// App is "" on pages about the whole cluster.
 	App cluster.AppName
-	// Here is the address of the page in the rail that this one belongs to.
+	// Here is the URL of the rail's entry that this page belongs to.
 	Here string
-	// Rail lists the pages beside this one.
+	// Rail is the side navigation.
 	Rail []link
-	// Command does the same in a terminal, and Request is a path of the API with the same
-	// content; "" is none.
+	// Command is the equivalent CLI command, and Request the API path with the same content. Either may be empty.
 	Command, Request string
 	Body             any
 }
 
-// link is an address with its name, and a few words beside it. A link without an address is
-// a gap between others.
+// link is a navigation entry with an optional note. A link without an address is a separator.
 type link struct{ Address, Name, Note string }
 
 // frame is the data of every page's template.
@@ -47,27 +45,27 @@ type frame struct {
 	Me    *api.Actor
 	Theme string
 	Key   string // of forms, see formKey
-	Lost  string // why the page may be old; "" when it is not
+	Lost  string // why the page may be stale; "" when it is not
 	// Index is the Raft index that the page shows at least.
 	Index uint64
-	// Answer says that the page answers a form. Its address alone does not bring it back.
+	// Answer is set if the page is the response to a form, so that its URL alone does not reproduce it.
 	Answer bool
 }
 
 // Topic names the app whose changes make the browser fetch the page again; "*" is any change.
 func (f frame) Topic() string { return cmp.Or(string(f.App), "*") }
 
-// door is a page for people who are not logged in.
-type door struct {
+// loginPage is a page for users that are not signed in.
+type loginPage struct {
 	Title, Problem string
 	Token          string // of a login link
 	Login          bool   // asks for name and password
 	// Second asks for a second factor.
 	Second *api.SecondFactor
-	// Passkeys says that browsers may have some for this address.
+	// Passkeys is set if passkeys work at this address.
 	Passkeys bool
-	To       string // where to go on
-	// Provider is the identity provider that it offers beside a password; "" is none.
+	To       string // the return URL
+	// Provider names the identity provider to offer; "" if there is none.
 	Provider string
 	Theme    string
 }
@@ -75,7 +73,7 @@ type door struct {
 // pages are the parsed templates by name.
 type pages struct{ all map[string]*template.Template }
 
-// loadPages parses each page together with the frame and the parts that all share.
+// loadPages parses each page together with the frame and the shared parts.
 func loadPages(files *assets) (*pages, error) {
 	p := &pages{all: map[string]*template.Template{}}
 	shared, err := template.New("shared").Funcs(functions(files)).ParseFS(pageFiles, "pages/frame.html", "pages/parts.html")
@@ -102,7 +100,7 @@ func loadPages(files *assets) (*pages, error) {
 	return p, nil
 }
 
-// render answers with a page. Nothing is sent before all of it is ready.
+// render sends a page. It buffers the page, so that a template error sends nothing partial.
 func (d *Dashboard) render(w http.ResponseWriter, r *http.Request, v *visit, page *view, status int) {
 	f := frame{view: page, visit: v, Me: v.actor, Theme: themeOf(r), Key: formKey(v.session), Answer: r.Method != http.MethodGet}
 	if v.status != nil {
@@ -116,8 +114,8 @@ func (d *Dashboard) render(w http.ResponseWriter, r *http.Request, v *visit, pag
 	d.send(w, r, page.page, "frame", f, status)
 }
 
-func (d *Dashboard) door(w http.ResponseWriter, r *http.Request, status int, page door) {
-	page.Theme, page.Passkeys = themeOf(r), named(r)
+func (d *Dashboard) renderLogin(w http.ResponseWriter, r *http.Request, status int, page loginPage) {
+	page.Theme, page.Passkeys = themeOf(r), hasHostName(r)
 	if page.Login {
 		page.Provider = d.providerName(r)
 	}
@@ -133,7 +131,7 @@ func (d *Dashboard) send(w http.ResponseWriter, r *http.Request, page, part stri
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write(body.Bytes()) // a browser that left needs nothing
+	_, _ = w.Write(body.Bytes()) // fails only if the browser has left
 }
 
 // problem is the content of an error page.
@@ -142,16 +140,16 @@ type problem struct {
 	Back                  string // the page nearest to a form's address; "" after other requests
 }
 
-// fail answers with what went wrong, beside the form if one was sent, or leads to the login page.
+// fail shows an error, next to the form if one was submitted, or redirects to the login page.
 func (d *Dashboard) fail(w http.ResponseWriter, r *http.Request, v *visit, err error) {
 	if errors.Is(err, errLoggedOut) || cluster.KindOf(err) == cluster.KindUnauthenticated {
 		http.Redirect(w, r, loginFor(r), http.StatusSeeOther)
 		return
 	}
 	if r.Context().Err() != nil {
-		return // the browser went on to another page
+		return // the browser has navigated away
 	}
-	if d.again(w, r, err) {
+	if d.redisplayForm(w, r, err) {
 		return
 	}
 	p := problem{Message: "This page could not be made", Reason: "the server's log says why"}
@@ -171,7 +169,7 @@ func (d *Dashboard) fail(w http.ResponseWriter, r *http.Request, v *visit, err e
 	d.render(w, r, v, page, api.StatusOf(cluster.KindOf(err)))
 }
 
-// need returns the API's refusal if the visitor may not call a route of its, by name, for an app.
+// need returns the API's error if the user may not call the named route for app.
 func (v *visit) need(route string, app cluster.AppName) error {
 	r := v.routes[route]
 	if r == nil {
@@ -183,11 +181,10 @@ func (v *visit) need(route string, app cluster.AppName) error {
 // may reports whether the visitor may call a route.
 func (v *visit) may(route string, app cluster.AppName) bool { return v.need(route, app) == nil }
 
-// sees reports whether the visitor may look at the whole cluster.
-func (v *visit) sees() bool { return v.may("list-nodes", "") }
+// seesCluster reports whether the user may view the whole cluster.
+func (v *visit) seesCluster() bool { return v.may("list-nodes", "") }
 
-// needs is show for those who may call a route: a form that the API would refuse is not worth
-// filling in.
+// needs restricts show to users that may call a route, so that no one fills in a form that the API would reject.
 func needs(route string, show func(context.Context, *visit) (*view, error)) func(context.Context, *visit) (*view, error) {
 	return func(ctx context.Context, v *visit) (*view, error) {
 		if err := v.need(route, cluster.AppName(v.request.PathValue("app"))); err != nil {
@@ -197,10 +194,10 @@ func needs(route string, show func(context.Context, *visit) (*view, error)) func
 	}
 }
 
-// who names the people who may call a route, beside those with higher roles: "Developers".
-func (v *visit) who(route string) string { return peopleWith(v.routes[route].Role) }
+// requiredRole returns the lowest role that may call a route, in the plural: "Developers".
+func (v *visit) requiredRole(route string) string { return rolePlural(v.routes[route].Role) }
 
-func peopleWith(role cluster.Role) string { return capital(role.String()) + "s" }
+func rolePlural(role cluster.Role) string { return capital(role.String()) + "s" }
 
 // May reports whether the visitor may call a route, for the app that the page is about.
 func (f frame) May(route string) bool { return f.visit.may(route, f.App) }
@@ -211,8 +208,8 @@ func (f frame) MayIn(route string, app cluster.AppName) bool { return f.visit.ma
 // MayDrain reports whether the visitor may handle drains of an app; "" means the whole cluster.
 func (f frame) MayDrain(app cluster.AppName) bool { return f.Me.NeedDrain(app) == nil }
 
-// Who names the people who may call a route.
-func (f frame) Who(route string) string { return f.visit.who(route) }
+// Who returns the lowest role that may call a route, in the plural.
+func (f frame) Who(route string) string { return f.visit.requiredRole(route) }
 
-// WhoDrains names the people who may handle the drains of an app.
-func (f frame) WhoDrains(app cluster.AppName) string { return peopleWith(api.DrainRole(app)) }
+// WhoDrains returns the lowest role that may manage the drains of an app, in the plural.
+func (f frame) WhoDrains(app cluster.AppName) string { return rolePlural(api.DrainRole(app)) }

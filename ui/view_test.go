@@ -11,7 +11,7 @@ import (
 	"paas/api"
 )
 
-// TestPagesAskForRoutesThatExist: a name that the API does not have would hide a form from all people.
+// A route name that the API does not have would hide a form from all users.
 func TestPagesAskForRoutesThatExist(t *testing.T) {
 	_, routes, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Authenticate: func(context.Context, string) (api.Actor, error) { return api.Actor{}, nil }})
 	if err != nil {
@@ -22,7 +22,7 @@ func TestPagesAskForRoutesThatExist(t *testing.T) {
 		known[r.Name] = true
 	}
 	asked := 0
-	for _, name := range regexp.MustCompile(`(?:\.(?:May|MayIn|Who) |v\.(?:may|need|who)\(|needs\()"([^"]+)"`).FindAllStringSubmatch(source(t), -1) {
+	for _, name := range regexp.MustCompile(`(?:\.(?:May|MayIn|Who) |v\.(?:may|need|requiredRole)\(|needs\()"([^"]+)"`).FindAllStringSubmatch(source(t), -1) {
 		asked++
 		if !known[name[1]] {
 			t.Errorf("the API has no route %s", name[1])
@@ -33,7 +33,7 @@ func TestPagesAskForRoutesThatExist(t *testing.T) {
 	}
 }
 
-// source is the text of the package and its pages.
+// source returns the text of the package and its templates.
 func source(t *testing.T) (all string) {
 	for _, files := range []string{"*.go", "pages/*.html"} {
 		names, err := fs.Glob(os.DirFS("."), files)

@@ -27,10 +27,10 @@ func showVolumes(ctx context.Context, v *visit) (*view, error) {
 	return page, nil
 }
 
-// addVolume makes a volume and gives it to a process type.
+// addVolume creates a volume and attaches it to a process type.
 func addVolume(ctx context.Context, v *visit) (string, error) {
 	app, name := cluster.AppName(v.request.PathValue("app")), cluster.VolumeName(v.request.PostFormValue("name"))
-	if _, err := v.api.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict { // it may be there from a try that stopped half-way
+	if _, err := v.api.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict { // it may remain from an interrupted attempt
 		return "", err
 	}
 	_, err := v.api.AttachVolume(ctx, app, name, api.AttachVolume{Process: cluster.ProcessType(v.request.PostFormValue("process")), Path: v.request.PostFormValue("path")})
@@ -49,7 +49,7 @@ func askDestroyVolume(ctx context.Context, v *visit) (*view, error) {
 
 func destroyVolume(ctx context.Context, v *visit) (string, error) {
 	app, name := cluster.AppName(v.request.PathValue("app")), cluster.VolumeName(v.request.PathValue("volume"))
-	if err := v.typed(string(name)); err != nil {
+	if err := v.checkTypedName(string(name)); err != nil {
 		return "", err
 	}
 	return fmt.Sprintf("/apps/%s/volumes", app), v.api.DestroyVolume(ctx, app, name, name)
