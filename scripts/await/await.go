@@ -11,7 +11,7 @@ type TB interface {
 // Timeout is the limit of True. Only a failing test waits that long.
 const Timeout = 30 * time.Second
 
-// True polls cond until it holds, and fails the test after Timeout. what describes the condition.
+// True polls cond until it holds, and fails the test after Timeout. The description appears in the failure.
 func True(t TB, what string, cond func() bool) {
 	t.Helper()
 	Within(t, what, Timeout, func() string {

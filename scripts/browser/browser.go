@@ -10,11 +10,11 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// onlyLoopback holds rules for Chromium's resolver, which keep it from calling its maker's hosts.
-const onlyLoopback = "MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1" // not ::1, where UDP gives no answer
+// onlyLoopback holds resolver rules that keep Chromium from contacting external hosts.
+const onlyLoopback = "MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localhost, EXCLUDE 127.0.0.1" // not ::1, where UDP gets no response
 
-// Start opens a browser without a window. The context it returns stands for the first tab. The
-// browser ends with the function beside it. The program has to call Launch first.
+// Start opens a headless browser. It returns the context of the first tab and a function that closes the browser. The
+// program must call Launch first.
 func Start(ctx context.Context, more ...chromedp.ExecAllocatorOption) (context.Context, context.CancelFunc, error) {
 	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("host-resolver-rules", onlyLoopback))
@@ -34,8 +34,8 @@ func Start(ctx context.Context, more ...chromedp.ExecAllocatorOption) (context.C
 // replaced matches Chromium's errors for an element that left the page after it was found.
 var replaced = regexp.MustCompile(`(?i)node with given id|node is detached|could not compute (box model|content quads)|does not have a layout object`)
 
-// Do takes steps in their order. It repeats a step whose element was replaced before the step
-// could act on it: live pages change at any time.
+// Do runs steps in order. It retries a step whose element was replaced before the step could act on it, because live
+// pages change at any time.
 func Do(ctx context.Context, steps ...chromedp.Action[chromedp.Void]) error {
 	for _, step := range steps {
 		err := chromedp.Do(ctx, step)

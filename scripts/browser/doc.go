@@ -1,3 +1,3 @@
-// Package browser starts the distribution's Chromium, for tests and pictures of the dashboard. It
-// knows no page and keeps no state: each call opens a browser of its own, without a window.
+// Package browser starts the distribution's Chromium for tests and screenshots of the dashboard. It keeps no state:
+// each call opens its own headless browser.
 package browser

@@ -35,9 +35,9 @@ func Launch() {
 	os.Exit(1)
 }
 
-// hideNetworkChanges refuses routing sockets to this thread and to the programs that it starts.
-// Chromium learns there of each new container's interface, and then ends all of its requests with
-// ERR_NETWORK_CHANGED. Only root can set such a filter without breaking Chromium's sandbox.
+// hideNetworkChanges denies routing sockets to this thread and the programs that it starts. Through them Chromium
+// notices each new container's interface, and then aborts all its requests with ERR_NETWORK_CHANGED. Only root can set
+// such a filter without breaking Chromium's sandbox.
 func hideNetworkChanges() error {
 	const call, family, protocol = 0, 16, 32 // offsets in struct seccomp_data
 	const load, equals = unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K

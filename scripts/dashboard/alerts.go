@@ -8,9 +8,8 @@ import (
 	"paas/cluster"
 )
 
-// Alerts lists the rules that every cluster has, one that an operator wrote, and one alert if
-// there is a host that is down.
-func (m *madeUp) Alerts(context.Context) (*api.AlertList, error) {
+// Alerts lists the built-in rules, an operator's rule, and one alert if a host is down.
+func (m *fakeCluster) Alerts(context.Context) (*api.AlertList, error) {
 	list := &api.AlertList{Alerts: m.alerts(), Silences: []cluster.Silence{{Rule: "disk-full", Labels: map[string]string{"node": m.nodes[0].Name}, Until: m.now.Add(2 * time.Hour), By: "maria@example.com", Reason: "it gets new disks"}}}
 	for _, r := range cluster.DefaultAlertRules() {
 		r.Off = r.Name == "backup-age"
@@ -20,7 +19,7 @@ func (m *madeUp) Alerts(context.Context) (*api.AlertList, error) {
 	return list, nil
 }
 
-func (m *madeUp) alerts() []cluster.Alert {
+func (m *fakeCluster) alerts() []cluster.Alert {
 	if len(m.nodes) <= 4 {
 		return nil
 	}
@@ -28,8 +27,8 @@ func (m *madeUp) alerts() []cluster.Alert {
 		Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}}
 }
 
-// CheckAlertRule finds something for rules about hosts, and does not know orders.
-func (m *madeUp) CheckAlertRule(_ context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
+// CheckAlertRule has matches for rules about hosts, and no data for metrics about orders.
+func (m *fakeCluster) CheckAlertRule(_ context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
 	switch name {
 	case "node-down":
 		return &api.AlertCheck{Total: 1, Found: []api.FoundAlert{{Labels: map[string]string{"node": "ams-1"}, Summary: "host ams-1 is not heard"}}}, nil
@@ -39,7 +38,7 @@ func (m *madeUp) CheckAlertRule(_ context.Context, name cluster.AlertName, in ap
 	return &api.AlertCheck{}, nil
 }
 
-func (m *madeUp) AlertTargets(context.Context) ([]api.AlertTargetInfo, error) {
+func (m *fakeCluster) AlertTargets(context.Context) ([]api.AlertTargetInfo, error) {
 	if len(m.apps) == 0 {
 		return nil, nil
 	}
@@ -47,8 +46,8 @@ func (m *madeUp) AlertTargets(context.Context) ([]api.AlertTargetInfo, error) {
 		{AlertTarget: cluster.AlertTarget{Name: "mail", Kind: cluster.TargetEmail, Shown: "operations.of.the.whole.company@partner.example.com", CreatedAt: m.now.Add(-5 * time.Hour), CreatedBy: "ci"}, Problem: "log in to the mail server: 535 no"}}, nil
 }
 
-// Drains are one that works, one that does not, and one of the whole cluster.
-func (m *madeUp) Drains(context.Context) ([]api.DrainInfo, error) {
+// Drains returns a working drain, a failing one, and a cluster-wide one.
+func (m *fakeCluster) Drains(context.Context) ([]api.DrainInfo, error) {
 	if len(m.apps) == 0 {
 		return nil, nil
 	}
@@ -60,12 +59,12 @@ func (m *madeUp) Drains(context.Context) ([]api.DrainInfo, error) {
 		{Drain: drain("shop-https", "shop", "https://a-very-long-name-of-a-log-server.eu-central.partner.example.com:443"), DrainState: api.DrainState{Sent: 12}}}, nil
 }
 
-// AddDrain gives the key that https drains have.
-func (m *madeUp) AddDrain(_ context.Context, in api.AddDrain) (*api.NewDrain, error) {
+// AddDrain returns a drain with a signing key, as HTTPS drains have.
+func (m *fakeCluster) AddDrain(_ context.Context, in api.AddDrain) (*api.NewDrain, error) {
 	return &api.NewDrain{Drain: cluster.Drain{Name: "logs", App: in.App, Address: "https://logs.example.com"}, Key: "a-key-that-is-shown-once"}, nil
 }
 
 // TestAlertTargets reaches one of two.
-func (m *madeUp) TestAlertTargets(context.Context, cluster.TargetName) ([]api.TargetAnswer, error) {
+func (m *fakeCluster) TestAlertTargets(context.Context, cluster.TargetName) ([]api.TargetAnswer, error) {
 	return []api.TargetAnswer{{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Answer: "200 OK", Took: 12 * time.Millisecond}, {Target: "mail", Kind: cluster.TargetEmail, Answer: "log in to the mail server: 535 no", Took: time.Second}}, nil
 }

@@ -13,19 +13,19 @@ import (
 	"paas/cluster"
 )
 
-func (m *madeUp) Config(_ context.Context, app cluster.AppName) (*api.ConfigList, error) {
+func (m *fakeCluster) Config(_ context.Context, app cluster.AppName) (*api.ConfigList, error) {
 	return &api.ConfigList{App: app, Keys: []api.ConfigKey{{Key: "DATABASE_URL", Since: 2}, {Key: "LOG_LEVEL", Since: 1}, {Key: "STRIPE_KEY", Since: 2}}}, nil
 }
 
-// ChangeConfig keeps the change for tests, and deploys nothing.
-func (m *madeUp) ChangeConfig(_ context.Context, app cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
+// ChangeConfig records the change for tests, and deploys nothing.
+func (m *fakeCluster) ChangeConfig(_ context.Context, app cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.config = in
 	return &api.DeployResult{App: app}, nil
 }
 
-func (m *madeUp) Releases(_ context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
+func (m *fakeCluster) Releases(_ context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
 	a, err := m.app(app)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (m *madeUp) Releases(_ context.Context, app cluster.AppName, limit int) ([]
 	return all[:min(len(all), cmp.Or(limit, len(all)))], nil
 }
 
-func (m *madeUp) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
+func (m *fakeCluster) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
 	all, err := m.Releases(ctx, app, 0)
 	for i := range all {
 		if all[i].Version == v {
@@ -54,7 +54,7 @@ func (m *madeUp) Release(ctx context.Context, app cluster.AppName, v cluster.Rel
 	return nil, errors.Join(err, cluster.NotFound("release", "no release %s", v))
 }
 
-func (m *madeUp) Deployments(_ context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
+func (m *fakeCluster) Deployments(_ context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
 	a, err := m.app(app)
 	if err != nil {
 		return nil, err
@@ -71,7 +71,7 @@ func (m *madeUp) Deployments(_ context.Context, app cluster.AppName) ([]cluster.
 	return all, nil
 }
 
-func (m *madeUp) Builds(_ context.Context, app cluster.AppName) ([]cluster.Build, error) {
+func (m *fakeCluster) Builds(_ context.Context, app cluster.AppName) ([]cluster.Build, error) {
 	a, err := m.app(app)
 	if err != nil {
 		return nil, err
@@ -80,12 +80,12 @@ func (m *madeUp) Builds(_ context.Context, app cluster.AppName) ([]cluster.Build
 	return []cluster.Build{{ID: a.Release.Build, App: app, State: cluster.BuildSucceeded, Method: "dockerfile", Reason: "Dockerfile", Commit: a.Release.Commit, CreatedAt: at.Add(-30 * time.Second), CreatedBy: "ci", FinishedAt: at.Add(-time.Second)}}, nil
 }
 
-func (m *madeUp) BuildLog(_ context.Context, _ cluster.AppName, _ cluster.BuildID, w io.Writer) error {
+func (m *fakeCluster) BuildLog(_ context.Context, _ cluster.AppName, _ cluster.BuildID, w io.Writer) error {
 	_, err := w.Write([]byte("#1 FROM alpine\n#2 RUN <script>alert(1)</script>\n#3 COPY . /app\nimage 8f3a61c2, 94 MB\n"))
 	return err
 }
 
-func (m *madeUp) SearchOutput(_ context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
+func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
 	if q.Process == "run" {
 		for i, text := range []string{"12 migrations to do", "0012_taxes: done in 4.1 s", "PAYMENTS_URL is not set"} {
 			for _, name := range []string{"run.2000", "run.2002", "run.1204"}[i/2:] {
@@ -97,7 +97,7 @@ func (m *madeUp) SearchOutput(_ context.Context, q cluster.OutputSearch, send fu
 		}
 		return nil
 	}
-	if q.Release != 0 { // one that did not start
+	if q.Release != 0 { // a release that did not start
 		for i, text := range []string{"reading settings", "connected to the database after 14 ms", "no setting for the bank", "PAYMENTS_URL is not set"} {
 			level := map[bool]string{true: "error"}[i == 3]
 			if err := send(mesh.LogLine{At: m.now.Add(time.Duration(i)*17*time.Millisecond - 14*time.Minute), Instance: "web.1", Source: "app", Level: level, Text: text + m.remark, App: q.Apps[0]}); err != nil {
@@ -122,7 +122,7 @@ func (m *madeUp) SearchOutput(_ context.Context, q cluster.OutputSearch, send fu
 }
 
 // Logs sends m.printed lines a second until ctx ends.
-func (m *madeUp) Logs(ctx context.Context, q mesh.LogsRequest, send func(mesh.LogLine) error) error {
+func (m *fakeCluster) Logs(ctx context.Context, q mesh.LogsRequest, send func(mesh.LogLine) error) error {
 	if !q.Follow {
 		return nil
 	}
@@ -143,7 +143,7 @@ func (m *madeUp) Logs(ctx context.Context, q mesh.LogsRequest, send func(mesh.Lo
 	return nil
 }
 
-func (m *madeUp) Domains(_ context.Context, app cluster.AppName) ([]api.DomainInfo, error) {
+func (m *fakeCluster) Domains(_ context.Context, app cluster.AppName) ([]api.DomainInfo, error) {
 	return []api.DomainInfo{{Domain: cluster.Domain{Host: cluster.Hostname(string(app) + ".apps.example.com"), App: app}, Default: true, TLS: "acme",
 		DNS: api.DNSHere, Issuer: "Let's Encrypt R11", Expires: m.now.Add(71 * 24 * time.Hour), NextTry: m.now.Add(41 * 24 * time.Hour)},
 		{Domain: cluster.Domain{Host: "shop.example.com", App: app, CreatedAt: m.now.Add(-40 * time.Hour)}, TLS: "acme",
@@ -152,20 +152,20 @@ func (m *madeUp) Domains(_ context.Context, app cluster.AppName) ([]api.DomainIn
 		{Domain: cluster.Domain{Host: "new.example.com", App: app, CreatedAt: m.now}, TLS: "internal", DNS: api.DNSNowhere, Record: "an A record to 192.0.2.10", Expires: m.now.Add(89 * 24 * time.Hour)}}, nil
 }
 
-// AddDomain refuses what is no host name, and keeps the domain for tests.
-func (m *madeUp) AddDomain(_ context.Context, app cluster.AppName, in api.AddDomain) (*api.DomainInfo, error) {
+// AddDomain validates the host name, and records the domain for tests.
+func (m *fakeCluster) AddDomain(_ context.Context, app cluster.AppName, in api.AddDomain) (*api.DomainInfo, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.domain = in
 	return &api.DomainInfo{Domain: cluster.Domain{Host: in.Host, App: app}}, in.Host.ValidateRoute()
 }
 
-func (m *madeUp) Volumes(_ context.Context, app cluster.AppName) ([]api.VolumeInfo, error) {
+func (m *fakeCluster) Volumes(_ context.Context, app cluster.AppName) ([]api.VolumeInfo, error) {
 	return []api.VolumeInfo{{Volume: cluster.Volume{ID: "v-1", App: app, Name: "uploads", Process: "web", Path: "/data", CreatedAt: m.now}, NodeName: m.nodes[0].Name, UsedBy: "web.1"}}, nil
 }
 
-// Events are a release of each app, the newest last, and after them the alert that fires.
-func (m *madeUp) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
+// Events returns a release of each app, the newest last, followed by the firing alert.
+func (m *fakeCluster) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
 	var all []cluster.Event
 	for i, a := range m.apps {
 		if (app == "" || app == a.Name) && api.ActorFrom(ctx).May(cluster.RoleViewer, a.Name) {
@@ -183,7 +183,7 @@ func (m *madeUp) Events(ctx context.Context, app cluster.AppName, limit int) ([]
 	return all[max(0, len(all)-cmp.Or(limit, len(all))):], nil
 }
 
-func (m *madeUp) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
+func (m *fakeCluster) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
 	for first := true; ; first = false {
 		m.mu.Lock()
 		index, changed := m.index, m.changed

@@ -17,14 +17,13 @@ import (
 	"paas/scripts/browser"
 )
 
-// siteAt returns the address at which browsers open the dashboard of a loopback listener: by a name, because they
-// have no passkeys for addresses.
+// siteAt returns the dashboard's URL on a loopback listener. It uses a host name, because passkeys do not work for IP
+// addresses.
 func siteAt(l net.Listener) string {
 	return strings.Replace("http://"+l.Addr().String(), "127.0.0.1", "localhost", 1)
 }
 
-// open goes to a page of the made-up cluster as a logged-in person, and returns when it is
-// there.
+// open loads a page of the fake cluster as a signed-in user.
 func open(tab context.Context, base, path, theme string, width int64) error {
 	session := tokenOf(me)
 	if name, rest, ok := strings.Cut(path, " /"); ok {
@@ -50,13 +49,13 @@ func open(tab context.Context, base, path, theme string, width int64) error {
 	return nil
 }
 
-// showAll has the browser lay out also what is far from the screen, and change colours at once.
+// showAll makes the browser lay out content far from the viewport, and turns off colour transitions.
 func showAll(tab context.Context) error {
 	_, err := chromedp.Run(tab, chromedp.Evaluate[int](`document.adoptedStyleSheets[0] = new CSSStyleSheet(), document.adoptedStyleSheets[0].replaceSync("* { content-visibility: visible !important; transition: none !important }"), 0`))
 	return err
 }
 
-// press presses a button although its form is empty, and waits for the page that it leads to.
+// press clicks a button without validating its form, and waits for the next page.
 func press(ctx context.Context, button string) error {
 	found, err := chromedp.Run(ctx, chromedp.Evaluate[bool](fmt.Sprintf(`(b => {
 		if (!b) return false
@@ -74,7 +73,7 @@ func press(ctx context.Context, button string) error {
 	return browser.Do(ctx, chromedp.WaitReady(chromedp.CSS("body:not(#left) h1")))
 }
 
-// takeShots writes pages, by the names of their pictures, by day and by night, and on a phone.
+// takeShots saves screenshots of pages, keyed by file name, in the light and dark themes and at a phone's width.
 func takeShots(ctx context.Context, base, dir string, pages map[string]string) error {
 	tab, end, err := browser.Start(ctx)
 	if err != nil {
@@ -103,7 +102,7 @@ func takeShots(ctx context.Context, base, dir string, pages map[string]string) e
 	return nil
 }
 
-// takeReadme writes the pictures of the README: what a screen shows, twice as sharp.
+// takeReadme saves the README's screenshots: one viewport each, at twice the resolution.
 func takeReadme(ctx context.Context, base, dir string) error {
 	tab, end, err := browser.Start(ctx)
 	if err != nil {

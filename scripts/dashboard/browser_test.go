@@ -22,19 +22,19 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// site is a made-up cluster's dashboard with a browser in front of it.
+// site is a fake cluster's dashboard with a browser.
 type site struct {
 	t    testing.TB
 	base string
 	tab  context.Context
 	stop func() // closes the server and all of its connections
-	*madeUp
+	*fakeCluster
 }
 
 func newSite(t testing.TB, nodes, apps, replicas int) *site {
 	t.Helper()
 	s := &site{t: t}
-	s.start("127.0.0.1:0", newMadeUp(nodes, apps, replicas))
+	s.start("127.0.0.1:0", newFakeCluster(nodes, apps, replicas))
 	tab, end, err := browser.Start(context.Background())
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +45,7 @@ func newSite(t testing.TB, nodes, apps, replicas int) *site {
 }
 
 // start serves a cluster at an address.
-func (s *site) start(address string, m *madeUp) {
+func (s *site) start(address string, m *fakeCluster) {
 	s.t.Helper()
 	l, err := net.Listen("tcp", address)
 	if err != nil {
@@ -56,7 +56,7 @@ func (s *site) start(address string, m *madeUp) {
 		s.t.Fatal(err)
 	}
 	go func() { _ = srv.Serve(l) }() // stop ends it
-	s.base, s.stop, s.madeUp = siteAt(l), func() { _ = srv.Close() }, m
+	s.base, s.stop, s.fakeCluster = siteAt(l), func() { _ = srv.Close() }, m
 }
 
 func (s *site) open(path, theme string, width int64) {
@@ -66,7 +66,7 @@ func (s *site) open(path, theme string, width int64) {
 	}
 }
 
-// do takes steps in a tab, each of which may wait.
+// do runs steps in a tab, each of which may wait.
 func do(t testing.TB, tab context.Context, steps ...chromedp.Action[chromedp.Void]) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(tab, 20*time.Second)
@@ -79,8 +79,8 @@ func do(t testing.TB, tab context.Context, steps ...chromedp.Action[chromedp.Voi
 	}
 }
 
-// ask evaluates a script in a page.
-func ask[T any](s *site, script string) T {
+// evaluate runs a script in the page and returns its result.
+func evaluate[T any](s *site, script string) T {
 	s.t.Helper()
 	v, err := chromedp.Run(s.tab, chromedp.Evaluate[T](script, chromedp.EvalAwaitPromise))
 	if err != nil {
@@ -89,9 +89,8 @@ func ask[T any](s *site, script string) T {
 	return v
 }
 
-// judge asks axe, which knows the rules for people who do not see well or use no mouse, about
-// the page that is open.
-func (s *site) judge(name string) {
+// checkAccessibility runs axe, an accessibility checker, on the open page.
+func (s *site) checkAccessibility(name string) {
 	s.t.Helper()
 	axe, err := os.ReadFile("node_modules/axe-core/axe.min.js")
 	if err != nil {
@@ -100,35 +99,36 @@ func (s *site) judge(name string) {
 	if err := showAll(s.tab); err != nil {
 		s.t.Fatal(err)
 	}
-	ask[int](s, string(axe)+";0")
+	evaluate[int](s, string(axe)+";0")
 	s.violations(name, `["wcag2a", "wcag2aa", "wcag21aa", "wcag22aa", "best-practice"]`)
 }
 
-// violations fails the test for each violation of some rules of axe, which judge has loaded.
+// violations fails the test for each violation of the given axe rules. checkAccessibility must have loaded axe.
 func (s *site) violations(name, rules string) {
 	s.t.Helper()
-	for _, found := range ask[[]string](s, `axe.run({resultTypes: ["violations"], runOnly: `+rules+`}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ": " + n.html.slice(0, 160))))`) {
+	for _, found := range evaluate[[]string](s, `axe.run({resultTypes: ["violations"], runOnly: `+rules+`}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ": " + n.html.slice(0, 160))))`) {
 		s.t.Errorf("%s: %s", name, found)
 	}
 }
 
-// TestPagesAreAccessible judges every page by day, and its colours by night. At 360 px none scrolls sideways.
+// Every page passes axe in the light theme, and its contrast rules in the dark theme. At 360 px no page scrolls
+// sideways.
 func TestPagesAreAccessible(t *testing.T) {
 	s := newSite(t, 9, 26, 68)
 	for name, path := range pages() {
 		s.open(path, "light", 1280)
-		s.judge(name + ", light")
-		ask[string](s, `document.documentElement.dataset.theme = "dark"`)
+		s.checkAccessibility(name + ", light")
+		evaluate[string](s, `document.documentElement.dataset.theme = "dark"`)
 		s.violations(name+", dark", `["color-contrast", "link-in-text-block"]`)
 		do(t, s.tab, chromedp.EmulateViewport(360, 900))
-		ask[int](s, `new Promise(function look(done) { innerWidth == 360 ? done(0) : setTimeout(look, 5, done) })`)
-		for _, wide := range ask[[]string](s, `document.documentElement.scrollWidth <= 360 ? [] : [...document.querySelectorAll("body *")].filter(e => e.getBoundingClientRect().right > 361).slice(0, 3).map(e => e.outerHTML.slice(0, 140))`) {
+		evaluate[int](s, `new Promise(function look(done) { innerWidth == 360 ? done(0) : setTimeout(look, 5, done) })`)
+		for _, wide := range evaluate[[]string](s, `document.documentElement.scrollWidth <= 360 ? [] : [...document.querySelectorAll("body *")].filter(e => e.getBoundingClientRect().right > 361).slice(0, 3).map(e => e.outerHTML.slice(0, 140))`) {
 			t.Errorf("%s is wider than the screen: %s", name, wide)
 		}
 	}
 }
 
-// TestTheBrowserWatchesNoInterfaces looks for a routing socket. With one, containers of other tests would end its requests.
+// The browser has no routing socket. With one, containers of other tests would abort its requests.
 func TestTheBrowserWatchesNoInterfaces(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("only root can hide interfaces from it")
@@ -156,10 +156,10 @@ func TestMarkupStaysText(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	for path, text := range map[string]string{"/apps/shop": "<b>Show taxes</b>", "/apps/shop/logs": "<script>alert(1)</script>", "/apps/shop/releases": "<b>Show taxes</b>", "/apps/shop/deploys/d-5": "<script>alert(1)</script>"} {
 		s.open(path, "light", 1280)
-		if !ask[bool](s, `!document.querySelector("main script, main td b, main .log b") && !document.querySelector("main").textContent.includes("\x1b")`) {
+		if !evaluate[bool](s, `!document.querySelector("main script, main td b, main .log b") && !document.querySelector("main").textContent.includes("\x1b")`) {
 			t.Errorf("%s: text became something else", path)
 		}
-		if !strings.Contains(ask[string](s, `document.querySelector("main").textContent`), text) {
+		if !strings.Contains(evaluate[string](s, `document.querySelector("main").textContent`), text) {
 			t.Errorf("%s does not show %s", path, text)
 		}
 	}
@@ -168,28 +168,28 @@ func TestMarkupStaysText(t *testing.T) {
 func TestAServiceShowsItsBackupsAndApps(t *testing.T) {
 	s := newSite(t, 3, 12, 24)
 	s.open("/apps/db", "light", 1280)
-	text := ask[string](s, `document.querySelector("main").textContent`)
+	text := evaluate[string](s, `document.querySelector("main").textContent`)
 	for _, want := range []string{"in step, synchronous", "any second from", "access denied", "48211 rows", "Linked appsshop"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q: %s", want, text)
 		}
 	}
-	if ask[bool](s, `!!document.querySelector('a[href="/apps/db/config"], a[href="/apps/db/scale"]')`) {
+	if evaluate[bool](s, `!!document.querySelector('a[href="/apps/db/config"], a[href="/apps/db/scale"]')`) {
 		t.Error("the page offers changes that a service refuses")
 	}
 }
 
-// TestChangesShowWithoutReload lets a replica end while a page shows it.
+// A replica exits while a page shows it.
 func TestChangesShowWithoutReload(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/apps/shop", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
-	ask[int](s, `window.same = 1`)
+	evaluate[int](s, `window.same = 1`)
 	began := time.Now()
 	s.fail("shop")
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#replicas .st.bad")))
 	t.Logf("seen after %v", time.Since(began))
-	if ask[int](s, `window.same ?? 0`) != 1 {
+	if evaluate[int](s, `window.same ?? 0`) != 1 {
 		t.Error("the page was loaded again")
 	}
 }
@@ -200,7 +200,7 @@ func TestHiddenPagesMissNothing(t *testing.T) {
 	s.open("/apps/shop", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
 	hide := func(hidden string) {
-		ask[int](s, `Object.defineProperty(document, "hidden", {value: `+hidden+`, configurable: true}); document.dispatchEvent(new Event("visibilitychange")); 0`)
+		evaluate[int](s, `Object.defineProperty(document, "hidden", {value: `+hidden+`, configurable: true}); document.dispatchEvent(new Event("visibilitychange")); 0`)
 	}
 	hide("true")
 	s.fail("shop")
@@ -208,18 +208,17 @@ func TestHiddenPagesMissNothing(t *testing.T) {
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#replicas .st.bad")))
 }
 
-// TestPagesOutliveTheirServer ends the server, and starts another one of the same cluster
-// where the first one was, as a name with several addresses does.
+// The server stops and another server of the same cluster takes its address, as with a name that has several addresses.
 func TestPagesOutliveTheirServer(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/apps/shop", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
 	s.stop()
 	do(t, s.tab, chromedp.WaitVisible(chromedp.CSS("#stale")))
-	if text := ask[string](s, `document.getElementById("stale").textContent`); !strings.Contains(text, "seconds ago") {
+	if text := evaluate[string](s, `document.getElementById("stale").textContent`); !strings.Contains(text, "seconds ago") {
 		t.Errorf("the banner says %q", text)
 	}
-	s.start(strings.TrimPrefix(s.base, "http://"), s.madeUp)
+	s.start(strings.TrimPrefix(s.base, "http://"), s.fakeCluster)
 	do(t, s.tab, chromedp.WaitNotVisible(chromedp.CSS("#stale")))
 	s.fail("shop")
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#replicas .st.bad")))
@@ -253,7 +252,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 			paint := 0.
 			for b.Loop() {
 				do(b, s.tab, chromedp.Navigate(s.base+path))
-				paint += ask[float64](s, `new Promise(done => new PerformanceObserver(l => done(l.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`)
+				paint += evaluate[float64](s, `new Promise(done => new PerformanceObserver(l => done(l.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`)
 			}
 			b.ReportMetric(paint/float64(b.N), "ms-to-paint")
 		})

@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 )
 
-// change changes an app, and tells the pages.
-func (m *madeUp) change(name cluster.AppName, how func(*api.AppInfo)) (*api.AppInfo, error) {
+// change modifies an app and notifies the pages.
+func (m *fakeCluster) change(name cluster.AppName, how func(*api.AppInfo)) (*api.AppInfo, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	i := slices.IndexFunc(m.apps, func(a api.AppInfo) bool { return a.Name == name })
@@ -19,13 +19,13 @@ func (m *madeUp) change(name cluster.AppName, how func(*api.AppInfo)) (*api.AppI
 		return nil, cluster.NotFound("app", "no app %s", name)
 	}
 	how(&m.apps[i])
-	m.tell()
+	m.notify()
 	a := m.apps[i]
 	return &a, nil
 }
 
-// Stop ends replicas at once, and starts them healthy.
-func (m *madeUp) Stop(ctx context.Context, name cluster.AppName, in api.Stop) (*api.ProcessList, error) {
+// Stop stops replicas immediately, and starts them as healthy.
+func (m *fakeCluster) Stop(ctx context.Context, name cluster.AppName, in api.Stop) (*api.ProcessList, error) {
 	_, err := m.change(name, func(a *api.AppInfo) { stopTypes(a, in) })
 	if err != nil {
 		return nil, err
@@ -44,11 +44,11 @@ func stopTypes(a *api.AppInfo, in api.Stop) {
 	a.Healthy = a.Wanted
 }
 
-func (m *madeUp) Settle(context.Context, cluster.AppName, []cluster.ProcessType, func(api.Progress)) error {
+func (m *fakeCluster) Settle(context.Context, cluster.AppName, []cluster.ProcessType, func(api.Progress)) error {
 	return nil
 }
 
-func (m *madeUp) UpdateApp(_ context.Context, name cluster.AppName, in api.UpdateApp) (*api.AppInfo, error) {
+func (m *fakeCluster) UpdateApp(_ context.Context, name cluster.AppName, in api.UpdateApp) (*api.AppInfo, error) {
 	folder, err := cluster.ParseFolder(*in.Folder)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func (m *madeUp) UpdateApp(_ context.Context, name cluster.AppName, in api.Updat
 	return m.change(name, func(a *api.AppInfo) { a.Folder, a.DeployBranch = folder, *in.DeployBranch })
 }
 
-func (m *madeUp) SetMaintenance(ctx context.Context, name cluster.AppName, in api.SetMaintenance) (*api.AppInfo, error) {
+func (m *fakeCluster) SetMaintenance(ctx context.Context, name cluster.AppName, in api.SetMaintenance) (*api.AppInfo, error) {
 	return m.change(name, func(a *api.AppInfo) {
 		a.Maintenance = nil
 		if in.On {
@@ -65,8 +65,8 @@ func (m *madeUp) SetMaintenance(ctx context.Context, name cluster.AppName, in ap
 	})
 }
 
-// Runs are one command of each kind, until the detached one is stopped.
-func (m *madeUp) Runs(_ context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
+// Runs returns one command of each kind, until the detached one is stopped.
+func (m *fakeCluster) Runs(_ context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	run := api.OneOffRun{Instance: "run.4711", App: app, Release: 2, NodeName: m.nodes[0].Name, StartedAt: m.now.Add(-4 * time.Minute), StartedBy: string(me)}
@@ -77,13 +77,13 @@ func (m *madeUp) Runs(_ context.Context, app cluster.AppName) ([]api.OneOffRun, 
 	return all, nil
 }
 
-func (m *madeUp) StopRun(_ context.Context, app cluster.AppName, _ string) error {
+func (m *fakeCluster) StopRun(_ context.Context, app cluster.AppName, _ string) error {
 	_, err := m.change(app, func(*api.AppInfo) { m.ended = true })
 	return err
 }
 
-// pastRuns tells of commands that ended: one as it should, one that never began, and one with an error.
-func (m *madeUp) pastRuns(app cluster.AppName) (all []cluster.Event) {
+// pastRuns returns the events of three finished commands: one succeeded, one never started, and one failed.
+func (m *fakeCluster) pastRuns(app cluster.AppName) (all []cluster.Event) {
 	for i, end := range []string{"exited with code 0", "did not run: the image has no such program", "exited with code 1"} {
 		name, at := fmt.Sprintf("run.%d", 2000+i), m.now.Add(time.Duration(i-5)*10*time.Minute)
 		all = append(all, cluster.Event{Index: uint64(100 + 2*i), At: at, Actor: string(me), Action: "run.started", App: app, Target: name, Text: "the command rake in " + name},

@@ -10,9 +10,9 @@ import (
 	"paas/api"
 )
 
-// TestChangesOfAnAppShowOnItsPages sends the forms of an app, and reads the pages that they lead to.
+// The test submits the forms of an app, and reads the resulting pages.
 func TestChangesOfAnAppShowOnItsPages(t *testing.T) {
-	m := newMadeUp(3, 4, 8)
+	m := newFakeCluster(3, 4, 8)
 	send := senderTo(t, m)
 	_, settings := send("GET", "/apps/shop/settings", "", nil)
 	key := regexp.MustCompile(`name="key" value="([^"]+)"`).FindStringSubmatch(settings)

@@ -18,8 +18,8 @@ import (
 	"paas/ui"
 )
 
-// madeUp is a cluster that exists only in memory. Its services answer what pages ask.
-type madeUp struct {
+// fakeCluster is an in-memory cluster that implements the API services that the pages use.
+type fakeCluster struct {
 	api.AppService
 	api.ProcessService
 	api.AutoscaleService
@@ -54,13 +54,13 @@ type madeUp struct {
 	now   time.Time
 	nodes []api.NodeInfo
 	apps  []api.AppInfo
-	// processes are those of each app.
+	// processes holds the processes of each app.
 	processes map[cluster.AppName]*api.ProcessList
 	// printed is the number of lines that an app prints in a second while a page follows them.
 	printed   int
 	followers atomic.Int64
-	// notes are the descriptions of releases, and each request in a log ends with remark. Both have
-	// markup, which pages have to show as text.
+	// notes are the descriptions of releases, and remark ends each request in a log. Both contain markup, which pages
+	// must show as text.
 	notes  []string
 	remark string
 
@@ -68,13 +68,13 @@ type madeUp struct {
 	index   uint64
 	changed chan struct{}    // closed at the next change
 	config  api.ChangeConfig // the last change of an app's config
-	domain  api.AddDomain    // the last one that was added
+	domain  api.AddDomain    // the last domain that was added
 	ended   bool             // a command was stopped
 }
 
-// newMadeUp makes a cluster of some nodes in three zones, on which apps run.
-func newMadeUp(nodes, apps, replicas int) *madeUp {
-	m := &madeUp{now: time.Now().UTC(), processes: map[cluster.AppName]*api.ProcessList{}, index: 1, changed: make(chan struct{}),
+// newFakeCluster returns a cluster with nodes in three zones and running apps.
+func newFakeCluster(nodes, apps, replicas int) *fakeCluster {
+	m := &fakeCluster{now: time.Now().UTC(), processes: map[cluster.AppName]*api.ProcessList{}, index: 1, changed: make(chan struct{}),
 		notes: []string{"<b>Show taxes</b> before the last step"}, remark: " <script>alert(1)</script>"}
 	zones := []string{"ams", "fra", "hel"}
 	for i := range nodes {
@@ -93,11 +93,11 @@ func newMadeUp(nodes, apps, replicas int) *madeUp {
 	return m
 }
 
-// names are those of the first apps; one of them is as long as names may be.
+// names holds the names of the first apps. One has the maximum length.
 var names = []string{"shop", "checkout", "search-api", "blog", "accounts", "image-resizer", "partner-feed-importer-for-legacy-suppliers-eu-central", "docs",
 	"mailer", "reports", "status", "db"}
 
-func (m *madeUp) addApp(i, replicas int) {
+func (m *fakeCluster) addApp(i, replicas int) {
 	name := cluster.AppName(fmt.Sprintf("app-%d", i))
 	if i < len(names) {
 		name = cluster.AppName(names[i])
@@ -130,7 +130,7 @@ func (m *madeUp) addApp(i, replicas int) {
 		a.Latest++
 		a.Last = &cluster.Deployment{ID: "d-9", App: name, Release: a.Latest, From: version, State: cluster.DeploymentFailed, CreatedAt: m.now.Add(-15 * time.Minute), FinishedAt: m.now.Add(-14 * time.Minute),
 			Failure: &cluster.Failure{Code: "rollout.crashed", Message: "web.1 ended with exit code 1: PAYMENTS_URL is not set", Instance: "web.1", ExitCode: 1}}
-	case 3: // a rollout is under way
+	case 3: // a rollout is in progress
 		a.Deployment = &cluster.Deployment{ID: "d-12", App: name, Release: version, State: cluster.DeploymentRolling, CreatedAt: m.now.Add(-40 * time.Second)}
 	case 8:
 		stopTypes(&a, api.Stop{})
@@ -143,23 +143,23 @@ func (m *madeUp) addApp(i, replicas int) {
 	m.processes[name] = list
 }
 
-// tame leaves out all markup.
-func (m *madeUp) tame() {
+// removeMarkup replaces the texts that contain markup.
+func (m *fakeCluster) removeMarkup() {
 	m.notes = []string{"Show taxes before the last step", "Remember the last address", "Answer from the cache while the bank is slow", "Fewer queries on the first page", "Say which card was refused"}
 	m.remark = ""
 }
 
-func (m *madeUp) note(v cluster.ReleaseVersion) string {
+func (m *fakeCluster) note(v cluster.ReleaseVersion) string {
 	return "Deploy 4f2c9e1 " + m.notes[int(v)%len(m.notes)]
 }
 
-// fail ends one replica, as pages see it.
-func (m *madeUp) fail(app cluster.AppName) {
+// fail makes one replica crash.
+func (m *fakeCluster) fail(app cluster.AppName) {
 	m.observe(app, cluster.Observation{State: cluster.AllocationBackoff, ExitCode: 137, Reason: "ended with exit code 137"})
 }
 
-// turn ends one replica, or starts it again.
-func (m *madeUp) turn(app cluster.AppName) {
+// toggleReplica makes one replica crash, or starts it again.
+func (m *fakeCluster) toggleReplica(app cluster.AppName) {
 	m.mu.Lock()
 	healthy := m.processes[app].Allocations[0].Observed.State == cluster.AllocationHealthy
 	m.mu.Unlock()
@@ -170,8 +170,8 @@ func (m *madeUp) turn(app cluster.AppName) {
 	}
 }
 
-// observe changes what is known of an app's first replica, and tells the pages.
-func (m *madeUp) observe(app cluster.AppName, o cluster.Observation) {
+// observe sets the observed state of an app's first replica, and notifies the pages.
+func (m *fakeCluster) observe(app cluster.AppName, o cluster.Observation) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	list := m.processes[app].Allocations
@@ -186,17 +186,17 @@ func (m *madeUp) observe(app cluster.AppName, o cluster.Observation) {
 			}
 		}
 	}
-	m.tell()
+	m.notify()
 }
 
-// tell has pages ask again. m.mu is held.
-func (m *madeUp) tell() {
+// notify makes the pages refetch. The caller holds m.mu.
+func (m *fakeCluster) notify() {
 	m.index++
 	close(m.changed)
 	m.changed = make(chan struct{})
 }
 
-func (m *madeUp) app(name cluster.AppName) (*api.AppInfo, error) {
+func (m *fakeCluster) app(name cluster.AppName) (*api.AppInfo, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range m.apps {
@@ -208,8 +208,8 @@ func (m *madeUp) app(name cluster.AppName) (*api.AppInfo, error) {
 	return nil, cluster.NotFound("app", "no app %s", name)
 }
 
-// Apps lists those that the caller may see.
-func (m *madeUp) Apps(ctx context.Context) ([]api.AppInfo, error) {
+// Apps lists the apps that the caller may see.
+func (m *fakeCluster) Apps(ctx context.Context) ([]api.AppInfo, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	all := []api.AppInfo{}
@@ -221,9 +221,11 @@ func (m *madeUp) Apps(ctx context.Context) ([]api.AppInfo, error) {
 	return all, nil
 }
 
-func (m *madeUp) App(_ context.Context, app cluster.AppName) (*api.AppInfo, error) { return m.app(app) }
+func (m *fakeCluster) App(_ context.Context, app cluster.AppName) (*api.AppInfo, error) {
+	return m.app(app)
+}
 
-func (m *madeUp) Processes(_ context.Context, app cluster.AppName) (*api.ProcessList, error) {
+func (m *fakeCluster) Processes(_ context.Context, app cluster.AppName) (*api.ProcessList, error) {
 	a, err := m.app(app)
 	if err != nil {
 		return nil, err
@@ -240,14 +242,14 @@ func (m *madeUp) Processes(_ context.Context, app cluster.AppName) (*api.Process
 	return &list, nil
 }
 
-func (m *madeUp) Autoscales(_ context.Context, app cluster.AppName) ([]api.AutoscaleInfo, error) {
+func (m *fakeCluster) Autoscales(_ context.Context, app cluster.AppName) ([]api.AutoscaleInfo, error) {
 	if app != "shop" {
 		return nil, nil
 	}
 	return []api.AutoscaleInfo{{Type: "web", Autoscale: cluster.Autoscale{Min: 2, Max: 12, CPUPercent: 60}, Replicas: 4, Why: "CPU is at 55 %, the target is 60 %"}}, nil
 }
 
-func (m *madeUp) Usage(_ context.Context, app cluster.AppName) (*api.Usage, error) {
+func (m *fakeCluster) Usage(_ context.Context, app cluster.AppName) (*api.Usage, error) {
 	u := &api.Usage{}
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -265,9 +267,8 @@ func (m *madeUp) Usage(_ context.Context, app cluster.AppName) (*api.Usage, erro
 	return u, nil
 }
 
-// Metrics draws a wave for each app. How high it is depends on what is asked for, and only
-// one app has errors.
-func (m *madeUp) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
+// Metrics returns a wave for each app, whose height depends on the query. Only one app has errors.
+func (m *fakeCluster) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var all []api.Series
@@ -301,9 +302,9 @@ func (m *madeUp) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, e
 	return all, nil
 }
 
-func (m *madeUp) Nodes(context.Context) ([]api.NodeInfo, error) { return m.nodes, nil }
+func (m *fakeCluster) Nodes(context.Context) ([]api.NodeInfo, error) { return m.nodes, nil }
 
-func (m *madeUp) Node(_ context.Context, name string) (*api.NodeDetail, error) {
+func (m *fakeCluster) Node(_ context.Context, name string) (*api.NodeDetail, error) {
 	for i := range m.nodes {
 		if n := &m.nodes[i]; n.Name == name {
 			d := &api.NodeDetail{NodeInfo: *n, AllLabels: map[string]string{"disk": "ssd"}}
@@ -320,12 +321,12 @@ func (m *madeUp) Node(_ context.Context, name string) (*api.NodeDetail, error) {
 	return nil, cluster.NotFound("node", "no node %s", name)
 }
 
-func (m *madeUp) Tokens(context.Context) ([]cluster.Token, error) {
+func (m *fakeCluster) Tokens(context.Context) ([]cluster.Token, error) {
 	return []cluster.Token{{ID: "000000000000", Name: "Firefox on Linux", Scope: cluster.ScopeAdmin, Session: true, CreatedBy: "console", ExpiresAt: m.now.Add(20 * 24 * time.Hour)},
 		{ID: "000000000001", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}, CreatedBy: "console", ExpiresAt: m.now.Add(80 * 24 * time.Hour)}}, nil
 }
 
-func (m *madeUp) Status(context.Context) (*api.ClusterStatus, error) {
+func (m *fakeCluster) Status(context.Context) (*api.ClusterStatus, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	up := 0
@@ -337,13 +338,13 @@ func (m *madeUp) Status(context.Context) (*api.ClusterStatus, error) {
 	return &api.ClusterStatus{ID: "sample", Domain: "apps.example.com", Version: "1.0.0", Leader: m.nodes[0].Name, Index: m.index, Servers: 3, Nodes: len(m.nodes), NodesUp: up, Apps: len(m.apps), Alerts: m.alerts()}, nil
 }
 
-func (m *madeUp) services() api.Services {
+func (m *fakeCluster) services() api.Services {
 	return api.Services{Apps: m, Processes: m, Autoscale: m, Traffic: m, Usage: m, Metrics: m, Alerts: m, AlertTargets: m, Drains: m, Config: m, Releases: m, Deploys: m, Builds: m, Logs: m, Runs: m, Output: m,
 		Domains: m, Volumes: m, Backups: m, Events: m, Changes: m, Nodes: m, Tokens: m, Sessions: m, Factors: m, Users: m, Access: m, Provider: m, SignIn: m, Cluster: m}
 }
 
-// server answers at an address: the API and the dashboard that asks it.
-func (m *madeUp) server(address string) (*http.Server, error) {
+// server returns an HTTP server for address, with the API and the dashboard.
+func (m *fakeCluster) server(address string) (*http.Server, error) {
 	log := slog.New(slog.DiscardHandler)
 	paths, routes, err := api.NewHandler(api.HandlerConfig{Services: m.services(), Logger: log, Version: "sample", Authenticate: authenticate})
 	if err != nil {

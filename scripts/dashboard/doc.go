@@ -1,4 +1,3 @@
-// Command dashboard serves the dashboard of a made-up cluster on loopback, and takes pictures
-// of every page. Its tests look at the pages in a real browser: contrast and names for those
-// who do not see them, narrow screens, many apps, many tabs.
+// Command dashboard serves the dashboard of a fake cluster on loopback, and takes screenshots of every page. Its tests
+// check the pages in a real browser: accessibility, narrow screens, many apps, many tabs.
 package main

@@ -10,14 +10,15 @@ import (
 	"testing"
 )
 
-// sender returns a function that asks a small cluster's dashboard as one person, for a status and a page.
+// sender returns a function that sends a request to a small cluster's dashboard as one user, and returns the status and
+// the page.
 func sender(t *testing.T) func(method, path, from string, form url.Values) (int, string) {
 	t.Helper()
-	return senderTo(t, newMadeUp(3, 4, 8))
+	return senderTo(t, newFakeCluster(3, 4, 8))
 }
 
-// senderTo does the same for a cluster that the test looks into.
-func senderTo(t *testing.T, m *madeUp) func(method, path, from string, form url.Values) (int, string) {
+// senderTo is sender for a given cluster.
+func senderTo(t *testing.T, m *fakeCluster) func(method, path, from string, form url.Values) (int, string) {
 	t.Helper()
 	srv := httptest.NewUnstartedServer(nil)
 	made, err := m.server(srv.Listener.Addr().String())
@@ -51,8 +52,7 @@ func senderTo(t *testing.T, m *madeUp) func(method, path, from string, form url.
 	}
 }
 
-// TestRefusedFormsKeepTheirPage sends forms with a value that is wrong. The answer is the page that
-// the form stands on, with the reason and with what was typed.
+// The response to a form with an invalid value is the form's page, with the error and the entered values.
 func TestRefusedFormsKeepTheirPage(t *testing.T) {
 	send := sender(t)
 	_, settings := send("GET", "/apps/shop/settings", "", nil)
@@ -92,7 +92,6 @@ func TestRefusedFormsKeepTheirPage(t *testing.T) {
 	}
 }
 
-// TestSearchFindsThePagesOfTheOpenApp asks for the places that a search may lead to.
 func TestSearchFindsThePagesOfTheOpenApp(t *testing.T) {
 	send := sender(t)
 	_, places := send("GET", "/palette?app=shop", "", nil)

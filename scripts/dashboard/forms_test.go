@@ -21,7 +21,7 @@ func (s *site) press(button, heading string) {
 func (s *site) fits(name string) {
 	s.t.Helper()
 	do(s.t, s.tab, chromedp.EmulateViewport(360, 900))
-	if width := ask[int](s, `document.documentElement.scrollWidth`); width > 360 {
+	if width := evaluate[int](s, `document.documentElement.scrollWidth`); width > 360 {
 		s.t.Errorf("%s is %d px wide on a phone", name, width)
 	}
 	do(s.t, s.tab, chromedp.EmulateViewport(1280, 900))
@@ -35,13 +35,13 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "debug"), chromedp.Click(chromedp.CSS(`[name=unset][value=STRIPE_KEY]`)),
 		chromedp.SendKeys(chromedp.CSS(`[name=name]`), "WORKERS"), chromedp.SendKeys(chromedp.CSS(`[name=value]`), "4"), chromedp.SendKeys(chromedp.CSS(`[name=env]`), "TAXES='on'\nEMPTY="))
 	s.press("See what changes", "Five keys change")
-	if text := ask[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") || !strings.Contains(text, "one release, v3") {
+	if text := evaluate[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") || !strings.Contains(text, "one release, v3") {
 		t.Errorf("the preview says:\n%s", text)
 	}
-	s.judge("preview")
+	s.checkAccessibility("preview")
 	s.fits("preview")
 	s.press("Edit", "Five changes wait")
-	s.judge("changes that wait")
+	s.checkAccessibility("changes that wait")
 	do(t, s.tab, chromedp.SetValue(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "warn"))
 	s.press("See what changes", "Five keys change")
 	s.press("Apply", "Three keys")
@@ -56,44 +56,43 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 	}
 }
 
-// TestAnswersOfFormsAreAccessible opens the pages that only a form leads to.
-func TestAnswersOfFormsAreAccessible(t *testing.T) {
+// The test opens the pages that only a form submission shows.
+func TestFormResponsesAreAccessible(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/drains", "dark", 1280)
 	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[name=url]`), "https://logs.example.com"))
 	s.press("Add", "logs sends lines on")
-	if !strings.Contains(ask[string](s, `document.querySelector("main").innerText`), "a-key-that-is-shown-once") {
+	if !strings.Contains(evaluate[string](s, `document.querySelector("main").innerText`), "a-key-that-is-shown-once") {
 		t.Error("the key is not shown")
 	}
-	s.judge("new drain")
+	s.checkAccessibility("new drain")
 	s.fits("new drain")
 	s.open("/alerts", "light", 1280)
 	s.press("Test all", "One target did not take the test")
-	s.judge("test")
+	s.checkAccessibility("test")
 	s.fits("test")
 	s.open("/alerts/rules/node-down", "light", 1280)
 	s.press("See what it finds", "Save the rule node-down?")
-	s.judge("checked rule")
+	s.checkAccessibility("checked rule")
 	s.fits("checked rule")
 }
 
-// TestGoingBackToAnswersOfForms leaves the answer of a form, and goes back to its address.
-func TestGoingBackToAnswersOfForms(t *testing.T) {
+// The test leaves a form's response, and goes back to its URL.
+func TestGoingBackToFormResponses(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/alerts", "light", 1280)
 	s.press("Test all", "One target did not take the test")
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS("#rail a[href='/events']")), chromedp.WaitReady(`//h1[contains(., "What changed")]`))
-	ask[int](s, `history.back(), 0`)
+	evaluate[int](s, `history.back(), 0`)
 	do(t, s.tab, chromedp.WaitReady(`//h1[contains(., "No alert fires")]`))
 }
 
-// TestLongListsLeaveTheRestInReach: of many rows 30 show, all of them on demand, and a filter
-// finds each.
+// A long list shows 30 rows and the rest on demand, and a filter finds every row.
 func TestLongListsLeaveTheRestInReach(t *testing.T) {
 	s := newSite(t, 3, 60, 60)
 	s.open("/", "light", 1280)
 	seen := func() int {
-		return ask[int](s, `[...document.querySelectorAll("#apps tbody tr")].filter(r => r.checkVisibility()).length`)
+		return evaluate[int](s, `[...document.querySelectorAll("#apps tbody tr")].filter(r => r.checkVisibility()).length`)
 	}
 	if n := seen(); n != 30 {
 		t.Errorf("%d rows show at first", n)
@@ -102,14 +101,14 @@ func TestLongListsLeaveTheRestInReach(t *testing.T) {
 	if n := seen(); n != 1 {
 		t.Errorf("%d rows match the filter", n)
 	}
-	ask[bool](s, `(f => { f.value = ""; return f.dispatchEvent(new Event("input", {bubbles: true})) })(document.querySelector("[data-filter=apps]"))`)
+	evaluate[bool](s, `(f => { f.value = ""; return f.dispatchEvent(new Event("input", {bubbles: true})) })(document.querySelector("[data-filter=apps]"))`)
 	do(t, s.tab, chromedp.Click(chromedp.CSS(`.rest input`)))
 	if n := seen(); n != 60 {
 		t.Errorf("%d rows show when all are wanted", n)
 	}
 }
 
-// TestSearchLeadsToPagesOfTheApp types what no page has, and then the name of one.
+// The test searches for an unknown name, and then for the name of a page.
 func TestSearchLeadsToPagesOfTheApp(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/apps/shop", "light", 1280)
@@ -125,7 +124,7 @@ func TestRefusedFormsShowWhy(t *testing.T) {
 	s.open("/apps/shop/settings", "light", 1280)
 	for _, word := range []string{"office", "home"} {
 		do(t, s.tab, chromedp.SetValue(chromedp.CSS("[name=allow]"), word), chromedp.Click(`//main//button[contains(., "Save rules")]`), chromedp.WaitReady(fmt.Sprintf(`//input[@name="allow" and @value=%q]`, word)))
-		if !ask[bool](s, `(r => r.top >= 0 && r.bottom <= innerHeight)(document.querySelector("main [role=alert]").getBoundingClientRect())`) {
+		if !evaluate[bool](s, `(r => r.top >= 0 && r.bottom <= innerHeight)(document.querySelector("main [role=alert]").getBoundingClientRect())`) {
 			t.Errorf("after %s the reason is not on the screen", word)
 		}
 	}

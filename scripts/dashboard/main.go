@@ -24,13 +24,13 @@ func main() {
 	only := flag.String("only", "", "take pictures of these `PAGES` alone, by name and separated by commas")
 	readme := flag.Bool("readme", false, "write the README's pictures to the folder of -shots")
 	flag.Parse()
-	if err := run(*listen, *shots, *only, *readme, newMadeUp(*nodes, *apps, *replicas)); err != nil {
+	if err := run(*listen, *shots, *only, *readme, newFakeCluster(*nodes, *apps, *replicas)); err != nil {
 		fmt.Fprintln(os.Stderr, "dashboard:", err)
 		os.Exit(1)
 	}
 }
 
-func run(listen, shots, only string, readme bool, m *madeUp) error {
+func run(listen, shots, only string, readme bool, m *fakeCluster) error {
 	l, err := net.Listen("tcp", listen)
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func run(listen, shots, only string, readme bool, m *madeUp) error {
 		return err
 	}
 	if readme {
-		m.tame()
+		m.removeMarkup()
 		return takeReadme(context.Background(), "http://"+l.Addr().String(), shots)
 	}
 	wanted := pages()
@@ -58,8 +58,8 @@ func run(listen, shots, only string, readme bool, m *madeUp) error {
 	return takeShots(context.Background(), siteAt(l), shots, wanted)
 }
 
-// pages are all pages by the name of their picture. Each | is followed by a button to press,
-// which leads to the next page. A name before the address is the person who looks.
+// pages returns all pages by the name of their screenshot. Each | is followed by a button that leads to the next page.
+// A name before the path is the user to sign in as.
 func pages() map[string]string {
 	return map[string]string{"overview": "/", "cluster": "/cluster", "node": "/nodes/ams-1", "builds": "/builds", "events": "/events", "alerts": "/alerts", "rule": "/alerts/rules/node-down", "rule-new": "/alerts/new", "target": "/alerts/targets/new", "drains": "/drains", "people": "/people", "provider": "/provider", "new": "/new",
 		"app": "/apps/checkout", "service": "/apps/db", "deploys": "/apps/shop/deploys", "deploy": "/apps/shop/deploys/d-5", "logs": "/apps/shop/logs", "metrics": "/apps/shop/metrics", "releases": "/apps/shop/releases",

@@ -18,10 +18,10 @@ func TestPagesChangeInPlace(t *testing.T) {
 	s := newSite(t, 9, 60, 200)
 	s.open("/", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok"))) // the script runs
-	ask[int](s, probe+`;window.stays = 1`)
+	evaluate[int](s, probe+`;window.stays = 1`)
 	look := func(step string, want string) {
 		t.Helper()
-		got := ask[string](s, `(async () => {
+		got := evaluate[string](s, `(async () => {
 			await painted()
 			return [location.pathname + location.search, document.title.split(" ")[0], document.querySelector("#rail [aria-current]")?.firstChild.data.trim(), document.activeElement.tagName, Math.round(scrollY), window.stays ?? "loaded"].join(" ")
 		})()`)
@@ -31,9 +31,9 @@ func TestPagesChangeInPlace(t *testing.T) {
 	}
 	arrive := func(how string) {
 		t.Helper()
-		ask[any](s, `(async () => { const shown = once(navigation, "navigatesuccess"); `+how+`; await shown })()`)
+		evaluate[any](s, `(async () => { const shown = once(navigation, "navigatesuccess"); `+how+`; await shown })()`)
 	}
-	ask[int](s, `scrollTo(0, 700); document.querySelector("#app-accounts a").focus({preventScroll: true}); 0`)
+	evaluate[int](s, `scrollTo(0, 700); document.querySelector("#app-accounts a").focus({preventScroll: true}); 0`)
 	arrive(`document.querySelector("#app-accounts a").click()`)
 	look("after a click", "/apps/accounts accounts Now BODY 0 1")
 	arrive(`history.back()`)
@@ -46,9 +46,9 @@ func TestPagesChangeInPlace(t *testing.T) {
 	look("after a search", "/apps/accounts/logs?q=bank&since=1h&level=&process= Logs Logs BODY 0 1")
 	arrive(`document.querySelector(".mark").click()`)
 	look("after the mark", "/ Overview Overview BODY 0 1")
-	ask[int](s, `navigation.navigate("/events"), stop(), 0`)
+	evaluate[int](s, `navigation.navigate("/events"), stop(), 0`)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS(`#rail [href="/events"][aria-current]`)))
-	ask[int](s, probe)
+	evaluate[int](s, probe)
 	look("after a stop on the way", "/events Events Events BODY 0 loaded")
 	for deadline := time.After(10 * time.Second); s.followers.Load() > 0; {
 		select {
@@ -59,25 +59,25 @@ func TestPagesChangeInPlace(t *testing.T) {
 	}
 }
 
-// TestLogsOfBusyApps follows an app that prints 5,000 lines a second: the page can be paused and
-// searched, keeps a bounded number of lines, and says how many it leaves out.
+// An app prints 5,000 lines a second. The page can be paused and searched, keeps a bounded number of lines, and shows
+// how many it drops.
 func TestLogsOfBusyApps(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.printed = 5000
 	s.open("/apps/shop/logs", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#log [data-left]")))
-	ask[int](s, probe)
-	if rows := ask[int](s, `document.querySelectorAll("#log > li").length`); rows > 300 {
+	evaluate[int](s, probe)
+	if rows := evaluate[int](s, `document.querySelectorAll("#log > li").length`); rows > 300 {
 		t.Errorf("the page keeps %d lines", rows)
 	}
-	last := func() string { return ask[string](s, `document.querySelector("#log").lastElementChild.id`) }
+	last := func() string { return evaluate[string](s, `document.querySelector("#log").lastElementChild.id`) }
 	do(t, s.tab, chromedp.KeyEvent(" "))
 	was := last()
-	missed := ask[string](s, `(async () => { const e = document.getElementById("missed"); while (!e.textContent) await pause(50); return e.textContent })()`)
+	missed := evaluate[string](s, `(async () => { const e = document.getElementById("missed"); while (!e.textContent) await pause(50); return e.textContent })()`)
 	if !strings.HasSuffix(missed, "new lines since") || last() != was {
 		t.Errorf("the paused page says %q, and its last line is %s after %s", missed, last(), was)
 	}
 	do(t, s.tab, chromedp.KeyEvent(" "))
-	ask[any](s, fmt.Sprintf(`(async () => { while (document.querySelector("#log").lastElementChild.id === %q) await pause(50) })()`, was))
+	evaluate[any](s, fmt.Sprintf(`(async () => { while (document.querySelector("#log").lastElementChild.id === %q) await pause(50) })()`, was))
 	do(t, s.tab, chromedp.SetValue(chromedp.CSS("input[name=q]"), "bank"), chromedp.SendKeys(chromedp.CSS("input[name=q]"), kb.Enter), chromedp.WaitReady(chromedp.CSS("input[name=q][value=bank]")))
 }

@@ -21,7 +21,7 @@ var (
 	others = regexp.MustCompile(`formaction="([^"]+)"`)
 )
 
-// visitor goes through the dashboard as one person.
+// visitor crawls the dashboard as one user.
 type visitor struct {
 	t      *testing.T
 	name   cluster.UserName
@@ -31,8 +31,7 @@ type visitor struct {
 	posted int
 }
 
-// TestPagesOfferOnlyWhatTheirReaderMayDo follows every link and sends every form, as people with
-// each role: none is refused.
+// As a user of each role, the test follows every link and submits every form. None is forbidden.
 func TestPagesOfferOnlyWhatTheirReaderMayDo(t *testing.T) {
 	for _, name := range []cluster.UserName{"viewer", "developer", "operator", "owner", kim} {
 		t.Run(string(name), func(t *testing.T) {
@@ -40,11 +39,11 @@ func TestPagesOfferOnlyWhatTheirReaderMayDo(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			srv, err := newMadeUp(2, 2, 4).server(l.Addr().String())
+			srv, err := newFakeCluster(2, 2, 4).server(l.Addr().String())
 			if err != nil {
 				t.Fatal(err)
 			}
-			srv.ErrorLog = log.New(io.Discard, "", 0) // the made-up cluster takes few of the forms
+			srv.ErrorLog = log.New(io.Discard, "", 0) // the fake cluster implements few of the forms
 			go func() { _ = srv.Serve(l) }()          // Close ends it
 			t.Cleanup(func() { _ = srv.Close() })
 			v := &visitor{t: t, name: name, base: "http://" + l.Addr().String(), seen: map[string]bool{"/logout": true},
@@ -58,13 +57,13 @@ func TestPagesOfferOnlyWhatTheirReaderMayDo(t *testing.T) {
 	}
 }
 
-// read opens a page, and all that it leads to.
+// read opens a page, and everything that it links to.
 func (v *visitor) read(at, from string) {
 	if v.seen[at] || strings.HasSuffix(at, "/follow") || strings.HasSuffix(at, "/download") || strings.HasPrefix(at, "/assets/") {
 		return
 	}
 	v.seen[at] = true
-	page := v.ask(http.MethodGet, at, from, nil)
+	page := v.request(http.MethodGet, at, from, nil)
 	for _, link := range links.FindAllStringSubmatch(page, -1) {
 		address, _, _ := strings.Cut(html.UnescapeString(link[1]), "?")
 		v.read(address, at)
@@ -85,12 +84,12 @@ func (v *visitor) send(to, from string, fields url.Values) {
 	if !v.seen["POST "+to] && to != "/logout" {
 		v.seen["POST "+to] = true
 		v.posted++
-		v.ask(http.MethodPost, to, from, fields)
+		v.request(http.MethodPost, to, from, fields)
 	}
 }
 
-// ask reports an error if the answer is a refusal.
-func (v *visitor) ask(method, to, from string, fields url.Values) string {
+// request sends a request, and fails the test if it is forbidden.
+func (v *visitor) request(method, to, from string, fields url.Values) string {
 	v.t.Helper()
 	r, err := http.NewRequestWithContext(v.t.Context(), method, v.base+to, strings.NewReader(fields.Encode()))
 	if err != nil {

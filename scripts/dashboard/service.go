@@ -9,7 +9,7 @@ import (
 )
 
 // makeService turns an app into a database with a standby, and links the first app to it.
-func (m *madeUp) makeService(a *api.AppInfo, list *api.ProcessList) {
+func (m *fakeCluster) makeService(a *api.AppInfo, list *api.ProcessList) {
 	a.Service, a.Pair = &cluster.Service{Kind: "postgres", Version: "17", Port: 5432}, &cluster.Pair{Phase: cluster.PairInStep, Sync: true}
 	a.URL = string(a.Name.PrivateHost()) + ":5432"
 	list.Allocations = list.Allocations[:min(2, len(list.Allocations))]
@@ -20,8 +20,8 @@ func (m *madeUp) makeService(a *api.AppInfo, list *api.ProcessList) {
 	m.apps[0].Links = []cluster.Link{{To: a.Name, Host: a.Name.PrivateHost(), Variable: "DATABASE_URL"}}
 }
 
-// Archives has a week of backups, which the bucket does not take.
-func (m *madeUp) Archives(_ context.Context, app cluster.AppName) ([]api.ArchiveInfo, error) {
+// Archives returns a week of backups whose upload to the bucket fails.
+func (m *fakeCluster) Archives(_ context.Context, app cluster.AppName) ([]api.ArchiveInfo, error) {
 	return []api.ArchiveInfo{{
 		Archive: cluster.Archive{App: app, Scheduled: true, Rehearsal: &cluster.Rehearsal{At: m.now.Add(-50 * time.Hour), Result: "48211 rows in 14 tables; indexes agree with them"}},
 		Spans:   []api.BackupSpan{{From: m.now.Add(-cluster.BackupsKept), To: m.now.Add(-8 * time.Second)}},

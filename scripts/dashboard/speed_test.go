@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// probe measures in the page: from an event to the frame that shows what it led to.
+// probe measures, in the page, the time from an event to the frame that shows its result.
 const probe = `window.painted = () => new Promise(done => requestAnimationFrame(() => {
 	const c = new MessageChannel()
 	c.port1.onmessage = done
@@ -22,11 +22,11 @@ window.pause = ms => new Promise(done => setTimeout(done, ms))
 window.once = (to, name) => new Promise(done => to.addEventListener(name, done, {once: true, capture: true}))
 0`
 
-// follow clicks a link as a hand does, and returns the time from the click to the frame that
-// shows the page. The pointer rests on the link for 100 ms, and the button is down for 60 ms.
+// follow clicks a link as a user does, and returns the time from the click to the frame that shows the page. The
+// pointer rests on the link for 100 ms, and the button is down for 60 ms.
 func (s *site) follow(link string) time.Duration {
 	s.t.Helper()
-	at := ask[[]float64](s, fmt.Sprintf(`(async () => {
+	at := evaluate[[]float64](s, fmt.Sprintf(`(async () => {
 		const link = document.querySelector(%q)
 		link.scrollIntoView({block: "center"})
 		await painted()
@@ -36,17 +36,17 @@ func (s *site) follow(link string) time.Duration {
 		return [r.x + r.width / 2, r.y + r.height / 2]
 	})()`, link))
 	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, at[0], at[1]))
-	ask[any](s, `pause(100)`)
+	evaluate[any](s, `pause(100)`)
 	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMousePressed, at[0], at[1], chromedp.ClickCount(1), chromedp.ButtonLeft))
-	ask[any](s, `pause(60)`)
+	evaluate[any](s, `pause(60)`)
 	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMouseReleased, at[0], at[1], chromedp.ClickCount(1), chromedp.ButtonLeft))
-	return time.Duration(ask[float64](s, `took`) * float64(time.Millisecond))
+	return time.Duration(evaluate[float64](s, `took`) * float64(time.Millisecond))
 }
 
-// enter follows a link by keyboard: nothing tells the page before.
+// enter follows a link by keyboard, so the page is not prefetched.
 func (s *site) enter(link string) time.Duration {
 	s.t.Helper()
-	return time.Duration(ask[float64](s, fmt.Sprintf(`(async () => {
+	return time.Duration(evaluate[float64](s, fmt.Sprintf(`(async () => {
 		const shown = once(document, "shown"), at = performance.now()
 		document.querySelector(%q).click()
 		await shown
@@ -79,11 +79,11 @@ func BenchmarkNavigation(b *testing.B) {
 		for by, click := range map[string]func(string) time.Duration{"pointer": s.follow, "key": s.enter} {
 			b.Run("to="+c.to+"/by="+by, func(b *testing.B) {
 				s.open(c.from, "light", 1280)
-				ask[int](s, probe)
+				evaluate[int](s, probe)
 				var took []time.Duration
 				for b.Loop() {
 					took = append(took, click(c.link))
-					ask[any](s, `(async () => { const shown = once(document, "shown"); history.back(); await shown; await pause(50) })()`)
+					evaluate[any](s, `(async () => { const shown = once(document, "shown"); history.back(); await shown; await pause(50) })()`)
 				}
 				report(b, took)
 			})
@@ -98,10 +98,10 @@ func BenchmarkEvent(b *testing.B) {
 		b.Run("on="+path, func(b *testing.B) {
 			s.open(path, "light", 1280)
 			do(b, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
-			ask[int](s, probe)
+			evaluate[int](s, probe)
 			var took []time.Duration
 			for b.Loop() {
-				ask[int](s, fmt.Sprintf(`(() => {
+				evaluate[int](s, fmt.Sprintf(`(() => {
 					const state = () => document.querySelector(%q).className, was = state()
 					window.took = new Promise(done => new MutationObserver(async (_, o) => {
 						if (state() === was) return
@@ -112,17 +112,16 @@ func BenchmarkEvent(b *testing.B) {
 					return 0
 				})()`, state))
 				began := time.Now()
-				s.turn("accounts")
-				took = append(took, time.UnixMilli(ask[int64](s, `took`)).Sub(began))
-				ask[any](s, `pause(300)`) // the page rests between two fetches
+				s.toggleReplica("accounts")
+				took = append(took, time.UnixMilli(evaluate[int64](s, `took`)).Sub(began))
+				evaluate[any](s, `pause(300)`) // the page rests between two fetches
 			}
 			report(b, took)
 		})
 	}
 }
 
-// BenchmarkTyping measures from a key to the frame that shows it, on a page of logs that follows
-// so many lines a second.
+// BenchmarkTyping measures from a key press to the frame that shows it, on a logs page that is streaming.
 func BenchmarkTyping(b *testing.B) {
 	for _, lines := range []int{0, 5000} {
 		s := newSite(b, 3, 4, 8)
@@ -132,13 +131,13 @@ func BenchmarkTyping(b *testing.B) {
 			if lines > 0 {
 				do(b, s.tab, chromedp.WaitReady(chromedp.CSS("#log [data-left]")))
 			}
-			ask[int](s, probe)
+			evaluate[int](s, probe)
 			do(b, s.tab, chromedp.Focus(chromedp.CSS("input[name=q]")))
 			var took []time.Duration
 			for b.Loop() {
-				ask[int](s, `window.took = once(document, "keydown").then(async e => { await painted(); return performance.now() - e.timeStamp }), 0`)
+				evaluate[int](s, `window.took = once(document, "keydown").then(async e => { await painted(); return performance.now() - e.timeStamp }), 0`)
 				do(b, s.tab, chromedp.KeyEvent("x"))
-				took = append(took, time.Duration(ask[float64](s, `took`)*float64(time.Millisecond)))
+				took = append(took, time.Duration(evaluate[float64](s, `took`)*float64(time.Millisecond)))
 			}
 			report(b, took)
 		})

@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-func (m *madeUp) Traffic(_ context.Context, app cluster.AppName) (*api.TrafficInfo, error) {
+func (m *fakeCluster) Traffic(_ context.Context, app cluster.AppName) (*api.TrafficInfo, error) {
 	if app != "shop" {
 		return &api.TrafficInfo{}, nil
 	}
@@ -16,7 +16,7 @@ func (m *madeUp) Traffic(_ context.Context, app cluster.AppName) (*api.TrafficIn
 		Rate: cluster.Rate{Requests: 20, Per: time.Second}, Sticky: true}}, nil
 }
 
-func (m *madeUp) ChangeTraffic(ctx context.Context, app cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
+func (m *fakeCluster) ChangeTraffic(ctx context.Context, app cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
 	if in.Allow != nil {
 		if _, err := cluster.ParsePrefixes("allow", *in.Allow); err != nil {
 			return nil, err

@@ -10,16 +10,16 @@ import (
 	"paas/cluster"
 )
 
-// me owns the cluster and is the person in most browsers. sam may only look, and has no second
-// factor yet. kim develops one app, and signs in through the identity provider alone.
+// me owns the cluster and is the default user. sam is a viewer without a second factor. kim develops one app, and signs
+// in only through the identity provider.
 const me, sam, kim cluster.UserName = "maria@example.com", "sam", "kim"
 
-// tokenOf logs a person's browser in.
+// tokenOf returns a user's session token.
 func tokenOf(name cluster.UserName) string {
 	return fmt.Sprintf("paas_000000000000_%043x", []byte(name))
 }
 
-// rightsOf says what each person may do. Names of roles are people, too.
+// rightsOf returns a user's rights. Each role's name is also a user with that role.
 func rightsOf(name cluster.UserName) cluster.Rights {
 	var role cluster.Role
 	switch err := role.UnmarshalText([]byte(name)); {
@@ -33,7 +33,7 @@ func rightsOf(name cluster.UserName) cluster.Rights {
 	return cluster.Rights{Role: cluster.RoleOwner}
 }
 
-// authenticate knows all of them.
+// authenticate accepts the tokens of all these users.
 func authenticate(_ context.Context, bearer string) (api.Actor, error) {
 	for _, who := range []cluster.UserName{me, sam, kim, "viewer", "developer", "operator", "owner"} {
 		if bearer == tokenOf(who) {
@@ -46,8 +46,8 @@ func authenticate(_ context.Context, bearer string) (api.Actor, error) {
 	return api.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid")
 }
 
-// Users are a person of each kind: with a password and codes, invited, and for one app only.
-func (m *madeUp) Users(context.Context) ([]api.UserInfo, error) {
+// Users returns one user of each kind: with a password and TOTP, invited, and limited to one app.
+func (m *fakeCluster) Users(context.Context) ([]api.UserInfo, error) {
 	person := func(name cluster.UserName, full string, r cluster.Rights) api.UserInfo {
 		return api.UserInfo{User: cluster.User{Name: name, FullName: full, Rights: r, CreatedAt: m.now, CreatedBy: "console"}, HasPassword: true, Browsers: 1}
 	}
@@ -58,21 +58,21 @@ func (m *madeUp) Users(context.Context) ([]api.UserInfo, error) {
 		person("a.very.long.name.of.a.person@partner.example.com", "Maximiliane Oberhuber-Schönfelder", cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"shop": cluster.RoleDeveloper}})}, nil
 }
 
-func (m *madeUp) Access(context.Context, cluster.AppName) ([]api.Access, error) {
+func (m *fakeCluster) Access(context.Context, cluster.AppName) ([]api.Access, error) {
 	return []api.Access{{User: me, Name: "Maria Silva", Role: cluster.RoleOwner, Everywhere: true}, {User: sam, Name: "sam", Role: cluster.RoleDeveloper}, {Name: "ci", Role: cluster.RoleDeveloper}}, nil
 }
 
-func (m *madeUp) Whoami(ctx context.Context) (*api.Actor, error) {
+func (m *fakeCluster) Whoami(ctx context.Context) (*api.Actor, error) {
 	a := api.ActorFrom(ctx)
 	return &a, nil
 }
 
 // CreateSession always asks for the second factor.
-func (m *madeUp) CreateSession(context.Context, api.CreateSession) (*api.NewSession, error) {
+func (m *fakeCluster) CreateSession(context.Context, api.CreateSession) (*api.NewSession, error) {
 	return &api.NewSession{SecondFactor: &api.SecondFactor{Ticket: "ticket", User: me, ExpiresAt: m.now.Add(5 * time.Minute)}}, nil
 }
 
-func (m *madeUp) Factors(ctx context.Context) (*api.Factors, error) {
+func (m *fakeCluster) Factors(ctx context.Context) (*api.Factors, error) {
 	f := &api.Factors{Password: true}
 	if api.ActorFrom(ctx).User == kim {
 		return &api.Factors{ProviderOnly: true}, nil
@@ -85,12 +85,12 @@ func (m *madeUp) Factors(ctx context.Context) (*api.Factors, error) {
 	return f, nil
 }
 
-func (m *madeUp) StartCodes(context.Context) (*api.StartedCodes, error) {
+func (m *fakeCluster) StartCodes(context.Context) (*api.StartedCodes, error) {
 	key := strings.Repeat("JBSWY3DP", 4)
 	return &api.StartedCodes{Key: cluster.Redacted(key), URL: cluster.Redacted("otpauth://totp/paas%20apps.example.com:maria@example.com?issuer=paas%20apps.example.com&secret=" + key), Ticket: "ticket"}, nil
 }
 
-func (m *madeUp) RenewRecoveryCodes(context.Context, api.Code) (*api.RecoveryCodes, error) {
+func (m *fakeCluster) RenewRecoveryCodes(context.Context, api.Code) (*api.RecoveryCodes, error) {
 	all := &api.RecoveryCodes{}
 	for range 10 {
 		all.Codes = append(all.Codes, "abcd-efgh-ijkl-mnop")

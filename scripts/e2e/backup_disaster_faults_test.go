@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// startS3Outside runs versitygw with the buckets "backups" and "empty" on host 0, and returns its URL and folder.
+// startS3Outside runs versitygw with the buckets "backups" and "empty" on host 0, and returns its URL and directory.
 func (f *fleet) startS3Outside() (url, dir string) {
 	dir = f.t.TempDir()
 	cmd := f.command(f.t.Context(), "../../bin/versitygw", "--port", "10.77.0.254:7070", "--access", "tester", "--secret", "right", "posix", dir)

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// TestABackupBringsAppsBack loses everything but one file: the app serves without a push, and pushes go on.
+// Everything but the backup file is lost. The app serves again without a push, and new pushes work.
 func TestABackupBringsAppsBack(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)

@@ -15,15 +15,14 @@ import (
 	"time"
 )
 
-// many counts the apps of the small host, and atOnce those that are pushed at a time.
+// many is the number of apps on the small host, and atOnce the number of concurrent pushes.
 const (
 	many   = 100
 	atOnce = 4
 )
 
-// TestBenchDeployMany fills a host that plans with 2 processors and 2 GB with static
-// sites, and measures what each costs. It fails if one does not serve, if an update loses
-// a request, or if the full host takes no update.
+// TestBenchDeployMany fills a host that plans with 2 CPUs and 2 GB with static sites, and measures the cost of each. It
+// fails if a site does not serve, if an update loses a request, or if the full host accepts no update.
 func TestBenchDeployMany(t *testing.T) {
 	h := placeHost(t)
 	t.Cleanup(func() {
@@ -55,7 +54,7 @@ type site struct{ name, dir string }
 
 func (s *site) url() string { return "https://" + s.name + ".localhost/" }
 
-// site makes the app and its repository.
+// site creates the app and its repository.
 func (h *host) site(name string) *site {
 	h.t.Helper()
 	s := &site{name, filepath.Join(h.t.TempDir(), name)}
@@ -69,7 +68,7 @@ func (h *host) site(name string) *site {
 	return s
 }
 
-// deploy pushes a version of the page and sees it served.
+// deploy pushes a version of the page and checks that it is served.
 func (h *host) deploy(s *site, version string) error {
 	if err := os.WriteFile(filepath.Join(s.dir, "index.html"), []byte("a page of "+s.name+" "+version+"\n"), 0o644); err != nil {
 		return err
@@ -96,8 +95,8 @@ func (h *host) rollOut(s *site) {
 	}
 }
 
-// rollOuts deploys one site after the other, and says how long one took and how long paas
-// worked for it: that depends less on what else the machine does.
+// rollOuts deploys the sites in sequence. It returns the time per deploy and the CPU time of paas, which depends less
+// on the machine's other load.
 func (h *host) rollOuts(t *testing.T, sites []*site) string {
 	t.Helper()
 	var took []time.Duration
@@ -111,7 +110,7 @@ func (h *host) rollOuts(t *testing.T, sites []*site) string {
 	return fmt.Sprintf("%v (%v of a processor's time in paas)", percentile(took, 50), worked.Round(time.Millisecond))
 }
 
-// each does something with all sites, a few at a time.
+// each calls do for all sites, a few at a time.
 func (h *host) each(sites []*site, do func(*site) error) {
 	h.t.Helper()
 	next := make(chan *site)
@@ -134,7 +133,7 @@ func (h *host) each(sites []*site, do func(*site) error) {
 	}
 }
 
-// updates pushes a new version of every site while a sample of them is asked.
+// updates pushes a new version of every site while a sample of them is under load.
 func (h *host) updates(sites []*site) {
 	h.t.Helper()
 	var sample []*load
@@ -178,7 +177,7 @@ func (h *host) fullHost() {
 	h.t.Logf("an update on the full host (%d of %d MiB reserved):\n%s", nodes[0].Reserved>>20, nodes[0].Memory>>20, tail(out, 20))
 }
 
-// costs logs what the sites and the host take while nothing happens.
+// costs logs the resource use of the idle sites and host.
 func (h *host) costs(t *testing.T, sites []*site) {
 	t.Helper()
 	var shims, inits, servers []int
@@ -189,7 +188,7 @@ func (h *host) costs(t *testing.T, sites []*site) {
 	for _, first := range all {
 		shims = append(shims, parentOf(t, first))
 		server := first
-		if below := childrenOf(t, first); len(below) == 1 { // the engine's init is before it
+		if below := childrenOf(t, first); len(below) == 1 { // its parent is the engine's init
 			inits, server = append(inits, first), below[0]
 		}
 		servers = append(servers, server)
@@ -204,7 +203,7 @@ func (h *host) costs(t *testing.T, sites []*site) {
 	for i, g := range groups {
 		before[i] = cpuOfAll(t, g.pids)
 	}
-	<-time.After(30 * time.Second) // what is measured is a time
+	<-time.After(30 * time.Second) // the measurement's duration
 	for i, g := range groups {
 		used := cpuOfAll(t, g.pids) - before[i]
 		t.Logf("idle with %d apps: %s: %.2f %% of a processor", len(sites), g.name, 100*used.Seconds()/time.Since(began).Seconds())
@@ -213,11 +212,11 @@ func (h *host) costs(t *testing.T, sites []*site) {
 		name string
 		pids []int
 	}{{"static server", servers}, {"containerd-shim", shims}, {"docker-init", inits}, {"paas", paas}} {
-		t.Logf("private memory of %s: %s", g.name, anonymous(t, g.pids))
+		t.Logf("private memory of %s: %s", g.name, anonymousMemory(t, g.pids))
 	}
 }
 
-// firstProcesses are PID 1 of each container of the host's apps, as this host numbers them.
+// firstProcesses returns the host PIDs of the first process in each container of the host's apps.
 func (h *host) firstProcesses() (out []int) {
 	h.t.Helper()
 	ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.allocation", "--filter", "label=paas.cluster="+h.cluster())
@@ -246,7 +245,7 @@ func parentOf(t testing.TB, pid int) int {
 	return field(t, readProc(t, pid, "status"), "PPid:")
 }
 
-// childrenOf are the processes that any thread of pid started and that run still.
+// childrenOf returns the running processes that any thread of pid started.
 func childrenOf(t testing.TB, pid int) (out []int) {
 	t.Helper()
 	lists, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", pid))
@@ -266,7 +265,7 @@ func childrenOf(t testing.TB, pid int) (out []int) {
 	return out
 }
 
-// engineProcesses are dockerd and its containerd, which either dockerd or the system starts.
+// engineProcesses returns dockerd and its containerd, which either dockerd or the system starts.
 func engineProcesses(t testing.TB) []int {
 	t.Helper()
 	text, err := os.ReadFile("/run/docker.pid")
@@ -290,7 +289,7 @@ func engineProcesses(t testing.TB) []int {
 	return out
 }
 
-// field is the number behind a name in a file of /proc.
+// field returns the number after name in a file of /proc.
 func field(t testing.TB, text, name string) int {
 	t.Helper()
 	for line := range strings.Lines(text) {
@@ -314,8 +313,8 @@ func cpuOfAll(t *testing.T, pids []int) (sum time.Duration) {
 	return sum
 }
 
-// anonymous says how much memory processes have that is no file's.
-func anonymous(t testing.TB, pids []int) string {
+// anonymousMemory formats the anonymous memory of processes.
+func anonymousMemory(t testing.TB, pids []int) string {
 	t.Helper()
 	if len(pids) == 0 {
 		return "there is none"

@@ -13,16 +13,15 @@ import (
 	"time"
 )
 
-// TestFaultSilenceInABrowser: an EventSource whose app says something every 30 s gets
-// every event on one connection. Browsers use HTTP/2, where a silent stream is easily
-// taken for a dead one.
+// An EventSource whose app sends an event every 30 s gets every event on one connection. Browsers use HTTP/2, where an
+// idle stream is easily mistaken for a dead one.
 func TestFaultSilenceInABrowser(t *testing.T) {
 	browser, err := exec.LookPath("chromium")
 	if err != nil {
 		t.Fatalf("%v; scripts/host faults installs it", err)
 	}
 	h := newHost(t)
-	h.talks("events")
+	h.deployTalker("events")
 	_, port, err := net.SplitHostPort(h.httpsAddr)
 	if err != nil {
 		t.Fatal(err)

@@ -11,17 +11,17 @@ import (
 	"time"
 )
 
-// shares asks an app at a fixed rate and counts what each release answered.
-type shares struct {
+// releaseCounter sends requests at a fixed rate and counts the responses of each release.
+type releaseCounter struct {
 	mu       sync.Mutex
-	answers  map[string]int // by the text behind "release=", or "500"
-	lost     []string       // what no release answered
+	answers  map[string]int // by the text after "release=", or "500"
+	lost     []string       // requests that no release served
 	cancel   context.CancelFunc
 	finished sync.WaitGroup
 }
 
-func (h *host) share(url string, rate int) *shares {
-	s := &shares{answers: map[string]int{}}
+func (h *host) share(url string, rate int) *releaseCounter {
+	s := &releaseCounter{answers: map[string]int{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	s.cancel = cancel
 	s.finished.Go(func() {
@@ -38,7 +38,7 @@ func (h *host) share(url string, rate int) *shares {
 	return s
 }
 
-func (s *shares) ask(h *host, url string) {
+func (s *releaseCounter) ask(h *host, url string) {
 	res, err := h.client.Get(url)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -61,8 +61,8 @@ func (s *shares) ask(h *host, url string) {
 	}
 }
 
-// stop returns how many requests each release answered since the last time, and fails the test if one was lost.
-func (s *shares) stop(t *testing.T) map[string]int {
+// stop returns how many requests each release served since the last call, and fails the test if one was lost.
+func (s *releaseCounter) stop(t *testing.T) map[string]int {
 	t.Helper()
 	s.cancel()
 	s.finished.Wait()
@@ -72,9 +72,9 @@ func (s *shares) stop(t *testing.T) map[string]int {
 	return s.answers
 }
 
-// TestACanaryThatFailsIsTakenBack: with a tenth of the requests, a release that does as well as the one
-// before replaces it, and one of whose answers a tenth are errors does not.
-func TestACanaryThatFailsIsTakenBack(t *testing.T) {
+// With 10 % of the requests, a release that does as well as the previous one is promoted, and a release with 10 %
+// errors is rolled back.
+func TestFailingCanaryIsRolledBack(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	dir := h.repo("probe")

@@ -202,7 +202,7 @@ func (b *clockBed) valkeyBehind(t *testing.T) {
 	b.must(b.home, "services", "destroy", "kv", "--confirm", "kv")
 }
 
-// month goes to day 22, when the certificates of hosts are due, and to day 31, when the first ones have expired.
+// month advances to day 22, when the certificates of hosts are due, and to day 31, when the first ones have expired.
 func (b *clockBed) month(t *testing.T) {
 	firstDay := b.now().Format(time.RFC3339)
 	b.deployProbe("shop", 1)
@@ -247,7 +247,7 @@ func (b *clockBed) month(t *testing.T) {
 	b.lostNothing()
 }
 
-// goToDay sets all clocks, and waits for the scheduled full backup and rehearsal.
+// goToDay sets all clocks, and waits for the scheduled full backup and restore test.
 func (b *clockBed) goToDay(n time.Duration) {
 	b.t.Helper()
 	fulls := len(b.files(b.third, "db", "full"))

@@ -17,9 +17,9 @@ import (
 	"github.com/miekg/dns"
 )
 
-// TestFaultClusterBrowser opens the dashboard under the cluster's own name, whose DNS records
-// lead to the routers of all servers, and loses the host that the browser talks to. The page says
-// how old it is, and goes on through another host.
+// TestFaultClusterBrowser opens the dashboard under the cluster's own name, which resolves to the routers of all
+// servers, and loses the host that the browser is connected to. The page shows its age, and continues through another
+// host.
 func TestFaultClusterBrowser(t *testing.T) {
 	f := newFleet(t, plan{servers: 3, domain: "paas.test"})
 	var all []string
@@ -32,8 +32,8 @@ func TestFaultClusterBrowser(t *testing.T) {
 	b.press("Cluster")
 	b.shows("All 3 nodes are up", 20*time.Second)
 
-	// Without power a host soon has no route: the browser is told. A host whose packets vanish
-	// leaves connections that hang, and browsers take 20 seconds to give one up.
+	// A host without power soon has no route, so the browser gets an error. Dropped packets instead leave connections
+	// hanging, and browsers take 20 seconds to abandon one.
 	lost, began := f.loseRouter("kill")
 	b.shows(lost.name+" is down", 60*time.Second)
 	within(t, "a page goes on after a host lost power", time.Since(began), 15*time.Second)
@@ -51,7 +51,7 @@ func TestFaultClusterBrowser(t *testing.T) {
 	f.bed.must(t, "heal")
 }
 
-// loseRouter takes the host away whose router the browser is connected to.
+// loseRouter takes down the host whose router the browser is connected to.
 func (f *fleet) loseRouter(how string) (*member, time.Time) {
 	f.t.Helper()
 	used := f.connected()
@@ -64,7 +64,7 @@ func (f *fleet) loseRouter(how string) (*member, time.Time) {
 	return f.members[i], began
 }
 
-// connected are the routers to which host 0, where the browser runs, has connections over TLS.
+// connected returns the routers to which host 0, where the browser runs, has TLS connections.
 func (f *fleet) connected() []string {
 	f.t.Helper()
 	var all []string
@@ -81,7 +81,7 @@ func (f *fleet) connected() []string {
 	return slices.Compact(all)
 }
 
-// browser is a tab of a Chromium on host 0, for which a name leads to addresses.
+// browser opens a Chromium tab on host 0, where name resolves to the given addresses.
 func (f *fleet) browser(name string, to []string) *tab {
 	f.t.Helper()
 	f.resolver(name, to)
@@ -98,7 +98,7 @@ func (f *fleet) browser(name string, to []string) *tab {
 // outside is the address of host 0.
 const outside = "10.77.0.254"
 
-// resolver answers questions for the addresses of a name, on host 0. Other names do not exist.
+// resolver serves the DNS records of name on host 0. Other names do not exist.
 func (f *fleet) resolver(name string, to []string) {
 	f.t.Helper()
 	listening := make(chan net.PacketConn)
@@ -126,7 +126,7 @@ func (f *fleet) resolver(name string, to []string) {
 				a.Answer = append(a.Answer, &dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 60}, A: net.ParseIP(ip)})
 			}
 		}
-		_ = w.WriteMsg(a) // who asked asks again
+		_ = w.WriteMsg(a) // the client retries
 	})}
 	done := make(chan error, 1)
 	go func() { done <- srv.ActivateAndServe() }()

@@ -216,7 +216,7 @@ func (f *tourist) console(s step) {
 	} else if said := run(); said != "" {
 		f.t.Fatalf("%s: %s", line, said)
 	}
-	f.dir = entered(f.dir, line)
+	f.dir = dirAfter(f.dir, line)
 }
 
 // unusedJoin is the ID of a join string that nobody has used.

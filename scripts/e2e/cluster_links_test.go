@@ -12,7 +12,7 @@ import (
 	"paas/cluster"
 )
 
-// TestLinks has the apps front and beside on one host, and back on another.
+// TestLinks runs two apps on one host, and the app "back" on another.
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, plan{kind: "links", servers: 1, agents: 1})

@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// clusterScrapes asks every host for its measurements, as Prometheus does, and finds what each says
-// once. Hosts without a server answer nothing else.
+// clusterScrapes scrapes every host as Prometheus does, and checks that each series appears once. Hosts without a
+// server serve no other route.
 func clusterScrapes(f *fleet) {
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM([]byte(f.ca))

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// pauseTime and pauseEvery are what a cheap virtual machine does to its guests.
+	// pauseTime and pauseEvery imitate the pauses of a cheap virtual machine.
 	pauseTime  = 500 * time.Millisecond
 	pauseEvery = 3 * time.Second
 )
@@ -30,8 +30,7 @@ func TestFaultClusterPauses(t *testing.T) {
 	f.exports(10 * time.Second)
 }
 
-// pauses stops the process of each of these again and again, one after the other, until
-// the returned function is called.
+// pauses repeatedly stops the process of each member in turn, until the returned function is called.
 func (f *fleet) pauses(all []*member) (end func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	sleep := func(d time.Duration) {
@@ -58,17 +57,16 @@ func (f *fleet) pauses(all []*member) (end func()) {
 	return func() { cancel(); work.Wait() }
 }
 
-// led counts how often a server began to lead.
-func (f *fleet) led() (n int) {
+// leaderChanges counts how often a server became the leader.
+func (f *fleet) leaderChanges() (n int) {
 	for _, m := range f.servers() {
 		n += strings.Count(m.said(), "leading the cluster") - strings.Count(m.said(), "not leading the cluster")
 	}
 	return n
 }
 
-// pausingServers pauses all servers for a while under writes and requests. The lead may
-// change at the beginning, until the servers know that they are slow, and a write may fail
-// with it. No replica moves, and no request fails.
+// pausingServers pauses all servers for a while under writes and requests. The leader may change at first, until the
+// servers have adapted their timeouts, and a write may fail then. No replica moves, and no request fails.
 func (f *fleet) pausingServers(entry *host, settles, lasts time.Duration) {
 	t := f.t
 	t.Helper()
@@ -80,13 +78,13 @@ func (f *fleet) pausingServers(entry *host, settles, lasts time.Duration) {
 		at := time.Now()
 		f.await(what, d+time.Minute, func() string { return map[bool]string{true: "not yet"}[time.Since(at) < d] })
 	}
-	began, lead := time.Now(), f.led()
+	began, lead := time.Now(), f.leaderChanges()
 	end := f.pauses(f.servers())
 	wait("the servers know that they are slow", settles)
-	settled, first, refused := time.Now(), f.led()-lead, l.refusals()
+	settled, first, refused := time.Now(), f.leaderChanges()-lead, l.failedWrites()
 	wait("the pauses go on", lasts)
-	later, minutes := f.led()-lead-first, time.Since(settled).Minutes()
-	refusedLater := l.refusals() - refused
+	later, minutes := f.leaderChanges()-lead-first, time.Since(settled).Minutes()
+	refusedLater := l.failedWrites() - refused
 	end()
 	text, _ := os.ReadFile("/proc/loadavg")
 	t.Logf("pauses of %v every %v on %d servers, load %.5s: the lead changed %d times in the first %.0f s, then %d times in %.1f min; %d and %d writes failed",
@@ -95,7 +93,7 @@ func (f *fleet) pausingServers(entry *host, settles, lasts time.Duration) {
 		t.Errorf("the lead changed %d times in %.1f min, want at most 2 a minute", later, minutes)
 	}
 	if refused+refusedLater > 0 {
-		t.Logf("writes failed:\n%s", l.excuses())
+		t.Logf("writes failed:\n%s", l.writeErrors())
 	}
 	if refusedLater > 0 {
 		t.Errorf("%d writes failed although the servers knew that they are slow", refusedLater)
@@ -108,8 +106,8 @@ func (f *fleet) pausingServers(entry *host, settles, lasts time.Duration) {
 	t.Logf("%d writes acknowledged, none may be lost; %d requests", l.check(), n)
 }
 
-// refusals counts the writes that were not acknowledged, without those through except.
-func (l *ledger) refusals(except ...*member) (n int) {
+// failedWrites counts the unacknowledged writes, other than those sent through except.
+func (l *ledger) failedWrites(except ...*member) (n int) {
 	for _, p := range l.pens {
 		if slices.Contains(except, p.m) {
 			continue
@@ -123,8 +121,8 @@ func (l *ledger) refusals(except ...*member) (n int) {
 	return n
 }
 
-// excuses says why, server by server.
-func (l *ledger) excuses() string {
+// writeErrors returns the errors of these writes, by server.
+func (l *ledger) writeErrors() string {
 	var all []string
 	for _, p := range l.pens {
 		if text := p.excuses(); text != "" {

@@ -18,9 +18,8 @@ import (
 	"time"
 )
 
-// TestFaultClusterTelemetry kills the processes that keep measurements, fills a server's disk
-// and loses a server, all under load: no request and no deploy fails, and what a server missed
-// it has afterwards.
+// TestFaultClusterTelemetry kills the telemetry processes, fills a server's disk and loses a server, all under load. No
+// request or deploy fails, and each server catches up on the data that it missed.
 func TestFaultClusterTelemetry(t *testing.T) {
 	f, entry, dir := newDrill(t, plan{disk: "300M"})
 	f.must(dir, "scale", "web=4")
@@ -68,18 +67,18 @@ func TestFaultClusterTelemetry(t *testing.T) {
 	traffic.stop(t)
 }
 
-// missingIn says which of these servers have no measurement of a moment.
+// missingIn reports which of the servers have no sample at a time.
 func (f *fleet) missingIn(servers []*member, at time.Time) string {
 	for _, m := range servers {
-		if n, err := m.kept(at); err != nil || n == 0 {
+		if n, err := m.storedSamples(at); err != nil || n == 0 {
 			return fmt.Sprintf("%s has %d measurements of %s: %v", m.name, n, at.Format(time.TimeOnly), err)
 		}
 	}
 	return ""
 }
 
-// kept counts what a server's own copy has of a moment.
-func (m *member) kept(at time.Time) (int, error) {
+// storedSamples counts the samples at a time in a server's own store.
+func (m *member) storedSamples(at time.Time) (int, error) {
 	socket := filepath.Join("/proc", strconv.Itoa(m.telemetry()), "cwd", "telemetry.sock")
 	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -102,7 +101,7 @@ func (m *member) kept(at time.Time) (int, error) {
 	return strconv.Atoi(fmt.Sprint(out.Data.Result[0].Value[1]))
 }
 
-// telemetry is the process that keeps the member's measurements; 0 if it does not run.
+// telemetry returns the PID of the member's telemetry process, or 0 if it does not run.
 func (m *member) telemetry() int {
 	tasks, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", m.pid))
 	if err != nil {

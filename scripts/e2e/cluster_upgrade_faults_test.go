@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// The released commits, whose users every later version keeps.
+// The released commits, from which every later version must upgrade.
 const firstRelease, secondRelease = "f6c8638", "fe16b46"
 
 // TestFaultClusterUpgrade replaces the program of a running cluster, host by host, with
@@ -34,10 +34,10 @@ func upgradeCluster(t *testing.T, released string) {
 	traffic := entry.load("https://shop.localhost/", "version=", 50)
 	f.await("the load is on", 20*time.Second, func() string { return traffic.atLeast(0, 50) })
 	if n := f.replaceServers(l); n > 0 {
-		t.Logf("%d writes through other servers failed while the released version stopped:\n%s", n, l.excuses())
+		t.Logf("%d writes through other servers failed while the released version stopped:\n%s", n, l.writeErrors())
 	}
 	if n := f.replaceServers(l); n > 0 {
-		t.Errorf("%d writes through other servers failed while a server was restarted:\n%s", n, l.excuses())
+		t.Errorf("%d writes through other servers failed while a server was restarted:\n%s", n, l.writeErrors())
 	}
 	traffic.stop(t)
 	agent := f.members[3] // its router is the one that the requests came through
@@ -58,8 +58,8 @@ func upgradeCluster(t *testing.T, released string) {
 	f.exports(10 * time.Second)
 }
 
-// replaceServers starts each server anew with the program under test, the leader last. It
-// returns how many writes failed through a server that ran all the time.
+// replaceServers restarts each server with the program under test, the leader last. It returns how many writes failed
+// through a server that kept running.
 func (f *fleet) replaceServers(l *ledger) (failed int) {
 	f.t.Helper()
 	leader := f.leader()
@@ -69,13 +69,13 @@ func (f *fleet) replaceServers(l *ledger) (failed int) {
 			f.via(order[0]).fails("upgrade "+m.name, "volumes", "orphans")
 			f.via(m).fails("paas nodes", "volumes", "orphans")
 		}
-		began, earlier := time.Now(), l.refusals(m)
+		began, earlier := time.Now(), l.failedWrites(m)
 		m.end(syscall.SIGTERM)
 		ended := time.Now()
 		m.program = f.bin
 		m.start()
 		l.writesBack(ended, f.servers(), 30*time.Second)
-		failed += l.refusals(m) - earlier
+		failed += l.failedWrites(m) - earlier
 		f.t.Logf("%s is replaced and takes writes after %v", m.name, time.Since(began).Round(time.Millisecond))
 		f.allUp(30 * time.Second)
 	}

@@ -36,7 +36,7 @@ func newTab(t testing.TB, more ...chromedp.ExecAllocatorOption) *tab {
 	return &tab{t, ctx}
 }
 
-// do takes steps, which may wait for what they need.
+// do runs steps, each of which may wait.
 func (b *tab) do(within time.Duration, steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, within*patience)
@@ -160,7 +160,7 @@ func TestDashboard(t *testing.T) {
 			t.Fatal(err)
 		}
 		lines := bufio.NewScanner(said)
-		for lines.Scan() && !strings.Contains(lines.Text(), "/device?code=") { // it ends with the command
+		for lines.Scan() && !strings.Contains(lines.Text(), "/device?code=") { // the scan ends when the command exits
 		}
 		b.do(20*time.Second, chromedp.Navigate(strings.TrimSpace(lines.Text())))
 		b.shows("Is this your command line", 10*time.Second)

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// told runs paas, demands that it succeeds, and returns all that it printed.
+// told runs paas, requires it to succeed, and returns all its output.
 func (h *host) told(args ...string) string {
 	h.t.Helper()
 	out, errs, code := h.paas(h.home, args...)
@@ -125,7 +125,10 @@ func TestFaultRestoreFromS3(t *testing.T) {
 func TestFaultVolumeCopies(t *testing.T) {
 	f := newFleet(t, plan{kind: "copies", servers: 1, agents: 1})
 	f.loadImage("busybox")
-	paas := func(args ...string) string { t.Helper(); return f.told(append([]string{"-a", "blog"}, args...)...) }
+	paas := func(args ...string) string {
+		t.Helper()
+		return f.told(append([]string{"-a", "blog"}, args...)...)
+	}
 	dir := t.TempDir()
 	f.write(dir, "Dockerfile", "FROM busybox\n")
 	f.write(dir, "Procfile", "worker: while sleep 0.01; do echo >>/data/a; echo >>/data/b; done\n")
@@ -153,7 +156,7 @@ func TestFaultVolumeCopies(t *testing.T) {
 	sh("ahead=$(($(wc -l </restore/a) - $(wc -l </restore/b))); [ $ahead = 0 -o $ahead = 1 ]")
 }
 
-// loadImage gives an image of this machine to the server that leads.
+// loadImage copies an image of this machine to the leader.
 func (f *fleet) loadImage(name string) {
 	f.t.Helper()
 	load := f.bed.command("exec", f.leader().index, "docker", "load")

@@ -55,7 +55,7 @@ func (h *host) dumpFile(text string) string {
 	return "input"
 }
 
-// TestFaultPostgresImports loads what pg_dump writes in each form, and refuses it when it is truncated.
+// TestFaultPostgresImports imports each format of pg_dump, and checks that a truncated dump is rejected.
 func TestFaultPostgresImports(t *testing.T) {
 	h := newServiceHost(t)
 	h.must(h.home, "services", "create", "postgres", "db", "--plan", "tiny")
@@ -105,7 +105,7 @@ end//
 create event nightly on schedule every 1 day disable do call tidy()//
 `
 
-// TestFaultMariaDBImports loads what mariadb-dump writes in each form, and leaves nothing of a dump that fails.
+// TestFaultMariaDBImports imports each format of mariadb-dump, and checks that a failed import leaves nothing behind.
 func TestFaultMariaDBImports(t *testing.T) {
 	h := newServiceHost(t)
 	h.must(h.home, "services", "create", "mariadb", "db", "--plan", "tiny")
@@ -127,7 +127,7 @@ select routine_definition from information_schema.routines where routine_schema 
 	}
 	h.fails("several databases", "services", "import", "db", h.dumpFile(h.inService("db", "", "mariadb-dump --skip-ssl --all-databases")))
 
-	// An import that its caller leaves still cleans up, and apps cannot write what that would remove.
+	// An import still cleans up after its caller disconnects, and apps cannot write data that the cleanup would remove.
 	asApp := []string{"services", "console", "db", "--", "-h127.0.0.1", "-p" + h.password("db"), "-e", "create table mine (n int)"}
 	slow := h.command(t.Context(), h.bin, "services", "import", "db", h.dumpFile("create table half (n int);\ndo sleep(600);\nselect * from missing;\n"))
 	slow.Dir, slow.Env = h.home, h.env()

@@ -40,7 +40,7 @@ func (w writer) writes(service string) {
 	w.prints("NEW ROWS", "services", "psql", service, "--", "-Atc", fmt.Sprintf("select upper('new rows') from acks where at > to_timestamp(%d / 1e3) limit 1", time.Now().UnixMilli()))
 }
 
-// pause does something, and returns the longest time without a row in the service that serves afterwards.
+// pause calls do, and returns the longest gap between two rows in the service that serves afterwards.
 func (w writer) pause(service string, do func()) time.Duration {
 	w.t.Helper()
 	first := w.sql(service, "select max(id) from acks")

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// TestDatabases types the examples of docs/databases.md, and then lives with their data.
+// TestDatabases runs the examples of docs/databases.md, and then works with their data.
 func TestDatabases(t *testing.T) {
 	t.Parallel()
 	h := newServiceHost(t)
@@ -68,13 +68,13 @@ func nextSecond() string {
 	return at.Format(time.RFC3339)
 }
 
-// sql returns what Postgres answers.
+// sql returns the result of a Postgres query.
 func (h *host) sql(service, query string) string {
 	h.t.Helper()
 	return strings.TrimSpace(h.must(h.home, "services", "psql", service, "--", "-Atqc", query))
 }
 
-// password returns the one that apps have for a service.
+// password returns the password that apps use for a service.
 func (h *host) password(service string) string {
 	h.t.Helper()
 	login, _, _ := strings.Cut(h.must(h.home, "services", "info", service, "--url"), "@")
@@ -94,7 +94,7 @@ func newServiceHost(t *testing.T) *host {
 	return h
 }
 
-// fails runs paas, and demands that it fails and says want.
+// fails runs paas, and requires it to fail and print want.
 func (h *host) fails(want string, args ...string) {
 	h.t.Helper()
 	if out, errs, code := h.paas(h.home, args...); code == 0 || !strings.Contains(out+errs, want) {

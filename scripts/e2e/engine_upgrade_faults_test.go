@@ -16,9 +16,8 @@ import (
 	"time"
 )
 
-// TestFaultEngineUpgrade exchanges the packaged engine of a host for Docker Engine 29
-// under a running paas, and back, each on the data of the other. Containers end with
-// their engine; everything else heals without anybody's help.
+// TestFaultEngineUpgrade replaces a host's packaged engine with Docker Engine 29 under a running paas, and back, each
+// on the data of the other. Containers stop with their engine; everything else recovers automatically.
 func TestFaultEngineUpgrade(t *testing.T) {
 	newer := engine29(t)
 	m := newMachine(t, "")
@@ -35,8 +34,8 @@ func TestFaultEngineUpgrade(t *testing.T) {
 	m.noOrphans(4)
 }
 
-// TestFaultEngineFresh uses Docker Engine 29 as a new host has it: with containerd's
-// image store, which an upgraded engine does not take into use.
+// TestFaultEngineFresh uses Docker Engine 29 as on a new host: with containerd's image store, which an upgraded engine
+// does not adopt.
 func TestFaultEngineFresh(t *testing.T) {
 	newer := engine29(t)
 	m := newMachine(t, "")
@@ -83,8 +82,8 @@ func (m *machine) newUser() *user {
 	return u
 }
 
-// exchange lets install put another engine in the place of the one that runs, ends that
-// one, and goes on as before. Requests fail only until the apps' containers run again.
+// exchange calls install to replace the engine, and stops the running one. Requests may fail only until the apps'
+// containers run again.
 func (u *user) exchange(what string, install func()) {
 	u.t.Helper()
 	before := u.engineVersion()
@@ -112,8 +111,7 @@ func (u *user) exchange(what string, install func()) {
 	}
 }
 
-// works uses everything that paas asks an engine for. It returns when the first push
-// was live.
+// works exercises every engine feature that paas uses. It returns the time at which the first push went live.
 func (u *user) works(version string) (deployed time.Time) {
 	u.t.Helper()
 	u.buildProbe(u.app, version)
@@ -133,7 +131,7 @@ func (u *user) works(version string) (deployed time.Time) {
 	return deployed
 }
 
-// seen logs what callers saw of the failures of a load that was stopped.
+// seen logs the errors that clients saw during a stopped load.
 func (l *load) seen(t testing.TB) {
 	t.Helper()
 	answers := map[string]int{}
@@ -156,7 +154,7 @@ func (l *load) seen(t testing.TB) {
 // the newest of the packaged engine. Later ones speak older versions, too.
 const oldestAPI = "1.44"
 
-// engine29 is the folder of Docker Engine 29's programs; they are built if need be.
+// engine29 returns the directory of Docker Engine 29's programs, and builds them if needed.
 func engine29(t *testing.T) string {
 	t.Helper()
 	said := &output{}
@@ -169,9 +167,8 @@ func engine29(t *testing.T) string {
 	return strings.TrimSpace(string(dir))
 }
 
-// replaceEngine puts the engine in dir in the place of the host's own, for the next
-// start. leastAPI is the oldest version that it is to speak, "" for its own choice. The
-// test bed's hosts share their files: this one alone sees it.
+// replaceEngine mounts the engine in dir over the host's own, for the next start. leastAPI is its minimum API version,
+// or "" for the default. The test bed's hosts share their files, but only this host sees the mount.
 func (m *machine) replaceEngine(dir, leastAPI string, flags ...string) {
 	m.t.Helper()
 	other := filepath.Join(m.t.TempDir(), "dockerd")
@@ -190,7 +187,7 @@ func (m *machine) restoreEngine() {
 
 func (m *machine) enginePath() string { return m.onHost("sh", "-c", "command -v dockerd") }
 
-// onHost runs a program there and demands success.
+// onHost runs a program on the machine, and requires it to succeed.
 func (m *machine) onHost(name string, args ...string) string {
 	m.t.Helper()
 	out, errs, code := m.run(m.home, "", name, args...)
@@ -207,8 +204,8 @@ type engineVersion struct {
 	MinAPIVersion string
 }
 
-// engineVersion asks the machine's engine without naming a version of the API, which
-// every engine answers: a docker command may be too old for it. Empty if none does.
+// engineVersion queries the machine's engine without an API version, because the docker command may be too old for it.
+// The result is empty if no engine responds.
 func (m *machine) engineVersion() engineVersion {
 	c := &http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true,
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
@@ -226,7 +223,7 @@ func (m *machine) engineVersion() engineVersion {
 	return v
 }
 
-// anotherEngine waits until one answers that is not before.
+// anotherEngine waits until an engine other than before responds.
 func (m *machine) anotherEngine(before engineVersion) (now engineVersion) {
 	m.t.Helper()
 	m.await("another engine answers", 60*time.Second, func() string {

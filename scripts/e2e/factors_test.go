@@ -55,7 +55,7 @@ func (b *tab) read(selector string) string {
 	return strings.TrimSpace(text)
 }
 
-// again logs ann out, and in up to the second factor.
+// again signs ann out, and in again up to the second factor.
 func (b *tab) again() {
 	b.t.Helper()
 	b.choose("Sign out")
@@ -66,7 +66,7 @@ func (b *tab) again() {
 	b.shows("One more step", 10*time.Second)
 }
 
-// addPasskey gives the browser a device that makes passkeys, and ann the first one of it.
+// addPasskey adds a virtual authenticator to the browser, and registers ann's first passkey.
 func (b *tab) addPasskey(origin string) {
 	b.t.Helper()
 	_, err := chromedp.Call(b.ctx, webauthn.Enable, webauthn.EnableParams{})
@@ -84,12 +84,12 @@ func (b *tab) addPasskey(origin string) {
 	b.shows("Remove", 10*time.Second)
 }
 
-// signedIn stands on every page but those of the login. Which one comes first after it depends on
-// whether the page noticed the end of its session before it was left.
+// signedIn appears on every page except the login pages. The first page after a login depends on whether the previous
+// page noticed that its session had ended.
 const signedIn = "Overview"
 
-// TestSecondFactorAndPasskeys takes ann from her invitation to a login with a code of her app, to
-// one with a recovery code, and to two with a passkey.
+// TestSecondFactorAndPasskeys takes ann from her invitation through logins with a TOTP code, a recovery code, and twice
+// a passkey.
 func TestSecondFactorAndPasskeys(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)

@@ -11,9 +11,8 @@ import (
 	"time"
 )
 
-// TestFirstWeek types what a new user types in the first week: each command that the README
-// and the pages of docs show behind "$ ", in the order of the README's table. docs/cluster.md
-// and docs/databases.md have tests of their own.
+// TestFirstWeek runs each command that the README and the pages of docs show after "$ ", in the order of the README's
+// table. docs/cluster.md and docs/databases.md have tests of their own.
 func TestFirstWeek(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
@@ -37,7 +36,7 @@ func TestFirstWeek(t *testing.T) {
 	h.serves("https://blog.localhost/", "It works.")
 }
 
-// typePage types the commands of a page. It returns the folder in which they end, and their number.
+// typePage runs the commands of a page. It returns their final working directory and their number.
 func (h *host) typePage(dir, page string) (_ string, typed int) {
 	h.t.Helper()
 	for _, s := range steps(document(h.t, page)) {
@@ -54,19 +53,19 @@ func (h *host) typePage(dir, page string) (_ string, typed int) {
 			h.t.Errorf("%s: %s: %s", page, s.line, wrong)
 		}
 		h.t.Logf("%s: %s  %v", page, s.line, time.Since(began).Round(time.Millisecond))
-		dir = entered(dir, s.line)
+		dir = dirAfter(dir, s.line)
 	}
 	return dir, typed
 }
 
-// shell runs a line as people type it.
+// shell runs a command line in bash.
 func (h *host) shell(dir, line string) (stdout, stderr string, code int) {
 	h.t.Helper()
 	return h.run(dir, "", "env", "PATH="+filepath.Dir(h.bin)+":"+os.Getenv("PATH"), "bash", "-eo", "pipefail", "-c", line)
 }
 
-// entered is the folder in which a shell is after line.
-func entered(dir, line string) string {
+// dirAfter returns a shell's working directory after line.
+func dirAfter(dir, line string) string {
 	if to := regexp.MustCompile(`(?:^|&& )cd (\w+)`).FindStringSubmatch(line); to != nil {
 		return filepath.Join(dir, to[1])
 	}

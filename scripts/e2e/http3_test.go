@@ -13,7 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// TestHTTP3 opens an app in Chromium over HTTP/2 and over HTTP/3, and sends something there and back.
+// TestHTTP3 opens an app in Chromium over HTTP/2 and over HTTP/3, and sends data in both directions.
 func TestHTTP3(t *testing.T) {
 	t.Parallel()
 	h := placeHost(t)
@@ -28,7 +28,7 @@ func TestHTTP3(t *testing.T) {
 	known := chromedp.Flag("ignore-certificate-errors-spki-list", keyOf(t, h.httpsAddr, "quick.localhost"))
 	for protocol, flag := range map[string]chromedp.ExecAllocatorOption{
 		"h2": chromedp.Flag("disable-quic", true),
-		"h3": chromedp.Flag("origin-to-force-quic-on", address), // Chromium speaks QUIC by itself only where a public authority signed
+		"h3": chromedp.Flag("origin-to-force-quic-on", address), // unforced, Chromium uses QUIC only with a public CA's certificate
 	} {
 		t.Run(protocol, func(t *testing.T) {
 			b := newTab(t, known, flag)
@@ -48,10 +48,10 @@ func TestHTTP3(t *testing.T) {
 	}
 }
 
-// keyOf names the key of a host's certificate as Chromium wants it.
+// keyOf returns the fingerprint of a host's certificate key in Chromium's format.
 func keyOf(t *testing.T, addr, name string) string {
 	t.Helper()
-	c, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, ServerName: name}) // Chromium is told to trust what is there
+	c, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true, ServerName: name}) // only reads the key that Chromium is to trust
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,15 +11,15 @@ import (
 	"paas/cluster"
 )
 
-// TestAReleaseThatDiesLaterIsTakenBack: what runs for three seconds goes live, be it of
-// code or of config. The release before it serves again as soon as it dies.
-func TestAReleaseThatDiesLaterIsTakenBack(t *testing.T) {
+// A release that runs for three seconds goes live, whether it changes code or config. It is rolled back as soon as it
+// crashes.
+func TestReleaseThatCrashesLaterIsRolledBack(t *testing.T) {
 	h := newHost(t)
 	dir := h.repo("probe")
 	h.must(dir, "apps", "create", "steady")
 	h.must(dir, "config", "set", "GREETING=as before")
 	h.push(dir)
-	const rate, few = 20, 30 // requests a second, and failed ones: until the engine has told of the end, at most 1.5 s
+	const rate, few = 20, 30 // requests per second, and allowed failures: Docker reports the exit within 1.5 s
 	for i, deploy := range []func(){
 		func() { h.must(dir, "config", "set", "PROBE_CRASH=3s") },
 		func() {

@@ -18,8 +18,8 @@ import (
 	"google.golang.org/grpc/health/grpc_health_v1"
 )
 
-// talks deploys the talker as an app that is called like what it does.
-func (h *host) talks(what string) {
+// deployTalker deploys the talker in a mode, as an app of the same name.
+func (h *host) deployTalker(what string) {
 	h.t.Helper()
 	dir := h.t.TempDir()
 	cmd := exec.Command("go", "build", "-trimpath", "-ldflags", "-s -w", "-o", filepath.Join(dir, "talker"), "./talker")
@@ -32,12 +32,12 @@ func (h *host) talks(what string) {
 	h.must(dir, "deploy", ".", "-a", what)
 }
 
-// TestGRPCAppsAnswer: an app that speaks gRPC only becomes healthy and is called
+// TestGRPCAppsRespond: an app that speaks gRPC only becomes healthy and is called
 // through the router.
-func TestGRPCAppsAnswer(t *testing.T) {
+func TestGRPCAppsRespond(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
-	h.talks("calls")
+	h.deployTalker("calls")
 	if wrong := h.calls(); wrong != "" {
 		t.Error(wrong)
 	}
@@ -45,7 +45,7 @@ func TestGRPCAppsAnswer(t *testing.T) {
 
 // clusterCalls: gRPC reaches an app whose one replica is on another host than the router.
 func clusterCalls(f *fleet) {
-	f.talks("calls")
+	f.deployTalker("calls")
 	for _, m := range f.members {
 		h := f.through(m)
 		f.await("gRPC through "+m.name, 10*time.Second, h.calls)
@@ -53,7 +53,7 @@ func clusterCalls(f *fleet) {
 	f.must(f.home, "apps", "destroy", "-a", "calls", "--confirm", "calls")
 }
 
-// calls makes one call and opens one stream to the app that talks gRPC; it returns what is wrong.
+// calls makes one gRPC call and opens one stream. It returns the problem, or "".
 func (h *host) calls() string {
 	dial := h.dial
 	if dial == nil {

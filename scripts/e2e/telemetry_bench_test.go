@@ -29,9 +29,8 @@ const (
 	storesMemory = 400 << 20
 )
 
-// TestBenchTelemetry feeds the process that keeps measurements with those of 100 hosts with 20
-// replicas each: those that a real host measures, multiplied. Hours pass as quickly as it goes; the
-// longer they are, the more often blocks are finished, which needs most memory.
+// TestBenchTelemetry feeds the telemetry process the metrics of 100 hosts with 20 replicas each, multiplied from a real
+// host's. Simulated hours pass as fast as possible. Longer runs finish more blocks, which needs the most memory.
 func TestBenchTelemetry(t *testing.T) {
 	h := newHost(t)
 	dir := h.repo("static")
@@ -43,14 +42,14 @@ func TestBenchTelemetry(t *testing.T) {
 	h.awaitMetric("the router's requests", `sum(paas_router_requests_total{code_class="2xx"})`, 20)
 	one := sourcesOf(h.metrics())
 	for _, c := range []struct {
-		crowd
+		simulatedCluster
 		span time.Duration
-	}{{crowd{nodes: 100, replicas: 20, routers: 3, apps: 100}, 2 * time.Hour}, {crowd{nodes: 100, replicas: 20, routers: 100, apps: 100}, 50 * time.Minute}} {
+	}{{simulatedCluster{nodes: 100, replicas: 20, routers: 3, apps: 100}, 2 * time.Hour}, {simulatedCluster{nodes: 100, replicas: 20, routers: 100, apps: 100}, 50 * time.Minute}} {
 		t.Run(fmt.Sprintf("%d routers", c.routers), func(t *testing.T) { c.feed(t, h.bin, c.populate(one, "site"), c.span) })
 	}
 }
 
-// metrics returns the text that the host offers to Prometheus.
+// metrics returns the host's Prometheus exposition.
 func (h *host) metrics() string {
 	h.t.Helper()
 	client, token := h.operator("read")
@@ -71,8 +70,8 @@ func (h *host) metrics() string {
 	return string(text)
 }
 
-// feed gives a process of its own what all sources measure in span, and prints what that costs.
-func (f crowd) feed(t *testing.T, bin string, all []*gauged, span time.Duration) {
+// feed sends the samples of all sources over span to a new process, and prints the cost.
+func (f simulatedCluster) feed(t *testing.T, bin string, all []*metricSource, span time.Duration) {
 	dir := t.TempDir()
 	p := startStores(t, bin, dir)
 	series := 0
@@ -101,8 +100,8 @@ func (f crowd) feed(t *testing.T, bin string, all []*gauged, span time.Duration)
 	}
 }
 
-// readAt returns what is measured in one second: each source has its own of every five.
-func readAt(all []*gauged, at time.Duration) (out []cluster.Reading) {
+// readAt returns the samples of one second. Each source reports in one second of every five.
+func readAt(all []*metricSource, at time.Duration) (out []cluster.Reading) {
 	const every = int(cluster.ReadingInterval / time.Second)
 	for i := int(at/time.Second) % every; i < len(all); i += every {
 		all[i].move()
@@ -139,7 +138,7 @@ func startStores(t *testing.T, bin, dir string) *telemetry.Process {
 	}
 }
 
-// memoryOf reads the sizes in bytes that the kernel tells of a process, by their names there.
+// memoryOf returns the sizes in /proc/PID/status by name, in bytes.
 func memoryOf(t *testing.T, pid int) map[string]int64 {
 	t.Helper()
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
@@ -156,7 +155,7 @@ func memoryOf(t *testing.T, pid int) map[string]int64 {
 	return all
 }
 
-// diskUse adds up the files below a folder. Some of them may go meanwhile.
+// diskUse sums the sizes of the files below dir. Files may be deleted meanwhile.
 func diskUse(dir string) (all int64) {
 	_ = filepath.WalkDir(dir, func(_ string, e fs.DirEntry, err error) error {
 		if err == nil && !e.IsDir() {

@@ -13,21 +13,21 @@ import (
 	"paas/cluster"
 )
 
-// crowd is a made-up cluster. Every router answers requests for all apps.
-type crowd struct{ nodes, replicas, routers, apps int }
+// simulatedCluster is a simulated cluster. Every router serves all apps.
+type simulatedCluster struct{ nodes, replicas, routers, apps int }
 
-// gauged is one source of a real host's measurements. Its values move as on a busy host.
-type gauged struct {
+// metricSource is one source of a real host's metrics. Its values change as on a busy host.
+type metricSource struct {
 	cluster.Reading
-	counts []bool // which values count up
+	counts []bool // which values are counters
 }
 
-// ownLabels tell apart what one source measures. All other labels name the source.
+// ownLabels distinguish the series of one source. All other labels identify the source.
 var ownLabels = []string{"le", "code_class", "code", "state", "resource", "action"}
 
-// sourcesOf reads what a host offers to Prometheus, and puts together what one source said.
-func sourcesOf(exposition string) (all []*gauged) {
-	counters, known := map[string]bool{}, map[string]*gauged{}
+// sourcesOf parses a host's Prometheus exposition, and groups the series by source.
+func sourcesOf(exposition string) (all []*metricSource) {
+	counters, known := map[string]bool{}, map[string]*metricSource{}
 	lines := bufio.NewScanner(strings.NewReader(exposition))
 	for lines.Scan() {
 		if f := strings.Fields(lines.Text()); len(f) == 4 && f[1] == "TYPE" {
@@ -54,7 +54,7 @@ func sourcesOf(exposition string) (all []*gauged) {
 		key := strings.Join(common, "\x00")
 		s := known[key]
 		if s == nil {
-			s = &gauged{Reading: cluster.Reading{Labels: common}}
+			s = &metricSource{Reading: cluster.Reading{Labels: common}}
 			known[key], all = s, append(all, s)
 		}
 		family := name
@@ -70,8 +70,8 @@ func sourcesOf(exposition string) (all []*gauged) {
 	return all
 }
 
-// populate multiplies what one host with one app measures to what the whole cluster does.
-func (f crowd) populate(one []*gauged, app string) (all []*gauged) {
+// populate multiplies the sources of one host with one app to the size of the cluster.
+func (f simulatedCluster) populate(one []*metricSource, app string) (all []*metricSource) {
 	for _, s := range one {
 		has := func(label string) bool { return slices.Contains(s.Labels, label) } // no value is named so
 		switch {
@@ -102,11 +102,11 @@ func (f crowd) populate(one []*gauged, app string) (all []*gauged) {
 	return all
 }
 
-func (f crowd) app(i int) string { return fmt.Sprint("app-", i%f.apps) }
+func (f simulatedCluster) app(i int) string { return fmt.Sprint("app-", i%f.apps) }
 
-// as is a copy of a source whose labels have other values, as far as it has them.
-func (s *gauged) as(changes ...string) *gauged {
-	out := &gauged{counts: s.counts, Reading: cluster.Reading{Labels: slices.Clone(s.Labels), Names: s.Names, Values: slices.Clone(s.Values)}}
+// as returns a copy of s with new values for those of the given labels that it has.
+func (s *metricSource) as(changes ...string) *metricSource {
+	out := &metricSource{counts: s.counts, Reading: cluster.Reading{Labels: slices.Clone(s.Labels), Names: s.Names, Values: slices.Clone(s.Values)}}
 	for i := 0; i < len(changes); i += 2 {
 		if at := slices.Index(out.Labels, changes[i]); at >= 0 {
 			out.Labels[at+1] = changes[i+1]
@@ -115,8 +115,8 @@ func (s *gauged) as(changes ...string) *gauged {
 	return out
 }
 
-// move goes on by one reading. What was zero on the real host stays so: most errors never happen.
-func (s *gauged) move() {
+// move advances by one sample. Values that were zero on the real host stay zero, since most errors never happen.
+func (s *metricSource) move() {
 	for i, v := range s.Values {
 		switch {
 		case v == 0 || v == 1:

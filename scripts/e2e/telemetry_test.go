@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// TestTelemetry: what an app does is measured and written down, can be asked for after its
-// containers are gone, and outlives the process that keeps it.
+// An app's metrics and logs are stored, can be queried after its containers are gone, and survive a restart of the
+// telemetry process.
 func TestTelemetry(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
@@ -90,7 +90,7 @@ func (h *host) awaitMetric(what, query string, want float64) {
 	})
 }
 
-// awaitLines waits until paas logs finds exactly so many lines, or for 1 at least one.
+// awaitLines waits until paas logs finds exactly want lines, or at least one if want is 1.
 func (h *host) awaitLines(dir string, want int, args ...string) {
 	h.t.Helper()
 	h.await(fmt.Sprintf("%d lines of paas logs %v", want, args), 30*time.Second, func() string {
@@ -102,7 +102,7 @@ func (h *host) awaitLines(dir string, want int, args ...string) {
 	})
 }
 
-// telemetry is the process that keeps the host's measurements; 0 if it does not run.
+// telemetry returns the PID of the host's telemetry process, or 0 if it does not run.
 func (h *host) telemetry() int {
 	h.t.Helper()
 	all, err := filepath.Glob("/proc/[0-9]*")

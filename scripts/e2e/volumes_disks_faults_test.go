@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestFaultVolumeDisks freezes and then fills the file system under a plain volume. It is neither the file system of
-// Docker's data directory nor that of paas.
+// TestFaultVolumeDisks freezes and then fills the file system under a plain volume. Docker and paas keep their data on
+// other file systems.
 func TestFaultVolumeDisks(t *testing.T) {
 	f := newFleet(t, plan{kind: "volumedisks", servers: 1})
 	m := f.members[0]

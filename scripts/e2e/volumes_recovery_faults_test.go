@@ -137,8 +137,8 @@ func TestFaultRestoreKeepsVolumesApart(t *testing.T) {
 	f.workerPrints("payroll", "echo holds $(cat /data/file).", "holds payroll.")
 }
 
-// TestFaultVolumeNeverStartsEmpty cuts the power of a host. It returns before the server does, with the directory of
-// an app's volume emptied and that of a database replaced.
+// TestFaultVolumeNeverStartsEmpty cuts the power of a host. It returns before the server does, with the directory of an
+// app's volume emptied and a database's directory replaced.
 func TestFaultVolumeNeverStartsEmpty(t *testing.T) {
 	f := newFleet(t, plan{kind: "empty", servers: 1, agents: 1})
 	f.loadImage("postgres:17-trixie")

@@ -25,8 +25,8 @@ const (
 	allowance = 3 * time.Second
 )
 
-// contest is one app, built in three ways.
-type contest struct {
+// benchCase is one app, built in three ways.
+type benchCase struct {
 	name           string
 	app            app
 	file, line     string // each round appends the line, with a new text in it
@@ -35,7 +35,7 @@ type contest struct {
 	dockerfile     string // CACHE stands for the beginning of a cache mount
 }
 
-func contests(t *testing.T) []contest {
+func benchCases(t *testing.T) []benchCase {
 	const packages = "FROM node:99 AS build\nWORKDIR /app\nCOPY package*.json ./\nRUN CACHE/root/.npm npm ci\nCOPY . .\n"
 	const logs = "console.log('%s')\n"
 	const express = "require('express')().get('/', (q, s) => s.end('hello')).listen(process.env.PORT)\n"
@@ -45,7 +45,7 @@ func contests(t *testing.T) []contest {
 			"scripts": {"build": "tsc index.ts --skipLibCheck --outDir dist", "start": "node dist/index.js"}, "devDependencies": {"typescript": "5", "@types/node": "22"}}`}},
 		"vite": {prepare: "npm create --yes vite@7 site -- --template react" + fromSite + " && " + lockNpm, want: "/assets/index-"},
 	})
-	return []contest{
+	return []benchCase{
 		{"Go", app{image: "golang:1-bookworm", want: "hello 1", files: map[string]string{"go.mod": "module x\n\ngo 1.24\n", "main.go": goServer("", "1")}},
 			"main.go", "func init() { println(%q) }\n", "go.mod", "true", "go build -trimpath -ldflags='-s -w' -o /x .",
 			"FROM golang:1-bookworm AS build\nWORKDIR /src\nCOPY . .\nRUN CACHE/root/.cache/go-build go build -trimpath -ldflags='-s -w' -o /x .\nFROM scratch\nCOPY --from=build /x /x\n"},
@@ -63,7 +63,7 @@ func contests(t *testing.T) []contest {
 // command that builds with BuildKit, if the one on the path cannot.
 func TestBenchBuild(t *testing.T) {
 	b, id := newBuilder(t)
-	for _, c := range contests(t) {
+	for _, c := range benchCases(t) {
 		t.Run(c.name, func(t *testing.T) {
 			dir := c.app.tree(t)
 			// Blanks that no earlier run wrote keep the install out of the engine's cache.
@@ -88,7 +88,7 @@ func TestBenchBuild(t *testing.T) {
 				}
 				stored = cmp.Or(stored, result.Phases["push"])
 			}
-			c.app.answers(t, b, id, result)
+			c.app.checkResponse(t, b, id, result)
 			median := func(way int) float64 { return slices.Sorted(slices.Values(took[way][1:]))[rebuilds/2].Seconds() }
 			fmt.Printf("| %s | %.1f | %.1f | %.1f + %.1f | %.1f | %.1f | %.1f |\n", c.name,
 				took[0][0].Seconds(), took[1][0].Seconds(), (took[2][0] - stored).Seconds(), stored.Seconds(), median(0), median(1), median(2))
@@ -99,8 +99,8 @@ func TestBenchBuild(t *testing.T) {
 	}
 }
 
-// ownTools works in a container that keeps running, as on the author's machine. It installs once.
-func (c contest) ownTools(t *testing.T, dir string) func() {
+// ownTools builds in a long-running container, as on the author's machine. It installs dependencies once.
+func (c benchCase) ownTools(t *testing.T, dir string) func() {
 	name := docker(t, "run", "-d", "--network", "host", "-v", dir+":/source:ro", "-w", "/work", c.app.image, "sleep", "3600")
 	t.Cleanup(func() { docker(t, "rm", "-f", name) })
 	script := c.install + "\n" + c.build
@@ -112,8 +112,8 @@ func (c contest) ownTools(t *testing.T, dir string) func() {
 	}
 }
 
-// byHand runs docker build on the contest's own Dockerfile.
-func (c contest) byHand(t *testing.T, dir string) func() {
+// byHand runs docker build on the case's own Dockerfile.
+func (c benchCase) byHand(t *testing.T, dir string) func() {
 	text := strings.ReplaceAll(c.dockerfile, "CACHE", "--mount=type=cache,id="+identity.NewID()+",target=")
 	return func() {
 		tag := "paas-test/bench:" + identity.NewID()

@@ -1,10 +1,10 @@
 //go:build docker
 
-// Package languages builds small apps of every language that paas writes Dockerfiles for, each
-// like what its framework's own command for new apps makes, and asks them over HTTP.
+// Package languages builds small apps in every language that paas writes Dockerfiles for, and sends them HTTP requests.
+// Each app resembles the output of its framework's project generator.
 //
-// An app is one entry of a map in the file of its language. The tests need base images, which
-// "scripts/images languages" makes of Debian's packages, and the network for these.
+// An app is one entry of a map in the file of its language. The tests need base images, which "scripts/images
+// languages" makes from Debian's packages, and the network for these.
 package languages
 
 import (
@@ -27,7 +27,7 @@ import (
 	"paas/identity"
 )
 
-// app is a source tree and what it answers.
+// app is a source tree with its expected response.
 type app struct {
 	files map[string]string
 	// image and prepare are a command that the app's author runs in the tree before the push,
@@ -36,13 +36,13 @@ type app struct {
 	online         bool // that command reaches registries of packages
 	config         map[string]string
 	path           string // "" is "/"
-	want           string // a part of the answer
+	want           string // a part of the response
 	script         bool   // the first script that the page names is served, too
-	limit          string // what the test cannot show, for the table
+	limit          string // a limit of the test, for the table
 }
 
-// builds checks every app: it is built, it answers, and it ends on SIGTERM.
-func builds(t *testing.T, apps map[string]app) {
+// testApps checks that every app builds, responds, and exits on SIGTERM.
+func testApps(t *testing.T, apps map[string]app) {
 	b, id := newBuilder(t)
 	for name, a := range apps {
 		t.Run(name, func(t *testing.T) {
@@ -54,7 +54,7 @@ func builds(t *testing.T, apps map[string]app) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			a.answers(t, b, id, result)
+			a.checkResponse(t, b, id, result)
 			note(t.Name(), a.limit, result, log.String())
 		})
 	}
@@ -112,13 +112,13 @@ func (a app) tree(t *testing.T) string {
 			network = "host"
 		}
 		t.Log(docker(t, "run", "--rm", "--network", network, "-v", dir+":/work", "-w", "/work", "--entrypoint", "/bin/sh", a.image, "-ec", a.prepare))
-		write() // over what the command made
+		write() // overwrite the generated files
 	}
 	return dir
 }
 
-// answers starts the app as an agent would.
-func (a app) answers(t *testing.T, b *builder.Builder, id cluster.ClusterID, result *builder.Result) {
+// checkResponse starts the app as an agent would, and checks its response.
+func (a app) checkResponse(t *testing.T, b *builder.Builder, id cluster.ClusterID, result *builder.Result) {
 	t.Helper()
 	web := result.Processes[cluster.ProcessWeb]
 	name := "paas-languages-" + identity.NewID()
@@ -150,7 +150,7 @@ func (a app) answers(t *testing.T, b *builder.Builder, id cluster.ClusterID, res
 			if a.script {
 				servesScript(t, "http://"+resp.Request.URL.Host, got)
 			}
-			ends(t, name)
+			checkExit(t, name)
 			return
 		}
 	}
@@ -176,8 +176,8 @@ func servesScript(t *testing.T, site, page string) {
 	}
 }
 
-// ends checks that the process stops long before it would be killed.
-func ends(t *testing.T, name string) {
+// checkExit checks that the process stops long before it would be killed.
+func checkExit(t *testing.T, name string) {
 	t.Helper()
 	began := time.Now()
 	docker(t, "stop", "-t", "30", name)

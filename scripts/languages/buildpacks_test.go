@@ -14,7 +14,7 @@ import (
 const withBuildpacks = "[build]\nbuilder = \"paas-test/builder\"\nargs = { BP_GREETING = \"good day\" }\n"
 
 func TestDockerBuildpacks(t *testing.T) {
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"default process": {want: "hello, build 1 by user 1000 for busybox, good day", files: map[string]string{"paas.toml": withBuildpacks, "page.txt": "hello"}},
 		"procfile": {want: "another page", files: map[string]string{"paas.toml": withBuildpacks, "page.txt": "hello",
 			"Procfile": "web: pages other\n", "other/index.html": "another page"}},
@@ -44,7 +44,7 @@ func TestDockerBuildpacksKeepLayersAndHideSecrets(t *testing.T) {
 	if !strings.Contains(log, "the runtime is reused") || strings.Contains(log, token) {
 		t.Error("the log has the token, or the runtime was made again")
 	}
-	app{want: "second, build 2 by user 1000 for busybox, good day, token of 23"}.answers(t, b, id, result)
+	app{want: "second, build 2 by user 1000 for busybox, good day, token of 23"}.checkResponse(t, b, id, result)
 	image := b.Endpoint().Address + "/" + result.Image.Repository + "@" + result.Image.Digest
 	if files := docker(t, "run", "--rm", image, "find", "/layers", "/workspace"); strings.Contains(files, "counter") || strings.Contains(files, "old.txt") {
 		t.Errorf("the image has the cache, or a file of the first build:\n%s", files)

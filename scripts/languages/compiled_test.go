@@ -12,7 +12,7 @@ import (
 	"paas/builder"
 )
 
-// rustServer answers every request with a text.
+// rustServer returns a program that responds to every request with text.
 func rustServer(text string) string {
 	return `use std::io::{Read, Write};
 
@@ -33,13 +33,13 @@ fn main() {
 const cargo = "[package]\nname = \"hello\"\nversion = \"0.1.0\"\nedition = \"2021\"\n"
 
 func TestDockerRust(t *testing.T) {
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"cargo":    {want: "hello from Rust", files: map[string]string{"Cargo.toml": cargo, "src/main.rs": rustServer("hello from Rust")}},
 		"procfile": {want: "hello from target", files: map[string]string{"Cargo.toml": cargo, "src/main.rs": rustServer("hello from target"), "Procfile": "web: ./target/release/hello\n"}},
 	})
 }
 
-// Files of a push have the times of their commits. Cargo would take an older commit for built.
+// Pushed files have the times of their commits, so Cargo could mistake an older commit for already built.
 func TestDockerRustBuildsAnOlderCommit(t *testing.T) {
 	b, id := newBuilder(t)
 	for _, text := range []string{"second commit", "first commit"} {
@@ -55,7 +55,7 @@ func TestDockerRustBuildsAnOlderCommit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a.answers(t, b, id, result)
+		a.checkResponse(t, b, id, result)
 	}
 }
 
@@ -96,7 +96,7 @@ const pom = `<project xmlns="http://maven.apache.org/POM/4.0.0">
 `
 
 func TestDockerJava(t *testing.T) {
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"maven": {want: "hello from Java 17", files: map[string]string{
 			"src/main/java/shop/Main.java": javaServer,
 			"pom.xml":                      pom,
@@ -124,7 +124,7 @@ func TestDockerJava(t *testing.T) {
 func TestDockerDotnet(t *testing.T) {
 	const sdk = "mcr.microsoft.com/dotnet/sdk:10.0"
 	offline := map[string]string{"nuget.config": "<configuration><packageSources><clear/></packageSources></configuration>"}
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"web": {image: sdk, prepare: "dotnet new web -n Shop -o . --no-restore", want: "Hello World!", files: offline},
 		"solution with razor pages": {image: sdk, want: "Welcome", files: offline, prepare: `dotnet new webapp -o src/Shop --no-restore; rm -r src/Shop/wwwroot/lib
 dotnet new classlib -o src/Lib --no-restore; dotnet add src/Shop reference src/Lib; dotnet new sln; dotnet sln add src/Shop`},

@@ -27,7 +27,7 @@ const (
 func TestDockerNode26(t *testing.T) {
 	const patch = "diff --git a/added.js b/added.js\nnew file mode 100644\n--- /dev/null\n+++ b/added.js\n@@ -0,0 +1 @@\n+module.exports = 'patched'\n"
 	answer := hello("require('ms')('1s') + ' ' + process.version")
-	builds(t, onNewNode(map[string]app{
+	testApps(t, onNewNode(map[string]app{
 		"yarn 1 without Corepack": {prepare: "npx --yes yarn@1 install && rm -rf node_modules", want: "hello 1000 v26", files: map[string]string{"package.json": needsMs, "index.js": answer}},
 		"yarn 4 without Corepack": {prepare: lockYarn, want: "hello 1000 v26", files: map[string]string{"package.json": needsMs, "index.js": answer}},
 		"pnpm with a patch": {prepare: lockPnpm, want: "hello patched", files: map[string]string{
@@ -67,7 +67,7 @@ func rootRoute(library string) string {
 }
 
 func TestDockerFrontEnds26(t *testing.T) {
-	builds(t, onNewNode(map[string]app{
+	testApps(t, onNewNode(map[string]app{
 		"create react app": {path: "/users/1", want: "/static/js/main.", script: true, files: map[string]string{
 			"package.json":      `{"scripts": {"start": "react-scripts start", "build": "react-scripts build"}, "browserslist": ["defaults"], "dependencies": {"react": "19", "react-dom": "19", "react-scripts": "5"}}`,
 			"public/index.html": "<html><head></head><body></body></html>", "src/index.js": "import {createRoot} from 'react-dom/client'\ncreateRoot(document.body).render(<h1>hello</h1>)\n"}},

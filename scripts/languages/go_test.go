@@ -14,7 +14,7 @@ import (
 	"paas/builder"
 )
 
-// goServer answers with the value of an expression.
+// goServer returns a program that responds with the value of an expression.
 func goServer(imports, expression string) string {
 	return "package main\n\nimport (\n\t\"fmt\"\n\t\"net/http\"\n\t\"os\"\n" + imports + ")\n\n" +
 		"func main() {\n\thttp.HandleFunc(\"/\", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, \"hello \", " + expression + ") })\n" +
@@ -26,7 +26,7 @@ func TestDockerGo(t *testing.T) {
 	private := privateModule(t)
 	vendored := private
 	vendored.config, vendored.prepare = nil, private.prepare+" && go mod vendor"
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"private module": private, "vendor": vendored,
 		"one module": {want: "hello 1", files: map[string]string{"go.mod": "module example.com/x\n\ngo 1.24\n", "main.go": goServer("", "1")}},
 		"local replace": {want: "hello from a module beside it", files: map[string]string{

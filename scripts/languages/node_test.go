@@ -4,10 +4,10 @@ package languages
 
 import "testing"
 
-// The image stands for whatever version an app asks for, and npm comes with it.
+// The image substitutes for any Node.js version that an app requests, and includes npm.
 const node = "node:20-slim"
 
-// hello answers with what expression gives, and ends on SIGTERM.
+// hello returns a program that responds with the value of expression, and exits on SIGTERM.
 func hello(expression string) string {
 	return "require('http').createServer((q, s) => s.end('hello ' + (" + expression + "))).listen(process.env.PORT)\n" +
 		"process.on('SIGTERM', () => process.exit(0))\n"
@@ -21,7 +21,7 @@ const (
 
 func TestDockerNode(t *testing.T) {
 	ms := "require('ms')('2 days')"
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"npm": {image: node, prepare: lockNpm, online: true, want: "hello 172800000", files: map[string]string{
 			"package.json": `{"scripts": {"start": "node index.js"}, "dependencies": {"ms": "2.1.3"}}`, "index.js": hello(ms)}},
 		"npm workspaces": {image: node, prepare: lockNpm, online: true, want: "hello 172800000", files: map[string]string{
@@ -58,12 +58,12 @@ func TestDockerNode(t *testing.T) {
 	})
 }
 
-// TestDockerFrontEnds serves what the frameworks' own commands for new apps make.
+// TestDockerFrontEnds serves the output of the frameworks' project generators.
 func TestDockerFrontEnds(t *testing.T) {
 	vite := func(template string) string {
 		return "npm create --yes vite@7 site -- --template " + template + " && cp -r site/. . && rm -r site && " + lockNpm
 	}
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"vite, react":  {image: node, prepare: vite("react"), online: true, want: "/assets/index-"},
 		"vite, vue":    {image: node, prepare: vite("vue-ts"), online: true, path: "/users/1", want: "/assets/index-"},
 		"vite, svelte": {image: node, prepare: vite("svelte"), online: true, want: "/assets/index-"},

@@ -9,7 +9,7 @@ import (
 
 func TestDockerDeno(t *testing.T) {
 	const server = "Deno.serve(() => new Response(`hello from Deno ${Deno.env.get(\"GREETING\") ?? \"\"}`));\n"
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"main.ts": {want: "hello from Deno", files: map[string]string{"deno.json": "{}", "main.ts": server}},
 		"tasks": {want: "hello from Deno built", files: map[string]string{
 			"deno.json": "{\n  \"tasks\": {\n    \"build\": \"deno run -A build.ts\",\n    \"start\": \"GREETING=built deno run -A out/server.ts\"\n  }\n}\n",
@@ -50,7 +50,7 @@ end
 	asMix := maps.Clone(server)
 	asMix["Procfile"] = "web: mix run --no-halt\n"
 	const create = "HOME=/tmp mix new . --app hello --sup"
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"release": {image: "elixir:1.20", prepare: create, want: "hello from Elixir", files: server},
 		"mix":     {image: "elixir:1.20", prepare: create, want: "hello from Elixir", files: asMix},
 	})

@@ -5,7 +5,7 @@ package languages
 import "testing"
 
 func TestDockerPHP(t *testing.T) {
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"plain": {want: "hello from PHP, drivers: mysql", files: map[string]string{
 			"index.php": "<?php echo 'hello from PHP, drivers: ', implode(' ', PDO::getAvailableDrivers());\n",
 		}},
@@ -27,7 +27,7 @@ func TestDockerPHP(t *testing.T) {
 
 const debianFramework = "the framework comes from Debian, and Composer downloads nothing"
 
-// composerWith asks for a framework whose files the base image has.
+// composerWith returns a composer.json that requires a framework whose files are in the base image.
 func composerWith(name, autoload, scripts string) string {
 	return `{"require": {"` + name + `": "*"}, "autoload": {"psr-4": {"App\\": "src/"}, "files": ["` + autoload + `"]}, "scripts": {` + scripts + `},
 	"repositories": [{"packagist.org": false}, {"type": "package", "package": {"name": "` + name + `", "version": "1.0.0", "type": "metapackage"}}]}`

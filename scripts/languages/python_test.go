@@ -8,7 +8,7 @@ import "testing"
 const version = "3.11\n"
 
 func TestDockerPython(t *testing.T) {
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"no packages": {want: "hello from Python", files: map[string]string{".python-version": version, "requirements.txt": "", "app.py": `import http.server, os, signal, sys
 signal.signal(signal.SIGTERM, lambda *a: sys.exit(0))
 class Hello(http.server.BaseHTTPRequestHandler):

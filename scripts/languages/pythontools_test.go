@@ -57,5 +57,5 @@ func TestDockerPythonTools(t *testing.T) {
 	apps["collectstatic"] = app{path: "/collected", want: "--noinput", limit: "a manage.py without Django", files: map[string]string{"runtime.txt": "3.99",
 		"shop/settings.py": "STATIC_ROOT = 'collected'\n", "Procfile": "web: python -m http.server $PORT\n",
 		"manage.py": "import sys\nif sys.argv[1] == 'collectstatic':\n    open('collected', 'w').write(sys.argv[2])\n"}}
-	builds(t, apps)
+	testApps(t, apps)
 }

@@ -8,7 +8,7 @@ import "testing"
 const lockGems = "bundle lock --local"
 
 func TestDockerRuby(t *testing.T) {
-	builds(t, map[string]app{
+	testApps(t, map[string]app{
 		"sinatra": {image: "ruby:3.4", prepare: lockGems, want: "hello from Sinatra in production", files: map[string]string{
 			"Gemfile":   "source \"https://rubygems.org\"\n\ngem \"sinatra\"\ngem \"puma\"\n",
 			"config.ru": "require \"./app\"\nrun Sinatra::Application\n",

@@ -16,7 +16,7 @@ import (
 	"paas/cluster"
 )
 
-// results holds a row for each app that was built and answered.
+// results holds a row for each app that was built and responded.
 var results struct {
 	sync.Mutex
 	rows []string
@@ -27,7 +27,7 @@ var (
 	baseRE    = regexp.MustCompile(`(?m)^ *FROM (\S+)`)
 )
 
-// note adds a row: the app, what told its kind, the image that it was built on, and what runs.
+// note adds a row: the app, how its kind was detected, its base image, and its command.
 func note(test, limit string, result *builder.Result, log string) {
 	language, name, _ := strings.Cut(strings.TrimPrefix(test, "TestDocker"), "/")
 	words := strings.NewReplacer(`["/bin/sh", "-c", "exec `, "", `["/bin/sh", "-c", "`, "", `["`, "", `", "`, " ", `"]`, "", `\"`, `"`)

@@ -29,7 +29,7 @@ var scenarios = []scenario{
 	{"HTTP/2, 1 KB", []string{"-c64", "-m8"}, "/"},
 	{"HTTP/1.1, 1 MB", []string{"--h1", "-c16"}, "/large"},
 	{"handshakes", nil, "/"},
-	// This one comes last: once an app has an answer for all, the router looks into its cache for each request.
+	// This scenario comes last: once an app has a cacheable response, the router checks its cache for each request.
 	{"HTTP/2, static file of 1 KB", []string{"-c64", "-m8"}, "/static"},
 }
 
@@ -37,7 +37,7 @@ var scenarios = []scenario{
 const warmUp = 300 * time.Millisecond
 
 func (s scenario) measure(p *proxy, dir string, seconds time.Duration) (result, error) {
-	_, _, _ = s.run(p, dir, warmUp) // the measured run reports what is wrong
+	_, _, _ = s.run(p, dir, warmUp) // the measured run reports any error
 	before := p.cpu()
 	n, r, err := s.run(p, dir, seconds)
 	if err != nil || n == 0 {
@@ -52,7 +52,7 @@ var done = regexp.MustCompile(`requests: .* (\d+) succeeded, (\d+) failed, (\d+)
 
 func (s scenario) run(p *proxy, dir string, seconds time.Duration) (n int, r result, err error) {
 	if s.args == nil {
-		n, r.failed = shakeHands(p.address, seconds)
+		n, r.failed = runHandshakes(p.address, seconds)
 		return n, r, nil
 	}
 	log := filepath.Join(dir, "log")
@@ -93,9 +93,9 @@ func latencies(path string) (p50, p99 time.Duration, err error) {
 	return all[len(all)/2], all[len(all)*99/100], nil
 }
 
-// shakeHands opens connections one after the other, on 8 at a time. All proxies exchange keys in the same way: those
-// that know a way that resists quantum computers would do more work than the others.
-func shakeHands(address string, seconds time.Duration) (n, failed int) {
+// runHandshakes opens new connections, 8 at a time. It fixes the key exchange, because proxies that support a
+// post-quantum one would do more work than the others.
+func runHandshakes(address string, seconds time.Duration) (n, failed int) {
 	var good, bad atomic.Int64
 	var all sync.WaitGroup
 	config := &tls.Config{InsecureSkipVerify: true, ServerName: "localhost", NextProtos: []string{"http/1.1"}, CurvePreferences: []tls.CurveID{tls.X25519}}

@@ -1,6 +1,6 @@
-// Command peers measures the router beside HAProxy, nginx and Caddy: all in turns, in front of the
-// same two replicas, on one machine. What counts is the processor time of the proxy for each
-// answered request, because it depends least on what else the machine does.
+// Command peers benchmarks the router against HAProxy, nginx and Caddy: in turns, in front of the same two replicas, on
+// one machine. The main figure is the proxy's CPU time per completed request, because it depends least on the machine's
+// other load.
 package main
 
 import (
@@ -40,7 +40,7 @@ func main() {
 // result holds the figures of one proxy in one scenario and round.
 type result struct {
 	cpu      time.Duration // for each request
-	gap      time.Duration // between two answers, on average
+	gap      time.Duration // between two responses, on average
 	p50, p99 time.Duration
 	failed   int
 }
@@ -86,7 +86,7 @@ func compare(only string, most, rounds int, seconds time.Duration) error {
 	return table.Flush()
 }
 
-// ratios compares processor times round by round, because the speed of a shared machine changes within a minute.
+// ratios compares CPU times round by round, because the speed of a shared machine changes within a minute.
 func ratios(of, base []result) string {
 	var all []float64
 	for i := range of {

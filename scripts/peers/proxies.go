@@ -23,13 +23,13 @@ import (
 	"paas/identity"
 )
 
-// proxy is one that runs, with all its processes in a group.
+// proxy is a running proxy, with all its processes in one process group.
 type proxy struct {
 	name, address string
 	cmd           *exec.Cmd
 }
 
-// configured are the other proxies. Words in capital letters are replaced. Answers are not buffered, and
+// configured lists the other proxies. Words in capital letters are placeholders. Responses are not buffered, and
 // connections to replicas stay open.
 var configured = []struct {
 	name, file, text string
@@ -108,7 +108,7 @@ func startAll(dir string, to [2]string) (all []*proxy, err error) {
 	return slices.Insert(all, 1, p), nil // right after HAProxy, with which it is compared
 }
 
-// certificate writes one for localhost. HAProxy wants key and certificate in one file.
+// certificate writes a certificate for localhost. HAProxy needs the key and the certificate in one file.
 func certificate(dir string) error {
 	ca, err := identity.NewAuthority("peers", time.Now())
 	if err != nil {
@@ -137,7 +137,7 @@ func certificate(dir string) error {
 	return os.WriteFile(filepath.Join(dir, "key.pem"), append(private, chain...), 0o600)
 }
 
-// replicas answer with 1 KB, or with 1 MB under /large. Caches may keep /static.
+// replicas starts two servers that respond with 1 KB, or with 1 MB under /large. /static is cacheable.
 func replicas() (addresses [2]string) {
 	small, large := bytes.Repeat([]byte("x"), 1<<10), bytes.Repeat([]byte("x"), 1<<20)
 	for i := range addresses {
@@ -204,7 +204,7 @@ func (p *proxy) each(f func([]string)) {
 	}
 }
 
-// cpu is the processor time that p has used, in steps of 10 ms.
+// cpu returns the CPU time that p has used, in steps of 10 ms.
 func (p *proxy) cpu() (sum time.Duration) {
 	p.each(func(f []string) {
 		sum += time.Duration(number([]byte(f[11]))+number([]byte(f[12]))) * 10 * time.Millisecond

@@ -1,6 +1,5 @@
-// Talker is an app for what clients and apps say to each other slowly or in another
-// protocol than HTTP/1: "talker events" serves a page that notes events which come
-// every 30 s, "talker calls" gRPC and nothing else.
+// Talker is a test app for slow streams and for protocols other than HTTP/1. "talker events" serves a page that records
+// events sent every 30 s, and "talker calls" serves only gRPC.
 package main
 
 import (
@@ -56,7 +55,7 @@ func events(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// notes keeps what is posted, and shows it.
+// notes stores posted text, and serves it.
 type notes struct {
 	mu   sync.Mutex
 	text strings.Builder

@@ -13,7 +13,7 @@ import (
 
 var connections sync.Map // by address
 
-// held asks another probe over the one connection that it ever opens to that address.
+// held sends a request to another probe, over the only connection that it ever opens to that address.
 func held(w http.ResponseWriter, r *http.Request) {
 	to := r.FormValue("to")
 	kept, ok := connections.Load(to)
@@ -37,7 +37,7 @@ func held(w http.ResponseWriter, r *http.Request) {
 	_, _ = io.Copy(w, answer.Body)
 }
 
-// resolve asks the container's name server for an address, without a look into /etc/hosts.
+// resolve asks the container's name server for an address, bypassing /etc/hosts.
 func resolve(w http.ResponseWriter, r *http.Request) {
 	question := []byte{0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0}
 	for _, label := range strings.Split(r.FormValue("name"), ".") {
