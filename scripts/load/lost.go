@@ -20,14 +20,14 @@ type loss struct {
 // losses are sorted by second, then by reason.
 type losses []loss
 
-// lossesOf groups the requests that had no good answer.
-func lossesOf(answers []answer, began time.Time) losses {
+// lossesOf groups the requests that failed.
+func lossesOf(responses []response, began time.Time) losses {
 	type group struct {
 		second int
 		why    string
 	}
 	found := map[group]loss{}
-	for _, a := range answers {
+	for _, a := range responses {
 		if a.lost == "" {
 			continue
 		}

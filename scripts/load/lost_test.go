@@ -12,7 +12,7 @@ import (
 func TestLossesExplainThemselves(t *testing.T) {
 	began := time.Unix(1000, 0)
 	at := func(s float64) time.Time { return began.Add(time.Duration(s * float64(time.Second))) }
-	got := lossesOf([]answer{
+	got := lossesOf([]response{
 		{at(1), time.Second, ""},
 		{at(38.9), 30 * time.Second, "504 H-timeout"},
 		{at(38.1), 31 * time.Second, "504 H-timeout"},
@@ -24,7 +24,7 @@ func TestLossesExplainThemselves(t *testing.T) {
 	if got.String() != want || got.all() != 4 {
 		t.Errorf("%d lost: %s\nwant %s", got.all(), got, want)
 	}
-	if none := lossesOf([]answer{{at: began}}, began); none.String() != "" || none.all() != 0 {
+	if none := lossesOf([]response{{at: began}}, began); none.String() != "" || none.all() != 0 {
 		t.Errorf("nothing was lost: %q", none)
 	}
 }

@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// perReplica is the policy's target in requests per second: half of what the worker carries.
+	// perReplica is the policy's target in requests per second: half of the worker's capacity.
 	perReplica = 20
 	most       = 10
-	// little is one replica's load: at its very target the autoscaler would be of two minds.
+	// little is one replica's load: at its very target the autoscaler would oscillate.
 	little = 18
 	// p95Target is for the table; only the number of requests decides.
 	p95Target = 250 * time.Millisecond

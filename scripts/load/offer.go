@@ -18,7 +18,7 @@ type steps []struct {
 	rate  float64
 }
 
-// Rate implements vegeta.Pacer.
+// Rate returns the rate of the step at the given time.
 func (s steps) Rate(at time.Duration) float64 {
 	for _, step := range s {
 		if at < step.until {
@@ -28,7 +28,7 @@ func (s steps) Rate(at time.Duration) float64 {
 	return 0
 }
 
-// Pace implements vegeta.Pacer: requests come when they are due, however long answers take.
+// Pace sends requests when they are due, however long responses take.
 func (s steps) Pace(elapsed time.Duration, hits uint64) (wait time.Duration, stop bool) {
 	from, left := time.Duration(0), float64(hits)
 	for _, step := range s {
@@ -42,16 +42,16 @@ func (s steps) Pace(elapsed time.Duration, hits uint64) (wait time.Duration, sto
 	return 0, true
 }
 
-// answer tells when a request was sent, how long it took to end, and why it is lost.
-type answer struct {
+// response records when a request was sent, how long it took, and why it failed.
+type response struct {
 	at   time.Time
 	took time.Duration
-	lost string // the status and who answered so, or the error; "" after a good answer
+	lost string // the status and its origin, or the error; "" on success
 }
 
 // attack offers the load to the app at a port of loopback. The certificate is not checked: it
 // is of a cluster that lives for minutes.
-func attack(port string, load steps) (all []answer) {
+func attack(port string, load steps) (all []response) {
 	var d net.Dialer
 	client := &http.Client{Timeout: time.Minute, Transport: &http.Transport{
 		TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, ForceAttemptHTTP2: true,
@@ -61,7 +61,7 @@ func attack(port string, load steps) (all []answer) {
 	attacker := vegeta.NewAttacker(vegeta.Client(client), vegeta.MaxWorkers(4000))
 	target := vegeta.NewStaticTargeter(vegeta.Target{Method: http.MethodGet, URL: "https://load.localhost:" + port + "/"})
 	for r := range attacker.Attack(target, load, load[len(load)-1].until, "load") {
-		a := answer{at: r.Timestamp, took: r.Latency}
+		a := response{at: r.Timestamp, took: r.Latency}
 		a.lost = whyLost(r)
 		all = append(all, a)
 	}
@@ -69,7 +69,7 @@ func attack(port string, load steps) (all []answer) {
 }
 
 // whyLost names the status with the router's code for it, or the error that left a request
-// without an answer. It is "" for a good answer.
+// without a response. It returns "" on success.
 func whyLost(r *vegeta.Result) string {
 	code := r.Headers.Get("X-Router-Error")
 	switch {

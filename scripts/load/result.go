@@ -16,8 +16,8 @@ type result struct {
 	lost                              losses
 }
 
-func measure(answers []answer, replicas []count, changes []time.Time, began time.Time) (r result) {
-	r.lost = lossesOf(answers, began)
+func measure(responses []response, replicas []count, changes []time.Time, began time.Time) (r result) {
+	r.lost = lossesOf(responses, began)
 	up, down := began.Add(scenario[0].until), began.Add(scenario[1].until)
 	slices.SortFunc(changes, time.Time.Compare)
 	if i := slices.IndexFunc(changes, up.Before); i >= 0 {
@@ -34,7 +34,7 @@ func measure(answers []answer, replicas []count, changes []time.Time, began time
 	r.all = first(up, func(n int) bool { return n == most })
 	r.least = first(down, func(n int) bool { return n == 1 })
 	seconds := map[int][]time.Duration{}
-	for _, a := range answers {
+	for _, a := range responses {
 		r.sent++
 		if after := a.at.Sub(up); after >= 0 && a.at.Before(down) {
 			seconds[int(after.Seconds())] = append(seconds[int(after.Seconds())], a.took)

@@ -1,4 +1,4 @@
-// Command worker is an app whose replica carries as much on every machine: it answers four
+// Command worker is an app whose replica carries as much on every machine: it serves four
 // requests at a time, each after 100 ms.
 package main
 
