@@ -72,7 +72,7 @@ func showApp(ctx context.Context, v *visit) (*view, error) {
 		Command: "paas status -a " + string(name), Request: "/v1/apps/" + string(name), Body: page}, nil
 }
 
-// appRail lists the pages of an app that the visitor may see.
+// appRail lists the pages of an app that the user may see.
 func (v *visit) appRail(a *api.AppInfo) []link {
 	at := "/apps/" + string(a.Name)
 	deploys := link{Address: at + "/deploys", Name: "Deploys"}

@@ -272,7 +272,7 @@ type buildRow struct {
 	deployRow
 }
 
-// showBuilds lists the newest builds of all apps that the visitor may see.
+// showBuilds lists the newest builds of all apps that the user may see.
 func showBuilds(ctx context.Context, v *visit) (*view, error) {
 	apps, err := v.api.Apps(ctx)
 	if err != nil {

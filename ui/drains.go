@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// drainsPage lists drains: all that the visitor may see, or those of one app.
+// drainsPage lists drains: all that the user may see, or only an app's.
 type drainsPage struct {
 	Heading, Line string
 	App           cluster.AppName // "" is the cluster

@@ -178,7 +178,7 @@ func (v *visit) need(route string, app cluster.AppName) error {
 	return r.Allow(*v.actor, app)
 }
 
-// may reports whether the visitor may call a route.
+// may reports whether the user may call a route.
 func (v *visit) may(route string, app cluster.AppName) bool { return v.need(route, app) == nil }
 
 // seesCluster reports whether the user may view the whole cluster.
@@ -199,13 +199,13 @@ func (v *visit) requiredRole(route string) string { return rolePlural(v.routes[r
 
 func rolePlural(role cluster.Role) string { return capital(role.String()) + "s" }
 
-// May reports whether the visitor may call a route, for the app that the page is about.
+// May reports whether the user may call a route, for the app that the page is about.
 func (f frame) May(route string) bool { return f.visit.may(route, f.App) }
 
 // MayIn reports the same for another app.
 func (f frame) MayIn(route string, app cluster.AppName) bool { return f.visit.may(route, app) }
 
-// MayDrain reports whether the visitor may handle drains of an app; "" means the whole cluster.
+// MayDrain reports whether the user may handle drains of an app; "" means the whole cluster.
 func (f frame) MayDrain(app cluster.AppName) bool { return f.Me.NeedDrain(app) == nil }
 
 // Who returns the lowest role that may call a route, in the plural.
