@@ -37,7 +37,7 @@ func tellCrashing(ctx context.Context, in *command.Invocation, list *api.Process
 	in.Out.Next(way...)
 }
 
-// Crashing says of each replica in a crash loop how it ends.
+// Crashing describes how each replica in a crash loop exits.
 func Crashing(list *api.ProcessList, now time.Time) (out []string) {
 	for _, a := range list.Allocations {
 		o := &a.Observed

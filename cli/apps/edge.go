@@ -26,8 +26,8 @@ func LocalName(host string) bool {
 	return host == "localhost" || strings.HasSuffix(host, ".localhost")
 }
 
-// EdgeClient asks apps through the router, trusting the cluster's own authority
-// beside the system's roots.
+// EdgeClient returns a client for requests to apps through the router. It trusts the cluster's CA and the system's
+// roots.
 func EdgeClient(edgeCA string) *http.Client {
 	roots, err := x509.SystemCertPool()
 	if err != nil {

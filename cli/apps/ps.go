@@ -116,7 +116,7 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 // crashTold is how long a crash is told after the replica runs again.
 const crashTold = time.Hour
 
-// LastEnd says how a replica that runs ended the last time by itself, if that was lately.
+// LastEnd describes the last crash of a running replica, if it was recent.
 func LastEnd(o *cluster.Observation, now time.Time) string {
 	if o.Restarts == 0 || o.State.Terminal() || o.StartedAt.IsZero() || now.Sub(o.StartedAt) >= crashTold {
 		return ""

@@ -106,7 +106,7 @@ func scale(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// AwaitSettled waits until what runs of the types is what is wanted; none means all.
+// AwaitSettled waits until the replicas of the types match their desired state. No types means all.
 func AwaitSettled(ctx context.Context, in *command.Invocation, types []cluster.ProcessType) error {
 	leave := func() command.DetachNotice {
 		return command.DetachNotice{Message: "the change to " + string(in.App) + " goes on", Hint: "see: paas ps -a " + string(in.App)}

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// LeftBehind says what it means that a volume's node is no member any more.
+// LeftBehind explains the consequences for a volume whose node has left the cluster.
 func LeftBehind(v *api.VolumeInfo, node string) string {
 	if !v.Attached() {
 		return fmt.Sprintf("volume %s of app %s is out of reach: its data is on the disk of %s", v.Name, v.App, node)

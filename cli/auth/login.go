@@ -85,7 +85,7 @@ func login(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// ServerURL is an address as people type it: "paas.example.com" is enough.
+// ServerURL parses a server's address. A host name such as "paas.example.com" is enough.
 func ServerURL(arg string) (*url.URL, error) {
 	if !strings.Contains(arg, "://") {
 		arg = "https://" + arg

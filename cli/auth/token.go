@@ -71,7 +71,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	return err
 }
 
-// TokenName is who and where, for the events.
+// TokenName returns a token name made of the user and the host, for the audit events.
 func TokenName(env func(string) string) string {
 	host, err := os.Hostname()
 	if err != nil || host == "" {

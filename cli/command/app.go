@@ -70,7 +70,7 @@ func (t *Target) byRemote(app cluster.AppName, remote, at string) inferred {
 	return found
 }
 
-// InferApp is findApp without the demand that there is one.
+// InferApp is FindApp without the demand that there is one.
 func (in *Invocation) InferApp(ctx context.Context) (inferred, error) {
 	if name := in.String("app"); name != "" {
 		source := "--app"
@@ -239,7 +239,7 @@ func Sanitised(name string) cluster.AppName {
 	return cluster.AppName(strings.Trim(out[:min(len(out), 40)], "-"))
 }
 
-// ChooseApp is for commands that take the app as an argument, too.
+// ChooseApp is FindApp for commands that also accept the app as an argument.
 func (in *Invocation) ChooseApp(ctx context.Context) error {
 	name := in.Arg(0)
 	if name == "" {

@@ -25,9 +25,8 @@ import (
 
 func (s Settings) caDir(name string) string { return filepath.Join(s.Dir, "ca", name+".d") }
 
-// WriteAuthority keeps a context's authority as a file and as a directory. Whoever
-// reads meanwhile finds the one before or this one: without any, a client would
-// ask the system's roots.
+// WriteAuthority stores a context's CA as a file and as a directory. A concurrent reader finds the old CA or the new
+// one, because a client without any would trust the system's roots.
 func (s Settings) WriteAuthority(name, authority string) error {
 	if authority == "" {
 		return s.dropAuthority(name)
@@ -62,8 +61,8 @@ func (s Settings) dropOthers(name, keep string) error {
 	return nil
 }
 
-// CheckGitTrust says whether git asks the target's authority here: its variables
-// beat the repository's own configuration, and both together leave nothing of it.
+// CheckGitTrust checks that git will trust the target's CA. Git's environment variables override the repository's
+// configuration, and both together disable it.
 func (in *Invocation) CheckGitTrust(t *Target) display.Finding {
 	file, dir := in.Env("GIT_SSL_CAINFO") != "", in.Env("GIT_SSL_CAPATH") != ""
 	switch {

@@ -74,7 +74,7 @@ func (p *Program) withSub(command, word string) string {
 	return command
 }
 
-// SecondNames lead from words of otherNames to a second command that people may have meant.
+// SecondNames maps words of OtherNames to a second command that the user may have meant.
 var SecondNames = map[string]string{"purge": "down --purge", "auth": "login", "password": "users"}
 
 // OtherFlags lead from flags of other tools to ours, by the path of our command.
@@ -83,7 +83,7 @@ var OtherFlags = map[string]map[string]string{
 		"--whitelist": "--allow", "--ip": "--allow", "--blacklist": "--deny", "--block": "--deny", "--session-affinity": "--sticky"},
 }
 
-// TopicNames are words for what paas leaves to others or does without a command, and the topic that says how.
+// TopicNames maps the names of features that have no command to the help topic that covers them.
 var TopicNames = map[string]string{
 	"cron": "cron", "schedule": "cron", "scheduler": "cron", "jobs": "cron",
 	"addons": "databases", "database": "databases", "databases": "databases", "db": "databases", "valkey": "databases",

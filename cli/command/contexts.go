@@ -71,12 +71,12 @@ type Target struct {
 	CA        string // PEM
 }
 
-// Record is what contexts.toml keeps of t.
+// Record returns t's entry for contexts.toml.
 func (t *Target) Record() ContextRecord {
 	return ContextRecord{Server: t.Server, Servers: t.Others, Former: t.former, Data: t.Data}
 }
 
-// Label is the target's name for people.
+// Label returns the target's display name.
 func (t *Target) Label() string {
 	if t.Name == "" {
 		return t.Server + " (PAAS_SERVER)"

@@ -11,7 +11,7 @@ import (
 // DevContext is the context that "up" writes.
 const DevContext = "dev"
 
-// ValidatePath refuses what no file system takes; the engine would say it in its way.
+// ValidatePath rejects a path with a NUL byte, before Docker does so with a less clear error.
 func ValidatePath(flag, path string) error {
 	if strings.ContainsRune(path, 0) {
 		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", display.OneLine(path))

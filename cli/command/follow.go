@@ -22,7 +22,7 @@ type renderer interface {
 	close(display.Glyph)
 }
 
-// DetachNotice says what goes on when nobody waits for it any more.
+// DetachNotice describes the state of an operation when the user stops waiting for it.
 type DetachNotice struct {
 	Message string // "deployment d-91 continues"
 	Hint    string // how to see it again
@@ -146,22 +146,21 @@ func (p plainNews) show(n api.Progress) {
 
 func (p plainNews) close(display.Glyph) { p.Close() }
 
-// Watch follows a deployment to its end and says how it went.
+// Watch follows a deployment to its end and prints the result.
 func (in *Invocation) Watch(ctx context.Context, res *api.DeployResult) error {
 	return in.Follow(ctx, func() DetachNotice { return in.LeaveDeployment(res) }, func(ctx context.Context, report func(api.Progress)) error {
 		return in.Client.WatchDeployment(ctx, in.App, res.Deployment, report)
 	})
 }
 
-// LeaveDeployment is how a deployment is left that goes its way without us.
+// LeaveDeployment returns the notice for a deployment that continues in the background.
 func (in *Invocation) LeaveDeployment(res *api.DeployResult) DetachNotice {
 	return DetachNotice{Message: "deployment " + string(res.Deployment) + " of " + string(in.App) + " goes on",
 		Hint: "watch it: paas deployments watch " + string(res.Deployment) + " -a " + string(in.App) +
 			"\nend it: paas deployments cancel " + string(res.Deployment) + " -a " + string(in.App)}
 }
 
-// Finish waits for the deployment that a change made, unless it made none or
-// nobody wants to wait, and says what is live then.
+// Finish waits for the deployment that a change started, if any and unless --detach is set, and prints the result.
 func (in *Invocation) Finish(ctx context.Context, res *api.DeployResult) error {
 	began := time.Now()
 	if res.Deployment != "" && !in.Bool("detach") {

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// Git runs git in dir with an argument array and returns what it printed.
+// Git runs git in dir, without a shell, and returns its output.
 func Git(ctx context.Context, dir string, args ...string) (string, error) {
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(ctx, "git", args...)
@@ -27,8 +27,8 @@ func Git(ctx context.Context, dir string, args ...string) (string, error) {
 	return strings.TrimSpace(out.String()), nil
 }
 
-// GitShown runs git in dir with its progress on stderr. It returns what git said there, unless
-// that is a terminal, the only place where git shows progress.
+// GitShown runs git in dir and returns its stderr. On a terminal, the only place where git shows progress, it passes
+// stderr through instead.
 func GitShown(ctx context.Context, o *display.Output, dir string, args ...string) (string, error) {
 	var said bytes.Buffer
 	cmd := exec.CommandContext(ctx, "git", args...)

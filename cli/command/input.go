@@ -103,8 +103,7 @@ func ReadCertificateFile(name string) ([]byte, error) {
 	return text, nil
 }
 
-// ParseDays reads a duration that may be in days, which are what people count
-// such times in: "90d", "36h", "1d12h".
+// ParseDays parses a duration that may include days: "90d", "36h", "1d12h".
 func ParseDays(s string) (time.Duration, error) {
 	days, rest, found := strings.Cut(s, "d")
 	if !found {

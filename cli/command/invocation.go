@@ -16,8 +16,8 @@ import (
 	"paas/identity"
 )
 
-// Invocation is one command being run: its flags, its arguments, and what it
-// was found to be about.
+// Invocation is the argument of a command's function: its flags and arguments, and the context and app that were
+// selected for it. Like an http.Request, it lives for one call.
 type Invocation struct {
 	*Program
 	*cli.Context
@@ -74,7 +74,7 @@ func (in *Invocation) prepare(ctx context.Context) error {
 	return nil
 }
 
-// Header names what was inferred, before anything is changed.
+// Header prints the selected app and context, before anything is changed.
 func (in *Invocation) Header() {
 	text := "context " + in.Target.Label()
 	if in.App != "" {
@@ -83,9 +83,8 @@ func (in *Invocation) Header() {
 	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(text))
 }
 
-// FindTarget chooses the cluster: --context, then PAAS_SERVER, then
-// PAAS_CONTEXT, then the current context. PAAS_TOKEN and PAAS_CA_FILE replace
-// what the context holds.
+// FindTarget selects the cluster: --context, then PAAS_SERVER, then PAAS_CONTEXT, then the current context. PAAS_TOKEN
+// and PAAS_CA_FILE override the context's values.
 func (in *Invocation) FindTarget() (*Target, error) {
 	var t *Target
 	name := in.String("context")
@@ -133,9 +132,8 @@ func (in *Invocation) aged() error {
 	return display.AsError(in.Old).Because("what is shown is what one server knew last; a majority of the servers has to be up")
 }
 
-// Explain adds what only this side knows: the command that starts a server that
-// nobody reaches, if it is one that "paas up" ran on this host, and that an app may
-// be on another cluster.
+// Explain adds hints that only the client can give: how to start an unreachable server that "paas up" ran on this host,
+// how to log in again, and which other contexts may have a missing app.
 func (in *Invocation) Explain(t *Target, err error) error {
 	var e *cluster.Error
 	switch {
@@ -187,8 +185,7 @@ func (in *Invocation) otherContexts(name string) string {
 	return strings.Join(slices.Sorted(maps.Keys(f.Context)), ", ")
 }
 
-// Print shows what a command found: the API's object with --json, else as show
-// writes it.
+// Print prints a command's result: v as JSON with --json, and otherwise through show.
 func (in *Invocation) Print(v any, show func(o *display.Output)) error {
 	if in.Out.JSON {
 		return in.Out.Object(v)

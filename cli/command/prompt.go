@@ -14,13 +14,12 @@ import (
 	"paas/cluster"
 )
 
-// MayAsk reports whether there is a person to ask.
+// MayAsk reports whether the command may prompt the user.
 func (in *Invocation) MayAsk() bool {
 	return display.IsTerminal(in.Stdin) && in.Out.ErrTTY && !in.Bool("no-input") && in.Env("CI") == ""
 }
 
-// Confirm asks a yes-or-no question; --yes answers it. Without a terminal it
-// fails and names the flag.
+// Confirm prompts for yes or no, unless --yes is set. Without a terminal it fails and names the flag.
 func (in *Invocation) Confirm(ctx context.Context, question string) error {
 	if in.Bool("yes") {
 		return nil
@@ -86,7 +85,7 @@ func (in *Invocation) readLine(ctx context.Context) (string, error) {
 	}
 }
 
-// ReadHidden asks for a secret, which the terminal does not show. Only if mayAsk.
+// ReadHidden asks for a secret, which the terminal does not show. Only if MayAsk.
 func (in *Invocation) ReadHidden(what string) (cluster.Redacted, error) {
 	_, _ = fmt.Fprintf(in.Out.Err, "  %s: ", what)
 	typed, err := term.ReadPassword(int(in.Stdin.(*os.File).Fd()))

@@ -25,7 +25,7 @@ type ParsedLine struct {
 	appArg string
 }
 
-// Line is what urfave/cli parses, without the program's name.
+// Line returns the arguments for urfave/cli, without the program's name.
 func (a ParsedLine) Line() []string {
 	return slices.Concat(a.Path, a.Flags, []string{"--"}, a.Args)
 }
@@ -61,8 +61,7 @@ func Arrange(root *Verb, words []string) (ParsedLine, error) {
 	return onlyApp(a)
 }
 
-// IsFlag tells flags from arguments: "-" alone is an argument, and so is a
-// negative number.
+// IsFlag reports whether word is a flag. "-" alone and negative numbers are arguments.
 func IsFlag(word string) bool {
 	return len(word) > 1 && word[0] == '-' && (word[1] < '0' || word[1] > '9')
 }
@@ -147,7 +146,7 @@ func finishFlag(f cli.Flag, shown, value string, has bool, rest []string) (flags
 	return []string{name + "=" + value}, rest, nil
 }
 
-// MeansNone reports whether an empty value has a meaning: then the flag's usage says which.
+// MeansNone reports whether f accepts an empty value, which its usage then documents.
 func MeansNone(f cli.Flag) bool {
 	d, ok := f.(cli.DocGenerationFlag)
 	return ok && (strings.Contains(d.GetUsage(), "''") || strings.Contains(d.GetUsage(), `""`))
@@ -203,7 +202,7 @@ func unknownFlag(v *Verb, word string) error {
 	return e.WithHint("see: " + what + " --help")
 }
 
-// DurationHint says how all flags want a time.
+// DurationHint is the hint for every invalid duration.
 const DurationHint = "write it as 5m or 300s"
 
 // badFlag is for values that urfave/cli could not read.

@@ -53,8 +53,7 @@ func (t *Target) moved(servers []string, from string) bool {
 	return true
 }
 
-// RemoteApp is the app of a git URL of t's cluster, at any of its servers, also one that
-// left; "" if it is none.
+// RemoteApp returns the app of a git URL at any current or former server of t's cluster, or "".
 func (t *Target) RemoteApp(remote string) cluster.AppName {
 	for _, server := range append([]string{t.Server}, t.former...) {
 		if app := remoteApp(remote, server); app != "" {

@@ -18,8 +18,8 @@ import (
 	"paas/cluster"
 )
 
-// Terminal is this side of a remote command: what is typed, resized and
-// signalled goes there, what it prints comes here. It implements mesh.Terminal.
+// Terminal is the local mesh.Terminal of a remote command. It sends input, window sizes and signals, and prints the
+// output.
 type Terminal struct {
 	out, err   io.Writer
 	TTY        bool
@@ -169,7 +169,7 @@ var refusedRE = cluster.Pattern(`^paas: .*: command (not found in the image|not 
 // initHead begins the init's own message about it. The rest may come later.
 const initHead = "[FATAL tini ("
 
-// Send implements mesh.Terminal: what the command printed.
+// Send prints the command's output.
 func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 	w := t.out
 	switch f.Kind {

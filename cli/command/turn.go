@@ -17,9 +17,8 @@ const (
 	turnAgain = 2 * time.Second
 )
 
-// InTurn makes a change of an app's releases. The server makes them one after the
-// other and answers when it is this one's turn, so what it waits for is asked
-// beside it, and said. From then on --timeout bounds the wait.
+// InTurn runs a change of an app's releases. The server serializes such changes and responds only when this one has its
+// turn, so InTurn queries and prints the work ahead of it. From then on --timeout bounds the wait.
 func (in *Invocation) InTurn(ctx context.Context, change func(context.Context) (*api.DeployResult, error)) (*api.DeployResult, error) {
 	waiting, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -15,8 +15,8 @@ import (
 	"paas/cluster"
 )
 
-// UpRecord is up.json in the data directory: what runs there and what it made,
-// for "paas down" and for the next "paas up".
+// UpRecord is up.json in the data directory. It describes the running process and its resources, for "paas down" and
+// the next "paas up".
 type UpRecord struct {
 	Cluster cluster.ClusterID `json:"cluster"`
 	Version string            `json:"version"`
@@ -32,8 +32,7 @@ type UpRecord struct {
 	Began string `json:"began,omitempty"`
 	Ready bool   `json:"ready,omitempty"`
 
-	// Before is the context that was the current one until this one was, and Notes
-	// are what a person must know of this start: ports that are not the usual ones.
+	// Before is the previously current context. Notes are remarks on this start for the user, such as unusual ports.
 	Before string   `json:"context_before,omitempty"`
 	Notes  []string `json:"notes,omitempty"`
 
@@ -136,7 +135,7 @@ func ProcessStart(pid int) string {
 // however that ends.
 type DataLock struct{ file *os.File }
 
-// LockData takes dir. KindConflict says who has it.
+// LockData locks dir. A KindConflict error names the holder.
 func LockData(dir string) (*DataLock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).WithHint("choose another one: --data DIR")

@@ -26,7 +26,8 @@ func (p *Program) Help(a ParsedLine) error {
 	return nil
 }
 
-// RootHelp fits one screen: what is used daily line by line, the rest by name.
+// RootHelp returns the top-level help, which fits one screen: a line for each daily command, and only names for the
+// rest.
 func (p *Program) RootHelp() string {
 	s := p.Out.OutStyle
 	var b strings.Builder
@@ -97,8 +98,8 @@ func FlagHelp(f cli.Flag) string {
 	return fmt.Sprintf("%-28s %s", names, usage)
 }
 
-// FlagParts are a flag's names with what it takes, and what it does; "" if it is hidden. The
-// word in back quotes of its usage names the value.
+// FlagParts returns a flag's names with its value, and its usage; both are "" if it is hidden. The word in back quotes
+// of the usage names the value.
 func FlagParts(f cli.Flag) (names, usage string) {
 	d, ok := f.(cli.DocGenerationFlag)
 	if v, visible := f.(cli.VisibleFlag); !ok || visible && !v.IsVisible() {

@@ -23,15 +23,14 @@ type Verb struct {
 	Flags    []cli.Flag
 	Takes    Arity
 	Needs    needs
-	// Belongs says that everything after so many positional arguments is another
-	// program's command line.
+	// Belongs is the position from which the arguments are another program's command line.
 	Belongs handover
 	Hidden  bool
 	// SeveralApps lets --app name more than one: blog,shop.
 	SeveralApps bool
 	// AllApps lets --all stand for every app and the cluster.
 	AllApps bool
-	// NumberFirst says that the first argument begins with a digit, so a name before it is the app.
+	// NumberFirst means that the first argument begins with a digit, so a name before it is the app.
 	NumberFirst bool
 	// OwnSignals leaves Ctrl-C to run.
 	OwnSignals bool
@@ -42,8 +41,7 @@ type Verb struct {
 	Parent  *Verb
 }
 
-// Arity is how many positional arguments a verb takes: none, unless it says so; max
-// -1 is no limit.
+// Arity is the range of positional arguments that a verb takes. The zero value allows none; a Max of -1 means no limit.
 type Arity struct{ Min, Max int }
 
 var (
@@ -166,8 +164,8 @@ func (v *Verb) Command(run func(context.Context, *Verb, *cli.Context) error) *cl
 	return c
 }
 
-// Adopt sets the parents of everything below v. A verb with others below it and nothing to do of
-// its own lists or shows what they are about.
+// Adopt sets the parents of all verbs below v. A verb with sub-commands and no function of its own runs its "list" or
+// "show".
 func (v *Verb) Adopt() *Verb {
 	for _, s := range v.Verbs {
 		s.Parent = v
@@ -208,7 +206,7 @@ func AppFlags() []cli.Flag {
 	}
 }
 
-// WaitFlags are those of commands that follow long work.
+// WaitFlags returns own plus the flags of commands that follow a long operation.
 func WaitFlags(own ...cli.Flag) []cli.Flag {
 	return append(own,
 		&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "do not wait for the end"},

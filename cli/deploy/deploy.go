@@ -80,7 +80,7 @@ type Rollout struct {
 	Begun  *api.DeployResult // the deployment, once there is one: it no longer depends on us
 }
 
-// Run deploys, or with --detach only until the rollout is under way.
+// Run deploys. With --detach it returns as soon as the rollout has started.
 func (d *Rollout) Run(ctx context.Context, report func(api.Progress), send func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

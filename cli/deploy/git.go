@@ -130,9 +130,8 @@ func helperCommand(in *command.Invocation) (string, error) {
 	return helper, nil
 }
 
-// GitURL is an app's git address at the server that the context names: the server that
-// answers says its own address, which may lead nowhere from here, and another one may
-// lead tomorrow. Any takes pushes.
+// GitURL returns an app's git URL at the server that the context names. The responding server reports its own address,
+// which may be unreachable from here, and the leader may change. Every server accepts pushes.
 func GitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
 	base, baseErr := baseURL(in.Target.Server)

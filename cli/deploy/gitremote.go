@@ -74,7 +74,7 @@ func gitRemote(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// LinkRemote connects the work tree at root to app and says what to do next.
+// LinkRemote connects the work tree at root to app and prints the next step.
 func LinkRemote(ctx context.Context, in *command.Invocation, root, remote string, app *api.AppInfo) error {
 	app.GitURL = GitURL(in, app.GitURL)
 	if at := command.GitRemotes(ctx, root)[remote]; at != presentURL(at, app) && !otherCluster(in, at) {
@@ -151,9 +151,8 @@ func currentBranch(ctx context.Context, root string) string {
 	return branch + ":main"
 }
 
-// NewName is the argument, --app, paas.toml's name or the folder's: that of the
-// work tree, or the current one outside of git. The server makes one up for a folder
-// whose name no app can have.
+// NewName returns the name for a new app: the argument, --app, the name in paas.toml, or FolderName. If the directory's
+// name is invalid it returns "", and the server generates one.
 func NewName(in *command.Invocation, dir, root string) (cluster.AppName, error) {
 	given, flag := in.Arg(0), in.String("app")
 	switch {
@@ -189,7 +188,7 @@ func presentURL(remote string, app *api.AppInfo) string {
 	return u.String()
 }
 
-// FolderName is that of the work tree, or of dir outside of git.
+// FolderName returns the name of the work tree, or of dir outside of git.
 func FolderName(dir, root string) string {
 	if root == "" {
 		root = dir

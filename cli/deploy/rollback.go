@@ -115,9 +115,8 @@ func tryAgain(ctx context.Context, in *command.Invocation, version cluster.Relea
 	return in.Finish(ctx, res)
 }
 
-// RollbackTarget is the release that a rollback returns to: to, or without one
-// the newest before the current one that became healthy, which is the server's
-// rule as well.
+// RollbackTarget returns the release to, or without one the newest earlier release that became healthy, which is also
+// the server's rule.
 func RollbackTarget(ctx context.Context, in *command.Invocation, to cluster.ReleaseVersion) (*cluster.Release, error) {
 	if to > 0 {
 		r, err := in.Client.Release(ctx, in.App, to)

@@ -45,13 +45,13 @@ var kindCodes = [...]struct {
 	{cluster.KindRolloutFailed, ExitRollout},
 }
 
-// ExitStatus ends the program with a code and without a word: what there was to say
-// has been said, or it is another command's own code.
+// ExitStatus is an error that sets the exit code and prints nothing. The problem has been reported already, or the code
+// is a remote command's.
 type ExitStatus int
 
 func (s ExitStatus) Error() string { return fmt.Sprintf("exit status %d", int(s)) }
 
-// CodedError is an error with an exit code that its kind does not tell.
+// CodedError is an error with an exit code that does not follow from its kind.
 type CodedError struct {
 	Err  *cluster.Error
 	Code int
@@ -62,7 +62,7 @@ func (c *CodedError) Error() string { return c.Err.Error() }
 // Unwrap makes the cluster.Error visible to errors.As.
 func (c *CodedError) Unwrap() error { return c.Err }
 
-// LogError carries the last output of what failed, as evidence.
+// LogError is an error with the last log lines of the failed process.
 type LogError struct {
 	Err error
 	Log []string
@@ -73,7 +73,7 @@ func (w *LogError) Error() string { return w.Err.Error() }
 // Unwrap makes the error visible to errors.As.
 func (w *LogError) Unwrap() error { return w.Err }
 
-// ExitCode is what the program's caller learns of err.
+// ExitCode returns the program's exit code for err.
 func ExitCode(err error) int {
 	var s ExitStatus
 	var c *CodedError
@@ -97,19 +97,18 @@ func ExitCode(err error) int {
 	return ExitFailed
 }
 
-// Interrupted is Ctrl-C: what goes on without us, and how to see it again.
+// Interrupted returns the error for Ctrl-C. message names the work that continues, and hint how to watch it.
 func Interrupted(message, hint string) error {
 	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint), Code: ExitInterrupted}
 }
 
-// TimedOut is --timeout: what goes on without us, and how to see it again.
+// TimedOut returns the error for --timeout. message names the work that continues, and hint how to watch it.
 func TimedOut(after time.Duration, message, hint string) error {
 	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "timeout", "%s", message).
 		Because("the wait of %s is over", after).WithHint(hint), Code: ExitTimeout}
 }
 
-// Show prints err in three parts, what, why, what to do, on stderr; with --json
-// the problem object on stdout as well.
+// Show prints err's message, reason and hint on stderr. With --json it also prints the problem object on stdout.
 func (o *Output) Show(err error) {
 	var s ExitStatus
 	if err == nil || errors.As(err, &s) {
@@ -185,7 +184,7 @@ func headline(s string) string {
 	return s
 }
 
-// AsError is err as people see it.
+// AsError converts err to a cluster.Error for display.
 func AsError(err error) *cluster.Error {
 	var e *cluster.Error
 	if errors.As(err, &e) {

@@ -70,28 +70,27 @@ func (o *Output) Printf(format string, args ...any) {
 	_, _ = fmt.Fprint(o.Out, o.OutStyle.Text(fmt.Sprintf(format, args...))) // a closed pipe ends us by signal
 }
 
-// Notef writes what is not data: headers, hints, progress.
+// Notef writes headers, hints and progress to stderr, unless --quiet is set.
 func (o *Output) Notef(format string, args ...any) {
 	if !o.Quiet {
 		_, _ = fmt.Fprint(o.Err, o.ErrStyle.Text(fmt.Sprintf(format, args...)))
 	}
 }
 
-// Warnf writes what a person must not miss, even with --quiet.
+// Warnf writes a warning to stderr, even with --quiet.
 func (o *Output) Warnf(format string, args ...any) {
 	s := o.ErrStyle
 	_, _ = fmt.Fprint(o.Err, s.Text(s.Yellow("!")+" "+fmt.Sprintf(format, args...)+"\n"))
 }
 
-// Done says that something was changed; with --json it is silent, since the
-// object says it.
+// Done confirms a change. With --json it prints nothing, since the object is printed instead.
 func (o *Output) Done(format string, args ...any) {
 	if !o.JSON {
 		o.Printf("%s %s\n", o.OutStyle.Mark(Good), fmt.Sprintf(format, args...))
 	}
 }
 
-// Next names what to do now.
+// Next suggests commands to run next.
 func (o *Output) Next(commands ...string) {
 	for i, c := range commands {
 		head := "Next:"
@@ -117,8 +116,7 @@ func (o *Output) Line(v any) error {
 	return e.Encode(v)
 }
 
-// Table prints rows: aligned with a header for people, tab-separated without one
-// for programs.
+// Table prints rows: aligned with a header on a terminal, and otherwise tab-separated without one.
 func (o *Output) Table(head []string, rows [][]string) {
 	if !o.OutTTY {
 		for _, r := range rows {
@@ -215,7 +213,7 @@ func ParseColor(when string) error {
 	return cluster.Invalid("color", "--color %s is not known", when).WithHint("use: auto, always or never")
 }
 
-// Fields prints what is known of one thing, name by name.
+// Fields prints pairs of names and values.
 func (o *Output) Fields(pairs [][2]string) {
 	for _, p := range pairs {
 		if !o.OutTTY {
@@ -226,5 +224,5 @@ func (o *Output) Fields(pairs [][2]string) {
 	}
 }
 
-// Page prints a text for people.
+// Page prints text, wrapped to the terminal's width.
 func (o *Output) Page(text string) { o.Printf("%s", FitPage(text, o.Columns())) }

@@ -6,7 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// Glyph stands in front of a word: colour is never the only signal.
+// Glyph is a symbol before a word, so that colour is never the only signal.
 type Glyph string
 
 const (
@@ -18,7 +18,7 @@ const (
 	Live Glyph = "●"
 )
 
-// Style is how one stream may be written to.
+// Style holds the colour and character set capabilities of one stream.
 type Style struct{ Color, ascii bool }
 
 // toASCII is for terminals whose locale is not UTF-8.

@@ -13,7 +13,7 @@ import (
 	"paas/cluster"
 )
 
-// Age is a duration in its largest unit, as people say it.
+// Age formats a duration in its largest unit.
 func Age(d time.Duration) string {
 	switch {
 	case d < 0:
@@ -28,7 +28,7 @@ func Age(d time.Duration) string {
 	return fmt.Sprintf("%dd", int(d.Hours()/24))
 }
 
-// Ago is when something was, relative to now.
+// Ago formats the time since t, or "-" for the zero time.
 func Ago(t time.Time) string {
 	if t.IsZero() {
 		return "-"
@@ -56,7 +56,7 @@ func Join[T ~string](items []T) string {
 // ShellQuote makes s one word of a POSIX shell.
 func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
-// ShellWord is s as people would type it: quoted if it has to be.
+// ShellWord returns s as a shell word, quoted only if necessary.
 func ShellWord(s string) string {
 	plain := func(r rune) bool {
 		return r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r) || strings.ContainsRune("/._-+,:@%", r))
@@ -81,7 +81,7 @@ func Innermost(err error) error {
 // OneLine is text that an app or a server made up, on one line.
 func OneLine(s string) string { return api.OneLine(s) }
 
-// ShortDuration shows a duration as precisely as people care.
+// ShortDuration formats d with a precision that suits its size.
 func ShortDuration(d time.Duration) string {
 	switch {
 	case d < 10*time.Millisecond:

@@ -43,8 +43,7 @@ type engineFacts struct {
 	Rootless  bool   // it runs as an ordinary user, in a network of its own
 }
 
-// CheckEngine asks the local Docker Engine for its version. Errors say what to
-// install, start or allow.
+// CheckEngine returns the version of the local Docker Engine. Its errors explain how to fix the setup.
 func CheckEngine(ctx context.Context) (version string, err error) {
 	f := askEngine(ctx)
 	return f.Version, judgeEngine(f)
@@ -181,7 +180,7 @@ func minorOf(api string) int {
 	return n
 }
 
-// engineFor is checkEngine for a server. Where paas ran before, replicas may run
+// engineFor is CheckEngine for a server. Where paas ran before, replicas may run
 // that are served without an engine, as long as that is not there.
 func engineFor(ctx context.Context, in *command.Invocation, dir string) error {
 	_, err := CheckEngine(ctx)

@@ -21,7 +21,7 @@ import (
 // portTries is how many ports after a default one are tried.
 const portTries = 50
 
-// addressOwner is portOwner of an address, and "another program" if it may not be known.
+// addressOwner is PortOwner of an address, and "another program" if it may not be known.
 func addressOwner(addr string) string {
 	if ap, err := cluster.ParseAddress("address", addr); err == nil {
 		if owner := PortOwner("/", int(ap.Port())); owner != "" {

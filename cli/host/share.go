@@ -88,7 +88,7 @@ func shareOfBuilds(s agent.Share) (l builder.Limits) {
 	return l
 }
 
-// MemoryFacts is what the kernel says of memory.
+// MemoryFacts holds the kernel's memory statistics.
 type MemoryFacts struct {
 	AvailableBytes int64 // can be had without swapping
 	TotalBytes     int64

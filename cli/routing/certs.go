@@ -116,7 +116,7 @@ func removeCert(ctx context.Context, in *command.Invocation) error {
 	}{id}, func(o *display.Output) { o.Done("certificate %s is served no more", id) })
 }
 
-// CertFacts is one certificate, as it lies on disk or is shown to callers.
+// CertFacts describes a certificate on disk or in a TLS handshake.
 type CertFacts struct {
 	Of                  string // "the API at 127.0.0.1:7443", "shop.example.com"
 	NotBefore, NotAfter time.Time

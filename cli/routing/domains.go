@@ -92,7 +92,7 @@ func day(t time.Time) string {
 	return t.Local().Format(time.DateOnly)
 }
 
-// WaitsFor says what a public certificate waits for, and until when.
+// WaitsFor describes why a public certificate is pending, and until when.
 func WaitsFor(d api.DomainInfo, now time.Time) string {
 	text := d.Missing
 	if !strings.Contains(text, string(d.Host)) {
