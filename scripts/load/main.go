@@ -50,13 +50,13 @@ func run(paas, chart string) (err error) {
 	}
 	watched := h.watch()
 	began := time.Now()
-	answers := attack(h.https, scenario)
+	responses := attack(h.https, scenario)
 	replicas := watched()
 	seen, err := h.changes(began)
 	if err != nil {
 		return err
 	}
-	m := measure(answers, replicas, seen, began)
+	m := measure(responses, replicas, seen, began)
 	fmt.Print(m)
 	if len(m.lost) > 0 {
 		fmt.Print(h.failures(began))
