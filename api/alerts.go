@@ -100,24 +100,30 @@ type silenceAlertsInput struct {
 }
 
 func addAlertRoutes(t *table, s AlertService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/alerts", name: "list-alerts", summary: "List the alerts that fire, and all rules",
-		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*AlertList, error) { return s.Alerts(ctx) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/rules/{name}", name: "set-alert-rule", summary: "Add or replace an alert rule",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*cluster.AlertRule, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/alerts", name: "list-alerts",
+		summary: "List the alerts that fire, and all rules",
+		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) (*AlertList, error) { return s.Alerts(ctx) })
+	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/rules/{name}", name: "set-alert-rule",
+		summary: "Add or replace an alert rule",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*cluster.AlertRule, error) {
 		return s.SetAlertRule(ctx, in.Name, in.Body)
 	})
-	handle(t, spec{method: http.MethodPatch, path: "/v1/alerts/rules/{name}", name: "switch-alert-rule", summary: "Turn an alert rule on or off",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *switchAlertRuleInput) (*cluster.AlertRule, error) {
+	handle(t, spec{method: http.MethodPatch, path: "/v1/alerts/rules/{name}", name: "switch-alert-rule",
+		summary: "Turn an alert rule on or off",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *switchAlertRuleInput) (*cluster.AlertRule, error) {
 		return s.SwitchAlertRule(ctx, in.Name, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/rules/{name}", name: "remove-alert-rule", summary: "Remove an alert rule of your own",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertRuleInput) error { return s.RemoveAlertRule(ctx, in.Name) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/silence", name: "silence-alerts", summary: "Keep new alerts of a rule from targets for a while",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
+	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/rules/{name}", name: "remove-alert-rule",
+		summary: "Remove an alert rule of your own",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertRuleInput) error { return s.RemoveAlertRule(ctx, in.Name) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/silence", name: "silence-alerts",
+		summary: "Keep new alerts of a rule from targets for a while",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *silenceAlertsInput) (*cluster.Silence, error) {
 		return s.SilenceAlerts(ctx, in.Name, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/check", name: "check-alert-rule", summary: "Say what a rule would find now, and change nothing",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*AlertCheck, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/rules/{name}/check", name: "check-alert-rule",
+		summary: "Say what a rule would find now, and change nothing",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertRuleInput) (*AlertCheck, error) {
 		return s.CheckAlertRule(ctx, in.Name, in.Body)
 	})
 }
@@ -215,16 +221,20 @@ type testAlertTargetsInput struct {
 }
 
 func addAlertTargetRoutes(t *table, s AlertTargetService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/alerts/targets", name: "list-alert-targets", summary: "List who is told of alerts",
-		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) { return list(s.AlertTargets(ctx)) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/targets/{name}", name: "set-alert-target", summary: "Add or replace a target of alerts",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/alerts/targets", name: "list-alert-targets",
+		summary: "List who is told of alerts",
+		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]AlertTargetInfo, error) { return list(s.AlertTargets(ctx)) })
+	handle(t, spec{method: http.MethodPut, path: "/v1/alerts/targets/{name}", name: "set-alert-target",
+		summary: "Add or replace a target of alerts",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setAlertTargetInput) (*SavedAlertTarget, error) {
 		return s.SetAlertTarget(ctx, in.Name, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/targets/{name}", name: "remove-alert-target", summary: "Tell a target of alerts no more",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertTargetInput) error { return s.RemoveAlertTarget(ctx, in.Name) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/test", name: "test-alert-targets", summary: "Send a test message, and say what targets answered",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
+	perform(t, spec{method: http.MethodDelete, path: "/v1/alerts/targets/{name}", name: "remove-alert-target",
+		summary: "Tell a target of alerts no more",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *alertTargetInput) error { return s.RemoveAlertTarget(ctx, in.Name) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/alerts/test", name: "test-alert-targets",
+		summary: "Send a test message, and say what targets answered",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *testAlertTargetsInput) ([]TargetAnswer, error) {
 		return list(s.TestAlertTargets(ctx, in.Body.Target))
 	})
 }
@@ -234,7 +244,8 @@ func (c *Client) AlertTargets(ctx context.Context) ([]AlertTargetInfo, error) {
 }
 
 func (c *Client) SetAlertTarget(ctx context.Context, name cluster.TargetName, in SetAlertTarget) (*SavedAlertTarget, error) {
-	return call[*SavedAlertTarget](ctx, c, request{method: http.MethodPut, path: escapedPath("/v1/alerts/targets", string(name)), in: in})
+	return call[*SavedAlertTarget](ctx, c,
+		request{method: http.MethodPut, path: escapedPath("/v1/alerts/targets", string(name)), in: in})
 }
 
 func (c *Client) RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error {

@@ -117,7 +117,8 @@ func (a Actor) tokenNeeds(role cluster.Role, app cluster.AppName) error {
 		return deny("app", "it is for single apps, this is about the whole cluster").
 			WithHint("ask an admin for one of all apps: paas token create NAME --scope " + scope.String())
 	}
-	return deny("app", "it is for other apps").WithHint("ask an admin for one of this app: paas token create NAME --app " + string(app))
+	return deny("app", "it is for other apps").
+		WithHint("ask an admin for one of this app: paas token create NAME --app " + string(app))
 }
 
 // recheckEvery is how often the token of a request under way is looked at again.
@@ -171,5 +172,6 @@ func (e *entry) stillAllow(began, now Actor, app cluster.AppName) error {
 	if err := e.Allow(now, app); err != nil || !e.Filtered || now.Held().Covers(began.Held()) {
 		return err
 	}
-	return cluster.Errorf(cluster.KindForbidden, "role", "the answer ends here").Because("you may see less than when it began").WithHint("ask again")
+	return cluster.Errorf(cluster.KindForbidden, "role", "the answer ends here").
+		Because("you may see less than when it began").WithHint("ask again")
 }

@@ -13,9 +13,11 @@ import (
 type BackupService interface {
 	// Archives describes the backups of an app's volumes, also when the app is gone.
 	Archives(ctx context.Context, app cluster.AppName) ([]ArchiveInfo, error)
-	BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp, report func(Progress)) (*DeployResult, error)
+	BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp,
+		report func(Progress)) (*DeployResult, error)
 	// CopyVolume fills a new volume. It overwrites nothing.
-	CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume, report func(Progress)) (*DeployResult, error)
+	CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume,
+		report func(Progress)) (*DeployResult, error)
 	// BackupStorage never returns the secret.
 	BackupStorage(ctx context.Context) (*BackupStorageInfo, error)
 	// SetBackupStorage tests the bucket first, and returns KindInvalid if it does not work.
@@ -115,18 +117,21 @@ type copyVolumeInput struct {
 }
 
 func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/backups", name: "list-backups", summary: "Describe the backups of an app's volumes",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/backups", name: "list-backups",
+		summary: "Describe the backups of an app's volumes",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]ArchiveInfo, error) {
 		return list(s.Archives(ctx, in.App))
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/backups", name: "back-up-volume", summary: "Make, verify or schedule backups",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *backUpInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/backups", name: "back-up-volume",
+		summary: "Make, verify or schedule backups",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *backUpInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.BackUp(ctx, in.App, in.Name, in.Body, report)
 		})
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/copies", name: "copy-volume", summary: "Restore, clone or move a volume",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *copyVolumeInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/copies", name: "copy-volume",
+		summary: "Restore, clone or move a volume",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *copyVolumeInput, w *streamWriter) error {
 		if !ActorFrom(ctx).May(cluster.RoleDeveloper, "") { // the volume may be an earlier app's; a restore needs none
 			if _, err := volumes.Volume(ctx, in.App, in.Name); err != nil && cluster.KindOf(err) != cluster.KindNotFound {
 				return err
@@ -136,14 +141,17 @@ func addBackupRoutes(t *table, s BackupService, volumes VolumeService) {
 			return s.CopyVolume(ctx, in.App, in.Name, in.Body, report)
 		})
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/backup-storage", name: "get-backup-storage", summary: "Show the bucket for backups",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/backup-storage", name: "get-backup-storage",
+		summary: "Show the bucket for backups",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) (*BackupStorageInfo, error) {
 		return s.BackupStorage(ctx)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/backup-storage", name: "remove-backup-storage", summary: "Stop copying backups to the bucket",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error { return s.SetBackupStorage(ctx, BackupStorage{}) })
-	perform(t, spec{method: http.MethodPut, path: "/v1/backup-storage", name: "set-backup-storage", summary: "Set the bucket for backups",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *storageInput) error {
+	perform(t, spec{method: http.MethodDelete, path: "/v1/backup-storage", name: "remove-backup-storage",
+		summary: "Stop copying backups to the bucket",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) error { return s.SetBackupStorage(ctx, BackupStorage{}) })
+	perform(t, spec{method: http.MethodPut, path: "/v1/backup-storage", name: "set-backup-storage",
+		summary: "Set the bucket for backups",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *storageInput) error {
 		in.Body.Bucket = cmp.Or(in.Body.Bucket, &cluster.Bucket{}) // a body without one is not valid, and removes nothing
 		return s.SetBackupStorage(ctx, in.Body)
 	})
@@ -157,12 +165,16 @@ func (c *Client) Archives(ctx context.Context, app cluster.AppName) ([]ArchiveIn
 	return call[[]ArchiveInfo](ctx, c, request{path: appPath(app, "backups")})
 }
 
-func (c *Client) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "backups"), in: in}, report)
+func (c *Client) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in BackUp,
+	report func(Progress)) (*DeployResult, error) {
+	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "backups"),
+		in: in}, report)
 }
 
-func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume, report func(Progress)) (*DeployResult, error) {
-	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "copies"), in: in}, report)
+func (c *Client) CopyVolume(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in CopyVolume,
+	report func(Progress)) (*DeployResult, error) {
+	return c.progress(ctx, request{method: http.MethodPost, path: appPath(app, "volumes", string(volume), "copies"),
+		in: in}, report)
 }
 
 func (c *Client) BackupStorage(ctx context.Context) (*BackupStorageInfo, error) {

@@ -31,7 +31,8 @@ type dialed struct {
 // dialAny connects to the first of several addresses that accepts, at: they are asked in
 // their order, each one otherAfter the one before, or at once if that refused. The
 // error is that of who refused first.
-func dialAny(ctx context.Context, dial func(ctx context.Context, address string) (net.Conn, error), addresses []string) (conn net.Conn, at string, err error) {
+func dialAny(ctx context.Context, dial func(ctx context.Context, address string) (net.Conn, error),
+	addresses []string) (conn net.Conn, at string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	results := make(chan dialed, len(addresses)) // each address sends one

@@ -167,7 +167,8 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		return cluster.Errorf(cluster.KindUnavailable, code, format, args...).Wrap(err)
 	}
 	if notTheAPI(err) {
-		return unavailable("no_server", "what answers at %s is no server", c.base.Host).Because("it knows nothing of the API; the port of an agent is such a one").
+		return unavailable("no_server", "what answers at %s is no server", c.base.Host).
+			Because("it knows nothing of the API; the port of an agent is such a one").
 			WithHint("give the address of a server; clients that are logged in list them all with: paas cluster status")
 	}
 	switch {
@@ -178,7 +179,8 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		return unavailable("silent", "the server at %s went silent", c.base.Host).WithHint("try again")
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired: // or not good yet
 		return unavailable("tls_expired", "the certificate of the server at %s is not good now", c.base.Host).
-			Because("it is good from %s to %s, and this clock says %s", minute(invalid.Cert.NotBefore), minute(invalid.Cert.NotAfter), minute(time.Now())).
+			Because("it is good from %s to %s, and this clock says %s", minute(invalid.Cert.NotBefore),
+				minute(invalid.Cert.NotAfter), minute(time.Now())).
 			WithHint("see which of them is wrong: paas doctor")
 	case errors.As(err, &verify), errors.As(err, &authority), errors.As(err, &hostname):
 		return unavailable("tls_pin", "the server at %s is not the one that you logged in to", c.base.Host).
@@ -187,13 +189,15 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
 		return unavailable("tls", "the server at %s does not speak TLS", c.base.Host).WithHint("check the address and its port")
 	}
-	return unavailable("unreachable", "cannot reach the server at %s", c.base.Host).Because("%s", rootCause(err)).WithHint(c.startHint())
+	return unavailable("unreachable", "cannot reach the server at %s", c.base.Host).Because("%s", rootCause(err)).
+		WithHint(c.startHint())
 }
 
 // notTheAPI reports whether the other side speaks TLS, and for other purposes alone.
 func notTheAPI(err error) bool {
 	var verify *tls.CertificateVerificationError
-	if errors.As(err, &verify) && len(verify.UnverifiedCertificates) > 0 && identity.RoleIn(verify.UnverifiedCertificates[0]) == identity.RoleAgent {
+	if errors.As(err, &verify) && len(verify.UnverifiedCertificates) > 0 &&
+		identity.RoleIn(verify.UnverifiedCertificates[0]) == identity.RoleAgent {
 		return true
 	}
 	var op *net.OpError

@@ -105,32 +105,39 @@ type upgradeInput struct {
 }
 
 func addDatabaseRoutes(t *table, s DatabaseService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/service-url", name: "reveal-service-url", summary: "Show a service's URL with its password",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *inApp) (*ServiceURL, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/service-url", name: "reveal-service-url",
+		summary: "Show a service's URL with its password",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *inApp) (*ServiceURL, error) {
 		return s.ServiceURL(ctx, in.App)
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/password", name: "rotate-password", summary: "Give a service and its apps a new password",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *rotateInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/password", name: "rotate-password",
+		summary: "Give a service and its apps a new password",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *rotateInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.RotatePassword(ctx, in.App, report) })
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/standby", name: "change-standby", summary: "Add, change or remove a standby, or fail over",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *standbyInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/standby", name: "change-standby",
+		summary: "Add, change or remove a standby, or fail over",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *standbyInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.ChangeStandby(ctx, in.App, in.Body, report)
 		})
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/upgrade", name: "upgrade-service", summary: "Take a step of a major upgrade",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *upgradeInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/upgrade", name: "upgrade-service",
+		summary: "Take a step of a major upgrade",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *upgradeInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return s.UpgradeService(ctx, in.App, in.Body, report)
 		})
 	})
-	stream(t, spec{method: http.MethodPost, path: "/v1/services", name: "create-service", summary: "Create a database and start it",
-		rule: onCluster(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *createServiceInput, w *streamWriter) error {
-		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
-	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/plan", name: "scale-service", summary: "Give a service another plan",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
+	stream(t, spec{method: http.MethodPost, path: "/v1/services", name: "create-service",
+		summary: "Create a database and start it",
+		rule:    onCluster(cluster.RoleDeveloper)}, ndjsonForm,
+		func(ctx context.Context, in *createServiceInput, w *streamWriter) error {
+			return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) { return s.CreateService(ctx, in.Body, report) })
+		})
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/plan", name: "scale-service",
+		summary: "Give a service another plan",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleServiceInput) (*DeployResult, error) {
 		return s.ScaleService(ctx, in.App, in.Body)
 	})
 }
@@ -151,11 +158,13 @@ func (c *Client) RotatePassword(ctx context.Context, name cluster.AppName, repor
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "password"), in: RotatePassword{}}, report)
 }
 
-func (c *Client) ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby, report func(Progress)) (*DeployResult, error) {
+func (c *Client) ChangeStandby(ctx context.Context, name cluster.AppName, in ChangeStandby,
+	report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "standby"), in: in}, report)
 }
 
-func (c *Client) UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService, report func(Progress)) (*DeployResult, error) {
+func (c *Client) UpgradeService(ctx context.Context, name cluster.AppName, in UpgradeService,
+	report func(Progress)) (*DeployResult, error) {
 	return c.progress(ctx, request{method: http.MethodPost, path: appPath(name, "upgrade"), in: in}, report)
 }
 
@@ -188,8 +197,9 @@ type removeLinkInput struct {
 }
 
 func addLinkRoutes(t *table, s LinkService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/links", name: "link", summary: "Let an app connect to another app or a service",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *createLinkInput) (*DeployResult, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/links", name: "link",
+		summary: "Let an app connect to another app or a service",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *createLinkInput) (*DeployResult, error) {
 		return s.Link(ctx, in.App, in.Body)
 	})
 	handle(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/links/{to}", name: "unlink", summary: "Take a link away",

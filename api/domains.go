@@ -114,14 +114,17 @@ type domainInput struct {
 }
 
 func addDomainRoutes(t *table, s DomainService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/domains", name: "list-domains", summary: "List an app's host names",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]DomainInfo, error) { return list(s.Domains(ctx, in.App)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/domains", name: "add-domain", summary: "Route a host name to an app",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDomainInput) (*DomainInfo, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/domains", name: "list-domains",
+		summary: "List an app's host names",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]DomainInfo, error) { return list(s.Domains(ctx, in.App)) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/domains", name: "add-domain",
+		summary: "Route a host name to an app",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDomainInput) (*DomainInfo, error) {
 		return s.AddDomain(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/domains/{host}", name: "remove-domain", summary: "End a route",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *domainInput) error { return s.RemoveDomain(ctx, in.App, in.Host) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/domains/{host}", name: "remove-domain",
+		summary: "End a route",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *domainInput) error { return s.RemoveDomain(ctx, in.App, in.Host) })
 }
 
 // Domains implements DomainService.
@@ -200,22 +203,28 @@ type certificateInput struct {
 }
 
 func addCertificateRoutes(t *table, s CertificateService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/certificates", name: "list-certificates", summary: "List uploaded certificates, without their keys",
-		rule: onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]cluster.Certificate, error) { return list(s.Certificates(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/certificates", name: "add-certificate", summary: "Upload a certificate for the hosts it covers",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/certificates", name: "list-certificates",
+		summary: "List uploaded certificates, without their keys",
+		rule:    onCluster(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]cluster.Certificate, error) { return list(s.Certificates(ctx)) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/certificates", name: "add-certificate",
+		summary: "Upload a certificate for the hosts it covers",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *addCertificateInput) (*AddedCertificate, error) {
 		return s.AddCertificate(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/certificates/{id}", name: "remove-certificate", summary: "Remove an uploaded certificate",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *certificateInput) error { return s.RemoveCertificate(ctx, in.ID) })
-	handle(t, spec{method: http.MethodGet, path: "/v1/dns-account", name: "show-dns-account", summary: "Show the account at a DNS provider that proves whose the apps' domain is",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) (*DNSAccountInfo, error) { return s.DNSAccount(ctx) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/dns-account", name: "set-dns-account", summary: "Order one certificate for all names under the apps' domain",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setDNSAccountInput) (*DNSAccountInfo, error) {
+	perform(t, spec{method: http.MethodDelete, path: "/v1/certificates/{id}", name: "remove-certificate",
+		summary: "Remove an uploaded certificate",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *certificateInput) error { return s.RemoveCertificate(ctx, in.ID) })
+	handle(t, spec{method: http.MethodGet, path: "/v1/dns-account", name: "show-dns-account",
+		summary: "Show the account at a DNS provider that proves whose the apps' domain is",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) (*DNSAccountInfo, error) { return s.DNSAccount(ctx) })
+	handle(t, spec{method: http.MethodPut, path: "/v1/dns-account", name: "set-dns-account",
+		summary: "Order one certificate for all names under the apps' domain",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, in *setDNSAccountInput) (*DNSAccountInfo, error) {
 		return s.SetDNSAccount(ctx, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/dns-account", name: "remove-dns-account", summary: "Forget the account at the DNS provider",
-		rule: onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/dns-account", name: "remove-dns-account",
+		summary: "Forget the account at the DNS provider",
+		rule:    onCluster(cluster.RoleOperator)}, func(ctx context.Context, _ *noInput) error { return s.RemoveDNSAccount(ctx) })
 }
 
 func (c *Client) Certificates(ctx context.Context) ([]cluster.Certificate, error) {

@@ -36,15 +36,17 @@ type followEventsInput struct {
 }
 
 func addEventRoutes(t *table, s EventService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/events", name: "list-events", summary: "List the newest events that the token may see",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, in *eventsInput) ([]cluster.Event, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/events", name: "list-events",
+		summary: "List the newest events that the token may see",
+		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *eventsInput) ([]cluster.Event, error) {
 		if err := mayFilter(ctx, in.App); err != nil {
 			return nil, err
 		}
 		return list(s.Events(ctx, in.App, in.Limit))
 	})
-	stream(t, spec{method: http.MethodGet, path: "/v1/events/stream", name: "follow-events", summary: "Follow the events that the token may see",
-		rule: filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followEventsInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodGet, path: "/v1/events/stream", name: "follow-events",
+		summary: "Follow the events that the token may see",
+		rule:    filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followEventsInput, w *streamWriter) error {
 		if err := mayFilter(ctx, in.App); err != nil {
 			return err
 		}
@@ -206,8 +208,9 @@ type followChangesInput struct {
 }
 
 func addChangeRoutes(t *table, s ChangeService) {
-	stream(t, spec{method: http.MethodGet, path: "/v1/changes", name: "follow-changes", summary: "Tell which apps changed, each time that one does: a reason to read them again",
-		rule: filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followChangesInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodGet, path: "/v1/changes", name: "follow-changes",
+		summary: "Tell which apps changed, each time that one does: a reason to read them again",
+		rule:    filtered(cluster.RoleViewer)}, eventForm, func(ctx context.Context, in *followChangesInput, w *streamWriter) error {
 		w.begin()
 		return s.FollowChanges(ctx, max(in.Since, in.Last), func(c cluster.Changes) error {
 			body, err := json.Marshal(c)
@@ -223,25 +226,26 @@ func addChangeRoutes(t *table, s ChangeService) {
 // FollowChanges uses one connection, and returns when it closes.
 func (c *Client) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
 	q := url.Values{"since": {strconv.FormatUint(since, 10)}}
-	return c.lines(ctx, request{path: "/v1/changes", query: q, header: http.Header{"Accept": {"text/event-stream"}}}, func(line []byte) error {
-		data, ok := bytes.CutPrefix(line, []byte("data: "))
-		if !ok {
-			return nil
-		}
-		var e struct {
-			cluster.Changes
-			Kind string `json:"kind"` // of an error
-		}
-		if err := json.Unmarshal(data, &e); err != nil {
-			return c.broken(ctx, err)
-		}
-		if e.Kind != "" {
-			failure := &cluster.Error{}
-			if err := json.Unmarshal(data, failure); err != nil {
+	return c.lines(ctx, request{path: "/v1/changes", query: q, header: http.Header{"Accept": {"text/event-stream"}}},
+		func(line []byte) error {
+			data, ok := bytes.CutPrefix(line, []byte("data: "))
+			if !ok {
+				return nil
+			}
+			var e struct {
+				cluster.Changes
+				Kind string `json:"kind"` // of an error
+			}
+			if err := json.Unmarshal(data, &e); err != nil {
 				return c.broken(ctx, err)
 			}
-			return failure
-		}
-		return send(e.Changes)
-	})
+			if e.Kind != "" {
+				failure := &cluster.Error{}
+				if err := json.Unmarshal(data, failure); err != nil {
+					return c.broken(ctx, err)
+				}
+				return failure
+			}
+			return send(e.Changes)
+		})
 }

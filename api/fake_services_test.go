@@ -154,7 +154,8 @@ func (f *fake) CreateSession(ctx context.Context, in CreateSession) (*NewSession
 	if in.Password != "correct horse battery" {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, CodeWrongPassword, "you are not logged in")
 	}
-	return &NewSession{NewToken: &NewToken{Token: cluster.Token{Name: in.Name, User: in.User, Session: true}, Text: "paas_z"}}, f.called(ctx, "CreateSession "+string(in.User))
+	return &NewSession{NewToken: &NewToken{Token: cluster.Token{Name: in.Name, User: in.User, Session: true},
+		Text: "paas_z"}}, f.called(ctx, "CreateSession "+string(in.User))
 }
 
 func (f *fake) ChangePassword(ctx context.Context, in ChangePassword) error {
@@ -211,6 +212,7 @@ func (f *fake) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, n
 	return f.called(ctx, "DestroyOrphanedVolume "+string(id)+" "+node+" "+string(confirm))
 }
 
-func (f *fake) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName, _ AcceptVolumeLoss) (*VolumeInfo, error) {
+func (f *fake) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
+	_ AcceptVolumeLoss) (*VolumeInfo, error) {
 	return &VolumeInfo{}, f.called(ctx, "AcceptVolumeLoss "+string(app)+" "+string(name))
 }

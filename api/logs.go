@@ -29,9 +29,11 @@ type logsInput struct {
 }
 
 func addLogRoutes(t *table, s LogService) {
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/logs", name: "read-logs", summary: "Read the output of an app's replicas",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *logsInput, w *streamWriter) error {
-		return s.Logs(ctx, mesh.LogsRequest{App: in.App, Type: in.Type, Instance: in.Instance, Lines: in.Lines, Follow: in.Follow},
+	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/logs", name: "read-logs",
+		summary: "Read the output of an app's replicas",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *logsInput, w *streamWriter) error {
+		return s.Logs(ctx, mesh.LogsRequest{App: in.App, Type: in.Type, Instance: in.Instance, Lines: in.Lines,
+			Follow: in.Follow},
 			func(l mesh.LogLine) error { return w.encode(l) })
 	})
 }
@@ -76,9 +78,11 @@ type outputInput struct {
 }
 
 func addOutputRoutes(t *table, s OutputService) {
-	stream(t, spec{method: http.MethodGet, path: "/v1/logs", name: "search-logs", summary: "Search what is kept of the output of apps, routers, builds and the platform",
-		rule: filtered(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *outputInput, w *streamWriter) error {
-		return s.SearchOutput(ctx, cluster.OutputSearch{Apps: in.App, Sources: in.Source, Process: in.Type, Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
+	stream(t, spec{method: http.MethodGet, path: "/v1/logs", name: "search-logs",
+		summary: "Search what is kept of the output of apps, routers, builds and the platform",
+		rule:    filtered(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *outputInput, w *streamWriter) error {
+		return s.SearchOutput(ctx, cluster.OutputSearch{Apps: in.App, Sources: in.Source, Process: in.Type,
+			Instance: in.Instance, Release: cluster.ReleaseVersion(in.Release),
 			Level: in.Level, Since: in.Since, Until: in.Until, Grep: in.Grep, Query: in.Query, Last: in.Last}, func(l mesh.LogLine) error { return w.encode(l) })
 	})
 }
@@ -91,7 +95,8 @@ func (c *Client) SearchOutput(ctx context.Context, in cluster.OutputSearch, send
 	for _, source := range in.Sources {
 		q.Add("source", string(source))
 	}
-	for name, value := range map[string]string{"type": string(in.Process), "instance": in.Instance, "level": in.Level, "grep": in.Grep, "query": in.Query} {
+	for name, value := range map[string]string{"type": string(in.Process), "instance": in.Instance, "level": in.Level,
+		"grep": in.Grep, "query": in.Query} {
 		if value != "" {
 			q.Set(name, value)
 		}
@@ -134,7 +139,8 @@ func (a Actor) NeedDrain(app cluster.AppName) error {
 	case app != "":
 		return a.Need(role, app)
 	case !a.May(role, ""):
-		return cluster.Errorf(cluster.KindForbidden, "scope", "the token may not do this").Because("a drain of the whole cluster is for operators and admins").
+		return cluster.Errorf(cluster.KindForbidden, "scope", "the token may not do this").
+			Because("a drain of the whole cluster is for operators and admins").
 			WithHint("make one for an app: paas drains add URL -a APP")
 	}
 	return nil
@@ -204,10 +210,12 @@ type drainInput struct {
 func addDrainRoutes(t *table, s DrainService) {
 	handle(t, spec{method: http.MethodGet, path: "/v1/drains", name: "list-drains", summary: "List drains, without their secrets",
 		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]DrainInfo, error) { return list(s.Drains(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/drains", name: "add-drain", summary: "Send lines of output to another server",
-		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/drains/{name}/test", name: "test-drain", summary: "Send one line, and say what the target answers",
-		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/drains", name: "add-drain",
+		summary: "Send lines of output to another server",
+		rule:    filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *addDrainInput) (*NewDrain, error) { return s.AddDrain(ctx, in.Body) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/drains/{name}/test", name: "test-drain",
+		summary: "Send one line, and say what the target answers",
+		rule:    filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) (*DrainTest, error) { return s.TestDrain(ctx, in.Name) })
 	perform(t, spec{method: http.MethodDelete, path: "/v1/drains/{name}", name: "remove-drain", summary: "Send no more lines",
 		rule: filtered(cluster.RoleDeveloper)}, func(ctx context.Context, in *drainInput) error { return s.RemoveDrain(ctx, in.Name) })
 }

@@ -48,14 +48,17 @@ type metricsInput struct {
 }
 
 func addMetricsRoutes(t *table, s MetricsService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/metrics", name: "get-metrics", summary: "Evaluate a query of what was measured over a time",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, in *metricsInput) ([]Series, error) {
-		return list(s.Metrics(ctx, MetricsQuery{Query: in.Query, App: in.App, Start: in.Start, End: in.End, Step: time.Duration(in.Step) * time.Second}))
+	handle(t, spec{method: http.MethodGet, path: "/v1/metrics", name: "get-metrics",
+		summary: "Evaluate a query of what was measured over a time",
+		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *metricsInput) ([]Series, error) {
+		return list(s.Metrics(ctx, MetricsQuery{Query: in.Query, App: in.App, Start: in.Start, End: in.End,
+			Step: time.Duration(in.Step) * time.Second}))
 	})
 }
 
 func (c *Client) Metrics(ctx context.Context, q MetricsQuery) ([]Series, error) {
-	form := url.Values{"query": {q.Query}, "start": {q.Start.UTC().Format(time.RFC3339Nano)}, "end": {q.End.UTC().Format(time.RFC3339Nano)},
+	form := url.Values{"query": {q.Query}, "start": {q.Start.UTC().Format(time.RFC3339Nano)},
+		"end":  {q.End.UTC().Format(time.RFC3339Nano)},
 		"step": {strconv.Itoa(int(q.Step / time.Second))}}
 	if q.App != "" {
 		form.Set("app", string(q.App))
@@ -88,10 +91,12 @@ func addPrometheusRoutes(t *table, prometheus http.Handler) {
 				accepts: []string{"application/x-www-form-urlencoded"}, rule: filtered(cluster.RoleViewer)}, serve)
 		}
 	}
-	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/label/{name}/values", name: "prometheus-label-values", summary: "List a label's values",
+	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/label/{name}/values",
+		name: "prometheus-label-values", summary: "List a label's values",
 		rule: filtered(cluster.RoleViewer)}, serve)
-	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/metadata", name: "prometheus-metadata", summary: "Describe metrics",
-		rule: filtered(cluster.RoleViewer)}, serve)
+	foreign(t, spec{method: http.MethodGet, path: prometheusRoot + "/api/v1/metadata", name: "prometheus-metadata",
+		summary: "Describe metrics",
+		rule:    filtered(cluster.RoleViewer)}, serve)
 }
 
 // UsageService reports the current load of hosts and apps.
@@ -143,8 +148,9 @@ type usageInput struct {
 }
 
 func addUsageRoutes(t *table, s UsageService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/usage", name: "get-usage", summary: "Show what hosts, apps and replicas do at the moment",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) { return s.Usage(ctx, in.App) })
+	handle(t, spec{method: http.MethodGet, path: "/v1/usage", name: "get-usage",
+		summary: "Show what hosts, apps and replicas do at the moment",
+		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, in *usageInput) (*Usage, error) { return s.Usage(ctx, in.App) })
 }
 
 func (c *Client) Usage(ctx context.Context, app cluster.AppName) (*Usage, error) {

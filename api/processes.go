@@ -114,19 +114,24 @@ type settleInput struct {
 }
 
 func addProcessRoutes(t *table, s ProcessService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/processes", name: "list-processes", summary: "Show what runs and what should",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ProcessList, error) { return s.Processes(ctx, in.App) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/scale", name: "scale", summary: "Change the quantities of process types",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleInput) (*ProcessList, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/processes", name: "list-processes",
+		summary: "Show what runs and what should",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*ProcessList, error) { return s.Processes(ctx, in.App) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/scale", name: "scale",
+		summary: "Change the quantities of process types",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *scaleInput) (*ProcessList, error) {
 		return s.Scale(ctx, in.App, in.Body)
 	})
-	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/restart", name: "restart", summary: "Replace replicas, one surge at a time",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *restartInput) error { return s.Restart(ctx, in.App, in.Body) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/stop", name: "stop", summary: "Stop process types, or start them again",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
+	perform(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/restart", name: "restart",
+		summary: "Replace replicas, one surge at a time",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *restartInput) error { return s.Restart(ctx, in.App, in.Body) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/stop", name: "stop",
+		summary: "Stop process types, or start them again",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *stopInput) (*ProcessList, error) { return s.Stop(ctx, in.App, in.Body) })
 	// Progress quotes the output of replicas that failed, so reading is not enough.
-	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/settle", name: "settle", summary: "Follow until what runs is what is wanted",
-		rule: onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *settleInput, w *streamWriter) error {
+	stream(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/settle", name: "settle",
+		summary: "Follow until what runs is what is wanted",
+		rule:    onApp(cluster.RoleDeveloper)}, ndjsonForm, func(ctx context.Context, in *settleInput, w *streamWriter) error {
 		return progress(ctx, w, func(report func(Progress)) (*DeployResult, error) {
 			return nil, s.Settle(ctx, in.App, in.Types, report)
 		})
@@ -168,7 +173,8 @@ type AutoscaleService interface {
 	// Autoscales lists the autoscaled process types of an app.
 	Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error)
 	// SetAutoscale replaces the policy of a process type.
-	SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*AutoscaleInfo, error)
+	SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType,
+		policy cluster.Autoscale) (*AutoscaleInfo, error)
 	// EndAutoscale removes the policy and keeps the current number of replicas.
 	EndAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType) error
 }
@@ -194,21 +200,25 @@ type setAutoscaleInput struct {
 }
 
 func addAutoscaleRoutes(t *table, s AutoscaleService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/autoscale", name: "list-autoscale", summary: "Show what is scaled by its load, and why it has so many replicas",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]AutoscaleInfo, error) { return list(s.Autoscales(ctx, in.App)) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/autoscale/{type}", name: "set-autoscale", summary: "Let load decide how many replicas a process type has",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setAutoscaleInput) (*AutoscaleInfo, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/autoscale", name: "list-autoscale",
+		summary: "Show what is scaled by its load, and why it has so many replicas",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]AutoscaleInfo, error) { return list(s.Autoscales(ctx, in.App)) })
+	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/autoscale/{type}", name: "set-autoscale",
+		summary: "Let load decide how many replicas a process type has",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setAutoscaleInput) (*AutoscaleInfo, error) {
 		return s.SetAutoscale(ctx, in.App, in.Type, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/autoscale/{type}", name: "end-autoscale", summary: "Scale a process type by hand again",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/autoscale/{type}", name: "end-autoscale",
+		summary: "Scale a process type by hand again",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *autoscaleInput) error { return s.EndAutoscale(ctx, in.App, in.Type) })
 }
 
 func (c *Client) Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error) {
 	return call[[]AutoscaleInfo](ctx, c, request{path: appPath(app, "autoscale")})
 }
 
-func (c *Client) SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*AutoscaleInfo, error) {
+func (c *Client) SetAutoscale(ctx context.Context, app cluster.AppName, t cluster.ProcessType,
+	policy cluster.Autoscale) (*AutoscaleInfo, error) {
 	return call[*AutoscaleInfo](ctx, c, request{method: http.MethodPut, path: appPath(app, "autoscale", string(t)), in: policy})
 }
 

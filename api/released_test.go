@@ -73,7 +73,8 @@ func (c *contract) routes() {
 			c.parameters(name, old, now)
 			c.bodies(name+": body", old.at("requestBody", "content"), now.at("requestBody", "content"), byClient)
 			for status := range old.at("responses") {
-				c.bodies(name+": answer "+status, old.at("responses", status, "content"), now.at("responses", status, "content"), byServer)
+				c.bodies(name+": answer "+status, old.at("responses", status, "content"),
+					now.at("responses", status, "content"), byServer)
 			}
 		}
 	}

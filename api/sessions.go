@@ -102,26 +102,30 @@ type createSessionInput struct{ Body CreateSession }
 type changePasswordInput struct{ Body ChangePassword }
 
 func addSessionRoutes(t *table, s SessionService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/login", name: "login", summary: "Exchange a one-time token for a lasting one",
-		rule: once()}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/login-links", name: "create-login-link", summary: "Make an address that opens the dashboard once, with the token's own rights",
-		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) { return s.CreateLoginLink(ctx) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/login", name: "login",
+		summary: "Exchange a one-time token for a lasting one",
+		rule:    once()}, func(ctx context.Context, in *loginInput) (*NewToken, error) { return s.Login(ctx, in.Body) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/login-links", name: "create-login-link",
+		summary: "Make an address that opens the dashboard once, with the token's own rights",
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) (*LoginLink, error) { return s.CreateLoginLink(ctx) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/whoami", name: "whoami", summary: "Show whom the token stands for",
 		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *noInput) (*Actor, error) { return s.Whoami(ctx) })
 	perform(t, spec{method: http.MethodPost, path: "/v1/logout", name: "logout", summary: "Revoke the token that asks",
 		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, _ *emptyInput) error { return s.Logout(ctx) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/sessions", name: "create-session", summary: "Log in with a password",
-		rule: public("people who log in have no token yet: their password is in the body")}, func(ctx context.Context, in *createSessionInput) (*NewSession, error) {
-		in.Body.User = cluster.UserName(strings.ToLower(string(in.Body.User)))
-		var made *NewSession
-		err := t.throttle.guess(ctx, in.Body.User, func() (err error) {
-			made, err = s.CreateSession(ctx, in.Body)
-			return err
+		rule: public("people who log in have no token yet: their password is in the body")},
+		func(ctx context.Context, in *createSessionInput) (*NewSession, error) {
+			in.Body.User = cluster.UserName(strings.ToLower(string(in.Body.User)))
+			var made *NewSession
+			err := t.throttle.guess(ctx, in.Body.User, func() (err error) {
+				made, err = s.CreateSession(ctx, in.Body)
+				return err
+			})
+			return made, err
 		})
-		return made, err
-	})
-	perform(t, spec{method: http.MethodPut, path: "/v1/password", name: "change-password", summary: "Change the password of the person who asks",
-		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *changePasswordInput) error {
+	perform(t, spec{method: http.MethodPut, path: "/v1/password", name: "change-password",
+		summary: "Change the password of the person who asks",
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *changePasswordInput) error {
 		return t.throttle.guess(ctx, ActorFrom(ctx).User, func() error { return s.ChangePassword(ctx, in.Body) })
 	})
 }
@@ -214,18 +218,22 @@ type allowDeviceInput struct {
 
 func addDeviceRoutes(t *table, s DeviceService) {
 	strangers := public("a command line that logs in has no token yet")
-	handle(t, spec{method: http.MethodPost, path: "/v1/devices", name: "start-device", summary: "Begin a login that a person agrees to in a browser",
-		rule: strangers}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/devices", name: "start-device",
+		summary: "Begin a login that a person agrees to in a browser",
+		rule:    strangers}, func(ctx context.Context, in *startDeviceInput) (*StartedDevice, error) {
 		return s.StartDevice(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/device-token", name: "get-device-token", summary: "Take the one-time token of a login that a person agreed to",
-		rule: strangers}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/device-token", name: "get-device-token",
+		summary: "Take the one-time token of a login that a person agreed to",
+		rule:    strangers}, func(ctx context.Context, in *deviceSecretInput) (*DeviceToken, error) {
 		return s.DeviceToken(ctx, in.Body)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/devices/{code}", name: "show-device", summary: "Show which command line wants to log in",
-		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) { return s.Device(ctx, in.Code) })
-	perform(t, spec{method: http.MethodPost, path: "/v1/devices/{code}", name: "allow-device", summary: "Let a command line act for the caller",
-		rule: own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error { return s.AllowDevice(ctx, in.Code) })
+	handle(t, spec{method: http.MethodGet, path: "/v1/devices/{code}", name: "show-device",
+		summary: "Show which command line wants to log in",
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *deviceInput) (*Device, error) { return s.Device(ctx, in.Code) })
+	perform(t, spec{method: http.MethodPost, path: "/v1/devices/{code}", name: "allow-device",
+		summary: "Let a command line act for the caller",
+		rule:    own(filtered(cluster.RoleViewer))}, func(ctx context.Context, in *allowDeviceInput) error { return s.AllowDevice(ctx, in.Code) })
 }
 
 func (c *Client) StartDevice(ctx context.Context, in StartDevice) (*StartedDevice, error) {
@@ -318,7 +326,9 @@ func enterAt(ctx context.Context, address string, j identity.JoinString, in Join
 		return nil, cluster.Errorf(e.Kind, e.Code, "cannot reach the server at %s", address).Because("%s", e.Reason).Wrap(e.Err).
 			WithHint("see whether it runs, and whether this host may connect to that port: a firewall may be between them\nif its address has changed, make another string on it: paas join create")
 	case "tls":
-		return nil, cluster.Errorf(e.Kind, e.Code, "no server of the cluster answers at %s", address).Because("what answers there is something else").Wrap(e.Err).WithHint("the address in the join string leads to something else than paas; make another string on a server: paas join create")
+		return nil, cluster.Errorf(e.Kind, e.Code, "no server of the cluster answers at %s", address).
+			Because("what answers there is something else").Wrap(e.Err).
+			WithHint("the address in the join string leads to something else than paas; make another string on a server: paas join create")
 	case identity.CodeStranger:
 		return nil, e.Because("at %s: %s", address, e.Reason)
 	}
@@ -333,7 +343,8 @@ func entered(j identity.JoinString, key *identity.Key, in JoinRequest, joined *J
 		return nil, err
 	}
 	if n.ID != joined.Node || n.Role != in.Role || n.AuthorityFingerprint() != j.Fingerprint {
-		return nil, fmt.Errorf("join the cluster: asked to be a node of role %s, and became %s of authority %s", in.Role, n, n.AuthorityFingerprint())
+		return nil, fmt.Errorf("join the cluster: asked to be a node of role %s, and became %s of authority %s", in.Role,
+			n, n.AuthorityFingerprint())
 	}
 	if now := time.Now(); now.After(n.NotAfter()) {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "the certificate of this host is not good now").

@@ -38,30 +38,35 @@ const (
 
 func addTerminalRoutes(t *table, s TerminalService) {
 	upgraded := map[string]*huma.Response{"101": {Description: "A WebSocket of binary messages, CBOR each: first the request, then frames"}}
-	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/run", name: "run", summary: "Run a command in a new container (WebSocket)",
-		rule: onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
+	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/run", name: "run",
+		summary: "Run a command in a new container (WebSocket)",
+		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
 		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.RunRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Assignment = app, nil // the path was authorised; the assignment is the server's to make
 			return s.Run(ctx, in, t)
 		})
 	})
-	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/exec", name: "exec", summary: "Run a command inside a live replica (WebSocket)",
-		rule: onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
+	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/exec", name: "exec",
+		summary: "Run a command inside a live replica (WebSocket)",
+		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
 		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
 			return s.Exec(ctx, in, t)
 		})
 	})
-	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/copy", name: "copy", summary: "Copy files into a live replica or out of it, as tar (WebSocket)",
-		rule: onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
+	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/copy", name: "copy",
+		summary: "Copy files into a live replica or out of it, as tar (WebSocket)",
+		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
 		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
 			return s.Copy(ctx, in, t)
 		})
 	})
-	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/connect", name: "connect", summary: "Connect to a port of a live replica (WebSocket)",
-		rule: onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
-		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
+	raw(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/connect", name: "connect",
+		summary: "Connect to a port of a live replica (WebSocket)",
+		rule:    onApp(cluster.RoleDeveloper)}, upgraded, func(c echo.Context) error {
+		return serveSocket(c, func(ctx context.Context, app cluster.AppName, in mesh.ConnectRequest,
+			t mesh.Terminal) (int, error) {
 			in.App, in.Allocation = app, ""
 			return s.Connect(ctx, in, t)
 		})
@@ -232,14 +237,17 @@ type runInput struct {
 }
 
 func addRunRoutes(t *table, s RunService) {
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/runs", name: "start-run", summary: "Start a command in a new container, without waiting for its end",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *startRunInput) (*OneOffRun, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/runs", name: "start-run",
+		summary: "Start a command in a new container, without waiting for its end",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *startRunInput) (*OneOffRun, error) {
 		return s.StartRun(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/runs", name: "list-runs", summary: "List the one-off commands that run",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]OneOffRun, error) { return list(s.Runs(ctx, in.App)) })
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/runs/{instance}", name: "stop-run", summary: "Stop a one-off command",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *runInput) error { return s.StopRun(ctx, in.App, in.Instance) })
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/runs", name: "list-runs",
+		summary: "List the one-off commands that run",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]OneOffRun, error) { return list(s.Runs(ctx, in.App)) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/runs/{instance}", name: "stop-run",
+		summary: "Stop a one-off command",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *runInput) error { return s.StopRun(ctx, in.App, in.Instance) })
 }
 
 func (c *Client) StartRun(ctx context.Context, app cluster.AppName, in StartRun) (*OneOffRun, error) {

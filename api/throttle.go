@@ -146,7 +146,8 @@ func (t *throttle) guess(ctx context.Context, user cluster.UserName, try func() 
 	if err := user.Validate(); err != nil && user != "" {
 		return err
 	}
-	return t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill}, "user " + string(user): {nameShare * throttleBurst, throttleRefill / nameShare}}, try)
+	return t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill},
+		"user " + string(user): {nameShare * throttleBurst, throttleRefill / nameShare}}, try)
 }
 
 // guessCode is guess for second-factor codes.
@@ -154,7 +155,8 @@ func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, t
 	if err := user.Validate(); err != nil && user != "" {
 		return out, err
 	}
-	err = t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill}, "codes " + string(user): codesFirst, "many codes " + string(user): codesLater}, func() (err error) {
+	err = t.limit(map[string]rate{sourceOf(ctx): {throttleBurst, throttleRefill}, "codes " + string(user): codesFirst,
+		"many codes " + string(user): codesLater}, func() (err error) {
 		out, err = try()
 		return err
 	})
@@ -164,8 +166,10 @@ func guessCode[T any](ctx context.Context, t *throttle, user cluster.UserName, t
 // limit runs try unless one of the buckets is empty. Only wrong guesses are charged.
 func (t *throttle) limit(costs map[string]rate, try func() error) error {
 	if wait := t.takeAll(costs, time.Now()); wait > 0 {
-		err := refuse(http.StatusTooManyRequests, cluster.Errorf(cluster.KindUnavailable, "throttled", "too many wrong passwords or codes").
-			Because("the next try is possible in %s", wait).WithHint("wait, or ask an owner for an invitation: paas users invite NAME"))
+		err := refuse(http.StatusTooManyRequests,
+			cluster.Errorf(cluster.KindUnavailable, "throttled", "too many wrong passwords or codes").
+				Because("the next try is possible in %s", wait).
+				WithHint("wait, or ask an owner for an invitation: paas users invite NAME"))
 		err.header.Set("Retry-After", strconv.Itoa(int(wait/time.Second)))
 		return err
 	}

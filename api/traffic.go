@@ -59,14 +59,17 @@ type changeTrafficInput struct {
 }
 
 func addTrafficRoutes(t *table, s TrafficService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/traffic", name: "show-traffic", summary: "Show which requests reach an app",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*TrafficInfo, error) { return s.Traffic(ctx, in.App) })
-	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/traffic", name: "change-traffic", summary: "Say which requests reach an app",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *changeTrafficInput) (*TrafficInfo, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/traffic", name: "show-traffic",
+		summary: "Show which requests reach an app",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) (*TrafficInfo, error) { return s.Traffic(ctx, in.App) })
+	handle(t, spec{method: http.MethodPatch, path: "/v1/apps/{app}/traffic", name: "change-traffic",
+		summary: "Say which requests reach an app",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *changeTrafficInput) (*TrafficInfo, error) {
 		return s.ChangeTraffic(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/maintenance", name: "set-maintenance", summary: "Show visitors a page in place of an app, or let them in again",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setMaintenanceInput) (*AppInfo, error) {
+	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/maintenance", name: "set-maintenance",
+		summary: "Show visitors a page in place of an app, or let them in again",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *setMaintenanceInput) (*AppInfo, error) {
 		return s.SetMaintenance(ctx, in.App, in.Body)
 	})
 }

@@ -104,16 +104,20 @@ func addUserRoutes(t *table, s UserService) {
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, _ *noInput) ([]UserInfo, error) { return list(s.Users(ctx)) })
 	handle(t, spec{method: http.MethodPost, path: "/v1/users", name: "create-user", summary: "Let a person in",
 		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *createUserInput) (*UserInfo, error) { return s.CreateUser(ctx, in.Body) })
-	handle(t, spec{method: http.MethodPatch, path: "/v1/users/{user}", name: "update-user", summary: "Change what a person may do",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
+	handle(t, spec{method: http.MethodPatch, path: "/v1/users/{user}", name: "update-user",
+		summary: "Change what a person may do",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *updateUserInput) (*UserInfo, error) {
 		return s.UpdateUser(ctx, in.User, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/users/{user}", name: "remove-user", summary: "Remove a person, with all of their tokens",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/invitation", name: "invite-user", summary: "Make an address that logs a person in once",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) { return s.InviteUser(ctx, in.User) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/reset", name: "reset-login", summary: "Void all that a person logs in with, and invite them again",
-		rule: onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) { return s.ResetLogin(ctx, in.User) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/users/{user}", name: "remove-user",
+		summary: "Remove a person, with all of their tokens",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *userInput) error { return s.RemoveUser(ctx, in.User) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/invitation", name: "invite-user",
+		summary: "Make an address that logs a person in once",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) { return s.InviteUser(ctx, in.User) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/users/{user}/reset", name: "reset-login",
+		summary: "Void all that a person logs in with, and invite them again",
+		rule:    onCluster(cluster.RoleOwner)}, func(ctx context.Context, in *inviteUserInput) (*LoginLink, error) { return s.ResetLogin(ctx, in.User) })
 }
 
 func userPath(name cluster.UserName, rest ...string) string {
@@ -181,14 +185,17 @@ type setAccessInput struct {
 }
 
 func addAccessRoutes(t *table, s AccessService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/access", name: "list-access", summary: "List who may do what in an app",
-		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
-	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/access/{user}", name: "set-access", summary: "Give a person a role in an app",
-		rule: onApp(cluster.RoleOwner)}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/access", name: "list-access",
+		summary: "List who may do what in an app",
+		rule:    onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]Access, error) { return list(s.Access(ctx, in.App)) })
+	handle(t, spec{method: http.MethodPut, path: "/v1/apps/{app}/access/{user}", name: "set-access",
+		summary: "Give a person a role in an app",
+		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *setAccessInput) (*Access, error) {
 		return s.SetAccess(ctx, in.App, in.User, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/access/{user}", name: "remove-access", summary: "Take a person's role in an app away",
-		rule: onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error { return s.RemoveAccess(ctx, in.App, in.User) })
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/access/{user}", name: "remove-access",
+		summary: "Take a person's role in an app away",
+		rule:    onApp(cluster.RoleOwner)}, func(ctx context.Context, in *accessInput) error { return s.RemoveAccess(ctx, in.App, in.User) })
 }
 
 func (c *Client) Access(ctx context.Context, app cluster.AppName) ([]Access, error) {
@@ -237,10 +244,12 @@ type tokenInput struct {
 }
 
 func addTokenRoutes(t *table, s TokenService) {
-	handle(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens", summary: "List tokens, without their text: all, or for people who are no owners their own",
-		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) { return list(s.Tokens(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token", summary: "Create a token; its text is shown once",
-		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
+	handle(t, spec{method: http.MethodGet, path: "/v1/tokens", name: "list-tokens",
+		summary: "List tokens, without their text: all, or for people who are no owners their own",
+		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, _ *noInput) ([]cluster.Token, error) { return list(s.Tokens(ctx)) })
+	handle(t, spec{method: http.MethodPost, path: "/v1/tokens", name: "create-token",
+		summary: "Create a token; its text is shown once",
+		rule:    own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *createTokenInput) (*NewToken, error) {
 		return s.CreateToken(ctx, in.Body)
 	})
 	perform(t, spec{method: http.MethodDelete, path: "/v1/tokens/{id}", name: "revoke-token", summary: "Revoke a token",

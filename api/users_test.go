@@ -19,7 +19,9 @@ func TestClientReachesUserServices(t *testing.T) {
 	for want, call := range map[string]func() error{
 		"Users": func() error { return second(c.Users(ctx)) },
 		"CreateUser maria viewer; owner in blog": func() error {
-			return second(c.CreateUser(ctx, CreateUser{Name: "maria", Role: cluster.RoleViewer, Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}}))
+			return second(c.CreateUser(ctx,
+				CreateUser{Name: "maria", Role: cluster.RoleViewer,
+					Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}}))
 		},
 		"UpdateUser maria+1@example.com":  func() error { return second(c.UpdateUser(ctx, "maria+1@example.com", UpdateUser{Role: &operator})) },
 		"RemoveUser maria":                func() error { return c.RemoveUser(ctx, "maria") },
@@ -60,7 +62,8 @@ func TestWrongPasswordsAreThrottled(t *testing.T) {
 			t.Fatalf("guess %d: %v", i, err)
 		}
 	}
-	res, _ := s.ask(t, http.MethodPost, "/v1/sessions", "", jsonType, `{"user":"maria","password":"correct horse battery","name":"x"}`)
+	res, _ := s.ask(t, http.MethodPost, "/v1/sessions", "", jsonType,
+		`{"user":"maria","password":"correct horse battery","name":"x"}`)
 	if res.StatusCode != http.StatusTooManyRequests || res.Header.Get("Retry-After") == "" {
 		t.Errorf("got %d, Retry-After %q, want 429 with one", res.StatusCode, res.Header.Get("Retry-After"))
 	}

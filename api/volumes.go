@@ -75,8 +75,9 @@ type destroyVolumeInput struct {
 
 func addVolumeRoutes(t *table, s VolumeServices) {
 	addVolumeRecoveryRoutes(t, s)
-	handle(t, spec{method: http.MethodGet, path: "/v1/volumes", name: "list-all-volumes", summary: "List the volumes that the caller may see",
-		rule: filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]VolumeInfo, error) { return list(s.Volumes(ctx, "")) })
+	handle(t, spec{method: http.MethodGet, path: "/v1/volumes", name: "list-all-volumes",
+		summary: "List the volumes that the caller may see",
+		rule:    filtered(cluster.RoleViewer)}, func(ctx context.Context, _ *noInput) ([]VolumeInfo, error) { return list(s.Volumes(ctx, "")) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes", name: "list-volumes", summary: "List an app's volumes",
 		rule: onApp(cluster.RoleViewer)}, func(ctx context.Context, in *inApp) ([]VolumeInfo, error) { return list(s.Volumes(ctx, in.App)) })
 	handle(t, spec{method: http.MethodGet, path: "/v1/apps/{app}/volumes/{volume}", name: "get-volume", summary: "Show a volume",
@@ -87,16 +88,19 @@ func addVolumeRoutes(t *table, s VolumeServices) {
 		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *createVolumeInput) (*VolumeInfo, error) {
 		return s.CreateVolume(ctx, in.App, in.Body)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "attach-volume", summary: "Give a volume to a process type",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *attachVolumeInput) (*VolumeInfo, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "attach-volume",
+		summary: "Give a volume to a process type",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *attachVolumeInput) (*VolumeInfo, error) {
 		return s.AttachVolume(ctx, in.App, in.Name, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "detach-volume", summary: "Take a volume from its process type",
-		rule: onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *volumeInput) error {
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}/attachment", name: "detach-volume",
+		summary: "Take a volume from its process type",
+		rule:    onApp(cluster.RoleDeveloper)}, func(ctx context.Context, in *volumeInput) error {
 		return s.DetachVolume(ctx, in.App, in.Name)
 	})
-	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}", name: "destroy-volume", summary: "Destroy a volume and its data",
-		rule: onApp(cluster.RoleOperator)}, func(ctx context.Context, in *destroyVolumeInput) error {
+	perform(t, spec{method: http.MethodDelete, path: "/v1/apps/{app}/volumes/{volume}", name: "destroy-volume",
+		summary: "Destroy a volume and its data",
+		rule:    onApp(cluster.RoleOperator)}, func(ctx context.Context, in *destroyVolumeInput) error {
 		return s.DestroyVolume(ctx, in.App, in.Name, in.Confirm)
 	})
 }
@@ -120,8 +124,10 @@ func (c *Client) CreateVolume(ctx context.Context, app cluster.AppName, in Creat
 }
 
 // AttachVolume implements VolumeService.
-func (c *Client) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in AttachVolume) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "attachment"), in: in})
+func (c *Client) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
+	in AttachVolume) (*VolumeInfo, error) {
+	return call[*VolumeInfo](ctx, c,
+		request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "attachment"), in: in})
 }
 
 // DetachVolume implements VolumeService.
@@ -131,7 +137,8 @@ func (c *Client) DetachVolume(ctx context.Context, app cluster.AppName, name clu
 
 // DestroyVolume implements VolumeService.
 func (c *Client) DestroyVolume(ctx context.Context, app cluster.AppName, name, confirm cluster.VolumeName) error {
-	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "volumes", string(name)), query: url.Values{"confirm": {string(confirm)}}})
+	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "volumes", string(name)),
+		query: url.Values{"confirm": {string(confirm)}}})
 }
 
 // VolumeServices are all operations on volumes.
@@ -196,18 +203,22 @@ const orphansPath = "/v1/orphaned-volumes"
 
 func addVolumeRecoveryRoutes(t *table, s VolumeRecoveryService) {
 	owner := onCluster(cluster.RoleOwner) // an orphan may hold the data of any app
-	handle(t, spec{method: http.MethodGet, path: orphansPath, name: "list-orphaned-volumes", summary: "List the volumes that nodes have and no app does",
-		rule: owner}, func(ctx context.Context, _ *noInput) ([]OrphanedVolume, error) { return list(s.OrphanedVolumes(ctx)) })
-	handle(t, spec{method: http.MethodPost, path: orphansPath + "/{id}/adoption", name: "adopt-volume", summary: "Give an orphaned volume to an app",
-		rule: owner}, func(ctx context.Context, in *adoptVolumeInput) (*VolumeInfo, error) {
+	handle(t, spec{method: http.MethodGet, path: orphansPath, name: "list-orphaned-volumes",
+		summary: "List the volumes that nodes have and no app does",
+		rule:    owner}, func(ctx context.Context, _ *noInput) ([]OrphanedVolume, error) { return list(s.OrphanedVolumes(ctx)) })
+	handle(t, spec{method: http.MethodPost, path: orphansPath + "/{id}/adoption", name: "adopt-volume",
+		summary: "Give an orphaned volume to an app",
+		rule:    owner}, func(ctx context.Context, in *adoptVolumeInput) (*VolumeInfo, error) {
 		return s.AdoptVolume(ctx, in.ID, in.Body)
 	})
-	perform(t, spec{method: http.MethodDelete, path: orphansPath + "/{id}", name: "destroy-orphaned-volume", summary: "Destroy an orphaned volume and its data",
-		rule: owner}, func(ctx context.Context, in *destroyOrphanInput) error {
+	perform(t, spec{method: http.MethodDelete, path: orphansPath + "/{id}", name: "destroy-orphaned-volume",
+		summary: "Destroy an orphaned volume and its data",
+		rule:    owner}, func(ctx context.Context, in *destroyOrphanInput) error {
 		return s.DestroyOrphanedVolume(ctx, in.ID, in.Node, in.Confirm)
 	})
-	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/loss", name: "accept-volume-loss", summary: "Replace a lost volume with an empty one",
-		rule: onApp(cluster.RoleOperator)}, func(ctx context.Context, in *acceptVolumeLossInput) (*VolumeInfo, error) {
+	handle(t, spec{method: http.MethodPost, path: "/v1/apps/{app}/volumes/{volume}/loss", name: "accept-volume-loss",
+		summary: "Replace a lost volume with an empty one",
+		rule:    onApp(cluster.RoleOperator)}, func(ctx context.Context, in *acceptVolumeLossInput) (*VolumeInfo, error) {
 		return s.AcceptVolumeLoss(ctx, in.App, in.Name, in.Body)
 	})
 }
@@ -218,7 +229,8 @@ func (c *Client) OrphanedVolumes(ctx context.Context) ([]OrphanedVolume, error) 
 }
 
 func (c *Client) AdoptVolume(ctx context.Context, id cluster.VolumeID, in AdoptVolume) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c, request{method: http.MethodPost, path: orphansPath + "/" + url.PathEscape(string(id)) + "/adoption", in: in})
+	return call[*VolumeInfo](ctx, c,
+		request{method: http.MethodPost, path: orphansPath + "/" + url.PathEscape(string(id)) + "/adoption", in: in})
 }
 
 func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID, node string, confirm cluster.VolumeID) error {
@@ -229,6 +241,8 @@ func (c *Client) DestroyOrphanedVolume(ctx context.Context, id cluster.VolumeID,
 	return c.send(ctx, request{method: http.MethodDelete, path: orphansPath + "/" + url.PathEscape(string(id)), query: query})
 }
 
-func (c *Client) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in AcceptVolumeLoss) (*VolumeInfo, error) {
-	return call[*VolumeInfo](ctx, c, request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "loss"), in: in})
+func (c *Client) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
+	in AcceptVolumeLoss) (*VolumeInfo, error) {
+	return call[*VolumeInfo](ctx, c,
+		request{method: http.MethodPost, path: appPath(app, "volumes", string(name), "loss"), in: in})
 }

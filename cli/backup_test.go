@@ -57,7 +57,8 @@ func TestABackupIsWholeOrNotThere(t *testing.T) {
 		}
 		return names
 	}
-	if code, said := b.run([]string{"backup", "create", "out/x.backup", "--with-images"}); code != 0 || !strings.Contains(said, "Not in it: data of volumes") {
+	if code, said := b.run([]string{"backup", "create", "out/x.backup", "--with-images"}); code != 0 ||
+		!strings.Contains(said, "Not in it: data of volumes") {
 		t.Fatalf("exit %d: %s", code, said)
 	}
 	before, err := os.ReadFile("out/x.backup")
@@ -85,7 +86,8 @@ func TestPassphrasesAreText(t *testing.T) {
 	dir := t.TempDir()
 	clitest.WriteFile(t, dir, "pass", "caf\xe9 and more\n")
 	b := &bench{t: t, root: verbs(), env: map[string]string{"HOME": dir}}
-	if code, said := b.run([]string{"backup", "restore", "file", "--data=" + dir + "/new", "--passphrase-file=" + filepath.Join(dir, "pass")}); code != display.ExitUsage {
+	if code, said := b.run([]string{"backup", "restore", "file", "--data=" + dir + "/new",
+		"--passphrase-file=" + filepath.Join(dir, "pass")}); code != display.ExitUsage {
 		t.Errorf("exit %d: %s", code, said)
 	}
 }
@@ -106,7 +108,8 @@ func TestARestoreSaysWhatToDoNext(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range []string{"paas server --data " + dir + "\n", "paas up --detach --data " + dir + "\n", "Next: paas server", "no data of volumes"} {
+		for _, want := range []string{"paas server --data " + dir + "\n", "paas up --detach --data " + dir + "\n",
+			"Next: paas server", "no data of volumes"} {
 			if !strings.Contains(said, want) {
 				t.Errorf("%q is not in:\n%s", want, said)
 			}

@@ -31,49 +31,85 @@ type badLine struct {
 // goodLines are what would work; bad ones differ from one in one field. Flags are
 // written --name=value.
 var goodLines = map[string][]string{
-	"sample": {"hello"}, "apps": {}, "apps list": {}, "apps create": {"extra", "--no-remote"}, "apps info": {"blog"}, "apps update": {"--deploy-branch=main"}, "apps rename": {"shop", "extra"},
-	"apps destroy": {"shop", "--confirm=shop"}, "deploy": {"."}, "build": {".", "--explain"}, "open": {"--print"}, "status": {}, "top": {}, "metrics": {"up"}, "maintenance": {}, "maintenance show": {}, "maintenance on": {}, "maintenance off": {}, "ps": {}, "ps list": {}, "ps stop": {"web", "--detach"}, "ps start": {"web", "--detach"}, "logs": {"web"}, "releases": {}, "releases list": {},
-	"releases info": {"v1"}, "releases output": {"v1"}, "builds": {}, "builds list": {}, "builds log": {"b-1"}, "builds cancel": {"b-1"}, "deployments": {}, "deployments list": {},
-	"deployments watch": {"d-1"}, "deployments cancel": {"d-1"}, "deployments promote": {"d-1"}, "events": {}, "config": {}, "config list": {}, "config set": {"LEVEL=info"},
-	"config unset": {"SECRET"}, "config get": {"SECRET"}, "config import": {".env"}, "config export": {}, "whoami": {}, "scale": {"web=2", "--detach"}, "autoscale": {}, "autoscale show": {}, "autoscale set": {"web", "--cpu=70"}, "autoscale explain": {"web"}, "autoscale history": {}, "autoscale off": {"web"}, "traffic": {}, "traffic show": {}, "traffic set": {"--rate=20/s"}, "traffic unset": {"rate"}, "restart": {"web", "--detach"}, "rollback": {"v1", "--yes"}, "rebuild": {"--detach"},
-	"domains": {}, "domains list": {}, "domains add": {"other.example.com"}, "domains remove": {"shop.example.com"}, "certs": {}, "certs list": {}, "certs add": {"cert.pem", "key.pem"}, "certs remove": {"0123456789ab"},
+	"sample": {"hello"}, "apps": {}, "apps list": {}, "apps create": {"extra", "--no-remote"}, "apps info": {"blog"},
+	"apps update": {"--deploy-branch=main"}, "apps rename": {"shop", "extra"},
+	"apps destroy": {"shop", "--confirm=shop"}, "deploy": {"."}, "build": {".", "--explain"}, "open": {"--print"},
+	"status": {}, "top": {}, "metrics": {"up"}, "maintenance": {}, "maintenance show": {}, "maintenance on": {},
+	"maintenance off": {}, "ps": {}, "ps list": {}, "ps stop": {"web", "--detach"},
+	"ps start": {"web", "--detach"}, "logs": {"web"}, "releases": {}, "releases list": {},
+	"releases info": {"v1"}, "releases output": {"v1"}, "builds": {}, "builds list": {}, "builds log": {"b-1"},
+	"builds cancel": {"b-1"}, "deployments": {}, "deployments list": {},
+	"deployments watch": {"d-1"}, "deployments cancel": {"d-1"}, "deployments promote": {"d-1"}, "events": {},
+	"config": {}, "config list": {}, "config set": {"LEVEL=info"},
+	"config unset": {"SECRET"}, "config get": {"SECRET"}, "config import": {".env"}, "config export": {}, "whoami": {},
+	"scale": {"web=2", "--detach"}, "autoscale": {}, "autoscale show": {}, "autoscale set": {"web", "--cpu=70"},
+	"autoscale explain": {"web"}, "autoscale history": {}, "autoscale off": {"web"}, "traffic": {},
+	"traffic show": {}, "traffic set": {"--rate=20/s"}, "traffic unset": {"rate"},
+	"restart": {"web", "--detach"}, "rollback": {"v1", "--yes"}, "rebuild": {"--detach"},
+	"domains": {}, "domains list": {}, "domains add": {"other.example.com"}, "domains remove": {"shop.example.com"},
+	"certs": {}, "certs list": {}, "certs add": {"cert.pem", "key.pem"}, "certs remove": {"0123456789ab"},
 	"certs dns": {}, "certs dns show": {}, "certs dns set": {"cloudflare", "--secret=hunter2"}, "certs dns remove": {},
-	"volumes": {}, "volumes list": {}, "volumes info": {"data"}, "volumes create": {"extra"}, "volumes attach": {"spare", "/data", "--process=web", "--detach"}, "volumes detach": {"data", "--detach"}, "volumes destroy": {"spare", "--confirm=spare"},
-	"run": {"--", "true"}, "cp": {"file", "web.1:/tmp/"}, "proxy": {"5432"}, "runs": {}, "runs list": {}, "runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
-	"nodes": {}, "nodes list": {}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"}, "nodes cordon": {"node-1"}, "nodes drain": {"node-1"},
-	"nodes uncordon": {"node-1"}, "nodes remove": {"node-1", "--yes"}, "token": {}, "token list": {}, "token create": {"--name=ci"}, "token revoke": {"0123456789ab"}, "join": {}, "join list": {}, "join create": {"--role=agent"}, "join revoke": {"0123456789ab"},
-	"alerts": {}, "alerts list": {}, "alerts add": {"busy", "--query=up == 0", "--summary=it is down", "--for=5m"}, "alerts remove": {"node-down"}, "alerts off": {"node-down"}, "alerts on": {"node-down"},
-	"alerts silence": {"node-down", "--for=2h"}, "alerts test": {"ops"}, "alerts targets": {}, "alerts targets list": {}, "alerts targets remove": {"ops"},
-	"alerts targets add": {"ops", "--webhook=https://alerts.example.com/hook"},
-	"agent":              {"--data=agent", "--listen=127.0.0.1:0"}, "backup create": {}, "backup restore": {"file"}, "backup verify": {"file"}, "backup list": {"file"},
-	"cluster export": {}, "cluster status": {}, "cluster recover": {"--data=server", "--yes"}, "doctor": {}, "trust": {}, "up": {"--data=up"}, "down": {"--data=up"}, "server": {"--data=server", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", "--https=127.0.0.1:0"},
-	"login": {"https://127.0.0.1:1", "--token=" + fakeToken}, "context": {}, "context list": {}, "context use": {"test"},
-	"context add": {"more", "--server=https://127.0.0.1:1", "--token=" + fakeToken}, "context remove": {"test"}, "git remote": {"blog"}, "git clone": {"blog"}, "completion": {"bash"}, "version": {},
-	"help": {}, "__complete": {"--", "paas"}, "git-credential": {"get"}, "git-hook": {"pre-receive"}, "serve-static": {"/nonexistent"}, "finish-static": {}, "routes": {},
+	"volumes": {}, "volumes list": {}, "volumes info": {"data"}, "volumes create": {"extra"},
+	"volumes attach": {"spare", "/data", "--process=web", "--detach"}, "volumes detach": {"data", "--detach"},
+	"volumes destroy": {"spare", "--confirm=spare"},
+	"run":             {"--", "true"}, "cp": {"file", "web.1:/tmp/"}, "proxy": {"5432"}, "runs": {}, "runs list": {},
+	"runs stop": {"run.4711"}, "exec": {"web.1", "--", "true"},
+	"nodes": {}, "nodes list": {}, "nodes info": {"node-1"}, "nodes label": {"node-1", "disk=ssd"},
+	"nodes cordon": {"node-1"}, "nodes drain": {"node-1"},
+	"nodes uncordon": {"node-1"}, "nodes remove": {"node-1", "--yes"}, "token": {}, "token list": {},
+	"token create": {"--name=ci"}, "token revoke": {"0123456789ab"}, "join": {}, "join list": {},
+	"join create": {"--role=agent"}, "join revoke": {"0123456789ab"},
+	"alerts": {}, "alerts list": {}, "alerts add": {"busy", "--query=up == 0", "--summary=it is down", "--for=5m"},
+	"alerts remove": {"node-down"}, "alerts off": {"node-down"}, "alerts on": {"node-down"},
+	"alerts silence": {"node-down", "--for=2h"}, "alerts test": {"ops"}, "alerts targets": {}, "alerts targets list": {},
+	"alerts targets remove": {"ops"},
+	"alerts targets add":    {"ops", "--webhook=https://alerts.example.com/hook"},
+	"agent":                 {"--data=agent", "--listen=127.0.0.1:0"}, "backup create": {}, "backup restore": {"file"},
+	"backup verify": {"file"}, "backup list": {"file"},
+	"cluster export": {}, "cluster status": {}, "cluster recover": {"--data=server", "--yes"}, "doctor": {}, "trust": {},
+	"up": {"--data=up"}, "down": {"--data=up"},
+	"server": {"--data=server", "--listen=127.0.0.1:0", "--http=127.0.0.1:0", "--https=127.0.0.1:0"},
+	"login":  {"https://127.0.0.1:1", "--token=" + fakeToken}, "context": {}, "context list": {}, "context use": {"test"},
+	"context add": {"more", "--server=https://127.0.0.1:1", "--token=" + fakeToken}, "context remove": {"test"},
+	"git remote": {"blog"}, "git clone": {"blog"}, "completion": {"bash"}, "version": {},
+	"help": {}, "__complete": {"--", "paas"}, "git-credential": {"get"}, "git-hook": {"pre-receive"},
+	"serve-static": {"/nonexistent"}, "finish-static": {}, "routes": {},
 	"links": {}, "link": {"blog", "missing"}, "unlink": {"blog", "shop"}, "carry-links": {},
 	// The name is taken and no service exists, so that no image is ever asked for.
-	"services": {}, "services list": {}, "services create": {"postgres", "blog"}, "services info": {"db"}, "services console": {"db"}, "services logs": {"db"},
-	"services backup": {"db"}, "services backups": {"db"}, "services restore": {"db", "copy"}, "services standby": {"db", "on"}, "services fail-over": {"db"}, "services rotate": {"db"}, "services queries": {"db"},
-	"volumes backup": {"data", "--verify"}, "volumes backups": {}, "volumes restore": {"data", "copy"}, "volumes clone": {"spare", "copy"}, "volumes move": {"data"},
-	"volumes orphans": {}, "volumes adopt": {"vol-12", "extra"}, "volumes destroy-orphan": {"vol-12", "--confirm=vol-12"}, "volumes accept-loss": {"data", "--confirm=data"},
-	"backup storage": {}, "backup storage show": {}, "backup storage set": {"http://127.0.0.1", "--key-id=id", "--secret=hunter2"}, "backup storage remove": {}, "backup storage key": {},
-	"services scale": {"db", "--plan=tiny"}, "services upgrade": {"db"}, "services export": {"db", "file"}, "services import": {"db", "file"}, "services destroy": {"db", "--confirm=db"},
+	"services": {}, "services list": {}, "services create": {"postgres", "blog"}, "services info": {"db"},
+	"services console": {"db"}, "services logs": {"db"},
+	"services backup": {"db"}, "services backups": {"db"}, "services restore": {"db", "copy"},
+	"services standby": {"db", "on"}, "services fail-over": {"db"}, "services rotate": {"db"}, "services queries": {"db"},
+	"volumes backup": {"data", "--verify"}, "volumes backups": {}, "volumes restore": {"data", "copy"},
+	"volumes clone": {"spare", "copy"}, "volumes move": {"data"},
+	"volumes orphans": {}, "volumes adopt": {"vol-12", "extra"}, "volumes destroy-orphan": {"vol-12", "--confirm=vol-12"},
+	"volumes accept-loss": {"data", "--confirm=data"},
+	"backup storage":      {}, "backup storage show": {},
+	"backup storage set": {"http://127.0.0.1", "--key-id=id", "--secret=hunter2"}, "backup storage remove": {},
+	"backup storage key": {},
+	"services scale":     {"db", "--plan=tiny"}, "services upgrade": {"db"}, "services export": {"db", "file"},
+	"services import": {"db", "file"}, "services destroy": {"db", "--confirm=db"},
 	"telemetry-stores": {"--memory=1"},
-	"users":            {}, "users list": {}, "users invite": {"maria", "--role=developer"}, "users set": {"maria", "--role=viewer"}, "users remove": {"maria"}, "users reset-login": {"maria"},
+	"users":            {}, "users list": {}, "users invite": {"maria", "--role=developer"},
+	"users set": {"maria", "--role=viewer"}, "users remove": {"maria"}, "users reset-login": {"maria"},
 	// Its address names no host, so that no server asks a provider anything.
-	"users provider": {}, "users provider show": {}, "users provider set": {"https://", "--client-id=paas", "--default=viewer"}, "users provider remove": {},
+	"users provider": {}, "users provider show": {},
+	"users provider set": {"https://", "--client-id=paas", "--default=viewer"}, "users provider remove": {},
 	"access": {}, "access list": {}, "access add": {"maria", "--role=viewer"}, "access remove": {"maria"},
 	// The scheme is wrong, so that no line makes a server send anything anywhere.
 	"cache": {}, "cache list": {}, "cache purge": {"/blog/*"},
-	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"}, "drains remove": {"logs"},
+	"drains": {}, "drains list": {}, "drains add": {"none://logs.example.com"}, "drains test": {"logs"},
+	"drains remove": {"logs"},
 }
 
 var hostile = clitest.BadInputs()
 
 // few are one of each kind.
-var few = []string{"$(id)", "--upload-pack=x", "../..", "a\x00b", "bl\u043eg\u202e", strings.Repeat("a", 10_000), "bad\xff\xfe", "-1"}
+var few = []string{"$(id)", "--upload-pack=x", "../..", "a\x00b", "bl\u043eg\u202e", strings.Repeat("a", 10_000),
+	"bad\xff\xfe", "-1"}
 
-var unknownFlags = []string{"--zz", "--zz=1", "-%", "--Json", "--json2", "---json", "--=", "--\x00", "--bad\xff", "-\u202e", "--" + strings.Repeat("a", 10_000)}
+var unknownFlags = []string{"--zz", "--zz=1", "-%", "--Json", "--json2", "---json", "--=", "--\x00", "--bad\xff",
+	"-\u202e", "--" + strings.Repeat("a", 10_000)}
 
 // shape is how a value is put into a word.
 type shape struct {
@@ -127,7 +163,8 @@ func unless(bad bool, reason string) string {
 }
 
 // paths are fields that take the name of a file or folder of the person's own.
-var paths = []string{"trust --out", "down --data", "up --data", "server --data", "agent --data", "backup restore --data", "doctor --data", "help --man", "build argument 0"}
+var paths = []string{"trust --out", "down --data", "up --data", "server --data", "agent --data", "backup restore --data",
+	"doctor --data", "help --man", "build argument 0"}
 
 // grammars say which hostile values of a field are in truth good ones. Each is the
 // rule that the product itself documents for that field.
@@ -232,7 +269,8 @@ func isFolder(v string) error {
 }
 
 func isWord(v string) error {
-	if v == "" || strings.Trim(v, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._") != "" || v[0] == '.' || len(v) > 63 {
+	if v == "" || strings.Trim(v, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._") != "" ||
+		v[0] == '.' || len(v) > 63 {
 		return errNo
 	}
 	return nil

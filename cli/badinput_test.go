@@ -49,8 +49,10 @@ var byTime = []string{"index", "events", "nodes", "alerts"}
 func newBench(t *testing.T) *bench {
 	t.Setenv("DOCKER_HOST", "unix:///nonexistent/docker.sock")
 	top := t.TempDir()
-	b := &bench{t: t, root: verbs(), top: filepath.Join(top, "person"), env: map[string]string{"HOME": filepath.Join(top, "person"),
-		"PAAS_HOME": filepath.Join(top, "person", "paas"), "PAAS_APP": "blog", "LANG": "C.UTF-8", "USER": "maria", "PATH": os.Getenv("PATH")}}
+	b := &bench{t: t, root: verbs(), top: filepath.Join(top, "person"),
+		env: map[string]string{"HOME": filepath.Join(top, "person"),
+			"PAAS_HOME": filepath.Join(top, "person", "paas"), "PAAS_APP": "blog", "LANG": "C.UTF-8", "USER": "maria",
+			"PATH": os.Getenv("PATH")}}
 	for k, v := range map[string]string{"HOME": b.env["HOME"], "GIT_CONFIG_NOSYSTEM": "1", "GIT_CEILING_DIRECTORIES": top} {
 		t.Setenv(k, v)
 	}
@@ -63,7 +65,8 @@ func newBench(t *testing.T) *bench {
 	if err := (command.Settings{Dir: b.env["PAAS_HOME"]}).Put(at, command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	if b.client, err = api.NewClient(api.ClientConfig{URL: at.Server, Token: at.Token, TLS: identity.PinnedConfig(at.CA), Version: "test"}); err != nil {
+	if b.client, err = api.NewClient(api.ClientConfig{URL: at.Server, Token: at.Token, TLS: identity.PinnedConfig(at.CA),
+		Version: "test"}); err != nil {
 		t.Fatal(err)
 	}
 	tree := filepath.Join(b.top, "tree")
@@ -73,7 +76,8 @@ func newBench(t *testing.T) *bench {
 	t.Chdir(tree)
 	run(t, tree, "git", "init", "-q", "--template=")
 	clitest.WriteFile(t, tree, ".env", "LEVEL=info\n")
-	for _, line := range []string{"apps create blog", "apps create shop --no-remote", "config set SECRET=hunter2", "domains add shop.example.com",
+	for _, line := range []string{"apps create blog", "apps create shop --no-remote", "config set SECRET=hunter2",
+		"domains add shop.example.com",
 		"volumes create data", "volumes attach data /data", "volumes create spare"} {
 		if code, out := b.run(strings.Fields(line)); code != 0 {
 			t.Fatalf("paas %s: %d %s", line, code, out)
@@ -301,7 +305,8 @@ func badLines(v *command.Verb, base []string) []*badLine {
 	var out []*badLine
 	path, flags := strings.Fields(v.Path()), command.FlagTable(v.AllFlags())
 	add := func(field, value string, words ...string) {
-		out = append(out, &badLine{path: v.Path(), field: field, flag: flags[strings.TrimPrefix(field, "--")], value: value, words: slices.Concat(path, words)})
+		out = append(out, &badLine{path: v.Path(), field: field, flag: flags[strings.TrimPrefix(field, "--")],
+			value: value, words: slices.Concat(path, words)})
 	}
 	if len(v.Verbs) == 0 && len(base) == 0 && v.Takes.Max == 0 {
 		for _, value := range few {
@@ -316,7 +321,8 @@ func badLines(v *command.Verb, base []string) []*badLine {
 			for _, value := range hostile {
 				// "--" keeps a leading dash from being a flag; what would be one is below.
 				words := slices.DeleteFunc(slices.Clone(base), func(w string) bool { return w == "--" || w == word })
-				add(fmt.Sprintf("argument %d%s", i, put.name), value, append(append(flagsOf(words), "--"), append([]string{put.in(value)}, argsOf(words)...)...)...)
+				add(fmt.Sprintf("argument %d%s", i, put.name), value,
+					append(append(flagsOf(words), "--"), append([]string{put.in(value)}, argsOf(words)...)...)...)
 			}
 		}
 	}

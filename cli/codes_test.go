@@ -17,7 +17,8 @@ import (
 )
 
 // codeArgument maps error constructors to the index of their code argument.
-var codeArgument = map[string]int{"Invalid": 0, "NotFound": 0, "Conflict": 0, "Errorf": 1, "Failed": 0, "FailedAt": 0, "unavailable": 0}
+var codeArgument = map[string]int{"Invalid": 0, "NotFound": 0, "Conflict": 0, "Errorf": 1, "Failed": 0, "FailedAt": 0,
+	"unavailable": 0}
 
 // sourceCodes returns the codes that the source passes to error constructors or assigns to a failure's field.
 func sourceCodes(t *testing.T) map[string]string {

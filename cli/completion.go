@@ -39,7 +39,8 @@ complete -c paas -f -a '(paas __complete -- (commandline -opc)[2..-1] (commandli
 }
 
 func completionVerb() *command.Verb {
-	return &command.Verb{Name: "completion", Group: command.GroupSelf, Summary: "completion script for a shell", Args: "bash|zsh|fish", Takes: command.One,
+	return &command.Verb{Name: "completion", Group: command.GroupSelf, Summary: "completion script for a shell",
+		Args: "bash|zsh|fish", Takes: command.One,
 		Examples: []string{"source <(paas completion bash)", "paas completion fish > ~/.config/fish/completions/paas.fish"},
 		Run: func(_ context.Context, in *command.Invocation) error {
 			script, ok := shells[in.Arg(0)]
@@ -52,7 +53,8 @@ func completionVerb() *command.Verb {
 }
 
 func completeVerb() *command.Verb {
-	return &command.Verb{Name: "__complete", Hidden: true, Summary: "words that may come next", Args: "-- WORD...", Takes: command.ZeroOrMore, Belongs: command.AfterNone,
+	return &command.Verb{Name: "__complete", Hidden: true, Summary: "words that may come next", Args: "-- WORD...",
+		Takes: command.ZeroOrMore, Belongs: command.AfterNone,
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			ctx, cancel := context.WithTimeout(ctx, cmp.Or(in.CompletionTimeout, completionTime))
 			defer cancel()
@@ -115,11 +117,14 @@ func candidates(ctx context.Context, in *command.Invocation, words []string) []s
 
 // positional says what the arguments of a command name.
 var positional = map[string]string{
-	"apps info": "app", "apps destroy": "app", "git remote": "app", "git clone": "app", "context use": "context", "context remove": "context",
-	"config get": "key", "config unset": "key", "domains remove": "host",
+	"apps info": "app", "apps destroy": "app", "git remote": "app", "git clone": "app", "context use": "context",
+	"context remove": "context",
+	"config get":     "key", "config unset": "key", "domains remove": "host",
 	"volumes backup": "volume", "volumes restore": "volume", "volumes clone": "volume", "volumes move": "volume",
-	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume", "volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
-	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run", "exec": "instance", "completion": "shell", "help": "command",
+	"volumes info": "volume", "volumes attach": "volume", "volumes detach": "volume", "volumes destroy": "volume",
+	"volumes accept-loss": "volume", "releases info": "release", "releases output": "release", "rollback": "release",
+	"ps stop": "process", "ps start": "process", "scale": "scale", "restart": "process", "cp": "file", "runs stop": "run",
+	"exec": "instance", "completion": "shell", "help": "command",
 	"builds log": "build", "builds cancel": "build", "deployments watch": "deployment", "deployments cancel": "deployment",
 }
 

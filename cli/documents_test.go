@@ -121,7 +121,8 @@ func namesCommands(t *testing.T, where, text string, form *regexp.Regexp, whole 
 func TestClusterTopicsHaveTheNumbers(t *testing.T) {
 	days := int(identity.NodeLife.Hours() / 24)
 	for topic, want := range map[string][]string{
-		"limits":  {fmt.Sprintf("  %d s ", int(mesh.NodeLease.Seconds())), fmt.Sprintf("  %d days ", days), fmt.Sprintf("renewed after %d:", days*2/3)},
+		"limits": {fmt.Sprintf("  %d s ", int(mesh.NodeLease.Seconds())), fmt.Sprintf("  %d days ", days),
+			fmt.Sprintf("renewed after %d:", days*2/3)},
 		"cluster": {fmt.Sprintf("silent for %d s ", int(mesh.NodeLease.Seconds()))},
 	} {
 		for _, text := range want {

@@ -33,8 +33,9 @@ func (f *fakeAlerts) find(name cluster.AlertName) (*cluster.AlertRule, error) {
 func (f *fakeAlerts) Alerts(context.Context) (*api.AlertList, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	out := &api.AlertList{Alerts: []cluster.Alert{{ID: "1", Rule: "node-down", Severity: cluster.SeverityCritical, Summary: "host h4 is not heard",
-		Labels: map[string]string{"node": "h4"}, Since: time.Now().Add(-90 * time.Second)}}, Silences: f.quiet}
+	out := &api.AlertList{Alerts: []cluster.Alert{{ID: "1", Rule: "node-down", Severity: cluster.SeverityCritical,
+		Summary: "host h4 is not heard",
+		Labels:  map[string]string{"node": "h4"}, Since: time.Now().Add(-90 * time.Second)}}, Silences: f.quiet}
 	for _, r := range f.rules {
 		out.Rules = append(out.Rules, api.AlertRuleInfo{AlertRule: r})
 	}
@@ -54,14 +55,18 @@ func (f *fakeAlerts) SetAlertRule(_ context.Context, name cluster.AlertName, in 
 
 func (f *fakeAlerts) CheckAlertRule(_ context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
 	r := cluster.AlertRule{Name: name, Query: in.Query, For: in.For, Severity: in.Severity, Summary: in.Summary}
-	out := &api.AlertCheck{Total: 1, Found: []api.FoundAlert{{Labels: map[string]string{"app": "blog"}, Summary: r.Fill(map[string]string{"app": "blog"}, "120")}}}
+	out := &api.AlertCheck{Total: 1,
+		Found: []api.FoundAlert{{Labels: map[string]string{"app": "blog"},
+			Summary: r.Fill(map[string]string{"app": "blog"}, "120")}}}
 	if strings.Contains(in.Query, "relase") {
-		out = &api.AlertCheck{Unmeasured: []cluster.UnknownMetric{{Name: "paas_app_relase", Near: []string{cluster.MetricAppRelease}}}}
+		out = &api.AlertCheck{Unmeasured: []cluster.UnknownMetric{{Name: "paas_app_relase",
+			Near: []string{cluster.MetricAppRelease}}}}
 	}
 	return out, r.Validate()
 }
 
-func (f *fakeAlerts) SwitchAlertRule(_ context.Context, name cluster.AlertName, in api.SwitchAlertRule) (*cluster.AlertRule, error) {
+func (f *fakeAlerts) SwitchAlertRule(_ context.Context, name cluster.AlertName,
+	in api.SwitchAlertRule) (*cluster.AlertRule, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	r, err := f.find(name)
@@ -99,16 +104,20 @@ func (f *fakeAlerts) SilenceAlerts(_ context.Context, name cluster.AlertName, in
 }
 
 func (f *fakeAlerts) AlertTargets(context.Context) ([]api.AlertTargetInfo, error) {
-	return []api.AlertTargetInfo{{AlertTarget: cluster.AlertTarget{Name: "ops", Kind: cluster.TargetWebhook, Shown: "https://alerts.example.com", CreatedAt: time.Now()}}}, nil
+	return []api.AlertTargetInfo{{AlertTarget: cluster.AlertTarget{Name: "ops", Kind: cluster.TargetWebhook,
+		Shown: "https://alerts.example.com", CreatedAt: time.Now()}}}, nil
 }
 
-func (f *fakeAlerts) SetAlertTarget(_ context.Context, name cluster.TargetName, in api.SetAlertTarget) (*api.SavedAlertTarget, error) {
-	a := alertnotify.Access{URL: in.URL.Reveal(), To: in.To, From: cmp.Or(in.From, in.To), SMTP: in.SMTP, User: in.User, Password: in.Password.Reveal()}
+func (f *fakeAlerts) SetAlertTarget(_ context.Context, name cluster.TargetName,
+	in api.SetAlertTarget) (*api.SavedAlertTarget, error) {
+	a := alertnotify.Access{URL: in.URL.Reveal(), To: in.To, From: cmp.Or(in.From, in.To), SMTP: in.SMTP, User: in.User,
+		Password: in.Password.Reveal()}
 	shown, err := a.Check(in.Kind)
 	if err != nil {
 		return nil, err
 	}
-	t := &api.SavedAlertTarget{AlertTarget: cluster.AlertTarget{Name: name, Kind: in.Kind, Shown: shown, Access: cluster.Secret{Key: "k", Box: []byte("b")}}, Key: "KEY"}
+	t := &api.SavedAlertTarget{AlertTarget: cluster.AlertTarget{Name: name, Kind: in.Kind, Shown: shown,
+		Access: cluster.Secret{Key: "k", Box: []byte("b")}}, Key: "KEY"}
 	if name == "ops" {
 		t.Replaced = "slack, https://chat.example.com"
 	}
@@ -125,9 +134,11 @@ func (f *fakeAlerts) RemoveAlertTarget(_ context.Context, name cluster.TargetNam
 func (f *fakeAlerts) TestAlertTargets(_ context.Context, name cluster.TargetName) ([]api.TargetAnswer, error) {
 	switch name {
 	case "", "ops":
-		return []api.TargetAnswer{{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Answer: "200 OK", Took: 12 * time.Millisecond}}, nil
+		return []api.TargetAnswer{{Target: "ops", Kind: cluster.TargetWebhook, OK: true, Answer: "200 OK",
+			Took: 12 * time.Millisecond}}, nil
 	case "mail":
-		return []api.TargetAnswer{{Target: "mail", Kind: cluster.TargetEmail, Answer: "log in to the mail server: 535 no", Took: time.Second}}, nil
+		return []api.TargetAnswer{{Target: "mail", Kind: cluster.TargetEmail, Answer: "log in to the mail server: 535 no",
+			Took: time.Second}}, nil
 	}
 	return nil, cluster.NotFound("alert_target", "no alert target %q", name)
 }

@@ -19,13 +19,15 @@ func (f *fake) Provider(context.Context) (*api.ProviderInfo, error) {
 }
 
 func (f *fake) SetProvider(ctx context.Context, in api.SetProvider) (*api.ProviderInfo, error) {
-	p := cluster.Provider{Issuer: in.Issuer, Name: cmp.Or(in.Name, "id.example.com"), ClientID: in.ClientID, Groups: in.Groups, GroupsClaim: cmp.Or(in.GroupsClaim, "groups"), Default: in.Default,
+	p := cluster.Provider{Issuer: in.Issuer, Name: cmp.Or(in.Name, "id.example.com"), ClientID: in.ClientID,
+		Groups: in.Groups, GroupsClaim: cmp.Or(in.GroupsClaim, "groups"), Default: in.Default,
 		Domains: in.Domains, Session: cmp.Or(in.Session, 24*time.Hour), CreatedAt: born, CreatedBy: "maria"}
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
 	f.mu.Lock()
-	f.provider = &api.ProviderInfo{Provider: p, HasSecret: in.ClientSecret != "", Redirects: []string{"https://paas.example.com" + api.SignInPath}}
+	f.provider = &api.ProviderInfo{Provider: p, HasSecret: in.ClientSecret != "",
+		Redirects: []string{"https://paas.example.com" + api.SignInPath}}
 	f.mu.Unlock()
 	return f.Provider(ctx)
 }

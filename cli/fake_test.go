@@ -63,13 +63,17 @@ func fakeHandler() (http.Handler, error) {
 	f.apps["blog"] = f.info("blog")
 	alerts := newFakeAlerts()
 	h, _, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Version: "test", Services: api.Services{
-		Apps: f, Processes: f, Autoscale: f, Traffic: f, Usage: f, Alerts: alerts, AlertTargets: alerts, Config: f, Releases: f, Deploys: f, Builds: f, Logs: f, Output: f, Drains: f, Caches: f, Metrics: f, Terminals: f, Runs: f, Domains: f, Certificates: f, Volumes: f, Events: f, Nodes: f, Tokens: f, Sessions: f, Users: f, Access: f, Provider: f, SignIn: f, Joins: f, Cluster: f},
+		Apps: f, Processes: f, Autoscale: f, Traffic: f, Usage: f, Alerts: alerts, AlertTargets: alerts, Config: f,
+		Releases: f, Deploys: f, Builds: f, Logs: f, Output: f, Drains: f, Caches: f, Metrics: f, Terminals: f,
+		Runs: f, Domains: f, Certificates: f, Volumes: f, Events: f, Nodes: f, Tokens: f, Sessions: f, Users: f,
+		Access: f, Provider: f, SignIn: f, Joins: f, Cluster: f},
 		Authenticate: func(_ context.Context, bearer string) (api.Actor, error) {
 			if bearer == onceToken {
 				return api.Actor{Name: "console", Scope: cluster.ScopeAdmin, Once: true}, nil
 			}
 			if bearer != fakeToken {
-				return api.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "a valid token is needed").WithHint("log in with: paas login")
+				return api.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "a valid token is needed").
+					WithHint("log in with: paas login")
 			}
 			return api.Actor{Name: "maria", Scope: cluster.ScopeAdmin}, nil
 		}})
@@ -77,8 +81,10 @@ func fakeHandler() (http.Handler, error) {
 }
 
 func (f *fake) info(name cluster.AppName) *api.AppInfo {
-	a := &api.AppInfo{App: cluster.App{Name: name, CreatedAt: born, CreatedBy: "maria"}, URL: "https://" + string(name) + ".localhost:8443",
-		GitURL: "https://127.0.0.1:7443/git/" + string(name) + ".git", Domains: []cluster.Hostname{cluster.Hostname(string(name) + ".localhost")}}
+	a := &api.AppInfo{App: cluster.App{Name: name, CreatedAt: born, CreatedBy: "maria"},
+		URL:     "https://" + string(name) + ".localhost:8443",
+		GitURL:  "https://127.0.0.1:7443/git/" + string(name) + ".git",
+		Domains: []cluster.Hostname{cluster.Hostname(string(name) + ".localhost")}}
 	if name == "blog" {
 		a.Current, a.Latest, a.Healthy, a.Wanted = 2, 3, 2, 2
 		a.Release = f.release(2)
@@ -90,10 +96,12 @@ func (f *fake) info(name cluster.AppName) *api.AppInfo {
 }
 
 func (f *fake) release(v cluster.ReleaseVersion) *cluster.Release {
-	return &cluster.Release{App: "blog", Version: v, CreatedAt: born, CreatedBy: "maria", Description: "Deploy 4f2c9e1", State: cluster.ReleaseSucceeded,
+	return &cluster.Release{App: "blog", Version: v, CreatedAt: born, CreatedBy: "maria", Description: "Deploy 4f2c9e1",
+		State: cluster.ReleaseSucceeded,
 		Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:77ab"}, Commit: "4f2c9e1", Build: "b-7",
-		Config:    map[string]cluster.Secret{"LOG_LEVEL": {Key: "k", Box: []byte("x")}},
-		Processes: map[cluster.ProcessType]cluster.Process{"web": {Command: []string{"/bin/sh", "-c", "node server.js"}, MemoryBytes: 256 << 20, Check: cluster.Check{Kind: cluster.CheckTCP}}}}
+		Config: map[string]cluster.Secret{"LOG_LEVEL": {Key: "k", Box: []byte("x")}},
+		Processes: map[cluster.ProcessType]cluster.Process{"web": {Command: []string{"/bin/sh", "-c", "node server.js"},
+			MemoryBytes: 256 << 20, Check: cluster.Check{Kind: cluster.CheckTCP}}}}
 }
 
 func (f *fake) CreateApp(_ context.Context, in api.CreateApp) (*api.AppInfo, error) {
@@ -182,9 +190,12 @@ func (f *fake) Processes(context.Context, cluster.AppName) (*api.ProcessList, er
 		return l, nil
 	}
 	for i := range f.web {
-		l.Allocations = append(l.Allocations, api.AllocationInfo{Instance: fmt.Sprintf("web.%d", i+1), NodeName: "node-1", Zone: "a", Allocation: cluster.Allocation{
-			ID: cluster.AllocationID(fmt.Sprintf("a-%d", i)), App: "blog", Type: "web", Slot: i + 1, Release: 2, Desired: cluster.DesiredRun,
-			Observed: cluster.Observation{State: cluster.AllocationHealthy}}})
+		l.Allocations = append(l.Allocations,
+			api.AllocationInfo{Instance: fmt.Sprintf("web.%d", i+1), NodeName: "node-1", Zone: "a",
+				Allocation: cluster.Allocation{
+					ID: cluster.AllocationID(fmt.Sprintf("a-%d", i)), App: "blog", Type: "web", Slot: i + 1, Release: 2,
+					Desired:  cluster.DesiredRun,
+					Observed: cluster.Observation{State: cluster.AllocationHealthy}}})
 	}
 	return l, nil
 }
@@ -194,8 +205,10 @@ func (f *fake) Scale(ctx context.Context, app cluster.AppName, in api.Scale) (*a
 	for _, c := range in.Changes {
 		if c.Quantity > 17 {
 			f.mu.Unlock()
-			return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "only 17 of %d replicas can be placed; nothing was changed", c.Quantity).
-				Because("node-1 (zone a): 0 MiB free, needs 256 MiB").WithHint("scale to fewer, or see what the nodes have to give with: paas nodes")
+			return nil, cluster.Errorf(cluster.KindUnplaceable, "unplaceable",
+				"only 17 of %d replicas can be placed; nothing was changed", c.Quantity).
+				Because("node-1 (zone a): 0 MiB free, needs 256 MiB").
+				WithHint("scale to fewer, or see what the nodes have to give with: paas nodes")
 		}
 		if c.Relative {
 			c.Quantity += f.web
@@ -221,8 +234,9 @@ func (f *fake) Settle(_ context.Context, _ cluster.AppName, _ []cluster.ProcessT
 }
 
 func news(name string, v cluster.ReleaseVersion, s cluster.AllocationState, reason string) api.Progress {
-	return api.Progress{At: born, Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: name, Node: "node-1", Zone: "a", Release: v, State: s,
-		Desired: cluster.DesiredRun, Reason: reason}}
+	return api.Progress{At: born, Kind: api.ProgressInstance,
+		Instance: &api.InstanceNews{Name: name, Node: "node-1", Zone: "a", Release: v, State: s,
+			Desired: cluster.DesiredRun, Reason: reason}}
 }
 
 func (f *fake) Config(_ context.Context, app cluster.AppName) (*api.ConfigList, error) {
@@ -296,7 +310,8 @@ func (f *fake) ReleaseOutput(_ context.Context, _ cluster.AppName, v cluster.Rel
 	return err
 }
 
-func (f *fake) DeploySource(_ context.Context, app cluster.AppName, in api.DeploySource, report func(api.Progress)) (*api.DeployResult, error) {
+func (f *fake) DeploySource(_ context.Context, app cluster.AppName, in api.DeploySource,
+	report func(api.Progress)) (*api.DeployResult, error) {
 	if _, err := io.Copy(io.Discard, in.Archive); err != nil {
 		return nil, err
 	}
@@ -305,10 +320,12 @@ func (f *fake) DeploySource(_ context.Context, app cluster.AppName, in api.Deplo
 	return f.deploy(app, report)
 }
 
-func (f *fake) DeployImage(ctx context.Context, app cluster.AppName, in api.DeployImage, report func(api.Progress)) (*api.DeployResult, error) {
+func (f *fake) DeployImage(ctx context.Context, app cluster.AppName, in api.DeployImage,
+	report func(api.Progress)) (*api.DeployResult, error) {
 	switch in.Image {
 	case "migrates":
-		report(api.Progress{At: born, Kind: api.ProgressStep, Text: "Running the release command of v3", Result: &api.DeployResult{App: app, Release: 3, Deployment: "d-7"}})
+		report(api.Progress{At: born, Kind: api.ProgressStep, Text: "Running the release command of v3",
+			Result: &api.DeployResult{App: app, Release: 3, Deployment: "d-7"}})
 		<-ctx.Done()
 		return nil, ctx.Err()
 	case "unbuildable":
@@ -317,7 +334,8 @@ func (f *fake) DeployImage(ctx context.Context, app cluster.AppName, in api.Depl
 		err := cluster.Errorf(cluster.KindRolloutFailed, "rollout.crashed", "v3 did not start; v2 still serves").
 			Because("web.1 on node-1 exited with code 1 after 0.8s").WithHint("mend it and deploy again")
 		report(news("web.1", 3, cluster.AllocationBackoff, "exited with code 1"))
-		report(api.Progress{At: born, Kind: api.ProgressFailed, Error: err, Log: []string{"Error: Cannot find module './config/prod'\x1b[2J"}})
+		report(api.Progress{At: born, Kind: api.ProgressFailed, Error: err,
+			Log: []string{"Error: Cannot find module './config/prod'\x1b[2J"}})
 		return &api.DeployResult{App: app}, err
 	}
 	return f.deploy(app, report)
@@ -326,12 +344,14 @@ func (f *fake) DeployImage(ctx context.Context, app cluster.AppName, in api.Depl
 func (f *fake) deploy(app cluster.AppName, report func(api.Progress)) (*api.DeployResult, error) {
 	report(api.Progress{At: born, Kind: api.ProgressStep, Text: "Rolling out v2 → v3"})
 	report(news("web.1", 3, cluster.AllocationHealthy, ""))
-	res := &api.DeployResult{App: app, Build: "b-8", Release: 3, Deployment: "d-9", URL: "https://" + string(app) + ".localhost:8443"}
+	res := &api.DeployResult{App: app, Build: "b-8", Release: 3, Deployment: "d-9",
+		URL: "https://" + string(app) + ".localhost:8443"}
 	report(api.Progress{At: born, Kind: api.ProgressDone, Result: res, Took: time.Second})
 	return res, nil
 }
 
-func (f *fake) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID, report func(api.Progress)) error {
+func (f *fake) WatchDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID,
+	report func(api.Progress)) error {
 	if id == "d-slow" {
 		<-ctx.Done()
 		return ctx.Err()
@@ -341,7 +361,8 @@ func (f *fake) WatchDeployment(ctx context.Context, app cluster.AppName, id clus
 }
 
 func (f *fake) Deployments(context.Context, cluster.AppName) ([]cluster.Deployment, error) {
-	return []cluster.Deployment{{ID: "d-9", App: "blog", Release: 3, From: 2, State: cluster.DeploymentSucceeded, CreatedAt: born, CommandAt: born, FinishedAt: born.Add(3 * time.Second)}}, nil
+	return []cluster.Deployment{{ID: "d-9", App: "blog", Release: 3, From: 2, State: cluster.DeploymentSucceeded,
+		CreatedAt: born, CommandAt: born, FinishedAt: born.Add(3 * time.Second)}}, nil
 }
 
 func (f *fake) CancelDeployment(context.Context, cluster.AppName, cluster.DeploymentID) error {
@@ -353,7 +374,8 @@ func (f *fake) PromoteDeployment(context.Context, cluster.AppName, cluster.Deplo
 }
 
 func (f *fake) Builds(context.Context, cluster.AppName) ([]cluster.Build, error) {
-	return []cluster.Build{{ID: "b-7", App: "blog", State: cluster.BuildSucceeded, Method: "static", Reason: "index.html", Commit: "4f2c9e1", CreatedAt: born, FinishedAt: born.Add(time.Second)}}, nil
+	return []cluster.Build{{ID: "b-7", App: "blog", State: cluster.BuildSucceeded, Method: "static", Reason: "index.html",
+		Commit: "4f2c9e1", CreatedAt: born, FinishedAt: born.Add(time.Second)}}, nil
 }
 
 func (f *fake) Build(_ context.Context, _ cluster.AppName, id cluster.BuildID) (*cluster.Build, error) {
@@ -366,12 +388,14 @@ func (f *fake) BuildLog(_ context.Context, _ cluster.AppName, id cluster.BuildID
 }
 
 // Rebuild knows an app that nothing changes for, and one whose source is gone.
-func (f *fake) Rebuild(_ context.Context, app cluster.AppName, _ api.Rebuild, report func(api.Progress)) (*api.DeployResult, error) {
+func (f *fake) Rebuild(_ context.Context, app cluster.AppName, _ api.Rebuild,
+	report func(api.Progress)) (*api.DeployResult, error) {
 	switch app {
 	case "still":
 		return &api.DeployResult{App: app, Build: "b-8"}, nil
 	case "lost":
-		return nil, cluster.Conflict("source_not_kept", "app lost cannot be rebuilt").Because("v1 came from a folder, of which no copy is kept").
+		return nil, cluster.Conflict("source_not_kept", "app lost cannot be rebuilt").
+			Because("v1 came from a folder, of which no copy is kept").
 			WithHint("send the folder again: paas deploy --fresh DIR -a lost")
 	}
 	return f.deploy(app, report)
@@ -383,7 +407,8 @@ func (f *fake) Logs(ctx context.Context, in mesh.LogsRequest, send func(mesh.Log
 	if in.App == "deaf" {
 		return errors.New("disk on fire")
 	}
-	err := send(mesh.LogLine{At: born, Instance: "web.1", Source: "app", Text: fmt.Sprintf("listening (last %d of %s%s)", in.Lines, in.Type, in.Instance)})
+	err := send(mesh.LogLine{At: born, Instance: "web.1", Source: "app",
+		Text: fmt.Sprintf("listening (last %d of %s%s)", in.Lines, in.Type, in.Instance)})
 	if in.Follow && in.Lines > 0 { // else as if the app were gone
 		<-ctx.Done()
 	}
@@ -456,7 +481,8 @@ func (f *fake) Connect(ctx context.Context, _ mesh.ConnectRequest, t mesh.Termin
 }
 
 func (f *fake) StartRun(_ context.Context, app cluster.AppName, _ api.StartRun) (*api.OneOffRun, error) {
-	return &api.OneOffRun{Instance: "run.4711", App: app, Release: 2, NodeName: "node-1", StartedAt: born, StartedBy: "maria", Detached: true}, nil
+	return &api.OneOffRun{Instance: "run.4711", App: app, Release: 2, NodeName: "node-1", StartedAt: born,
+		StartedBy: "maria", Detached: true}, nil
 }
 
 func (f *fake) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
@@ -491,7 +517,8 @@ func (f *fake) RemoveDomain(context.Context, cluster.AppName, cluster.Hostname) 
 func (f *fake) Certificates(context.Context) ([]cluster.Certificate, error) { return nil, nil }
 
 func (f *fake) AddCertificate(context.Context, api.AddCertificate) (*api.AddedCertificate, error) {
-	return &api.AddedCertificate{Certificate: cluster.Certificate{ID: "0123456789ab", Names: []cluster.Hostname{"shop.example.com"}}}, nil
+	return &api.AddedCertificate{Certificate: cluster.Certificate{ID: "0123456789ab",
+		Names: []cluster.Hostname{"shop.example.com"}}}, nil
 }
 
 func (f *fake) DNSAccount(context.Context) (*api.DNSAccountInfo, error) {
@@ -499,7 +526,8 @@ func (f *fake) DNSAccount(context.Context) (*api.DNSAccountInfo, error) {
 }
 
 func (f *fake) SetDNSAccount(_ context.Context, in api.SetDNSAccount) (*api.DNSAccountInfo, error) {
-	return &api.DNSAccountInfo{DNSAccount: cluster.DNSAccount{Provider: in.Provider, KeyID: in.KeyID}, Host: "*.apps.example.com"}, nil
+	return &api.DNSAccountInfo{DNSAccount: cluster.DNSAccount{Provider: in.Provider, KeyID: in.KeyID},
+		Host: "*.apps.example.com"}, nil
 }
 
 func (f *fake) RemoveDNSAccount(context.Context) error { return nil }
@@ -512,12 +540,14 @@ func (f *fake) RemoveCertificate(_ context.Context, id cluster.CertificateID) er
 }
 
 func (f *fake) Volumes(_ context.Context, app cluster.AppName) ([]api.VolumeInfo, error) {
-	v := api.VolumeInfo{Volume: cluster.Volume{ID: "vol-7", App: "blog", Name: "data", Node: "0000000000000001", Process: "web", Path: "/data", CreatedAt: born, CreatedBy: "maria"},
+	v := api.VolumeInfo{Volume: cluster.Volume{ID: "vol-7", App: "blog", Name: "data", Node: "0000000000000001",
+		Process: "web", Path: "/data", CreatedAt: born, CreatedBy: "maria"},
 		NodeName: "node-1", UsedBy: "web.1"}
 	if app != "" {
 		return []api.VolumeInfo{v}, nil
 	}
-	return []api.VolumeInfo{v, {Volume: cluster.Volume{ID: "vol-3", App: "old", Name: "logs", Node: "0000000000000002", CreatedAt: born, CreatedBy: "maria"}, NodeName: "node-2", AppGone: true}}, nil
+	return []api.VolumeInfo{v, {Volume: cluster.Volume{ID: "vol-3", App: "old", Name: "logs", Node: "0000000000000002",
+		CreatedAt: born, CreatedBy: "maria"}, NodeName: "node-2", AppGone: true}}, nil
 }
 
 func (f *fake) Volume(ctx context.Context, app cluster.AppName, _ cluster.VolumeName) (*api.VolumeInfo, error) {
@@ -532,7 +562,8 @@ func (f *fake) CreateVolume(_ context.Context, app cluster.AppName, in api.Creat
 	return &api.VolumeInfo{Volume: cluster.Volume{ID: "vol-8", App: app, Name: in.Name, CreatedAt: born, CreatedBy: "maria"}}, nil
 }
 
-func (f *fake) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, _ api.AttachVolume) (*api.VolumeInfo, error) {
+func (f *fake) AttachVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName,
+	_ api.AttachVolume) (*api.VolumeInfo, error) {
 	return f.Volume(ctx, app, name)
 }
 
@@ -543,7 +574,8 @@ func (f *fake) DestroyVolume(context.Context, cluster.AppName, cluster.VolumeNam
 }
 
 func (f *fake) Events(context.Context, cluster.AppName, int) ([]cluster.Event, error) {
-	return []cluster.Event{{Index: 7, At: born, Actor: "maria", Action: "app.created", App: "blog", Text: "app blog created"}}, nil
+	return []cluster.Event{{Index: 7, At: born, Actor: "maria", Action: "app.created", App: "blog",
+		Text: "app blog created"}}, nil
 }
 
 func (f *fake) FollowEvents(context.Context, cluster.AppName, uint64, func(cluster.Event) error) error {
@@ -551,8 +583,10 @@ func (f *fake) FollowEvents(context.Context, cluster.AppName, uint64, func(clust
 }
 
 func (f *fake) Nodes(context.Context) ([]api.NodeInfo, error) {
-	return []api.NodeInfo{{Node: cluster.Node{ID: "0123456789abcdef", Name: "node-1", Zone: "a", Server: true, Apps: true, State: cluster.NodeUp, MemoryBytes: 4 << 30, CPUMilli: 2000,
-		DockerVersion: "27.5", Version: "test", Address: "192.0.2.1:7443"}, Leader: true, Allocations: 2, ReservedBytes: 512 << 20, ReservedMilli: 200}}, nil
+	return []api.NodeInfo{{Node: cluster.Node{ID: "0123456789abcdef", Name: "node-1", Zone: "a", Server: true, Apps: true,
+		State: cluster.NodeUp, MemoryBytes: 4 << 30, CPUMilli: 2000,
+		DockerVersion: "27.5", Version: "test", Address: "192.0.2.1:7443"}, Leader: true, Allocations: 2,
+		ReservedBytes: 512 << 20, ReservedMilli: 200}}, nil
 }
 
 func (f *fake) Node(ctx context.Context, ref string) (*api.NodeDetail, error) {
@@ -586,19 +620,23 @@ func (f *fake) WatchDrain(ctx context.Context, ref string, report func(api.Progr
 }
 
 func (f *fake) CreateToken(_ context.Context, in api.CreateToken) (*api.NewToken, error) {
-	return &api.NewToken{Token: cluster.Token{ID: "0123456789ab", Name: in.Name, Scope: in.Scope, Apps: in.Apps, CreatedAt: born, ExpiresAt: born.Add(in.TTL)}, Text: fakeToken}, nil
+	return &api.NewToken{Token: cluster.Token{ID: "0123456789ab", Name: in.Name, Scope: in.Scope, Apps: in.Apps,
+		CreatedAt: born, ExpiresAt: born.Add(in.TTL)}, Text: fakeToken}, nil
 }
 
 func (f *fake) Tokens(context.Context) ([]cluster.Token, error) {
-	return []cluster.Token{{ID: "0123456789ab", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}, CreatedBy: "maria", ExpiresAt: born}}, nil
+	return []cluster.Token{{ID: "0123456789ab", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"},
+		CreatedBy: "maria", ExpiresAt: born}}, nil
 }
 func (f *fake) RevokeToken(context.Context, cluster.TokenID) error { return nil }
 func (f *fake) CreateJoin(_ context.Context, in api.CreateJoin) (*api.NewJoin, error) {
-	return &api.NewJoin{Join: cluster.Join{ID: "0123456789ab", Server: in.Role == identity.RoleServer, CreatedAt: born, CreatedBy: "maria", ExpiresAt: born.Add(in.TTL)}, Text: fakeJoin}, nil
+	return &api.NewJoin{Join: cluster.Join{ID: "0123456789ab", Server: in.Role == identity.RoleServer, CreatedAt: born,
+		CreatedBy: "maria", ExpiresAt: born.Add(in.TTL)}, Text: fakeJoin}, nil
 }
 func (f *fake) Joins(context.Context) ([]cluster.Join, error) {
 	return []cluster.Join{{ID: "0123456789ab", CreatedAt: born, CreatedBy: "maria", ExpiresAt: born},
-		{ID: "ba9876543210", Server: true, CreatedAt: born, CreatedBy: "maria", ExpiresAt: born, UsedAt: born, Node: "aaaaaaaaaaaaaaaa"}}, nil
+		{ID: "ba9876543210", Server: true, CreatedAt: born, CreatedBy: "maria", ExpiresAt: born, UsedAt: born,
+			Node: "aaaaaaaaaaaaaaaa"}}, nil
 }
 func (f *fake) RevokeJoin(context.Context, cluster.TokenID) error { return nil }
 func (f *fake) Join(context.Context, api.JoinRequest) (*api.Joined, error) {
@@ -613,7 +651,8 @@ func (f *fake) Whoami(ctx context.Context) (*api.Actor, error) {
 }
 
 func (f *fake) Status(context.Context) (*api.ClusterStatus, error) {
-	return &api.ClusterStatus{ID: "feedfeedfeedfeed", Domain: "localhost", Version: "test", Leader: "node-1", Index: 42, Servers: 1, Nodes: 1, NodesUp: 1, Apps: 1,
+	return &api.ClusterStatus{ID: "feedfeedfeedfeed", Domain: "localhost", Version: "test", Leader: "node-1", Index: 42,
+		Servers: 1, Nodes: 1, NodesUp: 1, Apps: 1,
 		HTTPPort: 8080, HTTPSPort: 8443, EdgeCA: "PEM of the edge\n"}, nil
 }
 
@@ -635,7 +674,8 @@ func (f *fake) Autoscales(context.Context, cluster.AppName) ([]api.AutoscaleInfo
 	return slices.Clone(f.autoscale), nil
 }
 
-func (f *fake) SetAutoscale(_ context.Context, _ cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*api.AutoscaleInfo, error) {
+func (f *fake) SetAutoscale(_ context.Context, _ cluster.AppName, t cluster.ProcessType,
+	policy cluster.Autoscale) (*api.AutoscaleInfo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if t != "web" && t != "worker" {
@@ -644,7 +684,8 @@ func (f *fake) SetAutoscale(_ context.Context, _ cluster.AppName, t cluster.Proc
 	if err := policy.Validate(); err != nil {
 		return nil, err
 	}
-	f.autoscale = []api.AutoscaleInfo{{Type: t, Autoscale: policy, Replicas: policy.Min, Why: "CPU 70 % for each of 2, target 70 %"}}
+	f.autoscale = []api.AutoscaleInfo{{Type: t, Autoscale: policy, Replicas: policy.Min,
+		Why: "CPU 70 % for each of 2, target 70 %"}}
 	return &f.autoscale[0], nil
 }
 
@@ -701,14 +742,18 @@ func (f *fake) ChangeTraffic(_ context.Context, _ cluster.AppName, in api.Change
 
 func (f *fake) Usage(context.Context, cluster.AppName) (*api.Usage, error) {
 	return &api.Usage{
-		Hosts:    []api.HostUsage{{Name: "node-1", Zone: "a", CPUPercent: 41.6, MemoryPercent: 60, Replicas: 2}},
-		Apps:     []api.AppUsage{{App: "blog", Replicas: 2, CPUMilli: 250, MemoryBytes: 90 << 20, Requests: 12.25, P95: 32 * time.Millisecond}},
-		Replicas: []api.ReplicaUsageNow{{App: "blog", Instance: "web.1", Node: "node-1", CPUMilli: 200, MemoryBytes: 64 << 20, LimitBytes: 256 << 20}},
+		Hosts: []api.HostUsage{{Name: "node-1", Zone: "a", CPUPercent: 41.6, MemoryPercent: 60, Replicas: 2}},
+		Apps: []api.AppUsage{{App: "blog", Replicas: 2, CPUMilli: 250, MemoryBytes: 90 << 20, Requests: 12.25,
+			P95: 32 * time.Millisecond}},
+		Replicas: []api.ReplicaUsageNow{{App: "blog", Instance: "web.1", Node: "node-1", CPUMilli: 200,
+			MemoryBytes: 64 << 20, LimitBytes: 256 << 20}},
 	}, nil
 }
 
 func (f *fake) Caches(context.Context) (*api.CacheReport, error) {
-	return &api.CacheReport{Routers: 2, Apps: []cluster.CacheUse{{App: "blog", Entries: 12, Bytes: 5 << 20, Hits: 900, Stale: 10, Kept: 80, Passed: 20}, {App: "news", Entries: 1}}}, nil
+	return &api.CacheReport{Routers: 2,
+		Apps: []cluster.CacheUse{{App: "blog", Entries: 12, Bytes: 5 << 20, Hits: 900, Stale: 10, Kept: 80, Passed: 20},
+			{App: "news", Entries: 1}}}, nil
 }
 
 func (f *fake) PurgeCache(_ context.Context, app cluster.AppName, in api.PurgeCache) (*api.CachePurge, error) {
@@ -739,11 +784,13 @@ func (f *fake) AddDrain(_ context.Context, in api.AddDrain) (*api.NewDrain, erro
 	if err != nil {
 		return nil, err
 	}
-	d := api.NewDrain{Drain: cluster.Drain{Name: cluster.DrainName(strings.TrimPrefix(string(in.App)+"-"+string(end.Protocol), "-")), App: in.App, Sources: in.Sources, Address: t.Address(), CreatedAt: born, CreatedBy: "maria"}}
+	d := api.NewDrain{Drain: cluster.Drain{Name: cluster.DrainName(strings.TrimPrefix(string(in.App)+"-"+string(end.Protocol), "-")),
+		App: in.App, Sources: in.Sources, Address: t.Address(), CreatedAt: born, CreatedBy: "maria"}}
 	if end.Protocol == cluster.DrainNDJSON {
 		d.Key = strings.Repeat("0f", 32)
 	}
-	f.drains = append(f.drains, api.DrainInfo{Drain: d.Drain, DrainState: api.DrainState{Sent: 12, Waiting: 3, Failing: true, Error: "HTTP 502 Bad Gateway", ErrorAt: born}})
+	f.drains = append(f.drains, api.DrainInfo{Drain: d.Drain,
+		DrainState: api.DrainState{Sent: 12, Waiting: 3, Failing: true, Error: "HTTP 502 Bad Gateway", ErrorAt: born}})
 	return &d, nil
 }
 

@@ -26,7 +26,8 @@ func (f *fake) Users(context.Context) ([]api.UserInfo, error) {
 func (f *fake) CreateUser(_ context.Context, in api.CreateUser) (*api.UserInfo, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	u := api.UserInfo{User: cluster.User{Name: in.Name, FullName: in.FullName, Rights: cluster.Rights{Role: in.Role, Apps: in.Apps}, CreatedAt: born, CreatedBy: "maria"}}
+	u := api.UserInfo{User: cluster.User{Name: in.Name, FullName: in.FullName,
+		Rights: cluster.Rights{Role: in.Role, Apps: in.Apps}, CreatedAt: born, CreatedBy: "maria"}}
 	f.people = append(f.people, u)
 	return &u, nil
 }
@@ -62,7 +63,9 @@ func (f *fake) InviteUser(_ context.Context, name cluster.UserName) (*api.LoginL
 		return nil, err
 	}
 	f.people[i].InvitedUntil = born.Add(7 * 24 * time.Hour)
-	return &api.LoginLink{URL: "https://paas.example.com/enter?token=" + onceToken, Command: "paas login https://paas.example.com:7443 --ca-fingerprint sha256:ab --token " + onceToken, ExpiresAt: f.people[i].InvitedUntil}, nil
+	return &api.LoginLink{URL: "https://paas.example.com/enter?token=" + onceToken,
+		Command: "paas login https://paas.example.com:7443 --ca-fingerprint sha256:ab --token " +
+			onceToken, ExpiresAt: f.people[i].InvitedUntil}, nil
 }
 
 func (f *fake) Access(_ context.Context, app cluster.AppName) ([]api.Access, error) {
@@ -98,7 +101,8 @@ func (f *fake) ResetLogin(ctx context.Context, name cluster.UserName) (*api.Logi
 }
 
 func (f *fake) CreateSession(_ context.Context, in api.CreateSession) (*api.NewSession, error) {
-	return &api.NewSession{NewToken: &api.NewToken{Token: cluster.Token{Name: in.Name, User: in.User, Session: true}, Text: fakeToken}}, nil
+	return &api.NewSession{NewToken: &api.NewToken{Token: cluster.Token{Name: in.Name, User: in.User, Session: true},
+		Text: fakeToken}}, nil
 }
 
 func (f *fake) ChangePassword(context.Context, api.ChangePassword) error { return nil }

@@ -14,11 +14,15 @@ import (
 )
 
 func helpVerb() *command.Verb {
-	return &command.Verb{Name: "help", Group: command.GroupSelf, Summary: "help for a command, a topic or the code of an error", Args: "[COMMAND... | TOPIC | [code] CODE]", Takes: command.ZeroOrMore,
+	return &command.Verb{Name: "help", Group: command.GroupSelf,
+		Summary: "help for a command, a topic or the code of an error", Args: "[COMMAND... | TOPIC | [code] CODE]",
+		Takes: command.ZeroOrMore,
 		About: "Topics: codes, exit-codes, environment, apps-of-folders, paas.toml, procfile, app.json,\n" +
-			"volumes, databases, cron, cluster, limits.", Examples: []string{"paas help scale", "paas help exit-codes", "paas help H-timeout"},
-		Flags: []cli.Flag{&cli.StringFlag{Name: "man", Usage: "write manual pages of all commands, topics and codes into `DIR` instead"}},
-		Run:   showHelp}
+			"volumes, databases, cron, cluster, limits.",
+		Examples: []string{"paas help scale", "paas help exit-codes", "paas help H-timeout"},
+		Flags: []cli.Flag{&cli.StringFlag{Name: "man",
+			Usage: "write manual pages of all commands, topics and codes into `DIR` instead"}},
+		Run: showHelp}
 }
 
 func showHelp(_ context.Context, in *command.Invocation) error {

@@ -21,13 +21,15 @@ func TestPurgeRefusesForeignDirectories(t *testing.T) {
 	t.Setenv("PAAS_HOME", t.TempDir())
 	dir := t.TempDir()
 	clitest.WriteFile(t, dir, "thesis.txt", "x")
-	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != display.ExitUsage || !strings.Contains(errs, "was not made by paas") {
+	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", dir); code != display.ExitUsage ||
+		!strings.Contains(errs, "was not made by paas") {
 		t.Fatalf("exit %d\n%s", code, errs)
 	}
 	if _, errs, code := paasIn(t, "down", "--purge", "--yes", "--data", filepath.Join(dir, "nosuch")); code != 0 {
 		t.Fatalf("nothing there: exit %d\n%s", code, errs)
 	}
-	if _, errs, code := paasIn(t, "down", "--data", filepath.Join(dir, "nosuch")); code != 0 || !strings.Contains(errs, "Nothing runs") {
+	if _, errs, code := paasIn(t, "down", "--data", filepath.Join(dir, "nosuch")); code != 0 ||
+		!strings.Contains(errs, "Nothing runs") {
 		t.Fatalf("down where nothing runs: exit %d\n%s", code, errs)
 	}
 }
@@ -40,10 +42,14 @@ func TestServerRefusesWhatItCannotDo(t *testing.T) {
 		{[]string{"server"}, "The data directory is missing"},
 		{[]string{"server", "--data", t.TempDir(), "--listen", "nowhere"}, "listen \"nowhere\" is not an address"},
 		{[]string{"server", "--data", t.TempDir(), "--log-level", "loud"}, "--log-level loud is not known"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-ca", "/nosuch"}, "/nosuch cannot be read"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-eab-key", "c2VjcmV0"}, "the flag takes a file"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-eab-kid", "kid-1"}, "give both"},
-		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--acme-resolver", "dns.example.com"}, "no address of a DNS server"},
+		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
+			"127.0.0.1:0", "--acme-ca", "/nosuch"}, "/nosuch cannot be read"},
+		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
+			"127.0.0.1:0", "--acme-eab-key", "c2VjcmV0"}, "the flag takes a file"},
+		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
+			"127.0.0.1:0", "--acme-eab-kid", "kid-1"}, "give both"},
+		{[]string{"server", "--data", t.TempDir(), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https",
+			"127.0.0.1:0", "--acme-resolver", "dns.example.com"}, "no address of a DNS server"},
 	} {
 		if _, errs, code := paasIn(t, c.args...); code != display.ExitUsage || !strings.Contains(errs, c.want) {
 			t.Errorf("%v: exit %d\n%s", c.args, code, errs)
@@ -55,10 +61,13 @@ func TestServerRefusesWhatItCannotDo(t *testing.T) {
 func TestWhatNobodyReachesIsNotAdvertised(t *testing.T) {
 	j := clitest.JoinString(clitest.Authority(t))
 	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0"}
-	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
+	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1",
+		"ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
 		for _, role := range []string{"server", "agent"} {
-			_, errs, code := paasIn(t, append([]string{role, "--data", t.TempDir(), "--advertise", ip, "--join", j.Reveal()}, ports...)...)
-			if code != display.ExitUsage || !strings.Contains(errs, "ther hosts cannot reach this one at ") || !strings.Contains(errs, "--advertise 192.0.2.20") {
+			_, errs, code := paasIn(t,
+				append([]string{role, "--data", t.TempDir(), "--advertise", ip, "--join", j.Reveal()}, ports...)...)
+			if code != display.ExitUsage || !strings.Contains(errs, "ther hosts cannot reach this one at ") ||
+				!strings.Contains(errs, "--advertise 192.0.2.20") {
 				t.Errorf("%s --join --advertise %s: exit %d\n%s", role, ip, code, errs)
 			}
 		}
@@ -77,7 +86,8 @@ func TestAddressOfNoInterfaceIsWarnedOf(t *testing.T) {
 	defer engine.Close()
 	t.Setenv("DOCKER_HOST", "tcp://"+engine.Listener.Addr().String())
 	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0", "--registry", "127.0.0.1:0"}
-	_, errs, code := paasIn(t, append([]string{"server", "--data", t.TempDir(), "--no-apps", "--advertise", "192.0.2.20", "--join", j.Reveal()}, ports...)...)
+	_, errs, code := paasIn(t, append([]string{"server", "--data", t.TempDir(), "--no-apps", "--advertise", "192.0.2.20",
+		"--join", j.Reveal()}, ports...)...)
 	if code == display.ExitOK || !strings.Contains(errs, "192.0.2.20 is the address of no network interface of this host") {
 		t.Errorf("exit %d\n%s", code, errs)
 	}
@@ -85,11 +95,13 @@ func TestAddressOfNoInterfaceIsWarnedOf(t *testing.T) {
 
 func TestDownNamesTheClusterOfTheContext(t *testing.T) {
 	top := t.TempDir()
-	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"), "PAAS_CONTEXT": ""} {
+	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"),
+		"PAAS_CONTEXT": ""} {
 		t.Setenv(k, v)
 	}
 	files, clone := command.Settings{Dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
-	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone}, command.MakeCurrent); err != nil {
+	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone},
+		command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
 	me := &command.UpRecord{PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
@@ -159,17 +171,20 @@ func TestEngineErrorsSayWhatToDo(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "apt-get install docker.io", "unix://" + stopped: "systemctl start docker"} {
+	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "apt-get install docker.io",
+		"unix://" + stopped: "systemctl start docker"} {
 		t.Setenv("DOCKER_HOST", socket)
 		if _, err := host.CheckEngine(t.Context()); err == nil || !strings.Contains(display.AsError(err).Hint, want) {
 			t.Errorf("%s: %v (%s)", socket, err, display.AsError(err).Hint)
 		}
 	}
 	t.Setenv("PAAS_HOME", t.TempDir())
-	if out, errs, code := paasIn(t, "up", "--data", filepath.Join(dir, "data")); code != display.ExitFailed || !strings.Contains(errs, "Do ") {
+	if out, errs, code := paasIn(t, "up", "--data", filepath.Join(dir, "data")); code != display.ExitFailed ||
+		!strings.Contains(errs, "Do ") {
 		t.Errorf("up without an engine: exit %d\n%s%s", code, out, errs)
 	}
-	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens", "unix://" + stopped: "✗ Docker Engine"} {
+	for socket, want := range map[string]string{"unix://" + dir + "/nosuch.sock": "✗ no Docker Engine listens",
+		"unix://" + stopped: "✗ Docker Engine"} {
 		t.Setenv("DOCKER_HOST", socket)
 		if out, _, code := paasIn(t, "doctor"); code != display.ExitFailed || !strings.Contains(out, want) {
 			t.Errorf("doctor without an engine: exit %d, want %q\n%s", code, want, out)

@@ -13,7 +13,8 @@ import (
 func TestLimitsTopicHasTheRoutersNumbers(t *testing.T) {
 	l := router.Limits{}.WithDefaults()
 	for what, value := range map[string]string{
-		"for the TLS handshake, and " + fmt.Sprintf("%g s for the head", l.Header.Seconds()): fmt.Sprintf("%g s", l.Handshake.Seconds()),
+		"for the TLS handshake, and " +
+			fmt.Sprintf("%g s for the head", l.Header.Seconds()): fmt.Sprintf("%g s", l.Handshake.Seconds()),
 		"for that head":                     fmt.Sprintf("%d KiB", l.HeaderBytes>>10),
 		"without a byte of the request":     fmt.Sprintf("%g s", l.Idle.Seconds()),
 		"from its end to the first byte":    fmt.Sprintf("%g s", l.FirstByte.Seconds()),

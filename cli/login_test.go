@@ -58,16 +58,19 @@ func TestLoginKnowsTheServerByItsAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, errs, code := paasIn(t, "login", at, "--token", onceToken); code != display.ExitLogin || !strings.Contains(errs, "--ca-fingerprint") {
+	if _, errs, code := paasIn(t, "login", at, "--token", onceToken); code != display.ExitLogin ||
+		!strings.Contains(errs, "--ca-fingerprint") {
 		t.Fatalf("without a fingerprint: %d\n%s", code, errs)
 	}
-	if _, errs, code := paasIn(t, "login", at, "--token", onceToken, "--ca-fingerprint", other.Fingerprint()); code != display.ExitLogin || !strings.Contains(errs, "not the one that you mean") {
+	if _, errs, code := paasIn(t, "login", at, "--token", onceToken, "--ca-fingerprint",
+		other.Fingerprint()); code != display.ExitLogin || !strings.Contains(errs, "not the one that you mean") {
 		t.Fatalf("with another's fingerprint: %d\n%s", code, errs)
 	}
 	if out, errs, code := paasIn(t, "apps"); code != display.ExitLogin {
 		t.Fatalf("a refused login left a context: %d\n%s%s", code, out, errs)
 	}
-	out, errs, code := paasIn(t, "login", at, "--ca-fingerprint", strings.ToUpper(authority.Fingerprint()), "--token", onceToken, "--name", "prod")
+	out, errs, code := paasIn(t, "login", at, "--ca-fingerprint", strings.ToUpper(authority.Fingerprint()), "--token",
+		onceToken, "--name", "prod")
 	if code != 0 || !strings.Contains(out, "on context prod") {
 		t.Fatalf("login: %d\n%s%s", code, out, errs)
 	}
@@ -89,7 +92,8 @@ func TestPinRefusesAnotherServer(t *testing.T) {
 	dir := t.TempDir()
 	clitest.WriteFile(t, dir, "ca.pem", authority.CertificatePEM())
 	t.Setenv("PAAS_CA_FILE", dir+"/ca.pem")
-	if _, errs, code := paasIn(t, "apps"); code != display.ExitFailed || !strings.Contains(errs, "not the one that you logged in to") {
+	if _, errs, code := paasIn(t, "apps"); code != display.ExitFailed ||
+		!strings.Contains(errs, "not the one that you logged in to") {
 		t.Fatalf("another cluster's server: %d\n%s", code, errs)
 	}
 }

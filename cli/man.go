@@ -51,7 +51,8 @@ func pageName(v *command.Verb) string { return "paas-" + strings.ReplaceAll(v.Pa
 
 func rootPage(root *command.Verb) string {
 	var b strings.Builder
-	b.WriteString(manHead("paas", 1) + section("NAME", "paas \\- "+roff(root.Summary)) + section("SYNOPSIS", ".B paas\nCOMMAND [FLAG]... [ARGUMENT]...") + ".SH COMMANDS\n")
+	b.WriteString(manHead("paas", 1) + section("NAME", "paas \\- "+roff(root.Summary)) + section("SYNOPSIS",
+		".B paas\nCOMMAND [FLAG]... [ARGUMENT]...") + ".SH COMMANDS\n")
 	for _, v := range root.Verbs {
 		if !v.Hidden {
 			fmt.Fprintf(&b, ".TP\n.BR %s (1)\n%s\n", pageName(v), roff(v.Summary))

@@ -102,7 +102,8 @@ func TestNamesAndFlagsAreUnambiguous(t *testing.T) {
 
 // What the help shows of an app's files is what their parsers take.
 func TestHelpOfFilesIsTheirForm(t *testing.T) {
-	if m, err := detect.ParseManifest([]byte(topics["paas.toml"])); err != nil || m.App != "blog" || m.Processes["web"].Port != 8080 {
+	if m, err := detect.ParseManifest([]byte(topics["paas.toml"])); err != nil || m.App != "blog" ||
+		m.Processes["web"].Port != 8080 {
 		t.Errorf("paas.toml: %+v, %v", m, err)
 	}
 	if p, err := detect.ParseProcfile([]byte(topics["procfile"])); err != nil || len(p) != 3 {

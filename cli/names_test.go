@@ -13,7 +13,8 @@ func TestOtherNamesLeadToCommands(t *testing.T) {
 	root := verbs()
 	for name, ours := range command.OtherNames {
 		for _, line := range []string{ours, command.SecondNames[name]} {
-			if a, err := command.Arrange(root, strings.Fields(line)); line != "" && (err != nil || a.Verb == root || len(a.Args) > 0 || a.Stray != "") {
+			if a, err := command.Arrange(root, strings.Fields(line)); line != "" &&
+				(err != nil || a.Verb == root || len(a.Args) > 0 || a.Stray != "") {
 				t.Errorf("%s leads to %q, which is no command", name, line)
 			}
 		}

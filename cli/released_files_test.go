@@ -17,7 +17,8 @@ func checkReleasedContextsOpen(t *testing.T, _ int, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if target.Name != "one" || target.Server != "https://172.17.0.1:27443" || target.Token == "" || !strings.Contains(target.CA, "BEGIN CERTIFICATE") {
+	if target.Name != "one" || target.Server != "https://172.17.0.1:27443" || target.Token == "" ||
+		!strings.Contains(target.CA, "BEGIN CERTIFICATE") {
 		t.Errorf("context %s at %s with token %t and authority %.30q", target.Name, target.Server, target.Token != "", target.CA)
 	}
 }

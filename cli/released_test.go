@@ -110,7 +110,8 @@ func checkCommand(t *testing.T, names, takes string, flags []string) {
 		}
 		if variable != "" {
 			t.Setenv(variable, "x")
-			accept(t, all[0], strings.Split(names, "|")[0], append(slices.Clone(path), slices.Repeat([]string{"x"}, least)...), least)
+			accept(t, all[0], strings.Split(names, "|")[0],
+				append(slices.Clone(path), slices.Repeat([]string{"x"}, least)...), least)
 		}
 	}
 }
@@ -142,12 +143,14 @@ func accept(t *testing.T, path, flag string, words []string, arguments int) {
 		return
 	}
 	ran := false
-	app := &cli.App{Name: "paas", Writer: io.Discard, ErrWriter: io.Discard, HideHelp: true, HideVersion: true, ExitErrHandler: func(*cli.Context, error) {}}
+	app := &cli.App{Name: "paas", Writer: io.Discard, ErrWriter: io.Discard, HideHelp: true, HideVersion: true,
+		ExitErrHandler: func(*cli.Context, error) {}}
 	for _, v := range root.Verbs {
 		app.Commands = append(app.Commands, v.Command(func(_ context.Context, v *command.Verb, c *cli.Context) error {
 			ran = true
 			if v.Path() != path || c.Args().Len() != arguments || flag != "" && !c.IsSet(flag) {
-				t.Errorf("paas %s: is %q with arguments %q, flags %q", strings.Join(words, " "), v.Path(), c.Args().Slice(), c.FlagNames())
+				t.Errorf("paas %s: is %q with arguments %q, flags %q", strings.Join(words, " "), v.Path(),
+					c.Args().Slice(), c.FlagNames())
 			}
 			return nil
 		}))

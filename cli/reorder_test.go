@@ -99,7 +99,8 @@ func TestColonSpellings(t *testing.T) {
 	for _, c := range [][2]string{
 		{"config:set A=1", "config set A=1"}, {"-a blog config:set A=1", "-a blog config set A=1"},
 		{"ps:scale web=1", "scale web=1"}, {"apps:create x", "apps create x"}, {"releases:rollback v1", "rollback v1"},
-		{"apps", "apps"}, {"config:frobnicate", "config:frobnicate"}, {"run config:set", "run config:set"}, {":", ":"}, {"a:b:c", "a:b:c"},
+		{"apps", "apps"}, {"config:frobnicate", "config:frobnicate"}, {"run config:set", "run config:set"}, {":", ":"},
+		{"a:b:c", "a:b:c"},
 	} {
 		got, _ := command.WithoutColon(verbs(), strings.Fields(c[0]))
 		if strings.Join(got, " ") != c[1] {
@@ -112,8 +113,10 @@ func TestColonSpellings(t *testing.T) {
 // does not matter.
 func TestArrangedOnceIsArrangedForGood(t *testing.T) {
 	root := verbs()
-	words := rapid.SampledFrom([]string{"apps", "create", "scale", "web=3", "-a", "blog", "--json", "-q", "run", "exec", "web.1", "--", "ls",
-		"-la", "--app=x", "config", "set", "A=-1", "-", "--context", "-fn5", "logs", "deploy", "--image", "releases", "info", "-h", "", "=", "--="})
+	words := rapid.SampledFrom([]string{"apps", "create", "scale", "web=3", "-a", "blog", "--json", "-q", "run", "exec",
+		"web.1", "--", "ls",
+		"-la", "--app=x", "config", "set", "A=-1", "-", "--context", "-fn5", "logs", "deploy", "--image", "releases",
+		"info", "-h", "", "=", "--="})
 	rapid.Check(t, func(t *rapid.T) {
 		line := rapid.SliceOfN(words, 0, 8).Draw(t, "line")
 		a, err := command.Arrange(root, line)
@@ -132,7 +135,8 @@ func TestArrangedOnceIsArrangedForGood(t *testing.T) {
 }
 
 func FuzzArrange(f *testing.F) {
-	for _, seed := range []string{"scale web=3 -a blog", "run -- ls -a", "exec web.1 -- x", "-a", "--", "logs -fn50", "config:set A=1", "-\x00"} {
+	for _, seed := range []string{"scale web=3 -a blog", "run -- ls -a", "exec web.1 -- x", "-a", "--", "logs -fn50",
+		"config:set A=1", "-\x00"} {
 		f.Add(seed)
 	}
 	root := verbs()

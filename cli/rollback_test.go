@@ -36,10 +36,12 @@ func TestRollbackAsksAboutARelease(t *testing.T) {
 // TestRollbackToNothingNeedsNoYes: a version that there is not is what is wrong first.
 func TestRollbackToNothingNeedsNoYes(t *testing.T) {
 	b := newBench(t)
-	if code, said := b.run([]string{"rollback", "v9", "-a", "blog"}); code != display.ExitNotFound || strings.Contains(said, "--yes") {
+	if code, said := b.run([]string{"rollback", "v9", "-a", "blog"}); code != display.ExitNotFound ||
+		strings.Contains(said, "--yes") {
 		t.Errorf("v9: exit %d: %s", code, said)
 	}
-	if code, said := b.run([]string{"rollback", "-a", "blog"}); code != display.ExitConflict || !strings.Contains(said, "nothing to roll back to") {
+	if code, said := b.run([]string{"rollback", "-a", "blog"}); code != display.ExitConflict ||
+		!strings.Contains(said, "nothing to roll back to") {
 		t.Errorf("none named: exit %d: %s", code, said)
 	}
 }

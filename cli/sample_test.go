@@ -8,7 +8,8 @@ import (
 // The sample's page suggests a commit, which must work even if git has no author configured.
 func TestTheSampleTakesCommitsWithoutAnIdentity(t *testing.T) {
 	home := t.TempDir()
-	for k, v := range map[string]string{"HOME": home, "XDG_CONFIG_HOME": "", "GIT_CONFIG_NOSYSTEM": "1", "GIT_CEILING_DIRECTORIES": home} {
+	for k, v := range map[string]string{"HOME": home, "XDG_CONFIG_HOME": "", "GIT_CONFIG_NOSYSTEM": "1",
+		"GIT_CEILING_DIRECTORIES": home} {
 		t.Setenv(k, v)
 	}
 	t.Chdir(home)

@@ -34,7 +34,8 @@ func TestScripts(t *testing.T) {
 			e.Defer(srv.Close)
 			home := filepath.Join(e.WorkDir, "home")
 			files := command.Settings{Dir: filepath.Join(home, "paas")}
-			if err := files.Put(&command.Target{Name: "test", Server: srv.URL, Token: fakeToken}, command.MakeCurrent); err != nil {
+			if err := files.Put(&command.Target{Name: "test", Server: srv.URL, Token: fakeToken},
+				command.MakeCurrent); err != nil {
 				return err
 			}
 			for key, value := range map[string]string{"HOME": home, "PAAS_HOME": files.Dir,

@@ -25,7 +25,8 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 	defer srv.Close()
 	t.Chdir(t.TempDir())
 	say := func(folder string, words ...string) (int, string) {
-		env := map[string]string{"PAAS_SERVER": srv.URL, "PAAS_TOKEN": fakeToken, "PAAS_APP": folder, "PAAS_HOME": t.TempDir(), "LANG": "C.UTF-8"}
+		env := map[string]string{"PAAS_SERVER": srv.URL, "PAAS_TOKEN": fakeToken, "PAAS_APP": folder,
+			"PAAS_HOME": t.TempDir(), "LANG": "C.UTF-8"}
 		var out bytes.Buffer
 		get := func(k string) string { return env[k] }
 		p := &command.Program{Stdin: strings.NewReader(""), Out: display.NewOutput(&out, &out, get), Env: get, Root: verbs()}
@@ -117,7 +118,8 @@ func TestCommandLinesInTheStyleOfOtherTools(t *testing.T) {
 	} {
 		code, said := say(c.folder, strings.Split(c.line, "|")...)
 		if code != c.code || !strings.Contains(said, c.said) || c.unsaid != "" && strings.Contains(said, c.unsaid) {
-			t.Errorf("paas %s in the folder of %q: exit %d, want %d and %q without %q:\n%s", strings.ReplaceAll(c.line, "|", " "), c.folder, code, c.code, c.said, c.unsaid, said)
+			t.Errorf("paas %s in the folder of %q: exit %d, want %d and %q without %q:\n%s",
+				strings.ReplaceAll(c.line, "|", " "), c.folder, code, c.code, c.said, c.unsaid, said)
 		}
 	}
 }
@@ -167,7 +169,8 @@ func TestAllTimesAreAskedForInTheSameWords(t *testing.T) {
 			}
 			found++
 			for _, value := range []string{"5", "5 min"} {
-				line := slices.Concat(strings.Fields(v.Path()), []string{"--" + f.Names()[0], value}, slices.Repeat([]string{"x"}, v.Takes.Min))
+				line := slices.Concat(strings.Fields(v.Path()), []string{"--" + f.Names()[0], value},
+					slices.Repeat([]string{"x"}, v.Takes.Min))
 				if e := usageError(t, line); e.Hint != command.DurationHint || !strings.Contains(e.Message, f.Names()[0]) {
 					t.Errorf("paas %q: %v", line, e)
 				}
@@ -184,15 +187,19 @@ func TestAllTimesAreAskedForInTheSameWords(t *testing.T) {
 
 func TestHostNamesAsTheyAreAtHand(t *testing.T) {
 	for text, want := range map[string]cluster.Hostname{
-		"shop.example.com": "shop.example.com", "https://shop.example.com/": "shop.example.com", "http://Shop.Example.com": "shop.example.com", " shop.example.com. ": "shop.example.com",
-		"shop.example.com/": "shop.example.com", "https://shop.example.com:443": "shop.example.com", "*.Shop.example.com": "*.shop.example.com", "müller.example": "xn--mller-kva.example",
-		"https://MÜLLER.example/": "xn--mller-kva.example", "*.müller.example": "*.xn--mller-kva.example", "xn--mller-kva.example": "xn--mller-kva.example",
+		"shop.example.com": "shop.example.com", "https://shop.example.com/": "shop.example.com",
+		"http://Shop.Example.com": "shop.example.com", " shop.example.com. ": "shop.example.com",
+		"shop.example.com/": "shop.example.com", "https://shop.example.com:443": "shop.example.com",
+		"*.Shop.example.com": "*.shop.example.com", "müller.example": "xn--mller-kva.example",
+		"https://MÜLLER.example/": "xn--mller-kva.example", "*.müller.example": "*.xn--mller-kva.example",
+		"xn--mller-kva.example": "xn--mller-kva.example",
 	} {
 		if got, err := routing.ParseHost(text); got != want || err != nil {
 			t.Errorf("%q is %q (%v), want %q", text, got, err, want)
 		}
 	}
-	for _, bad := range []string{"https://shop.example.com/blog", "https://shop.example.com:8443", "ftp://shop.example.com", "https://", "https://a:b@shop.example.com", "shop.example.com/?a=b", "blog\u202e.example", " ", "."} {
+	for _, bad := range []string{"https://shop.example.com/blog", "https://shop.example.com:8443",
+		"ftp://shop.example.com", "https://", "https://a:b@shop.example.com", "shop.example.com/?a=b", "blog\u202e.example", " ", "."} {
 		if got, err := routing.ParseHost(bad); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q was read as %q", bad, got)
 		}

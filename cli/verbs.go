@@ -21,12 +21,20 @@ func verbs() *command.Verb {
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "version", Aliases: []string{"V", "v"}, Usage: "show the version"}},
 		Verbs: []*command.Verb{
 			apps.SampleVerb(), apps.Verb(), deploy.Verb(), deploy.BuildVerb(), apps.OpenVerb(),
-			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(), deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
-			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(), apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(), routing.DomainsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(), routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(), oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
-			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(), observe.DrainsVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
-			host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(), auth.LoginVerb(), auth.WhoamiVerb(), auth.ContextVerb(),
+			apps.StatusVerb(), observe.TopVerb(), observe.MetricsVerb(), apps.PsVerb(), observe.LogsVerb(),
+			deploy.ReleasesVerb(), deploy.BuildsVerb(), deploy.DeploymentsVerb(), observe.EventsVerb(), routing.LinksVerb(),
+			apps.ConfigVerb(), apps.ScaleVerb(), apps.AutoscaleVerb(), routing.TrafficVerb(), routing.MaintenanceVerb(),
+			apps.RestartVerb(), deploy.RollbackVerb(), deploy.RebuildVerb(), routing.CacheVerb(),
+			routing.DomainsVerb(), routing.CertsVerb(), storage.VolumesVerb(), storage.ServicesVerb(),
+			routing.LinkVerb(), routing.UnlinkVerb(), auth.AccessVerb(), oneoff.RunVerb(), oneoff.RunsVerb(),
+			oneoff.ExecVerb(), oneoff.CopyVerb(), oneoff.ProxyVerb(),
+			host.NodesVerb(), host.JoinVerb(), auth.UsersVerb(), auth.TokenVerb(), observe.AlertsVerb(),
+			observe.DrainsVerb(), host.BackupVerb(), host.ClusterVerb(), doctor.Verb(), host.TrustVerb(),
+			host.UpVerb(), host.DownVerb(), host.ServerVerb(), host.AgentVerb(), auth.LoginVerb(), auth.WhoamiVerb(),
+			auth.ContextVerb(),
 			deploy.GitVerb(), completionVerb(), versionVerb(), helpVerb(),
-			completeVerb(), deploy.GitCredentialVerb(), host.GitHookVerb(), host.ServeStaticVerb(), host.FinishStaticVerb(), host.TelemetryStoresVerb(), host.CarryLinksVerb(), host.RoutesVerb(),
+			completeVerb(), deploy.GitCredentialVerb(), host.GitHookVerb(), host.ServeStaticVerb(),
+			host.FinishStaticVerb(), host.TelemetryStoresVerb(), host.CarryLinksVerb(), host.RoutesVerb(),
 		}}
 	return root.Adopt()
 }

@@ -10,7 +10,8 @@ import (
 )
 
 func versionVerb() *command.Verb {
-	return &command.Verb{Name: "version", Group: command.GroupSelf, Summary: "version of this program", Examples: []string{"paas version --json"}, Run: showVersion}
+	return &command.Verb{Name: "version", Group: command.GroupSelf, Summary: "version of this program",
+		Examples: []string{"paas version --json"}, Run: showVersion}
 }
 
 // versionInfo is what "version --json" prints.

@@ -41,7 +41,9 @@ func showAccount(ctx context.Context, v *visit) (*view, error) {
 }
 
 func changePassword(ctx context.Context, v *visit) (string, error) {
-	return "/account", v.api.ChangePassword(ctx, api.ChangePassword{Old: cluster.Redacted(v.request.PostFormValue("old")), New: cluster.Redacted(v.request.PostFormValue("new"))})
+	return "/account", v.api.ChangePassword(ctx,
+		api.ChangePassword{Old: cluster.Redacted(v.request.PostFormValue("old")),
+			New: cluster.Redacted(v.request.PostFormValue("new"))})
 }
 
 // codesPage is a step of the TOTP setup: the key for an authenticator app, or the recovery codes.
@@ -64,7 +66,8 @@ func startCodes(ctx context.Context, v *visit) (*view, error) {
 func (v *visit) keyView(p *codesPage) (*view, error) {
 	var err error
 	if p.Picture, err = qrCodeOf(p.URL); err != nil {
-		return nil, cluster.Invalid("key", "there is no key to show").WithHint("begin again on the page of your account").Wrap(err)
+		return nil, cluster.Invalid("key", "there is no key to show").
+			WithHint("begin again on the page of your account").Wrap(err)
 	}
 	page := v.clusterView("codes", "Codes from an app", "/account")
 	page.Body = p
@@ -74,7 +77,8 @@ func (v *visit) keyView(p *codesPage) (*view, error) {
 // turnOnCodes shows the recovery codes, or the same key again if the code is wrong.
 func turnOnCodes(ctx context.Context, v *visit) (*view, error) {
 	form := v.request.PostFormValue
-	made, err := v.api.TurnOnCodes(ctx, api.TurnOnCodes{Ticket: cluster.Redacted(form("ticket")), Code: cluster.Redacted(form("code"))})
+	made, err := v.api.TurnOnCodes(ctx,
+		api.TurnOnCodes{Ticket: cluster.Redacted(form("ticket")), Code: cluster.Redacted(form("code"))})
 	if codeOf(err) == api.CodeWrongCode {
 		return v.keyView(&codesPage{Problem: sentence(err), Key: form("secret"), URL: form("url"), Ticket: form("ticket")})
 	}
@@ -115,7 +119,8 @@ func askResetLogin(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("user")
 	return confirm(v.clusterView("", "People", "/people"), &confirmation{Question: "Let " + name + " begin again?",
 		Text:   []string{"Password, second factor and passkeys are void, and all browsers of this person are logged out. You get an address to send to them, with which they choose a new password."},
-		Action: "/people/" + name + "/reset", Button: "Reset the login", Keep: "Keep it", Back: "/people", Risky: true}, "paas users reset-login "+name), nil
+		Action: "/people/" + name + "/reset", Button: "Reset the login", Keep: "Keep it", Back: "/people", Risky: true},
+		"paas users reset-login "+name), nil
 }
 
 func resetLogin(ctx context.Context, v *visit) (*view, error) {
@@ -165,7 +170,8 @@ func originOf(r *http.Request) api.PasskeyOrigin {
 
 // passkeyResponse reads the browser's response to a WebAuthn challenge from the form.
 func passkeyResponse(r *http.Request) api.PasskeyAnswer {
-	return api.PasskeyAnswer{Ticket: cluster.Redacted(r.PostFormValue("ticket")), Answer: cluster.Redacted(r.PostFormValue("answer"))}
+	return api.PasskeyAnswer{Ticket: cluster.Redacted(r.PostFormValue("ticket")),
+		Answer: cluster.Redacted(r.PostFormValue("answer"))}
 }
 
 // askPasskey sends a WebAuthn login challenge to the script of the login page.
@@ -201,7 +207,8 @@ func (d *Dashboard) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
 	made, err := d.config.API.As("", r.RemoteAddr, nil).UsePasskey(r.Context(), api.UsePasskey{PasskeyAnswer: passkeyResponse(r),
 		User: cluster.UserName(r.PostFormValue("user")), Name: browserName(r.UserAgent())})
 	if err != nil {
-		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
+		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)),
+			loginPage{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
 		return
 	}
 	d.signedIn(w, r, made)
@@ -209,7 +216,9 @@ func (d *Dashboard) signInWithPasskey(w http.ResponseWriter, r *http.Request) {
 
 func addPasskey(ctx context.Context, v *visit) (string, error) {
 	name := cmp.Or(v.request.PostFormValue("name"), browserName(v.request.UserAgent()))
-	return "/account", v.api.AddPasskey(ctx, api.AddPasskey{PasskeyAnswer: passkeyResponse(v.request), Name: name, Password: cluster.Redacted(v.request.PostFormValue("password"))})
+	return "/account", v.api.AddPasskey(ctx,
+		api.AddPasskey{PasskeyAnswer: passkeyResponse(v.request), Name: name,
+			Password: cluster.Redacted(v.request.PostFormValue("password"))})
 }
 
 func removePasskey(ctx context.Context, v *visit) (string, error) {

@@ -45,8 +45,11 @@ func newTarget(_ context.Context, v *visit) (*view, error) {
 func addTarget(ctx context.Context, v *visit) (*view, error) {
 	form := v.request.PostForm
 	name := cluster.TargetName(strings.TrimSpace(form.Get("target")))
-	in := api.SetAlertTarget{Kind: cluster.TargetKind(form.Get("kind")), URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))), To: strings.TrimSpace(form.Get("to")), From: strings.TrimSpace(form.Get("from")),
-		SMTP: strings.TrimSpace(form.Get("smtp")), User: strings.TrimSpace(form.Get("user")), Password: cluster.Redacted(form.Get("password"))}
+	in := api.SetAlertTarget{Kind: cluster.TargetKind(form.Get("kind")),
+		URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))), To: strings.TrimSpace(form.Get("to")),
+		From: strings.TrimSpace(form.Get("from")),
+		SMTP: strings.TrimSpace(form.Get("smtp")), User: strings.TrimSpace(form.Get("user")),
+		Password: cluster.Redacted(form.Get("password"))}
 	all, err := v.api.AlertTargets(ctx)
 	if err != nil {
 		return nil, err
@@ -56,14 +59,19 @@ func addTarget(ctx context.Context, v *visit) (*view, error) {
 		for _, f := range []string{"kind", "url", "to", "from", "smtp", "user", "password"} {
 			fields[f] = form.Get(f)
 		}
-		return confirm(v.clusterView("", "Alerts", "/alerts"), &confirmation{Question: "Replace the target " + string(name) + "?", Text: []string{fmt.Sprintf("It is there already (%s, %s). That address is told of alerts no more.", all[i].Kind, all[i].Shown)},
-			Action: "/alerts/targets", Fields: fields, Button: "Replace it", Keep: "Keep it", Back: "/alerts", Risky: true}, ""), nil
+		return confirm(v.clusterView("", "Alerts", "/alerts"),
+			&confirmation{Question: "Replace the target " + string(name) + "?",
+				Text: []string{fmt.Sprintf("It is there already (%s, %s). That address is told of alerts no more.",
+					all[i].Kind, all[i].Shown)},
+				Action: "/alerts/targets", Fields: fields, Button: "Replace it", Keep: "Keep it", Back: "/alerts", Risky: true}, ""), nil
 	}
 	t, err := v.api.SetAlertTarget(ctx, name, in)
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: string(t.Name) + " is told of alerts", Line: fmt.Sprintf("It is reached at %s (%s).", t.Shown, t.Kind), Key: t.Key, Test: "/alerts/test", Name: string(t.Name), Back: "/alerts"}
+	o := &outcome{Heading: string(t.Name) + " is told of alerts",
+		Line: fmt.Sprintf("It is reached at %s (%s).", t.Shown, t.Kind), Key: t.Key, Test: "/alerts/test",
+		Name: string(t.Name), Back: "/alerts"}
 	return outcomeView(v.clusterView("", "Alerts", "/alerts"), o, "paas alerts test "+string(t.Name)), nil
 }
 
@@ -83,15 +91,20 @@ func testTargets(ctx context.Context, v *visit) (*view, error) {
 		o.Answers = append(o.Answers, testResult{string(a.Target), a.Answer, a.OK, delay(a.Took)})
 	}
 	if failed > 0 {
-		o.Heading, o.Line = capital(count(failed, "target", "targets"))+" did not take the test", "Add a target of the same name with the right address to correct it."
+		o.Heading, o.Line = capital(count(failed, "target", "targets"))+" did not take the test",
+			"Add a target of the same name with the right address to correct it."
 	}
 	return outcomeView(v.clusterView("", "Test · Alerts", "/alerts"), o, strings.TrimSpace("paas alerts test "+string(name))), nil
 }
 
 func askRemoveTarget(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("target")
-	return confirm(v.clusterView("", "Alerts", "/alerts"), &confirmation{Question: "Remove the target " + name + "?", Text: []string{"It is told of alerts no more, also not of the end of those that fire."},
-		Action: "/alerts/targets/" + name + "/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts", Risky: true}, "paas alerts targets remove "+name), nil
+	return confirm(v.clusterView("", "Alerts", "/alerts"),
+		&confirmation{Question: "Remove the target " + name + "?",
+			Text: []string{"It is told of alerts no more, also not of the end of those that fire."},
+			Action: "/alerts/targets/" + name +
+				"/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts", Risky: true},
+		"paas alerts targets remove "+name), nil
 }
 
 func removeTarget(ctx context.Context, v *visit) (string, error) {

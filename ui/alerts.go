@@ -60,7 +60,8 @@ func showAlerts(ctx context.Context, v *visit) (*view, error) {
 	}
 	p.Rules, p.Silences = all.Rules, silencesOf(all.Silences, "")
 	for i := range all.Alerts {
-		p.Alerts = append(p.Alerts, firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
+		p.Alerts = append(p.Alerts,
+			firingAlert{all.Alerts[i], notifiedTargets(&all.Alerts[i], p.Targets), cluster.LabelText(all.Alerts[i].Labels)})
 	}
 	for _, e := range slices.Backward(events) {
 		if strings.HasPrefix(e.Action, "alert.") && len(p.Lately) < alertEventsShown {
@@ -130,10 +131,12 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 		return nil, cluster.NotFound("alert", "there is no alert rule %s", name).WithHint("the page Alerts lists them")
 	}
 	r := all.Rules[i]
-	p := &rulePage{Heading: string(name), Rule: r, For: shortDuration(r.For), Severities: cluster.Severities(), Fixed: name == cluster.AlertUnmeasured, Silences: silencesOf(all.Silences, name),
+	p := &rulePage{Heading: string(name), Rule: r, For: shortDuration(r.For), Severities: cluster.Severities(),
+		Fixed: name == cluster.AlertUnmeasured, Silences: silencesOf(all.Silences, name),
 		Labels: v.request.URL.Query().Get("labels")}
 	if !p.Fixed {
-		p.Found, err = v.findings(ctx, name, api.SetAlertRule{Query: r.Query, For: r.For, Severity: r.Severity, Summary: r.Summary})
+		p.Found, err = v.findings(ctx, name,
+			api.SetAlertRule{Query: r.Query, For: r.For, Severity: r.Severity, Summary: r.Summary})
 		if cluster.KindOf(err) == cluster.KindInvalid { // the rule's Problem shows the error
 			err = nil
 		}
@@ -154,7 +157,8 @@ func newRule(_ context.Context, v *visit) (*view, error) {
 	p := &rulePage{Heading: "A new rule", New: true, For: "5m", Severities: cluster.Severities()}
 	p.Rule.Severity = cluster.SeverityWarning
 	if form := v.request.PostForm; form.Has("query") {
-		p.Rule.Name, p.Rule.Query, p.Rule.Summary, p.Rule.Severity, p.For = cluster.AlertName(form.Get("rule")), form.Get("query"), form.Get("summary"), cluster.Severity(form.Get("severity")), form.Get("for")
+		p.Rule.Name, p.Rule.Query, p.Rule.Summary, p.Rule.Severity, p.For = cluster.AlertName(form.Get("rule")),
+			form.Get("query"), form.Get("summary"), cluster.Severity(form.Get("severity")), form.Get("for")
 	}
 	page := v.clusterView("rule", "New rule · Alerts", "/alerts")
 	page.Command, page.Body = "paas alerts add NAME --query 'PROMQL' --for 5m --summary 'TEXT'", p
@@ -165,13 +169,15 @@ func newRule(_ context.Context, v *visit) (*view, error) {
 func (v *visit) ruleOf() (name cluster.AlertName, r api.SetAlertRule, err error) {
 	form := v.request.PostForm
 	name = cluster.AlertName(strings.TrimSpace(form.Get("rule")))
-	r = api.SetAlertRule{Query: strings.ReplaceAll(strings.TrimSpace(form.Get("query")), "\r\n", "\n"), Severity: cluster.Severity(form.Get("severity")), Summary: strings.TrimSpace(form.Get("summary"))}
+	r = api.SetAlertRule{Query: strings.ReplaceAll(strings.TrimSpace(form.Get("query")), "\r\n", "\n"),
+		Severity: cluster.Severity(form.Get("severity")), Summary: strings.TrimSpace(form.Get("summary"))}
 	if r.Summary == "" {
 		r.Summary = string(name)
 	}
 	if text := strings.TrimSpace(form.Get("for")); text != "" {
 		if r.For, err = time.ParseDuration(text); err != nil {
-			err = cluster.Invalid("for", "the rule was not saved").Because("%q is no time", text).WithHint("go back, and write it as 30s, 5m or 1h30m")
+			err = cluster.Invalid("for", "the rule was not saved").Because("%q is no time", text).
+				WithHint("go back, and write it as 30s, 5m or 1h30m")
 		}
 	}
 	return name, r, err
@@ -187,8 +193,10 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &confirmation{Question: "Save the rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save", Keep: "Save nothing", Back: "/alerts", Again: "/alerts/new",
-		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": shortDuration(r.For), "severity": string(r.Severity), "summary": r.Summary}, Warning: unmeasuredText(found.Unmeasured)}
+	c := &confirmation{Question: "Save the rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save",
+		Keep: "Save nothing", Back: "/alerts", Again: "/alerts/new",
+		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": shortDuration(r.For),
+			"severity": string(r.Severity), "summary": r.Summary}, Warning: unmeasuredText(found.Unmeasured)}
 	switch {
 	case found.Problem != "":
 		c.Text = []string{"What it finds now is not known: " + found.Problem + "."}
@@ -202,9 +210,12 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 		if more := found.Total - len(found.Found); more > 0 {
 			lines.Lines = append(lines.Lines, change{Text: fmt.Sprintf("and %d more", more)})
 		}
-		c.Text, c.Changes = []string{capital(count(found.Total, "alert begins", "alerts begin")) + " " + afterText(r.For) + "."}, []changes{lines}
+		c.Text, c.Changes = []string{capital(count(found.Total, "alert begins", "alerts begin")) + " " +
+			afterText(r.For) + "."}, []changes{lines}
 	}
-	return confirm(v.clusterView("", "Alerts", "/alerts"), c, fmt.Sprintf("paas alerts add %s --query %s --for %s --severity %s --summary %s", name, shellQuote(r.Query), shortDuration(r.For), r.Severity, shellQuote(r.Summary))), nil
+	return confirm(v.clusterView("", "Alerts", "/alerts"), c,
+		fmt.Sprintf("paas alerts add %s --query %s --for %s --severity %s --summary %s", name, shellQuote(r.Query),
+			shortDuration(r.For), r.Severity, shellQuote(r.Summary))), nil
 }
 
 func afterText(d time.Duration) string {
@@ -237,14 +248,18 @@ func saveRule(ctx context.Context, v *visit) (string, error) {
 }
 
 func switchRule(ctx context.Context, v *visit) (string, error) {
-	_, err := v.api.SwitchAlertRule(ctx, cluster.AlertName(v.request.PathValue("rule")), api.SwitchAlertRule{Off: v.request.PostFormValue("off") != ""})
+	_, err := v.api.SwitchAlertRule(ctx, cluster.AlertName(v.request.PathValue("rule")),
+		api.SwitchAlertRule{Off: v.request.PostFormValue("off") != ""})
 	return "/alerts", err
 }
 
 func askRemoveRule(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("rule")
-	return confirm(v.clusterView("", "Alerts", "/alerts"), &confirmation{Question: "Remove the rule " + name + "?", Text: []string{"What it found counts as ended. If every cluster has a rule of this name, that one is back."},
-		Action: "/alerts/rules/" + name + "/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts/rules/" + name, Risky: true}, "paas alerts remove "+name), nil
+	return confirm(v.clusterView("", "Alerts", "/alerts"),
+		&confirmation{Question: "Remove the rule " + name + "?",
+			Text:   []string{"What it found counts as ended. If every cluster has a rule of this name, that one is back."},
+			Action: "/alerts/rules/" + name + "/remove", Button: "Remove it", Keep: "Keep it", Back: "/alerts/rules/" +
+				name, Risky: true}, "paas alerts remove "+name), nil
 }
 
 func removeRule(ctx context.Context, v *visit) (string, error) {
@@ -257,12 +272,14 @@ func silenceRule(ctx context.Context, v *visit) (string, error) {
 	in := api.SilenceAlerts{Labels: map[string]string{}, Reason: strings.TrimSpace(form.Get("reason"))}
 	var err error
 	if in.For, err = time.ParseDuration(form.Get("for")); err != nil {
-		return "", cluster.Invalid("for", "nothing was silenced").Because("%q is no time", form.Get("for")).WithHint("go back, and choose one")
+		return "", cluster.Invalid("for", "nothing was silenced").Because("%q is no time", form.Get("for")).
+			WithHint("go back, and choose one")
 	}
 	for _, text := range form["label"] {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return "", cluster.Invalid("label", "nothing was silenced").Because("%q is no label with a value", text).WithHint("go back, and write it as node=h4")
+			return "", cluster.Invalid("label", "nothing was silenced").Because("%q is no label with a value", text).
+				WithHint("go back, and write it as node=h4")
 		}
 		in.Labels[name] = value
 	}
@@ -285,7 +302,8 @@ func addLabels(all map[string]string, text string) error {
 		case last != "":
 			all[last] += " " + word
 		default:
-			return cluster.Invalid("label", "nothing was silenced").Because("%q is no label with a value", word).WithHint("go back, and write it as node=h4")
+			return cluster.Invalid("label", "nothing was silenced").Because("%q is no label with a value", word).
+				WithHint("go back, and write it as node=h4")
 		}
 	}
 	return nil

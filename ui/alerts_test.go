@@ -45,8 +45,11 @@ func TestRuleFormsAreRead(t *testing.T) {
 		want  api.SetAlertRule
 		fails bool
 	}{
-		"all of it":    {url.Values{"rule": {" busy "}, "query": {"up\r\n> 1 "}, "for": {"5m"}, "severity": {"info"}, "summary": {"it is busy"}}, "busy", api.SetAlertRule{Query: "up\n> 1", For: 5 * time.Minute, Severity: "info", Summary: "it is busy"}, false},
-		"the least":    {url.Values{"rule": {"busy"}, "query": {"up"}}, "busy", api.SetAlertRule{Query: "up", Summary: "busy"}, false},
+		"all of it": {url.Values{"rule": {" busy "}, "query": {"up\r\n> 1 "}, "for": {"5m"}, "severity": {"info"},
+			"summary": {"it is busy"}}, "busy",
+			api.SetAlertRule{Query: "up\n> 1", For: 5 * time.Minute, Severity: "info", Summary: "it is busy"}, false},
+		"the least": {url.Values{"rule": {"busy"}, "query": {"up"}}, "busy",
+			api.SetAlertRule{Query: "up", Summary: "busy"}, false},
 		"not a time":   {url.Values{"rule": {"busy"}, "query": {"up"}, "for": {"soon"}}, "busy", api.SetAlertRule{}, true},
 		"just minutes": {url.Values{"rule": {"busy"}, "query": {"up"}, "for": {"5"}}, "busy", api.SetAlertRule{}, true},
 	} {
@@ -70,8 +73,10 @@ func TestDurationsAreShownAsTheyAreTyped(t *testing.T) {
 
 func TestPagesSayWhichTargetsKnow(t *testing.T) {
 	a := &cluster.Alert{Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}
-	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}}, api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "mail"}}
-	for want, targets := range map[string][]api.AlertTargetInfo{"": nil, "Told: ops.": {mail, ops}, "No target was told yet.": {mail}} {
+	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}},
+		api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "mail"}}
+	for want, targets := range map[string][]api.AlertTargetInfo{"": nil, "Told: ops.": {mail, ops},
+		"No target was told yet.": {mail}} {
 		if got := notifiedTargets(a, targets); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}

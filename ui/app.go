@@ -46,7 +46,9 @@ func showApp(ctx context.Context, v *visit) (*view, error) {
 	g.Go(func() (err error) { f.usage, err = v.api.Usage(each, name); return ignoreMetricsError(err) })
 	for i, to := range []*[]api.Series{&f.rates, &f.delays, &f.errors} {
 		g.Go(func() (err error) {
-			*to, err = v.metrics(each, api.MetricsQuery{Query: f.times.window(appMetrics[i].query), App: name, Start: f.times.start, End: f.times.end(), Step: f.times.step})
+			*to, err = v.metrics(each,
+				api.MetricsQuery{Query: f.times.window(appMetrics[i].query), App: name, Start: f.times.start,
+					End: f.times.end(), Step: f.times.step})
 			return ignoreMetricsError(err)
 		})
 	}
@@ -54,7 +56,8 @@ func showApp(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	if last := f.app.Last; newestFailed(f.app) {
-		q := cluster.OutputSearch{Apps: []cluster.AppName{name}, Sources: []cluster.OutputSource{cluster.OutputApp}, Release: last.Release, Last: lastLines}
+		q := cluster.OutputSearch{Apps: []cluster.AppName{name}, Sources: []cluster.OutputSource{cluster.OutputApp},
+			Release: last.Release, Last: lastLines}
 		_ = ignoreMetricsError(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			f.last = append(f.last, rowOfLine(l, ""))
 			return nil
@@ -104,8 +107,10 @@ func (v *visit) appRail(a *api.AppInfo) []link {
 		rail = append(rail, link{Address: at + "/logs", Name: "Logs"})
 	}
 	rail = append(rail, link{Address: at + "/metrics", Name: "Metrics"}, releases,
-		link{Address: at + "/config", Name: "Config"}, link{Address: at + "/scale", Name: "Scale", Note: fmt.Sprint(a.Wanted)}, link{},
-		domains, link{Address: at + "/volumes", Name: "Volumes"}, link{Address: at + "/drains", Name: "Drains"}, link{Address: at + "/runs", Name: "Commands"})
+		link{Address: at + "/config", Name: "Config"},
+		link{Address: at + "/scale", Name: "Scale", Note: fmt.Sprint(a.Wanted)}, link{},
+		domains, link{Address: at + "/volumes", Name: "Volumes"}, link{Address: at + "/drains", Name: "Drains"},
+		link{Address: at + "/runs", Name: "Commands"})
 	if a.Service != nil {
 		rail = serviceRail(rail)
 	}
@@ -174,19 +179,23 @@ func appPageOf(f *appFacts, now time.Time) *appPage {
 	if a.Current != 0 {
 		p.Heading += " on " + a.Current.String()
 	}
-	p.Line = fmt.Sprintf("%s. It answers %s requests a second.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), rate(t.Rate))
+	p.Line = fmt.Sprintf("%s. It answers %s requests a second.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label),
+		rate(t.Rate))
 	if a.Service != nil {
 		p.Line = capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label) + ". It has no standby."
 	}
 	if a.Pair != nil {
-		p.Line = fmt.Sprintf("%s. %s.1 takes writes. Standby: %s.", capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair)
+		p.Line = fmt.Sprintf("%s. %s.1 takes writes. Standby: %s.",
+			capital(cellsOf(a.Healthy, a.Wanted, j.Condition).Label), a.Service.Process(), a.Pair)
 	}
 	if j.Condition == degraded && newestFailed(a) {
-		p.Why = &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, ago(a.Last.FinishedAt, now)), Text: failure(a), Deploy: a.Last.ID, Lines: f.last}
+		p.Why = &failureNote{Title: fmt.Sprintf("%s failed %s ago", a.Last.Release, ago(a.Last.FinishedAt, now)),
+			Text: failure(a), Deploy: a.Last.ID, Lines: f.last}
 	}
 	switch {
 	case a.Maintenance != nil && !a.Destroying:
-		p.Heading, p.Line = string(a.Name)+" is in maintenance", fmt.Sprintf("%s It began %s ago, by %s.", j.Sentence, ago(a.Maintenance.Since, now), a.Maintenance.By)
+		p.Heading, p.Line = string(a.Name)+" is in maintenance",
+			fmt.Sprintf("%s It began %s ago, by %s.", j.Sentence, ago(a.Maintenance.Since, now), a.Maintenance.By)
 	case p.Why != nil && a.Current != 0:
 		p.Heading += fmt.Sprintf(". %s %s", a.Last.Release, a.Last.Fate())
 	case p.Why != nil:
@@ -243,7 +252,8 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 			continue
 		}
 		nodes[a.NodeName], zones[a.Zone] = true, true
-		r := replicaRow{Name: a.Instance, Condition: conditionOf(a), State: replicaState(a), Reason: api.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
+		r := replicaRow{Name: a.Instance, Condition: conditionOf(a), State: replicaState(a),
+			Reason: api.PlainText(a.Observed.Reason), Node: a.NodeName, CPU: "–", Memory: "–",
 			Restarts: a.Observed.Restarts, Since: a.Observed.StartedAt}
 		if use, ok := uses[a.Instance]; ok {
 			r.CPU, r.Memory = percent(float64(use.CPUMilli)/1000), size(use.MemoryBytes)
@@ -254,7 +264,8 @@ func replicaRows(l *api.ProcessList, u *api.Usage) (rows []replicaRow, where str
 		rows = append(rows, r)
 	}
 	for _, u := range l.Unplaced {
-		rows = append(rows, replicaRow{Name: fmt.Sprintf("%s.%d", u.Type, u.Slot), Condition: broken, State: "fits nowhere", Reason: strings.Join(u.Reasons, "; "), CPU: "–", Memory: "–"})
+		rows = append(rows, replicaRow{Name: fmt.Sprintf("%s.%d", u.Type, u.Slot), Condition: broken,
+			State: "fits nowhere", Reason: strings.Join(u.Reasons, "; "), CPU: "–", Memory: "–"})
 	}
 	slices.SortFunc(rows, func(a, b replicaRow) int {
 		urgent := 0
@@ -329,7 +340,8 @@ func (v *visit) serviceFacts(ctx context.Context, name cluster.AppName, t timeAx
 	g, ctx := errgroup.WithContext(ctx)
 	for i, m := range metrics {
 		g.Go(func() error {
-			all, err := v.metrics(ctx, api.MetricsQuery{Query: t.window(m.query), App: name, Start: t.start, End: t.end(), Step: t.step})
+			all, err := v.metrics(ctx,
+				api.MetricsQuery{Query: t.window(m.query), App: name, Start: t.start, End: t.end(), Step: t.step})
 			f.Charts[i] = chartOf(m.title, m.unit, m.class, all, t)
 			return ignoreMetricsError(err)
 		})

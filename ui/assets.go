@@ -95,5 +95,6 @@ func (a *assets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // mediaOf returns the media type of a file. It avoids the host's MIME table, whose entry for .js varies.
 func mediaOf(name string) string {
-	return map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8", ".svg": "image/svg+xml"}[path.Ext(name)]
+	return map[string]string{".css": "text/css; charset=utf-8", ".js": "text/javascript; charset=utf-8",
+		".svg": "image/svg+xml"}[path.Ext(name)]
 }

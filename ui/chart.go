@@ -155,7 +155,8 @@ func chartOf(title, unit, class string, all []api.Series, t timeAxis) chart {
 	}
 	for _, share := range []float64{0.125, 0.375, 0.625, 0.875} { // centred in four equal parts
 		at := t.start.Add(time.Duration(share * float64(t.end().Sub(t.start))))
-		c.Times = append(c.Times, timeTick{coordinate(share*100) + "%", "middle", at.UTC().Format(form), at.UTC().Format(time.RFC3339), name})
+		c.Times = append(c.Times, timeTick{coordinate(share*100) + "%", "middle", at.UTC().Format(form),
+			at.UTC().Format(time.RFC3339), name})
 	}
 	return c
 }
@@ -242,14 +243,16 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	}
 	for i, share := range []float64{0, 1. / 3, 2. / 3, 1} {
 		anchor := []string{"start", "middle", "middle", "end"}[i]
-		p.Axis = append(p.Axis, timeTick{X: coordinate(share*100) + "%", Anchor: anchor, Text: formatElapsed(time.Duration(share * float64(whole)))})
+		p.Axis = append(p.Axis, timeTick{X: coordinate(share*100) + "%", Anchor: anchor,
+			Text: formatElapsed(time.Duration(share * float64(whole)))})
 	}
 	if b := d.Build; b != nil {
 		class, until := "", b.FinishedAt
 		if until.IsZero() {
 			class, until = "live", now
 		}
-		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []barSegment{stretch(class, b.CreatedAt, b.FinishedAt)}, Note: formatElapsed(until.Sub(b.CreatedAt))})
+		p.Bars = append(p.Bars, bar{Name: "Build", Parts: []barSegment{stretch(class, b.CreatedAt, b.FinishedAt)},
+			Note: formatElapsed(until.Sub(b.CreatedAt))})
 	}
 	r := d.Rollout
 	if r == nil {
@@ -259,11 +262,13 @@ func (p *deployPage) draw(d *deploy, list *api.ProcessList, now time.Time) {
 	if until.IsZero() {
 		class, until = "live", now
 	}
-	p.Bars = append(p.Bars, bar{Name: "Roll out", Parts: []barSegment{stretch(class, r.CreatedAt, r.FinishedAt)}, Note: formatElapsed(until.Sub(r.CreatedAt))})
+	p.Bars = append(p.Bars, bar{Name: "Roll out", Parts: []barSegment{stretch(class, r.CreatedAt, r.FinishedAt)},
+		Note: formatElapsed(until.Sub(r.CreatedAt))})
 	var each []bar
 	for i := range list.Allocations {
 		x := &list.Allocations[i]
-		if x.Release != r.Release || x.CreatedAt.Before(r.CreatedAt.Add(-time.Second)) || !r.FinishedAt.IsZero() && x.CreatedAt.After(r.FinishedAt) {
+		if x.Release != r.Release || x.CreatedAt.Before(r.CreatedAt.Add(-time.Second)) ||
+			!r.FinishedAt.IsZero() && x.CreatedAt.After(r.FinishedAt) {
 			continue
 		}
 		b := bar{Name: x.Instance, Condition: conditionOf(x), Node: x.NodeName, Note: replicaState(x)}

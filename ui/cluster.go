@@ -157,13 +157,18 @@ func (p *clusterPage) headline(nodes []api.NodeInfo) {
 	p.Heading, p.Line = "The only node is up", "Add more, whenever you like: paas join create"
 	switch {
 	case len(down) == 1:
-		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0]), "What ran there is started elsewhere."
+		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up. %s is down.", s.NodesUp, s.Nodes, down[0]),
+			"What ran there is started elsewhere."
 	case len(down) > 1:
-		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up", s.NodesUp, s.Nodes), "What ran on the others is started elsewhere."
+		p.Heading, p.Line = fmt.Sprintf("%d of %d nodes are up", s.NodesUp, s.Nodes),
+			"What ran on the others is started elsewhere."
 	case s.Nodes > 1:
-		p.Heading, p.Line = fmt.Sprintf("All %d nodes are up", s.Nodes), fmt.Sprintf("%s in %s.", capital(count(s.Nodes, "node", "nodes")), count(len(p.Zones), "zone", "zones"))
+		p.Heading, p.Line = fmt.Sprintf("All %d nodes are up", s.Nodes),
+			fmt.Sprintf("%s in %s.", capital(count(s.Nodes, "node", "nodes")), count(len(p.Zones), "zone", "zones"))
 	}
-	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)}, {"Servers", fmt.Sprintf("%d, %s leads", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version}, {"Apps at", "APP." + string(s.Domain)}}
+	p.Facts = []fact{{"Replicas", fmt.Sprint(replicas)},
+		{"Servers", fmt.Sprintf("%d, %s leads", s.Servers, cmp.Or(s.Leader, "none"))}, {"Version", s.Version},
+		{"Apps at", "APP." + string(s.Domain)}}
 }
 
 type nodePage struct {
@@ -220,7 +225,8 @@ func askRemoveNode(ctx context.Context, v *visit) (*view, error) {
 	}
 	at := "/nodes/" + n.Name
 	return confirm(v.clusterView("", n.Name, "/cluster"), &confirmation{Question: "Remove " + n.Name + " from the cluster?",
-		Text: []string{"It has to be down, or drained. The host can only come back with a new join string."}, Action: at + "/remove", Name: n.Name, Button: "Remove it", Keep: "Keep it", Back: at, Risky: true},
+		Text:   []string{"It has to be down, or drained. The host can only come back with a new join string."},
+		Action: at + "/remove", Name: n.Name, Button: "Remove it", Keep: "Keep it", Back: at, Risky: true},
 		"paas nodes remove "+n.Name), nil
 }
 

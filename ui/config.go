@@ -52,7 +52,8 @@ func (v *visit) configView(ctx context.Context, wait api.ChangeConfig, problem e
 	if err != nil {
 		return nil, err
 	}
-	p := &configPage{App: a, Heading: capital(count(len(list.Keys), "key", "keys")), Line: "Values can be replaced here, never read. All changes on this page make one release."}
+	p := &configPage{App: a, Heading: capital(count(len(list.Keys), "key", "keys")),
+		Line: "Values can be replaced here, never read. All changes on this page make one release."}
 	if a.Current == 0 {
 		p.Line = "Values can be replaced here, never read. The first release gets them."
 	}
@@ -171,14 +172,16 @@ func askConfig(ctx context.Context, v *visit) (*view, error) {
 	}
 	at := "/apps/" + string(a.Name) + "/config"
 	lines := configLines(in, list.Keys)
-	c := &confirmation{Question: capital(count(len(lines), "key changes", "keys change")), Changes: []changes{{"Config of " + string(a.Name), lines}}, Action: at, Again: at + "/more",
+	c := &confirmation{Question: capital(count(len(lines), "key changes", "keys change")),
+		Changes: []changes{{"Config of " + string(a.Name), lines}}, Action: at, Again: at + "/more",
 		Fields: map[string]string{"unset": strings.Join(in.Unset, " ")}, Button: "Apply", Keep: "Change nothing", Back: at}
 	for k, value := range in.Set {
 		c.Fields[putPrefix+k] = value.Reveal()
 	}
 	if a.Current != 0 {
 		c.Button = "Apply and deploy"
-		c.Text = []string{fmt.Sprintf("Together they make one release, %s. It replaces %s one by one, without losing a request. A value that is the same as now changes nothing.", a.Latest+1, replicas(a.Wanted))}
+		c.Text = []string{fmt.Sprintf("Together they make one release, %s. It replaces %s one by one, without losing a request. A value that is the same as now changes nothing.",
+			a.Latest+1, replicas(a.Wanted))}
 	} else {
 		c.Text = []string{"Nothing restarts: the first release gets them."}
 	}

@@ -46,7 +46,8 @@ type Dashboard struct {
 
 // New parses the templates and registers the routes.
 func New(c Config) (*Dashboard, error) {
-	d := &Dashboard{config: c, log: c.Logger.With("component", "dashboard"), mux: http.NewServeMux(), guard: http.NewCrossOriginProtection(),
+	d := &Dashboard{config: c, log: c.Logger.With("component", "dashboard"), mux: http.NewServeMux(),
+		guard:   http.NewCrossOriginProtection(),
 		queries: queryCache{all: map[queryKey]*queryResult{}}}
 	d.routes, d.shown = map[string]*api.Route{}, map[string]bool{}
 	for i := range c.Routes {

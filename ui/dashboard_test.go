@@ -16,7 +16,8 @@ func TestStreamReportsEndedSession(t *testing.T) {
 	}
 	w := httptest.NewRecorder()
 	d.ServeHTTP(w, httptest.NewRequest("GET", "/live?since=3", nil))
-	if w.Code != 200 || w.Header().Get("Content-Type") != "text/event-stream" || !strings.HasPrefix(w.Body.String(), "event: end\n") {
+	if w.Code != 200 || w.Header().Get("Content-Type") != "text/event-stream" ||
+		!strings.HasPrefix(w.Body.String(), "event: end\n") {
 		t.Errorf("status %d, %q: %s", w.Code, w.Header().Get("Content-Type"), w.Body)
 	}
 }

@@ -82,7 +82,8 @@ func deploysOf(builds []cluster.Build, rollouts []cluster.Deployment, releases [
 		r := byVersion[rollouts[i].Release]
 		d := deploy{ID: string(rollouts[i].ID), Rollout: &rollouts[i], Release: r}
 		if r != nil && r.Build != "" && r.RollbackOf == 0 {
-			if b := byID[r.Build]; b != nil && !b.FinishedAt.After(rollouts[i].CreatedAt) && rollouts[i].CreatedAt.Sub(b.FinishedAt) < time.Minute {
+			if b := byID[r.Build]; b != nil && !b.FinishedAt.After(rollouts[i].CreatedAt) &&
+				rollouts[i].CreatedAt.Sub(b.FinishedAt) < time.Minute {
 				d.Build = b
 				delete(byID, r.Build)
 			}
@@ -282,7 +283,8 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 	if d.Rollout != nil {
 		for i := range list.Allocations {
 			x := &list.Allocations[i]
-			if x.Release == d.Rollout.Release && x.Desired == cluster.DesiredRun && x.Observed.State == cluster.AllocationHealthy {
+			if x.Release == d.Rollout.Release && x.Desired == cluster.DesiredRun &&
+				x.Observed.State == cluster.AllocationHealthy {
 				ready++
 			}
 		}
@@ -302,7 +304,8 @@ func deployPageOf(a *api.AppInfo, d *deploy, list *api.ProcessList, now time.Tim
 			p.Heading = name + " " + d.Rollout.Fate()
 		}
 	case changing:
-		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, replicas(a.Wanted)), "What ran before serves until each new replica is healthy."
+		p.Heading, p.Line = fmt.Sprintf("%s is rolling out: %d of %s", name, ready, replicas(a.Wanted)),
+			"What ran before serves until each new replica is healthy."
 		if d.Rollout == nil {
 			p.Heading, p.Line = "Building", "Then it is rolled out."
 		}
@@ -347,7 +350,8 @@ func canaryTime(a *api.AppInfo) string {
 	if a.Canary.Since.IsZero() {
 		return fmt.Sprintf(". %s serves.", a.Current)
 	}
-	return fmt.Sprintf(" until %s UTC. If it does as well as %s, it replaces that then.", a.Canary.Ends().UTC().Format("15:04"), a.Current)
+	return fmt.Sprintf(" until %s UTC. If it does as well as %s, it replaces that then.",
+		a.Canary.Ends().UTC().Format("15:04"), a.Current)
 }
 
 // describeCanary adds the state or the result of a canary to the page.

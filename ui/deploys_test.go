@@ -15,7 +15,8 @@ func TestDeploysJoinBuildsAndRollouts(t *testing.T) {
 		{ID: "b-3", State: cluster.BuildFailed, CreatedAt: at.Add(2 * time.Hour), FinishedAt: at.Add(2*time.Hour + time.Minute)},
 		{ID: "b-1", State: cluster.BuildSucceeded, CreatedAt: at, FinishedAt: at.Add(time.Minute)},
 	}
-	releases := []cluster.Release{{Version: 1, Build: "b-1"}, {Version: 2, Build: "b-1"}, {Version: 3, Build: "b-1", RollbackOf: 1}}
+	releases := []cluster.Release{{Version: 1, Build: "b-1"}, {Version: 2, Build: "b-1"},
+		{Version: 3, Build: "b-1", RollbackOf: 1}}
 	rollouts := []cluster.Deployment{
 		{ID: "d-6", Release: 3, State: cluster.DeploymentSucceeded, CreatedAt: at.Add(5 * time.Hour)},
 		{ID: "d-4", Release: 2, State: cluster.DeploymentFailed, CreatedAt: at.Add(90 * time.Second)}, // a change of the configuration, soon after,
@@ -44,7 +45,8 @@ func TestMarksDoNotOverlap(t *testing.T) {
 	release := func(v cluster.ReleaseVersion, minute int) cluster.Release {
 		return cluster.Release{Version: v, CreatedAt: at.Add(time.Duration(minute) * time.Minute)}
 	}
-	got := marksOf([]cluster.Release{release(7, 102), release(6, 99), release(5, 70), release(4, 60), release(3, 50), release(2, 0), release(1, -1)}, axis)
+	got := marksOf([]cluster.Release{release(7, 102), release(6, 99), release(5, 70), release(4, 60), release(3, 50),
+		release(2, 0), release(1, -1)}, axis)
 	want := []mark{{"100%", "v7", ""}, {"99%", "", ""}, {"70%", "v5", ""}, {"60%", "", ""}, {"50%", "v3", ""}, {"0%", "v2", ""}}
 	if !slices.Equal(got, want) {
 		t.Errorf("got  %v\nwant %v", got, want)

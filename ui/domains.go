@@ -38,7 +38,9 @@ func showDomains(ctx context.Context, v *visit) (*view, error) {
 
 func addDomain(ctx context.Context, v *visit) (string, error) {
 	app := cluster.AppName(v.request.PathValue("app"))
-	_, err := v.api.AddDomain(ctx, app, api.AddDomain{Host: cluster.Hostname(v.request.PostFormValue("host")), Redirect: cluster.Hostname(v.request.PostFormValue("redirect"))})
+	_, err := v.api.AddDomain(ctx, app,
+		api.AddDomain{Host: cluster.Hostname(v.request.PostFormValue("host")),
+			Redirect: cluster.Hostname(v.request.PostFormValue("redirect"))})
 	return fmt.Sprintf("/apps/%s/domains", app), err
 }
 
@@ -48,8 +50,10 @@ func askRemoveDomain(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	host, at := v.request.PathValue("host"), "/apps/"+string(a.Name)+"/domains"
-	return confirm(v.appView(a, "", "Domains", "/domains"), &confirmation{Question: "Take " + host + " away from " + string(a.Name) + "?",
-		Text: []string{"Requests for it get an error page from then on."}, Action: at + "/" + host + "/remove", Button: "Take it away", Keep: "Keep it", Back: at, Risky: true},
+	return confirm(v.appView(a, "", "Domains", "/domains"),
+		&confirmation{Question: "Take " + host + " away from " + string(a.Name) + "?",
+			Text: []string{"Requests for it get an error page from then on."}, Action: at + "/" + host + "/remove",
+			Button: "Take it away", Keep: "Keep it", Back: at, Risky: true},
 		fmt.Sprintf("paas domains remove %s -a %s", host, a.Name)), nil
 }
 
@@ -65,7 +69,8 @@ func changeTraffic(ctx context.Context, v *visit) (string, error) {
 		return &list
 	}
 	rate, sticky := strings.TrimSpace(v.request.PostFormValue("rate")), v.request.PostFormValue("sticky") != ""
-	_, err := v.api.ChangeTraffic(ctx, v.appInPath(), api.ChangeTraffic{Allow: words("allow"), Deny: words("deny"), Rate: &rate, Sticky: &sticky})
+	_, err := v.api.ChangeTraffic(ctx, v.appInPath(),
+		api.ChangeTraffic{Allow: words("allow"), Deny: words("deny"), Rate: &rate, Sticky: &sticky})
 	return v.settings(), err
 }
 
@@ -80,8 +85,10 @@ func makePassword(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: string(a.Name) + " asks for a password", Line: "The name that goes with it is " + info.User + ".", Password: info.Password.Reveal(), Back: v.settings()}
-	return outcomeView(v.appView(a, "settings", "Settings", "/settings"), o, fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
+	o := &outcome{Heading: string(a.Name) + " asks for a password",
+		Line: "The name that goes with it is " + info.User + ".", Password: info.Password.Reveal(), Back: v.settings()}
+	return outcomeView(v.appView(a, "settings", "Settings", "/settings"), o,
+		fmt.Sprintf("paas traffic set --basic-auth %s -a %s", info.User, a.Name)), nil
 }
 
 // endPassword removes the app's password.
@@ -104,7 +111,8 @@ func askMaintenance(ctx context.Context, v *visit) (*view, error) {
 	return confirm(v.appView(a, "", "Maintenance", ""), &confirmation{Question: "Begin maintenance of " + string(a.Name) + "?",
 		Text:   []string{"Visitors get a page that says so until you let them in again. Replicas and deploys go on."},
 		Long:   &longField{Name: "page", Label: "A page of your own in HTML, if you have one", Placeholder: "<!doctype html>"},
-		Action: at + "/maintenance", Button: "Begin maintenance", Keep: "Leave it open", Back: at}, "paas maintenance on -a "+string(a.Name)), nil
+		Action: at + "/maintenance", Button: "Begin maintenance", Keep: "Leave it open", Back: at},
+		"paas maintenance on -a "+string(a.Name)), nil
 }
 
 func beginMaintenance(ctx context.Context, v *visit) (string, error) {

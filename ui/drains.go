@@ -81,12 +81,14 @@ func (p *drainsPage) headline(failing, others int) (heading, line string) {
 	case n == 0:
 		heading = whose + " stay here"
 	case failing > 0:
-		heading, line = capital(count(failing, "drain", "drains"))+" of "+number(n)+" cannot send", "Lines wait in memory, up to 8 MB on each server, and are counted as lost after that."
+		heading, line = capital(count(failing, "drain", "drains"))+" of "+number(n)+" cannot send",
+			"Lines wait in memory, up to 8 MB on each server, and are counted as lost after that."
 	default:
 		heading = capital(count(n, "drain sends", "drains send")) + " lines on"
 	}
 	if others > 0 {
-		line += " " + capital(count(others, "drain", "drains")) + " of the whole cluster " + map[bool]string{true: "gets", false: "get"}[others == 1] + " them, too."
+		line += " " + capital(count(others, "drain", "drains")) + " of the whole cluster " +
+			map[bool]string{true: "gets", false: "get"}[others == 1] + " them, too."
 	}
 	return heading, line
 }
@@ -122,7 +124,8 @@ func (v *visit) drainsView(ctx context.Context, app cluster.AppName) (*view, str
 // addDrain creates a drain, and shows its key once.
 func addDrain(ctx context.Context, v *visit) (*view, error) {
 	form := v.request.PostForm
-	in := api.AddDrain{Name: cluster.DrainName(strings.TrimSpace(form.Get("drain"))), App: cluster.AppName(form.Get("app")), URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))),
+	in := api.AddDrain{Name: cluster.DrainName(strings.TrimSpace(form.Get("drain"))),
+		App: cluster.AppName(form.Get("app")), URL: cluster.Redacted(strings.TrimSpace(form.Get("url"))),
 		Headers: map[string]cluster.Redacted{}, CA: strings.ReplaceAll(form.Get("ca"), "\r\n", "\n")}
 	for _, s := range form["source"] {
 		in.Sources = append(in.Sources, cluster.OutputSource(s))
@@ -145,7 +148,8 @@ func addDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: fmt.Sprintf("%s sends lines on", d.Name), Line: fmt.Sprintf("They go to %s.", d.Address), Key: d.Key, Test: "/drains/" + string(d.Name) + "/test", Back: back}
+	o := &outcome{Heading: fmt.Sprintf("%s sends lines on", d.Name), Line: fmt.Sprintf("They go to %s.", d.Address),
+		Key: d.Key, Test: "/drains/" + string(d.Name) + "/test", Back: back}
 	return outcomeView(page, o, "paas drains test "+string(d.Name)), nil
 }
 
@@ -160,7 +164,8 @@ func testDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	o := &outcome{Heading: "The line arrived", Answers: []testResult{{string(name), t.Answer, true, delay(t.Took)}}, Test: "/drains/" + string(name) + "/test", Back: back}
+	o := &outcome{Heading: "The line arrived", Answers: []testResult{{string(name), t.Answer, true, delay(t.Took)}},
+		Test: "/drains/" + string(name) + "/test", Back: back}
 	return outcomeView(page, o, "paas drains test "+string(name)), nil
 }
 
@@ -170,7 +175,9 @@ func askRemoveDrain(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return confirm(page, &confirmation{Question: "Remove the drain " + name + "?", Text: []string{"It sends no more lines. Those that wait are lost."}, Action: "/drains/" + name + "/remove", Fields: map[string]string{"app": app},
+	return confirm(page, &confirmation{Question: "Remove the drain " + name + "?",
+		Text: []string{"It sends no more lines. Those that wait are lost."}, Action: "/drains/" + name + "/remove",
+		Fields: map[string]string{"app": app},
 		Button: "Remove it", Keep: "Keep it", Back: back, Risky: true}, "paas drains remove "+name), nil
 }
 

@@ -15,7 +15,8 @@ import (
 func TestLoginLeadsToNoOtherSite(t *testing.T) {
 	for to, want := range map[string]string{
 		"/apps/blog/logs?q=a%20b": "/apps/blog/logs?q=a%20b", "/": "/",
-		"": "/", "apps": "/", "https://evil.example/": "/", "//evil.example/": "/", "/\\evil.example": "/", "/\t/evil.example": "/", "javascript:alert(1)": "/",
+		"": "/", "apps": "/", "https://evil.example/": "/", "//evil.example/": "/", "/\\evil.example": "/",
+		"/\t/evil.example": "/", "javascript:alert(1)": "/",
 	} {
 		if got := ownAddress(to); got != want {
 			t.Errorf("%q leads to %q, want %q", to, got, want)
@@ -45,11 +46,13 @@ func TestConfigFormsAreReadWhole(t *testing.T) {
 		unset int
 		fails bool
 	}{
-		"rows":          {url.Values{"name": {" A ", "", "B"}, "value": {"x\r\ny", "", ""}}, map[string]string{"A": "x\ny", "B": ""}, 0, false},
-		"a file":        {url.Values{"env": {"A=1\r\nexport B='2'\r\n"}}, map[string]string{"A": "1", "B": "2"}, 0, false},
-		"with a PORT":   {url.Values{"env": {"PORT=3000\nA=1\n"}}, map[string]string{"A": "1"}, 0, false},
-		"keys to go":    {url.Values{"unset": {"A", "B C"}}, map[string]string{}, 3, false},
-		"all at once":   {url.Values{"env": {"A=1\nB=1"}, "set.B": {"2"}, "set.C": {""}, "put.D": {""}, "name": {"E"}, "value": {"5"}, "unset": {"F"}}, map[string]string{"A": "1", "B": "2", "D": "", "E": "5"}, 1, false},
+		"rows": {url.Values{"name": {" A ", "", "B"}, "value": {"x\r\ny", "", ""}},
+			map[string]string{"A": "x\ny", "B": ""}, 0, false},
+		"a file":      {url.Values{"env": {"A=1\r\nexport B='2'\r\n"}}, map[string]string{"A": "1", "B": "2"}, 0, false},
+		"with a PORT": {url.Values{"env": {"PORT=3000\nA=1\n"}}, map[string]string{"A": "1"}, 0, false},
+		"keys to go":  {url.Values{"unset": {"A", "B C"}}, map[string]string{}, 3, false},
+		"all at once": {url.Values{"env": {"A=1\nB=1"}, "set.B": {"2"}, "set.C": {""}, "put.D": {""}, "name": {"E"},
+			"value": {"5"}, "unset": {"F"}}, map[string]string{"A": "1", "B": "2", "D": "", "E": "5"}, 1, false},
 		"nothing":       {url.Values{"set.A": {""}, "name": {"", ""}, "value": {"", ""}, "unset": {""}}, nil, 0, true},
 		"no key":        {url.Values{"name": {"a b"}, "value": {"1"}}, nil, 0, true},
 		"only a value":  {url.Values{"name": {""}, "value": {"1"}}, nil, 0, true},
@@ -80,17 +83,21 @@ func TestConfigFormsAreReadWhole(t *testing.T) {
 // Going back from the preview loses no input.
 func TestPendingChangesFillTheForm(t *testing.T) {
 	p := &configPage{}
-	p.fill([]api.ConfigKey{{Key: "A"}, {Key: "B"}, {Key: "C"}}, api.ChangeConfig{Set: map[string]cluster.Redacted{"A": "1", "C": "", "N": "2", "M": "3"}, Unset: []string{"B"}})
-	if len(p.Keys) != 3 || p.Keys[0].Value != "1" || p.Keys[0].Removed || !p.Keys[1].Removed || p.Keys[2].Value != "" || p.Keys[2].Removed {
+	p.fill([]api.ConfigKey{{Key: "A"}, {Key: "B"}, {Key: "C"}},
+		api.ChangeConfig{Set: map[string]cluster.Redacted{"A": "1", "C": "", "N": "2", "M": "3"}, Unset: []string{"B"}})
+	if len(p.Keys) != 3 || p.Keys[0].Value != "1" || p.Keys[0].Removed || !p.Keys[1].Removed || p.Keys[2].Value != "" ||
+		p.Keys[2].Removed {
 		t.Errorf("keys: %+v", p.Keys)
 	}
-	if len(p.Added) != 3+spareRows || p.Added[0].Key != "C" || p.Added[1].Key != "M" || p.Added[2].Value != "2" || p.Added[3].Key != "" {
+	if len(p.Added) != 3+spareRows || p.Added[0].Key != "C" || p.Added[1].Key != "M" || p.Added[2].Value != "2" ||
+		p.Added[3].Key != "" {
 		t.Errorf("added: %+v", p.Added)
 	}
 }
 
 func TestPreviewsShowNoValue(t *testing.T) {
-	in := api.ChangeConfig{Set: map[string]cluster.Redacted{"OLD": "hunter2", "NEW": "hunter22", "OFF": ""}, Unset: []string{"GONE"}}
+	in := api.ChangeConfig{Set: map[string]cluster.Redacted{"OLD": "hunter2", "NEW": "hunter22", "OFF": ""},
+		Unset: []string{"GONE"}}
 	lines := fmt.Sprint(configLines(in, []api.ConfigKey{{Key: "OLD"}, {Key: "GONE"}}))
 	if want := "[{+ NEW is new, with a value of eight characters} {+ OFF is new, with an empty value} {~ OLD gets a value of seven characters} {− GONE goes away}]"; lines != want {
 		t.Errorf("got %s, want %s", lines, want)
@@ -122,8 +129,10 @@ func TestRoomCountsWhereReplicasMayRun(t *testing.T) {
 
 func TestRollbackSaysWhatGoes(t *testing.T) {
 	sealed := func(s string) cluster.Secret { return cluster.Secret{Key: "k", Box: []byte(s)} }
-	old := &cluster.Release{Version: 1, State: cluster.ReleaseSucceeded, Commit: "aaaaaaaaaa", Image: cluster.Image{Digest: "1"}, Config: map[string]cluster.Secret{"A": sealed("1"), "B": sealed("1")}}
-	now := &cluster.Release{Version: 3, State: cluster.ReleaseSucceeded, Commit: "cccccccccc", Image: cluster.Image{Digest: "3"}, Config: map[string]cluster.Secret{"A": sealed("2"), "C": sealed("1")}}
+	old := &cluster.Release{Version: 1, State: cluster.ReleaseSucceeded, Commit: "aaaaaaaaaa",
+		Image: cluster.Image{Digest: "1"}, Config: map[string]cluster.Secret{"A": sealed("1"), "B": sealed("1")}}
+	now := &cluster.Release{Version: 3, State: cluster.ReleaseSucceeded, Commit: "cccccccccc",
+		Image: cluster.Image{Digest: "3"}, Config: map[string]cluster.Secret{"A": sealed("2"), "C": sealed("1")}}
 	all := []cluster.Release{*now, {Version: 2, State: cluster.ReleaseFailed, Commit: "bbbbbbbbbb"}, *old}
 	got := rollbackChanges(now, old, all)
 	if len(got) != 2 || len(got[0].Lines) != 1 || got[0].Lines[0].Name != "ccccccc" {

@@ -74,7 +74,8 @@ func healthOf(a *api.AppInfo, t traffic) health {
 	case a.Canary != nil:
 		return health{changing, a.Canary.String(), a.Canary.String() + canaryTime(a), time.Time{}}
 	case a.Deployment != nil:
-		return health{changing, fmt.Sprintf("%s rolling out", a.Deployment.Release), fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt}
+		return health{changing, fmt.Sprintf("%s rolling out", a.Deployment.Release),
+			fmt.Sprintf("%s is rolling out.", a.Deployment.Release), a.Deployment.CreatedAt}
 	case newestFailed(a):
 		return health{degraded, fmt.Sprintf("%s %s", a.Last.Release, a.Last.Fate()), failure(a), a.Last.FinishedAt}
 	case a.Current == 0:
@@ -82,7 +83,8 @@ func healthOf(a *api.AppInfo, t traffic) health {
 	case isStarting(a):
 		return starting(a)
 	case a.Healthy < a.Wanted:
-		return health{degraded, fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted), fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas(a.Wanted)), time.Time{}}
+		return health{degraded, fmt.Sprintf("%d of %d replicas", a.Healthy, a.Wanted),
+			fmt.Sprintf("%d of its %s are healthy.", a.Healthy, replicas(a.Wanted)), time.Time{}}
 	case a.Asleep():
 		return health{off, "asleep, wakes on a request", "", time.Time{}}
 	case stopped(a):
@@ -99,7 +101,8 @@ func isStarting(a *api.AppInfo) bool {
 }
 
 func starting(a *api.AppInfo) health {
-	return health{changing, "is starting", fmt.Sprintf("%d of its %s are healthy, the others are starting.", a.Healthy, replicas(a.Wanted)), time.Time{}}
+	return health{changing, "is starting",
+		fmt.Sprintf("%d of its %s are healthy, the others are starting.", a.Healthy, replicas(a.Wanted)), time.Time{}}
 }
 
 // newestFailed reports whether the newest release did not start, or did not stay up.

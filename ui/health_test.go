@@ -25,8 +25,10 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 		}
 		return a
 	}
-	failed := &cluster.Deployment{Release: 8, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Message: "exited with code 1"}}
-	relapsed := &cluster.Deployment{Release: 8, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: cluster.CodeRelapsed}}
+	failed := &cluster.Deployment{Release: 8, State: cluster.DeploymentFailed,
+		Failure: &cluster.Failure{Message: "exited with code 1"}}
+	relapsed := &cluster.Deployment{Release: 8, State: cluster.DeploymentFailed,
+		Failure: &cluster.Failure{Code: cluster.CodeRelapsed}}
 	for name, c := range map[string]struct {
 		app  *api.AppInfo
 		seen traffic
@@ -86,7 +88,9 @@ func TestLongListsBeginWithWhatNeedsALook(t *testing.T) {
 	list := func(n int) *api.ProcessList {
 		l := &api.ProcessList{}
 		for i := range n {
-			a := api.AllocationInfo{Instance: fmt.Sprintf("web.%d", i+1), Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: cluster.Observation{State: cluster.AllocationHealthy}}}
+			a := api.AllocationInfo{Instance: fmt.Sprintf("web.%d", i+1),
+				Allocation: cluster.Allocation{Desired: cluster.DesiredRun,
+					Observed: cluster.Observation{State: cluster.AllocationHealthy}}}
 			if i == n-1 {
 				a.Observed.State = cluster.AllocationBackoff
 			}
@@ -104,7 +108,8 @@ func TestLongListsBeginWithWhatNeedsALook(t *testing.T) {
 // A replica that exited is red until it serves again.
 func TestExitedReplicasAreRed(t *testing.T) {
 	for want, o := range map[condition]cluster.Observation{
-		healthy: {State: cluster.AllocationHealthy, ExitCode: 137}, changing: {State: cluster.AllocationStarting}, broken: {State: cluster.AllocationStarting, ExitCode: 137},
+		healthy: {State: cluster.AllocationHealthy, ExitCode: 137}, changing: {State: cluster.AllocationStarting},
+		broken: {State: cluster.AllocationStarting, ExitCode: 137},
 	} {
 		if got := conditionOf(&api.AllocationInfo{Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: o}}); got != want {
 			t.Errorf("%+v is %s, want %s", o, got, want)
@@ -114,12 +119,15 @@ func TestExitedReplicasAreRed(t *testing.T) {
 
 func TestTextIsForPeople(t *testing.T) {
 	for want, got := range map[string]string{
-		"3 min": span(3*time.Minute + 50*time.Second), "1 day": span(30 * time.Hour), "70 days": span(70 * 24 * time.Hour), "99 days": span(99 * 24 * time.Hour), "3 months": span(100 * 24 * time.Hour), "0 s": span(0),
+		"3 min": span(3*time.Minute + 50*time.Second), "1 day": span(30 * time.Hour),
+		"70 days": span(70 * 24 * time.Hour), "99 days": span(99 * 24 * time.Hour),
+		"3 months": span(100 * 24 * time.Hour), "0 s": span(0),
 		"311 MB": size(311 << 20), "1.5 GB": size(3 << 29), "12 B": size(12),
 		"0": percent(0), "< 0.01 %": percent(0.00001), "0.02 %": percent(0.0002), "1.8 %": percent(0.018), "54 %": percent(0.54),
 		"182 ms": delay(182 * time.Millisecond), "2.1 s": delay(2100 * time.Millisecond),
 		"one app": count(1, "app", "apps"), "three apps": count(3, "app", "apps"), "40 apps": count(40, "app", "apps"),
-		"1 m 10 s": formatElapsed(70 * time.Second), "1.4 s": formatElapsed(1400 * time.Millisecond), "ML": initials("mara lindqvist-x"),
+		"1 m 10 s": formatElapsed(70 * time.Second), "1.4 s": formatElapsed(1400 * time.Millisecond),
+		"ML":  initials("mara lindqvist-x"),
 		"999": grouped(999), "1\u2009000": grouped(1000), "1\u2009482\u2009911": grouped(1482911),
 	} {
 		if got != want {

@@ -33,14 +33,16 @@ type logSearch struct {
 }
 
 func logSearchOf(q url.Values) logSearch {
-	return logSearch{Words: strings.TrimSpace(q.Get("q")), Level: q.Get("level"), Process: q.Get("process"), Since: cmp.Or(q.Get("since"), "1h"), At: q.Get("at")}
+	return logSearch{Words: strings.TrimSpace(q.Get("q")), Level: q.Get("level"), Process: q.Get("process"),
+		Since: cmp.Or(q.Get("since"), "1h"), At: q.Get("at")}
 }
 
 // spans are the time ranges that the page offers.
 var spans = []struct {
 	Value, Name string
 	d           time.Duration
-}{{"15m", "Last 15 minutes", 15 * time.Minute}, {"1h", "Last hour", time.Hour}, {"24h", "Last day", 24 * time.Hour}, {"168h", "Last week", 7 * 24 * time.Hour}}
+}{{"15m", "Last 15 minutes", 15 * time.Minute}, {"1h", "Last hour", time.Hour}, {"24h", "Last day", 24 * time.Hour},
+	{"168h", "Last week", 7 * 24 * time.Hour}}
 
 func spanOf(value string) time.Duration {
 	for _, s := range spans {
@@ -53,7 +55,8 @@ func spanOf(value string) time.Duration {
 
 // search converts s to an API request.
 func (s logSearch) search(app cluster.AppName, now time.Time, last int) cluster.OutputSearch {
-	q := cluster.OutputSearch{Apps: []cluster.AppName{app}, Sources: []cluster.OutputSource{cluster.OutputApp}, Level: s.Level, Query: s.Words, Since: now.Add(-spanOf(s.Since)), Last: last}
+	q := cluster.OutputSearch{Apps: []cluster.AppName{app}, Sources: []cluster.OutputSource{cluster.OutputApp},
+		Level: s.Level, Query: s.Words, Since: now.Add(-spanOf(s.Since)), Last: last}
 	if process, _, one := strings.Cut(s.Process, "."); one {
 		q.Instance = s.Process
 	} else {
@@ -99,7 +102,8 @@ type logRow struct {
 }
 
 func rowOfLine(l mesh.LogLine, at string) logRow {
-	r := logRow{ID: l.At.UTC().Format(time.RFC3339Nano), Clock: l.At.UTC().Format("15:04:05"), Millis: l.At.UTC().Format(".000"), Source: cmp.Or(l.Instance, l.Source), Text: api.PlainText(l.Text)}
+	r := logRow{ID: l.At.UTC().Format(time.RFC3339Nano), Clock: l.At.UTC().Format("15:04:05"),
+		Millis: l.At.UTC().Format(".000"), Source: cmp.Or(l.Instance, l.Source), Text: api.PlainText(l.Text)}
 	switch l.Level {
 	case "error", "fatal":
 		r.Class, r.Level = "e", "error"
@@ -116,7 +120,8 @@ func showLogs(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	s := logSearchOf(v.request.URL.Query())
-	p := &logsPage{App: a, Search: s, Spans: spans, Kept: true, Download: fmt.Sprintf("/apps/%s/logs/download?%s", a.Name, s.query())}
+	p := &logsPage{App: a, Search: s, Spans: spans, Kept: true,
+		Download: fmt.Sprintf("/apps/%s/logs/download?%s", a.Name, s.query())}
 	if a.Release != nil {
 		for t := range a.Release.Processes { // sorted below
 			p.Processes = append(p.Processes, string(t))
@@ -354,7 +359,8 @@ func (f *feed) write(ctx context.Context, w http.ResponseWriter, row *template.T
 		for i, l := range lines {
 			r := rowOfLine(l, "")
 			if i == 0 && left > 0 {
-				gap := rowOfLine(mesh.LogLine{At: l.At, App: l.App, Source: "paas", Text: fmt.Sprintf("… %d lines left out: they came faster than people read. A search or a download has them.", left)}, "")
+				gap := rowOfLine(mesh.LogLine{At: l.At, App: l.App, Source: "paas",
+					Text: fmt.Sprintf("… %d lines left out: they came faster than people read. A search or a download has them.", left)}, "")
 				gap.Left = left
 				if row.Execute(w, gap) != nil {
 					return

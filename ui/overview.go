@@ -63,21 +63,27 @@ func overview(ctx context.Context, v *visit) (*view, error) {
 	}{
 		{&f.past.rates, &f.now.rates, `sum by (app) (rate(paas_router_requests_total[WINDOW]))`},
 		{&f.past.errors, &f.now.errors, `sum by (app) (rate(paas_router_requests_total{code_class="5xx"}[WINDOW]))`},
-		{&f.past.delays, &f.now.delays, `histogram_quantile(0.95, sum by (app, le) (rate(paas_router_request_duration_seconds_bucket[WINDOW])))`},
+		{&f.past.delays, &f.now.delays,
+			`histogram_quantile(0.95, sum by (app, le) (rate(paas_router_request_duration_seconds_bucket[WINDOW])))`},
 	} {
 		g.Go(func() (err error) {
-			*q.past, err = v.metrics(ctx, api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", "5m"), Start: f.start, End: f.start.Add(hour), Step: sparkStep})
+			*q.past, err = v.metrics(ctx,
+				api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", "5m"), Start: f.start,
+					End: f.start.Add(hour), Step: sparkStep})
 			return ignoreMetricsError(err)
 		})
 		g.Go(func() (err error) {
-			*q.now, err = v.metrics(ctx, api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", nowWindow), Start: latest, End: latest, Step: sparkStep})
+			*q.now, err = v.metrics(ctx,
+				api.MetricsQuery{Query: strings.ReplaceAll(q.query, "WINDOW", nowWindow), Start: latest, End: latest,
+					Step: sparkStep})
 			return ignoreMetricsError(err)
 		})
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	page := &view{page: "overview", Title: "Overview", Here: "/", Rail: v.rail(), Command: "paas status --cluster", Request: "/v1/status", Body: overviewOf(&f, v.now)}
+	page := &view{page: "overview", Title: "Overview", Here: "/", Rail: v.rail(), Command: "paas status --cluster",
+		Request: "/v1/status", Body: overviewOf(&f, v.now)}
 	if len(f.apps) == 0 && v.seesCluster() {
 		page.page, page.Title, page.Command = "empty", "Welcome", ""
 		page.Body = &firstSteps{Domain: string(v.status.Domain)}
@@ -89,7 +95,8 @@ func overview(ctx context.Context, v *visit) (*view, error) {
 func (v *visit) rail() []link {
 	rail := []link{{Address: "/", Name: "Overview"}}
 	if v.status == nil || !v.seesCluster() {
-		return append(rail, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"}, link{Address: "/account", Name: "You"})
+		return append(rail, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"},
+			link{Address: "/account", Name: "You"})
 	}
 	s := v.status
 	nodes := link{Address: "/cluster", Name: "Cluster", Note: count(s.Nodes, "node", "nodes")}
@@ -104,7 +111,8 @@ func (v *visit) rail() []link {
 	if !v.may("list-users", "") {
 		people = link{Address: "/account", Name: "You"}
 	}
-	return append(rail, nodes, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"}, alerts, link{Address: "/drains", Name: "Drains"}, people)
+	return append(rail, nodes, link{Address: "/builds", Name: "Builds"}, link{Address: "/events", Name: "Events"}, alerts,
+		link{Address: "/drains", Name: "Drains"}, people)
 }
 
 // overviewPage is the first page of the dashboard.
@@ -155,8 +163,9 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 		a := &f.apps[i]
 		t := traffics[a.Name]
 		j := healthOf(a, t)
-		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.word(), Note: j.Note, Cells: cellsOf(a.Healthy, a.Wanted, j.Condition),
-			Rate: "–", P95: "–", Errors: "–", Release: a.Current, Lossy: t.errorShare() >= lossShare}
+		row := appRow{Name: a.Name, Condition: j.Condition, Word: j.Condition.word(), Note: j.Note,
+			Cells: cellsOf(a.Healthy, a.Wanted, j.Condition),
+			Rate:  "–", P95: "–", Errors: "–", Release: a.Current, Lossy: t.errorShare() >= lossShare}
 		if values := rates[a.Name]; values != nil {
 			row.Rate, row.Rates = rate(t.Rate), sparkOf(values, 0)
 			row.Errors = percent(t.errorShare())
@@ -173,7 +182,8 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 		}
 		p.Apps = append(p.Apps, row)
 		if j.Condition == broken || j.Condition == degraded || j.Condition == changing && j.Sentence != "" {
-			n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name), Text: j.Sentence, Since: j.Since,
+			n := attentionItem{Condition: j.Condition, Name: string(a.Name), Address: "/apps/" + string(a.Name),
+				Text: j.Sentence, Since: j.Since,
 				Action: map[condition]string{broken: "See why", degraded: "See why", changing: "Watch"}[j.Condition]}
 			if a.Maintenance != nil {
 				n.Action = "Open app"
@@ -183,13 +193,16 @@ func overviewOf(f *clusterFacts, now time.Time) *overviewPage {
 	}
 	for i := range f.nodes {
 		if n := &f.nodes[i]; n.State == cluster.NodeDown {
-			p.Needs = append(p.Needs, attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "Open node", Since: n.StateAt,
-				Text: "Node down. What ran there is started elsewhere."})
+			p.Needs = append(p.Needs,
+				attentionItem{Condition: broken, Name: n.Name, Address: "/cluster#" + n.Name, Action: "Open node",
+					Since: n.StateAt,
+					Text:  "Node down. What ran there is started elsewhere."})
 		}
 	}
 	slices.SortStableFunc(p.Needs, func(a, b attentionItem) int { return cmp.Compare(a.Condition.urgency(), b.Condition.urgency()) })
 	slices.SortStableFunc(p.Apps, func(a, b appRow) int {
-		return cmp.Or(cmp.Compare(min(2, a.Condition.urgency()), min(2, b.Condition.urgency())), cluster.CompareNames(string(a.Name), string(b.Name)))
+		return cmp.Or(cmp.Compare(min(2, a.Condition.urgency()), min(2, b.Condition.urgency())),
+			cluster.CompareNames(string(a.Name), string(b.Name)))
 	})
 	p.Heading, p.Line = p.headline(f)
 	return p

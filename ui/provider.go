@@ -45,7 +45,8 @@ func origin(r *http.Request) string {
 // signInCookie holds a pending sign-in until the provider's callback: the request's state, which only servers can
 // decrypt, and the return URL.
 func (d *Dashboard) signInCookie(r *http.Request, value string, ends time.Time) *http.Cookie {
-	c := &http.Cookie{Name: d.cookieName(r) + "-provider", Value: value, Path: "/", Expires: ends, HttpOnly: true, Secure: secure(r), SameSite: http.SameSiteLaxMode}
+	c := &http.Cookie{Name: d.cookieName(r) + "-provider", Value: value, Path: "/", Expires: ends, HttpOnly: true,
+		Secure: secure(r), SameSite: http.SameSiteLaxMode}
 	if value == "" {
 		c.MaxAge = -1
 	}
@@ -58,12 +59,14 @@ func (d *Dashboard) toProvider(w http.ResponseWriter, r *http.Request) {
 	if len(to) > maxReturn {
 		to = "/"
 	}
-	begun, err := d.config.API.As("", r.RemoteAddr, nil).BeginSignIn(r.Context(), api.BeginSignIn{Redirect: origin(r) + api.SignInPath})
+	begun, err := d.config.API.As("", r.RemoteAddr, nil).BeginSignIn(r.Context(),
+		api.BeginSignIn{Redirect: origin(r) + api.SignInPath})
 	if err != nil {
 		d.signInFailed(w, r, err, to)
 		return
 	}
-	http.SetCookie(w, d.signInCookie(r, begun.Question.Reveal()+"."+base64.RawURLEncoding.EncodeToString([]byte(to)), begun.ExpiresAt))
+	http.SetCookie(w, d.signInCookie(r, begun.Question.Reveal()+"."+base64.RawURLEncoding.EncodeToString([]byte(to)),
+		begun.ExpiresAt))
 	http.Redirect(w, r, begun.URL, http.StatusSeeOther)
 }
 
@@ -82,8 +85,9 @@ func (d *Dashboard) fromProvider(w http.ResponseWriter, r *http.Request) {
 		d.signInFailed(w, r, providerError(code), to)
 		return
 	}
-	made, err := d.config.API.As("", r.RemoteAddr, nil).FinishSignIn(r.Context(), api.FinishSignIn{Question: cluster.Redacted(question),
-		Code: cluster.Redacted(answer.Get("code")), State: answer.Get("state"), Name: browserName(r.UserAgent())})
+	made, err := d.config.API.As("", r.RemoteAddr, nil).FinishSignIn(r.Context(),
+		api.FinishSignIn{Question: cluster.Redacted(question),
+			Code: cluster.Redacted(answer.Get("code")), State: answer.Get("state"), Name: browserName(r.UserAgent())})
 	if err != nil {
 		d.signInFailed(w, r, err, to)
 		return
@@ -140,7 +144,8 @@ func setProvider(ctx context.Context, v *visit) (string, error) {
 	}
 	in := api.SetProvider{CA: p.CA, GroupsClaim: p.GroupsClaim, Session: p.Session}
 	field := func(name string) string { return strings.TrimSpace(v.request.PostFormValue(name)) }
-	in.Issuer, in.Name, in.ClientID, in.ClientSecret = field("issuer"), field("name"), field("client"), cluster.Redacted(field("secret"))
+	in.Issuer, in.Name, in.ClientID, in.ClientSecret = field("issuer"), field("name"), field("client"),
+		cluster.Redacted(field("secret"))
 	in.Domains, in.TrustEmail = strings.Fields(field("domains")), field("trust") != ""
 	if err := in.Default.UnmarshalText([]byte(field("default"))); err != nil {
 		return "", err
@@ -162,7 +167,8 @@ func setProvider(ctx context.Context, v *visit) (string, error) {
 func askRemoveProvider(_ context.Context, v *visit) (*view, error) {
 	return confirm(v.clusterView("", "Identity provider", "/people"), &confirmation{Question: "Remove the identity provider?",
 		Text:   []string{"People can no longer sign in through it. They stay, with their roles. Those without a password need an invitation then."},
-		Action: "/provider/remove", Button: "Remove it", Keep: "Keep it", Back: "/provider", Risky: true}, "paas users provider remove"), nil
+		Action: "/provider/remove", Button: "Remove it", Keep: "Keep it", Back: "/provider", Risky: true},
+		"paas users provider remove"), nil
 }
 
 func removeProvider(ctx context.Context, v *visit) (string, error) {

@@ -47,7 +47,8 @@ func showReleases(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &releasesPage{App: a, Rows: releaseRows(a, all), More: len(all) == releasesShown, Heading: "No release yet", Line: "The first push makes one."}
+	p := &releasesPage{App: a, Rows: releaseRows(a, all), More: len(all) == releasesShown, Heading: "No release yet",
+		Line: "The first push makes one."}
 	if a.Release != nil {
 		p.Heading = fmt.Sprintf("%s has served for %s", a.Current, ago(a.Release.CreatedAt, v.now))
 		p.Line = "You can return to any release below that served once: its image is still here."
@@ -88,7 +89,8 @@ func askRollback(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	back := "/apps/" + string(a.Name) + "/releases"
-	c := &confirmation{Question: fmt.Sprintf("Return %s to %s?", a.Name, to), Button: "Return to " + to.String(), Keep: "Keep " + a.Current.String(), Back: back,
+	c := &confirmation{Question: fmt.Sprintf("Return %s to %s?", a.Name, to), Button: "Return to " + to.String(),
+		Keep: "Keep " + a.Current.String(), Back: back,
 		Action: fmt.Sprintf("%s/%s/back", back, to),
 		Text:   []string{fmt.Sprintf("Code and config go back to what %s had. The rollout replaces %s one by one, without losing a request.", to, replicas(a.Wanted))}}
 	if a.Release != nil {
@@ -104,7 +106,8 @@ func askRollback(ctx context.Context, v *visit) (*view, error) {
 func rollbackChanges(now, old *cluster.Release, all []cluster.Release) []changes {
 	var code changes
 	for _, r := range all {
-		if r.Version > old.Version && r.Version <= now.Version && r.State == cluster.ReleaseSucceeded && r.Commit != "" && r.Commit != old.Commit {
+		if r.Version > old.Version && r.Version <= now.Version && r.State == cluster.ReleaseSucceeded && r.Commit != "" &&
+			r.Commit != old.Commit {
 			code.Lines = append(code.Lines, change{"−", shortCommit(r.Commit), r.Description + ", by " + r.CreatedBy})
 		}
 	}

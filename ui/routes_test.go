@@ -13,9 +13,12 @@ func TestFormURLsRedirectToPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	for address, want := range map[string]string{
-		"/alerts/check": "/alerts", "/alerts/test": "/alerts", "/alerts/targets": "/alerts", "/alerts/rules/memory/silence": "/alerts/rules/memory",
-		"/apps/shop/config/check": "/apps/shop/config", "/apps/shop/config/more": "/apps/shop/config", "/apps/shop/deploys/d-5/cancel": "/apps/shop/deploys/d-5",
-		"/drains/logs/test": "/drains", "/people/maria@example.com": "/people", "/account/codes/recovery": "/account", "/login/code": "/login", "/enter": "/", "/logout": "/",
+		"/alerts/check": "/alerts", "/alerts/test": "/alerts", "/alerts/targets": "/alerts",
+		"/alerts/rules/memory/silence": "/alerts/rules/memory",
+		"/apps/shop/config/check":      "/apps/shop/config", "/apps/shop/config/more": "/apps/shop/config",
+		"/apps/shop/deploys/d-5/cancel": "/apps/shop/deploys/d-5",
+		"/drains/logs/test":             "/drains", "/people/maria@example.com": "/people", "/account/codes/recovery": "/account",
+		"/login/code": "/login", "/enter": "/", "/logout": "/",
 		"/drains": "/login?to=%2Fdrains", "/nowhere": "/login?to=%2Fnowhere", // pages and unknown URLs require a login first
 	} {
 		w := httptest.NewRecorder()

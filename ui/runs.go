@@ -65,12 +65,15 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 		since := v.now
 		for i := range p.Rows {
 			r := &p.Rows[i]
-			r.Output = fmt.Sprintf("/apps/%s/logs?%s", a.Name, url.Values{"process": {string(oneOffs)}, "q": {"instance:=" + strconv.Quote(r.Name)}, "since": {spanBack(r.Began, v.now)}}.Encode())
+			r.Output = fmt.Sprintf("/apps/%s/logs?%s", a.Name,
+				url.Values{"process": {string(oneOffs)}, "q": {"instance:=" + strconv.Quote(r.Name)},
+					"since": {spanBack(r.Began, v.now)}}.Encode())
 			if r.Began.Before(since) {
 				since = r.Began
 			}
 		}
-		q := cluster.OutputSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.OutputSource{cluster.OutputApp}, Process: oneOffs, Since: since, Last: runLines}
+		q := cluster.OutputSearch{Apps: []cluster.AppName{a.Name}, Sources: []cluster.OutputSource{cluster.OutputApp},
+			Process: oneOffs, Since: since, Last: runLines}
 		_ = ignoreMetricsError(v.api.SearchOutput(ctx, q, func(l mesh.LogLine) error {
 			l.App = a.Name
 			addOutput(p.Rows, l)
@@ -86,7 +89,8 @@ func showRuns(ctx context.Context, v *visit) (*view, error) {
 func runRows(running []api.OneOffRun, events []cluster.Event) []runRow {
 	var rows, ended []runRow
 	for _, r := range running {
-		row := runRow{Name: r.Instance, ID: r.Instance, Condition: changing, Word: "runs", Text: fmt.Sprintf("%s on %s, by %s", r.Release, r.NodeName, r.StartedBy), Began: r.StartedAt}
+		row := runRow{Name: r.Instance, ID: r.Instance, Condition: changing, Word: "runs",
+			Text: fmt.Sprintf("%s on %s, by %s", r.Release, r.NodeName, r.StartedBy), Began: r.StartedAt}
 		if !r.Detached {
 			row.Word = "runs attached"
 		}
@@ -108,7 +112,8 @@ func runRows(running []api.OneOffRun, events []cluster.Event) []runRow {
 
 // endedRun returns the row of a finished command. began is zero if the start event is too old.
 func endedRun(began, end cluster.Event) runRow {
-	r := runRow{Name: end.Target, ID: fmt.Sprintf("%s-%d", end.Target, end.Index), Condition: broken, Word: strings.TrimPrefix(end.Text, end.Target+" "), Began: began.At, Ended: end.At}
+	r := runRow{Name: end.Target, ID: fmt.Sprintf("%s-%d", end.Target, end.Index), Condition: broken,
+		Word: strings.TrimPrefix(end.Text, end.Target+" "), Began: began.At, Ended: end.At}
 	if began.At.IsZero() {
 		r.Began = end.At
 	} else {

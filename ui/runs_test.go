@@ -16,9 +16,11 @@ func TestFinishedRunsShowTheirResult(t *testing.T) {
 		return time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC).Add(time.Duration(minutes) * time.Minute)
 	}
 	event := func(minutes int, actor, action, name, text string) cluster.Event {
-		return cluster.Event{Index: uint64(minutes + 1), At: at(minutes), Actor: actor, Action: action, Target: name, Text: name + text}
+		return cluster.Event{Index: uint64(minutes + 1), At: at(minutes), Actor: actor, Action: action, Target: name,
+			Text: name + text}
 	}
-	rows := runRows([]api.OneOffRun{{Instance: "run.7", StartedAt: at(90), Detached: true}, {Instance: "run.8", StartedAt: at(95)}}, []cluster.Event{
+	rows := runRows([]api.OneOffRun{{Instance: "run.7", StartedAt: at(90), Detached: true},
+		{Instance: "run.8", StartedAt: at(95)}}, []cluster.Event{
 		event(0, "paas", "run.ended", "run.1", " exited with code 0"),
 		event(10, "ann", "run.started", "run.2", ""), event(20, "paas", "run.ended", "run.2", " exited with code 3"),
 		event(30, "bob", "run.started", "run.2", ""), event(40, "paas", "run.ended", "run.2", " was stopped"),
@@ -44,9 +46,10 @@ func TestFinishedRunsShowTheirResult(t *testing.T) {
 
 func TestStoppedTypesAreNamedWhileOthersRun(t *testing.T) {
 	for want, a := range map[string]api.AppInfo{
-		"true []":        {App: cluster.App{Current: 1, Stopped: []cluster.ProcessType{"web", "worker"}}},
-		"false [worker]": {App: cluster.App{Current: 1, Stopped: []cluster.ProcessType{"clock", "worker"}, Formation: map[cluster.ProcessType]int{"worker": 2}}, Wanted: 1},
-		"false []":       {App: cluster.App{Current: 1}},
+		"true []": {App: cluster.App{Current: 1, Stopped: []cluster.ProcessType{"web", "worker"}}},
+		"false [worker]": {App: cluster.App{Current: 1, Stopped: []cluster.ProcessType{"clock", "worker"},
+			Formation: map[cluster.ProcessType]int{"worker": 2}}, Wanted: 1},
+		"false []": {App: cluster.App{Current: 1}},
 	} {
 		if got := fmt.Sprint(stopped(&a), paused(&a)); got != want {
 			t.Errorf("got %s, want %s", got, want)

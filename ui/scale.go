@@ -55,7 +55,8 @@ func showScale(ctx context.Context, v *visit) (*view, error) {
 		p.Types = append(p.Types, scaledOf(t, list.Processes[t], auto, nodes))
 	}
 	if len(p.Types) > 0 {
-		p.Heading, p.Line = capital(replicas(a.Wanted)), "A change takes effect at once. Requests go on while replicas come and go."
+		p.Heading, p.Line = capital(replicas(a.Wanted)),
+			"A change takes effect at once. Requests go on while replicas come and go."
 		if !v.may("scale", a.Name) {
 			p.Line = v.requiredRole("scale") + " can change this."
 		}
@@ -136,8 +137,10 @@ func askRestart(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	at := "/apps/" + string(a.Name)
-	return confirm(v.appView(a, "", "Restart", ""), &confirmation{Question: "Restart " + string(a.Name) + "?", Text: []string{itsReplicas(a.Wanted, "is replaced", "are replaced one by one") + ", without losing a request."},
-		Action: at + "/restart", Button: "Restart", Keep: "Let it run", Back: at}, "paas restart -a "+string(a.Name)), nil
+	return confirm(v.appView(a, "", "Restart", ""),
+		&confirmation{Question: "Restart " + string(a.Name) + "?",
+			Text:   []string{itsReplicas(a.Wanted, "is replaced", "are replaced one by one") + ", without losing a request."},
+			Action: at + "/restart", Button: "Restart", Keep: "Let it run", Back: at}, "paas restart -a "+string(a.Name)), nil
 }
 
 func restart(ctx context.Context, v *visit) (string, error) {
@@ -174,7 +177,8 @@ func askStop(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	types, back := v.typeInForm()
-	c := &confirmation{Question: fmt.Sprintf("Stop %s?", a.Name), Action: fmt.Sprintf("/apps/%s/stop", a.Name), Button: "Stop", Keep: "Let it run", Back: back,
+	c := &confirmation{Question: fmt.Sprintf("Stop %s?", a.Name), Action: fmt.Sprintf("/apps/%s/stop", a.Name),
+		Button: "Stop", Keep: "Let it run", Back: back,
 		Text: []string{itsReplicas(a.Wanted, "ends", "end") + ". As many come back when it is started."}}
 	command := "paas ps stop"
 	visitors := true

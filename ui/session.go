@@ -43,7 +43,8 @@ func (d *Dashboard) keepSession(w http.ResponseWriter, r *http.Request, t *api.N
 }
 
 func (d *Dashboard) dropSession(w http.ResponseWriter, r *http.Request) {
-	http.SetCookie(w, &http.Cookie{Name: d.cookieName(r), Path: "/", MaxAge: -1, HttpOnly: true, Secure: secure(r), SameSite: http.SameSiteLaxMode})
+	http.SetCookie(w, &http.Cookie{Name: d.cookieName(r), Path: "/", MaxAge: -1, HttpOnly: true, Secure: secure(r),
+		SameSite: http.SameSiteLaxMode})
 }
 
 // formKey returns the CSRF token that every form of a session carries. Another site's page cannot know it.
@@ -57,9 +58,11 @@ func formKey(session cluster.Redacted) string {
 func (v *visit) checkForm() error {
 	if err := v.request.ParseForm(); err != nil {
 		if _, big := errors.AsType[*http.MaxBytesError](err); big {
-			return cluster.Invalid("form", "nothing was changed").Because("the form has more than 1 MB").WithHint("send less at a time")
+			return cluster.Invalid("form", "nothing was changed").Because("the form has more than 1 MB").
+				WithHint("send less at a time")
 		}
-		return cluster.Invalid("form", "nothing was changed").Because("the form cannot be read").WithHint("load the page again, then repeat the change").Wrap(err)
+		return cluster.Invalid("form", "nothing was changed").Because("the form cannot be read").
+			WithHint("load the page again, then repeat the change").Wrap(err)
 	}
 	if hmac.Equal([]byte(v.request.PostFormValue("key")), []byte(formKey(v.session))) {
 		return nil
@@ -123,13 +126,15 @@ func (d *Dashboard) logout(w http.ResponseWriter, r *http.Request) {
 // browserName derives a session's label from the User-Agent header.
 func browserName(agent string) string {
 	browser, system := "browser", ""
-	for _, b := range [][2]string{{"Edg/", "Edge"}, {"OPR/", "Opera"}, {"Firefox/", "Firefox"}, {"Chrome/", "Chrome"}, {"Safari/", "Safari"}} {
+	for _, b := range [][2]string{{"Edg/", "Edge"}, {"OPR/", "Opera"}, {"Firefox/", "Firefox"}, {"Chrome/", "Chrome"},
+		{"Safari/", "Safari"}} {
 		if strings.Contains(agent, b[0]) {
 			browser = b[1]
 			break
 		}
 	}
-	for _, s := range [][2]string{{"Android", "Android"}, {"iPhone", "iPhone"}, {"iPad", "iPad"}, {"Windows", "Windows"}, {"Mac OS X", "macOS"}, {"Linux", "Linux"}} {
+	for _, s := range [][2]string{{"Android", "Android"}, {"iPhone", "iPhone"}, {"iPad", "iPad"}, {"Windows", "Windows"},
+		{"Mac OS X", "macOS"}, {"Linux", "Linux"}} {
 		if strings.Contains(agent, s[0]) {
 			system = " on " + s[1]
 			break
@@ -157,16 +162,20 @@ func themeOf(r *http.Request) string {
 // signIn checks a password and, if needed, the second factor. Some password managers submit both together.
 func (d *Dashboard) signIn(w http.ResponseWriter, r *http.Request) {
 	client := d.config.API.As("", r.RemoteAddr, nil)
-	made, err := client.CreateSession(r.Context(), api.CreateSession{User: cluster.UserName(strings.TrimSpace(r.PostFormValue("user"))), Password: cluster.Redacted(r.PostFormValue("password")), Name: browserName(r.UserAgent())})
+	made, err := client.CreateSession(r.Context(),
+		api.CreateSession{User: cluster.UserName(strings.TrimSpace(r.PostFormValue("user"))),
+			Password: cluster.Redacted(r.PostFormValue("password")), Name: browserName(r.UserAgent())})
 	if err != nil {
-		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)), loginPage{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
+		d.renderLogin(w, r, api.StatusOf(cluster.KindOf(err)),
+			loginPage{Title: "Sign in", Problem: sentence(err), Login: true, To: r.PostFormValue("to")})
 		return
 	}
 	switch {
 	case made.SecondFactor == nil:
 		d.signedIn(w, r, made.NewToken)
 	case r.PostFormValue("code") == "":
-		d.renderLogin(w, r, http.StatusOK, loginPage{Title: "One more step", Second: made.SecondFactor, To: r.PostFormValue("to")})
+		d.renderLogin(w, r, http.StatusOK,
+			loginPage{Title: "One more step", Second: made.SecondFactor, To: r.PostFormValue("to")})
 	default:
 		d.showFactor(w, r, made.SecondFactor)
 	}
@@ -174,13 +183,15 @@ func (d *Dashboard) signIn(w http.ResponseWriter, r *http.Request) {
 
 // finishSignIn checks the second factor after the password.
 func (d *Dashboard) finishSignIn(w http.ResponseWriter, r *http.Request) {
-	d.showFactor(w, r, &api.SecondFactor{Ticket: cluster.Redacted(r.PostFormValue("ticket")), User: cluster.UserName(r.PostFormValue("user"))})
+	d.showFactor(w, r, &api.SecondFactor{Ticket: cluster.Redacted(r.PostFormValue("ticket")),
+		User: cluster.UserName(r.PostFormValue("user"))})
 }
 
 // showFactor completes a login with the code in the form, or asks for another one.
 func (d *Dashboard) showFactor(w http.ResponseWriter, r *http.Request, second *api.SecondFactor) {
-	made, err := d.config.API.As("", r.RemoteAddr, nil).FinishSession(r.Context(), api.FinishSession{User: second.User, Ticket: second.Ticket,
-		Code: cluster.Redacted(r.PostFormValue("code")), Name: browserName(r.UserAgent())})
+	made, err := d.config.API.As("", r.RemoteAddr, nil).FinishSession(r.Context(),
+		api.FinishSession{User: second.User, Ticket: second.Ticket,
+			Code: cluster.Redacted(r.PostFormValue("code")), Name: browserName(r.UserAgent())})
 	if err == nil {
 		d.signedIn(w, r, made)
 		return
@@ -200,7 +211,8 @@ func (d *Dashboard) signedIn(w http.ResponseWriter, r *http.Request, made *api.N
 // ownAddress returns to if it is a URL of the dashboard, and the overview otherwise. This prevents open redirects.
 func ownAddress(to string) string {
 	u, err := url.Parse(to)
-	if err != nil || u.Scheme != "" || u.Host != "" || u.Opaque != "" || !strings.HasPrefix(u.Path, "/") || strings.HasPrefix(u.Path, "//") || strings.Contains(to, `\`) {
+	if err != nil || u.Scheme != "" || u.Host != "" || u.Opaque != "" || !strings.HasPrefix(u.Path, "/") ||
+		strings.HasPrefix(u.Path, "//") || strings.Contains(to, `\`) {
 		return "/"
 	}
 	return u.RequestURI()
@@ -216,10 +228,12 @@ func askDevice(ctx context.Context, v *visit) (*view, error) {
 	if err != nil {
 		return nil, err
 	}
-	return confirm(v.clusterView("", "Log in", "/account"), &confirmation{Question: fmt.Sprintf("Is this your command line: %s?", code),
-		Text:    []string{fmt.Sprintf("%s, at %s, began to log in %s ago. It may then do what you may.", x.Name, x.Source, ago(x.StartAt, v.now))},
-		Warning: "Agree only if you started it yourself, and it shows the same code.",
-		Action:  "/device", Fields: map[string]string{"code": code}, Button: "Log it in", Keep: "No", Back: "/"}, ""), nil
+	return confirm(v.clusterView("", "Log in", "/account"),
+		&confirmation{Question: fmt.Sprintf("Is this your command line: %s?", code),
+			Text: []string{fmt.Sprintf("%s, at %s, began to log in %s ago. It may then do what you may.", x.Name, x.Source,
+				ago(x.StartAt, v.now))},
+			Warning: "Agree only if you started it yourself, and it shows the same code.",
+			Action:  "/device", Fields: map[string]string{"code": code}, Button: "Log it in", Keep: "No", Back: "/"}, ""), nil
 }
 
 func allowDevice(ctx context.Context, v *visit) (string, error) {

@@ -29,7 +29,8 @@ func showSettings(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	page := v.appView(a, "settings", "Settings", "/settings")
-	page.Command, page.Request, page.Body = "paas apps info -a "+string(a.Name), "/v1/apps/"+string(a.Name), &settingsPage{a, rules}
+	page.Command, page.Request, page.Body = "paas apps info -a "+string(a.Name), "/v1/apps/"+string(a.Name),
+		&settingsPage{a, rules}
 	return page, nil
 }
 
@@ -60,8 +61,10 @@ func askDestroyApp(ctx context.Context, v *visit) (*view, error) {
 	}
 	at := "/apps/" + string(a.Name)
 	return confirm(v.appView(a, "", "Settings", "/settings"), &confirmation{Question: "Destroy " + string(a.Name) + "?",
-		Text:   []string{itsReplicas(a.Wanted, "ends", "end") + ", and its releases, config and repository are gone for good. Its volumes stay."},
-		Action: at + "/destroy", Name: string(a.Name), Button: "Destroy it", Keep: "Keep it", Back: at + "/settings", Risky: true}, fmt.Sprintf("paas apps destroy -a %s", a.Name)), nil
+		Text: []string{itsReplicas(a.Wanted, "ends", "end") +
+			", and its releases, config and repository are gone for good. Its volumes stay."},
+		Action: at + "/destroy", Name: string(a.Name), Button: "Destroy it", Keep: "Keep it", Back: at +
+			"/settings", Risky: true}, fmt.Sprintf("paas apps destroy -a %s", a.Name)), nil
 }
 
 func destroyApp(ctx context.Context, v *visit) (string, error) {

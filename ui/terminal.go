@@ -87,14 +87,17 @@ func (d *Dashboard) terminal(w http.ResponseWriter, r *http.Request) {
 	}
 	defer func() { _ = conn.CloseNow() }() // the close handshake is below
 	g, ctx := errgroup.WithContext(r.Context())
-	s := &shell{conn: conn, frames: make(chan mesh.Frame), screen: vt.NewEmulator(80, 24), changed: make(chan struct{}, 1), more: make(chan struct{}, 1)}
+	s := &shell{conn: conn, frames: make(chan mesh.Frame), screen: vt.NewEmulator(80, 24),
+		changed: make(chan struct{}, 1), more: make(chan struct{}, 1)}
 	g.Go(func() error { return s.draw(ctx) })
 	g.Go(func() error { return s.listen(ctx) })
 	g.Go(s.readEmulator)
 	g.Go(func() error { return s.forward(ctx) })
 	g.Go(func() error {
 		defer func() { _ = s.screen.Close() }() // stops readEmulator
-		code, err := v.api.Exec(ctx, mesh.ExecRequest{App: cluster.AppName(r.PathValue("app")), Instance: r.URL.Query().Get("replica"), Command: []string{"sh"}, TTY: true, Rows: 24, Cols: 80}, s)
+		code, err := v.api.Exec(ctx,
+			mesh.ExecRequest{App: cluster.AppName(r.PathValue("app")), Instance: r.URL.Query().Get("replica"),
+				Command: []string{"sh"}, TTY: true, Rows: 24, Cols: 80}, s)
 		text := "The shell has ended."
 		if err != nil {
 			text = sentence(err)
@@ -191,8 +194,10 @@ type input struct {
 
 // keys maps the browser's key names to the emulator's codes.
 func keys() map[string]rune {
-	return map[string]rune{"Enter": vt.KeyEnter, "Backspace": vt.KeyBackspace, "Tab": vt.KeyTab, "Escape": vt.KeyEscape, "Delete": vt.KeyDelete, "Insert": vt.KeyInsert,
-		"ArrowUp": vt.KeyUp, "ArrowDown": vt.KeyDown, "ArrowLeft": vt.KeyLeft, "ArrowRight": vt.KeyRight, "Home": vt.KeyHome, "End": vt.KeyEnd, "PageUp": vt.KeyPgUp, "PageDown": vt.KeyPgDown}
+	return map[string]rune{"Enter": vt.KeyEnter, "Backspace": vt.KeyBackspace, "Tab": vt.KeyTab, "Escape": vt.KeyEscape,
+		"Delete": vt.KeyDelete, "Insert": vt.KeyInsert,
+		"ArrowUp": vt.KeyUp, "ArrowDown": vt.KeyDown, "ArrowLeft": vt.KeyLeft, "ArrowRight": vt.KeyRight,
+		"Home": vt.KeyHome, "End": vt.KeyEnd, "PageUp": vt.KeyPgUp, "PageDown": vt.KeyPgDown}
 }
 
 // listen reads from the browser.

@@ -74,7 +74,8 @@ func (v *visit) usersView(p *usersPage) (*view, error) {
 
 // usersPage fetches the users and tokens.
 func (v *visit) usersPage(ctx context.Context) (*usersPage, error) {
-	p := &usersPage{Roles: roles(), Heading: "You are on your own", Line: "Invite the people who work with you. Each gets a role, for everything or for single apps."}
+	p := &usersPage{Roles: roles(), Heading: "You are on your own",
+		Line: "Invite the people who work with you. Each gets a role, for everything or for single apps."}
 	users, err := v.api.Users(ctx)
 	if err != nil {
 		return nil, err
@@ -128,7 +129,8 @@ func invite(ctx context.Context, v *visit) (*view, error) {
 		if err != nil {
 			return nil, err
 		}
-		if _, err := v.api.CreateUser(ctx, api.CreateUser{Name: name, FullName: v.request.PostFormValue("full"), Role: role, Apps: apps}); err != nil {
+		if _, err := v.api.CreateUser(ctx,
+			api.CreateUser{Name: name, FullName: v.request.PostFormValue("full"), Role: role, Apps: apps}); err != nil {
 			return nil, err
 		}
 	}
@@ -160,8 +162,11 @@ func changeUser(ctx context.Context, v *visit) (string, error) {
 
 func askRemoveUser(_ context.Context, v *visit) (*view, error) {
 	name := v.request.PathValue("user")
-	return confirm(v.clusterView("", "People", "/people"), &confirmation{Question: "Remove " + name + "?", Text: []string{"All browsers and tokens of this person are logged out. What they made stays."},
-		Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Keep", Back: "/people", Risky: true}, "paas users remove "+name), nil
+	return confirm(v.clusterView("", "People", "/people"),
+		&confirmation{Question: "Remove " + name + "?",
+			Text:   []string{"All browsers and tokens of this person are logged out. What they made stays."},
+			Action: "/people/" + name + "/remove", Button: "Remove", Keep: "Keep", Back: "/people", Risky: true},
+		"paas users remove "+name), nil
 }
 
 func removeUser(ctx context.Context, v *visit) (string, error) {
@@ -188,12 +193,14 @@ func showAccess(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	page := v.appView(a, "access", "Access", "/access")
-	page.Command, page.Request, page.Body = "paas access -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/access", &accessPage{a, all, roles()}
+	page.Command, page.Request, page.Body = "paas access -a "+string(a.Name), "/v1/apps/"+string(a.Name)+"/access",
+		&accessPage{a, all, roles()}
 	return page, nil
 }
 
 func setAccess(ctx context.Context, v *visit) (string, error) {
-	app, name := cluster.AppName(v.request.PathValue("app")), cluster.UserName(strings.ToLower(strings.TrimSpace(v.request.PostFormValue("name"))))
+	app, name := cluster.AppName(v.request.PathValue("app")),
+		cluster.UserName(strings.ToLower(strings.TrimSpace(v.request.PostFormValue("name"))))
 	to := fmt.Sprintf("/apps/%s/access", app)
 	if v.request.PostFormValue("remove") != "" {
 		return to, v.api.RemoveAccess(ctx, app, name)

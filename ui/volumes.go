@@ -23,7 +23,8 @@ func showVolumes(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	page := v.appView(a, "volumes", "Volumes", "/volumes")
-	page.Command, page.Request, page.Body = "paas volumes -a "+string(a.Name), "/v1/volumes?app="+string(a.Name), &volumesPage{a, all}
+	page.Command, page.Request, page.Body = "paas volumes -a "+string(a.Name), "/v1/volumes?app="+string(a.Name),
+		&volumesPage{a, all}
 	return page, nil
 }
 
@@ -33,7 +34,8 @@ func addVolume(ctx context.Context, v *visit) (string, error) {
 	if _, err := v.api.CreateVolume(ctx, app, api.CreateVolume{Name: name}); err != nil && cluster.KindOf(err) != cluster.KindConflict { // it may remain from an interrupted attempt
 		return "", err
 	}
-	_, err := v.api.AttachVolume(ctx, app, name, api.AttachVolume{Process: cluster.ProcessType(v.request.PostFormValue("process")), Path: v.request.PostFormValue("path")})
+	_, err := v.api.AttachVolume(ctx, app, name,
+		api.AttachVolume{Process: cluster.ProcessType(v.request.PostFormValue("process")), Path: v.request.PostFormValue("path")})
 	return fmt.Sprintf("/apps/%s/volumes", app), err
 }
 
@@ -43,8 +45,11 @@ func askDestroyVolume(ctx context.Context, v *visit) (*view, error) {
 		return nil, err
 	}
 	name, at := v.request.PathValue("volume"), "/apps/"+string(a.Name)+"/volumes"
-	return confirm(v.appView(a, "", "Volumes", "/volumes"), &confirmation{Question: "Destroy the volume " + name + "?", Text: []string{"Its data is gone for good. Nothing brings it back."},
-		Action: at + "/" + name + "/destroy", Name: name, Button: "Destroy it", Keep: "Keep it", Back: at, Risky: true}, fmt.Sprintf("paas volumes destroy %s -a %s", name, a.Name)), nil
+	return confirm(v.appView(a, "", "Volumes", "/volumes"),
+		&confirmation{Question: "Destroy the volume " + name + "?",
+			Text:   []string{"Its data is gone for good. Nothing brings it back."},
+			Action: at + "/" + name + "/destroy", Name: name, Button: "Destroy it", Keep: "Keep it", Back: at, Risky: true},
+		fmt.Sprintf("paas volumes destroy %s -a %s", name, a.Name)), nil
 }
 
 func destroyVolume(ctx context.Context, v *visit) (string, error) {

@@ -29,10 +29,11 @@ func TestAWrongAddressIsTriedOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	port := NewPort(PortConfig{Listener: l, Node: func() *identity.Node { return node }, Logger: slog.New(slog.DiscardHandler),
-		Protocols: []Protocol{{ALPN: []string{"test/1"}, Roles: []identity.Role{identity.RoleServer}, Serve: func(conn *tls.Conn, _ Peer) {
-			_, _ = io.Copy(io.Discard, conn)
-			_ = conn.Close()
-		}}}})
+		Protocols: []Protocol{{ALPN: []string{"test/1"}, Roles: []identity.Role{identity.RoleServer},
+			Serve: func(conn *tls.Conn, _ Peer) {
+				_, _ = io.Copy(io.Discard, conn)
+				_ = conn.Close()
+			}}}})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- port.Accept(ctx) }()

@@ -35,7 +35,8 @@ func TestSilentConnectionsKeepNobodyOut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := authority.NewNode(cluster.NodeID("00000000000000aa"), identity.RoleServer, []net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
+	node, err := authority.NewNode(cluster.NodeID("00000000000000aa"), identity.RoleServer,
+		[]net.IP{net.IPv4(127, 0, 0, 1)}, time.Now())
 	if err != nil {
 		t.Fatal(err)
 	}

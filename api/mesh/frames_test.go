@@ -81,17 +81,18 @@ func TestSlowReadersKeepTheirCommand(t *testing.T) {
 		go func() {
 			defer theirs.Close()
 			say := func(err error) *cluster.Error { return cluster.Errorf(cluster.KindInternal, "", "%s", err) }
-			_ = ServeTerminal(t.Context(), deafWire{&streamWire{conn: theirs}}, say, func(ctx context.Context, term Terminal) (int, error) {
-				if err := term.Send(ctx, Frame{Kind: FrameStdout, Data: []byte("page 1")}); err != nil {
-					return 0, err
-				}
-				select {
-				case <-time.After(5 * time.Minute):
-					return 7, nil
-				case <-ctx.Done():
-					return 0, errors.New("the command was cut off")
-				}
-			})
+			_ = ServeTerminal(t.Context(), deafWire{&streamWire{conn: theirs}}, say,
+				func(ctx context.Context, term Terminal) (int, error) {
+					if err := term.Send(ctx, Frame{Kind: FrameStdout, Data: []byte("page 1")}); err != nil {
+						return 0, err
+					}
+					select {
+					case <-time.After(5 * time.Minute):
+						return 7, nil
+					case <-ctx.Done():
+						return 0, errors.New("the command was cut off")
+					}
+				})
 		}()
 		code, err := RelayTerminal(t.Context(), &streamWire{conn: ours}, &pagedConsole{console{in: make(chan Frame)}})
 		if err != nil || code != 7 {

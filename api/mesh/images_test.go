@@ -86,20 +86,23 @@ func TestImageSource(t *testing.T) {
 		kind    cluster.Kind // of the error; KindInternal means none
 		calls   int          // of take
 	}{
-		"the first has it":                    {imageServers{"a": has(data)}, 0, 1},
-		"the second has it":                   {imageServers{"a": lacks, "b": has(data)}, 0, 1},
-		"the first is away":                   {imageServers{"b": has(data)}, 0, 1},
-		"the first fails":                     {imageServers{"a": fails, "b": has(data)}, 0, 1},
-		"one breaks off, the next goes on":    {imageServers{"a": breaks(data, 100), "b": has(data)}, 0, 1},
-		"all but the last break off":          {imageServers{"a": breaks(data, 100), "b": breaks(data, 5000), "c": has(data)}, 0, 1},
-		"the last byte is missing":            {imageServers{"a": breaks(data, len(data)-1), "b": has(data)}, 0, 1},
-		"one lies":                            {imageServers{"a": has(wrong), "b": has(data)}, 0, 2},
-		"one lies and breaks off":             {imageServers{"a": breaks(wrong, 100), "b": has(data), "c": has(data)}, 0, 2},
-		"one has more":                        {imageServers{"a": has(append(bytes.Clone(data), 'x')), "b": has(data)}, 0, 2},
-		"nobody has it":                       {imageServers{"a": lacks, "b": lacks, "c": lacks}, cluster.KindNotFound, 0},
-		"nobody that can be asked has it":     {imageServers{"a": lacks, "b": lacks}, cluster.KindUnavailable, 0},
-		"all lie":                             {imageServers{"a": has(wrong), "b": has(wrong), "c": has(wrong)}, cluster.KindUnavailable, 3},
-		"the only one that has it breaks off": {imageServers{"a": lacks, "b": breaks(data, 100), "c": lacks}, cluster.KindUnavailable, 1},
+		"the first has it":                 {imageServers{"a": has(data)}, 0, 1},
+		"the second has it":                {imageServers{"a": lacks, "b": has(data)}, 0, 1},
+		"the first is away":                {imageServers{"b": has(data)}, 0, 1},
+		"the first fails":                  {imageServers{"a": fails, "b": has(data)}, 0, 1},
+		"one breaks off, the next goes on": {imageServers{"a": breaks(data, 100), "b": has(data)}, 0, 1},
+		"all but the last break off": {imageServers{"a": breaks(data, 100), "b": breaks(data, 5000),
+			"c": has(data)}, 0, 1},
+		"the last byte is missing":        {imageServers{"a": breaks(data, len(data)-1), "b": has(data)}, 0, 1},
+		"one lies":                        {imageServers{"a": has(wrong), "b": has(data)}, 0, 2},
+		"one lies and breaks off":         {imageServers{"a": breaks(wrong, 100), "b": has(data), "c": has(data)}, 0, 2},
+		"one has more":                    {imageServers{"a": has(append(bytes.Clone(data), 'x')), "b": has(data)}, 0, 2},
+		"nobody has it":                   {imageServers{"a": lacks, "b": lacks, "c": lacks}, cluster.KindNotFound, 0},
+		"nobody that can be asked has it": {imageServers{"a": lacks, "b": lacks}, cluster.KindUnavailable, 0},
+		"all lie": {imageServers{"a": has(wrong), "b": has(wrong), "c": has(wrong)},
+			cluster.KindUnavailable, 3},
+		"the only one that has it breaks off": {imageServers{"a": lacks, "b": breaks(data, 100), "c": lacks},
+			cluster.KindUnavailable, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := NewImageSource(x.servers, func() []cluster.NodeID { return []cluster.NodeID{"a", "b", "c"} })
@@ -150,7 +153,8 @@ func TestImageSourceLeavesWhoStalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		stalls := roundTrip(func(r *http.Request) (*http.Response, error) {
 			if r.URL.Host == "a" {
-				return &http.Response{StatusCode: http.StatusOK, ContentLength: int64(len(data)), Body: io.NopCloser(io.MultiReader(bytes.NewReader(data[:10]), untilDone{r.Context()}))}, nil
+				return &http.Response{StatusCode: http.StatusOK, ContentLength: int64(len(data)),
+					Body: io.NopCloser(io.MultiReader(bytes.NewReader(data[:10]), untilDone{r.Context()}))}, nil
 			}
 			return imageServers{"b": has(data)}.RoundTrip(r)
 		})

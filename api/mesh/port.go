@@ -71,7 +71,8 @@ type Port struct {
 
 // NewPort makes a Port on a listener, which it owns once Accept is called.
 func NewPort(cfg PortConfig) *Port {
-	return &Port{PortConfig: cfg, log: cfg.Logger.With("component", "port"), served: map[*tls.Conn]cluster.NodeID{}, told: map[string]time.Time{}}
+	return &Port{PortConfig: cfg, log: cfg.Logger.With("component", "port"), served: map[*tls.Conn]cluster.NodeID{},
+		told: map[string]time.Time{}}
 }
 
 // Accept hands connections to their protocols until ctx ends, and closes the
@@ -162,7 +163,8 @@ func (p *Port) route(conn *tls.Conn) {
 		if p.isNews(peer, alpn, time.Now()) {
 			tell = p.log.Warn
 		}
-		tell("connection was refused", "remote", conn.RemoteAddr().String(), "protocol", alpn, "node", string(peer.ID), "err", err)
+		tell("connection was refused", "remote", conn.RemoteAddr().String(), "protocol", alpn, "node",
+			string(peer.ID), "err", err)
 		if alpn == ALPNSession && WasRemoved(err) {
 			bidFarewell(conn)
 		}

@@ -59,10 +59,11 @@ func TestPortServesNobodyWhoWasRemovedMeanwhile(t *testing.T) {
 				}
 				return !first && name == "removed"
 			},
-			Protocols: []Protocol{{ALPN: []string{ALPNRaft}, Roles: []identity.Role{identity.RoleServer}, Serve: func(conn *tls.Conn, _ Peer) {
-				served.Add(1)
-				_ = conn.Close()
-			}}}})
+			Protocols: []Protocol{{ALPN: []string{ALPNRaft}, Roles: []identity.Role{identity.RoleServer},
+				Serve: func(conn *tls.Conn, _ Peer) {
+					served.Add(1)
+					_ = conn.Close()
+				}}}})
 		ctx, cancel := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- p.Accept(ctx) }()

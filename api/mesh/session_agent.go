@@ -60,8 +60,9 @@ func NewAgentSession(ctx context.Context, cfg SessionConfig) (*AgentSession, err
 	if cfg.Heartbeat == nil {
 		cfg.Heartbeat = func() Heartbeat { return Heartbeat{} }
 	}
-	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, beat: cfg.Heartbeat, log: log, mux: mux, server: &peer{mux: mux, name: "the server"},
-		wake: make(chan struct{}, 1)}
+	s := &AgentSession{calls: cfg.Calls, volume: cfg.Volume, beat: cfg.Heartbeat, log: log, mux: mux,
+		server: &peer{mux: mux, name: "the server"},
+		wake:   make(chan struct{}, 1)}
 	if err := s.greet(ctx, cfg.Hello); err != nil {
 		_ = mux.Close()
 		if conn.removed.Load() {
@@ -168,8 +169,9 @@ func (s *AgentSession) talk(ctx context.Context) error {
 			return ctx.Err()
 		case <-tick.C:
 			says := s.beat()
-			err = s.control.WriteMessage(ctx, message{Heartbeat: true, Space: says.Space, Fetching: says.Fetching, Usage: says.Usage, Readings: says.Readings,
-				Volumes: says.Volumes})
+			err = s.control.WriteMessage(ctx,
+				message{Heartbeat: true, Space: says.Space, Fetching: says.Fetching, Usage: says.Usage, Readings: says.Readings,
+					Volumes: says.Volumes})
 		case <-s.wake:
 			err = s.flush(ctx)
 		}

@@ -195,7 +195,8 @@ func (s *SessionServer) remove(node cluster.NodeID, session *serverSession) {
 }
 
 // run keeps the session up.
-func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *streamWire, node cluster.NodeID, log *slog.Logger) error {
+func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *streamWire, node cluster.NodeID,
+	log *slog.Logger) error {
 	g, ctx := errgroup.WithContext(ctx)
 	in := &outbox{}
 	wake := make(chan struct{}, 1) // one signal that in holds something; listen sends, tell receives
@@ -218,7 +219,8 @@ func (s *SessionServer) run(ctx context.Context, mux *yamux.Session, control *st
 
 // listen reads the agent's messages. It only takes note of them, so that slow
 // work on news never makes a living node look silent.
-func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cluster.NodeID, in *outbox, wake chan<- struct{}) error {
+func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cluster.NodeID, in *outbox,
+	wake chan<- struct{}) error {
 	for {
 		var m message
 		if err := control.ReadMessage(ctx, &m); err != nil {
@@ -227,7 +229,8 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 			}
 			return fmt.Errorf("listen to the node: %w", err)
 		}
-		s.events.NodeAlive(node, Heartbeat{Space: m.Space, Fetching: m.Fetching, Usage: m.Usage, Readings: m.Readings, Volumes: m.Volumes})
+		s.events.NodeAlive(node, Heartbeat{Space: m.Space, Fetching: m.Fetching, Usage: m.Usage, Readings: m.Readings,
+			Volumes: m.Volumes})
 		if m.Router != nil {
 			m.Router.Node = node
 			in.route(*m.Router)

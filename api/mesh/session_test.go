@@ -50,7 +50,8 @@ func TestSessionCarriesFullSetsAndNews(t *testing.T) {
 		started := time.Now().UTC().Add(123456789)
 		for _, err := range []error{
 			l.agent.ReportGone([]cluster.VolumeID{"vol-2", "vol-1"}),
-			l.agent.Report([]Observed{{ID: "a-1", Observation: cluster.Observation{State: cluster.AllocationHealthy, StartedAt: started}, Log: []string{"x"}}}),
+			l.agent.Report([]Observed{{ID: "a-1",
+				Observation: cluster.Observation{State: cluster.AllocationHealthy, StartedAt: started}, Log: []string{"x"}}}),
 			l.agent.ReportRouter(cluster.RouterStatus{Index: 5, InFlight: map[cluster.AllocationID]int{"a-0": 2}}),
 		} {
 			if err != nil {
@@ -178,7 +179,8 @@ func TestSlowWorkDoesNotSilenceANode(t *testing.T) {
 		w.observe = func(context.Context) error { <-busy; return nil }
 		l := connect(t, newSessionServer(w), func(l *link) { l.delay = func() { <-busy } })
 		for i := range 2000 { // far more than any window holds, were it queued
-			if err := l.agent.Report([]Observed{{ID: "a-1", Observation: cluster.Observation{Restarts: i, Reason: strings.Repeat("x", 1024)}}}); err != nil {
+			if err := l.agent.Report([]Observed{{ID: "a-1",
+				Observation: cluster.Observation{Restarts: i, Reason: strings.Repeat("x", 1024)}}}); err != nil {
 				t.Fatal(err)
 			}
 			w.want(uint64(i+2), 1)
@@ -237,10 +239,12 @@ func TestServerRefusesStrangers(t *testing.T) {
 			ours, theirs := net.Pipe()
 			served := make(chan error, 1)
 			go func() { served <- s.Serve(t.Context(), theirs, Peer{testNode, identity.RoleAgent}) }()
-			_, err := NewAgentSession(t.Context(), SessionConfig{Conn: ours, Hello: Hello{Node: cluster.Node{ID: id}}, Logger: slog.New(slog.DiscardHandler)})
+			_, err := NewAgentSession(t.Context(),
+				SessionConfig{Conn: ours, Hello: Hello{Node: cluster.Node{ID: id}}, Logger: slog.New(slog.DiscardHandler)})
 			return err, <-served
 		}
-		if agent, server := open("00000000000000bb"); cluster.KindOf(agent) != cluster.KindForbidden || cluster.KindOf(server) != cluster.KindForbidden {
+		if agent, server := open("00000000000000bb"); cluster.KindOf(agent) != cluster.KindForbidden ||
+			cluster.KindOf(server) != cluster.KindForbidden {
 			t.Errorf("another node's name: got %v and %v", agent, server)
 		}
 		w.refuse = cluster.Errorf(cluster.KindUnavailable, "leader", "no leader")
@@ -250,7 +254,8 @@ func TestServerRefusesStrangers(t *testing.T) {
 		ours, theirs := net.Pipe()
 		began := time.Now()
 		go io.Copy(io.Discard, ours)
-		if err := s.Serve(t.Context(), theirs, Peer{testNode, identity.RoleAgent}); err == nil || time.Since(began) > sessionOpening {
+		if err := s.Serve(t.Context(), theirs, Peer{testNode, identity.RoleAgent}); err == nil ||
+			time.Since(began) > sessionOpening {
 			t.Errorf("no hello: got %v after %s", err, time.Since(began))
 		}
 		_ = ours.Close()
@@ -268,7 +273,8 @@ func TestGreetingEndsWithItsContext(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		began := time.Now()
-		_, err := NewAgentSession(ctx, SessionConfig{Conn: ours, Hello: Hello{Node: cluster.Node{ID: testNode}}, Logger: slog.New(slog.DiscardHandler)})
+		_, err := NewAgentSession(ctx,
+			SessionConfig{Conn: ours, Hello: Hello{Node: cluster.Node{ID: testNode}}, Logger: slog.New(slog.DiscardHandler)})
 		if took := time.Since(began); !errors.Is(err, context.DeadlineExceeded) || took > time.Second {
 			t.Errorf("got %v after %s", err, took)
 		}

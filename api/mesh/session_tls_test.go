@@ -65,7 +65,9 @@ func sessionOverMutualTLS(t *testing.T) {
 		t.Fatal(err)
 	}
 	calls := &nodeCalls{ended: make(chan error, 10)}
-	agent, err := NewAgentSession(t.Context(), SessionConfig{Conn: conn, Hello: Hello{Node: cluster.Node{ID: testNode}}, Calls: calls, Logger: slog.New(slog.DiscardHandler)})
+	agent, err := NewAgentSession(t.Context(),
+		SessionConfig{Conn: conn, Hello: Hello{Node: cluster.Node{ID: testNode}}, Calls: calls,
+			Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +114,8 @@ func serveOne(ctx context.Context, l net.Listener, id *identity.Node, s *Session
 }
 
 func FuzzSessionMessage(f *testing.F) {
-	for _, v := range []any{message{Heartbeat: true}, message{Hello: &Hello{Node: cluster.Node{ID: testNode}}}, message{Observed: []Observed{{ID: "a-1"}}},
+	for _, v := range []any{message{Heartbeat: true}, message{Hello: &Hello{Node: cluster.Node{ID: testNode}}},
+		message{Observed: []Observed{{ID: "a-1"}}},
 		message{Assignments: &AssignmentSet{Index: 1, Assignments: []Assignment{{ID: "a-1"}}}}, callRequest{Method: "logs"}, callReply{Error: toWire(errors.New("x"))}} {
 		body, err := Marshal(v)
 		if err != nil {

@@ -281,7 +281,8 @@ func connect(t *testing.T, s *SessionServer, change ...func(*link)) *link {
 	agent, err := NewAgentSession(ctx, SessionConfig{Conn: l.cable, Hello: Hello{Node: cluster.Node{ID: testNode, Name: "one"},
 		Observed: []Observed{{ID: "a-1"}}}, Calls: l.calls, Logger: slog.New(slog.DiscardHandler),
 		Heartbeat: func() Heartbeat {
-			return Heartbeat{Space: []cluster.Space{{Path: "/data", TotalBytes: 10, FreeBytes: 1}}, Fetching: []cluster.AllocationID{"a-1"}}
+			return Heartbeat{Space: []cluster.Space{{Path: "/data", TotalBytes: 10, FreeBytes: 1}},
+				Fetching: []cluster.AllocationID{"a-1"}}
 		}})
 	if err != nil {
 		t.Fatal(err)
@@ -319,7 +320,8 @@ func checkServerCalls(t *testing.T, c ServerCalls) {
 	if err := c.DeleteFile(ctx, "k"); err != nil {
 		t.Error(err)
 	}
-	if err := c.Lock(ctx, "x", "me", time.Minute); cluster.KindOf(err) != cluster.KindConflict || err.Error() != "lock x is held" {
+	if err := c.Lock(ctx, "x", "me", time.Minute); cluster.KindOf(err) != cluster.KindConflict ||
+		err.Error() != "lock x is held" {
 		t.Errorf("lock: got %v", err)
 	}
 	if got, err := c.SignEdge(ctx, []byte("csr")); string(got) != "signed csr" || err != nil {
@@ -358,10 +360,12 @@ func checkNodeCalls(t *testing.T, node NodeCalls, calls *nodeCalls) {
 	if err != nil || code != 7 || term.out.Len() != 2*maxFrameData || term.err.String() != "bye" {
 		t.Errorf("run: got %d, %v, %d bytes, %q", code, err, term.out.Len(), term.err.String())
 	}
-	if _, err := node.Run(ctx, RunRequest{}, &console{}); cluster.KindOf(err) != cluster.KindInternal || err.Error() != "no assignment" {
+	if _, err := node.Run(ctx, RunRequest{}, &console{}); cluster.KindOf(err) != cluster.KindInternal ||
+		err.Error() != "no assignment" {
 		t.Errorf("run: got %v, want the node's own words", err)
 	}
-	if use, err := node.Cache(ctx, CacheRequest{Purge: "blog", Paths: []string{"/a", "/b"}}); err != nil || len(use) != 1 || use[0] != (cluster.CacheUse{App: "blog", Entries: 2, Hits: 7, Forgot: 2, ForgotCopies: 1}) {
+	if use, err := node.Cache(ctx, CacheRequest{Purge: "blog", Paths: []string{"/a", "/b"}}); err != nil ||
+		len(use) != 1 || use[0] != (cluster.CacheUse{App: "blog", Entries: 2, Hits: 7, Forgot: 2, ForgotCopies: 1}) {
 		t.Errorf("cache: got %v, %v", use, err)
 	}
 	term = &console{in: make(chan Frame)}

@@ -19,12 +19,15 @@ import (
 
 // Verb returns the command "paas apps".
 func Verb() *command.Verb {
-	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart, Summary: "list, create, show, rename and destroy apps",
+	return &command.Verb{Name: "apps", Aliases: []string{"app"}, Group: command.GroupStart,
+		Summary:  "list, create, show, rename and destroy apps",
 		Examples: []string{"paas apps", "paas apps create blog", "paas apps destroy -a blog --confirm blog"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the apps that you may see", Needs: command.NeedsServer, Examples: []string{"paas apps list --json"}, Run: listApps},
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the apps that you may see", Needs: command.NeedsServer,
+				Examples: []string{"paas apps list --json"}, Run: listApps},
 			appsCreateVerb(),
-			{Name: "info", Aliases: []string{"show"}, Summary: "show an app", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer, Flags: command.AppFlags(),
+			{Name: "info", Aliases: []string{"show"}, Summary: "show an app", Args: "[NAME]", Takes: command.UpToOne,
+				Needs: command.NeedsServer, Flags: command.AppFlags(),
 				Examples: []string{"paas apps info -a blog"}, Run: showApp},
 			appsUpdateVerb(),
 			appsRenameVerb(),
@@ -33,7 +36,8 @@ func Verb() *command.Verb {
 }
 
 func appsCreateVerb() *command.Verb {
-	return &command.Verb{Name: "create", Aliases: []string{"new"}, Summary: "create an app, and connect this folder to it", Args: "[NAME]", Takes: command.UpToOne,
+	return &command.Verb{Name: "create", Aliases: []string{"new"},
+		Summary: "create an app, and connect this folder to it", Args: "[NAME]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: createApp,
 		About: "In a git work tree it also adds the remote \"paas\", so that git push deploys. Without NAME\n" +
 			"the name is paas.toml's, else the folder's; outside of git one is made up if that is taken.",
@@ -47,17 +51,20 @@ func appsCreateVerb() *command.Verb {
 }
 
 func appsUpdateVerb() *command.Verb {
-	return &command.Verb{Name: "update", Summary: "change an app's settings", Needs: command.NeedsApp, Changes: true, Run: updateApp,
+	return &command.Verb{Name: "update", Summary: "change an app's settings", Needs: command.NeedsApp, Changes: true,
+		Run: updateApp,
 		About: "--folder is for repositories of several apps: the build gets that folder alone, with its own\n" +
 			"paas.toml, Procfile and .dockerignore. It counts from the next push or deploy on, and before\n" +
 			"[build] folder in the repository's paas.toml.",
 		Flags: []cli.Flag{&cli.StringFlag{Name: "deploy-branch", Usage: "`BRANCH` whose pushes deploy; \"\" is main and master"},
-			&cli.StringFlag{Name: "folder", Usage: "`FOLDER` of the repository that the app lies in; \"\" is its root, or what paas.toml says"}},
+			&cli.StringFlag{Name: "folder",
+				Usage: "`FOLDER` of the repository that the app lies in; \"\" is its root, or what paas.toml says"}},
 		Examples: []string{"paas apps update -a blog --deploy-branch release/2.0", "paas apps update -a blog --folder apps/blog"}}
 }
 
 func appsDestroyVerb() *command.Verb {
-	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy an app and everything of it", Args: "[NAME]", Takes: command.UpToOne,
+	return &command.Verb{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy an app and everything of it",
+		Args: "[NAME]", Takes: command.UpToOne,
 		Needs: command.NeedsServer, Run: destroyApp,
 		About: "Its containers, images, releases, config and git repository go for good. Its volumes\nstay: paas volumes list --all. The name has to be typed, or given with --confirm.",
 		Flags: append(command.AppFlags(), &cli.StringFlag{Name: "confirm", Usage: "the app's `NAME` again"}),
@@ -79,7 +86,8 @@ func listApps(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, a := range apps {
-			rows = append(rows, []string{string(a.Name), o.State(AppState(&a)), display.VersionText(a.Current), fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
+			rows = append(rows, []string{string(a.Name), o.State(AppState(&a)), display.VersionText(a.Current),
+				fmt.Sprintf("%d/%d", a.Healthy, a.Wanted), a.URL})
 		}
 		o.Table([]string{"APP", "STATE", "RELEASE", "HEALTHY", "URL"}, rows)
 	})
@@ -124,9 +132,12 @@ func showApp(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(a, func(o *display.Output) {
 		g, word := AppState(a)
-		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL}, {"Git", deploy.GitURL(in, a.GitURL)},
-			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)}, {"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
-			{"Deploys", deployBranch(a.DeployBranch)}, {"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
+		fields := [][2]string{{"App", string(a.Name)}, {"State", o.State(g, word)}, {"URL", a.URL},
+			{"Git", deploy.GitURL(in, a.GitURL)},
+			{"Domains", display.Join(a.Domains)}, {"Release", display.VersionText(a.Current)},
+			{"Replicas", fmt.Sprintf("%d of %d healthy", a.Healthy, a.Wanted)},
+			{"Deploys", deployBranch(a.DeployBranch)},
+			{"Created", a.CreatedAt.Local().Format(time.DateTime) + " by " + a.CreatedBy}}
 		if a.Folder != "" {
 			fields = append(fields, [2]string{"Folder", a.Folder})
 		}
@@ -192,7 +203,8 @@ func withLink(err error, name cluster.AppName, root string) error {
 	if e.Kind != cluster.KindConflict || root == "" || name == "" {
 		return err
 	}
-	return e.WithHint("if it is yours, connect this folder to it: paas git remote -a " + string(name) + "\nelse choose another name: paas apps create NAME")
+	return e.WithHint("if it is yours, connect this folder to it: paas git remote -a " + string(name) +
+		"\nelse choose another name: paas apps create NAME")
 }
 
 // whyNot says why the app does not get the folder's name.

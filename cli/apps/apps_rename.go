@@ -14,7 +14,8 @@ import (
 )
 
 func appsRenameVerb() *command.Verb {
-	return &command.Verb{Name: "rename", Aliases: []string{"mv"}, Summary: "give an app another name", Args: "[OLD] NEW", Takes: command.Arity{Min: 1, Max: 2},
+	return &command.Verb{Name: "rename", Aliases: []string{"mv"}, Summary: "give an app another name", Args: "[OLD] NEW",
+		Takes: command.Arity{Min: 1, Max: 2},
 		Needs: command.NeedsServer, Flags: command.AppFlags(), Run: renameApp,
 		About: "Releases, config, domains, volumes, git history and access stay with the app, and its replicas run on.\n" +
 			"It answers at its new host name, and no more at the old one, which is free for another app. PAAS_APP has\n" +

@@ -23,20 +23,29 @@ func ConfigVerb() *command.Verb {
 		About:    "Values are secrets: lists do not show them, and reading one leaves a line in the events.",
 		Examples: []string{"paas config", "paas config set LOG_LEVEL=debug", "paas config get DATABASE_URL"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list variables, without values", Needs: command.NeedsApp, Examples: []string{"paas config list"}, Run: listConfig},
-			{Name: "set", Summary: "set variables and roll them out", Args: "KEY=VALUE...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
-				Flags: command.WaitFlags(), Run: setConfig, About: "KEY=- takes the value from stdin, so that it stays out of the shell's history.",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list variables, without values", Needs: command.NeedsApp,
+				Examples: []string{"paas config list"}, Run: listConfig},
+			{Name: "set", Summary: "set variables and roll them out", Args: "KEY=VALUE...", Takes: command.OneOrMore,
+				Needs: command.NeedsApp, Changes: true,
+				Flags: command.WaitFlags(), Run: setConfig,
+				About:    "KEY=- takes the value from stdin, so that it stays out of the shell's history.",
 				Examples: []string{"paas config set LOG_LEVEL=info WORKERS=4", "paas config set API_KEY=- < key.txt"}},
-			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove variables and roll that out", Args: "KEY...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "remove variables and roll that out", Args: "KEY...",
+				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true,
 				Flags: command.WaitFlags(), Run: unsetConfig, Examples: []string{"paas config unset OLD_FLAG"}},
-			{Name: "get", Summary: "print one value, and nothing else", Args: "KEY", Takes: command.One, Needs: command.NeedsApp, Run: getConfig,
+			{Name: "get", Summary: "print one value, and nothing else", Args: "KEY", Takes: command.One,
+				Needs: command.NeedsApp, Run: getConfig,
 				Examples: []string{"paas config get DATABASE_URL"}},
-			{Name: "export", Summary: "print all variables with their values, for a shell or a file", Needs: command.NeedsApp, Run: exportConfig,
-				About:    "A shell and paas config import read back exactly what is set. The events show that the values\nwere read.",
-				Examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"", "paas config export --json"}},
-			{Name: "import", Summary: "set variables from a .env file", Args: "FILE", Takes: command.One, Needs: command.NeedsApp, Run: importConfig,
+			{Name: "export", Summary: "print all variables with their values, for a shell or a file",
+				Needs: command.NeedsApp, Run: exportConfig,
+				About: "A shell and paas config import read back exactly what is set. The events show that the values\nwere read.",
+				Examples: []string{"paas config export > .env", "eval \"$(paas config export -a blog)\"",
+					"paas config export --json"}},
+			{Name: "import", Summary: "set variables from a .env file", Args: "FILE", Takes: command.One,
+				Needs: command.NeedsApp, Run: importConfig,
 				About: "FILE - is stdin. Variables that are not in the file stay, and PORT and PAAS_… in it are left out: the\nplatform sets them. --diff reads the values that are set, which\nthe events show, and prints none.",
-				Flags: command.WaitFlags(&cli.BoolFlag{Name: "diff", Usage: "show what would change, without values, and change nothing"},
+				Flags: command.WaitFlags(&cli.BoolFlag{Name: "diff",
+					Usage: "show what would change, without values, and change nothing"},
 					&cli.BoolFlag{Name: "exit-code", Usage: "with --diff: exit 10 when something would change"}),
 				Examples: []string{"paas config import .env", "paas config import .env --diff"}},
 		}}
@@ -73,7 +82,8 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 		if !ok {
 			if i > 0 && strings.Contains(words[i-1], "=") {
 				before, _, _ := strings.Cut(words[i-1], "=")
-				return nil, cluster.Invalid("config", "nothing was set").Because("the word after %s=… is no KEY=VALUE", display.OneLine(before)).
+				return nil, cluster.Invalid("config", "nothing was set").
+					Because("the word after %s=… is no KEY=VALUE", display.OneLine(before)).
 					WithHint("put a value with blanks in quotes: paas config set " + display.OneLine(before) + "='…'")
 			}
 			if err := cluster.ValidateConfigKey(key); err != nil {
@@ -83,7 +93,8 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if len(words) > 1 && cluster.AppName(key).Validate() == nil {
 				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
 			}
-			return nil, cluster.Invalid("config", "%s is invalid", display.OneLine(key)).Because("a variable has the form KEY=VALUE").WithHint(hint)
+			return nil, cluster.Invalid("config", "%s is invalid", display.OneLine(key)).
+				Because("a variable has the form KEY=VALUE").WithHint(hint)
 		}
 		if err := cluster.ValidateConfigKey(key); err != nil {
 			return nil, err
@@ -93,7 +104,8 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 		}
 		if value == "-" {
 			if piped != "" {
-				return nil, cluster.Invalid("config", "only one value can come from stdin").Because("%s and %s ask for it", piped, key)
+				return nil, cluster.Invalid("config", "only one value can come from stdin").
+					Because("%s and %s ask for it", piped, key)
 			}
 			piped = key
 			data, err := io.ReadAll(io.LimitReader(stdin, 2*cluster.MaxConfigValueBytes+8)) // UTF-16 has two bytes for one
@@ -178,7 +190,8 @@ func importConfig(ctx context.Context, in *command.Invocation) error {
 		return diffConfig(ctx, in, set)
 	}
 	if len(set) == 0 {
-		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.Arg(0)).WithHint("put lines of the form KEY=VALUE into it")
+		return cluster.Invalid("config", "nothing was set").Because("%s sets no variable", in.Arg(0)).
+			WithHint("put lines of the form KEY=VALUE into it")
 	}
 	in.Header()
 	return changeConfig(ctx, in, api.ChangeConfig{Set: set})

@@ -27,7 +27,8 @@ func readDotenv(name string, stdin io.Reader) (set map[string]cluster.Redacted, 
 	defer func() { _ = r.Close() }()
 	data, err := io.ReadAll(io.LimitReader(r, maxDotenvBytes+1))
 	if err != nil || len(data) > maxDotenvBytes {
-		return nil, nil, cluster.Invalid("config", "%s cannot be read", name).Because("it is larger than %d bytes, or ended early", maxDotenvBytes)
+		return nil, nil, cluster.Invalid("config", "%s cannot be read", name).
+			Because("it is larger than %d bytes, or ended early", maxDotenvBytes)
 	}
 	return parseDotenv(data)
 }
@@ -79,7 +80,8 @@ func notSet(file string, e *cluster.Error) error {
 	if e.Reason != "" {
 		why += ": " + e.Reason
 	}
-	return cluster.Errorf(e.Kind, e.Code, "nothing was set").Because("%s", why).WithHint(cmp.Or(e.Hint, "name a file that is there: paas config import FILE"))
+	return cluster.Errorf(e.Kind, e.Code, "nothing was set").Because("%s", why).
+		WithHint(cmp.Or(e.Hint, "name a file that is there: paas config import FILE"))
 }
 
 func exportConfig(ctx context.Context, in *command.Invocation) error {

@@ -18,7 +18,8 @@ import (
 // texts that it cannot say.
 var dotenvForms = map[string]func(string) (string, bool){
 	"plain": func(v string) (string, bool) {
-		return v, strings.TrimSpace(v) == v && !strings.ContainsAny(v, "\r\n") && !strings.HasPrefix(v, "'") && !strings.HasPrefix(v, `"`) &&
+		return v, strings.TrimSpace(v) == v && !strings.ContainsAny(v, "\r\n") && !strings.HasPrefix(v, "'") &&
+			!strings.HasPrefix(v, `"`) &&
 			!strings.HasPrefix(v, "#") && !strings.Contains(v, " #")
 	},
 	"single": func(v string) (string, bool) { return "'" + v + "'", !strings.ContainsAny(v, "'\r") },
@@ -38,7 +39,8 @@ func TestBadInputOfEveryDotenvField(t *testing.T) {
 	if parsed := reflect.TypeOf(dotenv.Parse).Out(0); parsed != reflect.TypeFor[map[string]string]() {
 		t.Fatalf("a .env file has new fields, %v: add them here", parsed)
 	}
-	for _, key := range slices.Concat(clitest.BadInputs(), []string{"PORT", "PAAS_APP", "export", "export X", "A\tB", "a.b", "a-b", "1A", "=", "'A'", `"A"`}) {
+	for _, key := range slices.Concat(clitest.BadInputs(),
+		[]string{"PORT", "PAAS_APP", "export", "export X", "A\tB", "a.b", "a-b", "1A", "=", "'A'", `"A"`}) {
 		set, err := readDotenvText(key + "=hunter2\n")
 		trimmed := strings.TrimSpace(strings.TrimPrefix(strings.TrimPrefix(key, "\ufeff"), "export "))
 		switch {
@@ -53,7 +55,9 @@ func TestBadInputOfEveryDotenvField(t *testing.T) {
 		}
 	}
 	sent := 0
-	for _, value := range slices.Concat(clitest.BadInputs(), []string{"caf\u00e9", "b\u00e9b\u00e9", "$HOME", "${X:-$(id)}", "a\\nb", "\\", "A=B", "#", strings.Repeat("a", 300_000)}) {
+	for _, value := range slices.Concat(clitest.BadInputs(),
+		[]string{"caf\u00e9", "b\u00e9b\u00e9", "$HOME", "${X:-$(id)}", "a\\nb", "\\", "A=B", "#",
+			strings.Repeat("a", 300_000)}) {
 		for name, form := range dotenvForms {
 			text, can := form(value)
 			if !can {
@@ -73,7 +77,8 @@ func TestBadInputOfEveryDotenvField(t *testing.T) {
 			}
 		}
 	}
-	for _, text := range []string{"'", `"`, "A", "A='", "A=\"\\", "A='x'y", "=", "\x00", "A=\x00\nB=1", "export", "A=1\n\x1b[31m", "A=\"\xff\"", "\xff\xfeA\x00=", "[A]\nb=1\n,c", "{\"A\":1}"} {
+	for _, text := range []string{"'", `"`, "A", "A='", "A=\"\\", "A='x'y", "=", "\x00", "A=\x00\nB=1", "export",
+		"A=1\n\x1b[31m", "A=\"\xff\"", "\xff\xfeA\x00=", "[A]\nb=1\n,c", "{\"A\":1}"} {
 		_, err := readDotenvText(text)
 		refusedDotenv(t, "file", text, err)
 	}

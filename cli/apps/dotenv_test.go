@@ -52,13 +52,19 @@ func TestDotenvInEveryFormThatEditorsSave(t *testing.T) {
 
 func TestDotenvThatCannotBeReadNamesCauseAndWayOut(t *testing.T) {
 	for form, c := range map[string]struct{ file, cause, do string }{
-		"legacy code page":          {"A=1\nB=caf\xe9\n", "line 2 cannot be read: the line is not UTF-8", "save the file as UTF-8"},
-		"legacy in several lines":   {"A='x\n# caf\xe9\n'\n", "line 2 cannot be read: the line is not UTF-8", "save the file as UTF-8"},
-		"UTF-16 after UTF-8":        {"A=1\n" + utf16le("B=2\r\n"), "line 2 cannot be read: the line holds NUL bytes", "save the file as UTF-8"},
-		"UTF-8 after UTF-16":        {"\xff\xfe" + utf16le("A=1\r\n") + "BB=2\r\n", "UTF-16 in a part only", "save the file as UTF-8"},
-		"lost in a crash":           {strings.Repeat("\x00", 512), "nothing but NUL bytes", "save the file again"},
-		"typographic quotes":        {"A=1\nB=\u201cx y\u201d\n", "line 2 cannot be read: the value stands in typographic quotes", "write ' or \" instead"},
-		"typographic single quotes": {"A=\u2018x y\u2019 # why\n", "line 1 cannot be read: the value stands in typographic quotes", "write ' or \" instead"},
+		"legacy code page": {"A=1\nB=caf\xe9\n", "line 2 cannot be read: the line is not UTF-8",
+			"save the file as UTF-8"},
+		"legacy in several lines": {"A='x\n# caf\xe9\n'\n", "line 2 cannot be read: the line is not UTF-8",
+			"save the file as UTF-8"},
+		"UTF-16 after UTF-8": {"A=1\n" + utf16le("B=2\r\n"), "line 2 cannot be read: the line holds NUL bytes",
+			"save the file as UTF-8"},
+		"UTF-8 after UTF-16": {"\xff\xfe" + utf16le("A=1\r\n") + "BB=2\r\n", "UTF-16 in a part only",
+			"save the file as UTF-8"},
+		"lost in a crash": {strings.Repeat("\x00", 512), "nothing but NUL bytes", "save the file again"},
+		"typographic quotes": {"A=1\nB=\u201cx y\u201d\n",
+			"line 2 cannot be read: the value stands in typographic quotes", "write ' or \" instead"},
+		"typographic single quotes": {"A=\u2018x y\u2019 # why\n",
+			"line 1 cannot be read: the value stands in typographic quotes", "write ' or \" instead"},
 	} {
 		set, _, err := parseDotenv([]byte(c.file))
 		if err == nil {
@@ -73,7 +79,8 @@ func TestDotenvThatCannotBeReadNamesCauseAndWayOut(t *testing.T) {
 
 func TestDotenvLeavesOutWhatThePlatformSets(t *testing.T) {
 	set, left, err := parseDotenv([]byte("PORT=3000\nPAAS_APP=x\nexport PORT=4000\nDATABASE_URL=postgres://db/shop\n"))
-	if err != nil || len(set) != 1 || set["DATABASE_URL"] != "postgres://db/shop" || !slices.Equal(left, []string{"PAAS_APP", "PORT"}) {
+	if err != nil || len(set) != 1 || set["DATABASE_URL"] != "postgres://db/shop" ||
+		!slices.Equal(left, []string{"PAAS_APP", "PORT"}) {
 		t.Errorf("%v, left out %v: %v", set, left, err)
 	}
 }
@@ -81,7 +88,8 @@ func TestDotenvLeavesOutWhatThePlatformSets(t *testing.T) {
 // A secret is the same in every encoding that Windows editors and shells produce.
 func TestSecretsOfOneLineInEveryForm(t *testing.T) {
 	for form, file := range map[string]string{
-		"as it is": "s3cret", "LF": "s3cret\n", "CRLF": "s3cret\r\n", "mark": "\ufeffs3cret\r\n", "UTF-16": "\xff\xfe" + utf16le("s3cret\r\n"), "NUL at the end": "s3cret\x00", "more lines": "s3cret\r\nx\r\n",
+		"as it is": "s3cret", "LF": "s3cret\n", "CRLF": "s3cret\r\n", "mark": "\ufeffs3cret\r\n",
+		"UTF-16": "\xff\xfe" + utf16le("s3cret\r\n"), "NUL at the end": "s3cret\x00", "more lines": "s3cret\r\nx\r\n",
 	} {
 		if got, err := command.FirstLine(strings.NewReader(file)); err != nil || got.Reveal() != "s3cret" {
 			t.Errorf("%s: %q, %v", form, got.Reveal(), err)
@@ -102,7 +110,8 @@ func TestParseDotenv(t *testing.T) {
 	const file = "\ufeff# comment\r\n\nA=1\nexport B = two \nC='single $x \\n # kept' # comment\nD=\"a\\nb \\\"q\\\" \\$x\"\n" +
 		"E=\nF=url://host/#frag\nG=word # comment\nH=\"over\ntwo lines\"\nexport=x\nA=last\nI=#only\nJ=a=b\n"
 	got, _, err := dotenv.Parse(file)
-	want := map[string]string{"A": "last", "B": "two", "C": `single $x \n # kept`, "D": "a\nb \"q\" $x", "E": "", "F": "url://host/#frag",
+	want := map[string]string{"A": "last", "B": "two", "C": `single $x \n # kept`, "D": "a\nb \"q\" $x", "E": "",
+		"F": "url://host/#frag",
 		"G": "word", "H": "over\ntwo lines", "export": "x", "I": "", "J": "a=b"}
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Fatalf("%v\n%s", err, diff)
@@ -117,7 +126,8 @@ func TestDotenvErrorsNameTheLineAndNoSecret(t *testing.T) {
 		{"A=\"x\ny\" secret", "line 2"}, {"secret key=1", "line 1"}, {"=secret", "line 1"},
 	} {
 		_, _, err := dotenv.Parse(c.text)
-		if err == nil || !strings.Contains(err.Error(), c.line) || strings.Contains(err.Error(), "secret") || display.ExitCode(err) != display.ExitUsage {
+		if err == nil || !strings.Contains(err.Error(), c.line) || strings.Contains(err.Error(), "secret") ||
+			display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q: %v", c.text, err)
 		}
 	}
@@ -171,7 +181,8 @@ func TestExportedValuesAreReadBack(t *testing.T) {
 	}
 	var all []string
 	rapid.Check(t, func(t *rapid.T) {
-		value := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"'", `"`, `\`, "$", "`", "$(id)", "!", "#", " ", "\n", "\t", "=", "é", "a", "n", "${HOME}", "\r"}), 0, 8).Draw(t, "parts"), "")
+		value := strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"'", `"`, `\`, "$", "`", "$(id)", "!", "#", " ",
+			"\n", "\t", "=", "é", "a", "n", "${HOME}", "\r"}), 0, 8).Draw(t, "parts"), "")
 		value = regexp.MustCompile(`\r+\n`).ReplaceAllString(value, "\n") // import reads Windows line ends as plain ones, and the command warns
 		got, _, err := dotenv.Parse("export KEY=" + exported(value) + "\n")
 		if err != nil || got["KEY"] != value {

@@ -35,5 +35,6 @@ func EdgeClient(edgeCA string) *http.Client {
 	}
 	roots.AppendCertsFromPEM([]byte(edgeCA))
 	return &http.Client{Timeout: 10 * time.Second, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: &http.Transport{DialContext: DialLocal, TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, DisableKeepAlives: true}}
+		Transport: &http.Transport{DialContext: DialLocal,
+			TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, DisableKeepAlives: true}}
 }

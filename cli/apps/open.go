@@ -12,7 +12,8 @@ import (
 
 // OpenVerb returns the command "paas open".
 func OpenVerb() *command.Verb {
-	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app, or the dashboard, in a browser", Needs: command.NeedsServer, Run: openPage,
+	return &command.Verb{Name: "open", Group: command.GroupStart, Summary: "open an app, or the dashboard, in a browser",
+		Needs: command.NeedsServer, Run: openPage,
 		About: "The dashboard opens logged in, with the rights of this context: its address works once, within\nten minutes.",
 		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "dashboard", Usage: "the dashboard instead of an app"},
 			&cli.BoolFlag{Name: "print", Usage: "only print the address"}),
@@ -39,7 +40,8 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if app.Service != nil {
-		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).WithHint("open its client: paas services console " + string(app.Name))
+		return cluster.Conflict("service", "%s has no page", app.Name).Because("it is a %s service", app.Service.Kind).
+			WithHint("open its client: paas services console " + string(app.Name))
 	}
 	if in.Out.JSON {
 		return in.Out.Object(app)
@@ -53,7 +55,8 @@ func openPage(ctx context.Context, in *command.Invocation) error {
 
 // browse opens an address in a browser if there is one and the output is a terminal.
 func browse(ctx context.Context, in *command.Invocation, address string) error {
-	if in.Bool("print") || !in.Out.OutTTY || in.Env("DISPLAY") == "" && in.Env("WAYLAND_DISPLAY") == "" && in.Env("BROWSER") == "" {
+	if in.Bool("print") || !in.Out.OutTTY ||
+		in.Env("DISPLAY") == "" && in.Env("WAYLAND_DISPLAY") == "" && in.Env("BROWSER") == "" {
 		return nil
 	}
 	for _, program := range []string{"xdg-open", "open", "sensible-browser"} {

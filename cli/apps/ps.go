@@ -21,12 +21,17 @@ func PsVerb() *command.Verb {
 	return &command.Verb{Name: "ps", Group: command.GroupLook, Summary: "what runs: replicas, where, how; stop and start it",
 		Examples: []string{"paas ps", "paas ps -a blog --json", "paas ps stop worker"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "what runs: replicas, where, how", Needs: command.NeedsApp, Examples: []string{"paas ps list -a blog"}, Run: listProcesses},
-			{Name: "stop", Summary: "stop an app or some of its process types, and keep the number of replicas", Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
-				Changes: true, Flags: command.WaitFlags(), Run: stopProcesses, Examples: []string{"paas ps stop", "paas ps stop worker -a blog"},
-				About: "Visitors of a stopped app get a page that says so (503). A deploy, paas scale and paas config\nchange what starts later, but start nothing: paas ps start does."},
-			{Name: "start", Summary: "start again what was stopped", Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
-				Changes: true, Flags: command.WaitFlags(), Run: startProcesses, Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
+			{Name: "list", Aliases: []string{"ls"}, Summary: "what runs: replicas, where, how", Needs: command.NeedsApp,
+				Examples: []string{"paas ps list -a blog"}, Run: listProcesses},
+			{Name: "stop", Summary: "stop an app or some of its process types, and keep the number of replicas",
+				Args: "[TYPE]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp,
+				Changes: true, Flags: command.WaitFlags(), Run: stopProcesses,
+				Examples: []string{"paas ps stop", "paas ps stop worker -a blog"},
+				About:    "Visitors of a stopped app get a page that says so (503). A deploy, paas scale and paas config\nchange what starts later, but start nothing: paas ps start does."},
+			{Name: "start", Summary: "start again what was stopped", Args: "[TYPE]...", Takes: command.ZeroOrMore,
+				Needs:   command.NeedsApp,
+				Changes: true, Flags: command.WaitFlags(), Run: startProcesses,
+				Examples: []string{"paas ps start", "paas ps start worker -a blog"}},
 		}}
 }
 
@@ -108,7 +113,8 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 			up = display.Age(now.Sub(a.Observed.StartedAt))
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
-			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts), display.OneLine(cmp.Or(a.Observed.Reason, LastEnd(&a.Observed, now)))})
+			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts),
+			display.OneLine(cmp.Or(a.Observed.Reason, LastEnd(&a.Observed, now)))})
 	}
 	return rows
 }

@@ -11,7 +11,8 @@ import (
 
 // RestartVerb returns the command "paas restart".
 func RestartVerb() *command.Verb {
-	return &command.Verb{Name: "restart", Group: command.GroupChange, Summary: "replace replicas one by one, without downtime", Args: "[TYPE]...",
+	return &command.Verb{Name: "restart", Group: command.GroupChange,
+		Summary: "replace replicas one by one, without downtime", Args: "[TYPE]...",
 		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Flags: command.WaitFlags(), Run: restart,
 		Examples: []string{"paas restart", "paas restart worker -a blog"}}
 }

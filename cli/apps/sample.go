@@ -19,7 +19,8 @@ var sampleFiles embed.FS
 
 // SampleVerb returns the command "paas sample".
 func SampleVerb() *command.Verb {
-	return &command.Verb{Name: "sample", Group: command.GroupStart, Summary: "write a tiny site to deploy first", Args: "NAME", Takes: command.One, Run: writeSample,
+	return &command.Verb{Name: "sample", Group: command.GroupStart, Summary: "write a tiny site to deploy first",
+		Args: "NAME", Takes: command.One, Run: writeSample,
 		About:    "It makes the folder NAME with a git work tree in it. Building it needs no image and no network.",
 		Examples: []string{"paas sample hello && cd hello && paas apps create && git push paas main"}}
 }
@@ -79,7 +80,8 @@ func commitSample(ctx context.Context, dir string) error {
 	if _, err := command.Git(ctx, dir, "config", "user.email"); err != nil {
 		steps = [][]string{{"config", "user.name", "paas"}, {"config", "user.email", "paas@localhost"}}
 	}
-	for _, args := range append(steps, []string{"add", "--all"}, []string{"-c", "commit.gpgsign=false", "commit", "--quiet", "--message=A first page"}) {
+	for _, args := range append(steps, []string{"add", "--all"},
+		[]string{"-c", "commit.gpgsign=false", "commit", "--quiet", "--message=A first page"}) {
 		if _, err := command.Git(ctx, dir, args...); err != nil {
 			return err
 		}

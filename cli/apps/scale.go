@@ -16,7 +16,8 @@ import (
 
 // ScaleVerb returns the command "paas scale".
 func ScaleVerb() *command.Verb {
-	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "number of replicas: web=3 worker+1", Args: "[TYPE=N | TYPE+N | TYPE-N]...",
+	return &command.Verb{Name: "scale", Group: command.GroupChange, Summary: "number of replicas: web=3 worker+1",
+		Args:  "[TYPE=N | TYPE+N | TYPE-N]...",
 		Takes: command.ZeroOrMore, Needs: command.NeedsApp, Flags: command.WaitFlags(), Run: scale,
 		About: "Without arguments it prints the quantities in a form that can be pasted back. What does not\n" +
 			"fit on the nodes is refused with numbers, and nothing is changed (exit 7).",
@@ -41,7 +42,8 @@ func parseScale(words []string) (api.Scale, error) {
 		if m[2] == "-" {
 			n = -n
 		}
-		s.Changes = append(s.Changes, api.ScaleChange{Type: cluster.ProcessType(m[1]), Quantity: n, Relative: m[2] == "+" || m[2] == "-"})
+		s.Changes = append(s.Changes,
+			api.ScaleChange{Type: cluster.ProcessType(m[1]), Quantity: n, Relative: m[2] == "+" || m[2] == "-"})
 	}
 	return s, nil
 }
@@ -109,7 +111,8 @@ func scale(ctx context.Context, in *command.Invocation) error {
 // AwaitSettled waits until the replicas of the types match their desired state. No types means all.
 func AwaitSettled(ctx context.Context, in *command.Invocation, types []cluster.ProcessType) error {
 	leave := func() command.DetachNotice {
-		return command.DetachNotice{Message: "the change to " + string(in.App) + " goes on", Hint: "see: paas ps -a " + string(in.App)}
+		return command.DetachNotice{Message: "the change to " + string(in.App) + " goes on",
+			Hint: "see: paas ps -a " + string(in.App)}
 	}
 	return in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return in.Client.Settle(ctx, in.App, types, report)

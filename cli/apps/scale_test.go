@@ -17,7 +17,8 @@ func TestParseScale(t *testing.T) {
 	if diff := cmp.Diff(want, got); err != nil || diff != "" {
 		t.Fatalf("%v\n%s", err, diff)
 	}
-	for _, bad := range []string{"", "web", "web=", "web=-1", "=3", "web==3", "web=3x", "web = 3", "web=9999999999", "w/eb=1", "web=1:large", "-=3"} {
+	for _, bad := range []string{"", "web", "web=", "web=-1", "=3", "web==3", "web=3x", "web = 3", "web=9999999999",
+		"w/eb=1", "web=1:large", "-=3"} {
 		if s, err := parseScale([]string{bad}); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%q was read as %v (%v)", bad, s, err)
 		}

@@ -39,7 +39,8 @@ func answerless(list *api.ProcessList, now time.Time) (out []string) {
 		if others[a.Type] {
 			means = "the others get them"
 		}
-		out = append(out, fmt.Sprintf("%s takes requests and has answered none for %s; %s", a.Instance, display.Age(now.Sub(a.SilentSince)), means))
+		out = append(out, fmt.Sprintf("%s takes requests and has answered none for %s; %s", a.Instance,
+			display.Age(now.Sub(a.SilentSince)), means))
 	}
 	return out
 }

@@ -19,10 +19,12 @@ import (
 
 // StatusVerb returns the command "paas status".
 func StatusVerb() *command.Verb {
-	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "health of an app, or of the cluster", Needs: command.NeedsServer, Run: statusOrWatch,
+	return &command.Verb{Name: "status", Group: command.GroupLook, Summary: "health of an app, or of the cluster",
+		Needs: command.NeedsServer, Run: statusOrWatch,
 		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "cluster", Usage: "the cluster, also in an app's folder"},
 			&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "show it anew whenever it changes, until Ctrl-C"}),
-		About: "In an app's folder, or with -a, it shows the app; elsewhere the cluster.", Examples: []string{"paas status -a blog", "paas status --watch", "paas status --cluster --json"}}
+		About:    "In an app's folder, or with -a, it shows the app; elsewhere the cluster.",
+		Examples: []string{"paas status -a blog", "paas status --watch", "paas status --cluster --json"}}
 }
 
 func showStatus(ctx context.Context, in *command.Invocation) error {
@@ -102,7 +104,8 @@ func tellLoad(ctx context.Context, in *command.Invocation) {
 		return // an older server, or nothing runs
 	}
 	a := u.Apps[0]
-	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s", a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
+	in.Out.Notef("%s\n", in.Out.ErrStyle.Dim(fmt.Sprintf("  load     %.1f requests/s, p95 %s, %s processors, %s",
+		a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
 // tellDeployment says how long the app's deployment goes on, what it waits for, and how to
@@ -127,7 +130,8 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 	for _, w := range waits {
 		in.Out.Notef("    %s\n", display.OneLine(w))
 	}
-	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
+	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name),
+		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 }
 
 // tellFailed says why the newest release does not serve, and how it may after all.
@@ -141,7 +145,8 @@ func tellFailed(in *command.Invocation, app *api.AppInfo) {
 		why = ": " + display.OneLine(x.Failure.Message)
 	}
 	in.Out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
-	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name), fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
+	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name),
+		fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
 }
 
 // releaseText is the current release: what, who, when.

@@ -49,7 +49,8 @@ type capturedOutput struct{ out, err bytes.Buffer }
 // watch calls look now and at every tick, and shows the result if its text, as normalized by compared, has changed. It
 // returns when ctx ends or the first look fails. Later errors are only shown, because a server may be briefly
 // unavailable.
-func watch(ctx context.Context, tick <-chan time.Time, compared func(string) string, look func() (capturedOutput, error), show func(*capturedOutput, error)) error {
+func watch(ctx context.Context, tick <-chan time.Time, compared func(string) string, look func() (capturedOutput, error),
+	show func(*capturedOutput, error)) error {
 	last := ""
 	for first := true; ; first = false {
 		s, err := look()

@@ -15,7 +15,8 @@ func TestWatchShowsWhatChanged(t *testing.T) {
 		tick <- time.Time{}
 	}
 	away := errors.New("the server is away")
-	answers := []string{"web.1 healthy 3s  load  0.1 requests/s", "web.1 healthy 5s  load  0.3 requests/s", "web.1 failed 1s", "", "", "web.1 healthy 1m"}
+	answers := []string{"web.1 healthy 3s  load  0.1 requests/s", "web.1 healthy 5s  load  0.3 requests/s",
+		"web.1 failed 1s", "", "", "web.1 healthy 1m"}
 	asked := 0
 	var shown []string
 	err := watch(ctx, tick, withoutAges, func() (capturedOutput, error) {

@@ -30,7 +30,8 @@ func processTypes(in *command.Invocation) (types []cluster.ProcessType, err erro
 		t, slot, _ := strings.Cut(w, ".")
 		if _, err := strconv.Atoi(slot); err == nil && cluster.ProcessType(t).Validate() == nil {
 			command := "paas " + in.Verb.Path()
-			return nil, cluster.Invalid("process_type", "%s is one replica, and stays as it is", w).Because("%s is for all replicas of a process type", command).
+			return nil, cluster.Invalid("process_type", "%s is one replica, and stays as it is", w).
+				Because("%s is for all replicas of a process type", command).
 				WithHint(fmt.Sprintf("name the type: %s %s -a %s", command, t, in.App))
 		}
 		types = append(types, cluster.ProcessType(w))

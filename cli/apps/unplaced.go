@@ -37,7 +37,8 @@ func tellUnplaced(ctx context.Context, in *command.Invocation, list *api.Process
 func unplaced(list *api.ProcessList) (out []string) {
 	stays := func(u cluster.Unplaced) bool {
 		return slices.ContainsFunc(list.Allocations, func(a api.AllocationInfo) bool {
-			return a.Type == u.Type && a.Slot == u.Slot && a.Desired == cluster.DesiredRun && a.Observed.State == cluster.AllocationHealthy
+			return a.Type == u.Type && a.Slot == u.Slot && a.Desired == cluster.DesiredRun &&
+				a.Observed.State == cluster.AllocationHealthy
 		})
 	}
 	for i, u := range list.Unplaced {
@@ -53,7 +54,8 @@ func unplaced(list *api.ProcessList) (out []string) {
 		}
 		what := [2]string{"fits nowhere:", "fit nowhere:"}
 		if stays(u) {
-			what = [2]string{"cannot be moved or replaced, and stays where it is:", "cannot be moved or replaced, and stay where they are:"}
+			what = [2]string{"cannot be moved or replaced, and stays where it is:",
+				"cannot be moved or replaced, and stay where they are:"}
 		}
 		out = append(out, subject(names, what)+"\n    "+strings.Join(u.Reasons, "\n    "))
 	}

@@ -13,7 +13,8 @@ func TestReplicasWithoutAPlaceAreNamedOnceByType(t *testing.T) {
 	full := []string{"node-1 (zone a): 0 MiB free, needs 256 MiB", "node-2 (zone b): cordoned"}
 	why := "\n    " + full[0] + "\n    " + full[1]
 	list := &api.ProcessList{}
-	for _, u := range []cluster.Unplaced{{Type: "job", Slot: 1}, {Type: "web", Slot: 1}, {Type: "web", Slot: 2}, {Type: "web", Slot: 3}, {Type: "web", Slot: 4}} {
+	for _, u := range []cluster.Unplaced{{Type: "job", Slot: 1}, {Type: "web", Slot: 1}, {Type: "web", Slot: 2},
+		{Type: "web", Slot: 3}, {Type: "web", Slot: 4}} {
 		u.Reasons = full
 		list.Unplaced = append(list.Unplaced, u)
 	}

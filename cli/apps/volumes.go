@@ -42,13 +42,16 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 func JudgeVolumes(all []api.VolumeInfo) (out []display.Finding) {
 	for _, v := range all {
 		if v.Restoring && (v.NodeGone || v.Missing) {
-			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: "wait for that; to watch it: paas events -f -a " + string(v.App),
+			out = append(out, display.Finding{Check: "volumes", State: "broken",
+				Do:   "wait for that; to watch it: paas events -f -a " + string(v.App),
 				Text: fmt.Sprintf("app %s: %s", v.App, VolumeOperation(&v))})
 			continue
 		}
 		if v.NodeGone && v.Attached() {
-			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
-				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more", v.Process, v.App, v.Name, v.NodeName)})
+			out = append(out, display.Finding{Check: "volumes", State: "broken",
+				Do: "let its host join again, or run it without that data: " + giveUpAdvice(&v),
+				Text: fmt.Sprintf("%s of app %s cannot run: its volume %s is on %s, which is no member any more",
+					v.Process, v.App, v.Name, v.NodeName)})
 		}
 		if v.Missing {
 			out = append(out, display.Finding{Check: "volumes", State: "broken", Do: RecoveryOptions(&v),
@@ -99,7 +102,8 @@ func PrintOperations(o *display.Output, volumes ...api.VolumeInfo) (found bool) 
 // awaitedVolumes returns the volumes with an operation that may be why replicas of an app do not run.
 func awaitedVolumes(ctx context.Context, in *command.Invocation, list *api.ProcessList) []api.VolumeInfo {
 	unhealthy := func(a api.AllocationInfo) bool { return a.Observed.State != cluster.AllocationHealthy }
-	if len(list.Allocations) > 0 && len(list.Unplaced)+len(stopped(list)) == 0 && !slices.ContainsFunc(list.Allocations, unhealthy) {
+	if len(list.Allocations) > 0 && len(list.Unplaced)+len(stopped(list)) == 0 &&
+		!slices.ContainsFunc(list.Allocations, unhealthy) {
 		return nil
 	}
 	all, _ := in.Client.Volumes(ctx, list.App) // the replicas are shown anyway
@@ -114,5 +118,6 @@ func RecoveryOptions(v *api.VolumeInfo) string {
 	if v.Service {
 		restore = fmt.Sprintf("paas services restore %s NEW", v.App)
 	}
-	return "mount its disk again, restore a backup (" + restore + "), or start empty: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
+	return "mount its disk again, restore a backup (" + restore + "), or start empty: " +
+		cluster.AcceptLossAdvice(v.App, string(v.Name))
 }

@@ -10,7 +10,8 @@ import (
 )
 
 func TestVolumesThatStayBehindAreNamedWithWhatHelps(t *testing.T) {
-	v := api.VolumeInfo{Volume: cluster.Volume{App: "own", Name: "data", Node: "n", Process: "web", Path: "/data"}, NodeGone: true}
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "own", Name: "data", Node: "n", Process: "web", Path: "/data"},
+		NodeGone: true}
 	free := v
 	free.Name, free.Process = "old", ""
 	there := v
@@ -19,7 +20,8 @@ func TestVolumesThatStayBehindAreNamedWithWhatHelps(t *testing.T) {
 		t.Errorf("next is %q, want %q", got, want)
 	}
 	found := JudgeVolumes([]api.VolumeInfo{there, v, free})
-	if len(found) != 1 || found[0].State != "broken" || !strings.Contains(found[0].Text, "app own") || !strings.Contains(found[0].Do, "paas volumes detach data -a own") {
+	if len(found) != 1 || found[0].State != "broken" || !strings.Contains(found[0].Text, "app own") ||
+		!strings.Contains(found[0].Do, "paas volumes detach data -a own") {
 		t.Errorf("the doctor found %+v", found)
 	}
 	text := LeftBehind(&v, "h3")
@@ -28,28 +30,33 @@ func TestVolumesThatStayBehindAreNamedWithWhatHelps(t *testing.T) {
 			t.Errorf("%q lacks %q", text, want)
 		}
 	}
-	if text := LeftBehind(&free, "h3"); !strings.Contains(text, "volume old of app own is out of reach") || strings.Contains(text, "down") {
+	if text := LeftBehind(&free, "h3"); !strings.Contains(text, "volume old of app own is out of reach") ||
+		strings.Contains(text, "down") {
 		t.Errorf("of one that nothing uses: %q", text)
 	}
 }
 
 func TestAdviceForTheVolumeOfAService(t *testing.T) {
-	v := api.VolumeInfo{Volume: cluster.Volume{App: "db", Name: "postgres-17", Process: "postgres"}, NodeGone: true, Service: true}
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "db", Name: "postgres-17", Process: "postgres"}, NodeGone: true,
+		Service: true}
 	if got := lostVolumes([]api.VolumeInfo{v}); !slices.Equal(got, []string{"paas services restore db NEW"}) {
 		t.Errorf("next is %q, but a service refuses detach", got)
 	}
 	v.NodeGone, v.Missing = false, true
-	if found := JudgeVolumes([]api.VolumeInfo{v}); len(found) != 1 || !strings.Contains(found[0].Do, "paas volumes accept-loss postgres-17 -a db") {
+	if found := JudgeVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
+		!strings.Contains(found[0].Do, "paas volumes accept-loss postgres-17 -a db") {
 		t.Errorf("the doctor found %+v", found)
 	}
 }
 
 func TestAVolumeThatAwaitsItsRestoreIsNotGivenUp(t *testing.T) {
-	v := api.VolumeInfo{Volume: cluster.Volume{App: "blog", Name: "data", Process: "web"}, NodeGone: true, Missing: true, Restoring: true}
+	v := api.VolumeInfo{Volume: cluster.Volume{App: "blog", Name: "data", Process: "web"}, NodeGone: true, Missing: true,
+		Restoring: true}
 	if got := lostVolumes([]api.VolumeInfo{v}); got != nil {
 		t.Errorf("the advice is %q", got)
 	}
-	if found := JudgeVolumes([]api.VolumeInfo{v}); len(found) != 1 || found[0].Do != "wait for that; to watch it: paas events -f -a blog" {
+	if found := JudgeVolumes([]api.VolumeInfo{v}); len(found) != 1 ||
+		found[0].Do != "wait for that; to watch it: paas events -f -a blog" {
 		t.Errorf("the doctor found %+v", found)
 	}
 }

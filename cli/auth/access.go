@@ -18,12 +18,16 @@ func AccessVerb() *command.Verb {
 		About:    "A role in one app adds to what a person may do in the whole cluster: see paas users.",
 		Examples: []string{"paas access", "paas access add maria@example.com --role developer -a blog"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list people and tokens with a role in an app", Needs: command.NeedsApp, Run: listAccess, Examples: []string{"paas access list -a blog"}},
-			{Name: "add", Aliases: []string{"set"}, Summary: "give a person a role in an app, and print how they log in", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: addAccess,
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "role", Usage: "`ROLE`: viewer, developer, operator or owner", Value: "developer"}},
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list people and tokens with a role in an app",
+				Needs: command.NeedsApp, Run: listAccess, Examples: []string{"paas access list -a blog"}},
+			{Name: "add", Aliases: []string{"set"}, Summary: "give a person a role in an app, and print how they log in",
+				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: addAccess,
+				Flags: []cli.Flag{&cli.StringFlag{Name: "role", Usage: "`ROLE`: viewer, developer, operator or owner",
+					Value: "developer"}},
 				About:    "A person who is new is invited. The last line is the command with which that person logs in,\nand holds a token that works once if they have no login yet: send it to them alone.",
 				Examples: []string{"paas access add maria@example.com --role owner -a blog"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "take a person's role in an app away", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: removeAccess,
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "take a person's role in an app away", Args: "NAME",
+				Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: removeAccess,
 				Examples: []string{"paas access remove maria@example.com -a blog"}},
 		}}
 }
@@ -87,7 +91,8 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 	return in.Print(addedAccess{a, line}, func(o *display.Output) {
 		o.Done("%s is %s in %s", a.User, a.Role, in.App)
 		if link != nil {
-			o.Notef("  %s logs in with this line. It works once, until %s:\n", name, link.ExpiresAt.Local().Format("2006-01-02 15:04"))
+			o.Notef("  %s logs in with this line. It works once, until %s:\n", name,
+				link.ExpiresAt.Local().Format("2006-01-02 15:04"))
 		} else {
 			o.Notef("  %s logs in with this line, and agrees in a browser:\n", name)
 		}
@@ -103,13 +108,17 @@ func addAccess(ctx context.Context, in *command.Invocation) error {
 
 // createWithAccess creates a user whose only role is in the app. unknown is the error of the earlier attempt to grant
 // the role. A name that is close to an existing user's is treated as a typo and rejected.
-func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role, unknown error) (*api.Access, error) {
+func createWithAccess(ctx context.Context, in *command.Invocation, name cluster.UserName, role cluster.Role,
+	unknown error) (*api.Access, error) {
 	if near := display.AsError(unknown); near.Reason != "" {
-		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
+		return nil, near.WithHint("let in somebody new of that name: paas users invite " + string(name) + " --role " +
+			role.String() + " --app " + string(in.App))
 	}
 	u, err := in.Client.CreateUser(ctx, api.CreateUser{Name: name, Apps: map[cluster.AppName]cluster.Role{in.App: role}})
 	if cluster.KindOf(err) == cluster.KindForbidden {
-		return nil, display.AsError(unknown).WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " + role.String() + " --app " + string(in.App))
+		return nil, display.AsError(unknown).
+			WithHint("an owner of the cluster lets new people in: paas users invite " + string(name) + " --role " +
+				role.String() + " --app " + string(in.App))
 	}
 	if err != nil {
 		return nil, err

@@ -18,15 +18,20 @@ import (
 
 // ContextVerb returns the command "paas context".
 func ContextVerb() *command.Verb {
-	return &command.Verb{Name: "context", Aliases: []string{"contexts"}, Group: command.GroupSelf, Summary: "clusters that this tool knows",
+	return &command.Verb{Name: "context", Aliases: []string{"contexts"}, Group: command.GroupSelf,
+		Summary:  "clusters that this tool knows",
 		Examples: []string{"paas context", "paas context use prod"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list contexts", Examples: []string{"paas context list"}, Run: listContexts},
-			{Name: "use", Summary: "make a context the current one", Args: "NAME", Takes: command.One, Examples: []string{"paas context use prod"}, Run: useContext},
-			{Name: "add", Summary: "add a cluster by address, authority and token", Args: "NAME", Takes: command.One, Run: addContext,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list contexts", Examples: []string{"paas context list"},
+				Run: listContexts},
+			{Name: "use", Summary: "make a context the current one", Args: "NAME", Takes: command.One,
+				Examples: []string{"paas context use prod"}, Run: useContext},
+			{Name: "add", Summary: "add a cluster by address, authority and token", Args: "NAME", Takes: command.One,
+				Run: addContext,
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "server", Usage: "`URL`: https://HOST:7443"},
-					&cli.StringFlag{Name: "ca", Usage: "`FILE` with the cluster's authority (PEM); without it the system's roots count"},
+					&cli.StringFlag{Name: "ca",
+						Usage: "`FILE` with the cluster's authority (PEM); without it the system's roots count"},
 					&cli.StringFlag{Name: "token", Usage: "`TOKEN`, or - for stdin"},
 					&cli.BoolFlag{Name: "use", Usage: "make it the current one"},
 				},
@@ -141,10 +146,12 @@ func readToken(text string, stdin io.Reader) (cluster.Redacted, error) {
 		text = strings.TrimSpace(string(data))
 	}
 	if text == "" {
-		return "", cluster.Invalid("token", "the token is missing").WithHint("give it: --token TOKEN, or --token - to read it from stdin")
+		return "", cluster.Invalid("token", "the token is missing").
+			WithHint("give it: --token TOKEN, or --token - to read it from stdin")
 	}
 	if _, _, err := identity.ParseToken(text); err != nil {
-		return "", cluster.Invalid("token", "this is no token").Because("a token looks like paas_ID_SECRET").WithHint("copy the whole of it")
+		return "", cluster.Invalid("token", "this is no token").Because("a token looks like paas_ID_SECRET").
+			WithHint("copy the whole of it")
 	}
 	return cluster.Redacted(text), nil
 }

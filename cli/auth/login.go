@@ -24,7 +24,8 @@ import (
 
 // LoginVerb returns the command "paas login".
 func LoginVerb() *command.Verb {
-	return &command.Verb{Name: "login", Group: command.GroupSelf, Summary: "log in to a cluster", Args: "URL", Takes: command.One, Run: login,
+	return &command.Verb{Name: "login", Group: command.GroupSelf, Summary: "log in to a cluster", Args: "URL",
+		Takes: command.One, Run: login,
 		About: "Without a token it shows an address: a person who is logged in there in a browser agrees. A\n" +
 			"one-time token, as the server's console shows it, is exchanged for a lasting one. The server is\n" +
 			"known by a public certificate, or else by the fingerprint of its authority, never by its address.",
@@ -34,7 +35,8 @@ func LoginVerb() *command.Verb {
 			&cli.StringFlag{Name: "ca", Usage: "`FILE` with the cluster's authority (PEM), instead of the fingerprint"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the context; the host's if it is not given"},
 		},
-		Examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…", "paas login https://apps.example.com:443"}}
+		Examples: []string{"paas login https://192.0.2.10:7443 --ca-fingerprint sha256:… --token paas_…",
+			"paas login https://apps.example.com:443"}}
 }
 
 func login(ctx context.Context, in *command.Invocation) error {
@@ -92,7 +94,8 @@ func ServerURL(arg string) (*url.URL, error) {
 	}
 	u, err := url.Parse(arg)
 	if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
-		return nil, cluster.Invalid("url", "%q is no server's address", arg).WithHint("an address looks like https://192.0.2.10:7443")
+		return nil, cluster.Invalid("url", "%q is no server's address", arg).
+			WithHint("an address looks like https://192.0.2.10:7443")
 	}
 	if u.Port() == "" && u.Scheme == "https" {
 		u.Host = net.JoinHostPort(u.Hostname(), "7443")
@@ -129,7 +132,8 @@ func loginAuthority(ctx context.Context, in *command.Invocation, at *url.URL) (s
 			return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})), nil
 		}
 	}
-	return "", cluster.Errorf(cluster.KindUnauthenticated, "ca_fingerprint", "the server at %s is not the one that you mean", at.Host).
+	return "", cluster.Errorf(cluster.KindUnauthenticated, "ca_fingerprint",
+		"the server at %s is not the one that you mean", at.Host).
 		Because("no certificate that it shows has that fingerprint").
 		WithHint("compare the fingerprint with the one on the server's console; do not go on if they differ")
 }
@@ -147,8 +151,10 @@ func signedBy(ctx context.Context, at *url.URL, file string, authorities []byte)
 	if err != nil {
 		return err
 	}
-	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: pool, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
-		return cluster.Errorf(cluster.KindUnauthenticated, "ca", "you are not logged in").Because("the server's certificate is not signed by the authority in %s", file).
+	if _, err := chain[0].Verify(x509.VerifyOptions{Roots: pool,
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err != nil {
+		return cluster.Errorf(cluster.KindUnauthenticated, "ca", "you are not logged in").
+			Because("the server's certificate is not signed by the authority in %s", file).
 			WithHint("give --ca-fingerprint instead, as paas users invite prints it; paas trust prints the authority of apps, which is another one")
 	}
 	return nil
@@ -159,7 +165,8 @@ func signedBy(ctx context.Context, at *url.URL, file string, authorities []byte)
 func parseFingerprint(text string) (string, error) {
 	digits := strings.TrimPrefix(strings.ReplaceAll(strings.ToLower(text), ":", ""), "sha256")
 	if raw, err := hex.DecodeString(digits); text != "" && (err != nil || len(raw) != sha256.Size) {
-		return "", cluster.Invalid("ca_fingerprint", "this is no fingerprint").Because("a fingerprint is sha256: and 64 hex digits").
+		return "", cluster.Invalid("ca_fingerprint", "this is no fingerprint").
+			Because("a fingerprint is sha256: and 64 hex digits").
 			WithHint("copy the whole of it from the server's console")
 	}
 	return digits, nil

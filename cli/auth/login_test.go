@@ -9,8 +9,9 @@ import (
 )
 
 func TestServerURL(t *testing.T) {
-	for in, want := range map[string]string{"paas.example.com": "https://paas.example.com:7443", "https://192.0.2.1": "https://192.0.2.1:7443",
-		"https://h:1/x?y": "https://h:1", "http://127.0.0.1:8": "http://127.0.0.1:8", "[::1]": "https://[::1]:7443"} {
+	for in, want := range map[string]string{"paas.example.com": "https://paas.example.com:7443",
+		"https://192.0.2.1": "https://192.0.2.1:7443",
+		"https://h:1/x?y":   "https://h:1", "http://127.0.0.1:8": "http://127.0.0.1:8", "[::1]": "https://[::1]:7443"} {
 		if got, err := ServerURL(in); err != nil || got.String() != want {
 			t.Errorf("%q became %v (%v)", in, got, err)
 		}
@@ -23,7 +24,8 @@ func TestServerURL(t *testing.T) {
 }
 
 func FuzzServerURL(f *testing.F) {
-	for _, s := range []string{"paas.example.com", "https://192.0.2.10:7443", "http://[::1]:80", "https://a@b", "https://x/../y?z#q", "ext::sh", "https://a b", "//x", "https://[fe80::1%25eth0]"} {
+	for _, s := range []string{"paas.example.com", "https://192.0.2.10:7443", "http://[::1]:80", "https://a@b",
+		"https://x/../y?z#q", "ext::sh", "https://a b", "//x", "https://[fe80::1%25eth0]"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -34,7 +36,8 @@ func FuzzServerURL(f *testing.F) {
 			}
 			return
 		}
-		if u.Hostname() == "" || u.User != nil || u.Path != "" || u.RawQuery != "" || u.Fragment != "" || u.Scheme != "https" && u.Scheme != "http" {
+		if u.Hostname() == "" || u.User != nil || u.Path != "" || u.RawQuery != "" || u.Fragment != "" ||
+			u.Scheme != "https" && u.Scheme != "http" {
 			t.Fatalf("%q was read as %#v", text, u)
 		}
 		if again, err := url.Parse(u.String()); err != nil || again.Hostname() != u.Hostname() {

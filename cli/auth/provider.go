@@ -15,19 +15,24 @@ import (
 
 func providerVerb() *command.Verb {
 	return &command.Verb{Name: "provider", Summary: "let people sign in through an identity provider",
-		About:    "Keycloak, Authentik, Dex, Google, Entra and others that speak OpenID Connect.",
-		Examples: []string{"paas users provider", "paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --default viewer"},
+		About: "Keycloak, Authentik, Dex, Google, Entra and others that speak OpenID Connect.",
+		Examples: []string{"paas users provider",
+			"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --default viewer"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show the provider, and the addresses to allow there", Needs: command.NeedsServer, Run: showProvider, Examples: []string{"paas users provider show"}},
-			{Name: "set", Summary: "use a provider from now on, instead of the last one", Args: "URL", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: setProvider,
+			{Name: "show", Summary: "show the provider, and the addresses to allow there", Needs: command.NeedsServer,
+				Run: showProvider, Examples: []string{"paas users provider show"}},
+			{Name: "set", Summary: "use a provider from now on, instead of the last one", Args: "URL", Takes: command.One,
+				Needs: command.NeedsServer, Changes: true, Run: setProvider,
 				About: "URL is the issuer, or the address of its OpenID configuration. Groups decide again at each login what\n" +
 					"people may do; where no group has a role, roles given by hand stay. Without --client-secret the last\none stays if URL and --client-id are the same.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "client-id", Usage: "`ID` of this cluster at the provider"},
 					&cli.StringFlag{Name: "client-secret", Usage: "`SECRET` that goes with it; - asks for it, or reads stdin"},
-					&cli.StringSliceFlag{Name: "group", Usage: "`GROUP=ROLE` for a group's members, GROUP=ROLE@APP in one app; may be repeated"},
+					&cli.StringSliceFlag{Name: "group",
+						Usage: "`GROUP=ROLE` for a group's members, GROUP=ROLE@APP in one app; may be repeated"},
 					&cli.StringFlag{Name: "default", Usage: "least `ROLE` of all who sign in; without it others are not let in"},
-					&cli.StringSliceFlag{Name: "domain", Usage: "the default is only for email addresses of this `DOMAIN`; may be repeated"},
+					&cli.StringSliceFlag{Name: "domain",
+						Usage: "the default is only for email addresses of this `DOMAIN`; may be repeated"},
 					&cli.StringFlag{Name: "name", Usage: "`NAME` on the login page, instead of the host's"},
 					&cli.StringFlag{Name: "groups-claim", Usage: "`CLAIM` that names a person's groups, instead of groups"},
 					&cli.BoolFlag{Name: "trust-email", Usage: "its email addresses are verified, although it does not say so"},
@@ -35,7 +40,8 @@ func providerVerb() *command.Verb {
 					&cli.StringFlag{Name: "ca", Usage: "trust only the certificate authorities in this `FILE`"},
 				}, Examples: []string{"paas users provider set https://id.example.com/realms/main --client-id paas --client-secret - --group ops=operator --group blog-team=developer@blog",
 					"paas users provider set https://accounts.google.com --client-id ID --client-secret - --default viewer --domain example.com"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the provider: people no longer sign in through it", Needs: command.NeedsServer, Changes: true, Run: removeProvider, Examples: []string{"paas users provider remove"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove the provider: people no longer sign in through it",
+				Needs: command.NeedsServer, Changes: true, Run: removeProvider, Examples: []string{"paas users provider remove"}},
 		}}
 }
 
@@ -59,7 +65,8 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 
 // printProvider prints p and the values to enter at the provider.
 func printProvider(o *display.Output, p *api.ProviderInfo) {
-	rows := [][]string{{"name", display.OneLine(p.Name)}, {"address", display.OneLine(p.Issuer)}, {"client ID", display.OneLine(p.ClientID)}}
+	rows := [][]string{{"name", display.OneLine(p.Name)}, {"address", display.OneLine(p.Issuer)},
+		{"client ID", display.OneLine(p.ClientID)}}
 	for _, g := range p.Groups {
 		rows = append(rows, []string{"group " + display.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
 	}
@@ -87,8 +94,9 @@ func shortSpan(d time.Duration) string {
 }
 
 func setProvider(ctx context.Context, in *command.Invocation) error {
-	body := api.SetProvider{Issuer: in.Arg(0), Name: in.String("name"), ClientID: in.String("client-id"), GroupsClaim: in.String("groups-claim"),
-		Domains: in.StringSlice("domain"), TrustEmail: in.Bool("trust-email"), Session: in.Duration("session")}
+	body := api.SetProvider{Issuer: in.Arg(0), Name: in.String("name"), ClientID: in.String("client-id"),
+		GroupsClaim: in.String("groups-claim"),
+		Domains:     in.StringSlice("domain"), TrustEmail: in.Bool("trust-email"), Session: in.Duration("session")}
 	if err := cluster.ValidateIssuer(body.Issuer); err != nil {
 		return err
 	}
@@ -136,7 +144,8 @@ func clientSecret(in *command.Invocation) (secret cluster.Redacted, err error) {
 		return "", err
 	}
 	if secret = cluster.Redacted(strings.TrimSpace(secret.Reveal())); secret == "" && in.String("client-secret") == "-" {
-		return "", cluster.Invalid("client_secret", "the client secret is empty").WithHint("leave --client-secret out if the provider wants none")
+		return "", cluster.Invalid("client_secret", "the client secret is empty").
+			WithHint("leave --client-secret out if the provider wants none")
 	}
 	return secret, cluster.ValidateClientSecret(secret)
 }

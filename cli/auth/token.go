@@ -17,10 +17,12 @@ import (
 
 // TokenVerb returns the command "paas token".
 func TokenVerb() *command.Verb {
-	return &command.Verb{Name: "token", Aliases: []string{"tokens"}, Group: command.GroupOperate, Summary: "credentials for people and machines",
+	return &command.Verb{Name: "token", Aliases: []string{"tokens"}, Group: command.GroupOperate,
+		Summary:  "credentials for people and machines",
 		Examples: []string{"paas token create --name ci --scope deploy --app blog", "paas token revoke 0123456789ab"},
 		Verbs: []*command.Verb{
-			{Name: "create", Summary: "create a token; it is shown once", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: createToken,
+			{Name: "create", Summary: "create a token; it is shown once", Args: "[NAME]", Takes: command.UpToOne,
+				Needs: command.NeedsServer, Run: createToken,
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "name", Usage: "`NAME` that events show, instead of the argument"},
 					&cli.StringFlag{Name: "scope", Usage: "`SCOPE`: read, deploy or admin", Value: "deploy"},
@@ -29,8 +31,10 @@ func TokenVerb() *command.Verb {
 				},
 				About:    "NAME is who uses it, as events show it. The token alone goes to stdout, so that it can be piped.",
 				Examples: []string{"paas token create ci --app blog", "paas token create --name pager --scope read --ttl 30d"}},
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list tokens, without their text", Needs: command.NeedsServer, Examples: []string{"paas token list"}, Run: listTokens},
-			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke a token at once", Args: "ID", Takes: command.One, Needs: command.NeedsServer,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list tokens, without their text",
+				Needs: command.NeedsServer, Examples: []string{"paas token list"}, Run: listTokens},
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "revoke a token at once", Args: "ID", Takes: command.One,
+				Needs:    command.NeedsServer,
 				Examples: []string{"paas token revoke 0123456789ab"}, Run: revokeToken},
 		}}
 }
@@ -42,14 +46,16 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	}
 	t := api.CreateToken{Name: cmp.Or(in.Arg(0), in.String("name")), TTL: ttl}
 	if flag := in.String("name"); flag != "" && flag != t.Name {
-		return cluster.Invalid("token_name", "no token is made").Because("two names are given: %s and %s", display.OneLine(t.Name), display.OneLine(flag)).
+		return cluster.Invalid("token_name", "no token is made").
+			Because("two names are given: %s and %s", display.OneLine(t.Name), display.OneLine(flag)).
 			WithHint("give one of them: paas token create NAME")
 	}
 	if err := t.Scope.UnmarshalText([]byte(in.String("scope"))); err != nil || t.Scope == cluster.ScopeNone {
 		return cluster.Invalid("scope", "scope %q is not known", in.String("scope")).WithHint("use: read, deploy or admin")
 	}
 	if t.Name == "" && !in.IsSet("scope") {
-		return cluster.Invalid("token_name", "no token is made").Because("it has neither a name nor a scope; without both it would be one to deploy every app with, for 90 days").
+		return cluster.Invalid("token_name", "no token is made").
+			Because("it has neither a name nor a scope; without both it would be one to deploy every app with, for 90 days").
 			WithHint("name who uses it: paas token create ci --app APP")
 	}
 	if t.Name == "" {
@@ -66,7 +72,8 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	if in.Out.JSON {
 		return in.Out.Object(made)
 	}
-	in.Out.Notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope, made.ExpiresAt.Local().Format(time.DateTime))
+	in.Out.Notef("Token %s (%s, %s) is good until %s. It is shown only now:\n", made.ID, made.Name, made.Scope,
+		made.ExpiresAt.Local().Format(time.DateTime))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
 }

@@ -15,7 +15,8 @@ import (
 
 // WhoamiVerb returns the command "paas whoami".
 func WhoamiVerb() *command.Verb {
-	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "who you are, what you may do, and where", Needs: command.NeedsServer, Run: whoami,
+	return &command.Verb{Name: "whoami", Group: command.GroupSelf, Summary: "who you are, what you may do, and where",
+		Needs: command.NeedsServer, Run: whoami,
 		Examples: []string{"paas whoami", "paas whoami -c staging --json"}}
 }
 
@@ -31,7 +32,8 @@ func whoami(ctx context.Context, in *command.Invocation) error {
 		Server  string `json:"server"`
 	}{who, roleText(who.Held()), in.Target.Name, in.Target.Server}
 	return in.Print(found, func(o *display.Output) {
-		o.Fields([][2]string{{"User", cmp.Or(string(who.User), who.Name)}, {"Role", found.Role}, {"Context", cmp.Or(found.Context, "none (PAAS_SERVER)")}, {"Server", found.Server}})
+		o.Fields([][2]string{{"User", cmp.Or(string(who.User), who.Name)}, {"Role", found.Role},
+			{"Context", cmp.Or(found.Context, "none (PAAS_SERVER)")}, {"Server", found.Server}})
 	})
 }
 

@@ -51,7 +51,8 @@ func BadInputs() []string {
 		"; rm -rf /", "$(id)", "`id`", "| cat", "a && b", "a b", "a\nb", `'"<>&`, "%s%n", "*", "{{7*7}}",
 		"-x", "--upload-pack=touch /tmp/x", "--", "-", "ext::sh -c id",
 		"..", ".", "../../etc/passwd", "a/../b", "/etc/passwd/x", "%2e%2e", `..\..`, "blog/", "blog.git",
-		"a\x00b", "\x00", "\x1b[31m", "\x7f", "bl\u043eg", "\uff42log", "blog\u202egolb", "blog\u200b", "\ufeffblog", "\U0001f4a9",
+		"a\x00b", "\x00", "\x1b[31m", "\x7f", "bl\u043eg", "\uff42log", "blog\u202egolb", "blog\u200b", "\ufeffblog",
+		"\U0001f4a9",
 		strings.Repeat("a", 10_000), strings.Repeat("../", 3_400), "", " ", "bad\xff\xfe", "\xed\xa0\x80",
 		"-1", "99999999999999999999", "1e309", "NaN", "0x10", "1.5", "null", "true", "[]",
 	}

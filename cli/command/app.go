@@ -120,7 +120,8 @@ func AppOfManifest(dir string) (cluster.AppName, string, error) {
 				return name, "paas.toml", err
 			}
 		} else if err != nil {
-			return "", "", unreadManifest(cluster.Invalid("paas.toml", "paas.toml cannot be read").Because("%v", display.Innermost(err)))
+			return "", "", unreadManifest(cluster.Invalid("paas.toml", "paas.toml cannot be read").
+				Because("%v", display.Innermost(err)))
 		}
 		if top == "" || dir == top || dir == filepath.Dir(dir) {
 			return "", "", nil
@@ -249,7 +250,8 @@ func (in *Invocation) ChooseApp(ctx context.Context) error {
 		return cluster.Invalid("app", "two apps are named: %s and %s", name, flag).WithHint("name one of them")
 	}
 	if in.String("remote") != "" {
-		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name, display.OneLine(in.String("remote"))).WithHint("name one of them")
+		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name,
+			display.OneLine(in.String("remote"))).WithHint("name one of them")
 	}
 	in.App, in.Source = cluster.AppName(name), "argument"
 	return in.App.Validate()

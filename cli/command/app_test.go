@@ -51,8 +51,10 @@ func TestAppIsFoundInOrder(t *testing.T) {
 		{name: "paas.toml of the root", do: func() { clitest.WriteFile(t, repo, "paas.toml", "app = \"from-toml\"\n") }, env: none, want: "from-toml", source: "paas.toml"},
 		{name: "paas.toml nearer by without a name", do: func() { clitest.WriteFile(t, sub, "paas.toml", "") }, env: none, want: "from-toml", source: "paas.toml"},
 		{name: "PAAS_APP", env: map[string]string{"PAAS_APP": "from-env"}, want: "from-env", source: "PAAS_APP"},
-		{name: "--remote", flags: []string{"-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"}, want: "from-remote", source: `git remote "paas"`},
-		{name: "--app", flags: []string{"-a", "from-flag", "-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"}, want: "from-flag", source: "--app"},
+		{name: "--remote", flags: []string{"-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"},
+			want: "from-remote", source: `git remote "paas"`},
+		{name: "--app", flags: []string{"-a", "from-flag", "-r", "paas"}, env: map[string]string{"PAAS_APP": "from-env"},
+			want: "from-flag", source: "--app"},
 	}
 	for _, s := range steps {
 		t.Run(s.name, func(t *testing.T) {
@@ -77,7 +79,8 @@ func TestTwoAppsAreNamedBoth(t *testing.T) {
 	}
 	run(t, repo, "git", "remote", "add", "staging", "https://127.0.0.1:7443/git/blog-staging.git")
 	_, err := inferIn(t, repo, nil, nil)
-	if display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Hint, "-a blog\n") || !strings.Contains(display.AsError(err).Hint, "-a blog-staging") {
+	if display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Hint, "-a blog\n") ||
+		!strings.Contains(display.AsError(err).Hint, "-a blog-staging") {
 		t.Fatalf("got %v (%s)", err, display.AsError(err).Hint)
 	}
 }
@@ -92,7 +95,8 @@ func TestAppInferenceErrors(t *testing.T) {
 	if _, err := inferIn(t, repo, []string{"-r", "nosuch"}, nil); display.ExitCode(err) != display.ExitNotFound {
 		t.Fatalf("unknown remote: %v", err)
 	}
-	if _, err := inferIn(t, repo, []string{"-r", "origin"}, nil); display.ExitCode(err) != display.ExitUsage || strings.Contains(err.Error(), "secret") {
+	if _, err := inferIn(t, repo, []string{"-r", "origin"}, nil); display.ExitCode(err) != display.ExitUsage ||
+		strings.Contains(err.Error(), "secret") {
 		t.Fatalf("foreign remote: %v", err)
 	}
 	// What only a build needs does not stop other commands.
@@ -101,7 +105,8 @@ func TestAppInferenceErrors(t *testing.T) {
 		t.Fatalf("paas.toml that does not build: %+v, %v", got, err)
 	}
 	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
-	if _, err := inferIn(t, repo, nil, nil); display.ExitCode(err) != display.ExitUsage || !strings.Contains(display.AsError(err).Message, "paas.toml") {
+	if _, err := inferIn(t, repo, nil, nil); display.ExitCode(err) != display.ExitUsage ||
+		!strings.Contains(display.AsError(err).Message, "paas.toml") {
 		t.Fatalf("broken paas.toml: %v", err)
 	}
 	// A paas.toml above a folder that is in no repository belongs to somebody else.
@@ -135,7 +140,8 @@ func TestABrokenManifestStopsNobodyWhomARemoteLeads(t *testing.T) {
 	run(t, repo, "git", "init", "-q", "--template=")
 	clitest.WriteFile(t, repo, "paas.toml", "app = \"blog\n")
 	_, err := inferIn(t, repo, nil, nil)
-	if e := display.AsError(err); e.Message != "the app's name was not read from paas.toml" || !strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
+	if e := display.AsError(err); e.Message != "the app's name was not read from paas.toml" ||
+		!strings.Contains(e.Reason, "line 1") || !strings.Contains(e.Hint, "-a NAME") {
 		t.Fatalf("without a remote: %+v", e)
 	}
 	run(t, repo, "git", "remote", "add", "paas", "https://127.0.0.1:7443/git/shop.git")
@@ -145,7 +151,8 @@ func TestABrokenManifestStopsNobodyWhomARemoteLeads(t *testing.T) {
 }
 
 func TestSanitised(t *testing.T) {
-	for in, want := range map[string]cluster.AppName{"blog": "blog", "My Blog_2": "my-blog-2", "42-things": "things", "---": "", "ünï": "n",
+	for in, want := range map[string]cluster.AppName{"blog": "blog", "My Blog_2": "my-blog-2", "42-things": "things",
+		"---": "", "ünï": "n",
 		strings.Repeat("x", 60): cluster.AppName(strings.Repeat("x", 40)), "a--b.": "a-b"} {
 		if got := Sanitised(in); got != want {
 			t.Errorf("%q became %q, want %q", in, got, want)
@@ -156,9 +163,12 @@ func TestSanitised(t *testing.T) {
 func TestRemoteApp(t *testing.T) {
 	const server = "https://127.0.0.1:7443"
 	for at, want := range map[string]cluster.AppName{
-		"https://127.0.0.1:7443/git/blog.git": "blog", "https://127.0.0.1:7443/git/blog.git/": "blog", "https://u:p@127.0.0.1:7443/git/blog.git": "blog",
-		"https://127.0.0.1:7444/git/blog.git": "", "http://127.0.0.1:7443/git/blog.git": "", "https://127.0.0.1:7443/blog.git": "",
-		"https://127.0.0.1:7443/git/Blog.git": "", "https://127.0.0.1:7443/git/a/b.git": "", "git@github.com:x/y.git": "", "": "", "https://127.0.0.1:7443/git/blog": "",
+		"https://127.0.0.1:7443/git/blog.git": "blog", "https://127.0.0.1:7443/git/blog.git/": "blog",
+		"https://u:p@127.0.0.1:7443/git/blog.git": "blog",
+		"https://127.0.0.1:7444/git/blog.git":     "", "http://127.0.0.1:7443/git/blog.git": "",
+		"https://127.0.0.1:7443/blog.git":     "",
+		"https://127.0.0.1:7443/git/Blog.git": "", "https://127.0.0.1:7443/git/a/b.git": "", "git@github.com:x/y.git": "",
+		"": "", "https://127.0.0.1:7443/git/blog": "",
 	} {
 		if got := remoteApp(at, server); got != want {
 			t.Errorf("%q is %q, want %q", at, got, want)

@@ -28,7 +28,8 @@ func readApp(a ParsedLine) ParsedLine {
 	if a.Verb.NumberFirst && len(a.Args) == most {
 		most--
 	}
-	if a.Verb.Run == nil || most < 0 || len(a.Args) != most+1 || !a.Verb.takesApp() || a.switchBefore(a.Args[0]) != "" || cluster.AppName(a.Args[0]).Validate() != nil {
+	if a.Verb.Run == nil || most < 0 || len(a.Args) != most+1 || !a.Verb.takesApp() || a.switchBefore(a.Args[0]) != "" ||
+		cluster.AppName(a.Args[0]).Validate() != nil {
 		return a
 	}
 	if most > 0 && (a.Verb.Changes || a.Verb.Needs < NeedsApp || a.names("app") || a.names("remote")) {
@@ -72,8 +73,10 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 		case at < 0:
 			continue
 		case len(values) > 1 && (name == "remote" || !a.Verb.SeveralApps):
-			return a, cluster.Invalid("app", "two apps are named: %s and %s", display.OneLine(values[0]), display.OneLine(values[1])).
-				Because("paas %s is about one", a.Verb.Path()).WithHint("name one of them: --" + name + " " + display.ShellWord(values[0]))
+			return a, cluster.Invalid("app", "two apps are named: %s and %s", display.OneLine(values[0]),
+				display.OneLine(values[1])).
+				Because("paas %s is about one", a.Verb.Path()).
+				WithHint("name one of them: --" + name + " " + display.ShellWord(values[0]))
 		}
 		flags[at], a.Flags = prefix+strings.Join(values, ","), flags
 	}
@@ -127,7 +130,8 @@ func (in *Invocation) hintApp(ctx context.Context, err error) error {
 		return err
 	}
 	if e.Code == "app" && in.line.appArg != "" && len(in.Verb.Verbs) > 0 {
-		return display.AsError(in.notACommand(ParsedLine{Verb: in.Verb, Stray: in.line.appArg})).Because("no app has that name, either")
+		return display.AsError(in.notACommand(ParsedLine{Verb: in.Verb, Stray: in.line.appArg})).
+			Because("no app has that name, either")
 	}
 	if in.Verb.Needs < NeedsApp || in.Source == "--app" || strings.Contains(e.Hint, "-a ") {
 		return err

@@ -151,7 +151,8 @@ func (b *board) block(height int) []string {
 	if text == "" {
 		text = "Working"
 	}
-	lines := []string{"  " + b.style.Cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " + b.style.Dim(display.ShortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
+	lines := []string{"  " + b.style.Cyan(spinner[b.frame%len(spinner)]) + " " + text + "  " +
+		b.style.Dim(display.ShortDuration(time.Since(b.since).Truncate(100*time.Millisecond)))}
 	for _, l := range b.tail {
 		lines = append(lines, b.style.Dim("      "+l))
 	}
@@ -179,7 +180,8 @@ func (b *board) instances() []string {
 	var lines []string
 	for _, n := range shown {
 		g, word := newsState(n)
-		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, display.OneLine(n.Node), b.style.Tint(string(g)+" "+word))
+		line := fmt.Sprintf("      %-10s %-5s %-10s %s", n.Name, n.Release, display.OneLine(n.Node),
+			b.style.Tint(string(g)+" "+word))
 		if n.Reason != "" {
 			line += "  " + b.style.Dim(display.OneLine(n.Reason))
 		}

@@ -84,7 +84,8 @@ func TestBoardPaintsInPlace(t *testing.T) {
 		}
 		b.show(instanceProgress("web.1", 2, cluster.AllocationHealthy, ""))
 		b.close(display.Good)
-		if diff := cmp.Diff([]string{"  ✓ Building  2s", "  ✓ Rolling out v1 → v2  250ms", ""}, screen(t, out.String())); diff != "" {
+		if diff := cmp.Diff([]string{"  ✓ Building  2s", "  ✓ Rolling out v1 → v2  250ms", ""},
+			screen(t, out.String())); diff != "" {
 			t.Error(diff)
 		}
 	})
@@ -92,7 +93,8 @@ func TestBoardPaintsInPlace(t *testing.T) {
 
 // TestBoardSaysHowTheLastStepWent: a step that failed or goes on has no tick.
 func TestBoardSaysHowTheLastStepWent(t *testing.T) {
-	for how, want := range map[display.Glyph]string{display.Good: "  ✓ Rolling out v2  0s", display.Bad: "  ✗ Rolling out v2  0s", display.Busy: "  … Rolling out v2  0s"} {
+	for how, want := range map[display.Glyph]string{display.Good: "  ✓ Rolling out v2  0s",
+		display.Bad: "  ✗ Rolling out v2  0s", display.Busy: "  … Rolling out v2  0s"} {
 		synctest.Test(t, func(t *testing.T) {
 			var out bytes.Buffer
 			b := plainBoard(&out, 100, 24)
@@ -229,6 +231,7 @@ func TestCutCountsNoEscapes(t *testing.T) {
 }
 
 func instanceProgress(name string, v cluster.ReleaseVersion, s cluster.AllocationState, reason string) api.Progress {
-	return api.Progress{At: time.Now(), Kind: api.ProgressInstance, Instance: &api.InstanceNews{Name: name, Node: "node-1", Zone: "a", Release: v, State: s,
-		Desired: cluster.DesiredRun, Reason: reason}}
+	return api.Progress{At: time.Now(), Kind: api.ProgressInstance,
+		Instance: &api.InstanceNews{Name: name, Node: "node-1", Zone: "a", Release: v, State: s,
+			Desired: cluster.DesiredRun, Reason: reason}}
 }

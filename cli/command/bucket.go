@@ -13,7 +13,8 @@ import (
 func BucketFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "key-id", Usage: "`ID` of the bucket's access key"},
-		&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
+		&cli.StringFlag{Name: "secret", Value: "-",
+			Usage: "`SECRET` of the access key; - takes PAAS_BUCKET_SECRET, asks for it, or reads stdin"},
 		&cli.StringFlag{Name: "region", Usage: "the bucket's `REGION`, if the storage does not tell it"},
 		&cli.StringFlag{Name: "ca", Usage: "`FILE` with the CA that signed the storage's certificate"},
 	}
@@ -25,7 +26,8 @@ func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, e
 	if name := in.String("ca"); name != "" {
 		pem, err := os.ReadFile(name)
 		if err != nil {
-			return nil, "", cluster.Invalid("ca", "%s cannot be read", display.OneLine(name)).Because("%v", display.Innermost(err)).WithHint("name a PEM file")
+			return nil, "", cluster.Invalid("ca", "%s cannot be read", display.OneLine(name)).
+				Because("%v", display.Innermost(err)).WithHint("name a PEM file")
 		}
 		bucket.CA = string(pem)
 	}

@@ -68,9 +68,11 @@ func (in *Invocation) CheckGitTrust(t *Target) display.Finding {
 	switch {
 	case t.CAFile == "" || !file:
 	case t.CADir == "":
-		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAINFO", "git push will not trust %s: GIT_SSL_CAINFO is set and beats the repository's own authority", t.Server)
+		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAINFO",
+			"git push will not trust %s: GIT_SSL_CAINFO is set and beats the repository's own authority", t.Server)
 	case dir:
-		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAPATH", "git push will not trust %s: GIT_SSL_CAINFO and GIT_SSL_CAPATH are set and beat the repository's own authority", t.Server)
+		return display.Warning("git trust", "in this shell: unset GIT_SSL_CAPATH",
+			"git push will not trust %s: GIT_SSL_CAINFO and GIT_SSL_CAPATH are set and beat the repository's own authority", t.Server)
 	}
 	return display.Fine("git trust", "git push trusts %s", t.Server)
 }

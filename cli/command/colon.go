@@ -17,16 +17,20 @@ var OtherNames = map[string]string{
 	"create": "apps create", "init": "apps create", "launch": "apps create", "destroy": "apps destroy", "delete": "apps destroy",
 	"info": "apps info", "list": "apps", "env": "config", "vars": "config", "secrets": "config", "set": "config set",
 	"ssh": "exec", "bash": "exec", "console": "exec", "shell": "exec", "enter": "exec", "push": "deploy", "ship": "deploy",
-	"ls": "apps", "rm": "apps destroy", "dashboard": "open --dashboard", "ui": "open --dashboard", "url": "open --print", "tail": "logs -f", "kill": "restart", "reload": "restart",
+	"ls": "apps", "rm": "apps destroy", "dashboard": "open --dashboard", "ui": "open --dashboard", "url": "open --print",
+	"tail": "logs -f", "kill": "restart", "reload": "restart",
 	"collaborators": "access", "members": "access", "team": "access", "keys": "login", "ssh-keys": "login",
 	"start": "ps start", "stop": "ps stop", "resume": "ps start", "suspend": "ps stop", "logout": "context remove",
 	"release": "releases",
 	"history": "releases", "activity": "events", "audit": "events", "update": "apps update", "undo": "rollback",
-	"ssl": "certs", "tls": "certs", "https": "certs", "certificate": "certs", "certificates": "certs", "letsencrypt": "certs", "acme": "certs",
+	"ssl": "certs", "tls": "certs", "https": "certs", "certificate": "certs", "certificates": "certs",
+	"letsencrypt": "certs", "acme": "certs",
 	"dns": "domains", "hostname": "domains", "hostnames": "domains", "purge": "cache purge",
-	"password": "traffic set --basic-auth staging", "auth": "traffic set --basic-auth staging", "basic-auth": "traffic set --basic-auth staging",
-	"ratelimit": "traffic set --rate 20/s", "rate-limit": "traffic set --rate 20/s", "rate": "traffic set --rate 20/s",
-	"firewall": "traffic set --allow 192.0.2.0/24", "allow": "traffic set --allow 192.0.2.0/24", "deny": "traffic set --deny 192.0.2.0/24", "sticky": "traffic set --sticky",
+	"password": "traffic set --basic-auth staging", "auth": "traffic set --basic-auth staging",
+	"basic-auth": "traffic set --basic-auth staging",
+	"ratelimit":  "traffic set --rate 20/s", "rate-limit": "traffic set --rate 20/s", "rate": "traffic set --rate 20/s",
+	"firewall": "traffic set --allow 192.0.2.0/24", "allow": "traffic set --allow 192.0.2.0/24",
+	"deny": "traffic set --deny 192.0.2.0/24", "sticky": "traffic set --sticky",
 }
 
 // numbered are commands that take what a list of ours calls its rows, by the list's command: "releases v7".
@@ -38,7 +42,8 @@ var numbered = map[string]struct{ first, command string }{
 func (p *Program) otherCommand(a ParsedLine) string {
 	if a.Verb != p.Root {
 		row := numbered[a.Verb.Path()]
-		if number, ok := strings.CutPrefix(a.Stray, row.first); ok && row.first != "" && number != "" && strings.Trim(number, "0123456789") == "" {
+		if number, ok := strings.CutPrefix(a.Stray, row.first); ok && row.first != "" && number != "" &&
+			strings.Trim(number, "0123456789") == "" {
 			return row.command + " " + a.Stray
 		}
 		return colonNames[a.Verb.Path()+":"+a.Stray]
@@ -79,15 +84,18 @@ var SecondNames = map[string]string{"purge": "down --purge", "auth": "login", "p
 
 // OtherFlags lead from flags of other tools to ours, by the path of our command.
 var OtherFlags = map[string]map[string]string{
-	"traffic set": {"--password": "--basic-auth", "--auth": "--basic-auth", "--user": "--basic-auth", "--ratelimit": "--rate", "--rate-limit": "--rate", "--limit": "--rate",
-		"--whitelist": "--allow", "--ip": "--allow", "--blacklist": "--deny", "--block": "--deny", "--session-affinity": "--sticky"},
+	"traffic set": {"--password": "--basic-auth", "--auth": "--basic-auth", "--user": "--basic-auth",
+		"--ratelimit": "--rate", "--rate-limit": "--rate", "--limit": "--rate",
+		"--whitelist": "--allow", "--ip": "--allow", "--blacklist": "--deny", "--block": "--deny",
+		"--session-affinity": "--sticky"},
 }
 
 // TopicNames maps the names of features that have no command to the help topic that covers them.
 var TopicNames = map[string]string{
 	"cron": "cron", "schedule": "cron", "scheduler": "cron", "jobs": "cron",
 	"addons": "databases", "database": "databases", "databases": "databases", "db": "databases", "valkey": "databases",
-	"postgres": "databases", "postgresql": "databases", "pg": "databases", "mysql": "databases", "mariadb": "databases", "redis": "databases", "mongo": "databases",
+	"postgres": "databases", "postgresql": "databases", "pg": "databases", "mysql": "databases", "mariadb": "databases",
+	"redis": "databases", "mongo": "databases",
 	"buildpacks": "paas.toml", "buildpack": "paas.toml", "storage": "volumes",
 }
 

@@ -133,7 +133,8 @@ func readTOML(path string, v any) error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return cluster.Invalid("context", "%s cannot be read", path).Because("%v", err).WithHint("mend it, or remove it and log in again")
+	return cluster.Invalid("context", "%s cannot be read", path).Because("%v", err).
+		WithHint("mend it, or remove it and log in again")
 }
 
 // Lookup returns the context called name; "" is the current one.
@@ -165,7 +166,8 @@ func (s Settings) Lookup(name string) (*Target, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Target{Name: name, Server: r.Server, Others: r.Servers, former: r.Former, Data: r.Data, Token: cluster.Redacted(c.Context[name].Token)}
+	t := &Target{Name: name, Server: r.Server, Others: r.Servers, former: r.Former, Data: r.Data,
+		Token: cluster.Redacted(c.Context[name].Token)}
 	t.CADir = s.caDir(name)
 	t.learned = func(servers []string, from string) { s.remember(t, servers, from) }
 	return t, t.pin(s.CAFile(name))

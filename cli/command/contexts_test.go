@@ -34,10 +34,12 @@ func TestContextFiles(t *testing.T) {
 	if got, err := files.Lookup("prod"); err != nil || got.Server != prod.Server || got.CA != "" {
 		t.Fatalf("got %+v, %v", got, err)
 	}
-	if _, err := files.Lookup("prd"); display.ExitCode(err) != display.ExitNotFound || display.AsError(err).Reason != "nearest: prod" {
+	if _, err := files.Lookup("prd"); display.ExitCode(err) != display.ExitNotFound ||
+		display.AsError(err).Reason != "nearest: prod" {
 		t.Fatalf("got %v", err)
 	}
-	for name, mode := range map[string]fs.FileMode{files.credentialsFile(): 0o600, files.contextsFile(): 0o600, files.CAFile("dev"): 0o644} {
+	for name, mode := range map[string]fs.FileMode{files.credentialsFile(): 0o600, files.contextsFile(): 0o600,
+		files.CAFile("dev"): 0o644} {
 		if info, err := os.Stat(name); err != nil || info.Mode().Perm() != mode {
 			t.Errorf("%s: %v %v", name, info.Mode(), err)
 		}
@@ -127,7 +129,8 @@ func TestPinComesFromTheContextOrTheEnvironment(t *testing.T) {
 		t.Fatalf("context: %+v, %v", got, err)
 	}
 	env["PAAS_TOKEN"], env["PAAS_CA_FILE"] = "b", filepath.Join(dir, "ca.pem")
-	if got, err := find(); err != nil || got.CA != "another PEM" || got.Token != cluster.Redacted("b") || got.Server != "https://h:1" {
+	if got, err := find(); err != nil || got.CA != "another PEM" || got.Token != cluster.Redacted("b") ||
+		got.Server != "https://h:1" {
 		t.Fatalf("replaced by the environment: %+v, %v", got, err)
 	}
 	env["PAAS_SERVER"] = "https://env:2"

@@ -30,7 +30,8 @@ type DetachNotice struct {
 
 // Follow runs work and shows its news until it ends, Ctrl-C detaches from it, or
 // --timeout is over. work gets a context that ends with the wait.
-func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice, work func(context.Context, func(api.Progress)) error) error {
+func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice,
+	work func(context.Context, func(api.Progress)) error) error {
 	r := in.renderer()
 	timeout := in.Duration("timeout")
 	waiting, cancel := ctx, context.CancelFunc(func() {})
@@ -75,13 +76,15 @@ func stepEnd(waiting context.Context, err error) display.Glyph {
 // CheckWait refuses flags of waiting before anything is done that could be waited for.
 func (in *Invocation) CheckWait() error {
 	if t := in.Duration("timeout"); t < 0 {
-		return cluster.Invalid("timeout", "--timeout %s is out of range", t).WithHint("wait for some time: --timeout 5m; without the flag the wait ends with the work")
+		return cluster.Invalid("timeout", "--timeout %s is out of range", t).
+			WithHint("wait for some time: --timeout 5m; without the flag the wait ends with the work")
 	}
 	switch form := in.progressForm(); form {
 	case "", "auto", "tty", "plain", "json":
 		return nil
 	default:
-		return cluster.Invalid("progress", "--progress %s is not known", display.OneLine(form)).WithHint("use: auto, tty, plain or json")
+		return cluster.Invalid("progress", "--progress %s is not known", display.OneLine(form)).
+			WithHint("use: auto, tty, plain or json")
 	}
 }
 
@@ -201,7 +204,8 @@ func TaskFlags(own ...cli.Flag) []cli.Flag {
 func (in *Invocation) Task(ctx context.Context, work func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	var last api.Progress
 	leave := func() DetachNotice {
-		return DetachNotice{Message: "the work on " + string(in.App) + " is not finished", Hint: "see how far it came: paas events -a " + string(in.App)}
+		return DetachNotice{Message: "the work on " + string(in.App) + " is not finished",
+			Hint: "see how far it came: paas events -a " + string(in.App)}
 	}
 	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		_, err := work(ctx, func(p api.Progress) { last = p; report(p) })

@@ -8,7 +8,8 @@ import (
 )
 
 func TestParseDays(t *testing.T) {
-	for s, want := range map[string]time.Duration{"90d": 90 * 24 * time.Hour, "36h": 36 * time.Hour, "1d12h": 36 * time.Hour, "2160h0m0s": 2160 * time.Hour} {
+	for s, want := range map[string]time.Duration{"90d": 90 * 24 * time.Hour, "36h": 36 * time.Hour,
+		"1d12h": 36 * time.Hour, "2160h0m0s": 2160 * time.Hour} {
 		if got, err := ParseDays(s); got != want || err != nil {
 			t.Errorf("%s: %v, %v, want %v", s, got, err, want)
 		}

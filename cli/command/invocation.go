@@ -120,8 +120,9 @@ func (t *Target) Client(version string) (*api.Client, error) {
 	if t.CA == "" {
 		return api.NewClient(api.ClientConfig{URL: t.Server, LastKnown: t.lastKnown, Token: t.Token, Version: version})
 	}
-	return api.NewClient(api.ClientConfig{URL: t.Server, Others: t.Others, Learned: t.learned, LastKnown: t.lastKnown, Token: t.Token,
-		TLS: identity.PinnedConfig(t.CA), Version: version})
+	return api.NewClient(api.ClientConfig{URL: t.Server, Others: t.Others, Learned: t.learned, LastKnown: t.lastKnown,
+		Token: t.Token,
+		TLS:   identity.PinnedConfig(t.CA), Version: version})
 }
 
 // aged is the error of a command that showed what one server knew last.
@@ -144,7 +145,8 @@ func (in *Invocation) Explain(t *Target, err error) error {
 	case e.Kind == cluster.KindUnauthenticated && strings.HasSuffix(e.Hint, ": paas login"):
 		return e.WithHint(in.loginHint(t))
 	case e.Code == "tls_pin":
-		return e.WithHint("if it was set up anew, log in again: paas login " + t.Server + " --ca-fingerprint sha256:… --token TOKEN\nboth are on the server's console")
+		return e.WithHint("if it was set up anew, log in again: paas login " + t.Server +
+			" --ca-fingerprint sha256:… --token TOKEN\nboth are on the server's console")
 	case e.Code == "app" && e.Kind == cluster.KindNotFound && t.Name != "":
 		if others := in.otherContexts(t.Name); others != "" {
 			return e.WithHint(e.Hint + "\nthis is context " + t.Name + "; the others are " + others + ": paas apps -c NAME")

@@ -20,7 +20,8 @@ type misplacedFlag struct {
 
 // readOnlyPrograms have a -a flag without a value, so a name after it is an ordinary argument, as in "ls -a tmp". They
 // change nothing, so running one in the wrong app after a typo is harmless.
-var readOnlyPrograms = []string{"[", "df", "diff", "du", "grep", "id", "ls", "netstat", "ps", "ss", "strings", "test", "uname", "which", "who"}
+var readOnlyPrograms = []string{"[", "df", "diff", "du", "grep", "id", "ls", "netstat", "ps", "ss", "strings", "test",
+	"uname", "which", "who"}
 
 // findMisplaced searches a command's words up to "--". chooses reports whether value is plausible for flag.
 func findMisplaced(words []string, chooses func(flag, value string) bool) (m misplacedFlag, found bool) {

@@ -148,7 +148,8 @@ func CheckArity(a ParsedLine) error {
 			Because("that is what a shell variable leaves that is not set").WithHint("usage: " + usage)
 	case takes.Max >= 0 && n > takes.Max:
 		if flag := a.switchBefore(a.Args[takes.Max]); flag != "" {
-			return cluster.Invalid("arguments", "paas %s: --%s takes its yes or no with a =", a.Verb.Path(), flag).WithHint("write it like: --" + flag + "=false")
+			return cluster.Invalid("arguments", "paas %s: --%s takes its yes or no with a =", a.Verb.Path(), flag).
+				WithHint("write it like: --" + flag + "=false")
 		}
 		return cluster.Invalid("arguments", "paas %s: too many arguments", a.Verb.Path()).
 			Because("%q is one more than it takes", a.Args[takes.Max]).WithHint("usage: " + usage + appFlagHint(a))

@@ -140,7 +140,8 @@ func finishFlag(f cli.Flag, shown, value string, has bool, rest []string) (flags
 		value, rest = rest[0], rest[1:]
 	}
 	if value == "" && !MeansNone(f) {
-		return nil, nil, cluster.Invalid("flag", "the value of %s is empty", shown).Because("that is what a shell variable leaves that is not set").
+		return nil, nil, cluster.Invalid("flag", "the value of %s is empty", shown).
+			Because("that is what a shell variable leaves that is not set").
 			WithHint("give a value, or leave the flag out")
 	}
 	return []string{name + "=" + value}, rest, nil

@@ -13,10 +13,11 @@ import (
 func withRepeatedFlag(t *testing.T, texts ...string) *Invocation {
 	t.Helper()
 	var in *Invocation
-	app := &cli.App{DisableSliceFlagSeparator: true, Flags: []cli.Flag{&cli.StringSliceFlag{Name: "x"}}, Action: func(c *cli.Context) error {
-		in = &Invocation{Context: c}
-		return nil
-	}}
+	app := &cli.App{DisableSliceFlagSeparator: true, Flags: []cli.Flag{&cli.StringSliceFlag{Name: "x"}},
+		Action: func(c *cli.Context) error {
+			in = &Invocation{Context: c}
+			return nil
+		}}
 	line := []string{"paas"}
 	for _, text := range texts {
 		line = append(line, "--x="+text)
@@ -31,7 +32,8 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 	for _, c := range []struct{ given, want []string }{
 		{[]string{"ops=operator"}, []string{"ops=operator"}},
 		{[]string{"ops=operator, devs=developer@blog", "x=viewer"}, []string{"ops=operator", "devs=developer@blog", "x=viewer"}},
-		{[]string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}, []string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}},
+		{[]string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"},
+			[]string{"cn=ops,ou=teams,dc=example,dc=com=operator", "devs=viewer"}},
 		{[]string{"Admins, Europe=owner"}, []string{"Admins, Europe=owner"}},
 	} {
 		groups, err := FlagValues(withRepeatedFlag(t, c.given...), "x", cluster.ParseGroupRole)
@@ -43,7 +45,8 @@ func TestCommasBelongToValuesThatMakeNoSenseInParts(t *testing.T) {
 			t.Errorf("%q: %q, %v", c.given, got, err)
 		}
 	}
-	if _, err := FlagValues(withRepeatedFlag(t, "a=viewer,b"), "x", cluster.ParseGroupRole); cluster.KindOf(err) != cluster.KindInvalid {
+	if _, err := FlagValues(withRepeatedFlag(t, "a=viewer,b"), "x",
+		cluster.ParseGroupRole); cluster.KindOf(err) != cluster.KindInvalid {
 		t.Errorf("a value that is none: %v", err)
 	}
 	if got := withRepeatedFlag(t, "a, b", "c").StringSlice("x"); !slices.Equal(got, []string{"a", "b", "c"}) {

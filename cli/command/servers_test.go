@@ -17,12 +17,18 @@ func TestContextLeavesAServerThatLeft(t *testing.T) {
 		from    string
 		want    string
 	}{
-		"it left, and another one answered":    {"https://" + old, []string{old, next}, []string{next, third}, next, "https://" + next},
-		"it left, and answered":                {"https://" + old, []string{old, next}, []string{next, third}, old, "https://" + next},
-		"it is away for now":                   {"https://" + old, []string{old, next}, []string{old, next}, next, "https://" + old},
-		"it never was one: a gateway's":        {"https://" + old, []string{next, third}, []string{next, third}, next, "https://" + old},
-		"it never was one: a host for its own": {"https://127.0.0.1:7443", []string{next, third}, []string{next}, next, "https://127.0.0.1:7443"},
-		"a name":                               {"https://paas.example.com:7443", []string{old, next}, []string{next, third}, next, "https://paas.example.com:7443"},
+		"it left, and another one answered": {"https://" + old, []string{old, next}, []string{next, third}, next,
+			"https://" + next},
+		"it left, and answered": {"https://" + old, []string{old, next}, []string{next, third}, old,
+			"https://" + next},
+		"it is away for now": {"https://" + old, []string{old, next}, []string{old, next}, next,
+			"https://" + old},
+		"it never was one: a gateway's": {"https://" + old, []string{next, third}, []string{next, third}, next,
+			"https://" + old},
+		"it never was one: a host for its own": {"https://127.0.0.1:7443", []string{next, third}, []string{next}, next,
+			"https://127.0.0.1:7443"},
+		"a name": {"https://paas.example.com:7443", []string{old, next},
+			[]string{next, third}, next, "https://paas.example.com:7443"},
 	} {
 		files := Settings{Dir: t.TempDir()}
 		if err := files.Put(&Target{Name: "prod", Server: c.server, Token: "paas_x", CA: "PEM"}, MakeCurrent); err != nil {

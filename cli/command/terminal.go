@@ -133,7 +133,8 @@ func (t *Terminal) read(stdin io.Reader) {
 }
 
 // signalNames are the signals that a remote command can get.
-var signalNames = map[os.Signal]string{syscall.SIGINT: "INT", syscall.SIGTERM: "TERM", syscall.SIGHUP: "HUP", syscall.SIGQUIT: "QUIT"}
+var signalNames = map[os.Signal]string{syscall.SIGINT: "INT", syscall.SIGTERM: "TERM", syscall.SIGHUP: "HUP",
+	syscall.SIGQUIT: "QUIT"}
 
 // Recv implements mesh.Terminal: the next thing that happened here.
 func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
@@ -205,7 +206,8 @@ func whyMissing(said []byte) string {
 		return string(m[1])
 	}
 	if m := refusedRE().FindSubmatch(said); m != nil {
-		return map[string]string{"not found in the image": "No such file or directory", "not executable": "Permission denied"}[string(m[1])]
+		return map[string]string{"not found in the image": "No such file or directory",
+			"not executable": "Permission denied"}[string(m[1])]
 	}
 	return ""
 }

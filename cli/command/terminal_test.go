@@ -19,7 +19,8 @@ func TestACommandThatIsNotThereIsToldInOurWords(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		tm := &Terminal{out: &out, err: &out}
-		if err := tm.Send(t.Context(), mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(c.said)}); err != nil || tm.Missing != c.missing || out.String() != c.shown {
+		if err := tm.Send(t.Context(), mesh.Frame{Kind: mesh.FrameStderr, Data: []byte(c.said)}); err != nil ||
+			tm.Missing != c.missing || out.String() != c.shown {
 			t.Errorf("%s: missing %q, shown %q, %v", name, tm.Missing, out.String(), err)
 		}
 	}

@@ -19,7 +19,8 @@ const (
 
 // InTurn runs a change of an app's releases. The server serializes such changes and responds only when this one has its
 // turn, so InTurn queries and prints the work ahead of it. From then on --timeout bounds the wait.
-func (in *Invocation) InTurn(ctx context.Context, change func(context.Context) (*api.DeployResult, error)) (*api.DeployResult, error) {
+func (in *Invocation) InTurn(ctx context.Context,
+	change func(context.Context) (*api.DeployResult, error)) (*api.DeployResult, error) {
 	waiting, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	asking, answered := context.WithCancel(waiting)
@@ -58,7 +59,8 @@ func (in *Invocation) tellTurn(ctx context.Context, giveUp func()) {
 		if told = id; in.Duration("timeout") > 0 {
 			over = limit.C
 		}
-		in.Out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", display.OneLine(ahead.What), ahead.Cancel)
+		in.Out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", display.OneLine(ahead.What),
+			ahead.Cancel)
 	}
 }
 

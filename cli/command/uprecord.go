@@ -50,7 +50,8 @@ func (r *UpRecord) Web() (cluster.WebPorts, error) {
 	if err != nil {
 		return cluster.WebPorts{}, err
 	}
-	return cluster.WebPorts{HTTP: int(http.Port()), HTTPS: int(https.Port()), PlainLoopback: http.Addr().IsLoopback() || http.Addr().IsUnspecified()}, nil
+	return cluster.WebPorts{HTTP: int(http.Port()), HTTPS: int(https.Port()), PlainLoopback: http.Addr().IsLoopback() ||
+		http.Addr().IsUnspecified()}, nil
 }
 
 func recordFile(dir string) string { return filepath.Join(dir, "up.json") }
@@ -138,11 +139,13 @@ type DataLock struct{ file *os.File }
 // LockData locks dir. A KindConflict error names the holder.
 func LockData(dir string) (*DataLock, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).WithHint("choose another one: --data DIR")
+		return nil, cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).
+			WithHint("choose another one: --data DIR")
 	}
 	f, err := os.OpenFile(filepath.Join(dir, "lock"), os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
-		return nil, cluster.Invalid("data", "the data directory cannot be used").Because("%v", err).WithHint("choose another one: --data DIR")
+		return nil, cluster.Invalid("data", "the data directory cannot be used").Because("%v", err).
+			WithHint("choose another one: --data DIR")
 	}
 	err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if err == nil {

@@ -21,7 +21,8 @@ func TestOneProcessPerDataDirectory(t *testing.T) {
 	if err := me.Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := LockData(dir); display.ExitCode(err) != display.ExitConflict || !strings.Contains(display.AsError(err).Hint, "paas down --data "+dir) {
+	if _, err := LockData(dir); display.ExitCode(err) != display.ExitConflict ||
+		!strings.Contains(display.AsError(err).Hint, "paas down --data "+dir) {
 		t.Fatalf("second process: %v", err)
 	}
 	first.Release()
@@ -57,7 +58,8 @@ func TestARecordKnowsItsProcess(t *testing.T) {
 // copy's to stop, nor its context the copy's to drop.
 func TestACopyIsNotTheOriginalsProcess(t *testing.T) {
 	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
-	me := &UpRecord{PID: os.Getpid(), Began: ProcessStart(os.Getpid()), Data: dir, Context: DevContext, Cluster: "feedfeedfeedfeed"}
+	me := &UpRecord{PID: os.Getpid(), Began: ProcessStart(os.Getpid()), Data: dir, Context: DevContext,
+		Cluster: "feedfeedfeedfeed"}
 	if err := errors.Join(me.Write(dir), os.Symlink(dir, link)); err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,8 @@ import (
 
 // BuildVerb returns the command "paas build".
 func BuildVerb() *command.Verb {
-	return &command.Verb{Name: "build", Group: command.GroupStart, Summary: "show or save the Dockerfile that a folder gets, without building", Args: "[DIR]", Takes: command.UpToOne,
+	return &command.Verb{Name: "build", Group: command.GroupStart,
+		Summary: "show or save the Dockerfile that a folder gets, without building", Args: "[DIR]", Takes: command.UpToOne,
 		About: "A folder without a Dockerfile is built with one that paas writes. --explain prints it and says how\n" +
 			"it was chosen. --write saves it as DIR/Dockerfile: from then on it is yours to change.",
 		Flags: []cli.Flag{

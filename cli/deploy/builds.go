@@ -16,10 +16,14 @@ func BuildsVerb() *command.Verb {
 	return &command.Verb{Name: "builds", Group: command.GroupLook, Summary: "builds and their logs",
 		Examples: []string{"paas builds", "paas builds log"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list builds, newest first", Needs: command.NeedsApp, Examples: []string{"paas builds list"}, Run: listBuilds},
-			{Name: "log", Aliases: []string{"logs"}, Summary: "print a build's log, following it while it runs", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
-				About: "Without BUILD it is the newest one.", Examples: []string{"paas builds log", "paas builds log b-12"}, Run: buildLog},
-			{Name: "cancel", Summary: "stop a build", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list builds, newest first", Needs: command.NeedsApp,
+				Examples: []string{"paas builds list"}, Run: listBuilds},
+			{Name: "log", Aliases: []string{"logs"}, Summary: "print a build's log, following it while it runs",
+				Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
+				About:    "Without BUILD it is the newest one.",
+				Examples: []string{"paas builds log", "paas builds log b-12"}, Run: buildLog},
+			{Name: "cancel", Summary: "stop a build", Args: "[BUILD]", Takes: command.UpToOne, Needs: command.NeedsApp,
+				Changes:  true,
 				Examples: []string{"paas builds cancel b-12"}, Run: cancelBuild},
 		}}
 }
@@ -40,7 +44,8 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 			if b.Failure != "" {
 				note = b.Failure
 			}
-			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit), display.ShortDuration(took), display.Ago(b.CreatedAt), display.OneLine(note), baseText(b.Bases)})
+			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit),
+				display.ShortDuration(took), display.Ago(b.CreatedAt), display.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
 			o.Notef("No builds yet.\n")

@@ -17,7 +17,8 @@ import (
 
 // Verb returns the command "paas deploy".
 func Verb() *command.Verb {
-	return &command.Verb{Name: "deploy", Group: command.GroupStart, Summary: "build and roll out a folder or an image (git push does the same)", Args: "[DIR]", Takes: command.UpToOne,
+	return &command.Verb{Name: "deploy", Group: command.GroupStart,
+		Summary: "build and roll out a folder or an image (git push does the same)", Args: "[DIR]", Takes: command.UpToOne,
 		Needs: command.NeedsApp, Changes: true, Run: deploy,
 		About: "DIR is sent as it lies there, committed or not, without .git and what .gitignore and .paasignore\n" +
 			"name. Without DIR it is the current folder. In a folder of a repository it is all of that, unless\n" +
@@ -28,7 +29,8 @@ func Verb() *command.Verb {
 			&cli.StringFlag{Name: "message", Aliases: []string{"m"}, Usage: "what the release's description says: `TEXT`"},
 			&cli.StringFlag{Name: "canary", Usage: "give the new release `SHARE` of the requests first, such as 10%; 0 for none"},
 			&cli.BoolFlag{Name: "fresh", Usage: "ask for base images anew, and run every step of the build again"}),
-		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%", "paas deploy --image registry.example.com/blog:1.2"}}
+		Examples: []string{"paas deploy", "paas deploy ./site -a blog", "paas deploy --canary 10%",
+			"paas deploy --image registry.example.com/blog:1.2"}}
 }
 
 func deploy(ctx context.Context, in *command.Invocation) error {
@@ -48,7 +50,8 @@ func deploy(ctx context.Context, in *command.Invocation) error {
 	}
 	d := &Rollout{Invocation: in}
 	send := func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
-		return in.Client.DeployImage(ctx, in.App, api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
+		return in.Client.DeployImage(ctx, in.App,
+			api.DeployImage{Image: image, Canary: in.String("canary"), Fresh: in.Bool("fresh")}, report)
 	}
 	if image == "" {
 		cwd, err := os.Getwd()
@@ -81,7 +84,8 @@ type Rollout struct {
 }
 
 // Run deploys. With --detach it returns as soon as the rollout has started.
-func (d *Rollout) Run(ctx context.Context, report func(api.Progress), send func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
+func (d *Rollout) Run(ctx context.Context, report func(api.Progress),
+	send func(context.Context, func(api.Progress)) (*api.DeployResult, error)) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	res, err := send(ctx, func(p api.Progress) {
@@ -103,14 +107,16 @@ func (d *Rollout) Run(ctx context.Context, report func(api.Progress), send func(
 // Leave describes the state of the rollout for a user that stops waiting.
 func (d *Rollout) Leave() command.DetachNotice {
 	if d.Begun == nil {
-		return command.DetachNotice{Message: "the deploy was cancelled before anything was rolled out", Hint: "deploy again: paas " + d.Verb.Path() + " -a " + string(d.App)}
+		return command.DetachNotice{Message: "the deploy was cancelled before anything was rolled out",
+			Hint: "deploy again: paas " + d.Verb.Path() + " -a " + string(d.App)}
 	}
 	return d.LeaveDeployment(d.Begun)
 }
 
 // upload sends the tree while it is read.
 func (d *Rollout) upload(ctx context.Context, tree sourceTree, report func(api.Progress)) (*api.DeployResult, error) {
-	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder, Fresh: d.Bool("fresh")}
+	request := api.DeploySource{Description: d.String("message"), Canary: d.String("canary"), AppFolder: tree.appFolder,
+		Fresh: d.Bool("fresh")}
 	if hash, dirty := gitHead(ctx, tree.dir); hash != "" && !dirty {
 		request.Commit = hash
 	}

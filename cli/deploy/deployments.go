@@ -13,15 +13,21 @@ import (
 
 // DeploymentsVerb returns the command "paas deployments".
 func DeploymentsVerb() *command.Verb {
-	return &command.Verb{Name: "deployments", Aliases: []string{"deploys"}, Group: command.GroupLook, Summary: "rollouts: how they went, how one goes",
+	return &command.Verb{Name: "deployments", Aliases: []string{"deploys"}, Group: command.GroupLook,
+		Summary:  "rollouts: how they went, how one goes",
 		Examples: []string{"paas deployments", "paas deployments watch"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list deployments, newest first", Needs: command.NeedsApp, Examples: []string{"paas deployments list"}, Run: listDeployments},
-			{Name: "watch", Summary: "follow a deployment to its end", Args: "[DEPLOYMENT]", Takes: command.UpToOne, Needs: command.NeedsApp, Flags: command.WaitFlags()[1:],
-				About: "Without DEPLOYMENT it is the newest one.", Examples: []string{"paas deployments watch d-91"}, Run: watchDeployment},
-			{Name: "cancel", Summary: "cancel a deployment: everything goes back", Args: "[DEPLOYMENT]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list deployments, newest first", Needs: command.NeedsApp,
+				Examples: []string{"paas deployments list"}, Run: listDeployments},
+			{Name: "watch", Summary: "follow a deployment to its end", Args: "[DEPLOYMENT]", Takes: command.UpToOne,
+				Needs: command.NeedsApp, Flags: command.WaitFlags()[1:],
+				About: "Without DEPLOYMENT it is the newest one.", Examples: []string{"paas deployments watch d-91"},
+				Run: watchDeployment},
+			{Name: "cancel", Summary: "cancel a deployment: everything goes back", Args: "[DEPLOYMENT]",
+				Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
 				Examples: []string{"paas deployments cancel d-91"}, Run: cancelDeployment},
-			{Name: "promote", Summary: "end a canary: its release replaces the current one", Args: "[DEPLOYMENT]", Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
+			{Name: "promote", Summary: "end a canary: its release replaces the current one", Args: "[DEPLOYMENT]",
+				Takes: command.UpToOne, Needs: command.NeedsApp, Changes: true,
 				Examples: []string{"paas deployments promote d-91"}, Run: promoteDeployment},
 		}}
 }
@@ -42,7 +48,8 @@ func listDeployments(ctx context.Context, in *command.Invocation) error {
 			if d.Failure != nil {
 				why = display.OneLine(d.Failure.Message)
 			}
-			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From), display.VersionText(d.Release), display.ShortDuration(took), display.Ago(d.CreatedAt), why})
+			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From),
+				display.VersionText(d.Release), display.ShortDuration(took), display.Ago(d.CreatedAt), why})
 		}
 		if len(rows) == 0 {
 			o.Notef("No deployments yet.\n")
@@ -77,9 +84,11 @@ func deploymentArgument(ctx context.Context, in *command.Invocation) (*cluster.D
 		}
 	}
 	if id == "" {
-		return nil, cluster.NotFound("deployment", "app %s has no deployment yet", in.App).WithHint("deploy it: git push paas main")
+		return nil, cluster.NotFound("deployment", "app %s has no deployment yet", in.App).
+			WithHint("deploy it: git push paas main")
 	}
-	return nil, cluster.NotFound("deployment", "app %s has no deployment %s", in.App, id).WithHint("list them with: paas deployments -a " + string(in.App))
+	return nil, cluster.NotFound("deployment", "app %s has no deployment %s", in.App, id).
+		WithHint("list them with: paas deployments -a " + string(in.App))
 }
 
 func watchDeployment(ctx context.Context, in *command.Invocation) error {
@@ -134,10 +143,12 @@ func PrintCanary(in *command.Invocation, app *api.AppInfo) bool {
 	}
 	then := fmt.Sprintf("%s serves", app.Current)
 	if !c.Since.IsZero() {
-		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well", display.ShortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
+		then = fmt.Sprintf("for %s more; then it replaces %s if it does as well",
+			display.ShortDuration(max(0, time.Until(c.Ends())).Round(time.Second)), app.Current)
 	}
 	in.Out.Warnf("%s, %s", c, then)
-	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name), "paas deployments promote "+string(x.ID)+" -a "+string(app.Name),
+	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name),
+		"paas deployments promote "+string(x.ID)+" -a "+string(app.Name),
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 	return true
 }

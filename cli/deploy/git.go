@@ -93,7 +93,8 @@ func otherCluster(in *command.Invocation, at string) bool {
 		return false
 	}
 	for _, name := range slices.Sorted(maps.Keys(f.Context)) {
-		if t := (&command.Target{Server: f.Context[name].Server, Others: f.Context[name].Servers}); name != in.Target.Name && t.Server != in.Target.Server && t.RemoteApp(at) != "" {
+		if t := (&command.Target{Server: f.Context[name].Server,
+			Others: f.Context[name].Servers}); name != in.Target.Name && t.Server != in.Target.Server && t.RemoteApp(at) != "" {
 			return true
 		}
 	}

@@ -17,9 +17,11 @@ import (
 )
 
 func gitCloneVerb() *command.Verb {
-	return &command.Verb{Name: "clone", Summary: "get an app's repository, connected for git push", Args: "APP [DIR]", Takes: command.Arity{Min: 0, Max: 2}, Needs: command.NeedsServer,
+	return &command.Verb{Name: "clone", Summary: "get an app's repository, connected for git push", Args: "APP [DIR]",
+		Takes: command.Arity{Min: 0, Max: 2}, Needs: command.NeedsServer,
 		About: "DIR is a new or an empty folder; the app's name if it is not given. git knows the server's\ncertificate and your login there, as after paas git remote.",
-		Flags: []cli.Flag{&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app; then the argument is DIR"},
+		Flags: []cli.Flag{&cli.StringFlag{Name: "app", Aliases: []string{"a"},
+			Usage: "`NAME` of the app; then the argument is DIR"},
 			&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},
 		Examples: []string{"paas git clone blog", "paas git clone blog ~/src/blog -r staging"}, Run: gitClone}
 }
@@ -65,12 +67,14 @@ func cloneArguments(in *command.Invocation) (app cluster.AppName, dir string, er
 	}
 	switch len(words) {
 	case 0:
-		return "", "", cluster.Invalid("app", "the app is missing").WithHint("name it: paas git clone APP; list them with: paas apps")
+		return "", "", cluster.Invalid("app", "the app is missing").
+			WithHint("name it: paas git clone APP; list them with: paas apps")
 	case 1:
 		words = append(words, words[0])
 	case 2:
 	default:
-		return "", "", cluster.Invalid("arguments", "paas git clone takes an app and a folder").Because("%d names were given", len(words))
+		return "", "", cluster.Invalid("arguments", "paas git clone takes an app and a folder").
+			Because("%d names were given", len(words))
 	}
 	if words[1] == "" {
 		words[1] = words[0]
@@ -130,7 +134,8 @@ func createCloneDir(dir string) (made bool, err error) {
 	inside, err := os.ReadDir(dir)
 	switch {
 	case err == nil && len(inside) > 0:
-		return false, cluster.Conflict("folder", "%s is there already, and not empty", dir).WithHint("name another folder: paas git clone APP DIR")
+		return false, cluster.Conflict("folder", "%s is there already, and not empty", dir).
+			WithHint("name another folder: paas git clone APP DIR")
 	case err == nil:
 		return false, nil
 	case !errors.Is(err, os.ErrNotExist):

@@ -13,7 +13,8 @@ import (
 
 // GitCredentialVerb returns the command "paas git-credential".
 func GitCredentialVerb() *command.Verb {
-	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git", Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
+	return &command.Verb{Name: "git-credential", Hidden: true, Summary: "credential helper for git",
+		Args: "get|store|erase", Takes: command.One, Needs: command.NeedsServer,
 		About: "git runs it; paas apps create sets it up. It answers for its context's server alone.", Run: gitCredential}
 }
 
@@ -32,7 +33,8 @@ func gitCredential(_ context.Context, in *command.Invocation) error {
 		return nil // another helper may know
 	}
 	if in.Target.Token == "" {
-		return cluster.Errorf(cluster.KindUnauthenticated, "token", "context %s has no token", in.Target.Label()).WithHint("log in: paas login " + in.Target.Server)
+		return cluster.Errorf(cluster.KindUnauthenticated, "token", "context %s has no token", in.Target.Label()).
+			WithHint("log in: paas login " + in.Target.Server)
 	}
 	_, err = io.WriteString(in.Out.Out, "username=paas\npassword="+in.Target.Token.Reveal()+"\n")
 	return err

@@ -14,7 +14,8 @@ func FuzzReadCredential(f *testing.F) {
 	f.Add("host=a\nhost=b\n")
 	f.Fuzz(func(t *testing.T, text string) {
 		asked, err := readCredential(strings.NewReader(text))
-		if err == nil && strings.Count("\n"+text, "\nhost=") > 1 && !strings.Contains(text, "\n\n") && !strings.HasPrefix(text, "\n") && !strings.Contains(text, "\r") {
+		if err == nil && strings.Count("\n"+text, "\nhost=") > 1 && !strings.Contains(text, "\n\n") &&
+			!strings.HasPrefix(text, "\n") && !strings.Contains(text, "\r") {
 			t.Fatalf("%q names two hosts and was read as %q", text, asked)
 		}
 	})

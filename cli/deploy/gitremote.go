@@ -21,8 +21,11 @@ import (
 
 // GitVerb returns the command "paas git".
 func GitVerb() *command.Verb {
-	return &command.Verb{Name: "git", Group: command.GroupStart, Summary: "connect a git work tree to an app, or get an app's repository", Examples: []string{"paas git remote -a blog", "paas git clone blog"},
-		Verbs: []*command.Verb{{Name: "remote", Summary: "add the remote of an app that exists already", Args: "[NAME]", Takes: command.UpToOne, Needs: command.NeedsServer,
+	return &command.Verb{Name: "git", Group: command.GroupStart,
+		Summary:  "connect a git work tree to an app, or get an app's repository",
+		Examples: []string{"paas git remote -a blog", "paas git clone blog"},
+		Verbs: []*command.Verb{{Name: "remote", Summary: "add the remote of an app that exists already", Args: "[NAME]",
+			Takes: command.UpToOne, Needs: command.NeedsServer,
 			Flags: []cli.Flag{
 				&cli.StringFlag{Name: "app", Aliases: []string{"a"}, Usage: "`NAME` of the app"},
 				&cli.StringFlag{Name: "remote", Aliases: []string{"r"}, Usage: "`NAME` of the git remote", Value: "paas"}},

@@ -14,8 +14,9 @@ import (
 
 // RebuildVerb returns the command "paas rebuild".
 func RebuildVerb() *command.Verb {
-	return &command.Verb{Name: "rebuild", Group: command.GroupChange, Summary: "build the current release again, to get security fixes without a push",
-		Needs: command.NeedsApp, Changes: true, AllApps: true, Run: Rebuild,
+	return &command.Verb{Name: "rebuild", Group: command.GroupChange,
+		Summary: "build the current release again, to get security fixes without a push",
+		Needs:   command.NeedsApp, Changes: true, AllApps: true, Run: Rebuild,
 		About: "Base images are asked for anew, and every step of the build runs again, such as apt-get upgrade.\n" +
 			"The source is that of the current release, the config is that of now. If the same image comes out,\n" +
 			"nothing is released. A prebuilt image is pulled again. The source of a folder is not kept: send it\n" +
@@ -35,7 +36,8 @@ func Rebuild(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if res != nil && res.Release == 0 && !in.Out.JSON && !in.JSONStream() {
-		in.Out.Done("%s stays as it is: the new image holds the same  %s", in.App, in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
+		in.Out.Done("%s stays as it is: the new image holds the same  %s", in.App,
+			in.Out.OutStyle.Dim(display.ShortDuration(time.Since(began))))
 		return nil
 	}
 	return in.Report(res, time.Since(began))
@@ -63,7 +65,8 @@ type rebuildResult struct {
 // rebuildAll rebuilds every app that has a release.
 func rebuildAll(ctx context.Context, in *command.Invocation) error {
 	if in.IsSet("app") {
-		return cluster.Invalid("all", "nothing is rebuilt").Because("--all and --app exclude each other").WithHint("give one of them")
+		return cluster.Invalid("all", "nothing is rebuilt").Because("--all and --app exclude each other").
+			WithHint("give one of them")
 	}
 	apps, err := in.Client.Apps(ctx)
 	if err != nil {
@@ -122,7 +125,8 @@ func printRebuilt(o *display.Output, all []rebuildResult) {
 		o.Notef("No apps yet.\n")
 		return
 	}
-	glyphs := map[string]display.Glyph{"rebuilt": display.Good, "begun": display.Busy, "unchanged": display.Idle, "failed": display.Bad, "empty": display.Idle}
+	glyphs := map[string]display.Glyph{"rebuilt": display.Good, "begun": display.Busy, "unchanged": display.Idle,
+		"failed": display.Bad, "empty": display.Idle}
 	var rows [][]string
 	for _, one := range all {
 		release, note := "-", ""

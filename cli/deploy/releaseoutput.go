@@ -12,7 +12,9 @@ import (
 )
 
 func releaseOutputVerb() *command.Verb {
-	return &command.Verb{Name: "output", Aliases: []string{"log"}, Summary: "print what a release command printed, following it while it runs", Args: "[VERSION]", Takes: command.UpToOne, Needs: command.NeedsApp,
+	return &command.Verb{Name: "output", Aliases: []string{"log"},
+		Summary: "print what a release command printed, following it while it runs", Args: "[VERSION]",
+		Takes: command.UpToOne, Needs: command.NeedsApp,
 		About:    "Without VERSION it is the newest release whose command was run. The output is kept as\nlong as the app's last 50 deployments, at most 16 MiB of each.",
 		Examples: []string{"paas releases output", "paas releases output v7 -a blog"}, Run: releaseOutput}
 }
@@ -61,7 +63,8 @@ func commandVersion(ctx context.Context, in *command.Invocation) (cluster.Releas
 			return x.Release, nil
 		}
 	}
-	return 0, cluster.NotFound("release_output", "app %s has no output of a release command", in.App).Because("none of its last deployments ran one").
+	return 0, cluster.NotFound("release_output", "app %s has no output of a release command", in.App).
+		Because("none of its last deployments ran one").
 		WithHint("say what runs before each release goes live: a line \"release: COMMAND\" in the Procfile")
 }
 

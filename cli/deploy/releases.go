@@ -17,12 +17,15 @@ import (
 // ReleasesVerb returns the command "paas num".
 func ReleasesVerb() *command.Verb {
 	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N` newest", Value: 15}
-	return &command.Verb{Name: "releases", Group: command.GroupLook, Summary: "versions of an app: code, config, who, when", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
+	return &command.Verb{Name: "releases", Group: command.GroupLook,
+		Summary: "versions of an app: code, config, who, when", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
 		Examples: []string{"paas releases", "paas releases info v7"}, Run: listReleases,
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list releases, newest first", Needs: command.NeedsApp, Flags: []cli.Flag{limit},
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list releases, newest first", Needs: command.NeedsApp,
+				Flags:    []cli.Flag{limit},
 				Examples: []string{"paas releases list -n 50"}, Run: listReleases},
-			{Name: "info", Aliases: []string{"show"}, Summary: "show one release", Args: "[VERSION]", Takes: command.UpToOne, Needs: command.NeedsApp,
+			{Name: "info", Aliases: []string{"show"}, Summary: "show one release", Args: "[VERSION]",
+				Takes: command.UpToOne, Needs: command.NeedsApp,
 				Examples: []string{"paas releases info v7"}, Run: showRelease},
 			releaseOutputVerb(),
 		}}
@@ -48,7 +51,8 @@ func listReleases(ctx context.Context, in *command.Invocation) error {
 	}
 	var rows [][]string
 	for _, r := range list {
-		rows = append(rows, []string{r.Version.String(), o.State(releaseState(&r, &app.App)), display.OneLine(r.Description), r.CreatedBy, display.Ago(r.CreatedAt)})
+		rows = append(rows, []string{r.Version.String(), o.State(releaseState(&r, &app.App)),
+			display.OneLine(r.Description), r.CreatedBy, display.Ago(r.CreatedAt)})
 	}
 	o.Table([]string{"RELEASE", "STATE", "DESCRIPTION", "BY", "WHEN"}, rows)
 	return nil
@@ -79,9 +83,11 @@ func showRelease(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(r, func(o *display.Output) {
-		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()}, {"What", display.OneLine(r.Description)},
+		pairs := [][2]string{{"Release", r.Version.String()}, {"State", r.State.String()},
+			{"What", display.OneLine(r.Description)},
 			{"By", r.CreatedBy}, {"When", r.CreatedAt.Local().Format(time.DateTime)}}
-		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)}, {"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", display.Join(slices.Sorted(maps.Keys(r.Config)))}} {
+		for _, p := range [][2]string{{"Commit", r.Commit}, {"Build", string(r.Build)},
+			{"Image", r.Image.Repository + "@" + r.Image.Digest}, {"Config", display.Join(slices.Sorted(maps.Keys(r.Config)))}} {
 			if p[1] != "" {
 				pairs = append(pairs, p)
 			}

@@ -14,8 +14,12 @@ import (
 
 // RollbackVerb returns the command "paas rollback".
 func RollbackVerb() *command.Verb {
-	return &command.Verb{Name: "rollback", Group: command.GroupChange, Summary: "return to an earlier release, config included", Args: "[VERSION]", Takes: command.UpToOne,
-		Needs: command.NeedsApp, Changes: true, Flags: append(command.WaitFlags(command.YesFlag()), &cli.BoolFlag{Name: "again", Usage: "start a release that failed once more: what it lacked may be there now"}), Run: rollback,
+	return &command.Verb{Name: "rollback", Group: command.GroupChange,
+		Summary: "return to an earlier release, config included", Args: "[VERSION]", Takes: command.UpToOne,
+		Needs: command.NeedsApp, Changes: true,
+		Flags: append(command.WaitFlags(command.YesFlag()),
+			&cli.BoolFlag{Name: "again",
+				Usage: "start a release that failed once more: what it lacked may be there now"}), Run: rollback,
 		About:    "It makes a new release from an old one; without VERSION, from the one before. Releases\nthat failed are not eligible; --again tries one of them once more.",
 		Examples: []string{"paas rollback", "paas rollback v7 --yes", "paas rollback v8 --again"}}
 }
@@ -38,7 +42,8 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	if err := showRollback(ctx, in, rel); err != nil {
 		return err
 	}
-	if err := in.Confirm(ctx, "Return "+string(in.App)+" to "+rel.Version.String()+"? Code and config go back; data is not touched."); err != nil {
+	if err := in.Confirm(ctx, "Return "+string(in.App)+" to "+rel.Version.String()+
+		"? Code and config go back; data is not touched."); err != nil {
 		return err
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
@@ -71,7 +76,8 @@ func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Relea
 // rollbackLines say what changes when to replaces now, which is nil if nothing serves.
 // Of config they say the keys: values are secrets.
 func rollbackLines(now, to *cluster.Release) []string {
-	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, display.OneLine(to.Description), to.CreatedBy, display.Ago(to.CreatedAt))}
+	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, display.OneLine(to.Description), to.CreatedBy,
+		display.Ago(to.CreatedAt))}
 	if now == nil {
 		return lines
 	}
@@ -104,7 +110,8 @@ func rollbackLines(now, to *cluster.Release) []string {
 // tryAgain starts a release that failed.
 func tryAgain(ctx context.Context, in *command.Invocation, version cluster.ReleaseVersion) error {
 	if version == 0 {
-		return cluster.Invalid("version", "--again needs a release that failed").WithHint("list them: paas releases -a " + string(in.App))
+		return cluster.Invalid("version", "--again needs a release that failed").
+			WithHint("list them: paas releases -a " + string(in.App))
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
 		return in.Client.Rollback(ctx, in.App, api.Rollback{To: version, Again: true})
@@ -150,6 +157,8 @@ func refuseFailed(app cluster.AppName, r *cluster.Release) error {
 	if r.State != cluster.ReleaseFailed {
 		return nil
 	}
-	return cluster.Conflict("release_failed", "%s of app %s cannot be rolled back to", r.Version, app).Because("it did not start, or did not stay up").
-		WithHint(fmt.Sprintf("see which did: paas releases -a %s\nor try it once more: paas rollback %s --again -a %s", app, r.Version, app))
+	return cluster.Conflict("release_failed", "%s of app %s cannot be rolled back to", r.Version, app).
+		Because("it did not start, or did not stay up").
+		WithHint(fmt.Sprintf("see which did: paas releases -a %s\nor try it once more: paas rollback %s --again -a %s",
+			app, r.Version, app))
 }

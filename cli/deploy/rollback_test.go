@@ -15,10 +15,13 @@ func TestRollbackSaysWhatChanges(t *testing.T) {
 		}
 		return out
 	}
-	now := &cluster.Release{Version: 3, Image: cluster.Image{Digest: "sha256:3"}, Config: config("NEW", "secret-1", "LEVEL", "secret-2")}
-	to := &cluster.Release{Version: 2, Image: cluster.Image{Digest: "sha256:2"}, Commit: "4f2c9e1aa", Description: "Deploy 4f2c9e1", CreatedBy: "maria", Config: config("OLD", "secret-3", "LEVEL", "secret-4")}
+	now := &cluster.Release{Version: 3, Image: cluster.Image{Digest: "sha256:3"},
+		Config: config("NEW", "secret-1", "LEVEL", "secret-2")}
+	to := &cluster.Release{Version: 2, Image: cluster.Image{Digest: "sha256:2"}, Commit: "4f2c9e1aa",
+		Description: "Deploy 4f2c9e1", CreatedBy: "maria", Config: config("OLD", "secret-3", "LEVEL", "secret-4")}
 	got := strings.Join(rollbackLines(now, to), "\n")
-	for _, want := range []string{"v2  Deploy 4f2c9e1  by maria", "code    the image of v2, commit 4f2c9e1", "~ LEVEL gets", "- NEW goes away", "+ OLD comes back"} {
+	for _, want := range []string{"v2  Deploy 4f2c9e1  by maria", "code    the image of v2, commit 4f2c9e1",
+		"~ LEVEL gets", "- NEW goes away", "+ OLD comes back"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is not in:\n%s", want, got)
 		}

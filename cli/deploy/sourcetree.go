@@ -44,7 +44,8 @@ func chooseSource(cwd, arg, source string) (sourceTree, error) {
 	switch {
 	case source == "--app" || source == "PAAS_APP":
 		t = treeAt(cwd)
-		t.note = fmt.Sprintf("Sending this folder alone, %s of %s; for all of it: paas deploy %s", rel, top, display.ShellWord(top))
+		t.note = fmt.Sprintf("Sending this folder alone, %s of %s; for all of it: paas deploy %s", rel, top,
+			display.ShellWord(top))
 	case !detect.IsApp(os.DirFS(top)) && detect.IsApp(os.DirFS(cwd)):
 		t = treeAt(cwd)
 		t.note = fmt.Sprintf("Sending this folder alone, %s: the root of its repository does not look like an app", rel)

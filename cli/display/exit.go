@@ -99,7 +99,8 @@ func ExitCode(err error) int {
 
 // Interrupted returns the error for Ctrl-C. message names the work that continues, and hint how to watch it.
 func Interrupted(message, hint string) error {
-	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint), Code: ExitInterrupted}
+	return &CodedError{Err: cluster.Errorf(cluster.KindUnavailable, "interrupted", "%s", message).WithHint(hint),
+		Code: ExitInterrupted}
 }
 
 // TimedOut returns the error for --timeout. message names the work that continues, and hint how to watch it.
@@ -175,7 +176,8 @@ var wordRE = cluster.Pattern(`\S+`)
 // that begin with a small one stay.
 func headline(s string) string {
 	s = PlainText(s)
-	for _, word := range []string{"no ", "app ", "the ", "this ", "there ", "cannot ", "flag ", "host ", "release ", "only ", "a ", "value ", "config ",
+	for _, word := range []string{"no ", "app ", "the ", "this ", "there ", "cannot ", "flag ", "host ", "release ",
+		"only ", "a ", "value ", "config ",
 		"you ", "nothing ", "more ", "two ", "deployment ", "image ", "interrupted", "line ", "scope ", "process "} {
 		if strings.HasPrefix(s, word) {
 			return strings.ToUpper(s[:1]) + s[1:]

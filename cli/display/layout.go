@@ -65,7 +65,8 @@ func FitPage(page string, width int) string {
 // continuesOn reports whether the prose of line continues on next.
 func continuesOn(line, next string) bool {
 	a, b := Visible(line), Visible(next)
-	return utf8.RuneCountInString(a) >= fullLine && strings.TrimSpace(b) != "" && indent(a) == indent(b) && gaps(a) == nil && gaps(b) == nil
+	return utf8.RuneCountInString(a) >= fullLine && strings.TrimSpace(b) != "" && indent(a) == indent(b) &&
+		gaps(a) == nil && gaps(b) == nil
 }
 
 func indent(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }

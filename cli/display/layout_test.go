@@ -14,11 +14,14 @@ func TestProseStaysInItsColumn(t *testing.T) {
 		width int
 		want  string
 	}{
-		{"  -d, --detach     do not wait for the end of it", 42, "  -d, --detach     do not wait for the end\n                   of it"},
+		{"  -d, --detach     do not wait for the end of it", 42,
+			"  -d, --detach     do not wait for the end\n                   of it"},
 		{"  Operate    certs  nodes  join  users  token", 36, "  Operate    certs nodes join users\n             token"},
-		{"  a very long command line --flag      what it does is told", 40, "  a very long command line --flag\n      what it does is told"},
+		{"  a very long command line --flag      what it does is told", 40,
+			"  a very long command line --flag\n      what it does is told"},
 		{strings.Repeat("word ", 15) + "end\nand on", 80, strings.TrimSpace(strings.Repeat("word ", 15)) + " end\nand on"},
-		{strings.Repeat("word ", 15) + "end\nand on", 60, strings.TrimSpace(strings.Repeat("word ", 12)) + "\nword word word end and on"},
+		{strings.Repeat("word ", 15) + "end\nand on", 60,
+			strings.TrimSpace(strings.Repeat("word ", 12)) + "\nword word word end and on"},
 	} {
 		if diff := cmp.Diff(c.want, FitPage(c.text, c.width)); diff != "" {
 			t.Errorf("%q at %d: %s", c.text, c.width, diff)
@@ -52,7 +55,8 @@ func TestTablesFitTheTerminal(t *testing.T) {
 		t.Error(diff)
 	}
 	want = "APP   STATE\n  URL\nblog  ✓ healthy\n  https://blog.localhost\n" // words are not broken to save space
-	if diff := cmp.Diff(want, align([][]string{{"APP", "STATE", "URL"}, {"blog", "✓ healthy", "https://blog.localhost"}}, Style{}, 30)); diff != "" {
+	if diff := cmp.Diff(want, align([][]string{{"APP", "STATE", "URL"}, {"blog", "✓ healthy", "https://blog.localhost"}},
+		Style{}, 30)); diff != "" {
 		t.Error(diff)
 	}
 	if got := align([][]string{head, row}, Style{}, 0); strings.Count(got, "\n") != 2 {

@@ -20,7 +20,8 @@ func TestTablesAreForPeopleOrForPrograms(t *testing.T) {
 	out.Reset()
 	o = &Output{Out: &out, OutTTY: true}
 	o.Table([]string{"INSTANCE", "STATE", "WHY"}, rows())
-	if diff := cmp.Diff("INSTANCE   STATE      WHY\nweb.1      ✓ healthy  a\tb\nworker.12  ✗ failed\n", out.String()); diff != "" {
+	if diff := cmp.Diff("INSTANCE   STATE      WHY\nweb.1      ✓ healthy  a\tb\nworker.12  ✗ failed\n",
+		out.String()); diff != "" {
 		t.Errorf("on a terminal: %s", diff)
 	}
 	out.Reset()
@@ -38,8 +39,11 @@ func TestColourIsDecidedInOrder(t *testing.T) {
 		tty  bool
 		want bool
 	}{
-		{"auto", nil, true, true}, {"auto", nil, false, false}, {"always", map[string]string{"NO_COLOR": "1"}, false, true}, {"never", map[string]string{"FORCE_COLOR": "1"}, true, false},
-		{"auto", map[string]string{"NO_COLOR": "1", "FORCE_COLOR": "1"}, true, false}, {"auto", map[string]string{"FORCE_COLOR": "1"}, false, true},
+		{"auto", nil, true, true}, {"auto", nil, false, false},
+		{"always", map[string]string{"NO_COLOR": "1"}, false, true},
+		{"never", map[string]string{"FORCE_COLOR": "1"}, true, false},
+		{"auto", map[string]string{"NO_COLOR": "1", "FORCE_COLOR": "1"}, true, false},
+		{"auto", map[string]string{"FORCE_COLOR": "1"}, false, true},
 		{"auto", map[string]string{"TERM": "dumb"}, true, false},
 	} {
 		o := &Output{OutTTY: c.tty}
@@ -48,7 +52,8 @@ func TestColourIsDecidedInOrder(t *testing.T) {
 			t.Errorf("%+v: %v", c, o.OutStyle.Color)
 		}
 	}
-	for locale, utf8 := range map[string]bool{"": true, "C": false, "POSIX": false, "C.UTF-8": true, "de_DE.utf8": true, "de_DE.ISO-8859-1": false} {
+	for locale, utf8 := range map[string]bool{"": true, "C": false, "POSIX": false, "C.UTF-8": true, "de_DE.utf8": true,
+		"de_DE.ISO-8859-1": false} {
 		if got := utf8Locale(func(k string) string { return map[string]string{"LANG": locale}[k] }); got != utf8 {
 			t.Errorf("LANG=%s: %v", locale, got)
 		}

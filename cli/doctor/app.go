@@ -15,7 +15,8 @@ import (
 
 // checkApps checks the app that other commands would infer here. Without one, it probes the first app that should be
 // serving.
-func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c *api.Client, s *api.ClusterStatus) []display.Finding {
+func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c *api.Client,
+	s *api.ClusterStatus) []display.Finding {
 	apps, err := c.Apps(ctx)
 	if err != nil {
 		return []display.Finding{display.Broken("apps", err)}
@@ -24,14 +25,16 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	found, err := in.InferApp(ctx)
 	if err != nil {
 		e := display.AsError(err)
-		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message, e.Reason), probeApps(ctx, apps, s)}
+		return []display.Finding{display.Warning("app", "name it: PAAS_APP=NAME paas doctor", "%s: %s", e.Message,
+			e.Reason), probeApps(ctx, apps, s)}
 	}
 	if found.App == "" {
 		return []display.Finding{probeApps(ctx, apps, s)}
 	}
 	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.App })
 	if i < 0 {
-		return []display.Finding{display.Warning("app", "see which there are: paas apps", "there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.App)), found.Source),
+		return []display.Finding{display.Warning("app", "see which there are: paas apps",
+			"there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.App)), found.Source),
 			probeApps(ctx, apps, s)}
 	}
 	out := []display.Finding{probeApps(ctx, apps[i:i+1], s)}
@@ -71,7 +74,8 @@ func probeApps(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) d
 		}
 		res, err := apps.EdgeClient(s.EdgeCA).Do(req)
 		if err != nil {
-			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).Because("%v", display.Innermost(err)).
+			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).
+				Because("%v", display.Innermost(err)).
 				WithHint("see: paas status -a "+string(a.Name)+"\nand whether its name leads to a router of the cluster"))
 		}
 		_ = res.Body.Close() // a response to HEAD has no body

@@ -42,7 +42,8 @@ func judgeCertificates(all []routing.CertFacts, now time.Time) []display.Finding
 		}
 	}
 	if out == nil && len(all) > 0 {
-		out = append(out, display.Fine("certificates", "certificates looked at: %d; good until %s at least", len(all), first.Format(time.DateOnly)))
+		out = append(out, display.Fine("certificates", "certificates looked at: %d; good until %s at least", len(all),
+			first.Format(time.DateOnly)))
 	}
 	return out
 }
@@ -68,7 +69,8 @@ func readNodeCertificate(dir string) []routing.CertFacts {
 	} else if err == nil {
 		err = errors.New("it is no certificate")
 	}
-	return []routing.CertFacts{{Of: "this node (" + path + ")", Err: err, Do: "bring the file back from where it was copied to; or set the host up anew and restore a backup: paas backup restore --help"}}
+	return []routing.CertFacts{{Of: "this node (" + path + ")", Err: err,
+		Do: "bring the file back from where it was copied to; or set the host up anew and restore a backup: paas backup restore --help"}}
 }
 
 // serverShown is what a server shows to everybody, before anybody trusts it.

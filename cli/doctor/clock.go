@@ -78,7 +78,8 @@ func judgeClock(f clockFacts) display.Finding {
 		if apart < 0 {
 			where = "behind"
 		}
-		return display.Warning("clock", do+"\nif the clock is right: sudo hwclock --systohc", "nothing keeps the clock right, and it is %s %s the hardware's", display.ShortDuration(apart.Abs()), where)
+		return display.Warning("clock", do+"\nif the clock is right: sudo hwclock --systohc",
+			"nothing keeps the clock right, and it is %s %s the hardware's", display.ShortDuration(apart.Abs()), where)
 	}
 	return display.Warning("clock", do, "nothing keeps the clock right (no NTP); it says %s", f.Now.UTC().Format(time.RFC3339))
 }
@@ -93,6 +94,7 @@ func skewed(by time.Duration, how, do string) display.Finding {
 	if by < badSkew {
 		return display.Warning("clock", do, "this clock is %s %s", display.ShortDuration(by), how)
 	}
-	return display.Broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s", display.ShortDuration(by), how).
+	return display.Broken("clock", cluster.Errorf(cluster.KindInvalid, "clock", "this clock is %s %s",
+		display.ShortDuration(by), how).
 		Because("%s", fmt.Sprintf("certificates and tokens bear %s", display.ShortDuration(badSkew))).WithHint(do))
 }

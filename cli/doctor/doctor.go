@@ -22,8 +22,11 @@ import (
 
 // Verb returns the command "paas doctor".
 func Verb() *command.Verb {
-	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "find out why something does not work", Run: doctor, Needs: command.NeedsNothing,
-		Flags: append(command.ServerFlags(), &cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host", DefaultText: "where paas up or paas server keeps it"}),
+	return &command.Verb{Name: "doctor", Group: command.GroupOperate, Summary: "find out why something does not work",
+		Run: doctor, Needs: command.NeedsNothing,
+		Flags: append(command.ServerFlags(),
+			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state on this host",
+				DefaultText: "where paas up or paas server keeps it"}),
 		About: "It looks at this host, the cluster, and the app whose folder this is, and changes nothing. Each line is\n" +
 			"fine (✓), worth knowing (!) or broken (✗), with what to do; the exit code is 1 when something is broken.",
 		Examples: []string{"paas doctor", "paas doctor --json", "sudo paas doctor --data /var/lib/paas"}}
@@ -127,7 +130,9 @@ func checkBuildLimits(ctx context.Context) display.Finding {
 		return display.Fine("build limits", "build steps are limited in memory, processes and CPU")
 	}
 	e := display.AsError(err)
-	return display.Warning("build limits", "run paas as root on the engine's host; with the systemd driver the engine needs version 2 of control groups", "%s: %s", e.Message, e.Reason)
+	return display.Warning("build limits",
+		"run paas as root on the engine's host; with the systemd driver the engine needs version 2 of control groups",
+		"%s: %s", e.Message, e.Reason)
 }
 
 func checkGit(ctx context.Context) display.Finding {
@@ -151,7 +156,8 @@ func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
 
 // checkServer asks the chosen server who it is, and whether an app of it answers.
 // What it shows of its clock and of certificates is left to the judges of those.
-func checkServer(ctx context.Context, in *command.Invocation, t *command.Target, clock *clockFacts, certs *[]routing.CertFacts) (out []display.Finding, reached bool) {
+func checkServer(ctx context.Context, in *command.Invocation, t *command.Target, clock *clockFacts,
+	certs *[]routing.CertFacts) (out []display.Finding, reached bool) {
 	c, err := t.Client(in.Version)
 	if err != nil {
 		return []display.Finding{display.Broken("server", err)}, false
@@ -165,12 +171,15 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	if err != nil {
 		return []display.Finding{display.Broken("server", in.Explain(t, err))}, false
 	}
-	out = []display.Finding{display.Fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version, display.ShortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
+	out = []display.Finding{display.Fine("server", "server %s answers in %s, leader %s, %d of %d nodes up", s.Version,
+		display.ShortDuration(time.Since(began)), s.Leader, s.NodesUp, s.Nodes)}
 	if s.Version != in.Version {
-		out = append(out, display.Warning("version", "install the same version on both", "this tool is %s, the server is %s", in.Version, s.Version))
+		out = append(out, display.Warning("version", "install the same version on both",
+			"this tool is %s, the server is %s", in.Version, s.Version))
 	}
 	if s.NodesUp < s.Nodes {
-		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down", display.Counted(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
+		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down",
+			display.Counted(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
 		out = append(out, apps.JudgeVolumes(all)...)
@@ -201,7 +210,8 @@ func checkLowSpace(low api.NodeSpace) display.Finding {
 	const do = "see what is large: docker system df; drop build caches: docker builder prune"
 	text := fmt.Sprintf("the disk of node %s at %s is %s", low.Node, low.Path, low.Space)
 	if low.Level == cluster.SpaceFull {
-		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).Because("nothing is built until it is freed").WithHint(do))
+		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "%s", text).
+			Because("nothing is built until it is freed").WithHint(do))
 	}
 	return display.Warning("disk", do, "%s; builds stop at 90%%", text)
 }
@@ -216,6 +226,8 @@ func checkNames(ctx context.Context, port int) display.Finding {
 	if err == nil && len(addrs) > 0 && net.ParseIP(addrs[0]).IsLoopback() {
 		return display.Fine("names", "%s leads here", name)
 	}
-	return display.Warning("names", "browsers and newer curls know by themselves; older ones need --resolve APP.localhost:"+strconv.Itoa(port)+":127.0.0.1,\n"+
-		"other programs libnss-myhostname", "the system's resolver does not know %s", name)
+	return display.Warning("names",
+		"browsers and newer curls know by themselves; older ones need --resolve APP.localhost:"+strconv.Itoa(port)+
+			":127.0.0.1,\n"+
+			"other programs libnss-myhostname", "the system's resolver does not know %s", name)
 }

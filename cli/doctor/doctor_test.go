@@ -45,15 +45,18 @@ func TestDoctorNamesWhatTheKernelLacks(t *testing.T) {
 		t.Errorf("an empty root has %+v", got)
 	}
 	clitest.WriteFile(t, root, "proc/filesystems", "nodev\tsysfs\nnodev\toverlay\n")
-	clitest.WriteFile(t, root, "proc/cgroups", "#subsys_name\thierarchy\tnum_cgroups\tenabled\nmemory\t0\t70\t1\npids\t0\t70\t1\n")
+	clitest.WriteFile(t, root, "proc/cgroups",
+		"#subsys_name\thierarchy\tnum_cgroups\tenabled\nmemory\t0\t70\t1\npids\t0\t70\t1\n")
 	clitest.WriteFile(t, root, "proc/sys/kernel/seccomp/actions_avail", "kill_process allow\n")
 	clitest.WriteFile(t, root, "proc/sys/kernel/osrelease", "6.1.0\n")
-	clitest.WriteFile(t, root, "lib/modules/6.1.0/modules.dep", "kernel/net/netfilter/nf_tables.ko.xz: x\nkernel/net/bridge/br_netfilter.ko: x\n")
+	clitest.WriteFile(t, root, "lib/modules/6.1.0/modules.dep",
+		"kernel/net/netfilter/nf_tables.ko.xz: x\nkernel/net/bridge/br_netfilter.ko: x\n")
 	if got := readKernel(root); got != all {
 		t.Errorf("got %+v", got)
 	}
 	builtIn := t.TempDir()
-	clitest.WriteFile(t, builtIn, "proc/kallsyms", "ffffffff81242638 t nft_obj_init.cold\nffffffff8124266c t nf_tables_newtable\n")
+	clitest.WriteFile(t, builtIn, "proc/kallsyms",
+		"ffffffff81242638 t nft_obj_init.cold\nffffffff8124266c t nf_tables_newtable\n")
 	if got := readKernel(builtIn); got != (kernelFacts{Nftables: true}) {
 		t.Errorf("a kernel without modules has %+v", got)
 	}
@@ -85,7 +88,8 @@ func TestDoctorNamesWhoHasAPort(t *testing.T) {
 	if got := host.PortOwner("/", l.Addr().(*net.TCPAddr).Port); !strings.Contains(got, "(pid ") {
 		t.Errorf("our own port: %q", got)
 	}
-	if f := judgePort(portFacts{Flag: "http", Addr: "127.0.0.1:8080", Owner: "nginx (pid 812)"}); f.State != "warning" || !strings.Contains(f.Text+f.Do, "by nginx (pid 812)") {
+	if f := judgePort(portFacts{Flag: "http", Addr: "127.0.0.1:8080", Owner: "nginx (pid 812)"}); f.State != "warning" ||
+		!strings.Contains(f.Text+f.Do, "by nginx (pid 812)") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -110,7 +114,8 @@ func TestDoctorComparesNamesWithRouters(t *testing.T) {
 			t.Errorf("%v %v: %+v, want %s, %q", c.found, c.err, f, c.state, c.says)
 		}
 	}
-	if f := judgeDomain("blog.apps.example.com", "*.apps.example.com", nil, nil, nil, []netip.Addr{router}); !strings.Contains(f.Do, "record of *.apps.example.com for 192.0.2.10") {
+	if f := judgeDomain("blog.apps.example.com", "*.apps.example.com", nil, nil, nil,
+		[]netip.Addr{router}); !strings.Contains(f.Do, "record of *.apps.example.com for 192.0.2.10") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -137,14 +142,17 @@ func TestDoctorNamesTheAddressThatBelongsIntoDNS(t *testing.T) {
 
 func TestDoctorUsesTheDataDirectoryOfTheContext(t *testing.T) {
 	top := t.TempDir()
-	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"), "PAAS_CONTEXT": ""} {
+	for k, v := range map[string]string{"HOME": top, "XDG_DATA_HOME": "", "PAAS_HOME": filepath.Join(top, "home"),
+		"PAAS_CONTEXT": ""} {
 		t.Setenv(k, v)
 	}
 	files, clone := command.Settings{Dir: filepath.Join(top, "home")}, clitest.DataDir(t, filepath.Join(top, "clone"))
-	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone}, command.MakeCurrent); err != nil {
+	if err := files.Put(&command.Target{Name: "dev", Server: "https://127.0.0.1:1", Data: clone},
+		command.MakeCurrent); err != nil {
 		t.Fatal(err)
 	}
-	p := &command.Program{Root: (&command.Verb{Verbs: []*command.Verb{Verb()}}).Adopt(), Env: os.Getenv, Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
+	p := &command.Program{Root: (&command.Verb{Verbs: []*command.Verb{Verb()}}).Adopt(), Env: os.Getenv,
+		Out: display.NewOutput(io.Discard, io.Discard, os.Getenv)}
 	a, err := command.Arrange(p.Root, []string{"doctor"})
 	if err != nil {
 		t.Fatal(err)
@@ -162,12 +170,14 @@ func TestLowDisksAreShown(t *testing.T) {
 	gb := int64(1 << 30)
 	full := cluster.Space{Path: "/var/lib/docker", TotalBytes: 100 * gb, FreeBytes: 5 * gb, Level: cluster.SpaceFull}
 	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: full}); f.State != "broken" ||
-		!strings.Contains(f.Text, "node one at /var/lib/docker is 95% full (5.0 of 100.0 GB free)") || !strings.Contains(f.Do, "docker builder prune") {
+		!strings.Contains(f.Text, "node one at /var/lib/docker is 95% full (5.0 of 100.0 GB free)") ||
+		!strings.Contains(f.Do, "docker builder prune") {
 		t.Errorf("full: got %+v", f)
 	}
 	tight := full
 	tight.FreeBytes, tight.Level = 15*gb, cluster.SpaceTight
-	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: tight}); f.State != "warning" || !strings.Contains(f.Text, "85% full") {
+	if f := checkLowSpace(api.NodeSpace{Node: "one", Space: tight}); f.State != "warning" ||
+		!strings.Contains(f.Text, "85% full") {
 		t.Errorf("tight: got %+v", f)
 	}
 }
@@ -180,14 +190,18 @@ func TestDoctorTellsOfCrashes(t *testing.T) {
 	}{
 		{"well", "", "", cluster.Observation{State: cluster.AllocationHealthy, StartedAt: now.Add(-time.Hour)}},
 		{"ended once", "warning", "blog: web.1 exited with code 3, started again 12m ago",
-			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3, StartedAt: now.Add(-12 * time.Minute)}},
+			cluster.Observation{State: cluster.AllocationHealthy, Restarts: 1, ExitCode: 3,
+				StartedAt: now.Add(-12 * time.Minute)}},
 		{"in a loop", "broken", "blog: web.1 does not stay up: it has ended 4 times, the last time with exit code 3",
 			cluster.Observation{State: cluster.AllocationBackoff, Restarts: 4, ExitCode: 3, StartedAt: now.Add(-time.Minute)}},
 	} {
-		list := &api.ProcessList{App: "blog", Allocations: []api.AllocationInfo{{Instance: "web.1", Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: c.o}}}}
+		list := &api.ProcessList{App: "blog",
+			Allocations: []api.AllocationInfo{{Instance: "web.1",
+				Allocation: cluster.Allocation{Desired: cluster.DesiredRun, Observed: c.o}}}}
 		var want []display.Finding
 		if c.state != "" {
-			want = []display.Finding{{Check: "replicas", State: c.state, Text: c.text, Do: "see what it printed: paas logs -a blog"}}
+			want = []display.Finding{{Check: "replicas", State: c.state, Text: c.text,
+				Do: "see what it printed: paas logs -a blog"}}
 		}
 		if d := cmp.Diff(want, judgeReplicas(list, now)); d != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, d)

@@ -54,16 +54,24 @@ func judgeKernel(f kernelFacts) []display.Finding {
 	var out []display.Finding
 	missing := func(there bool, feature, why, do string) {
 		if !there {
-			out = append(out, display.Broken("kernel", cluster.Errorf(cluster.KindUnavailable, "kernel", "the kernel has no %s", feature).Because("%s", why).WithHint(do)))
+			out = append(out, display.Broken("kernel",
+				cluster.Errorf(cluster.KindUnavailable, "kernel", "the kernel has no %s", feature).Because("%s", why).
+					WithHint(do)))
 		}
 	}
 	missing(f.Overlay, "overlay file system", "images are stacked with it", "load it: sudo modprobe overlay")
-	missing(f.CgroupMemory, "memory control groups", "without them no app has a memory limit", "add cgroup_enable=memory to the kernel's command line, and reboot")
-	missing(f.CgroupPIDs, "process control groups", "without them one app can start so many processes that nobody else gets any", "take a kernel with CONFIG_CGROUP_PIDS; those of distributions have it")
-	missing(f.Nftables, "packet filter (nf_tables or ip_tables)", "apps could reach the host's own services", "load it: sudo modprobe nf_tables")
-	missing(f.Seccomp, "seccomp", "without it the engine lets apps make every system call", "take a kernel with CONFIG_SECCOMP_FILTER; those of distributions have it")
+	missing(f.CgroupMemory, "memory control groups", "without them no app has a memory limit",
+		"add cgroup_enable=memory to the kernel's command line, and reboot")
+	missing(f.CgroupPIDs, "process control groups",
+		"without them one app can start so many processes that nobody else gets any",
+		"take a kernel with CONFIG_CGROUP_PIDS; those of distributions have it")
+	missing(f.Nftables, "packet filter (nf_tables or ip_tables)", "apps could reach the host's own services",
+		"load it: sudo modprobe nf_tables")
+	missing(f.Seccomp, "seccomp", "without it the engine lets apps make every system call",
+		"take a kernel with CONFIG_SECCOMP_FILTER; those of distributions have it")
 	if !f.Bridge && len(out) == 0 {
-		return []display.Finding{display.Warning("kernel", "load it: sudo modprobe br_netfilter", "the kernel has no br_netfilter: traffic between apps on one bridge is not filtered")}
+		return []display.Finding{display.Warning("kernel", "load it: sudo modprobe br_netfilter",
+			"the kernel has no br_netfilter: traffic between apps on one bridge is not filtered")}
 	}
 	if out == nil {
 		return []display.Finding{display.Fine("kernel", "the kernel has what containers need")}

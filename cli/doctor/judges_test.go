@@ -33,7 +33,8 @@ import (
 // say and advise.
 func expect(t *testing.T, name string, got display.Finding, state, says, do string) {
 	t.Helper()
-	if got.State != state || !strings.Contains(got.Text, says) || !strings.Contains(got.Do, do) || (state != "ok") != (got.Do != "") {
+	if got.State != state || !strings.Contains(got.Text, says) || !strings.Contains(got.Do, do) ||
+		(state != "ok") != (got.Do != "") {
 		t.Errorf("%s: got %+v, want %s, %q, %q", name, got, state, says, do)
 	}
 }
@@ -45,12 +46,15 @@ func TestDoctorKnowsHowMuchMemoryIsLittle(t *testing.T) {
 		state, says, do string
 	}{
 		{host.MemoryFacts{AvailableBytes: 2 << 30, TotalBytes: total}, "ok", "2.0 GiB of memory", ""},
-		{host.MemoryFacts{AvailableBytes: 511 << 20, TotalBytes: total}, "warning", "511 of 8192 MiB of memory are available", "paas scale"},
-		{host.MemoryFacts{AvailableBytes: 40 << 20, TotalBytes: total}, "broken", "the kernel will end processes", "ps aux --sort -rss"},
+		{host.MemoryFacts{AvailableBytes: 511 << 20, TotalBytes: total}, "warning",
+			"511 of 8192 MiB of memory are available", "paas scale"},
+		{host.MemoryFacts{AvailableBytes: 40 << 20, TotalBytes: total}, "broken", "the kernel will end processes",
+			"ps aux --sort -rss"},
 	} {
 		expect(t, "memory", judgeMemory(c.f), c.state, c.says, c.do)
 	}
-	if f := judgeMemory(host.MemoryFacts{Err: errors.New("no proc")}); f.State != "warning" || !strings.Contains(f.Text, "no proc") {
+	if f := judgeMemory(host.MemoryFacts{Err: errors.New("no proc")}); f.State != "warning" ||
+		!strings.Contains(f.Text, "no proc") {
 		t.Errorf("got %+v", f)
 	}
 	root := t.TempDir()
@@ -103,18 +107,26 @@ func TestDoctorFindsAClockThatIsWrongEitherWay(t *testing.T) {
 		f               clockFacts
 		state, says, do string
 	}{
-		"right":                   {clockFacts{Newest: now.Add(-time.Hour), Server: now.Add(-time.Second)}, "ok", "2026-03-01T12:00:00Z", ""},
-		"not synchronised":        {clockFacts{Free: true}, "warning", "no NTP", "timedatectl set-ntp true"},
-		"behind the state":        {clockFacts{Newest: now.Add(10 * time.Second)}, "warning", "10s behind the newest event", "set-ntp"},
-		"far behind the state":    {clockFacts{Newest: now.Add(time.Hour)}, "broken", "1h0m0s behind the newest event", "set-ntp"},
-		"behind the server":       {clockFacts{Server: now.Add(time.Minute)}, "warning", "1m0s behind the server's", "set-ntp"},
-		"ahead of the server":     {clockFacts{Server: now.Add(-time.Minute), Newest: now.Add(-time.Hour)}, "warning", "1m0s ahead of the server's", "set-ntp"},
-		"far ahead":               {clockFacts{Server: now.Add(-48 * time.Hour)}, "broken", "48h0m0s ahead", "if it is the server's"},
+		"right": {clockFacts{Newest: now.Add(-time.Hour), Server: now.Add(-time.Second)}, "ok",
+			"2026-03-01T12:00:00Z", ""},
+		"not synchronised": {clockFacts{Free: true}, "warning", "no NTP", "timedatectl set-ntp true"},
+		"behind the state": {clockFacts{Newest: now.Add(10 * time.Second)}, "warning",
+			"10s behind the newest event", "set-ntp"},
+		"far behind the state": {clockFacts{Newest: now.Add(time.Hour)}, "broken",
+			"1h0m0s behind the newest event", "set-ntp"},
+		"behind the server": {clockFacts{Server: now.Add(time.Minute)}, "warning", "1m0s behind the server's", "set-ntp"},
+		"ahead of the server": {clockFacts{Server: now.Add(-time.Minute), Newest: now.Add(-time.Hour)}, "warning",
+			"1m0s ahead of the server's", "set-ntp"},
+		"far ahead": {clockFacts{Server: now.Add(-48 * time.Hour)}, "broken", "48h0m0s ahead",
+			"if it is the server's"},
 		"ahead, or a slow answer": {clockFacts{Server: now.Add(-8 * time.Second), Took: 3 * time.Second}, "ok", "", ""},
-		"ahead of the hardware":   {clockFacts{Free: true, Hardware: now.Add(-40 * time.Minute)}, "warning", "40m0s ahead of the hardware's", "hwclock --systohc"},
-		"behind the hardware":     {clockFacts{Free: true, Hardware: now.Add(400 * 24 * time.Hour)}, "warning", "behind the hardware's", "hwclock"},
-		"hardware in local time":  {clockFacts{Free: true, Hardware: now.Add(5*time.Hour + 30*time.Minute)}, "warning", "no NTP", "set-ntp"},
-		"kept, bad hardware":      {clockFacts{Hardware: now.Add(-40 * time.Minute)}, "ok", "", ""},
+		"ahead of the hardware": {clockFacts{Free: true, Hardware: now.Add(-40 * time.Minute)}, "warning",
+			"40m0s ahead of the hardware's", "hwclock --systohc"},
+		"behind the hardware": {clockFacts{Free: true, Hardware: now.Add(400 * 24 * time.Hour)}, "warning",
+			"behind the hardware's", "hwclock"},
+		"hardware in local time": {clockFacts{Free: true, Hardware: now.Add(5*time.Hour + 30*time.Minute)}, "warning",
+			"no NTP", "set-ntp"},
+		"kept, bad hardware": {clockFacts{Hardware: now.Add(-40 * time.Minute)}, "ok", "", ""},
 	} {
 		c.f.Now = now
 		expect(t, name, judgeClock(c.f), c.state, c.says, c.do)
@@ -138,14 +150,17 @@ func TestDoctorFindsCertificatesThatEnd(t *testing.T) {
 	}{
 		"node":                {of(-10*day, 20*day, renewsNode), "ok", "good until 2026-03-21 12:00 UTC", ""},
 		"node, being renewed": {of(-21*day, 9*day, renewsNode), "ok", "", ""},
-		"node, not renewed":   {of(-26*day, 4*day, renewsNode), "warning", "expires at 2026-03-05 12:00 UTC and should have been renewed", "systemctl restart paas"},
-		"node, expired":       {of(-40*day, -10*day, renewsNode), "broken", "expired at 2026-02-19 12:00 UTC", "date -u"},
-		"edge, not renewed":   {of(-80*day, 10*day, renewsEdge), "warning", "should have been renewed", "journalctl -u paas"},
-		"ACME, not renewed":   {of(-80*day, 10*day, renewsACME), "warning", "should have been renewed", "ports 80 and 443"},
-		"ACME, of six days":   {of(-3*day, 3*day, renewsACME), "ok", "", ""},
-		"none":                {routing.CertFacts{Of: "x", Err: errors.New("unrecognized name"), Do: renewsACME}, "broken", "unrecognized name", "ports 80 and 443"},
-		"not yet":             {of(day, 31*day, renewsNode), "broken", "begins at 2026-03-02 12:00 UTC, and this clock says 2026-03-01", "set-ntp"},
-		"authority":           {of(-3600*day, 50*day, renewsNode), "ok", "", ""},
+		"node, not renewed": {of(-26*day, 4*day, renewsNode), "warning",
+			"expires at 2026-03-05 12:00 UTC and should have been renewed", "systemctl restart paas"},
+		"node, expired":     {of(-40*day, -10*day, renewsNode), "broken", "expired at 2026-02-19 12:00 UTC", "date -u"},
+		"edge, not renewed": {of(-80*day, 10*day, renewsEdge), "warning", "should have been renewed", "journalctl -u paas"},
+		"ACME, not renewed": {of(-80*day, 10*day, renewsACME), "warning", "should have been renewed", "ports 80 and 443"},
+		"ACME, of six days": {of(-3*day, 3*day, renewsACME), "ok", "", ""},
+		"none": {routing.CertFacts{Of: "x", Err: errors.New("unrecognized name"), Do: renewsACME},
+			"broken", "unrecognized name", "ports 80 and 443"},
+		"not yet": {of(day, 31*day, renewsNode), "broken",
+			"begins at 2026-03-02 12:00 UTC, and this clock says 2026-03-01", "set-ntp"},
+		"authority": {of(-3600*day, 50*day, renewsNode), "ok", "", ""},
 	} {
 		expect(t, name, routing.JudgeCertificate(c.f, now), c.state, c.says, c.do)
 	}
@@ -190,7 +205,8 @@ func TestDoctorSeesWhatServersShow(t *testing.T) {
 	}
 	addr := netip.MustParseAddrPort(srv.Listener.Addr().String())
 	dead := netip.MustParseAddr("127.0.0.9")
-	hosts := []servedHost{{"shop.example.com", "acme", []netip.Addr{dead, addr.Addr()}}, {"nowhere.example.com", "internal", []netip.Addr{dead}}}
+	hosts := []servedHost{{"shop.example.com", "acme", []netip.Addr{dead, addr.Addr()}},
+		{"nowhere.example.com", "internal", []netip.Addr{dead}}}
 	certs := probeHosts(t.Context(), hosts, int(addr.Port()))
 	if len(certs) != 1 || certs[0].Of != "shop.example.com" || !certs[0].NotAfter.Equal(expired) || certs[0].Do != renewsACME {
 		t.Errorf("got %+v", certs)
@@ -211,7 +227,8 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	}
 	end := time.Now().Add(time.Hour).Truncate(time.Second).UTC()
 	c := selfSigned(t, end.Add(-2*time.Hour), end)
-	clitest.WriteFile(t, dir, "node/node.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})))
+	clitest.WriteFile(t, dir, "node/node.pem",
+		string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Certificate[0]})))
 	if got := readNodeCertificate(dir); len(got) != 1 || !got[0].NotAfter.Equal(end) || got[0].Do != renewsNode {
 		t.Errorf("got %+v", got)
 	}
@@ -220,7 +237,8 @@ func TestDoctorReadsTheNodesCertificate(t *testing.T) {
 	if len(got) != 1 {
 		t.Fatalf("got %+v", got)
 	}
-	expect(t, "damaged", routing.JudgeCertificate(got[0], time.Now()), "broken", "it is no certificate", "paas backup restore --help")
+	expect(t, "damaged", routing.JudgeCertificate(got[0], time.Now()), "broken", "it is no certificate",
+		"paas backup restore --help")
 }
 
 func TestDoctorLooksAtThePortsOfTheState(t *testing.T) {

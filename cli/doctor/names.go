@@ -31,7 +31,8 @@ type servedHost struct {
 
 // checkDomains looks whether the apps' host names lead to a router, and returns
 // those that routers serve. server is the URL at which c reaches the cluster.
-func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, server string) (hosts []servedHost, out []display.Finding) {
+func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
+	server string) (hosts []servedHost, out []display.Finding) {
 	nodes, err := c.Nodes(ctx)
 	if err != nil {
 		return nil, []display.Finding{display.Broken("domains", err)}
@@ -63,7 +64,8 @@ func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus, serv
 			}
 			hosts = append(hosts, servedHost{d.Host, d.TLS, routers})
 			if d.Missing != "" && !d.NextTry.IsZero() { // what DNS lacks is judged below
-				out = append(out, display.Warning("certificates", "visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
+				out = append(out, display.Warning("certificates",
+					"visitors get the cluster's own meanwhile; see: paas domains -a "+string(a.Name),
 					"%s has no public certificate yet: %s", d.Host, routing.WaitsFor(d, time.Now())))
 			}
 			if apps.LocalName(string(d.Host)) || d.Default && wild {
@@ -119,7 +121,8 @@ func lookUp(ctx context.Context, host string) ([]netip.Addr, error) {
 // judgeDomain compares where a host name leads with where the routers are. They
 // may stand behind a balancer or an address translation, so another address is
 // worth knowing and no more. record is what has to stand in the DNS for host, with entries.
-func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers, entries []netip.Addr) display.Finding {
+func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers,
+	entries []netip.Addr) display.Finding {
 	at, it := "the address of this cluster's router", "it"
 	if record != string(host) {
 		it = record
@@ -132,7 +135,8 @@ func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 		if err != nil {
 			why = fmt.Sprint(display.Innermost(err))
 		}
-		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s leads nowhere", host).Because("%s", why).
+		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s leads nowhere", host).
+			Because("%s", why).
 			WithHint("add an A or AAAA record of "+record+" for "+at))
 	}
 	var elsewhere []netip.Addr
@@ -148,7 +152,8 @@ func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 		return display.Warning("domains", "if no balancer or address translation stands between, point "+it+" to "+at,
 			"%s leads to %s, where no router of this cluster is known", host, addresses(elsewhere))
 	}
-	return display.Warning("domains", "part of the visitors ends there: remove the records of "+record+" for "+addresses(elsewhere),
+	return display.Warning("domains",
+		"part of the visitors ends there: remove the records of "+record+" for "+addresses(elsewhere),
 		"%s leads to a router, and to %s, where none of this cluster is known", host, addresses(elsewhere))
 }
 

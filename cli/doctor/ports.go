@@ -33,7 +33,8 @@ func checkPorts(dir string) []display.Finding {
 	}
 	var out []display.Finding
 	var ports []string
-	for _, p := range [][3]string{{"http", r.HTTP, "127.0.0.1:8080"}, {"https", r.HTTPS, "127.0.0.1:8443"}, {"listen", r.Listen, "127.0.0.1:7443"}} {
+	for _, p := range [][3]string{{"http", r.HTTP, "127.0.0.1:8080"}, {"https", r.HTTPS, "127.0.0.1:8443"},
+		{"listen", r.Listen, "127.0.0.1:7443"}} {
 		addr := cmp.Or(p[1], p[2])
 		_, port, _ := net.SplitHostPort(addr)
 		n, _ := strconv.Atoi(port) // 0 is nobody's

@@ -28,7 +28,8 @@ func judgeMemory(f host.MemoryFacts) display.Finding {
 	case f.Err != nil:
 		return display.Warning("memory", "", "memory is not known: %v", f.Err)
 	case f.AvailableBytes < badMemory:
-		return display.Broken("memory", cluster.Errorf(cluster.KindUnavailable, "memory", "%s", text).Because("the kernel will end processes to get some").WithHint(do))
+		return display.Broken("memory", cluster.Errorf(cluster.KindUnavailable, "memory", "%s", text).
+			Because("the kernel will end processes to get some").WithHint(do))
 	case f.AvailableBytes < lowMemory:
 		return display.Warning("memory", do, "%s; builds want %d MiB", text, lowMemory>>20)
 	}
@@ -79,7 +80,9 @@ func judgeDisks(all []diskFacts) []display.Finding {
 func judgeDisk(f diskFacts) display.Finding {
 	const do = "see what is large: docker system df; drop build caches: docker builder prune"
 	bad := func(why, do string) display.Finding {
-		return display.Broken("disk", cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is %s", f.Path, f.Space).Because("%s", why).WithHint(do))
+		return display.Broken("disk",
+			cluster.Errorf(cluster.KindUnavailable, "disk", "the disk at %s is %s", f.Path, f.Space).Because("%s", why).
+				WithHint(do))
 	}
 	switch level := f.Judge(cluster.SpaceAmple); {
 	case f.ReadOnly:

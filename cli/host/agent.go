@@ -24,14 +24,19 @@ import (
 
 // AgentVerb returns the command "paas agent".
 func AgentVerb() *command.Verb {
-	return &command.Verb{Name: "agent", Group: command.GroupRun, Summary: "run an agent: apps of one host, and a router if you like", Run: runAgent,
+	return &command.Verb{Name: "agent", Group: command.GroupRun,
+		Summary: "run an agent: apps of one host, and a router if you like", Run: runAgent,
 		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
 			"start adopts them. On first start it joins a cluster; later it knows where it belongs, and starts\n" +
 			"without any server.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart", EnvVars: []string{"PAAS_DATA"}},
-			&cli.StringFlag{Name: "advertise", Usage: "`IP` that others reach this host at; that towards the servers if it is not given", EnvVars: []string{"PAAS_ADVERTISE"}},
-			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone", Value: "default", EnvVars: []string{"PAAS_ZONE"}},
+			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart",
+				EnvVars: []string{"PAAS_DATA"}},
+			&cli.StringFlag{Name: "advertise",
+				Usage:   "`IP` that others reach this host at; that towards the servers if it is not given",
+				EnvVars: []string{"PAAS_ADVERTISE"}},
+			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone",
+				Value: "default", EnvVars: []string{"PAAS_ZONE"}},
 			joinFlag(),
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the host, instead of its own"},
 			&cli.StringSliceFlag{Name: "label", Usage: "`KEY=VALUE` that placement may ask for; may be repeated"},
@@ -209,7 +214,8 @@ func hostLabels(words []string) (map[string]string, error) {
 	for _, w := range words {
 		key, value, found := strings.Cut(w, "=")
 		if !found {
-			return nil, cluster.Invalid("label", "--label %s has no value", display.OneLine(w)).WithHint("write it as --label disk=ssd")
+			return nil, cluster.Invalid("label", "--label %s has no value", display.OneLine(w)).
+				WithHint("write it as --label disk=ssd")
 		}
 		if err := errors.Join(cluster.ValidateLabel("label", key), cluster.ValidateLabel("label value", value)); err != nil {
 			return nil, err
@@ -236,7 +242,9 @@ func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*a
 		}
 		warnElsewhere(in, address.Addr())
 		in.Out.Notef("Joining the cluster of %s …\n", strings.Join(s.join.Addresses, ", "))
-		r, err := agent.Join(ctx, s.dir, *s.join, api.JoinRequest{Name: s.name, Zone: s.zone, Labels: s.labels, Address: address.String(), Router: s.router != nil, Apps: true})
+		r, err := agent.Join(ctx, s.dir, *s.join,
+			api.JoinRequest{Name: s.name, Zone: s.zone, Labels: s.labels, Address: address.String(),
+				Router: s.router != nil, Apps: true})
 		if err != nil {
 			return nil, err
 		}
@@ -247,13 +255,15 @@ func joinAgent(ctx context.Context, in *command.Invocation, s agentSettings) (*a
 	m, err := agent.LoadMembership(s.dir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, cluster.Invalid("join", "the agent cannot start").Because("%s holds no place in a cluster", s.dir).
-			WithHint("make a join string on a server: paas join create\nand start the agent with it: paas agent --data " + display.ShellWord(s.dir) + " --join 'paas://…'")
+			WithHint("make a join string on a server: paas join create\nand start the agent with it: paas agent --data " +
+				display.ShellWord(s.dir) + " --join 'paas://…'")
 	}
 	if err != nil {
 		return nil, err
 	}
 	if m.Node().Role != identity.RoleAgent {
-		return nil, cluster.Conflict("role", "the agent cannot start from %s", s.dir).Because("this host is a server of a cluster there").
+		return nil, cluster.Conflict("role", "the agent cannot start from %s", s.dir).
+			Because("this host is a server of a cluster there").
 			WithHint("start it as what it is: paas server --data " + display.ShellWord(s.dir))
 	}
 	return m, nil
@@ -282,7 +292,8 @@ func (s agentSettings) address(servers []string) (netip.AddrPort, error) {
 		_ = conn.Close() // it was only to see
 		return netip.AddrPortFrom(own.Unmap(), ap.Port()), nil
 	}
-	return ap, cluster.Invalid("advertise", "it is not known how other hosts reach this one").Because("no route leads to a server").
+	return ap, cluster.Invalid("advertise", "it is not known how other hosts reach this one").
+		Because("no route leads to a server").
 		WithHint("say it: --advertise IP")
 }
 
@@ -306,12 +317,15 @@ func (s agentSettings) newAgent(m *agent.Membership, version string, logger *slo
 	if err != nil {
 		return nil, errors.Join(CheckFree("listen", s.listen), err)
 	}
-	a, err := agent.New(agent.Config{Carrier: carrierCommand(), Dir: agentDir(s.dir), Data: s.dir, Node: m.Node, Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
-		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener, Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share, Logger: logger})
+	a, err := agent.New(agent.Config{Carrier: carrierCommand(), Dir: agentDir(s.dir), Data: s.dir, Node: m.Node,
+		Renew: m.Renew, Cluster: m.Cluster, Name: s.name, Zone: s.zone,
+		Version: version, Labels: s.labels, Address: address.String(), CallAddress: s.callAddress(), Listener: listener,
+		Apps: true, Servers: m.Servers, Router: s.router, Offer: s.offered, Share: s.share, Logger: logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.dir, err), listener.Close())
 	}
-	r := &command.UpRecord{Cluster: m.Cluster, Version: version, Listen: listener.Addr().String(), Data: s.dir, PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
+	r := &command.UpRecord{Cluster: m.Cluster, Version: version, Listen: listener.Addr().String(), Data: s.dir,
+		PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
 	if s.router != nil {
 		r.HTTP, r.HTTPS = s.router.HTTP, s.router.HTTPS
 	}

@@ -19,23 +19,31 @@ import (
 
 // BackupVerb returns the command "paas backup".
 func BackupVerb() *command.Verb {
-	return &command.Verb{Name: "backup", Group: command.GroupOperate, Summary: "save the cluster's state, encrypted, and bring it back",
+	return &command.Verb{Name: "backup", Group: command.GroupOperate,
+		Summary:  "save the cluster's state, encrypted, and bring it back",
 		Examples: []string{"paas backup create state.backup", "paas backup restore state.backup --data /var/lib/paas"},
 		Verbs: []*command.Verb{
-			{Name: "verify", Summary: "read a whole backup and say what it holds", Args: "FILE|URL", Takes: command.One, Run: verifyBackup, Flags: sourceFlags(),
+			{Name: "verify", Summary: "read a whole backup and say what it holds", Args: "FILE|URL", Takes: command.One,
+				Run: verifyBackup, Flags: sourceFlags(),
 				About: "It needs no server: nothing is changed, and what a restore would read is read. URL is that of a bucket.",
 				Examples: []string{"paas backup verify state.backup --passphrase-file pass.txt",
 					"paas backup verify https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
-			{Name: "list", Summary: "list the scheduled backups in a bucket", Args: "URL", Takes: command.One, Run: listBucket, Flags: append(command.BucketFlags(), passphraseFlag()),
+			{Name: "list", Summary: "list the scheduled backups in a bucket", Args: "URL", Takes: command.One,
+				Run: listBucket, Flags: append(command.BucketFlags(), passphraseFlag()),
 				About:    "It needs no server. The passphrase is the line that paas backup storage key prints.",
 				Examples: []string{"paas backup list https://s3.example.com/backups --key-id AKIAEXAMPLE --passphrase-file key.txt"}},
-			{Name: "create", Summary: "write an encrypted backup of the state", Args: "[FILE]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: createBackup, Flags: []cli.Flag{passphraseFlag(),
-				&cli.BoolFlag{Name: "with-images", Usage: "git repositories and images of current releases, too: apps serve without a push after a restore"}},
+			{Name: "create", Summary: "write an encrypted backup of the state", Args: "[FILE]", Takes: command.UpToOne,
+				Needs: command.NeedsServer, Run: createBackup, Flags: []cli.Flag{passphraseFlag(),
+					&cli.BoolFlag{Name: "with-images",
+						Usage: "git repositories and images of current releases, too: apps serve without a push after a restore"}},
 				About: "It holds apps, releases, config, certificates and the keys to them, but no data of volumes.\n" +
 					"FILE - is stdout. Whoever restores it needs the passphrase.",
-				Examples: []string{"paas backup create state.backup --passphrase-file pass.txt", "paas backup create all.backup --with-images"}},
-			{Name: "restore", Summary: "fill a new server's data directory from a backup", Args: "FILE|URL", Takes: command.One, Run: restoreBackup,
-				Flags: append(restoreFlags(), &cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}),
+				Examples: []string{"paas backup create state.backup --passphrase-file pass.txt",
+					"paas backup create all.backup --with-images"}},
+			{Name: "restore", Summary: "fill a new server's data directory from a backup", Args: "FILE|URL",
+				Takes: command.One, Run: restoreBackup,
+				Flags: append(restoreFlags(),
+					&cli.StringFlag{Name: "data", Usage: "data `DIR` of the new server; it must be empty"}),
 				About: "It runs on the server's host, without a server. Start the server with the same directory then;\n" +
 					"it prints a login. It is the same cluster, so stop the original first. From the URL of a bucket\n" +
 					"it also restores databases and volumes; paas server --restore URL does both steps.",
@@ -107,7 +115,8 @@ func printNotInBackup(in *command.Invocation, v *server.Verified, ask api.MakeBa
 		o.Notef("  Not in it: data of volumes, metrics, logs\n")
 	}
 	if len(v.Services) > 0 {
-		o.Warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME", display.Join(v.Services))
+		o.Warnf("the data of these services is not in it: %s; see where their own backups are: paas services info NAME",
+			display.Join(v.Services))
 	}
 	if len(v.NeedPush) == 0 {
 		return
@@ -144,7 +153,8 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 		if !h.NewestEvent.IsZero() {
 			newest = ", newest event of " + h.NewestEvent.Local().Format(time.DateTime)
 		}
-		o.Done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, display.Counted(h.Apps, "app"), newest, h.Index, h.Bytes, withImages(h))
+		o.Done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, display.Counted(h.Apps, "app"),
+			newest, h.Index, h.Bytes, withImages(h))
 	})
 }
 
@@ -195,7 +205,8 @@ func restoreBackup(ctx context.Context, in *command.Invocation) error {
 }
 
 func printRestoredHint(o *display.Output, dir string) {
-	o.Next("paas server --data "+display.ShellWord(dir), "or on loopback, for yourself: paas up --detach --data "+display.ShellWord(dir))
+	o.Next("paas server --data "+display.ShellWord(dir),
+		"or on loopback, for yourself: paas up --detach --data "+display.ShellWord(dir))
 	o.Notef("The server prints a login for its address when it starts.\n")
 }
 

@@ -18,12 +18,14 @@ import (
 )
 
 func passphraseFlag() cli.Flag {
-	return &cli.StringFlag{Name: "passphrase-file", Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
+	return &cli.StringFlag{Name: "passphrase-file",
+		Usage: "`FILE` whose first line is the passphrase; - is stdin (PAAS_BACKUP_PASSPHRASE)"}
 }
 
 // sourceFlags returns the flags that select a backup in a bucket.
 func sourceFlags() []cli.Flag {
-	return append(command.BucketFlags(), passphraseFlag(), &cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
+	return append(command.BucketFlags(), passphraseFlag(),
+		&cli.StringFlag{Name: "backup", Usage: "`ID` of a backup in the bucket, instead of the newest"})
 }
 
 // restoreFlags returns the flags of a restore from a bucket.
@@ -50,7 +52,8 @@ func noBucketFlags(in *command.Invocation, hint string) error {
 func bucketSource(in *command.Invocation, url string) (from server.BucketSource, err error) {
 	from.Backup = in.String("backup")
 	if from.Wait, err = time.ParseDuration(cmp.Or(in.String("wait-for-hosts"), "0s")); err != nil || from.Wait < 0 {
-		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").WithHint("write it like this: --wait-for-hosts 10m")
+		return from, cluster.Invalid("backup", "--wait-for-hosts is not a duration").
+			WithHint("write it like this: --wait-for-hosts 10m")
 	}
 	if from.Bucket, from.Secret, err = in.BucketAt(url); err != nil {
 		return from, err
@@ -87,7 +90,8 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(b, func(o *display.Output) {
-		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, display.Counted(b.Apps, "app"), withImages(b.Verified))
+		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, display.Counted(b.Apps, "app"),
+			withImages(b.Verified))
 		printBucketContents(o, b)
 	})
 }
@@ -145,7 +149,8 @@ func checkRestore(in *command.Invocation, join *identity.JoinString) error {
 	case url == "":
 		return noBucketFlags(in, "add: --restore URL")
 	case join != nil:
-		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").WithHint("leave out --restore or --join")
+		return cluster.Invalid("backup", "a server cannot both restore a cluster and join one").
+			WithHint("leave out --restore or --join")
 	}
 	_, _, _, err := (&cluster.Bucket{URL: url, KeyID: in.String("key-id")}).Parts()
 	return err

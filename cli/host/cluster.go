@@ -22,7 +22,8 @@ func ClusterVerb() *command.Verb {
 	return &command.Verb{Name: "cluster", Group: command.GroupOperate, Summary: "the servers and the whole state",
 		Examples: []string{"paas cluster status", "paas cluster export > state.json"},
 		Verbs: []*command.Verb{
-			{Name: "status", Summary: "servers: who leads, who votes, how many may be lost", Needs: command.NeedsServer, Run: clusterStatus,
+			{Name: "status", Summary: "servers: who leads, who votes, how many may be lost", Needs: command.NeedsServer,
+				Run:      clusterStatus,
 				Examples: []string{"paas cluster status", "paas cluster status --json"}},
 			{Name: "export", Summary: "print the whole state in its canonical form, secrets sealed", Needs: command.NeedsServer,
 				Examples: []string{"paas cluster export | sha256sum"},
@@ -132,7 +133,8 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
 	if !command.IsDataDir(dir) {
-		return cluster.NotFound("data", "%s holds no server", display.OneLine(dir)).WithHint("name the data directory of one that is left: --data DIR")
+		return cluster.NotFound("data", "%s holds no server", display.OneLine(dir)).
+			WithHint("name the data directory of one that is left: --data DIR")
 	}
 	lock, err := command.LockData(dir)
 	if err != nil {
@@ -144,7 +146,8 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	if err := in.Confirm(ctx, "The server in "+display.OneLine(dir)+" becomes the only one; all others are removed. Go on?"); err != nil {
+	if err := in.Confirm(ctx, "The server in "+display.OneLine(dir)+
+		" becomes the only one; all others are removed. Go on?"); err != nil {
 		return err
 	}
 	others, err := server.Recover(dir, slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn})))
@@ -159,6 +162,7 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 			o.Notef("  %s (%s) is removed when this server starts\n", m.Name, m.Address)
 		}
 		o.Done("%s is the only server of its cluster now", dir)
-		o.Next("paas server --data "+display.ShellWord(dir)+" …, with the flags as before", "then let new servers join: paas join create --role server")
+		o.Next("paas server --data "+display.ShellWord(dir)+" …, with the flags as before",
+			"then let new servers join: paas join create --role server")
 	})
 }

@@ -36,7 +36,8 @@ func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
 		return alreadyUp(ctx, in, dir, r)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).WithHint("choose another one: --data DIR")
+		return cluster.Invalid("data", "the data directory cannot be made").Because("%v", err).
+			WithHint("choose another one: --data DIR")
 	}
 	logFile := filepath.Join(dir, "up.log")
 	log, err := os.OpenFile(logFile, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
@@ -79,7 +80,8 @@ func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
 		}
 		return e
 	}
-	return cluster.Errorf(cluster.KindInternal, "up", "the background process ended before it was ready").WithHint("see: " + logFile)
+	return cluster.Errorf(cluster.KindInternal, "up", "the background process ended before it was ready").
+		WithHint("see: " + logFile)
 }
 
 // backgroundArgs are this invocation's flags of up, less those for us alone.
@@ -211,7 +213,8 @@ func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *comma
 		return notReady(filepath.Join(dir, "up.log"))
 	}
 	if !r.Ready {
-		return cluster.Errorf(cluster.KindUnavailable, "up", "the process that ran in %s has ended", dir).WithHint("try again: paas up --detach --data " + display.ShellWord(dir))
+		return cluster.Errorf(cluster.KindUnavailable, "up", "the process that ran in %s has ended", dir).
+			WithHint("try again: paas up --detach --data " + display.ShellWord(dir))
 	}
 	if err := renewContext(ctx, in, dir, r); err != nil {
 		return err
@@ -219,7 +222,8 @@ func alreadyUp(ctx context.Context, in *command.Invocation, dir string, r *comma
 	in.Out.Notef("paas runs already (process %d).\n", r.PID)
 	running := commandLine(r.PID)
 	if left := newFlags(backgroundArgs(in, dir), running); len(left) > 0 {
-		in.Out.Notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n", strings.Join(left, " "), command.DataFlag(in, dir))
+		in.Out.Notef("It goes on as it was started, without %s. To change that, stop it first: paas down%s\n",
+			strings.Join(left, " "), command.DataFlag(in, dir))
 	}
 	if !sameFile(fmt.Sprintf("/proc/%d/exe", r.PID), "/proc/self/exe") {
 		in.Out.Notef("It is another build than this one: version %s, and this is %s. To run this one, which stops the apps for a moment:\n  paas down%s && %s\n",

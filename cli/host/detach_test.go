@@ -24,9 +24,11 @@ func TestRestartCommandKeepsFlags(t *testing.T) {
 		running []string
 		want    string
 	}{
-		"nothing ran":       {nil, "paas up --detach --data /d"},
-		"in the background": {[]string{"paas", "up", "--data=/d", "--ready-fd=3", "--http=127.0.0.1:80", "--domain=a b"}, "paas up --detach --data /d --http=127.0.0.1:80 --domain='a b'"},
-		"in the foreground": {[]string{"/bin/paas", "up", "--data", "/d", "--fresh", "--http", "127.0.0.1:80", "-d"}, "paas up --detach --data /d --http 127.0.0.1:80"},
+		"nothing ran": {nil, "paas up --detach --data /d"},
+		"in the background": {[]string{"paas", "up", "--data=/d", "--ready-fd=3", "--http=127.0.0.1:80", "--domain=a b"},
+			"paas up --detach --data /d --http=127.0.0.1:80 --domain='a b'"},
+		"in the foreground": {[]string{"/bin/paas", "up", "--data", "/d", "--fresh", "--http", "127.0.0.1:80", "-d"},
+			"paas up --detach --data /d --http 127.0.0.1:80"},
 	} {
 		if got := again(" --data /d", c.running); got != c.want {
 			t.Errorf("%s: %s, want %s", name, got, c.want)

@@ -24,7 +24,8 @@ func DownVerb() *command.Verb {
 	return &command.Verb{Name: "down", Group: command.GroupRun, Summary: "stop what paas up started; the state stays", Run: down,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state", DefaultText: "~/.local/share/paas/dev"},
-			&cli.BoolFlag{Name: "purge", Usage: "remove everything that it made, too: containers, network, images, state, context; volumes stay"},
+			&cli.BoolFlag{Name: "purge",
+				Usage: "remove everything that it made, too: containers, network, images, state, context; volumes stay"},
 			command.YesFlag()},
 		Examples: []string{"paas down", "paas down --purge --yes"}}
 }
@@ -75,7 +76,8 @@ func stopHost(ctx context.Context, in *command.Invocation, dir string, r *comman
 		}
 		err := await(ctx, stopTime, func() bool { return !r.Alive() })
 		if ctx.Err() != nil {
-			return display.Interrupted(fmt.Sprintf("process %d goes on stopping", r.PID), "see its end in "+filepath.Join(dir, "up.log"))
+			return display.Interrupted(fmt.Sprintf("process %d goes on stopping", r.PID),
+				"see its end in "+filepath.Join(dir, "up.log"))
 		}
 		if err != nil {
 			return cluster.Errorf(cluster.KindUnavailable, "process", "process %d still runs after %s", r.PID, stopTime).
@@ -100,7 +102,8 @@ func purgeHost(ctx context.Context, in *command.Invocation, dir string, r *comma
 		return nil
 	}
 	if !command.IsDataDir(dir) {
-		return cluster.Invalid("data", "%s was not made by paas", dir).Because("it holds no state").WithHint("name the right one: --data DIR")
+		return cluster.Invalid("data", "%s was not made by paas", dir).Because("it holds no state").
+			WithHint("name the right one: --data DIR")
 	}
 	if err := in.Confirm(ctx, "Remove all apps and state in "+dir+" for good?"); err != nil {
 		return err
@@ -214,8 +217,10 @@ func engineClaim(in *command.Invocation, dir string, id cluster.ClusterID) (*age
 // ours is everything that server, agent and this package keep in a data
 // directory. Nothing else is ever removed: the flag may name a directory
 // that holds more.
-var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds", "backups", "tmp",
-	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json", "up.log", "lock", "telemetry", "site-server", restoredMark}
+var ours = []string{"cluster.cbor", "cluster.cbor.new", "seal.key", "node", "raft", "registry", "git", "hooks", "builds",
+	"backups", "tmp",
+	"hook.sock", "agent", "roster.json", "joined", "join.key", "membership.json", "recovered", "up.access", "up.json",
+	"up.log", "lock", "telemetry", "site-server", restoredMark}
 
 // registryAddress returns the address that images of this state are named after; "" if there
 // never was a registry. The builder keeps it there.

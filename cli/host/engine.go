@@ -124,7 +124,8 @@ func judgeEngine(f engineFacts) error {
 	switch {
 	case f.Dial == nil && f.Ask == nil:
 	case f.Context != "":
-		e = e.WithHint("the docker context " + f.Context + " leads to " + f.Host + ": is it right? for this host's own engine: docker context use default\nor " + e.Hint)
+		e = e.WithHint("the docker context " + f.Context + " leads to " + f.Host +
+			": is it right? for this host's own engine: docker context use default\nor " + e.Hint)
 	case f.Host != "":
 		e = e.WithHint("DOCKER_HOST is " + f.Host + ": is it right? unset it for this host's own engine\nor " + e.Hint)
 	}
@@ -140,7 +141,8 @@ func (f *engineFacts) trouble() *cluster.Error {
 	case errors.As(f.Ask, &misled): // the context cannot be used
 		return misled
 	case errors.Is(f.Dial, os.ErrPermission) && f.Joined:
-		return unusable("you may not use Docker Engine yet").Because("you joined the group of %s after this session began", f.Socket).
+		return unusable("you may not use Docker Engine yet").
+			Because("you joined the group of %s after this session began", f.Socket).
 			WithHint("log out and in again; or in this shell: newgrp docker")
 	case errors.Is(f.Dial, os.ErrPermission):
 		return unusable("you may not use Docker Engine").Because("permission denied on %s", f.Socket).
@@ -158,14 +160,16 @@ func (f *engineFacts) trouble() *cluster.Error {
 		return unusable("Docker Engine does not answer").Because("%v", f.Ask).
 			WithHint("see what is wrong with it: docker version\nor start it anew: sudo systemctl restart docker").Wrap(f.Ask)
 	case f.Rootless:
-		return unusable("this Docker Engine is rootless").Because("its containers are in a network that this host does not reach, so no app could be checked or served").
+		return unusable("this Docker Engine is rootless").
+			Because("its containers are in a network that this host does not reach, so no app could be checked or served").
 			WithHint("use the host's own engine: sudo apt-get install docker.io; unset DOCKER_HOST; docker context use default")
 	case minorOf(f.API) < oldestEngine:
 		return unusable("Docker Engine %s is too old", f.Version).Because("its API is %s; 1.%d is needed", f.API, oldestEngine).
 			WithHint("install a newer one: sudo apt-get install docker.io")
 	case minorOf(f.LeastAPI) > minorOf(dockerapi.DefaultVersion):
 		return unusable("Docker Engine %s is too new for this paas", f.Version).
-			Because("its API begins with %s; this paas speaks up to %s", f.LeastAPI, dockerapi.DefaultVersion).WithHint("install a newer paas on this host")
+			Because("its API begins with %s; this paas speaks up to %s", f.LeastAPI, dockerapi.DefaultVersion).
+			WithHint("install a newer paas on this host")
 	}
 	return nil
 }

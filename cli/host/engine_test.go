@@ -77,7 +77,8 @@ func TestDoctorTellsWhatIsWrongWithDocker(t *testing.T) {
 			continue
 		}
 		e := display.AsError(err)
-		if !strings.Contains(strings.ToUpper(e.Message), strings.ToUpper(c.says)) || !strings.Contains(e.Reason, c.why) || !strings.Contains(e.Hint, c.do) {
+		if !strings.Contains(strings.ToUpper(e.Message), strings.ToUpper(c.says)) || !strings.Contains(e.Reason, c.why) ||
+			!strings.Contains(e.Hint, c.do) {
 			t.Errorf("%s: got %q, %q, %q", name, e.Message, e.Reason, e.Hint)
 		}
 	}

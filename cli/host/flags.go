@@ -48,9 +48,11 @@ func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 func buildFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "build-network", Usage: "`NETWORK` of builds, instead of the engine's bridge"},
-		&cli.StringFlag{Name: "build-memory", Usage: "`SIZE` for the steps of all builds together, such as 2G", DefaultText: "half the host's, at most 4G"},
+		&cli.StringFlag{Name: "build-memory", Usage: "`SIZE` for the steps of all builds together, such as 2G",
+			DefaultText: "half the host's, at most 4G"},
 		&cli.DurationFlag{Name: "build-time", Usage: "`TIME` that one build may take", DefaultText: "20m"},
-		&cli.StringFlag{Name: "offer", Usage: "`PORTS` of this host that apps and builds may reach, such as a proxy's: 3128,5432"},
+		&cli.StringFlag{Name: "offer",
+			Usage: "`PORTS` of this host that apps and builds may reach, such as a proxy's: 3128,5432"},
 	}
 }
 
@@ -70,7 +72,8 @@ func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	if text := in.String("build-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < leastBuildMemory {
-			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M", display.OneLine(text)).WithHint("write it as 2G or 512M")
+			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M",
+				display.OneLine(text)).WithHint("write it as 2G or 512M")
 		}
 		l.MemoryBytes = n
 	}
@@ -92,7 +95,8 @@ func offeredPorts(in *command.Invocation) ([]uint16, error) {
 		part = strings.TrimSpace(part)
 		n, err := strconv.ParseUint(part, 10, 16)
 		if err != nil || n == 0 {
-			return nil, cluster.Invalid("offer", "--offer %q is no port", display.OneLine(part)).WithHint("write ports with commas between: --offer 3128,5432")
+			return nil, cluster.Invalid("offer", "--offer %q is no port", display.OneLine(part)).
+				WithHint("write ports with commas between: --offer 3128,5432")
 		}
 		out = append(out, uint16(n))
 	}

@@ -18,7 +18,8 @@ import (
 
 // GitHookVerb returns the command "paas git-hook".
 func GitHookVerb() *command.Verb {
-	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "hook of the server's repositories", Args: "NAME", Takes: command.OneOrMore,
+	return &command.Verb{Name: "git-hook", Hidden: true, Summary: "hook of the server's repositories", Args: "NAME",
+		Takes: command.OneOrMore,
 		Run: func(_ context.Context, in *command.Invocation) error {
 			if code := githost.GitHook(in.Args, in.Stdin, in.Out.Out); code != 0 {
 				return display.ExitStatus(code)
@@ -29,7 +30,8 @@ func GitHookVerb() *command.Verb {
 
 // ServeStaticVerb returns the command "paas serve-static".
 func ServeStaticVerb() *command.Verb {
-	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "file server of static sites", Args: "[DIR]", Takes: command.UpToOne,
+	return &command.Verb{Name: "serve-static", Hidden: true, Summary: "file server of static sites", Args: "[DIR]",
+		Takes: command.UpToOne,
 		Flags: []cli.Flag{&cli.StringFlag{Name: "listen", Usage: "`ADDRESS`; else every address, on $PORT or 8080"}},
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			dir := in.Arg(0)
@@ -50,7 +52,8 @@ func ServeStaticVerb() *command.Verb {
 
 // FinishStaticVerb returns the command "paas finish-static".
 func FinishStaticVerb() *command.Verb {
-	return &command.Verb{Name: "finish-static", Hidden: true, Summary: "compress the static site in " + site.Folder + ", while its image is built",
+	return &command.Verb{Name: "finish-static", Hidden: true,
+		Summary: "compress the static site in " + site.Folder + ", while its image is built",
 		Run: func(_ context.Context, in *command.Invocation) error {
 			if _, err := os.Stat(site.Folder); err != nil {
 				return cluster.Invalid("folder", "there is no folder %s to compress", site.Folder)
@@ -64,11 +67,13 @@ func carrierCommand() []string { return []string{"/proc/self/exe", "carry-links"
 
 // CarryLinksVerb returns the command "paas carry-links".
 func CarryLinksVerb() *command.Verb {
-	return &command.Verb{Name: "carry-links", Hidden: true, OwnSignals: true, Summary: "copy the bytes of links; an agent starts it",
+	return &command.Verb{Name: "carry-links", Hidden: true, OwnSignals: true,
+		Summary: "copy the bytes of links; an agent starts it",
 		Run: func(_ context.Context, in *command.Invocation) error {
 			agent, _ := in.Stdin.(*os.File)
 			if info, err := agent.Stat(); err != nil || info.Mode()&os.ModeSocket == 0 {
-				return cluster.Invalid("command", "nothing is carried").Because("only an agent can start this command").WithHint("link two apps: paas link APP OTHER")
+				return cluster.Invalid("command", "nothing is carried").Because("only an agent can start this command").
+					WithHint("link two apps: paas link APP OTHER")
 			}
 			signal.Reset() // SIGTERM ends it at once
 			return carrier.Serve(agent)
@@ -77,7 +82,8 @@ func CarryLinksVerb() *command.Verb {
 
 // RoutesVerb returns the command "paas routes".
 func RoutesVerb() *command.Verb {
-	return &command.Verb{Name: "routes", Hidden: true, Summary: "the server's live route table, with the right that each route demands", Needs: command.NeedsServer,
+	return &command.Verb{Name: "routes", Hidden: true,
+		Summary: "the server's live route table, with the right that each route demands", Needs: command.NeedsServer,
 		Run: func(ctx context.Context, in *command.Invocation) error {
 			list, err := in.Client.Routes(ctx)
 			if err != nil {

@@ -37,9 +37,12 @@ func newHost(s server.Config, router *agent.RouterConfig, apps placing, offered 
 	if err != nil {
 		return nil, err
 	}
-	a, err := agent.New(agent.Config{Dir: agentDir(s.Dir), Data: s.Dir, Node: srv.Node, Cluster: srv.ClusterID(), Name: s.Name, Zone: zoneOf(s),
-		Version: s.Version, Address: srv.Address(), Apps: apps == withApps, Builds: true, Share: share, Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, Carrier: carrierCommand(),
-		Registry: srv.Registry, CallAddress: callAddress(s), Met: srv.Meet, Removed: srv.Dismiss, Measured: srv.Measured, Output: srv.TakeOutput, Logger: s.Logger})
+	a, err := agent.New(agent.Config{Dir: agentDir(s.Dir), Data: s.Dir, Node: srv.Node, Cluster: srv.ClusterID(),
+		Name: s.Name, Zone: zoneOf(s),
+		Version: s.Version, Address: srv.Address(), Apps: apps == withApps, Builds: true, Share: share,
+		Servers: []string{dialable(srv.Addr())}, Router: router, Offer: offered, Carrier: carrierCommand(),
+		Registry: srv.Registry, CallAddress: callAddress(s), Met: srv.Meet, Removed: srv.Dismiss, Measured: srv.Measured,
+		Output: srv.TakeOutput, Logger: s.Logger})
 	if err != nil {
 		return nil, errors.Join(claimed(s.Dir, err), srv.Close())
 	}
@@ -180,7 +183,8 @@ func newLogger(in *command.Invocation) (*slog.Logger, error) {
 
 func logLevel(in *command.Invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
-		return 0, cluster.Invalid("log-level", "--log-level %s is not known", display.OneLine(in.String("log-level"))).WithHint("use: debug, info, warn or error")
+		return 0, cluster.Invalid("log-level", "--log-level %s is not known", display.OneLine(in.String("log-level"))).
+			WithHint("use: debug, info, warn or error")
 	}
 	return level, nil
 }

@@ -24,7 +24,8 @@ import (
 
 // JoinVerb returns the command "paas join".
 func JoinVerb() *command.Verb {
-	return &command.Verb{Name: "join", Aliases: []string{"joins"}, Group: command.GroupOperate, Summary: "strings that let hosts join the cluster",
+	return &command.Verb{Name: "join", Aliases: []string{"joins"}, Group: command.GroupOperate,
+		Summary:  "strings that let hosts join the cluster",
 		Examples: []string{"paas join create --role agent", "paas join revoke 0123456789ab"},
 		Verbs: []*command.Verb{
 			{Name: "create", Summary: "create a join string; it is shown once", Needs: command.NeedsServer, Run: createJoin,
@@ -35,8 +36,10 @@ func JoinVerb() *command.Verb {
 				About: "It lets one host in, once. It names servers, says how they are known, and holds a secret:\n" +
 					"whoever has it can join. The string alone goes to stdout, so that it can be piped.",
 				Examples: []string{"paas join create --role server", "paas join create --ttl 1d"}},
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list join strings, without their text", Needs: command.NeedsServer, Examples: []string{"paas join list"}, Run: listJoins},
-			{Name: "revoke", Aliases: []string{"rm"}, Summary: "make a join string good for nothing", Args: "ID", Takes: command.One, Needs: command.NeedsServer,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list join strings, without their text",
+				Needs: command.NeedsServer, Examples: []string{"paas join list"}, Run: listJoins},
+			{Name: "revoke", Aliases: []string{"rm"}, Summary: "make a join string good for nothing", Args: "ID",
+				Takes: command.One, Needs: command.NeedsServer,
 				Examples: []string{"paas join revoke 0123456789ab"}, Run: revokeJoin},
 		}}
 }
@@ -59,7 +62,8 @@ func createJoin(ctx context.Context, in *command.Invocation) error {
 		return in.Out.Object(made)
 	}
 	in.Out.Notef("Join string %s lets one host in as %s until %s. It is shown only now; on that host:\n%s\n",
-		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime), in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
+		made.ID, joinAs(&made.Join), made.ExpiresAt.Local().Format(time.DateTime),
+		in.Out.ErrStyle.Dim("  "+joinCommand(&made.Join, "'…'")))
 	_, err = io.WriteString(in.Out.Out, made.Text+"\n")
 	return err
 }
@@ -113,7 +117,9 @@ func revokeJoin(ctx context.Context, in *command.Invocation) error {
 
 // joinFlag is that of the verbs that make a host join.
 func joinFlag() cli.Flag {
-	return &cli.StringFlag{Name: "join", Usage: "`STRING` of a server (paas join create) that lets this host into its cluster, on first start", EnvVars: []string{"PAAS_JOIN"}}
+	return &cli.StringFlag{Name: "join",
+		Usage:   "`STRING` of a server (paas join create) that lets this host into its cluster, on first start",
+		EnvVars: []string{"PAAS_JOIN"}}
 }
 
 // joinString is --join; nil without it.
@@ -214,7 +220,8 @@ func warnNamesake(in *command.Invocation, r *cluster.Roster, dir string) error {
 	me, _ := r.Member(n.ID)
 	for _, m := range r.Members {
 		if m.Name == me.Name && m.ID != me.ID {
-			in.Out.Warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s", m.ID, me.Name, me.ID)
+			in.Out.Warnf("another host, %s, is named %s, too: commands need the ID of one of them, and this one's is %s",
+				m.ID, me.Name, me.ID)
 		}
 	}
 	return nil

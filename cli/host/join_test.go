@@ -58,7 +58,8 @@ func TestNoStringIsUsedUpOnAHostOfTheCluster(t *testing.T) {
 	}
 	dir, me := servesHere(t, ours)
 	err := checkJoin(clitest.JoinString(ours), public)
-	if display.ExitCode(err) != display.ExitConflict || !strings.Contains(err.Error(), dir) || !strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(display.AsError(err).Hint, "it is still good") {
+	if display.ExitCode(err) != display.ExitConflict || !strings.Contains(err.Error(), dir) ||
+		!strings.Contains(err.Error(), string(me.ID)) || !strings.Contains(display.AsError(err).Hint, "it is still good") {
 		t.Errorf("a host that is in it: %v", err)
 	}
 	if err := checkJoin(clitest.JoinString(clitest.Authority(t)), public); err != nil {
@@ -92,7 +93,8 @@ func TestAHostThatIsInNeedsNoString(t *testing.T) {
 	if joins, err := needsJoin(in, clitest.JoinString(ours), dir, identity.RoleAgent); joins || err != nil {
 		t.Fatalf("joins %t, %v", joins, err)
 	}
-	if got := said.String(); !strings.Contains(got, "not needed any more") || !strings.Contains(got, "If it was removed") || !strings.Contains(got, dir) {
+	if got := said.String(); !strings.Contains(got, "not needed any more") ||
+		!strings.Contains(got, "If it was removed") || !strings.Contains(got, dir) {
 		t.Errorf("it says %q", got)
 	}
 }
@@ -145,7 +147,8 @@ func TestAServerOnLoopbackIsAlone(t *testing.T) {
 
 func TestCheckJoinRefusesUnreachableAddresses(t *testing.T) {
 	j := clitest.JoinString(clitest.Authority(t))
-	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
+	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1",
+		"ff02::1", "169.254.1.1", "fe80::1", "255.255.255.255"} {
 		if err := checkJoin(j, netip.MustParseAddr(ip)); display.ExitCode(err) != display.ExitUsage {
 			t.Errorf("%s, wherever it is from: %v", ip, err)
 		}
@@ -161,8 +164,10 @@ func TestCheckJoinRefusesUnreachableAddresses(t *testing.T) {
 }
 
 func TestIPAmongInterfaceAddresses(t *testing.T) {
-	own := []net.Addr{&net.IPNet{IP: net.ParseIP("10.77.0.2"), Mask: net.CIDRMask(24, 32)}, &net.IPNet{IP: net.ParseIP("fd00::2"), Mask: net.CIDRMask(64, 128)}}
-	for ip, want := range map[string]bool{"10.77.0.2": true, "::ffff:10.77.0.2": true, "fd00::2": true, "10.77.0.9": false, "fd00::9": false} {
+	own := []net.Addr{&net.IPNet{IP: net.ParseIP("10.77.0.2"), Mask: net.CIDRMask(24, 32)},
+		&net.IPNet{IP: net.ParseIP("fd00::2"), Mask: net.CIDRMask(64, 128)}}
+	for ip, want := range map[string]bool{"10.77.0.2": true, "::ffff:10.77.0.2": true, "fd00::2": true,
+		"10.77.0.9": false, "fd00::9": false} {
 		if got := ipAmong(own, netip.MustParseAddr(ip)); got != want {
 			t.Errorf("%s is this host's: %t", ip, got)
 		}

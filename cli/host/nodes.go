@@ -18,27 +18,37 @@ import (
 
 // NodesVerb returns the command "paas nodes".
 func NodesVerb() *command.Verb {
-	return &command.Verb{Name: "nodes", Aliases: []string{"node"}, Group: command.GroupOperate, Summary: "hosts: zone, state, what is reserved; drain, label, remove",
-		About: "NODE is a node's name, its ID, or the first digits of its ID.", Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
+	return &command.Verb{Name: "nodes", Aliases: []string{"node"}, Group: command.GroupOperate,
+		Summary:  "hosts: zone, state, what is reserved; drain, label, remove",
+		About:    "NODE is a node's name, its ID, or the first digits of its ID.",
+		Examples: []string{"paas nodes", "paas nodes drain web-3 --watch", "paas nodes --json"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the hosts", Needs: command.NeedsServer, Examples: []string{"paas nodes list"}, Run: listNodes},
-			{Name: "info", Summary: "show a host and what is on it", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
-			{Name: "label", Summary: "set labels, or remove them: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...", Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the hosts", Needs: command.NeedsServer,
+				Examples: []string{"paas nodes list"}, Run: listNodes},
+			{Name: "info", Summary: "show a host and what is on it", Args: "NODE", Takes: command.One,
+				Needs: command.NeedsServer, Examples: []string{"paas nodes info web-3"}, Run: showNode},
+			{Name: "label", Summary: "set labels, or remove them: disk=ssd rack-", Args: "NODE [KEY=VALUE | KEY-]...",
+				Takes: command.Arity{Min: 2, Max: -1}, Needs: command.NeedsServer, Changes: true, Run: labelNode,
 				About:    "Constraints of process types ask for labels. What is set here goes before what the node's\nown agent reports.",
 				Examples: []string{"paas nodes label web-3 disk=ssd", "paas nodes label web-3 rack-"}},
-			{Name: "cordon", Summary: "let no new replica come; what is there stays", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
-			{Name: "drain", Summary: "move everything elsewhere, starting before stopping", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: drainNode,
+			{Name: "cordon", Summary: "let no new replica come; what is there stays", Args: "NODE", Takes: command.One,
+				Needs: command.NeedsServer, Changes: true, Run: cordonNode, Examples: []string{"paas nodes cordon web-3"}},
+			{Name: "drain", Summary: "move everything elsewhere, starting before stopping", Args: "NODE",
+				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: drainNode,
 				About: "It returns at once, unless --watch follows until nothing is left, or until what is left can go\n" +
 					"nowhere: then it says why, node by node (exit 7), and what is left serves on.",
 				Flags: []cli.Flag{&cli.BoolFlag{Name: "watch", Aliases: []string{"w"}, Usage: "follow until the node is empty"},
 					&cli.DurationFlag{Name: "timeout", Usage: "watch so long at most; the drain goes on (exit 8)"},
 					&cli.StringFlag{Name: "progress", Usage: "`FORM`: auto, tty, plain or json (PAAS_PROGRESS)", Value: "auto"}},
 				Examples: []string{"paas nodes drain web-3 --watch"}},
-			{Name: "uncordon", Aliases: []string{"undrain"}, Summary: "let new replicas come again; ends a drain", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: uncordonNode,
+			{Name: "uncordon", Aliases: []string{"undrain"}, Summary: "let new replicas come again; ends a drain",
+				Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: uncordonNode,
 				Examples: []string{"paas nodes uncordon web-3"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a host's membership for good", Args: "NODE", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeNode,
-				About:    "Its certificate is refused from then on: to come back it has to join anew. One that is up and\nruns replicas is refused: drain it first. With --force they are lost, and replaced elsewhere,\nbut not what has a volume there: it stays down until that is detached, and the data stays on\nthe host's disk, out of reach.",
-				Flags:    []cli.Flag{command.YesFlag(), &cli.BoolFlag{Name: "force", Usage: "although it runs replicas or has the data of volumes"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a host's membership for good", Args: "NODE",
+				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: removeNode,
+				About: "Its certificate is refused from then on: to come back it has to join anew. One that is up and\nruns replicas is refused: drain it first. With --force they are lost, and replaced elsewhere,\nbut not what has a volume there: it stays down until that is detached, and the data stays on\nthe host's disk, out of reach.",
+				Flags: []cli.Flag{command.YesFlag(),
+					&cli.BoolFlag{Name: "force", Usage: "although it runs replicas or has the data of volumes"}},
 				Examples: []string{"paas nodes remove web-3"}},
 		}}
 }
@@ -52,10 +62,12 @@ func listNodes(ctx context.Context, in *command.Invocation) error {
 		var rows [][]string
 		for _, n := range list {
 			rows = append(rows, []string{n.Name, n.Zone, nodeRole(&n), o.State(nodeState(&n)), fmt.Sprint(n.Allocations),
-				fmt.Sprintf("%s/%s", gib(n.ReservedBytes), gib(n.MemoryBytes)), fmt.Sprintf("%.1f/%.1f", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000),
+				fmt.Sprintf("%s/%s", gib(n.ReservedBytes), gib(n.MemoryBytes)),
+				fmt.Sprintf("%.1f/%.1f", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000),
 				n.DockerVersion, n.Version, n.Address, diskUsed(o, n.Space)})
 		}
-		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GB", "CPU", "DOCKER", "VERSION", "ADDRESS", "DISK"}, rows)
+		o.Table([]string{"NODE", "ZONE", "ROLE", "STATE", "REPLICAS", "MEMORY GB", "CPU", "DOCKER", "VERSION", "ADDRESS",
+			"DISK"}, rows)
 	})
 }
 
@@ -152,7 +164,8 @@ func nodeFields(o *display.Output, n *api.NodeDetail, now time.Time) [][2]string
 	if labels == nil {
 		labels = []string{"none"}
 	}
-	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)}, {"State", o.State(nodeState(&n.NodeInfo)) + "  since " + display.Age(now.Sub(n.StateAt))},
+	fields := [][2]string{{"Node", n.Name + "  " + string(n.ID)}, {"Zone", n.Zone}, {"Role", nodeRole(&n.NodeInfo)},
+		{"State", o.State(nodeState(&n.NodeInfo)) + "  since " + display.Age(now.Sub(n.StateAt))},
 		{"Heard", heard}, {"Address", n.Address}, {"Router", router}, {"Labels", strings.Join(labels, ", ")},
 		{"Memory", fmt.Sprintf("%s of %s GB reserved", gib(n.ReservedBytes), gib(n.MemoryBytes))},
 		{"CPU", fmt.Sprintf("%.1f of %.1f reserved, %s", float64(n.ReservedMilli)/1000, float64(n.CPUMilli)/1000, n.Arch)},
@@ -170,7 +183,8 @@ func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
 		if !r.Observed.StartedAt.IsZero() {
 			up = display.Age(now.Sub(r.Observed.StartedAt))
 		}
-		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(), o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, display.OneLine(strings.Join(r.Stays, "; "))})
+		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(),
+			o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, display.OneLine(strings.Join(r.Stays, "; "))})
 	}
 	return rows
 }
@@ -193,7 +207,8 @@ func parseLabels(words []string) (set map[string]string, unset []string, err err
 			}
 			unset = append(unset, bare)
 		default:
-			return nil, nil, cluster.Invalid("label", "%.80q is no label", w).WithHint("set one with KEY=VALUE, remove it with KEY-")
+			return nil, nil, cluster.Invalid("label", "%.80q is no label", w).
+				WithHint("set one with KEY=VALUE, remove it with KEY-")
 		}
 	}
 	return set, unset, nil
@@ -234,7 +249,8 @@ func uncordonNode(ctx context.Context, in *command.Invocation) error {
 func replicaCount(n int) string { return display.Counted(n, "replica") }
 
 // setNodeSchedule changes what may run on a node and says what then is.
-func setNodeSchedule(ctx context.Context, in *command.Invocation, s cluster.NodeSchedule, say func(*display.Output, *api.NodeDetail)) error {
+func setNodeSchedule(ctx context.Context, in *command.Invocation, s cluster.NodeSchedule,
+	say func(*display.Output, *api.NodeDetail)) error {
 	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{Schedule: s})
 	if err != nil {
 		return err

@@ -29,7 +29,8 @@ func drainNode(ctx context.Context, in *command.Invocation) error {
 	}
 	began := time.Now()
 	leave := func() command.DetachNotice {
-		return command.DetachNotice{Message: "the drain of " + n.Name + " goes on", Hint: "see: paas nodes info " + n.Name + "; end it: paas nodes uncordon " + n.Name}
+		return command.DetachNotice{Message: "the drain of " + n.Name + " goes on",
+			Hint: "see: paas nodes info " + n.Name + "; end it: paas nodes uncordon " + n.Name}
 	}
 	if err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return in.Client.WatchDrain(ctx, string(n.ID), report)
@@ -55,7 +56,8 @@ func removeNode(ctx context.Context, in *command.Invocation) error {
 	}
 	question := fmt.Sprintf("Remove %s (zone %s) from the cluster?", n.Name, n.Zone)
 	if len(n.Replicas) > 0 && in.Bool("force") {
-		question = fmt.Sprintf("Remove %s (zone %s) from the cluster, with %s on it?", n.Name, n.Zone, replicaCount(len(n.Replicas)))
+		question = fmt.Sprintf("Remove %s (zone %s) from the cluster, with %s on it?", n.Name, n.Zone,
+			replicaCount(len(n.Replicas)))
 	}
 	if err := in.Confirm(ctx, question); err != nil {
 		return err

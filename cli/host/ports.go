@@ -67,7 +67,8 @@ func CheckFree(flag, addr string) error {
 	if err == nil {
 		return l.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", display.Innermost(err)).WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
+	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", display.Innermost(err)).
+		WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
 		return e.Because("ports below 1024 need root")
@@ -127,10 +128,13 @@ func listeners(table io.Reader, port int, inodes map[string]bool) {
 
 // http3Flag returns the --http3 flag of commands that run a router.
 func http3Flag() cli.Flag {
-	return &cli.BoolFlag{Name: "http3", Usage: "answer over HTTP/3, too, on the UDP port with the number of --https: firewalls have to let it through", EnvVars: []string{"PAAS_HTTP3"}}
+	return &cli.BoolFlag{Name: "http3",
+		Usage:   "answer over HTTP/3, too, on the UDP port with the number of --https: firewalls have to let it through",
+		EnvVars: []string{"PAAS_HTTP3"}}
 }
 
 // trustFlag returns the --trust-proxy flag of commands that run a router.
 func trustFlag() cli.Flag {
-	return &cli.StringSliceFlag{Name: "trust-proxy", Usage: "`CIDR` or address of a load balancer or CDN in front, or cloudflare or fastly: what it says of clients counts; may be repeated"}
+	return &cli.StringSliceFlag{Name: "trust-proxy",
+		Usage: "`CIDR` or address of a load balancer or CDN in front, or cloudflare or fastly: what it says of clients counts; may be repeated"}
 }

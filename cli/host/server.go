@@ -29,15 +29,21 @@ const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 
 // ServerVerb returns the command "paas server".
 func ServerVerb() *command.Verb {
-	return &command.Verb{Name: "server", Group: command.GroupRun, Summary: "run a server: control plane, router and apps of one host", Run: runServer,
+	return &command.Verb{Name: "server", Group: command.GroupRun,
+		Summary: "run a server: control plane, router and apps of one host", Run: runServer,
 		About: "It stays in the foreground, for systemd. SIGTERM stops it and leaves the apps running; the next\n" +
 			"start adopts them. On first start it prints the one command that logs the first admin in.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart", EnvVars: []string{"PAAS_DATA"}},
+			&cli.StringFlag{Name: "data", Usage: "`DIR` of everything that must survive a restart",
+				EnvVars: []string{"PAAS_DATA"}},
 			&cli.StringFlag{Name: "advertise", Usage: "`IP` that others reach this host at", EnvVars: []string{"PAAS_ADVERTISE"}},
-			&cli.StringSliceFlag{Name: "tls-san", Usage: "`NAME` or IP beside it that people reach API and git at: a gateway's, a host name; may be repeated", EnvVars: []string{"PAAS_TLS_SAN"}},
-			&cli.StringFlag{Name: "domain", Usage: "apps are at APP.`DOMAIN`; it counts on first start only", EnvVars: []string{"PAAS_DOMAIN"}},
-			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone", Value: "default", EnvVars: []string{"PAAS_ZONE"}},
+			&cli.StringSliceFlag{Name: "tls-san",
+				Usage:   "`NAME` or IP beside it that people reach API and git at: a gateway's, a host name; may be repeated",
+				EnvVars: []string{"PAAS_TLS_SAN"}},
+			&cli.StringFlag{Name: "domain", Usage: "apps are at APP.`DOMAIN`; it counts on first start only",
+				EnvVars: []string{"PAAS_DOMAIN"}},
+			&cli.StringFlag{Name: "zone", Usage: "`ZONE` that fails as one: rack, building, provider's zone",
+				Value: "default", EnvVars: []string{"PAAS_ZONE"}},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the host, instead of its own"},
 			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API, git and agents", Value: ":7443"},
 			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP, which redirects", Value: ":80"},
@@ -46,13 +52,18 @@ func ServerVerb() *command.Verb {
 			&cli.StringFlag{Name: "acme-email", Usage: "`ADDRESS` for public certificates (Let's Encrypt)"},
 			&cli.StringFlag{Name: "acme-directory", Usage: "`URL` of another certificate authority"},
 			&cli.StringFlag{Name: "acme-ca", Usage: "`FILE` (PEM) that signs the directory's own TLS"},
-			&cli.StringFlag{Name: "acme-eab-kid", Usage: "`ID` of the account's key at an authority that asks for one (ZeroSSL, Google, SSL.com)"},
+			&cli.StringFlag{Name: "acme-eab-kid",
+				Usage: "`ID` of the account's key at an authority that asks for one (ZeroSSL, Google, SSL.com)"},
 			&cli.StringFlag{Name: "acme-eab-key", Usage: "`FILE` with that key, or set PAAS_ACME_EAB_KEY to the key itself"},
-			&cli.StringFlag{Name: "acme-profile", Usage: "`NAME` of the kind of certificate, as the authority calls it: shortlived"},
-			&cli.StringFlag{Name: "acme-second", Usage: "`URL` of a certificate authority for the time in which the first one takes no orders"},
+			&cli.StringFlag{Name: "acme-profile",
+				Usage: "`NAME` of the kind of certificate, as the authority calls it: shortlived"},
+			&cli.StringFlag{Name: "acme-second",
+				Usage: "`URL` of a certificate authority for the time in which the first one takes no orders"},
 			&cli.StringFlag{Name: "acme-second-eab-kid", Usage: "`ID` of the account's key there"},
-			&cli.StringFlag{Name: "acme-second-eab-key", Usage: "`FILE` with that key, or set PAAS_ACME_SECOND_EAB_KEY to the key itself"},
-			&cli.StringFlag{Name: "acme-resolver", Usage: "`IP` of a DNS server that knows the public names, if this network's own answers otherwise (split DNS)"},
+			&cli.StringFlag{Name: "acme-second-eab-key",
+				Usage: "`FILE` with that key, or set PAAS_ACME_SECOND_EAB_KEY to the key itself"},
+			&cli.StringFlag{Name: "acme-resolver",
+				Usage: "`IP` of a DNS server that knows the public names, if this network's own answers otherwise (split DNS)"},
 			&cli.BoolFlag{Name: "no-apps", Usage: "run no replicas here: control plane and router only"},
 			telemetryFlag(),
 			joinFlag(),
@@ -108,7 +119,8 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err
 	}
-	r := &command.UpRecord{Cluster: h.server.ClusterID(), Version: in.Version, HTTP: router.HTTP, HTTPS: router.HTTPS, Listen: h.server.Addr().String(),
+	r := &command.UpRecord{Cluster: h.server.ClusterID(), Version: in.Version, HTTP: router.HTTP, HTTPS: router.HTTPS,
+		Listen: h.server.Addr().String(),
 		Domain: cfg.Domain, Data: cfg.Dir, PID: os.Getpid(), Began: command.ProcessStart(os.Getpid())}
 	if err := r.Write(cfg.Dir); err != nil { // so that "down --purge" knows what to remove
 		return errors.Join(err, h.server.Close())
@@ -189,7 +201,8 @@ func alone(cfg server.Config) (bool, error) {
 func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
 	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
 	if in.String("data") == "" {
-		return fail(cluster.Invalid("data", "the data directory is missing").WithHint("name it: paas server --data /var/lib/paas"))
+		return fail(cluster.Invalid("data", "the data directory is missing").
+			WithHint("name it: paas server --data /var/lib/paas"))
 	}
 	if err := command.ValidatePath("data", in.String("data")); err != nil {
 		return fail(err)
@@ -236,11 +249,13 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 	if err != nil {
 		return fail(err)
 	}
-	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"), Names: lowered(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
+	cfg := server.Config{Dir: dir, Listen: addrs["listen"], Advertise: in.String("advertise"),
+		Names: lowered(in.StringSlice("tls-san")), Zone: in.String("zone"), Name: in.String("name"),
 		Domain: domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
 		Binary: exe, Version: in.Version, ACME: acme, PublicHTTP: ports["http"], PublicHTTPS: ports["https"], Logger: logger}
 	addTelemetry(in, &cfg)
-	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted, Listen: kept.listen}, nil
+	return cfg, &agent.RouterConfig{HTTP: addrs["http"], HTTPS: addrs["https"], HTTP3: http3, Trusted: trusted,
+		Listen: kept.listen}, nil
 }
 
 // lowered is names as certificates have them.
@@ -261,7 +276,8 @@ func everywhere(addr string) string {
 }
 
 func acmeSettings(in *command.Invocation) (mesh.ACMESettings, error) {
-	a := mesh.ACMESettings{Directory: in.String("acme-directory"), Email: in.String("acme-email"), Resolver: in.String("acme-resolver")}
+	a := mesh.ACMESettings{Directory: in.String("acme-directory"), Email: in.String("acme-email"),
+		Resolver: in.String("acme-resolver")}
 	if ip, err := netip.ParseAddr(a.Resolver); err == nil {
 		a.Resolver = netip.AddrPortFrom(ip, 53).String()
 	}
@@ -298,7 +314,8 @@ func boundAccount(in *command.Invocation, name, variable string) (id string, key
 		data, err := os.ReadFile(file)
 		if err != nil {
 			return "", "", cluster.Invalid(name+"-key", "the file of --%s-key cannot be read", name).
-				WithHint("the flag takes a file, so that other users do not see the key; or set " + variable + " to the key itself")
+				WithHint("the flag takes a file, so that other users do not see the key; or set " + variable +
+					" to the key itself")
 		}
 		key = cluster.Redacted(command.DecodeText(data))
 	}
@@ -333,6 +350,7 @@ func showJoins(ctx context.Context, in *command.Invocation, h *host) error {
 		return err
 	}
 	in.Out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
-		joinCommand(&forServer.Join, display.ShellQuote(forServer.Text)), joinCommand(&forAgent.Join, display.ShellQuote(forAgent.Text)))
+		joinCommand(&forServer.Join, display.ShellQuote(forServer.Text)),
+		joinCommand(&forAgent.Join, display.ShellQuote(forAgent.Text)))
 	return nil
 }

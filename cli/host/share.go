@@ -23,8 +23,11 @@ import (
 // shareFlags returns the flags that limit how much of this machine apps may use.
 func shareFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "host-memory", Usage: "plan as if this host had `SIZE` of memory, such as 2G: the rest is for other programs", DefaultText: "all", EnvVars: []string{"PAAS_HOST_MEMORY"}},
-		&cli.StringFlag{Name: "host-cpus", Usage: "plan as if this host had `N` processors, such as 1.5", DefaultText: "all", EnvVars: []string{"PAAS_HOST_CPUS"}},
+		&cli.StringFlag{Name: "host-memory",
+			Usage:       "plan as if this host had `SIZE` of memory, such as 2G: the rest is for other programs",
+			DefaultText: "all", EnvVars: []string{"PAAS_HOST_MEMORY"}},
+		&cli.StringFlag{Name: "host-cpus", Usage: "plan as if this host had `N` processors, such as 1.5",
+			DefaultText: "all", EnvVars: []string{"PAAS_HOST_CPUS"}},
 	}
 }
 
@@ -40,14 +43,16 @@ func hostShare(in *command.Invocation) (agent.Share, error) {
 	if text := in.String("host-memory"); text != "" {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < minHostMemory {
-			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s", display.OneLine(text), plain.Bytes(minHostMemory)).WithHint("write it as 2G or 512M")
+			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s",
+				display.OneLine(text), plain.Bytes(minHostMemory)).WithHint("write it as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
 	if text := in.String("host-cpus"); text != "" {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if err != nil || !(n >= minHostCPUs && n < math.MaxInt32) { // also rejects NaN
-			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g", display.OneLine(text), minHostCPUs).WithHint("write it as 2 or 1.5")
+			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g",
+				display.OneLine(text), minHostCPUs).WithHint("write it as 2 or 1.5")
 		}
 		s.CPUMilli = int64(math.Round(n * 1000))
 	}
@@ -69,7 +74,8 @@ func checkedShare(ctx context.Context, in *command.Invocation) (agent.Share, err
 func checkShare(s agent.Share, memory int64, cpus int) error {
 	if memory > 0 && s.MemoryBytes > memory {
 		return cluster.Invalid("host-memory", "--host-memory %s is more than this host has", plain.Bytes(s.MemoryBytes)).
-			Because("it has %s", plain.Bytes(memory)).WithHint("name less, or leave the flag and PAAS_HOST_MEMORY out to plan with all of it")
+			Because("it has %s", plain.Bytes(memory)).
+			WithHint("name less, or leave the flag and PAAS_HOST_MEMORY out to plan with all of it")
 	}
 	if cpus > 0 && s.CPUMilli > int64(cpus)*1000 {
 		return cluster.Invalid("host-cpus", "--host-cpus %g is more than this host has", float64(s.CPUMilli)/1000).

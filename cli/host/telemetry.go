@@ -40,7 +40,8 @@ const (
 )
 
 func telemetryFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "no-telemetry", Usage: "keep no measurements on this host: they need some 50 MB of memory", EnvVars: []string{"PAAS_NO_TELEMETRY"}}
+	return &cli.BoolFlag{Name: "no-telemetry", Usage: "keep no measurements on this host: they need some 50 MB of memory",
+		EnvVars: []string{"PAAS_NO_TELEMETRY"}}
 }
 
 // addTelemetry configures the server to run the telemetry process, unless --no-telemetry is set.
@@ -54,11 +55,13 @@ func addTelemetry(in *command.Invocation, c *server.Config) {
 
 // TelemetryStoresVerb returns the command "paas telemetry-stores".
 func TelemetryStoresVerb() *command.Verb {
-	return &command.Verb{Name: telemetryCommand, Hidden: true, Summary: "keeps the measurements of the server that started it, in the working directory",
-		Flags: []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},
+	return &command.Verb{Name: telemetryCommand, Hidden: true,
+		Summary: "keeps the measurements of the server that started it, in the working directory",
+		Flags:   []cli.Flag{&cli.Int64Flag{Name: "memory", Usage: "`BYTES` to stay below", Value: telemetryMemoryMin}},
 		Run: func(_ context.Context, in *command.Invocation) error {
 			if in.Int64("memory") < telemetryMemoryMin {
-				return cluster.Invalid("memory", "--memory %d is too little", in.Int64("memory")).Because("it is at least %d", telemetryMemoryMin)
+				return cluster.Invalid("memory", "--memory %d is too little", in.Int64("memory")).
+					Because("it is at least %d", telemetryMemoryMin)
 			}
 			signal.Ignore(os.Interrupt, syscall.SIGTERM) // the process exits when stdin closes, after the server
 			syscall.Umask(0o077)                         // the databases create files with wider modes, and logs may hold secrets
@@ -72,8 +75,10 @@ func TelemetryStoresVerb() *command.Verb {
 			}
 			disk := int64(fs.Blocks) * fs.Bsize
 			return stores.Serve(stores.Config{Dir: dir, MemoryBytes: in.Int64("memory"),
-				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax), ReserveBytes: max(disk/reservePart, reserveMin), Keep: telemetryRetention,
+				MetricsBytes: min(max(disk/20, metricsDiskMin), metricsDiskMax),
+				ReserveBytes: max(disk/reservePart, reserveMin), Keep: telemetryRetention,
 				OutputBytes: min(max(disk/10, logsDiskMin), logsDiskMax), KeepAudit: auditRetention,
-				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))}, telemetry.Socket, in.Stdin)
+				Logger: slog.New(slog.NewTextHandler(in.Out.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))},
+				telemetry.Socket, in.Stdin)
 		}}
 }

@@ -14,7 +14,8 @@ import (
 
 // TrustVerb returns the command "paas trust".
 func TrustVerb() *command.Verb {
-	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "make browsers trust private host names", Needs: command.NeedsServer, Run: trust,
+	return &command.Verb{Name: "trust", Group: command.GroupOperate, Summary: "make browsers trust private host names",
+		Needs: command.NeedsServer, Run: trust,
 		About: "Hosts such as APP.localhost have certificates of the cluster's own authority. This writes its\n" +
 			"certificate and says how to trust it; it changes no trust store itself.",
 		Flags: []cli.Flag{&cli.BoolFlag{Name: "print", Usage: "only print the certificate (PEM)"},

@@ -31,7 +31,8 @@ func UpVerb() *command.Verb {
 			"else: no root, no domain, no account. Ctrl-C or paas down stops it with its containers and\n" +
 			"keeps the state; the next paas up brings the apps back.",
 		Flags: append([]cli.Flag{
-			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP: apps answer there to browsers of this host", Value: "127.0.0.1:8080"},
+			&cli.StringFlag{Name: "http", Usage: "`ADDRESS` of plain HTTP: apps answer there to browsers of this host",
+				Value: "127.0.0.1:8080"},
 			&cli.StringFlag{Name: "https", Usage: "`ADDRESS` of HTTPS", Value: "127.0.0.1:8443"},
 			&cli.StringFlag{Name: "listen", Usage: "`ADDRESS` of API and git", Value: "127.0.0.1:7443"},
 			&cli.StringFlag{Name: "data", Usage: "`DIR` of the state", DefaultText: "~/.local/share/paas/dev"},
@@ -165,7 +166,8 @@ func openUp(in *command.Invocation, dir string, r *command.UpRecord) (*host, err
 			return nil, err
 		}
 		if moved {
-			r.Notes = append(r.Notes, fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), portHolder(in, in.String(p.flag))))
+			r.Notes = append(r.Notes,
+				fmt.Sprintf("%s is %s: %s is in use by %s", p.flag, addr, in.String(p.flag), portHolder(in, in.String(p.flag))))
 		}
 		*p.to = addr
 	}
@@ -192,7 +194,8 @@ func openUp(in *command.Invocation, dir string, r *command.UpRecord) (*host, err
 	if r.HTTP3, err = useHTTP3(in, r.HTTPS); err != nil {
 		return nil, err
 	}
-	h, err := newHost(cfg, &agent.RouterConfig{HTTP: r.HTTP, HTTPS: r.HTTPS, HTTP3: r.HTTP3, Trusted: trusted, PlainLoopback: cfg.PlainLoopback}, withApps, offered, share)
+	h, err := newHost(cfg, &agent.RouterConfig{HTTP: r.HTTP, HTTPS: r.HTTPS, HTTP3: r.HTTP3, Trusted: trusted,
+		PlainLoopback: cfg.PlainLoopback}, withApps, offered, share)
 	if err != nil {
 		return nil, err
 	}
@@ -213,8 +216,10 @@ func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *s
 	if err != nil {
 		return server.Config{}, err
 	}
-	cfg := server.Config{Dir: dir, Alone: true, Listen: r.Listen, Domain: r.Domain, RegistryAddr: in.String("registry"), BuildNetwork: in.String("build-network"), BuildLimits: limits,
-		Binary: exe, Version: in.Version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback, Logger: logger}
+	cfg := server.Config{Dir: dir, Alone: true, Listen: r.Listen, Domain: r.Domain, RegistryAddr: in.String("registry"),
+		BuildNetwork: in.String("build-network"), BuildLimits: limits,
+		Binary: exe, Version: in.Version, PublicHTTP: web.HTTP, PublicHTTPS: web.HTTPS, PlainLoopback: web.PlainLoopback,
+		Logger: logger}
 	addTelemetry(in, &cfg)
 	return cfg, nil
 }
@@ -254,7 +259,8 @@ func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
 	s := o.OutStyle
 	web, _ := r.Web() // the process that runs has read it already
 	o.Printf("  %s · single process: server + agent + router + builder + git   (stop: %s)\n", s.Bold("paas "+r.Version), stop)
-	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker, s.Mark(display.Good), tilde(r.Data, in.Env("HOME")))
+	o.Printf("  %s Docker %s reachable   %s state in %s (kept; --fresh resets)\n", s.Mark(display.Good), r.Docker,
+		s.Mark(display.Good), tilde(r.Data, in.Env("HOME")))
 	o.Printf("  %s ready in %s\n\n", s.Mark(display.Good), display.ShortDuration(r.Took))
 	app := "APP." + r.Domain
 	o.Printf("  Apps   %s\n", web.URL(app))

@@ -192,7 +192,8 @@ func renewContext(ctx context.Context, in *command.Invocation, dir string, r *co
 	if t.Token = workingToken(ctx, files, t, in.Version); t.Token == "" {
 		return cluster.Errorf(cluster.KindUnauthenticated, "context", "paas runs in %s, but no context was written for it", dir).
 			Because("no admin token of it is known here").
-			WithHint("start it again, which makes one: paas down" + command.DataFlag(in, dir) + " && paas up --detach" + command.DataFlag(in, dir))
+			WithHint("start it again, which makes one: paas down" + command.DataFlag(in, dir) + " && paas up --detach" +
+				command.DataFlag(in, dir))
 	}
 	r.Before, err = claimContext(files, t)
 	r.Context, r.Notes = t.Name, nil
@@ -232,7 +233,8 @@ func portHolder(in *command.Invocation, addr string) string {
 			if err != nil || dir == "" {
 				continue
 			}
-			if r, err := command.ReadRecord(dir); err == nil && r.Alive() && slices.Contains([]string{r.HTTP, r.HTTPS, r.Listen}, addr) {
+			if r, err := command.ReadRecord(dir); err == nil && r.Alive() &&
+				slices.Contains([]string{r.HTTP, r.HTTPS, r.Listen}, addr) {
 				return fmt.Sprintf("the paas of context %q (%s)", name, tilde(dir, in.Env("HOME")))
 			}
 		}

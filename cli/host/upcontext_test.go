@@ -69,7 +69,8 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 	dir := filepath.Join(top, "data")
 	s := startServer(t, dir)
 	files := command.Settings{Dir: filepath.Join(top, "home")}
-	r := &command.UpRecord{Data: dir, Listen: s.Addr().String(), Context: "dev", PID: os.Getpid(), Began: command.ProcessStart(os.Getpid()), Ready: true}
+	r := &command.UpRecord{Data: dir, Listen: s.Addr().String(), Context: "dev", PID: os.Getpid(),
+		Began: command.ProcessStart(os.Getpid()), Ready: true}
 	if err := errors.Join(r.Write(dir), (&host{server: s}).writeContext(t.Context(), files, r)); err != nil {
 		t.Fatal(err)
 	}
@@ -77,12 +78,14 @@ func TestUpOnARunningClusterWritesItsContextAnew(t *testing.T) {
 		t.Fatalf("what the next one needs: %v, %v", info, err)
 	}
 	token := mustLookup(r, t, files).Token
-	if err := errors.Join(files.Drop("dev"), files.Put(&command.Target{Name: "prod", Server: "https://prod.example.com:7443"}, command.MakeCurrent)); err != nil {
+	if err := errors.Join(files.Drop("dev"),
+		files.Put(&command.Target{Name: "prod", Server: "https://prod.example.com:7443"}, command.MakeCurrent)); err != nil {
 		t.Fatal(err)
 	}
 	out, errs := &bytes.Buffer{}, &bytes.Buffer{}
 	env := func(k string) string { return map[string]string{"PAAS_HOME": files.Dir, "LANG": "C.UTF-8"}[k] }
-	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(out, errs, env), Env: env}, Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
+	in := &command.Invocation{Program: &command.Program{Out: display.NewOutput(out, errs, env), Env: env},
+		Context: cli.NewContext(&cli.App{}, flag.NewFlagSet("up", flag.ContinueOnError), nil)}
 	if err := alreadyUp(t.Context(), in, dir, r); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +123,9 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 	if err := me.Write(running); err != nil {
 		t.Fatal(err)
 	}
-	for _, x := range []*command.Target{{Name: "prod", Server: "https://prod:1"}, {Name: "dev", Server: "https://127.0.0.1:1", Data: running}, {Name: "dev-2", Server: "https://127.0.0.1:2", Data: other}} {
+	for _, x := range []*command.Target{{Name: "prod", Server: "https://prod:1"},
+		{Name: "dev", Server: "https://127.0.0.1:1", Data: running}, {Name: "dev-2", Server: "https://127.0.0.1:2",
+			Data: other}} {
 		if err := files.Put(x, command.MakeCurrent); err != nil {
 			t.Fatal(err)
 		}
@@ -132,11 +137,13 @@ func TestPurgeForgetsItsContextsAndFallsBack(t *testing.T) {
 	if gone, current, err := dropContext(env, other); err != nil || len(gone) != 1 || gone[0] != "dev-2" || current != "dev" {
 		t.Fatalf("gone %v, current %q, %v", gone, current, err)
 	}
-	if err := errors.Join(files.Put(&command.Target{Name: "stage", Server: "https://stage:1"}, command.KeepCurrent), files.Drop("dev")); err != nil {
+	if err := errors.Join(files.Put(&command.Target{Name: "stage", Server: "https://stage:1"}, command.KeepCurrent),
+		files.Drop("dev")); err != nil {
 		t.Fatal(err)
 	}
 	_, err := files.Lookup("")
-	if display.ExitCode(err) != display.ExitLogin || display.AsError(err).Hint != "choose one: paas context use prod\nchoose one: paas context use stage" {
+	if display.ExitCode(err) != display.ExitLogin ||
+		display.AsError(err).Hint != "choose one: paas context use prod\nchoose one: paas context use stage" {
 		t.Fatalf("two that are elsewhere: %v, %q", err, display.AsError(err).Hint)
 	}
 }

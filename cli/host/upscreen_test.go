@@ -32,10 +32,13 @@ func TestUpNamesTheAddressThatOpensWithoutAWarning(t *testing.T) {
 		r    command.UpRecord
 		want string
 	}{
-		{command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "localhost"}, "Apps   http://APP.localhost:8080\n         https://APP.localhost:8443, too; paas trust makes browsers trust it\n"},
+		{command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "localhost"},
+			"Apps   http://APP.localhost:8080\n         https://APP.localhost:8443, too; paas trust makes browsers trust it\n"},
 		{command.UpRecord{HTTP: "0.0.0.0:8080", Domain: "localhost"}, "Apps   http://APP.localhost:8080\n"},
-		{command.UpRecord{HTTP: "192.0.2.1:8080", Domain: "localhost"}, "Apps   https://APP.localhost:8443\n         http on 192.0.2.1:8080 redirects there\n"},
-		{command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "apps.example.com"}, "Apps   https://APP.apps.example.com:8443\n         http on 127.0.0.1:8080 redirects there\n"},
+		{command.UpRecord{HTTP: "192.0.2.1:8080", Domain: "localhost"},
+			"Apps   https://APP.localhost:8443\n         http on 192.0.2.1:8080 redirects there\n"},
+		{command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "apps.example.com"},
+			"Apps   https://APP.apps.example.com:8443\n         http on 127.0.0.1:8080 redirects there\n"},
 	} {
 		if said := screenOf(t, tt.r); !strings.Contains(said, tt.want) {
 			t.Errorf("%s, %s: the screen lacks\n%s\nit is\n%s", tt.r.HTTP, tt.r.Domain, tt.want, said)

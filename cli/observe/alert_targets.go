@@ -16,13 +16,16 @@ func alertTargetsVerb() *command.Verb {
 	return &command.Verb{Name: "targets", Aliases: []string{"target"}, Summary: "who is told of alerts",
 		Examples: []string{"paas alerts targets", "paas alerts targets add ops --webhook https://alerts.example.com/hook"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list targets, without their secrets", Needs: command.NeedsServer, Run: listTargets, Examples: []string{"paas alerts targets list"}},
-			{Name: "add", Summary: "tell a target of alerts", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: addTarget,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list targets, without their secrets",
+				Needs: command.NeedsServer, Run: listTargets, Examples: []string{"paas alerts targets list"}},
+			{Name: "add", Summary: "tell a target of alerts", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Run: addTarget,
 				About: "Give one of --webhook, --slack, --alertmanager and --email. A target of the same name is replaced.\n" +
 					"A webhook's key, which its messages are signed with, is shown once.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "webhook", Usage: "`URL` that gets signed JSON"},
-					&cli.StringFlag{Name: "slack", Usage: "`URL` of an incoming webhook of Slack, or of a chat that takes the same"},
+					&cli.StringFlag{Name: "slack",
+						Usage: "`URL` of an incoming webhook of Slack, or of a chat that takes the same"},
 					&cli.StringFlag{Name: "alertmanager", Usage: "`URL` of a Prometheus Alertmanager"},
 					&cli.StringFlag{Name: "email", Usage: "`ADDRESS` that gets mail"},
 					&cli.StringFlag{Name: "smtp", Usage: "`HOST:PORT` that takes the mail; port 465 is TLS from the start"},
@@ -31,7 +34,8 @@ func alertTargetsVerb() *command.Verb {
 					&cli.StringFlag{Name: "password-file", Usage: "`FILE` whose first line is the password for it; - is stdin"},
 				}, Examples: []string{"paas alerts targets add ops --webhook https://alerts.example.com/hook",
 					"paas alerts targets add mail --email ops@example.com --smtp mail.example.com:587 --user paas --password-file pass.txt"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "tell a target no more", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: removeTarget, Examples: []string{"paas alerts targets remove ops"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "tell a target no more", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Run: removeTarget, Examples: []string{"paas alerts targets remove ops"}},
 		}}
 }
 
@@ -62,7 +66,8 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 func addTarget(ctx context.Context, in *command.Invocation) error {
 	body := api.SetAlertTarget{To: in.String("email"), From: in.String("from"), SMTP: in.String("smtp"), User: in.String("user")}
 	given := 0
-	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetAlertmanager, cluster.TargetEmail} {
+	for _, kind := range []cluster.TargetKind{cluster.TargetWebhook, cluster.TargetSlack, cluster.TargetAlertmanager,
+		cluster.TargetEmail} {
 		if value := in.String(string(kind)); value != "" {
 			given++
 			body.Kind = kind
@@ -72,7 +77,8 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if given != 1 {
-		return cluster.Invalid("target", "no target was added").Because("exactly one of --webhook, --slack, --alertmanager and --email says how it is told").
+		return cluster.Invalid("target", "no target was added").
+			Because("exactly one of --webhook, --slack, --alertmanager and --email says how it is told").
 			WithHint("for example: paas alerts targets add ops --webhook https://alerts.example.com/hook")
 	}
 	var err error
@@ -90,7 +96,8 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 		if t.Key == "" {
 			o.Done("%s is told of alerts (%s, %s)", t.Name, t.Kind, display.OneLine(t.Shown))
 		} else { // the key alone goes to stdout, so that it can be piped
-			o.Notef("%s is told of alerts (%s, %s). Its messages are signed with this key, which is shown only now:\n", t.Name, t.Kind, display.OneLine(t.Shown))
+			o.Notef("%s is told of alerts (%s, %s). Its messages are signed with this key, which is shown only now:\n",
+				t.Name, t.Kind, display.OneLine(t.Shown))
 			o.Printf("%s\n", t.Key)
 		}
 		o.Next("paas alerts test " + string(t.Name))
@@ -105,7 +112,8 @@ func targetPassword(in *command.Invocation) (cluster.Redacted, error) {
 	}
 	text, err := in.PasswordIn(name)
 	if err == nil && text == "" {
-		return "", cluster.Invalid("password", "the password is empty").WithHint("leave --password-file out if the mail server wants none")
+		return "", cluster.Invalid("password", "the password is empty").
+			WithHint("leave --password-file out if the mail server wants none")
 	}
 	if err != nil {
 		return "", err
@@ -135,7 +143,8 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 			if !a.OK {
 				g, word = display.Bad, "not taken"
 			}
-			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word), a.Took.Round(time.Millisecond).String(), display.OneLine(a.Answer)})
+			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word),
+				a.Took.Round(time.Millisecond).String(), display.OneLine(a.Answer)})
 		}
 		o.Table([]string{"TARGET", "KIND", "TEST", "TOOK", "ANSWER"}, rows)
 	}); err != nil {
@@ -147,7 +156,8 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 		}
 	}
 	if failed > 0 {
-		return cluster.Errorf(cluster.KindUnavailable, "alert_target", "%d of %d targets did not take the test", failed, len(list)).
+		return cluster.Errorf(cluster.KindUnavailable, "alert_target", "%d of %d targets did not take the test",
+			failed, len(list)).
 			WithHint("correct the address: paas alerts targets add NAME …")
 	}
 	return nil

@@ -20,29 +20,42 @@ const queryWidth = 72
 
 // AlertsVerb returns the command "paas alerts".
 func AlertsVerb() *command.Verb {
-	return &command.Verb{Name: "alerts", Aliases: []string{"alert"}, Group: command.GroupOperate, Summary: "what is wrong, and who is told of it",
-		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook", "paas alerts test"},
+	return &command.Verb{Name: "alerts", Aliases: []string{"alert"}, Group: command.GroupOperate,
+		Summary: "what is wrong, and who is told of it",
+		Examples: []string{"paas alerts", "paas alerts targets add ops --webhook https://alerts.example.com/hook",
+			"paas alerts test"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the alerts that fire, then all rules", Needs: command.NeedsServer, Run: listAlerts, Examples: []string{"paas alerts list"}},
-			{Name: "add", Summary: "add a rule, or replace one", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: addAlert,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the alerts that fire, then all rules",
+				Needs: command.NeedsServer, Run: listAlerts, Examples: []string{"paas alerts list"}},
+			{Name: "add", Summary: "add a rule, or replace one", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Run: addAlert,
 				About: "Each series of the query's answer is one alert. In the summary {{label}} stands for a label of the\n" +
 					"series and {{value}} for its value. A rule of the same name is replaced, also one that every cluster has.",
 				Flags: []cli.Flag{
 					&cli.StringFlag{Name: "query", Usage: "`PROMQL` that has an answer when something is wrong"},
 					&cli.StringFlag{Name: "summary", Usage: "`TEXT` for people, one line", DefaultText: "the name"},
 					&cli.DurationFlag{Name: "for", Usage: "`TIME` that it has to last"},
-					&cli.StringFlag{Name: "severity", Usage: "`HOW` bad: critical, warning or info", Value: string(cluster.SeverityWarning)},
+					&cli.StringFlag{Name: "severity", Usage: "`HOW` bad: critical, warning or info",
+						Value: string(cluster.SeverityWarning)},
 					&cli.BoolFlag{Name: "check", Usage: "say what it would find now, and save nothing"},
 				}, Examples: []string{"paas alerts add busy --query 'paas_app_release > 99' --for 5m --summary '{{app}} is busy'"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a rule of your own", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: removeAlert, Examples: []string{"paas alerts remove busy"}},
-			{Name: "off", Summary: "turn a rule off", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: switchAlert(true), Examples: []string{"paas alerts off backup-age"}},
-			{Name: "on", Summary: "turn a rule on again", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: switchAlert(false), Examples: []string{"paas alerts on backup-age"}},
-			{Name: "silence", Summary: "keep a rule's new alerts from all targets for a while", Args: "NAME [LABEL=VALUE…]", Takes: command.OneOrMore, Needs: command.NeedsServer, Run: silenceAlerts,
-				About:    "With labels it is about the alerts that have them. --for 0 ends a silence.",
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "for", Usage: "`TIME` that it lasts, at most 90d", Value: "2h"}, &cli.StringFlag{Name: "reason", Usage: "`TEXT` for people, one line"}},
-				Examples: []string{"paas alerts silence node-down --for 2h", "paas alerts silence node-down node=h4 --for 1d --reason 'it gets new disks'"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "remove a rule of your own", Args: "NAME",
+				Takes: command.One, Needs: command.NeedsServer, Run: removeAlert, Examples: []string{"paas alerts remove busy"}},
+			{Name: "off", Summary: "turn a rule off", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
+				Run: switchAlert(true), Examples: []string{"paas alerts off backup-age"}},
+			{Name: "on", Summary: "turn a rule on again", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
+				Run: switchAlert(false), Examples: []string{"paas alerts on backup-age"}},
+			{Name: "silence", Summary: "keep a rule's new alerts from all targets for a while",
+				Args: "NAME [LABEL=VALUE…]", Takes: command.OneOrMore, Needs: command.NeedsServer, Run: silenceAlerts,
+				About: "With labels it is about the alerts that have them. --for 0 ends a silence.",
+				Flags: []cli.Flag{&cli.StringFlag{Name: "for", Usage: "`TIME` that it lasts, at most 90d",
+					Value: "2h"}, &cli.StringFlag{Name: "reason", Usage: "`TEXT` for people, one line"}},
+				Examples: []string{"paas alerts silence node-down --for 2h",
+					"paas alerts silence node-down node=h4 --for 1d --reason 'it gets new disks'"}},
 			alertTargetsVerb(),
-			{Name: "test", Summary: "send a test message and say what came back", Args: "[TARGET]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: testAlerts, Examples: []string{"paas alerts test", "paas alerts test ops"}},
+			{Name: "test", Summary: "send a test message and say what came back", Args: "[TARGET]",
+				Takes: command.UpToOne, Needs: command.NeedsServer, Run: testAlerts,
+				Examples: []string{"paas alerts test", "paas alerts test ops"}},
 		}}
 }
 
@@ -57,14 +70,17 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 		} else {
 			var rows [][]string
 			for _, a := range list.Alerts {
-				rows = append(rows, []string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule), display.Age(time.Since(a.Since)), display.OneLine(a.Summary)})
+				rows = append(rows,
+					[]string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule),
+						display.Age(time.Since(a.Since)), display.OneLine(a.Summary)})
 			}
 			o.Table([]string{"FIRES", "RULE", "FOR", "WHAT"}, rows)
 		}
 		o.Notef("\n")
 		var rows [][]string
 		for _, r := range list.Rules {
-			rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity), durationText(r.For), queryText(o, r.Query)})
+			rows = append(rows, []string{string(r.Name), ruleState(o, &r, list.Silences), string(r.Severity),
+				durationText(r.For), queryText(o, r.Query)})
 		}
 		o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
 		for _, r := range list.Rules {
@@ -200,7 +216,8 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	for _, word := range in.Args[1:] {
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
-			return cluster.Invalid("label", "%q is no label with a value", display.OneLine(word)).WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
+			return cluster.Invalid("label", "%q is no label with a value", display.OneLine(word)).
+				WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
 		}
 		body.Labels[name] = value
 	}
@@ -213,7 +230,9 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 			o.Done("%s is silent no more", s.Rule)
 			return
 		}
-		o.Done("no target is told of new alerts of %s until %s", strings.TrimSpace(string(s.Rule)+" "+display.OneLine(cluster.LabelText(s.Labels))), s.Until.Local().Format(time.DateTime))
+		o.Done("no target is told of new alerts of %s until %s",
+			strings.TrimSpace(string(s.Rule)+" "+display.OneLine(cluster.LabelText(s.Labels))),
+			s.Until.Local().Format(time.DateTime))
 	})
 }
 
@@ -224,7 +243,8 @@ func parseSilence(text string) (time.Duration, error) {
 	}
 	d, err := command.ParseDays(text)
 	if err != nil {
-		return 0, cluster.Invalid("for", "--for %s is not a time", display.OneLine(text)).WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
+		return 0, cluster.Invalid("for", "--for %s is not a time", display.OneLine(text)).
+			WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
 	}
 	return d, nil
 }
@@ -235,7 +255,8 @@ func AlertFields(o *display.Output, alerts []cluster.Alert) (fields [][2]string)
 		if i == 5 {
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})
 		}
-		fields = append(fields, [2]string{"Alert", o.State(severityGlyph(a.Severity), display.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
+		fields = append(fields, [2]string{"Alert",
+			o.State(severityGlyph(a.Severity), display.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
 	}
 	return fields
 }

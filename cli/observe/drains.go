@@ -17,22 +17,29 @@ import (
 
 // DrainsVerb returns the command "paas drains".
 func DrainsVerb() *command.Verb {
-	return &command.Verb{Name: "drains", Aliases: []string{"drain"}, Group: command.GroupOperate, Summary: "send lines of output to other log servers",
+	return &command.Verb{Name: "drains", Aliases: []string{"drain"}, Group: command.GroupOperate,
+		Summary:  "send lines of output to other log servers",
 		Examples: []string{"paas drains", "paas drains add syslog+tls://logs.example.com:6514 -a blog"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list drains, and what became of their lines", Needs: command.NeedsServer, Run: listDrains, Examples: []string{"paas drains list"}},
-			{Name: "add", Summary: "send what an app, or the whole cluster, writes from now on", Args: "URL", Takes: command.One, Needs: command.NeedsServer, Run: addDrain,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list drains, and what became of their lines",
+				Needs: command.NeedsServer, Run: listDrains, Examples: []string{"paas drains list"}},
+			{Name: "add", Summary: "send what an app, or the whole cluster, writes from now on", Args: "URL",
+				Takes: command.One, Needs: command.NeedsServer, Run: addDrain,
 				About: "URL is syslog://HOST:PORT or syslog+tls://HOST:PORT (RFC 5424), https://… (NDJSON), otlp+https://…\n" +
 					"(OpenTelemetry) or loki+https://…; http instead of https is not encrypted. What may be secret in a\nURL is never shown again. The key for signatures of an https drain alone goes to stdout, once.",
 				Flags: append(command.AppFlags(),
 					&cli.BoolFlag{Name: "all", Usage: "of all apps and the cluster itself; for operators"},
-					&cli.StringSliceFlag{Name: "source", Usage: "only this `SOURCE`: app, router, build, platform or audit; may be repeated"},
+					&cli.StringSliceFlag{Name: "source",
+						Usage: "only this `SOURCE`: app, router, build, platform or audit; may be repeated"},
 					&cli.StringFlag{Name: "name", Usage: "`NAME` of the drain; without it the server chooses one"},
 					&cli.StringSliceFlag{Name: "header", Usage: "`HEADER` of each request, as 'Name: value'; may be repeated"},
 					&cli.StringFlag{Name: "ca", Usage: "trust only the certificate authorities in this `FILE`"},
-				), Examples: []string{"paas drains add https://logs.example.com/lines -a blog", "paas drains add loki+https://loki.example.com --all --header X-Scope-OrgID:team"}},
-			{Name: "test", Summary: "send one line, and show what the target answers", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: testDrain, Examples: []string{"paas drains test blog-syslog"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "send no more lines", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: removeDrain, Examples: []string{"paas drains remove blog-syslog"}},
+				), Examples: []string{"paas drains add https://logs.example.com/lines -a blog",
+					"paas drains add loki+https://loki.example.com --all --header X-Scope-OrgID:team"}},
+			{Name: "test", Summary: "send one line, and show what the target answers", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Run: testDrain, Examples: []string{"paas drains test blog-syslog"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "send no more lines", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Run: removeDrain, Examples: []string{"paas drains remove blog-syslog"}},
 		}}
 }
 
@@ -49,7 +56,8 @@ func listDrains(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, d := range list {
-			rows = append(rows, []string{string(d.Name), drainScope(&d.Drain), d.Address, strconv.FormatUint(d.Sent, 10), strconv.FormatUint(d.Waiting, 10),
+			rows = append(rows, []string{string(d.Name), drainScope(&d.Drain), d.Address, strconv.FormatUint(d.Sent, 10),
+				strconv.FormatUint(d.Waiting, 10),
 				strconv.FormatUint(d.Lost, 10), drainError(o, &d)})
 		}
 		o.Table([]string{"NAME", "LINES OF", "TARGET", "SENT", "WAITING", "LOST", "LAST ERROR"}, rows)
@@ -113,9 +121,11 @@ func addDrain(ctx context.Context, in *command.Invocation) error {
 // newDrain returns the drain that the flags describe. It checks the drain before anything is sent.
 func newDrain(in *command.Invocation) (*api.AddDrain, error) {
 	if in.Bool("all") && in.IsSet("app") {
-		return nil, cluster.Invalid("all", "no drain is made").Because("--all and --app exclude each other").WithHint("give one of them")
+		return nil, cluster.Invalid("all", "no drain is made").Because("--all and --app exclude each other").
+			WithHint("give one of them")
 	}
-	body := &api.AddDrain{Name: cluster.DrainName(in.String("name")), URL: cluster.Redacted(in.Arg(0)), Headers: map[string]cluster.Redacted{}}
+	body := &api.AddDrain{Name: cluster.DrainName(in.String("name")), URL: cluster.Redacted(in.Arg(0)),
+		Headers: map[string]cluster.Redacted{}}
 	for _, s := range in.StringSlice("source") {
 		body.Sources = append(body.Sources, cluster.OutputSource(s))
 	}
@@ -149,7 +159,8 @@ func testDrain(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(t, func(o *display.Output) {
-		o.Done("the target of %s took a line in %v: %s", t.Name, max(t.Took.Round(time.Millisecond), time.Millisecond), display.OneLine(t.Answer))
+		o.Done("the target of %s took a line in %v: %s", t.Name, max(t.Took.Round(time.Millisecond), time.Millisecond),
+			display.OneLine(t.Answer))
 	})
 }
 

@@ -14,7 +14,8 @@ import (
 
 // EventsVerb returns the command "paas events".
 func EventsVerb() *command.Verb {
-	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "what changed, when, by whom", Needs: command.NeedsServer, Run: events,
+	return &command.Verb{Name: "events", Group: command.GroupLook, Summary: "what changed, when, by whom",
+		Needs: command.NeedsServer, Run: events,
 		Flags: append(command.AppFlags(),
 			&cli.BoolFlag{Name: "follow", Aliases: []string{"f"}, Usage: "go on until Ctrl-C"},
 			&cli.BoolFlag{Name: "all", Usage: "of every app and the cluster, also in an app's folder"},

@@ -19,7 +19,9 @@ import (
 
 // LogsVerb returns the command "paas logs".
 func LogsVerb() *command.Verb {
-	return &command.Verb{Name: "logs", Aliases: []string{"log"}, Group: command.GroupLook, Summary: "output of an app's replicas", Args: "[TYPE | INSTANCE]", Takes: command.UpToOne, Needs: command.NeedsApp, SeveralApps: true, AllApps: true, Run: Logs,
+	return &command.Verb{Name: "logs", Aliases: []string{"log"}, Group: command.GroupLook,
+		Summary: "output of an app's replicas", Args: "[TYPE | INSTANCE]", Takes: command.UpToOne,
+		Needs: command.NeedsApp, SeveralApps: true, AllApps: true, Run: Logs,
 		About: "Without an argument it is the output of all replicas; web is one process type's, web.1 one replica's.\n" +
 			"With --since and the flags after it, the servers' copy is searched: it has what replicas printed that\n" +
 			"are gone, requests, builds, and what happened to the cluster. Several apps: -a blog -a shop.",
@@ -30,7 +32,8 @@ func LogsVerb() *command.Verb {
 			&cli.StringFlag{Name: "instance", Aliases: []string{"i"}, Usage: "one replica only: `web.1`"},
 			&cli.BoolFlag{Name: "all", Usage: "every app and the cluster itself"},
 		}, searchFlags()...),
-		Examples: []string{"paas logs -f", "paas logs -n 20 -p worker", "paas logs web.1 --json", "paas logs --since 2h --grep timeout", "paas logs --level error -a blog,shop"}}
+		Examples: []string{"paas logs -f", "paas logs -n 20 -p worker", "paas logs web.1 --json",
+			"paas logs --since 2h --grep timeout", "paas logs --level error -a blog,shop"}}
 }
 
 // Logs runs "paas logs".
@@ -39,7 +42,8 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it is 0 to 10000")
 	}
 	if in.Int("lines") == 0 && !in.Bool("follow") {
-		return cluster.Invalid("lines", "--lines 0 shows nothing").WithHint("for what comes from now on add -f: paas logs -f -n 0")
+		return cluster.Invalid("lines", "--lines 0 shows nothing").
+			WithHint("for what comes from now on add -f: paas logs -f -n 0")
 	}
 	preferType(ctx, in)
 	process, instance, err := logSubject(in)
@@ -98,7 +102,8 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 func noteSilence(ctx context.Context, in *command.Invocation) {
 	list, err := in.Client.Processes(ctx, in.App)
 	if err == nil && len(list.Allocations) == 0 {
-		in.Out.Notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n", in.App, in.App)
+		in.Out.Notef("No replica of %s runs: its output is shown when one does. What others printed: paas logs -a %s\n",
+			in.App, in.App)
 	}
 }
 
@@ -129,7 +134,8 @@ func logSubject(in *command.Invocation) (cluster.ProcessType, string, error) {
 		return process, instance, nil
 	}
 	if process != "" || instance != "" {
-		return "", "", cluster.Invalid("process", "no output is shown").Because("a process type or replica is named twice: %s, and with a flag", display.OneLine(arg)).
+		return "", "", cluster.Invalid("process", "no output is shown").
+			Because("a process type or replica is named twice: %s, and with a flag", display.OneLine(arg)).
 			WithHint("name it once: paas logs web.1")
 	}
 	kind, _, replica := strings.Cut(arg, ".")
@@ -195,17 +201,19 @@ func colorInstance(s display.Style, name string) string {
 }
 
 // liveLogs prints the latest lines of several apps' replicas in time order, and with --follow streams new ones.
-func liveLogs(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string, show func(mesh.LogLine) error) error {
+func liveLogs(ctx context.Context, in *command.Invocation, process cluster.ProcessType, instance string,
+	show func(mesh.LogLine) error) error {
 	q := cluster.OutputSearch{Apps: append([]cluster.AppName{in.App}, in.Others...), Process: process, Instance: instance}
 	f := &follower{show: show, shown: map[string]bool{}, recent: -1}
 	if n := in.Int("lines"); n > 0 {
 		var all []mesh.LogLine
 		for _, app := range q.Apps {
-			err := in.Client.Logs(ctx, mesh.LogsRequest{App: app, Type: process, Instance: instance, Lines: n}, func(l mesh.LogLine) error {
-				l.App = app
-				all = append(all, l)
-				return nil
-			})
+			err := in.Client.Logs(ctx, mesh.LogsRequest{App: app, Type: process, Instance: instance, Lines: n},
+				func(l mesh.LogLine) error {
+					l.App = app
+					all = append(all, l)
+					return nil
+				})
 			if err != nil {
 				return err
 			}

@@ -50,13 +50,15 @@ func isSearch(in *command.Invocation) bool {
 
 // parseSearch builds a log search from the flags.
 func parseSearch(in *command.Invocation, process cluster.ProcessType, instance string) (cluster.OutputSearch, error) {
-	q := cluster.OutputSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"), Query: in.String("query")}
+	q := cluster.OutputSearch{Process: process, Instance: instance, Level: in.String("level"), Grep: in.String("grep"),
+		Query: in.String("query")}
 	if in.App != "" {
 		q.Apps = append([]cluster.AppName{in.App}, in.Others...)
 	}
 	for _, s := range in.StringSlice("source") {
 		if !slices.Contains(cluster.OutputSources(), cluster.OutputSource(s)) {
-			return q, cluster.Invalid("source", "--source %q is not known", display.OneLine(s)).WithHint("use: app, router, build, platform or audit")
+			return q, cluster.Invalid("source", "--source %q is not known", display.OneLine(s)).
+				WithHint("use: app, router, build, platform or audit")
 		}
 		q.Sources = append(q.Sources, cluster.OutputSource(s))
 	}
@@ -74,7 +76,8 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 		}
 	}
 	if _, err := regexp.Compile(q.Grep); err != nil {
-		return q, cluster.Invalid("grep", "--grep is no regular expression").Because("%v", err).WithHint("put a backslash before a character that is meant as it is")
+		return q, cluster.Invalid("grep", "--grep is no regular expression").Because("%v", err).
+			WithHint("put a backslash before a character that is meant as it is")
 	}
 	if in.IsSet("lines") || !in.IsSet("since") {
 		q.Last = in.Int("lines") // 0 only with --follow, which then shows nothing old
@@ -90,7 +93,8 @@ func ParseTime(flag, text string, now time.Time) (time.Time, error) {
 	if d, err := command.ParseDays(text); err == nil {
 		return now.Add(-d), nil
 	}
-	for _, form := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04", "2006-01-02", "15:04"} {
+	for _, form := range []string{time.RFC3339Nano, "2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02 15:04",
+		"2006-01-02", "15:04"} {
 		t, err := time.ParseInLocation(form, text, time.Local)
 		if err != nil {
 			continue
@@ -100,7 +104,8 @@ func ParseTime(flag, text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, display.OneLine(text)).WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
+	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, display.OneLine(text)).
+		WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
 }
 
 // hintUnknownType lists the app's process types after a search for another type. That is no error, because an older
@@ -201,18 +206,20 @@ func followReplicas(ctx context.Context, in *command.Invocation, q cluster.Outpu
 	g, ctx := errgroup.WithContext(ctx)
 	for _, app := range q.Apps {
 		g.Go(func() error {
-			return in.Client.Logs(ctx, mesh.LogsRequest{App: app, Type: q.Process, Instance: q.Instance, Lines: f.recent, Follow: true}, func(l mesh.LogLine) error {
-				if l.At.Before(since) || !matches.MatchString(l.Text) {
-					return nil
-				}
-				l.App = app
-				mu.Lock()
-				defer mu.Unlock()
-				if l.At.Sub(since) > 2*searchDelay {
-					return f.show(l) // newer than all results of the search
-				}
-				return f.line(l)
-			})
+			return in.Client.Logs(ctx,
+				mesh.LogsRequest{App: app, Type: q.Process, Instance: q.Instance, Lines: f.recent,
+					Follow: true}, func(l mesh.LogLine) error {
+					if l.At.Before(since) || !matches.MatchString(l.Text) {
+						return nil
+					}
+					l.App = app
+					mu.Lock()
+					defer mu.Unlock()
+					if l.At.Sub(since) > 2*searchDelay {
+						return f.show(l) // newer than all results of the search
+					}
+					return f.line(l)
+				})
 		})
 	}
 	return g.Wait()

@@ -28,12 +28,14 @@ const (
 
 // MetricsVerb returns the command "paas metrics".
 func MetricsVerb() *command.Verb {
-	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "charts of what was measured", Args: "[QUERY]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: metrics,
+	return &command.Verb{Name: "metrics", Group: command.GroupLook, Summary: "charts of what was measured",
+		Args: "[QUERY]", Takes: command.UpToOne, Needs: command.NeedsServer, Run: metrics,
 		About: "Without a query it shows an app's requests, errors, latency, CPU and memory, or with --all those\n" +
 			"of hosts and of every app. A query is in PromQL. A gap in a chart means that nothing was measured.",
 		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "hosts and every app, also in an app's folder"},
 			&cli.StringFlag{Name: "since", Usage: "from this `TIME` on: 24h, 7d, 2026-01-02", Value: "1h"}),
-		Examples: []string{"paas metrics -a blog", "paas metrics --all --since 24h", "paas metrics 'sum(rate(paas_router_requests_total[1m]))by(app)'"}}
+		Examples: []string{"paas metrics -a blog", "paas metrics --all --since 24h",
+			"paas metrics 'sum(rate(paas_router_requests_total[1m]))by(app)'"}}
 }
 
 // chart is a query with its title and unit.
@@ -49,7 +51,8 @@ func appCharts() []chart {
 	return []chart{
 		{"requests/s", `sum(rate(paas_router_requests_total{app="$A"}[$W]))`, "", number},
 		{"errors", `100 * sum(rate(paas_router_requests_total{app="$A",code_class="5xx"}[$W])) / (sum(rate(paas_router_requests_total{app="$A"}[$W])) > 0) or 0 * sum(rate(paas_router_requests_total{app="$A"}[$W]))`, "", percent},
-		{"p95", `histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket{app="$A"}[$W])))`, "", latencySeconds},
+		{"p95", `histogram_quantile(0.95, sum by (le) (rate(paas_router_request_duration_seconds_bucket{app="$A"}[$W])))`,
+			"", latencySeconds},
 		{"CPU", `sum by (process) (rate(paas_instance_cpu_seconds_total{app="$A"}[$W]))`, "process", cpusUsed},
 		{"memory", `sum by (process) (paas_instance_memory_bytes{app="$A"})`, "process", display.BytesUsed},
 		{"replicas", `sum by (process) (paas_app_instances{app="$A",state="healthy"})`, "process", number},
@@ -66,8 +69,10 @@ func serviceCharts() []chart {
 
 func clusterCharts() []chart {
 	return []chart{
-		{"host CPU", `100 * sum by (node) (rate(paas_node_cpu_seconds_total[$W])) / sum by (node) (paas_node_cpus)`, "node", percent},
-		{"host memory", `100 * sum by (node) (paas_node_memory_used_bytes) / sum by (node) (paas_node_memory_bytes)`, "node", percent},
+		{"host CPU", `100 * sum by (node) (rate(paas_node_cpu_seconds_total[$W])) / sum by (node) (paas_node_cpus)`,
+			"node", percent},
+		{"host memory", `100 * sum by (node) (paas_node_memory_used_bytes) / sum by (node) (paas_node_memory_bytes)`,
+			"node", percent},
 		{"requests/s", `sum by (app) (rate(paas_router_requests_total[$W]))`, "app", number},
 		{"app CPU", `sum by (app) (rate(paas_instance_cpu_seconds_total[$W]))`, "app", cpusUsed},
 		{"app memory", `sum by (app) (paas_instance_memory_bytes)`, "app", display.BytesUsed},
@@ -82,7 +87,8 @@ func metrics(ctx context.Context, in *command.Invocation) error {
 	}
 	since := end.Sub(from)
 	if since < time.Minute || since > maxSince {
-		return cluster.Invalid("since", "--since %s is out of range", display.OneLine(in.String("since"))).Because("it is 1m to %dd", int(maxSince.Hours()/24))
+		return cluster.Invalid("since", "--since %s is out of range", display.OneLine(in.String("since"))).
+			Because("it is 1m to %dd", int(maxSince.Hours()/24))
 	}
 	step := max(cluster.ReadingInterval, (since / chartWidth).Round(time.Second))
 	at := api.MetricsQuery{Start: end.Add(-step * (chartWidth - 1)), End: end, Step: step}

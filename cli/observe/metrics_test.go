@@ -24,7 +24,8 @@ func TestErrorsNeedRequests(t *testing.T) {
 	life, end := io.Pipe()
 	served := make(chan error, 1)
 	go func() {
-		served <- stores.Serve(stores.Config{Dir: t.TempDir(), MemoryBytes: 100 << 20, MetricsBytes: 100 << 20, Keep: 24 * time.Hour, KeepAudit: 24 * time.Hour,
+		served <- stores.Serve(stores.Config{Dir: t.TempDir(), MemoryBytes: 100 << 20, MetricsBytes: 100 << 20,
+			Keep: 24 * time.Hour, KeepAudit: 24 * time.Hour,
 			Logger: slog.New(slog.DiscardHandler)}, socket, life)
 	}()
 	defer func() {
@@ -33,9 +34,10 @@ func TestErrorsNeedRequests(t *testing.T) {
 			t.Error(err)
 		}
 	}()
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
-	}}}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true,
+		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
+		}}}
 	send := func(path, kind string, body io.Reader) (string, error) {
 		resp, err := client.Post("http://stores"+path, kind, body)
 		if err != nil {
@@ -59,7 +61,8 @@ func TestErrorsNeedRequests(t *testing.T) {
 		r := cluster.Reading{Labels: []string{"app", "blog", "node", "one"}}
 		r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, float64(min(1, i/12)))
 		var text bytes.Buffer
-		if err := (&telemetry.Batch{At: at, Moments: []telemetry.Moment{{At: at, Readings: []cluster.Reading{r}}}}).Encode(&text); err != nil {
+		if err := (&telemetry.Batch{At: at,
+			Moments: []telemetry.Moment{{At: at, Readings: []cluster.Reading{r}}}}).Encode(&text); err != nil {
 			t.Fatal(err)
 		}
 		if said, err := send("/samples", "application/cbor", &text); err != nil || !strings.HasPrefix(said, "204") {

@@ -24,8 +24,10 @@ const (
 
 // TopVerb returns the command "paas top".
 func TopVerb() *command.Verb {
-	return &command.Verb{Name: "top", Group: command.GroupLook, Summary: "what hosts, apps and replicas do, the busiest first", Needs: command.NeedsServer, Run: top,
-		Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"}, &cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
+	return &command.Verb{Name: "top", Group: command.GroupLook,
+		Summary: "what hosts, apps and replicas do, the busiest first", Needs: command.NeedsServer, Run: top,
+		Flags: append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "every app, also in an app's folder"},
+			&cli.BoolFlag{Name: "once", Usage: "print it once, as without a terminal"}),
 		About:    "Figures are means of the last 5 s. CPU is in processors: 0.5 is half of one.",
 		Examples: []string{"paas top", "paas top -a blog --once", "paas top --json"}}
 }
@@ -65,16 +67,20 @@ func top(ctx context.Context, in *command.Invocation) error {
 func printUsage(o *display.Output, u *api.Usage, live bool) {
 	var hosts, apps, replicas [][]string
 	for _, h := range u.Hosts {
-		hosts = append(hosts, []string{h.Name, h.Zone, fmt.Sprintf("%.0f%%", h.CPUPercent), fmt.Sprintf("%.0f%%", h.MemoryPercent), strconv.Itoa(h.Replicas)})
+		hosts = append(hosts, []string{h.Name, h.Zone, fmt.Sprintf("%.0f%%", h.CPUPercent),
+			fmt.Sprintf("%.0f%%", h.MemoryPercent), strconv.Itoa(h.Replicas)})
 	}
 	for _, a := range u.Apps {
-		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
+		apps = append(apps, []string{string(a.App), strconv.Itoa(a.Replicas), CPUs(a.CPUMilli),
+			plain.Bytes(a.MemoryBytes), fmt.Sprintf("%.1f", a.Requests), Latency(a.P95)})
 	}
 	for i, r := range u.Replicas {
 		if live && i == topReplicas {
 			break
 		}
-		replicas = append(replicas, []string{string(r.App) + " " + r.Instance, r.Node, CPUs(r.CPUMilli), plain.Bytes(r.MemoryBytes), share(r.MemoryBytes, r.LimitBytes)})
+		replicas = append(replicas,
+			[]string{string(r.App) + " " + r.Instance, r.Node, CPUs(r.CPUMilli), plain.Bytes(r.MemoryBytes),
+				share(r.MemoryBytes, r.LimitBytes)})
 	}
 	for _, t := range []struct {
 		kind string

@@ -18,7 +18,8 @@ import (
 
 // CopyVerb returns the command "paas cp".
 func CopyVerb() *command.Verb {
-	return &command.Verb{Name: "cp", Group: command.GroupChange, Summary: "copy files to a running replica, or from it", Args: "SOURCE TARGET", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Run: runCopy,
+	return &command.Verb{Name: "cp", Group: command.GroupChange, Summary: "copy files to a running replica, or from it",
+		Args: "SOURCE TARGET", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Run: runCopy,
 		About: "One of the two is a replica's: web.1:/path. Folders are copied whole. A copy goes into TARGET if\n" +
 			"that is a folder, else it gets that name. The image needs no tar. What is copied to a replica is gone\n" +
 			"with it, unless it lies in a volume, and other replicas do not have it.",
@@ -43,7 +44,8 @@ func parseCopyPath(word string) (copyPath, error) {
 		return copyPath{path: word}, nil
 	case !strings.HasPrefix(m[2], "/"):
 		return copyPath{}, cluster.Invalid("path", "%s is no whole path", display.OneLine(word)).
-			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + display.OneLine(m[2]) + "; a file here that is named so: ./" + display.OneLine(word))
+			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + display.OneLine(m[2]) +
+				"; a file here that is named so: ./" + display.OneLine(word))
 	}
 	return copyPath{m[1], m[2]}, nil
 }
@@ -58,7 +60,8 @@ func runCopy(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	if (from.instance == "") == (to.instance == "") {
-		return cluster.Invalid("arguments", "nothing was copied").Because("one of the two has to be in a replica, and the other one here").
+		return cluster.Invalid("arguments", "nothing was copied").
+			Because("one of the two has to be in a replica, and the other one here").
 			WithHint("for example: paas cp FILE web.1:/tmp/")
 	}
 	var done copyResult
@@ -84,7 +87,8 @@ type copyResult struct {
 // copyIn streams a file or directory to a replica.
 func copyIn(ctx context.Context, in *command.Invocation, source string, to copyPath) (copyResult, error) {
 	if _, err := os.Stat(source); err != nil {
-		return copyResult{}, cluster.NotFound("path", "nothing was copied").Because("%s: %v", display.OneLine(source), display.Innermost(err))
+		return copyResult{}, cluster.NotFound("path", "nothing was copied").
+			Because("%s: %v", display.OneLine(source), display.Innermost(err))
 	}
 	r, w := io.Pipe()
 	p := &packer{}
@@ -94,7 +98,8 @@ func copyIn(ctx context.Context, in *command.Invocation, source string, to copyP
 		w.CloseWithError(err)
 		packed <- err
 	}()
-	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: to.instance, Path: to.path, In: true}, &mesh.Bytes{In: r, Out: io.Discard})
+	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: to.instance, Path: to.path, In: true},
+		&mesh.Bytes{In: r, Out: io.Discard})
 	_ = r.CloseWithError(io.ErrClosedPipe) // stops the packer if the upload was rejected
 	if bad := <-packed; bad != nil && !errors.Is(bad, io.ErrClosedPipe) {
 		return p.copyResult, fmt.Errorf("read %s: %w", source, bad)
@@ -107,7 +112,8 @@ func copyOut(ctx context.Context, in *command.Invocation, from copyPath, target 
 	if info, err := os.Stat(target); err == nil && info.IsDir() {
 		target = filepath.Join(target, path.Base(path.Clean(from.path)))
 	} else if _, err := os.Stat(filepath.Dir(filepath.Clean(target))); err != nil || strings.HasSuffix(target, "/") {
-		return copyResult{}, cluster.NotFound("path", "nothing was copied").Because("there is no folder %s", filepath.Dir(target+"x"))
+		return copyResult{}, cluster.NotFound("path", "nothing was copied").
+			Because("there is no folder %s", filepath.Dir(target+"x"))
 	}
 	r, w := io.Pipe()
 	u := &unpacker{target: target}
@@ -117,7 +123,8 @@ func copyOut(ctx context.Context, in *command.Invocation, from copyPath, target 
 		_ = r.CloseWithError(err) // stops the download
 		unpacked <- err
 	}()
-	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: from.instance, Path: from.path}, &mesh.Bytes{In: strings.NewReader(""), Out: w})
+	_, err := in.Client.Copy(ctx, mesh.CopyRequest{App: in.App, Instance: from.instance, Path: from.path},
+		&mesh.Bytes{In: strings.NewReader(""), Out: w})
 	_ = w.CloseWithError(err)
 	if bad := <-unpacked; bad != nil && err == nil {
 		return u.copyResult, bad

@@ -13,8 +13,9 @@ import (
 )
 
 func TestParseCopyPath(t *testing.T) {
-	for word, want := range map[string]copyPath{"web.1:/data/": {"web.1", "/data/"}, "web:/x:y": {"web", "/x:y"}, "./web.1:/x": {path: "./web.1:/x"},
-		"a/b": {path: "a/b"}, "/a:b": {path: "/a:b"}} {
+	for word, want := range map[string]copyPath{"web.1:/data/": {"web.1", "/data/"}, "web:/x:y": {"web", "/x:y"},
+		"./web.1:/x": {path: "./web.1:/x"},
+		"a/b":        {path: "a/b"}, "/a:b": {path: "/a:b"}} {
 		if got, err := parseCopyPath(word); err != nil || got != want {
 			t.Errorf("%s: got %+v, %v", word, got, err)
 		}
@@ -46,7 +47,8 @@ func TestCopiesArriveAsTheyWere(t *testing.T) {
 	}
 	for range 2 { // the second copy overwrites the first
 		u := &unpacker{target: target}
-		if err := u.unpack(bytes.NewReader(b.Bytes())); err != nil || u.copyResult != (copyResult{2, 18}) || p.copyResult != u.copyResult {
+		if err := u.unpack(bytes.NewReader(b.Bytes())); err != nil || u.copyResult != (copyResult{2, 18}) ||
+			p.copyResult != u.copyResult {
 			t.Errorf("got %+v of %+v, %v", u.copyResult, p.copyResult, err)
 		}
 	}

@@ -108,7 +108,8 @@ func (u *unpacker) unpack(r io.Reader) error {
 		_, name, below := strings.Cut(strings.TrimSuffix(h.Name, "/"), "/")
 		switch {
 		case below && u.root == nil || below && !filepath.IsLocal(name):
-			return cluster.Invalid("path", "the copy was stopped").Because("the replica sends %q, which is outside of what was asked for", display.OneLine(h.Name))
+			return cluster.Invalid("path", "the copy was stopped").
+				Because("the replica sends %q, which is outside of what was asked for", display.OneLine(h.Name))
 		case below:
 			err = u.inside(filepath.Clean(name), h, in)
 		default:

@@ -18,7 +18,9 @@ import (
 
 // ProxyVerb returns the command "paas proxy".
 func ProxyVerb() *command.Verb {
-	return &command.Verb{Name: "proxy", Group: command.GroupLook, Summary: "reach a port of a running replica from this machine", Args: "PORT | LOCAL:REMOTE [INSTANCE]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
+	return &command.Verb{Name: "proxy", Group: command.GroupLook,
+		Summary: "reach a port of a running replica from this machine", Args: "PORT | LOCAL:REMOTE [INSTANCE]",
+		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, NumberFirst: true, Run: proxy,
 		About: "It listens on 127.0.0.1 until Ctrl-C, and carries each TCP connection through the cluster to the\n" +
 			"replica's port; nothing is opened to others. INSTANCE is web.1, or a process type for any of its\n" +
 			"replicas; web if it is not given. The program there has to listen on 0.0.0.0, not on 127.0.0.1.",
@@ -40,7 +42,8 @@ func parsePorts(text string) (local, remote int, err error) {
 	}
 	local, remote = parse(here), parse(there)
 	if local < 0 || remote < 1 {
-		return 0, 0, cluster.Invalid("port", "%q names no port", display.OneLine(text)).WithHint("write a port, or the one here and the one there: paas proxy 15432:5432")
+		return 0, 0, cluster.Invalid("port", "%q names no port", display.OneLine(text)).
+			WithHint("write a port, or the one here and the one there: paas proxy 15432:5432")
 	}
 	return local, remote, nil
 }
@@ -65,7 +68,8 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 	}
 	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(local)))
 	if errors.Is(err, syscall.EADDRINUSE) {
-		return cluster.Conflict("port", "port %d is in use on this machine", local).WithHint("choose another one here: paas proxy 0:" + strconv.Itoa(remote))
+		return cluster.Conflict("port", "port %d is in use on this machine", local).
+			WithHint("choose another one here: paas proxy 0:" + strconv.Itoa(remote))
 	}
 	if err != nil {
 		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", display.Innermost(err))
@@ -97,7 +101,8 @@ func checkReplica(ctx context.Context, in *command.Invocation, name string) erro
 		}
 		there = append(there, a.Instance)
 	}
-	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, display.OneLine(name)).WithHint("see what runs with: paas ps -a " + string(in.App))
+	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, display.OneLine(name)).
+		WithHint("see what runs with: paas ps -a " + string(in.App))
 	if len(there) > 0 {
 		slices.Sort(there)
 		e = e.Because("these run: %s", strings.Join(slices.Compact(there), ", "))
@@ -125,7 +130,8 @@ func ForwardConnections(ctx context.Context, in *command.Invocation, l net.Liste
 			defer conn.Close()
 			wake := context.AfterFunc(ctx, func() { _ = conn.Close() })
 			defer wake()
-			if _, err := in.Client.Connect(ctx, to, &mesh.Bytes{In: conn, Out: conn}); err != nil && cluster.KindOf(err) != cluster.KindInternal && ctx.Err() == nil {
+			if _, err := in.Client.Connect(ctx, to, &mesh.Bytes{In: conn, Out: conn}); err != nil &&
+				cluster.KindOf(err) != cluster.KindInternal && ctx.Err() == nil {
 				e := display.AsError(err) // a connection that the local client closed is no error
 				in.Out.Warnf("%s: %s", e.Message, e.Reason)
 			}

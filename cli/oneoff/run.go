@@ -15,7 +15,8 @@ import (
 
 // RunVerb returns the command "paas run".
 func RunVerb() *command.Verb {
-	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container", Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
+	return &command.Verb{Name: "run", Group: command.GroupChange, Summary: "one-off command in a new container",
+		Args: "[--] COMMAND [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsApp, Belongs: command.AfterNone, OwnSignals: true, Changes: true, Run: runCommand,
 		About: "The container has the current release's image and config, and goes when the command ends.\n" +
 			"Our flags stand before COMMAND; everything from there on is COMMAND's. An -a APP after COMMAND is\n" +
@@ -23,10 +24,13 @@ func RunVerb() *command.Verb {
 			"size, signals and piped input are passed through; without a terminal a second Ctrl-C ends the wait,\n" +
 			"and with it the container.",
 		Flags: []cli.Flag{
-			&cli.StringSliceFlag{Name: "env", Aliases: []string{"e"}, Usage: "`KEY=VALUE` beside the app's config; may be repeated"},
-			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"}, Usage: "start the command and leave it; paas logs run has its output"},
+			&cli.StringSliceFlag{Name: "env", Aliases: []string{"e"},
+				Usage: "`KEY=VALUE` beside the app's config; may be repeated"},
+			&cli.BoolFlag{Name: "detach", Aliases: []string{"d"},
+				Usage: "start the command and leave it; paas logs run has its output"},
 			&cli.BoolFlag{Name: "no-tty", Usage: "do not give the command a terminal"}},
-		Examples: []string{"paas run bash", "paas run --detach rake reports:build", "paas run -a blog -- rake db:migrate", "pg_dump old | paas run psql"}}
+		Examples: []string{"paas run bash", "paas run --detach rake reports:build", "paas run -a blog -- rake db:migrate",
+			"pg_dump old | paas run psql"}}
 }
 
 func runCommand(ctx context.Context, in *command.Invocation) error {
@@ -42,7 +46,8 @@ func runCommand(ctx context.Context, in *command.Invocation) error {
 		return startRun(ctx, in, env)
 	}
 	return AttachTerminal(ctx, in, in.Args, func(ctx context.Context, t *command.Terminal) (int, error) {
-		return in.Client.Run(ctx, mesh.RunRequest{App: in.App, Command: in.Args, TTY: t.TTY, Rows: t.Rows, Cols: t.Cols, Env: env}, t)
+		return in.Client.Run(ctx, mesh.RunRequest{App: in.App, Command: in.Args, TTY: t.TTY, Rows: t.Rows, Cols: t.Cols,
+			Env: env}, t)
 	})
 }
 
@@ -52,7 +57,8 @@ type assignment struct{ key, value string }
 func parseEnv(text string) (assignment, error) {
 	key, value, ok := strings.Cut(text, "=")
 	if !ok {
-		return assignment{}, cluster.Invalid("env", "--env %s is invalid", display.OneLine(key)).Because("it has the form KEY=VALUE")
+		return assignment{}, cluster.Invalid("env", "--env %s is invalid", display.OneLine(key)).
+			Because("it has the form KEY=VALUE")
 	}
 	if err := cluster.ValidateConfigKey(key); err != nil {
 		return assignment{}, err
@@ -62,7 +68,8 @@ func parseEnv(text string) (assignment, error) {
 
 // ExecVerb returns the command "paas exec".
 func ExecVerb() *command.Verb {
-	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica", Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
+	return &command.Verb{Name: "exec", Group: command.GroupChange, Summary: "command inside a running replica",
+		Args: "INSTANCE [--] COMMAND [ARG]...", Takes: command.Arity{Min: 2, Max: -1},
 		Needs: command.NeedsApp, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: execCommand,
 		About: "INSTANCE is a name that paas ps shows: web.1; web is enough while there is one replica of it.\n" +
 			"Everything from COMMAND on is COMMAND's.",
@@ -76,7 +83,8 @@ func execCommand(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return AttachTerminal(ctx, in, in.Args[1:], func(ctx context.Context, t *command.Terminal) (int, error) {
-		return in.Client.Exec(ctx, mesh.ExecRequest{App: in.App, Instance: instance, Command: in.Args[1:], TTY: t.TTY, Rows: t.Rows, Cols: t.Cols}, t)
+		return in.Client.Exec(ctx, mesh.ExecRequest{App: in.App, Instance: instance, Command: in.Args[1:], TTY: t.TTY,
+			Rows: t.Rows, Cols: t.Cols}, t)
 	})
 }
 
@@ -108,7 +116,8 @@ func chooseReplica(ctx context.Context, in *command.Invocation) (string, error) 
 
 // AttachTerminal connects a remote command to this terminal or pipe; its exit code
 // becomes ours.
-func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string, run func(context.Context, *command.Terminal) (int, error)) error {
+func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string,
+	run func(context.Context, *command.Terminal) (int, error)) error {
 	if err := checkCommandText(in); err != nil {
 		return err
 	}
@@ -138,7 +147,8 @@ func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string, 
 // notStarted explains a command that the image does not have. Small images have no shell either: one is
 // named only to those who typed what a shell has to read.
 func notStarted(in *command.Invocation, command []string, why string) *cluster.Error {
-	e := cluster.Invalid("command", "%s was not run", display.OneLine(command[0])).Because("the app's image has no such program (%s)", why)
+	e := cluster.Invalid("command", "%s was not run", display.OneLine(command[0])).
+		Because("the app's image has no such program (%s)", why)
 	replica, line := "web.1", "paas "+in.Verb.Path()+" -a "+string(in.App)
 	if len(in.Args) > len(command) {
 		replica = in.Args[0]

@@ -36,14 +36,16 @@ func TestNextStepsAfterACommandThatIsNotThere(t *testing.T) {
 	} {
 		in := &command.Invocation{Verb: c.verb, App: "blog", Args: c.args}
 		e := notStarted(in, c.args[c.command:], "No such file or directory")
-		if !strings.HasPrefix(e.Message, c.args[c.command]+" was not run") || !strings.HasSuffix(e.Hint, c.want) || strings.Contains(e.Hint, "sh -c") != strings.Contains(c.want, "sh -c") {
+		if !strings.HasPrefix(e.Message, c.args[c.command]+" was not run") || !strings.HasSuffix(e.Hint, c.want) ||
+			strings.Contains(e.Hint, "sh -c") != strings.Contains(c.want, "sh -c") {
 			t.Errorf("%q: %s; %s", c.args, e.Message, e.Hint)
 		}
 	}
 }
 
 func TestParsePorts(t *testing.T) {
-	for text, want := range map[string][2]int{"5432": {5432, 5432}, "15432:5432": {15432, 5432}, "0:80": {0, 80}, "65535": {65535, 65535}} {
+	for text, want := range map[string][2]int{"5432": {5432, 5432}, "15432:5432": {15432, 5432}, "0:80": {0, 80},
+		"65535": {65535, 65535}} {
 		if local, remote, err := parsePorts(text); err != nil || local != want[0] || remote != want[1] {
 			t.Errorf("%s: %d %d %v", text, local, remote, err)
 		}

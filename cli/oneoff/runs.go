@@ -13,11 +13,14 @@ import (
 
 // RunsVerb returns the command "paas runs".
 func RunsVerb() *command.Verb {
-	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "one-off commands that run now; stop them", Needs: command.NeedsApp,
+	return &command.Verb{Name: "runs", Group: command.GroupLook, Summary: "one-off commands that run now; stop them",
+		Needs:    command.NeedsApp,
 		Examples: []string{"paas runs", "paas runs stop run.4711"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the one-off commands that run", Needs: command.NeedsApp, Examples: []string{"paas runs list -a blog"}, Run: listRuns},
-			{Name: "stop", Summary: "stop a one-off command", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the one-off commands that run",
+				Needs: command.NeedsApp, Examples: []string{"paas runs list -a blog"}, Run: listRuns},
+			{Name: "stop", Summary: "stop a one-off command", Args: "NAME", Takes: command.One, Needs: command.NeedsApp,
+				Changes:  true,
 				Examples: []string{"paas runs stop run.4711 -a blog"}, Run: stopRun},
 		}}
 }
@@ -42,7 +45,8 @@ func startRun(ctx context.Context, in *command.Invocation, env map[string]cluste
 func checkCommandText(in *command.Invocation) error {
 	for i, word := range in.Args {
 		if !utf8.ValidString(word) || strings.ContainsRune(word, 0) {
-			return cluster.Invalid("command", "word %d of the command is not text", i+1).Because("it holds a NUL byte, or bytes that are not UTF-8").
+			return cluster.Invalid("command", "word %d of the command is not text", i+1).
+				Because("it holds a NUL byte, or bytes that are not UTF-8").
 				WithHint("send it through stdin: paas run -- COMMAND < FILE")
 		}
 	}

@@ -18,12 +18,17 @@ import (
 
 // CacheVerb returns the command "paas cache".
 func CacheVerb() *command.Verb {
-	return &command.Verb{Name: "cache", Group: command.GroupChange, Summary: "show or purge the HTTP response cache", Flags: command.AppFlags(),
+	return &command.Verb{Name: "cache", Group: command.GroupChange, Summary: "show or purge the HTTP response cache",
+		Flags:    command.AppFlags(),
 		Examples: []string{"paas cache", "paas cache purge -a blog", "paas cache purge '/news/*'"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "show how much is kept of each app, and how often it is used", Needs: command.NeedsServer, Run: listCaches, Flags: command.AppFlags(),
-				About: "It shows all apps, unless one is named.", Examples: []string{"paas cache list", "paas cache list -a blog"}},
-			{Name: "purge", Summary: "make all routers forget an app's answers", Args: "[PATH]...", Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Run: purgeCache,
+			{Name: "list", Aliases: []string{"ls"},
+				Summary: "show how much is kept of each app, and how often it is used", Needs: command.NeedsServer,
+				Run: listCaches, Flags: command.AppFlags(),
+				About:    "It shows all apps, unless one is named.",
+				Examples: []string{"paas cache list", "paas cache list -a blog"}},
+			{Name: "purge", Summary: "make all routers forget an app's answers", Args: "[PATH]...",
+				Takes: command.ZeroOrMore, Needs: command.NeedsApp, Changes: true, Run: purgeCache,
 				About:    "PATH stands for itself with any query, and with a * at its end for all that begin so. Without any,\nall answers of the app go. A new release needs no purge: it never gets the answers of another one.",
 				Examples: []string{"paas cache purge", "paas cache purge / '/news/*' -a blog"}},
 		}}
@@ -60,7 +65,8 @@ func listCaches(ctx context.Context, in *command.Invocation) error {
 
 func cacheRows(all []cluster.CacheUse) (rows [][]string) {
 	for _, c := range all {
-		rows = append(rows, []string{string(c.App), strconv.Itoa(c.Entries), plain.Bytes(c.Bytes), strconv.FormatUint(c.Hits, 10), strconv.FormatUint(c.Kept+c.Passed, 10),
+		rows = append(rows, []string{string(c.App), strconv.Itoa(c.Entries), plain.Bytes(c.Bytes),
+			strconv.FormatUint(c.Hits, 10), strconv.FormatUint(c.Kept+c.Passed, 10),
 			fmt.Sprintf("%.1f %%", c.HitPercent())})
 	}
 	return rows
@@ -107,7 +113,8 @@ func purgeCache(ctx context.Context, in *command.Invocation) error {
 }
 
 func quoteHint(quoted string, app cluster.AppName) string {
-	return "these are files of this machine: a shell puts them in the place of a *, unless it is quoted: paas cache purge '" + quoted + "' -a " + string(app)
+	return "these are files of this machine: a shell puts them in the place of a *, unless it is quoted: paas cache purge '" +
+		quoted + "' -a " + string(app)
 }
 
 // guessGlob returns the pattern that a shell appears to have expanded into words, which are then several files of one

@@ -17,11 +17,14 @@ func CertsVerb() *command.Verb {
 	return &command.Verb{Name: "certs", Group: command.GroupOperate, Summary: "certificates that you bring yourself",
 		Examples: []string{"paas certs", "paas certs add cert.pem key.pem"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list uploaded certificates, and when they expire", Needs: command.NeedsServer, Examples: []string{"paas certs list"}, Run: listCerts},
-			{Name: "add", Summary: "serve a certificate for the hosts that it covers", Args: "CERT [KEY [CHAIN]]", Takes: command.Arity{Min: 1, Max: 3}, Needs: command.NeedsServer, Run: addCert,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list uploaded certificates, and when they expire",
+				Needs: command.NeedsServer, Examples: []string{"paas certs list"}, Run: listCerts},
+			{Name: "add", Summary: "serve a certificate for the hosts that it covers", Args: "CERT [KEY [CHAIN]]",
+				Takes: command.Arity{Min: 1, Max: 3}, Needs: command.NeedsServer, Run: addCert,
 				About:    "PEM files: the certificate, its key and its chain, in any order; one file may hold them all. It takes the\nplace of an older one for the same names, and of public ones (ACME) for all hosts that it covers.",
 				Examples: []string{"paas certs add fullchain.pem key.pem", "paas certs add cert.pem key.pem chain.pem"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "serve a certificate no more", Args: "ID", Takes: command.One, Needs: command.NeedsServer, Run: removeCert,
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "serve a certificate no more", Args: "ID",
+				Takes: command.One, Needs: command.NeedsServer, Run: removeCert,
 				Examples: []string{"paas certs remove 0123456789ab"}},
 			dnsAccountVerb(),
 		}}
@@ -45,7 +48,8 @@ func listCerts(ctx context.Context, in *command.Invocation) error {
 		o.Table([]string{"ID", "HOSTS", "ISSUER", "EXPIRES"}, rows)
 		for _, c := range list {
 			if f := JudgeCertificate(UploadedFacts(c), time.Now()); f.State != "ok" && !c.Ordered {
-				o.Warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID, c.NotAfter.Local().Format(time.DateTime))
+				o.Warnf("certificate %s expires at %s: upload the next one: paas certs add cert.pem key.pem", c.ID,
+					c.NotAfter.Local().Format(time.DateTime))
 			}
 		}
 	})
@@ -82,13 +86,15 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 	}
 	others, _ := in.Client.Certificates(ctx) // only for a hint; the certificate has been added
 	return in.Print(c, func(o *display.Output) {
-		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate), c.NotAfter.Local().Format(time.DateOnly))
+		o.Done("certificate %s is served for %s until %s", c.ID, coveredNames(c.Certificate),
+			c.NotAfter.Local().Format(time.DateOnly))
 		if c.Alone {
 			o.Warnf("no intermediate certificate came with it: some clients will not trust it. Add its chain: paas certs add cert.pem key.pem chain.pem")
 		}
 		for _, old := range others {
 			if hosts := hostsKeepingCertificate(old, c.Certificate); hosts != "" {
-				o.Notef("  %s  keeps certificate %s until %s; to serve the new one there, too: paas certs remove %s\n", hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
+				o.Notef("  %s  keeps certificate %s until %s; to serve the new one there, too: paas certs remove %s\n",
+					hosts, old.ID, old.NotAfter.Local().Format(time.DateOnly), old.ID)
 			}
 		}
 	})
@@ -99,7 +105,8 @@ func addCert(ctx context.Context, in *command.Invocation) error {
 func hostsKeepingCertificate(old, added cluster.Certificate) string {
 	var hosts []string
 	for _, h := range old.Names {
-		if _, parent, _ := strings.Cut(string(h), "."); !slices.Contains(added.Names, h) && slices.Contains(added.Names, cluster.Hostname("*."+parent)) {
+		if _, parent, _ := strings.Cut(string(h), "."); !slices.Contains(added.Names, h) &&
+			slices.Contains(added.Names, cluster.Hostname("*."+parent)) {
 			hosts = append(hosts, string(h))
 		}
 	}
@@ -131,7 +138,9 @@ const RenewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
 // certificates are renewed at two thirds of their life.
 func JudgeCertificate(c CertFacts, now time.Time) display.Finding {
 	bad := func(why, do string, args ...any) display.Finding {
-		return display.Broken("certificates", cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).Because(why, args...).WithHint(do))
+		return display.Broken("certificates",
+			cluster.Errorf(cluster.KindUnavailable, "certificate", "the certificate of %s is not good", c.Of).
+				Because(why, args...).WithHint(do))
 	}
 	day := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	left, life := c.NotAfter.Sub(now), c.NotAfter.Sub(c.NotBefore)
@@ -139,11 +148,13 @@ func JudgeCertificate(c CertFacts, now time.Time) display.Finding {
 	case c.Err != nil:
 		return bad("%v", c.Do, display.Innermost(c.Err))
 	case now.Before(c.NotBefore):
-		return bad("it begins at %s, and this clock says %s", "set the clock: sudo timedatectl set-ntp true", day(c.NotBefore), day(now))
+		return bad("it begins at %s, and this clock says %s", "set the clock: sudo timedatectl set-ntp true",
+			day(c.NotBefore), day(now))
 	case left <= 0:
 		return bad("it expired at %s", "is this clock right? date -u\n"+c.Do, day(c.NotAfter))
 	case left < min(life/6, 30*24*time.Hour):
-		return display.Warning("certificates", c.Do, "the certificate of %s expires at %s and should have been renewed by now", c.Of, day(c.NotAfter))
+		return display.Warning("certificates", c.Do,
+			"the certificate of %s expires at %s and should have been renewed by now", c.Of, day(c.NotAfter))
 	}
 	return display.Fine("certificates", "the certificate of %s is good until %s", c.Of, day(c.NotAfter))
 }

@@ -20,16 +20,21 @@ func dnsAccountVerb() *command.Verb {
 			"Apps are then served with one wildcard certificate: none has to wait for its own.",
 		Examples: []string{"paas certs dns", "paas certs dns set cloudflare"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show the DNS account and its certificate", Needs: command.NeedsServer, Run: showDNSAccount, Examples: []string{"paas certs dns show"}},
-			{Name: "set", Summary: "use an account at a DNS provider from now on", Args: "PROVIDER", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: setDNSAccount,
-				About: "PROVIDER is " + strings.Join(cluster.DNSProviders(), ", ") + ". The provider is asked at once: it takes a\nrecord and removes it again. The secret is sealed, and never shown.",
+			{Name: "show", Summary: "show the DNS account and its certificate", Needs: command.NeedsServer,
+				Run: showDNSAccount, Examples: []string{"paas certs dns show"}},
+			{Name: "set", Summary: "use an account at a DNS provider from now on", Args: "PROVIDER", Takes: command.One,
+				Needs: command.NeedsServer, Changes: true, Run: setDNSAccount,
+				About: "PROVIDER is " + strings.Join(cluster.DNSProviders(), ", ") +
+					". The provider is asked at once: it takes a\nrecord and removes it again. The secret is sealed, and never shown.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "secret", Value: "-", Usage: "`SECRET`: the API token, the secret access key (route53) or the TSIG key (rfc2136); - asks for it, or reads stdin"},
+					&cli.StringFlag{Name: "secret", Value: "-",
+						Usage: "`SECRET`: the API token, the secret access key (route53) or the TSIG key (rfc2136); - asks for it, or reads stdin"},
 					&cli.StringFlag{Name: "key-id", Usage: "`ID` of the access key (route53), or name of the TSIG key (rfc2136)"},
 					&cli.StringFlag{Name: "dns-server", Usage: "`IP:PORT` of the DNS server that takes updates (rfc2136)"},
 				}, Examples: []string{"paas certs dns set cloudflare", "paas certs dns set route53 --key-id AKIAEXAMPLE",
 					"paas certs dns set rfc2136 --dns-server 192.0.2.53:53 --key-id paas"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "forget the account; names of apps get a certificate each", Needs: command.NeedsServer, Changes: true, Run: removeDNSAccount,
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "forget the account; names of apps get a certificate each",
+				Needs: command.NeedsServer, Changes: true, Run: removeDNSAccount,
 				Examples: []string{"paas certs dns remove"}},
 		}}
 }
@@ -54,7 +59,9 @@ func printDNSAccount(o *display.Output, a *api.DNSAccountInfo) {
 	if a.Certificate != "" {
 		state = string(a.Certificate) + ", good until " + day(a.Expires)
 	}
-	o.Table([]string{"DNS ACCOUNT", ""}, [][]string{{"provider", a.Provider}, {"key", cmp.Or(a.KeyID, "-")}, {"for", cmp.Or(string(a.Host), "-")}, {"certificate", state}, {"next order", day(a.NextTry)}})
+	o.Table([]string{"DNS ACCOUNT", ""},
+		[][]string{{"provider", a.Provider}, {"key", cmp.Or(a.KeyID, "-")}, {"for", cmp.Or(string(a.Host), "-")},
+			{"certificate", state}, {"next order", day(a.NextTry)}})
 	if a.LastError != "" {
 		o.Warnf("the last order failed: %s%s", display.OneLine(a.LastError), nextTry(a.NextTry, time.Now()))
 	}

@@ -23,10 +23,14 @@ func DomainsVerb() *command.Verb {
 	return &command.Verb{Name: "domains", Group: command.GroupChange, Summary: "host names and their certificates",
 		Examples: []string{"paas domains", "paas domains add shop.example.com", "paas domains add '*.shop.example.com'"},
 		Verbs: []*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's host names", Needs: command.NeedsApp, Examples: []string{"paas domains list"}, Run: listDomains},
-			{Name: "add", Summary: "route a host name to an app", Args: "HOST", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: redirectFlag(),
-				Examples: []string{"paas domains add shop.example.com", "paas domains add www.shop.example --redirect shop.example"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a route", Args: "HOST", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: removeDomain,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's host names", Needs: command.NeedsApp,
+				Examples: []string{"paas domains list"}, Run: listDomains},
+			{Name: "add", Summary: "route a host name to an app", Args: "HOST", Takes: command.One,
+				Needs: command.NeedsApp, Changes: true, Run: addDomain, Flags: redirectFlag(),
+				Examples: []string{"paas domains add shop.example.com",
+					"paas domains add www.shop.example --redirect shop.example"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "end a route", Args: "HOST", Takes: command.One,
+				Needs: command.NeedsApp, Changes: true, Run: removeDomain,
 				Examples: []string{"paas domains remove shop.example.com"}},
 		}}
 }
@@ -46,7 +50,8 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 			if d.Redirect != "" {
 				kind = "→ " + string(d.Redirect)
 			}
-			rows = append(rows, []string{string(d.Host), kind, certificateText(d), cmp.Or(d.Leads(), "-"), day(d.Expires), day(d.NextTry)})
+			rows = append(rows, []string{string(d.Host), kind, certificateText(d), cmp.Or(d.Leads(), "-"), day(d.Expires),
+				day(d.NextTry)})
 		}
 		o.Table([]string{"HOST", "KIND", "CERTIFICATE", "DNS", "EXPIRES", "NEXT ORDER"}, rows)
 		unseen := false
@@ -202,7 +207,8 @@ func removeDomain(ctx context.Context, in *command.Invocation) error {
 }
 
 func redirectFlag() []cli.Flag {
-	return []cli.Flag{&cli.StringFlag{Name: "redirect", Usage: "send visitors to that `HOST` of the app, with the same path and query (308)"}}
+	return []cli.Flag{&cli.StringFlag{Name: "redirect",
+		Usage: "send visitors to that `HOST` of the app, with the same path and query (308)"}}
 }
 
 // redirectTarget parses --redirect. It returns "" if the app itself serves the domain.

@@ -10,7 +10,8 @@ import (
 
 func TestDomainsSayWhoSignsAndWhatFailed(t *testing.T) {
 	now := time.Now()
-	d := api.DomainInfo{Domain: cluster.Domain{Host: "shop.example.com"}, TLS: "acme", Issuer: "Let's Encrypt R11", LastError: "CAA forbids it", NextTry: now.Add(-time.Minute)}
+	d := api.DomainInfo{Domain: cluster.Domain{Host: "shop.example.com"}, TLS: "acme", Issuer: "Let's Encrypt R11",
+		LastError: "CAA forbids it", NextTry: now.Add(-time.Minute)}
 	if got := certificateText(d); got != "public (ACME) by Let's Encrypt R11" {
 		t.Error(got)
 	}
@@ -18,7 +19,8 @@ func TestDomainsSayWhoSignsAndWhatFailed(t *testing.T) {
 		t.Error(got)
 	}
 	d.NextTry = now.Add(48 * time.Hour)
-	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; next try at "+d.NextTry.Format("2006-01-02 15:04") {
+	if got := lastError(d, now); got != "shop.example.com: the last order failed: CAA forbids it; next try at "+
+		d.NextTry.Format("2006-01-02 15:04") {
 		t.Error(got)
 	}
 	d.Pending = true
@@ -29,8 +31,10 @@ func TestDomainsSayWhoSignsAndWhatFailed(t *testing.T) {
 
 func TestNewDomainsSayWhetherTheyLeadHere(t *testing.T) {
 	for want, d := range map[string]api.DomainInfo{
-		"DNS          it does not lead here, as DNS has no address for it: set an A record to 192.0.2.10": {DNS: api.DNSNowhere, Record: "an A record to 192.0.2.10"},
-		"DNS          it does not lead here but to 198.51.100.7: set an A record to 192.0.2.10":           {DNS: api.DNSElsewhere, Address: "198.51.100.7", Record: "an A record to 192.0.2.10"},
+		"DNS          it does not lead here, as DNS has no address for it: set an A record to 192.0.2.10": {DNS: api.DNSNowhere,
+			Record: "an A record to 192.0.2.10"},
+		"DNS          it does not lead here but to 198.51.100.7: set an A record to 192.0.2.10": {DNS: api.DNSElsewhere,
+			Address: "198.51.100.7", Record: "an A record to 192.0.2.10"},
 		"DNS          leads here": {DNS: api.DNSHere},
 		"DNS          it needs a record: shop.example.com A 192.0.2.10": {}, // the servers have not looked
 	} {

@@ -21,10 +21,13 @@ func ParseHost(text string) (cluster.Hostname, error) {
 		}
 		u, err := url.Parse(name)
 		if err != nil || u.Hostname() == "" || u.Scheme != "https" && u.Scheme != "http" {
-			return "", cluster.Invalid("host", "%q is no host name", display.OneLine(text)).WithHint("write it like: shop.example.com")
+			return "", cluster.Invalid("host", "%q is no host name", display.OneLine(text)).
+				WithHint("write it like: shop.example.com")
 		}
-		if u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil || u.Port() != "" && u.Port() != "443" && u.Port() != "80" {
-			return "", cluster.Invalid("host", "%s is more than a host name", display.OneLine(u.Redacted())).Because("a host name stands for all of its pages, on ports 80 and 443").
+		if u.Path != "" && u.Path != "/" || u.RawQuery != "" || u.Fragment != "" || u.User != nil ||
+			u.Port() != "" && u.Port() != "443" && u.Port() != "80" {
+			return "", cluster.Invalid("host", "%s is more than a host name", display.OneLine(u.Redacted())).
+				Because("a host name stands for all of its pages, on ports 80 and 443").
 				WithHint("if all of it is meant: " + display.OneLine(u.Hostname()))
 		}
 		name = u.Hostname()
@@ -38,7 +41,8 @@ func ParseHost(text string) (cluster.Hostname, error) {
 		rest = encoded
 	}
 	if rest == "" && text != "" {
-		return "", cluster.Invalid("host", "%q is no host name", display.OneLine(text)).WithHint("write it like: shop.example.com")
+		return "", cluster.Invalid("host", "%q is no host name", display.OneLine(text)).
+			WithHint("write it like: shop.example.com")
 	}
 	if wildcard {
 		rest = "*." + rest

@@ -14,7 +14,9 @@ import (
 
 // LinkVerb returns the command "paas link".
 func LinkVerb() *command.Verb {
-	return &command.Verb{Name: "link", Group: command.GroupChange, Summary: "let an app connect to a service or to another app", Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
+	return &command.Verb{Name: "link", Group: command.GroupChange,
+		Summary: "let an app connect to a service or to another app", Args: "[APP] OTHER",
+		Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: linkApp,
 		About: "APP's containers reach OTHER at OTHER.internal, and get its URL in a config variable: DATABASE_URL\n" +
 			"or REDIS_URL for a service, OTHER_URL for an app. That is a release like any other. OTHER cannot\n" +
 			"connect to APP, and apps without a link reach neither.",
@@ -25,15 +27,20 @@ func LinkVerb() *command.Verb {
 
 // UnlinkVerb returns the command "paas unlink".
 func UnlinkVerb() *command.Verb {
-	return &command.Verb{Name: "unlink", Group: command.GroupChange, Summary: "take a link and its config variable away", Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: unlinkApp,
+	return &command.Verb{Name: "unlink", Group: command.GroupChange, Summary: "take a link and its config variable away",
+		Args: "[APP] OTHER", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: unlinkApp,
 		About: "The app is released without the variable first; if that fails, the link stays. With --now or --detach\n" +
 			"new connections are refused within a moment. Open ones last until their containers end.",
-		Flags: command.WaitFlags(append(command.AppFlags(), &cli.BoolFlag{Name: "now", Usage: "do not wait until the app runs without the variable"})...), Examples: []string{"paas unlink blog db"}}
+		Flags: command.WaitFlags(append(command.AppFlags(),
+			&cli.BoolFlag{Name: "now", Usage: "do not wait until the app runs without the variable"})...),
+		Examples: []string{"paas unlink blog db"}}
 }
 
 // LinksVerb returns the command "paas links".
 func LinksVerb() *command.Verb {
-	return &command.Verb{Name: "links", Group: command.GroupLook, Summary: "the services and apps that an app may connect to", Needs: command.NeedsApp, Run: listLinks, Examples: []string{"paas links -a blog"}}
+	return &command.Verb{Name: "links", Group: command.GroupLook,
+		Summary: "the services and apps that an app may connect to", Needs: command.NeedsApp, Run: listLinks,
+		Examples: []string{"paas links -a blog"}}
 }
 
 // linkEnds chooses the app, and returns the other end of its link.
@@ -73,7 +80,8 @@ func linkApp(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	link, _ := app.LinkTo(to)
-	return finishLink(ctx, in, res, string(in.App)+" reaches "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
+	return finishLink(ctx, in, res,
+		string(in.App)+" reaches "+string(to)+" at "+string(link.Host)+"; the URL is in "+link.Variable)
 }
 
 func unlinkApp(ctx context.Context, in *command.Invocation) error {

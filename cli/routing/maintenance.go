@@ -14,15 +14,20 @@ import (
 
 // MaintenanceVerb returns the command "paas maintenance".
 func MaintenanceVerb() *command.Verb {
-	return &command.Verb{Name: "maintenance", Group: command.GroupChange, Summary: "show visitors a page while an app is worked on",
+	return &command.Verb{Name: "maintenance", Group: command.GroupChange,
+		Summary:  "show visitors a page while an app is worked on",
 		Examples: []string{"paas maintenance", "paas maintenance on", "paas maintenance off"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show whether visitors reach the app", Needs: command.NeedsApp, Run: showMaintenance, Examples: []string{"paas maintenance show -a blog"}},
-			{Name: "on", Summary: "show visitors a page in place of the app", Needs: command.NeedsApp, Changes: true, Run: beginMaintenance,
-				Flags:    []cli.Flag{&cli.StringFlag{Name: "page", Usage: "HTML `FILE` of the app's own, of 64 KiB at most; - is stdin"}},
+			{Name: "show", Summary: "show whether visitors reach the app", Needs: command.NeedsApp, Run: showMaintenance,
+				Examples: []string{"paas maintenance show -a blog"}},
+			{Name: "on", Summary: "show visitors a page in place of the app", Needs: command.NeedsApp, Changes: true,
+				Run: beginMaintenance,
+				Flags: []cli.Flag{&cli.StringFlag{Name: "page",
+					Usage: "HTML `FILE` of the app's own, of 64 KiB at most; - is stdin"}},
 				About:    "Replicas go on running, and so do deploys. Visitors get status 503 with Retry-After, so that search\nengines keep what they know of the site. Rules of paas traffic hold for the page, too.",
 				Examples: []string{"paas maintenance on", "paas maintenance on --page closed.html -a blog"}},
-			{Name: "off", Summary: "let visitors in again", Needs: command.NeedsApp, Changes: true, Run: endMaintenance, Examples: []string{"paas maintenance off"}},
+			{Name: "off", Summary: "let visitors in again", Needs: command.NeedsApp, Changes: true, Run: endMaintenance,
+				Examples: []string{"paas maintenance off"}},
 		}}
 }
 

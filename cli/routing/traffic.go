@@ -18,19 +18,26 @@ func TrafficVerb() *command.Verb {
 	return &command.Verb{Name: "traffic", Group: command.GroupChange, Summary: "say which requests reach an app",
 		Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24 --rate 20/s"},
 		Verbs: []*command.Verb{
-			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "list an app's rules", Needs: command.NeedsApp, Run: showTraffic, Examples: []string{"paas traffic show"}},
+			{Name: "show", Aliases: []string{"list", "ls"}, Summary: "list an app's rules", Needs: command.NeedsApp,
+				Run: showTraffic, Examples: []string{"paas traffic show"}},
 			{Name: "set", Summary: "change rules", Needs: command.NeedsApp, Changes: true, Run: setTraffic,
 				About: "What is not named stays as it is. Routers know the rules within a second; nothing is deployed.",
 				Flags: []cli.Flag{
-					&cli.StringFlag{Name: "basic-auth", Usage: "let only those in who know `USER[:PASSWORD]`; without a password one is made and shown once"},
-					&cli.StringSliceFlag{Name: "allow", Usage: "answer these `ADDRESSES` only: 192.0.2.7, 192.0.2.0/24, 2001:db8::/32"},
+					&cli.StringFlag{Name: "basic-auth",
+						Usage: "let only those in who know `USER[:PASSWORD]`; without a password one is made and shown once"},
+					&cli.StringSliceFlag{Name: "allow",
+						Usage: "answer these `ADDRESSES` only: 192.0.2.7, 192.0.2.0/24, 2001:db8::/32"},
 					&cli.StringSliceFlag{Name: "deny", Usage: "refuse these `ADDRESSES`, also if --allow has them"},
 					&cli.StringFlag{Name: "rate", Usage: "let each client address send `N/TIME` requests: 20/s, 100/m or 1000/h"},
 					&cli.BoolFlag{Name: "sticky", Usage: "keep a browser at the replica that answered it"},
-					&cli.StringFlag{Name: "cache", Usage: "`on` caches all responses that are marked for shared caches, off none"},
-				}, Examples: []string{"paas traffic set --basic-auth staging", "paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
-			{Name: "unset", Aliases: []string{"rm"}, Summary: "take rules away", Args: "RULE...", Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
-				About: "RULE is one of: " + strings.Join(trafficRules, ", ") + ".", Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
+					&cli.StringFlag{Name: "cache",
+						Usage: "`on` caches all responses that are marked for shared caches, off none"},
+				}, Examples: []string{"paas traffic set --basic-auth staging",
+					"paas traffic set --allow 192.0.2.0/24,2001:db8::/32", "paas traffic set --rate 20/s --sticky"}},
+			{Name: "unset", Aliases: []string{"rm"}, Summary: "take rules away", Args: "RULE...",
+				Takes: command.OneOrMore, Needs: command.NeedsApp, Changes: true, Run: unsetTraffic,
+				About:    "RULE is one of: " + strings.Join(trafficRules, ", ") + ".",
+				Examples: []string{"paas traffic unset basic-auth", "paas traffic unset allow deny"}},
 		}}
 }
 
@@ -62,7 +69,8 @@ func trafficFields(t *cluster.TrafficRules) (fields [][2]string) {
 	} else if t.Cached {
 		kept = "on"
 	}
-	for _, f := range [][2]string{{"basic-auth", t.User}, {"allow", strings.Join(t.Allow, ", ")}, {"deny", strings.Join(t.Deny, ", ")}, {"rate", t.Rate.String()}, {"sticky", sticky}, {"cache", kept}} {
+	for _, f := range [][2]string{{"basic-auth", t.User}, {"allow", strings.Join(t.Allow, ", ")},
+		{"deny", strings.Join(t.Deny, ", ")}, {"rate", t.Rate.String()}, {"sticky", sticky}, {"cache", kept}} {
 		if f[1] != "" {
 			fields = append(fields, f)
 		}
@@ -110,7 +118,8 @@ func setTraffic(ctx context.Context, in *command.Invocation) error {
 		change.Cache, change.CacheAll = &on, &on
 	}
 	if change == (api.ChangeTraffic{}) {
-		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was named").WithHint("see them: paas help traffic set")
+		return cluster.Invalid("traffic", "nothing was changed").Because("no rule was named").
+			WithHint("see them: paas help traffic set")
 	}
 	return changeTraffic(ctx, in, change)
 }
@@ -132,7 +141,8 @@ func unsetTraffic(ctx context.Context, in *command.Invocation) error {
 		case "cache":
 			change.Cache, change.CacheAll = new(true), new(false)
 		default:
-			return cluster.Invalid("rule", "there is no rule %q", word).Because("rules are %s", strings.Join(trafficRules, ", ")).WithHint("see what the app has: paas traffic")
+			return cluster.Invalid("rule", "there is no rule %q", word).
+				Because("rules are %s", strings.Join(trafficRules, ", ")).WithHint("see what the app has: paas traffic")
 		}
 	}
 	return changeTraffic(ctx, in, change)

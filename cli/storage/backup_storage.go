@@ -16,15 +16,20 @@ func BackupStorageVerb() *command.Verb {
 			"services and volumes. All are encrypted. The bucket and their key restore the whole cluster.",
 		Examples: []string{"paas backup storage", "paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"},
 		Verbs: []*command.Verb{
-			{Name: "show", Summary: "show the bucket, and the newest backup of the state in it", Needs: command.NeedsServer, Run: showBackupStorage, Examples: []string{"paas backup storage show"}},
-			{Name: "set", Summary: "copy backups to a bucket from now on", Args: "URL", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: setBackupStorage,
-				About: "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
-				Flags: command.BucketFlags(), Examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
-			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying; the bucket keeps what it has", Needs: command.NeedsServer, Changes: true,
+			{Name: "show", Summary: "show the bucket, and the newest backup of the state in it",
+				Needs: command.NeedsServer, Run: showBackupStorage, Examples: []string{"paas backup storage show"}},
+			{Name: "set", Summary: "copy backups to a bucket from now on", Args: "URL", Takes: command.One,
+				Needs: command.NeedsServer, Changes: true, Run: setBackupStorage,
+				About:    "URL is https://HOST/BUCKET or https://HOST/BUCKET/FOLDER. The bucket is tried at once.",
+				Flags:    command.BucketFlags(),
+				Examples: []string{"paas backup storage set https://s3.example.com/backups --key-id AKIAEXAMPLE"}},
+			{Name: "remove", Aliases: []string{"rm"}, Summary: "stop copying; the bucket keeps what it has",
+				Needs: command.NeedsServer, Changes: true,
 				Run: func(ctx context.Context, in *command.Invocation) error {
 					return useStorage(ctx, in, api.BackupStorage{})
 				}, Examples: []string{"paas backup storage remove"}},
-			{Name: "key", Summary: "print the passphrase that opens these backups without the cluster", Needs: command.NeedsServer, Run: showBackupKey, Examples: []string{"paas backup storage key"}},
+			{Name: "key", Summary: "print the passphrase that opens these backups without the cluster",
+				Needs: command.NeedsServer, Run: showBackupKey, Examples: []string{"paas backup storage key"}},
 		}}
 }
 
@@ -39,7 +44,8 @@ func showBackupStorage(ctx context.Context, in *command.Invocation) error {
 			o.Next("paas backup storage set https://HOST/BUCKET --key-id ID")
 			return
 		}
-		o.Fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID}, {"State", newestStateBackup(storage.State)}})
+		o.Fields([][2]string{{"Bucket", storage.Bucket.URL}, {"Key", storage.Bucket.KeyID},
+			{"State", newestStateBackup(storage.State)}})
 		if storage.State != nil && storage.State.Failure != "" {
 			o.Warnf("the last backup of the cluster state failed: %s", storage.State.Failure)
 		}

@@ -22,30 +22,42 @@ import (
 
 // ServicesVerb returns the command "paas services".
 func ServicesVerb() *command.Verb {
-	return &command.Verb{Name: "services", Aliases: []string{"service"}, Group: command.GroupChange, Summary: "databases: " + strings.Join(services.Kinds(), ", "),
+	return &command.Verb{Name: "services", Aliases: []string{"service"}, Group: command.GroupChange,
+		Summary: "databases: " + strings.Join(services.Kinds(), ", "),
 		About: "A service keeps its data in a volume, and is backed up. Only linked apps reach it. Commands for apps\n" +
 			"work on it, too: paas ps db, paas metrics -a db, paas restart -a db, paas proxy db 5432.",
 		Examples: []string{"paas services create postgres db && paas link blog db", "paas services"},
 		Verbs: append([]*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list the services that you may see", Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas services list"}},
-			{Name: "create", Aliases: []string{"new"}, Summary: "create a database and start it", Args: "KIND NAME", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
-				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " + services.DefaultPlan + ".",
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list the services that you may see",
+				Needs: command.NeedsServer, Run: listServices, Examples: []string{"paas services list"}},
+			{Name: "create", Aliases: []string{"new"}, Summary: "create a database and start it", Args: "KIND NAME",
+				Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: createService,
+				About: "KIND is one of " + strings.Join(services.Kinds(), ", ") + ". Without --plan it is " +
+					services.DefaultPlan + ".",
 				Flags: command.WaitFlags(planFlag(), &cli.StringFlag{Name: "version", Usage: "major `VERSION` of the database"},
-					&cli.BoolFlag{Name: "standby", Usage: "a copy in another zone, which takes over when the host is lost"}, syncFlag(), dataNodeFlag(),
+					&cli.BoolFlag{Name: "standby",
+						Usage: "a copy in another zone, which takes over when the host is lost"}, syncFlag(), dataNodeFlag(),
 					&cli.BoolFlag{Name: "cache", Usage: "let Valkey forget old keys when it is full, and make no backups"},
 					&cli.BoolFlag{Name: "reuse", Usage: "go on with the data that a destroyed service of this name left"}),
-				Examples: []string{"paas services create postgres db --version 17 --plan small", "paas services create valkey cache"}},
-			{Name: "info", Aliases: []string{"show"}, Summary: "show a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: onService(showService),
-				Flags: []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}}, Examples: []string{"paas services info db"}},
+				Examples: []string{"paas services create postgres db --version 17 --plan small",
+					"paas services create valkey cache"}},
+			{Name: "info", Aliases: []string{"show"}, Summary: "show a service", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Run: onService(showService),
+				Flags:    []cli.Flag{&cli.BoolFlag{Name: "url", Usage: "print only the URL, with the password"}},
+				Examples: []string{"paas services info db"}},
 			consoleVerb(),
-			{Name: "logs", Summary: "output of a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Run: onService(serviceLogs),
+			{Name: "logs", Summary: "output of a service", Args: "NAME", Takes: command.One, Needs: command.NeedsServer,
+				Run:   onService(serviceLogs),
 				Flags: observe.LogsVerb().Flags[:2], Examples: []string{"paas services logs db -f"}},
-			{Name: "scale", Summary: "restart a service with another plan", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
+			{Name: "scale", Summary: "restart a service with another plan", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsServer, Changes: true, Run: onService(scaleService),
 				Flags: command.WaitFlags(planFlag()), Examples: []string{"paas services scale db --plan medium"}},
 			exportServiceVerb(), importServiceVerb(),
-			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a service; its volume stays", Args: "NAME", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
-				About: "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
-				Flags: []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}}, Examples: []string{"paas services destroy db --confirm db"}},
+			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a service; its volume stays", Args: "NAME",
+				Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: onService(destroyService),
+				About:    "It is refused while apps are linked to it. The name has to be typed again, or given with --confirm.",
+				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the service's `NAME` again"}},
+				Examples: []string{"paas services destroy db --confirm db"}},
 		}, serviceAdminVerbs()...)}
 }
 
@@ -84,9 +96,11 @@ func onService(run func(context.Context, *command.Invocation, service) error) fu
 }
 
 func createService(ctx context.Context, in *command.Invocation) error {
-	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"), Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync")}
+	wish := api.CreateService{Kind: in.Arg(0), Version: in.String("version"), Reuse: in.Bool("reuse"),
+		Cache: in.Bool("cache"), Standby: in.Bool("standby"), Sync: in.Bool("sync")}
 	if in.Bool("detach") && (wish.Standby || wish.Sync) {
-		return cluster.Invalid("standby", "no service was created").Because("the standby is added when the database runs").WithHint("leave out --detach")
+		return cluster.Invalid("standby", "no service was created").
+			Because("the standby is added when the database runs").WithHint("leave out --detach")
 	}
 	return makeService(ctx, in, wish)
 }
@@ -105,9 +119,11 @@ func makeService(ctx context.Context, in *command.Invocation, wish api.CreateSer
 		case d.Begun != nil:
 			return d.Leave()
 		case wish.From != "":
-			return command.DetachNotice{Message: "the restore was rolled back", Hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
+			return command.DetachNotice{Message: "the restore was rolled back",
+				Hint: fmt.Sprintf("start it again: paas services restore %s %s", wish.From, wish.Name)}
 		}
-		return command.DetachNotice{Message: "the service was not created", Hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
+		return command.DetachNotice{Message: "the service was not created",
+			Hint: fmt.Sprintf("try again: paas services create %s %s", wish.Kind, wish.Name)}
 	}
 	err := in.Follow(ctx, leave, func(ctx context.Context, report func(api.Progress)) error {
 		return d.Run(ctx, report, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
@@ -142,7 +158,8 @@ func listServices(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, s := range list {
-			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(apps.AppState(&s)), cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")})
+			rows = append(rows, []string{string(s.Name), s.Service.String(), planOf(&s), o.State(apps.AppState(&s)),
+				cmp.Or(strings.Join(linkedTo(infos, s.Name), ", "), "-")})
 		}
 		o.Table([]string{"SERVICE", "KIND", "PLAN", "STATE", "LINKED APPS"}, rows)
 	})
@@ -196,8 +213,10 @@ func showService(ctx context.Context, in *command.Invocation, s service) error {
 		all.Plan = services.PlanOf(*s.Service, s.Release).Name
 	}
 	return in.Print(all, func(o *display.Output) {
-		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()}, {"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
-			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}}, s.dataFields(volumes, archives)...))
+		o.Fields(append([][2]string{{"Service", string(s.Name)}, {"Kind", s.Service.String()},
+			{"State", o.State(apps.AppState(s.AppInfo))}, {"Plan", planOf(s.AppInfo)},
+			{"Address", s.URL}, {"Linked apps", cmp.Or(strings.Join(all.Linked, ", "), "none")}},
+			s.dataFields(volumes, archives)...))
 	})
 }
 
@@ -210,14 +229,16 @@ func (s service) healthFields() (fields [][2]string) {
 		}
 	}
 	if s.Release != nil && s.recipe.Outdated(*s.Service, s.Release) {
-		fields = append(fields, [2]string{"Scripts", "from another version of paas; to renew them: paas services upgrade " + string(s.Name)})
+		fields = append(fields, [2]string{"Scripts",
+			"from another version of paas; to renew them: paas services upgrade " + string(s.Name)})
 	}
 	p := s.Pair
 	if p == nil {
 		return fields
 	}
 	if p.Paused {
-		fields = append(fields, [2]string{"Failover", fmt.Sprintf("paused; to resume it: paas services fail-over %s --resume", s.Name)})
+		fields = append(fields, [2]string{"Failover",
+			fmt.Sprintf("paused; to resume it: paas services fail-over %s --resume", s.Name)})
 	}
 	if p.LeaseTime() > cluster.PairLease {
 		fields = append(fields, [2]string{"Lease", p.LeaseTime().String() + ", because the hosts are slow"})
@@ -265,7 +286,8 @@ func serviceLogs(ctx context.Context, in *command.Invocation, _ service) error {
 
 func scaleService(ctx context.Context, in *command.Invocation, s service) error {
 	if in.String("plan") == "" {
-		return cluster.Invalid("plan", "%s keeps its plan", s.Name).Because("no other one is named").WithHint("add --plan with one of: " + services.Plans())
+		return cluster.Invalid("plan", "%s keeps its plan", s.Name).Because("no other one is named").
+			WithHint("add --plan with one of: " + services.Plans())
 	}
 	res, err := in.InTurn(ctx, func(ctx context.Context) (*api.DeployResult, error) {
 		return in.Client.ScaleService(ctx, s.Name, api.ScaleService{Plan: in.String("plan")})

@@ -22,7 +22,8 @@ import (
 )
 
 func consoleVerb() *command.Verb {
-	return &command.Verb{Name: "console", Aliases: []string{"psql", "connect"}, Summary: "open the database's own client", Args: "NAME [--] [ARG]...", Takes: command.OneOrMore,
+	return &command.Verb{Name: "console", Aliases: []string{"psql", "connect"}, Summary: "open the database's own client",
+		Args: "NAME [--] [ARG]...", Takes: command.OneOrMore,
 		Needs: command.NeedsServer, Belongs: command.AfterFirst, OwnSignals: true, Changes: true, Run: onService(openConsole),
 		About:    "It runs psql, valkey-cli or mariadb in the service's container, as the user that apps have.",
 		Flags:    []cli.Flag{&cli.BoolFlag{Name: "no-tty", Usage: "do not give the client a terminal"}},
@@ -30,20 +31,23 @@ func consoleVerb() *command.Verb {
 }
 
 func exportServiceVerb() *command.Verb {
-	return &command.Verb{Name: "export", Summary: "save a dump of a service in a new file", Args: "NAME FILE", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
+	return &command.Verb{Name: "export", Summary: "save a dump of a service in a new file", Args: "NAME FILE",
+		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Run: onService(exportService),
 		About:    "The dump shows one moment, while the database goes on. FILE appears only when it is complete.",
 		Examples: []string{"paas services export db db.dump"}}
 }
 
 func importServiceVerb() *command.Verb {
-	return &command.Verb{Name: "import", Summary: "load a dump into a service that has no tables", Args: "NAME FILE", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
+	return &command.Verb{Name: "import", Summary: "load a dump into a service that has no tables", Args: "NAME FILE",
+		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsServer, Changes: true, Run: onService(importService),
 		About:    "FILE holds SQL, or a dump in pg_dump's custom or tar format. It may be compressed with gzip;\n- is the standard input. An import that fails leaves the database empty.",
 		Examples: []string{"paas services import db latest.dump"}}
 }
 
 // exec returns the request that runs one of the recipe's scripts in the service's container.
 func (s service) exec(script services.Script, args ...string) mesh.ExecRequest {
-	return mesh.ExecRequest{App: s.Name, Instance: string(s.Service.Process()), Command: s.recipe.Command(*s.Service, script, args...)}
+	return mesh.ExecRequest{App: s.Name, Instance: string(s.Service.Process()),
+		Command: s.recipe.Command(*s.Service, script, args...)}
 }
 
 func openConsole(ctx context.Context, in *command.Invocation, s service) error {
@@ -56,10 +60,12 @@ func openConsole(ctx context.Context, in *command.Invocation, s service) error {
 
 // transferData runs a script with from as its input and to as its output. refusal is the error message if the script
 // fails.
-func transferData(ctx context.Context, in *command.Invocation, request mesh.ExecRequest, from io.Reader, to io.Writer, refusal string) error {
+func transferData(ctx context.Context, in *command.Invocation, request mesh.ExecRequest, from io.Reader, to io.Writer,
+	refusal string) error {
 	code, err := in.Client.Exec(ctx, request, &mesh.Bytes{In: from, Out: to, Err: in.Out.Err})
 	if err == nil && code != 0 {
-		return cluster.Conflict("dump", "%s", refusal).Because("the database's tool ended with code %d", code).WithHint("the lines above say why")
+		return cluster.Conflict("dump", "%s", refusal).Because("the database's tool ended with code %d", code).
+			WithHint("the lines above say why")
 	}
 	return err
 }
@@ -96,9 +102,11 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 }
 
 func importService(ctx context.Context, in *command.Invocation, s service) error {
-	refused := cluster.Invalid("file", "%s was not imported", display.OneLine(in.Arg(1))).WithHint("name a dump, such as that of paas services export")
+	refused := cluster.Invalid("file", "%s was not imported", display.OneLine(in.Arg(1))).
+		WithHint("name a dump, such as that of paas services export")
 	if !s.recipe.Has(services.Load) {
-		return refused.Because("a running %s cannot load a dump", s.Service.Kind).WithHint("send it commands instead: paas services console " + string(s.Name) + " <FILE")
+		return refused.Because("a running %s cannot load a dump", s.Service.Kind).
+			WithHint("send it commands instead: paas services console " + string(s.Name) + " <FILE")
 	}
 	source := in.Stdin
 	if in.Arg(1) != "-" {
@@ -149,7 +157,8 @@ func loadDump(ctx context.Context, in *command.Invocation, s service, d *dump.Du
 	if d.Archive {
 		format = "archive"
 	}
-	if err := transferData(ctx, in, s.exec(services.Load, format), io.MultiReader(r, strings.NewReader(services.InputEnd)), in.Out.Err, refused.Message); err != nil {
+	if err := transferData(ctx, in, s.exec(services.Load, format),
+		io.MultiReader(r, strings.NewReader(services.InputEnd)), in.Out.Err, refused.Message); err != nil {
 		return nil, cmp.Or(context.Cause(ctx), err)
 	}
 	_ = r.Close() // never fails

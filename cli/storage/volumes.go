@@ -16,21 +16,26 @@ import (
 
 // VolumesVerb returns the command "paas volumes".
 func VolumesVerb() *command.Verb {
-	return &command.Verb{Name: "volumes", Aliases: []string{"volume"}, Group: command.GroupChange, Summary: "data that outlives an app's replicas",
+	return &command.Verb{Name: "volumes", Aliases: []string{"volume"}, Group: command.GroupChange,
+		Summary: "data that outlives an app's replicas",
 		About: "A volume is a directory on one node. It is attached to one process type, which then has one\n" +
 			"replica at most, on that node. More: paas help volumes",
 		Examples: []string{"paas volumes create data && paas volumes attach data /data", "paas volumes"},
 		Verbs: append([]*command.Verb{
-			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's volumes, also of an app that is gone", Needs: command.NeedsServer, Run: listVolumes,
+			{Name: "list", Aliases: []string{"ls"}, Summary: "list an app's volumes, also of an app that is gone",
+				Needs: command.NeedsServer, Run: listVolumes,
 				Flags:    append(command.AppFlags(), &cli.BoolFlag{Name: "all", Usage: "of all apps"}),
 				Examples: []string{"paas volumes list", "paas volumes list --all"}},
-			{Name: "info", Aliases: []string{"show"}, Summary: "show a volume", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Run: showVolume,
+			{Name: "info", Aliases: []string{"show"}, Summary: "show a volume", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsApp, Run: showVolume,
 				Examples: []string{"paas volumes info data"}},
-			{Name: "create", Aliases: []string{"new"}, Summary: "create a volume", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: createVolume,
+			{Name: "create", Aliases: []string{"new"}, Summary: "create a volume", Args: "NAME", Takes: command.One,
+				Needs: command.NeedsApp, Changes: true, Run: createVolume,
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "node", Usage: "`NODE` for its data; without it the first replica's"}},
 				Examples: []string{"paas volumes create data", "paas volumes create data --node host-2"}},
 			attachVerb(), detachVerb(),
-			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a volume and its data for good", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
+			{Name: "destroy", Aliases: []string{"delete"}, Summary: "destroy a volume and its data for good",
+				Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: destroyVolume,
 				About: "Nothing else ever removes the data: no release, no end of the app, no paas down --purge, no\n" +
 					"removal of the node. The name has to be typed again, or given with --confirm.",
 				Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
@@ -39,7 +44,8 @@ func VolumesVerb() *command.Verb {
 }
 
 func attachVerb() *command.Verb {
-	return &command.Verb{Name: "attach", Summary: "give a volume to a process type", Args: "NAME PATH", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: attachVolume,
+	return &command.Verb{Name: "attach", Summary: "give a volume to a process type", Args: "NAME PATH",
+		Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: attachVolume,
 		About: "Its replica is replaced by one that finds the volume at PATH. From then on the type has one\n" +
 			"replica at most, and each release stops it before it starts the next one.",
 		Flags:    command.WaitFlags(&cli.StringFlag{Name: "process", Usage: "process `TYPE` that gets it", Value: "web"}),
@@ -47,7 +53,8 @@ func attachVerb() *command.Verb {
 }
 
 func detachVerb() *command.Verb {
-	return &command.Verb{Name: "detach", Summary: "take a volume from its process type; the data stays", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: detachVolume,
+	return &command.Verb{Name: "detach", Summary: "take a volume from its process type; the data stays", Args: "NAME",
+		Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: detachVolume,
 		Flags: command.WaitFlags(), Examples: []string{"paas volumes detach data"}}
 }
 
@@ -73,7 +80,8 @@ func listVolumes(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, v := range list {
-			rows = append(rows, []string{string(v.App), string(v.Name), attachedTo(&v), v.Path, volumeNode(&v), o.State(volumeState(&v))})
+			rows = append(rows, []string{string(v.App), string(v.Name), attachedTo(&v), v.Path, volumeNode(&v),
+				o.State(volumeState(&v))})
 		}
 		o.Table([]string{"APP", "VOLUME", "PROCESS", "PATH", "NODE", "STATE"}, rows)
 		for _, v := range list {
@@ -137,7 +145,8 @@ func showVolume(ctx context.Context, in *command.Invocation) error {
 			at = fmt.Sprintf("%s at %s", v.Process, v.Path)
 		}
 		g, word := volumeState(v)
-		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)}, {"Attached", at}, {"Node", volumeNode(v)},
+		o.Fields([][2]string{{"Volume", string(v.Name)}, {"App", string(v.App)}, {"State", o.State(g, word)},
+			{"Attached", at}, {"Node", volumeNode(v)},
 			{"ID", string(v.ID)}, {"Created", v.CreatedAt.Local().Format(time.DateTime) + " by " + v.CreatedBy}})
 		adviseOnLoss(o, v)
 		apps.PrintOperations(o, *v)
@@ -181,7 +190,8 @@ func detachVolume(ctx context.Context, in *command.Invocation) error {
 }
 
 // remounted waits until the process type runs with what it has now.
-func remounted(ctx context.Context, in *command.Invocation, t cluster.ProcessType, name cluster.VolumeName, say func(*display.Output)) error {
+func remounted(ctx context.Context, in *command.Invocation, t cluster.ProcessType, name cluster.VolumeName,
+	say func(*display.Output)) error {
 	if !in.Bool("detach") && t != "" {
 		if err := apps.AwaitSettled(ctx, in, []cluster.ProcessType{t}); err != nil {
 			return err
@@ -203,7 +213,8 @@ func destroyVolume(ctx context.Context, in *command.Invocation) error {
 	if err != nil {
 		return err // before anybody types a name
 	}
-	if err := in.ConfirmName(ctx, string(name), "this destroys volume "+string(name)+" of app "+string(in.App)+" and its data for good"); err != nil {
+	if err := in.ConfirmName(ctx, string(name),
+		"this destroys volume "+string(name)+" of app "+string(in.App)+" and its data for good"); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyVolume(ctx, in.App, name, name); err != nil {

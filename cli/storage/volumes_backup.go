@@ -26,32 +26,40 @@ func dataNodeFlag() cli.Flag {
 }
 
 func momentFlag() cli.Flag {
-	return &cli.StringFlag{Name: "to", Usage: "`TIME` to go back to, in this machine's zone: '2026-12-01 14:30:05', or 2h for two hours ago"}
+	return &cli.StringFlag{Name: "to",
+		Usage: "`TIME` to go back to, in this machine's zone: '2026-12-01 14:30:05', or 2h for two hours ago"}
 }
 
 // restoreMoment reads --to; zero without it.
 func restoreMoment(in *command.Invocation) (time.Time, error) {
 	to, err := observe.ParseTime("to", in.String("to"), time.Now())
 	if to.After(time.Now()) {
-		return to, cluster.Invalid("to", "nothing was restored").Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
+		return to, cluster.Invalid("to", "nothing was restored").
+			Because("%s is in the future", to.Format(time.DateTime+" MST")).WithHint("leave out --to for the newest data")
 	}
 	return to, err
 }
 
 func volumeDataVerbs() []*command.Verb {
 	return []*command.Verb{
-		{Name: "backup", Summary: "back a volume up, now or every day", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Flags: backUpFlags(),
+		{Name: "backup", Summary: "back a volume up, now or every day", Args: "NAME", Takes: command.One,
+			Needs: command.NeedsApp, Changes: true, Flags: backUpFlags(),
 			Run: func(ctx context.Context, in *command.Invocation) error {
 				return backUp(ctx, in, cluster.VolumeName(in.Arg(0)))
 			},
 			About:    "The backup shows one moment. The replica stands still while the files are read again that\nchanged during the backup.",
 			Examples: []string{"paas volumes backup data", "paas volumes backup data --schedule on"}},
-		{Name: "backups", Summary: "show what can be restored, also of an app that is gone", Needs: command.NeedsApp, Run: listBackups, Examples: []string{"paas volumes backups"}},
-		{Name: api.CopyRestore, Summary: "fill a new volume from a backup", Args: "NAME NEW", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
-			Flags: command.TaskFlags(momentFlag(), dataNodeFlag()), Examples: []string{"paas volumes restore data yesterday --to 1d"}},
-		{Name: api.CopyClone, Summary: "copy a volume into a new one", Args: "NAME NEW", Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
+		{Name: "backups", Summary: "show what can be restored, also of an app that is gone", Needs: command.NeedsApp,
+			Run: listBackups, Examples: []string{"paas volumes backups"}},
+		{Name: api.CopyRestore, Summary: "fill a new volume from a backup", Args: "NAME NEW",
+			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
+			Flags:    command.TaskFlags(momentFlag(), dataNodeFlag()),
+			Examples: []string{"paas volumes restore data yesterday --to 1d"}},
+		{Name: api.CopyClone, Summary: "copy a volume into a new one", Args: "NAME NEW",
+			Takes: command.Arity{Min: 2, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
 			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes clone data copy"}},
-		{Name: api.CopyMove, Summary: "move a volume to another node", Args: "NAME [OLD]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
+		{Name: api.CopyMove, Summary: "move a volume to another node", Args: "NAME [OLD]",
+			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: copyVolume,
 			About: "Its replica is stopped during the copy. The old data stays in the volume OLD, or NAME-old.",
 			Flags: command.TaskFlags(dataNodeFlag()), Examples: []string{"paas volumes move data --node h2"}},
 	}
@@ -65,7 +73,8 @@ func backUp(ctx context.Context, in *command.Invocation, volume cluster.VolumeNa
 	case action == "":
 		action = api.BackUpNow
 	case action != api.BackUpOn && action != api.BackUpOff || in.Bool("verify"):
-		return cluster.Invalid("data_backup", "the schedule was not changed").WithHint("write --schedule on or --schedule off, without --verify")
+		return cluster.Invalid("data_backup", "the schedule was not changed").
+			WithHint("write --schedule on or --schedule off, without --verify")
 	}
 	return in.Task(ctx, func(ctx context.Context, report func(api.Progress)) (*api.DeployResult, error) {
 		return in.Client.BackUp(ctx, in.App, volume, api.BackUp{Action: action}, report)
@@ -139,7 +148,8 @@ func archiveFields(a api.ArchiveInfo) [][2]string {
 	}
 	rehearsal := "none yet"
 	if r := a.Rehearsal; r != nil {
-		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed], display.Ago(r.At), display.ShortDuration(r.Took), r.Result)
+		rehearsal = fmt.Sprintf("%s %s in %s: %s", map[bool]string{false: "passed", true: "FAILED"}[r.Failed],
+			display.Ago(r.At), display.ShortDuration(r.Took), r.Result)
 	}
 	return append(fields, [2]string{"Rehearsal", rehearsal})
 }

@@ -20,13 +20,17 @@ func volumeRecoveryVerbs() []*command.Verb {
 		{Name: "orphans", Summary: "list volumes that nodes have and no app does", Needs: command.NeedsServer, Run: listOrphans,
 			About:    "Most orphans were created after the backup that the cluster state was restored from.",
 			Examples: []string{"paas volumes orphans"}},
-		{Name: "adopt", Summary: "give an orphaned volume to an app", Args: "ID [NAME]", Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: adoptVolume,
-			About: "The volume keeps its data and its node. The app does not have to exist yet.",
-			Flags: []cli.Flag{node()}, Examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
-		{Name: "destroy-orphan", Summary: "delete an orphaned volume and its data", Args: "ID", Takes: command.One, Needs: command.NeedsServer, Changes: true, Run: destroyOrphan,
+		{Name: "adopt", Summary: "give an orphaned volume to an app", Args: "ID [NAME]",
+			Takes: command.Arity{Min: 1, Max: 2}, Needs: command.NeedsApp, Changes: true, Run: adoptVolume,
+			About:    "The volume keeps its data and its node. The app does not have to exist yet.",
+			Flags:    []cli.Flag{node()},
+			Examples: []string{"paas volumes adopt vol-12 -a blog", "paas volumes adopt vol-12 uploads -a blog"}},
+		{Name: "destroy-orphan", Summary: "delete an orphaned volume and its data", Args: "ID", Takes: command.One,
+			Needs: command.NeedsServer, Changes: true, Run: destroyOrphan,
 			Flags:    []cli.Flag{node(), &cli.StringFlag{Name: "confirm", Usage: "the volume's `ID` again"}},
 			Examples: []string{"paas volumes destroy-orphan vol-12 --confirm vol-12"}},
-		{Name: "accept-loss", Summary: "replace a lost volume with an empty one", Args: "NAME", Takes: command.One, Needs: command.NeedsApp, Changes: true, Run: acceptVolumeLoss,
+		{Name: "accept-loss", Summary: "replace a lost volume with an empty one", Args: "NAME", Takes: command.One,
+			Needs: command.NeedsApp, Changes: true, Run: acceptVolumeLoss,
 			About: "A replica does not start while the data of its volume is missing. This command lets it start\n" +
 				"empty. It deletes nothing: if the data returns, it is listed by paas volumes orphans.\nNAME may also be the volume's ID.",
 			Flags:    []cli.Flag{&cli.StringFlag{Name: "confirm", Usage: "the volume's `NAME` again"}},
@@ -57,7 +61,8 @@ func listOrphans(ctx context.Context, in *command.Invocation) error {
 			if c := v.CopyOf; c != nil {
 				copyOf = fmt.Sprintf("%s of %s on %s", c.Name, c.App, volumeNode(c))
 			}
-			rows = append(rows, []string{string(v.ID), v.NodeName, string(v.App), string(v.Name), cmp.Or(string(v.Content), "unknown"), copyOf})
+			rows = append(rows, []string{string(v.ID), v.NodeName, string(v.App), string(v.Name),
+				cmp.Or(string(v.Content), "unknown"), copyOf})
 		}
 		o.Table([]string{"ID", "NODE", "APP", "VOLUME", "CONTENT", "COPY OF"}, rows)
 		o.Next(fmt.Sprintf("paas volumes adopt %s -a %s", list[0].ID, list[0].App))
@@ -89,7 +94,8 @@ func destroyOrphan(ctx context.Context, in *command.Invocation) error {
 	if err := id.Validate(); err != nil {
 		return err
 	}
-	if err := in.ConfirmName(ctx, string(id), "this permanently deletes orphaned volume "+string(id)+" and its data"); err != nil {
+	if err := in.ConfirmName(ctx, string(id),
+		"this permanently deletes orphaned volume "+string(id)+" and its data"); err != nil {
 		return err
 	}
 	if err := in.Client.DestroyOrphanedVolume(ctx, id, in.String("node"), id); err != nil {
@@ -103,7 +109,8 @@ func destroyOrphan(ctx context.Context, in *command.Invocation) error {
 
 func acceptVolumeLoss(ctx context.Context, in *command.Invocation) error {
 	name := cluster.VolumeName(in.Arg(0))
-	if err := in.ConfirmName(ctx, string(name), fmt.Sprintf("this replaces volume %s of app %s with an empty one", name, in.App)); err != nil {
+	if err := in.ConfirmName(ctx, string(name),
+		fmt.Sprintf("this replaces volume %s of app %s with an empty one", name, in.App)); err != nil {
 		return err
 	}
 	v, err := in.Client.AcceptVolumeLoss(ctx, in.App, name, api.AcceptVolumeLoss{Confirm: name})

@@ -16,7 +16,8 @@ const onlyLoopback = "MAP *.localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE localh
 // Start opens a headless browser. It returns the context of the first tab and a function that closes the browser. The
 // program must call Launch first.
 func Start(ctx context.Context, more ...chromedp.ExecAllocatorOption) (context.Context, context.CancelFunc, error) {
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"), chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(time.Minute),
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath("chromium"),
+		chromedp.Flag("disable-component-update", true), chromedp.WSURLReadTimeout(time.Minute),
 		chromedp.Flag("host-resolver-rules", onlyLoopback))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox, chromedp.ModifyCmdFunc(throughLaunch)) // with its sandbox it does not start as root

@@ -30,14 +30,16 @@ func open(tab context.Context, base, path, theme string, width int64) error {
 		path, session = "/"+rest, tokenOf(cluster.UserName(name))
 	}
 	for name, value := range map[string]string{"paas-sample": session, "paas-theme": theme} {
-		if _, err := chromedp.Call(tab, network.SetCookie, network.SetCookieParams{Name: name, Value: value, URL: base}); err != nil {
+		if _, err := chromedp.Call(tab, network.SetCookie,
+			network.SetCookieParams{Name: name, Value: value, URL: base}); err != nil {
 			return err
 		}
 	}
 	ctx, cancel := context.WithTimeout(tab, 30*time.Second)
 	defer cancel()
 	steps := strings.Split(path, "|")
-	err := browser.Do(ctx, chromedp.EmulateViewport(width, 900), chromedp.Navigate(base+steps[0]), chromedp.WaitReady(chromedp.CSS("h1")))
+	err := browser.Do(ctx, chromedp.EmulateViewport(width, 900), chromedp.Navigate(base+steps[0]),
+		chromedp.WaitReady(chromedp.CSS("h1")))
 	for _, button := range steps[1:] {
 		if err == nil {
 			err = press(ctx, button)
@@ -113,11 +115,13 @@ func takeReadme(ctx context.Context, base, dir string) error {
 		if err := open(tab, base, p.path, p.theme, 1280); err != nil {
 			return err
 		}
-		if err := chromedp.Do(tab, chromedp.EmulateViewport(1280, 840, chromedp.EmulateScale(2)), chromedp.WaitReady(chromedp.CSS("#live .st.ok"))); err != nil {
+		if err := chromedp.Do(tab, chromedp.EmulateViewport(1280, 840, chromedp.EmulateScale(2)),
+			chromedp.WaitReady(chromedp.CSS("#live .st.ok"))); err != nil {
 			return err
 		}
 		quality := int64(70)
-		picture, err := chromedp.Call(tab, page.CaptureScreenshot, page.CaptureScreenshotParams{Format: page.CaptureScreenshotFormatWebp, Quality: &quality})
+		picture, err := chromedp.Call(tab, page.CaptureScreenshot,
+			page.CaptureScreenshotParams{Format: page.CaptureScreenshotFormatWebp, Quality: &quality})
 		if err != nil {
 			return fmt.Errorf("take a picture of %s: %w", p.path, err)
 		}

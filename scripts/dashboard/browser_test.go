@@ -74,7 +74,8 @@ func do(t testing.TB, tab context.Context, steps ...chromedp.Action[chromedp.Voi
 	if err := browser.Do(ctx, steps...); err != nil {
 		looking, cancel := context.WithTimeout(tab, 5*time.Second)
 		defer cancel()
-		text, unseen := chromedp.Run(looking, chromedp.Evaluate[string](`"not loaded: [" + performance.getEntriesByType("resource").filter(r => !r.responseStatus).map(r => r.name) + "] " + document.body.innerText`))
+		text, unseen := chromedp.Run(looking,
+			chromedp.Evaluate[string](`"not loaded: [" + performance.getEntriesByType("resource").filter(r => !r.responseStatus).map(r => r.name) + "] " + document.body.innerText`))
 		t.Fatalf("%v\nThe page shows (%v): %.1200q", err, unseen, text)
 	}
 }
@@ -106,7 +107,9 @@ func (s *site) checkAccessibility(name string) {
 // violations fails the test for each violation of the given axe rules. checkAccessibility must have loaded axe.
 func (s *site) violations(name, rules string) {
 	s.t.Helper()
-	for _, found := range evaluate[[]string](s, `axe.run({resultTypes: ["violations"], runOnly: `+rules+`}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ": " + n.html.slice(0, 160))))`) {
+	for _, found := range evaluate[[]string](s,
+		`axe.run({resultTypes: ["violations"], runOnly: `+rules+
+			`}).then(r => r.violations.flatMap(v => v.nodes.map(n => v.id + ": " + n.html.slice(0, 160))))`) {
 		s.t.Errorf("%s: %s", name, found)
 	}
 }
@@ -122,7 +125,8 @@ func TestPagesAreAccessible(t *testing.T) {
 		s.violations(name+", dark", `["color-contrast", "link-in-text-block"]`)
 		do(t, s.tab, chromedp.EmulateViewport(360, 900))
 		evaluate[int](s, `new Promise(function look(done) { innerWidth == 360 ? done(0) : setTimeout(look, 5, done) })`)
-		for _, wide := range evaluate[[]string](s, `document.documentElement.scrollWidth <= 360 ? [] : [...document.querySelectorAll("body *")].filter(e => e.getBoundingClientRect().right > 361).slice(0, 3).map(e => e.outerHTML.slice(0, 140))`) {
+		for _, wide := range evaluate[[]string](s,
+			`document.documentElement.scrollWidth <= 360 ? [] : [...document.querySelectorAll("body *")].filter(e => e.getBoundingClientRect().right > 361).slice(0, 3).map(e => e.outerHTML.slice(0, 140))`) {
 			t.Errorf("%s is wider than the screen: %s", name, wide)
 		}
 	}
@@ -154,7 +158,8 @@ func TestTheBrowserWatchesNoInterfaces(t *testing.T) {
 // messages.
 func TestMarkupStaysText(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
-	for path, text := range map[string]string{"/apps/shop": "<b>Show taxes</b>", "/apps/shop/logs": "<script>alert(1)</script>", "/apps/shop/releases": "<b>Show taxes</b>", "/apps/shop/deploys/d-5": "<script>alert(1)</script>"} {
+	for path, text := range map[string]string{"/apps/shop": "<b>Show taxes</b>",
+		"/apps/shop/logs": "<script>alert(1)</script>", "/apps/shop/releases": "<b>Show taxes</b>", "/apps/shop/deploys/d-5": "<script>alert(1)</script>"} {
 		s.open(path, "light", 1280)
 		if !evaluate[bool](s, `!document.querySelector("main script, main td b, main .log b") && !document.querySelector("main").textContent.includes("\x1b")`) {
 			t.Errorf("%s: text became something else", path)
@@ -200,7 +205,8 @@ func TestHiddenPagesMissNothing(t *testing.T) {
 	s.open("/apps/shop", "light", 1280)
 	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
 	hide := func(hidden string) {
-		evaluate[int](s, `Object.defineProperty(document, "hidden", {value: `+hidden+`, configurable: true}); document.dispatchEvent(new Event("visibilitychange")); 0`)
+		evaluate[int](s, `Object.defineProperty(document, "hidden", {value: `+hidden+
+			`, configurable: true}); document.dispatchEvent(new Event("visibilitychange")); 0`)
 	}
 	hide("true")
 	s.fail("shop")
@@ -252,7 +258,8 @@ func BenchmarkLargeCluster(b *testing.B) {
 			paint := 0.
 			for b.Loop() {
 				do(b, s.tab, chromedp.Navigate(s.base+path))
-				paint += evaluate[float64](s, `new Promise(done => new PerformanceObserver(l => done(l.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`)
+				paint += evaluate[float64](s,
+					`new Promise(done => new PerformanceObserver(l => done(l.getEntries()[0].startTime)).observe({type: "paint", buffered: true}))`)
 			}
 			b.ReportMetric(paint/float64(b.N), "ms-to-paint")
 		})

@@ -60,7 +60,8 @@ func (m *fakeCluster) SetMaintenance(ctx context.Context, name cluster.AppName, 
 	return m.change(name, func(a *api.AppInfo) {
 		a.Maintenance = nil
 		if in.On {
-			a.Maintenance = &cluster.Maintenance{Since: m.now, By: string(api.ActorFrom(ctx).User), Page: in.Page, Own: in.Page != ""}
+			a.Maintenance = &cluster.Maintenance{Since: m.now, By: string(api.ActorFrom(ctx).User), Page: in.Page,
+				Own: in.Page != ""}
 		}
 	})
 }
@@ -69,7 +70,8 @@ func (m *fakeCluster) SetMaintenance(ctx context.Context, name cluster.AppName, 
 func (m *fakeCluster) Runs(_ context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	run := api.OneOffRun{Instance: "run.4711", App: app, Release: 2, NodeName: m.nodes[0].Name, StartedAt: m.now.Add(-4 * time.Minute), StartedBy: string(me)}
+	run := api.OneOffRun{Instance: "run.4711", App: app, Release: 2, NodeName: m.nodes[0].Name,
+		StartedAt: m.now.Add(-4 * time.Minute), StartedBy: string(me)}
 	all := []api.OneOffRun{run}
 	if run.Instance, run.Detached = "run.1204", true; !m.ended {
 		all = append(all, run)
@@ -86,8 +88,10 @@ func (m *fakeCluster) StopRun(_ context.Context, app cluster.AppName, _ string) 
 func (m *fakeCluster) pastRuns(app cluster.AppName) (all []cluster.Event) {
 	for i, end := range []string{"exited with code 0", "did not run: the image has no such program", "exited with code 1"} {
 		name, at := fmt.Sprintf("run.%d", 2000+i), m.now.Add(time.Duration(i-5)*10*time.Minute)
-		all = append(all, cluster.Event{Index: uint64(100 + 2*i), At: at, Actor: string(me), Action: "run.started", App: app, Target: name, Text: "the command rake in " + name},
-			cluster.Event{Index: uint64(101 + 2*i), At: at.Add(time.Minute), Actor: "paas", Action: "run.ended", App: app, Target: name, Text: name + " " + end})
+		all = append(all, cluster.Event{Index: uint64(100 + 2*i), At: at, Actor: string(me), Action: "run.started",
+			App: app, Target: name, Text: "the command rake in " + name},
+			cluster.Event{Index: uint64(101 + 2*i), At: at.Add(time.Minute), Actor: "paas", Action: "run.ended", App: app,
+				Target: name, Text: name + " " + end})
 	}
 	return all
 }

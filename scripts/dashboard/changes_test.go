@@ -25,17 +25,26 @@ func TestChangesOfAnAppShowOnItsPages(t *testing.T) {
 		at          string
 		has, hasNot []string
 	}{
-		{"/apps/shop/stop", nil, "/apps/shop", []string{"<h1>shop is stopped</h1>", ">Start</button>"}, []string{"Restart…", "Stop…", "web.1"}},
-		{"/apps/shop/start", nil, "/apps/shop", []string{"<h1>shop is well", "Restart…", "Stop…", "web.1"}, []string{">Start</button>"}},
-		{"/apps/shop/stop", url.Values{"type": {"web"}}, "/apps/shop/scale", []string{">Stopped<", ">Start web</button>"}, []string{"Stop web…"}},
+		{"/apps/shop/stop", nil, "/apps/shop", []string{"<h1>shop is stopped</h1>", ">Start</button>"},
+			[]string{"Restart…", "Stop…", "web.1"}},
+		{"/apps/shop/start", nil, "/apps/shop", []string{"<h1>shop is well", "Restart…", "Stop…", "web.1"},
+			[]string{">Start</button>"}},
+		{"/apps/shop/stop", url.Values{"type": {"web"}}, "/apps/shop/scale", []string{">Stopped<", ">Start web</button>"},
+			[]string{"Stop web…"}},
 		{"/apps/shop/start", url.Values{"type": {"web"}}, "/apps/shop/scale", []string{"Stop web…"}, []string{">Stopped<"}},
-		{"/apps/shop/maintenance", url.Values{"page": {"<h1>Back soon</h1>"}}, "/apps/shop", []string{"<h1>shop is in maintenance</h1>", ">Let visitors in</button>"}, []string{"Begin it…"}},
+		{"/apps/shop/maintenance", url.Values{"page": {"<h1>Back soon</h1>"}}, "/apps/shop",
+			[]string{"<h1>shop is in maintenance</h1>", ">Let visitors in</button>"}, []string{"Begin it…"}},
 		{"", nil, "/", []string{"Visitors get a maintenance page."}, nil},
 		{"/apps/shop/maintenance/end", nil, "/apps/shop", []string{"Begin it…"}, []string{"in maintenance"}},
-		{"/apps/shop/settings", url.Values{"branch": {"release"}, "folder": {"apps/api/"}}, "/apps/shop/settings", []string{`value="release"`, `value="apps/api"`}, nil},
-		{"", nil, "/apps/shop/runs", []string{"<h1>Two commands run</h1>", "exited with code 1", "12 migrations to do", `aria-label="Stop run.1204"`}, nil},
+		{"/apps/shop/settings", url.Values{"branch": {"release"}, "folder": {"apps/api/"}}, "/apps/shop/settings",
+			[]string{`value="release"`, `value="apps/api"`}, nil},
+		{"", nil, "/apps/shop/runs",
+			[]string{"<h1>Two commands run</h1>", "exited with code 1", "12 migrations to do",
+				`aria-label="Stop run.1204"`}, nil},
 		{"/apps/shop/runs/run.1204/stop", nil, "/apps/shop/runs", []string{"<h1>One command runs</h1>"}, []string{"run.1204"}},
-		{"/apps/shop/domains", url.Values{"host": {"www.shop.example"}, "redirect": {"shop.example.com"}}, "/apps/shop/domains", []string{"redirects to shop.example.com", "are sent to shop.example.com"}, []string{"are sent to www."}},
+		{"/apps/shop/domains", url.Values{"host": {"www.shop.example"}, "redirect": {"shop.example.com"}},
+			"/apps/shop/domains", []string{"redirects to shop.example.com", "are sent to shop.example.com"},
+			[]string{"are sent to www."}},
 	} {
 		if c.to != "" {
 			form := url.Values{"key": {key[1]}}

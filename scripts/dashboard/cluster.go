@@ -74,13 +74,17 @@ type fakeCluster struct {
 
 // newFakeCluster returns a cluster with nodes in three zones and running apps.
 func newFakeCluster(nodes, apps, replicas int) *fakeCluster {
-	m := &fakeCluster{now: time.Now().UTC(), processes: map[cluster.AppName]*api.ProcessList{}, index: 1, changed: make(chan struct{}),
-		notes: []string{"<b>Show taxes</b> before the last step"}, remark: " <script>alert(1)</script>"}
+	m := &fakeCluster{now: time.Now().UTC(), processes: map[cluster.AppName]*api.ProcessList{}, index: 1,
+		changed: make(chan struct{}),
+		notes:   []string{"<b>Show taxes</b> before the last step"}, remark: " <script>alert(1)</script>"}
 	zones := []string{"ams", "fra", "hel"}
 	for i := range nodes {
-		n := api.NodeInfo{Leader: i == 0, Node: cluster.Node{ID: cluster.NodeID(fmt.Sprintf("%016x", i+1)), Name: fmt.Sprintf("%s-%d", zones[i%3], i/3+1), Zone: zones[i%3],
-			Server: i < 3, Router: i < 6, Apps: true, State: cluster.NodeUp, StateAt: m.now.Add(-3 * time.Hour), MemoryBytes: 16 << 30, CPUMilli: 8000, Arch: "amd64",
-			Version: "1.0.0", DockerVersion: "29.1.0", CreatedAt: m.now.Add(-60 * 24 * time.Hour)},
+		n := api.NodeInfo{Leader: i == 0,
+			Node: cluster.Node{ID: cluster.NodeID(fmt.Sprintf("%016x", i+1)),
+				Name: fmt.Sprintf("%s-%d", zones[i%3], i/3+1), Zone: zones[i%3],
+				Server: i < 3, Router: i < 6, Apps: true, State: cluster.NodeUp, StateAt: m.now.Add(-3 * time.Hour),
+				MemoryBytes: 16 << 30, CPUMilli: 8000, Arch: "amd64",
+				Version: "1.0.0", DockerVersion: "29.1.0", CreatedAt: m.now.Add(-60 * 24 * time.Hour)},
 			Space: []cluster.Space{{Path: "/var/lib/paas", TotalBytes: 100 << 30, FreeBytes: 60 << 30}}}
 		if nodes > 4 && i == 4 {
 			n.State, n.StateAt = cluster.NodeDown, m.now.Add(-14*time.Minute)
@@ -94,7 +98,8 @@ func newFakeCluster(nodes, apps, replicas int) *fakeCluster {
 }
 
 // names holds the names of the first apps. One has the maximum length.
-var names = []string{"shop", "checkout", "search-api", "blog", "accounts", "image-resizer", "partner-feed-importer-for-legacy-suppliers-eu-central", "docs",
+var names = []string{"shop", "checkout", "search-api", "blog", "accounts", "image-resizer",
+	"partner-feed-importer-for-legacy-suppliers-eu-central", "docs",
 	"mailer", "reports", "status", "db"}
 
 func (m *fakeCluster) addApp(i, replicas int) {
@@ -103,14 +108,19 @@ func (m *fakeCluster) addApp(i, replicas int) {
 		name = cluster.AppName(names[i])
 	}
 	version := cluster.ReleaseVersion(i%40 + 2)
-	r := &cluster.Release{App: name, Version: version, CreatedAt: m.now.Add(-time.Duration(i+1) * 5 * time.Hour), CreatedBy: "ci", Description: m.note(version),
+	r := &cluster.Release{App: name, Version: version, CreatedAt: m.now.Add(-time.Duration(i+1) * 5 * time.Hour),
+		CreatedBy: "ci", Description: m.note(version),
 		State: cluster.ReleaseSucceeded, Commit: "4f2c9e1b2d3a", Build: cluster.BuildID(fmt.Sprintf("b-%d", i+1)),
-		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 512 << 20}, "worker": {MemoryBytes: 256 << 20}}}
-	a := api.AppInfo{App: cluster.App{Name: name, CreatedAt: m.now.Add(-90 * 24 * time.Hour), CreatedBy: "ci", Current: version, Latest: version, Formation: map[cluster.ProcessType]int{"web": replicas}},
+		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 512 << 20},
+			"worker": {MemoryBytes: 256 << 20}}}
+	a := api.AppInfo{App: cluster.App{Name: name, CreatedAt: m.now.Add(-90 * 24 * time.Hour), CreatedBy: "ci",
+		Current: version, Latest: version, Formation: map[cluster.ProcessType]int{"web": replicas}},
 		URL: "https://" + string(name) + ".apps.example.com", GitURL: "https://192.0.2.10:7443/git/" + string(name) + ".git",
-		Domains: []cluster.Hostname{cluster.Hostname(string(name) + ".apps.example.com")}, Healthy: replicas, Wanted: replicas, Release: r}
+		Domains: []cluster.Hostname{cluster.Hostname(string(name) + ".apps.example.com")}, Healthy: replicas,
+		Wanted: replicas, Release: r}
 	list := &api.ProcessList{App: name, Release: version, Formation: a.Formation, Index: 1,
-		Processes: map[cluster.ProcessType]api.ProcessInfo{"web": {Process: r.Processes["web"], Quantity: replicas}, "worker": {Process: r.Processes["worker"]}}}
+		Processes: map[cluster.ProcessType]api.ProcessInfo{"web": {Process: r.Processes["web"], Quantity: replicas},
+			"worker": {Process: r.Processes["worker"]}}}
 	for k := range replicas {
 		n := &m.nodes[(i+k)%len(m.nodes)]
 		if n.State != cluster.NodeUp {
@@ -118,9 +128,12 @@ func (m *fakeCluster) addApp(i, replicas int) {
 		}
 		n.Allocations++
 		n.ReservedBytes += 512 << 20
-		x := api.AllocationInfo{Allocation: cluster.Allocation{ID: cluster.AllocationID(fmt.Sprintf("a-%d-%d", i, k)), App: name, Type: "web", Slot: k + 1, Attempt: 1, Release: version, Node: n.ID,
-			CreatedAt: r.CreatedAt.Add(time.Second), HealthyAt: r.CreatedAt.Add(time.Duration(4+k) * time.Second), Desired: cluster.DesiredRun,
-			Observed: cluster.Observation{State: cluster.AllocationHealthy, StartedAt: r.CreatedAt}}, NodeName: n.Name, Zone: n.Zone}
+		x := api.AllocationInfo{Allocation: cluster.Allocation{ID: cluster.AllocationID(fmt.Sprintf("a-%d-%d", i, k)),
+			App: name, Type: "web", Slot: k + 1, Attempt: 1, Release: version, Node: n.ID,
+			CreatedAt: r.CreatedAt.Add(time.Second), HealthyAt: r.CreatedAt.Add(time.Duration(4+k) * time.Second),
+			Desired:  cluster.DesiredRun,
+			Observed: cluster.Observation{State: cluster.AllocationHealthy, StartedAt: r.CreatedAt}}, NodeName: n.Name,
+			Zone: n.Zone}
 		x.Allocation.Observed.HealthySince = x.HealthyAt
 		x.Instance = x.Allocation.Instance()
 		list.Allocations = append(list.Allocations, x)
@@ -128,10 +141,13 @@ func (m *fakeCluster) addApp(i, replicas int) {
 	switch i {
 	case 1: // the newest release does not start
 		a.Latest++
-		a.Last = &cluster.Deployment{ID: "d-9", App: name, Release: a.Latest, From: version, State: cluster.DeploymentFailed, CreatedAt: m.now.Add(-15 * time.Minute), FinishedAt: m.now.Add(-14 * time.Minute),
-			Failure: &cluster.Failure{Code: "rollout.crashed", Message: "web.1 ended with exit code 1: PAYMENTS_URL is not set", Instance: "web.1", ExitCode: 1}}
+		a.Last = &cluster.Deployment{ID: "d-9", App: name, Release: a.Latest, From: version,
+			State: cluster.DeploymentFailed, CreatedAt: m.now.Add(-15 * time.Minute), FinishedAt: m.now.Add(-14 * time.Minute),
+			Failure: &cluster.Failure{Code: "rollout.crashed",
+				Message: "web.1 ended with exit code 1: PAYMENTS_URL is not set", Instance: "web.1", ExitCode: 1}}
 	case 3: // a rollout is in progress
-		a.Deployment = &cluster.Deployment{ID: "d-12", App: name, Release: version, State: cluster.DeploymentRolling, CreatedAt: m.now.Add(-40 * time.Second)}
+		a.Deployment = &cluster.Deployment{ID: "d-12", App: name, Release: version, State: cluster.DeploymentRolling,
+			CreatedAt: m.now.Add(-40 * time.Second)}
 	case 8:
 		stopTypes(&a, api.Stop{})
 	case 9:
@@ -145,7 +161,8 @@ func (m *fakeCluster) addApp(i, replicas int) {
 
 // removeMarkup replaces the texts that contain markup.
 func (m *fakeCluster) removeMarkup() {
-	m.notes = []string{"Show taxes before the last step", "Remember the last address", "Answer from the cache while the bank is slow", "Fewer queries on the first page", "Say which card was refused"}
+	m.notes = []string{"Show taxes before the last step", "Remember the last address",
+		"Answer from the cache while the bank is slow", "Fewer queries on the first page", "Say which card was refused"}
 	m.remark = ""
 }
 
@@ -246,7 +263,8 @@ func (m *fakeCluster) Autoscales(_ context.Context, app cluster.AppName) ([]api.
 	if app != "shop" {
 		return nil, nil
 	}
-	return []api.AutoscaleInfo{{Type: "web", Autoscale: cluster.Autoscale{Min: 2, Max: 12, CPUPercent: 60}, Replicas: 4, Why: "CPU is at 55 %, the target is 60 %"}}, nil
+	return []api.AutoscaleInfo{{Type: "web", Autoscale: cluster.Autoscale{Min: 2, Max: 12, CPUPercent: 60}, Replicas: 4,
+		Why: "CPU is at 55 %, the target is 60 %"}}, nil
 }
 
 func (m *fakeCluster) Usage(_ context.Context, app cluster.AppName) (*api.Usage, error) {
@@ -254,14 +272,17 @@ func (m *fakeCluster) Usage(_ context.Context, app cluster.AppName) (*api.Usage,
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range m.nodes {
-		u.Hosts = append(u.Hosts, api.HostUsage{Name: m.nodes[i].Name, Zone: m.nodes[i].Zone, CPUPercent: float64(20 + i*7%50), MemoryPercent: float64(30 + i*11%40)})
+		u.Hosts = append(u.Hosts, api.HostUsage{Name: m.nodes[i].Name, Zone: m.nodes[i].Zone,
+			CPUPercent: float64(20 + i*7%50), MemoryPercent: float64(30 + i*11%40)})
 	}
 	for _, a := range m.apps {
 		if app != "" && a.Name != app {
 			continue
 		}
 		for k, x := range m.processes[a.Name].Allocations {
-			u.Replicas = append(u.Replicas, api.ReplicaUsageNow{App: a.Name, Instance: x.Instance, Node: x.NodeName, CPUMilli: int64(100 + k*37%400), MemoryBytes: int64(200+k*13%200) << 20, LimitBytes: 512 << 20})
+			u.Replicas = append(u.Replicas,
+				api.ReplicaUsageNow{App: a.Name, Instance: x.Instance, Node: x.NodeName, CPUMilli: int64(100 + k*37%400),
+					MemoryBytes: int64(200+k*13%200) << 20, LimitBytes: 512 << 20})
 		}
 	}
 	return u, nil
@@ -322,8 +343,10 @@ func (m *fakeCluster) Node(_ context.Context, name string) (*api.NodeDetail, err
 }
 
 func (m *fakeCluster) Tokens(context.Context) ([]cluster.Token, error) {
-	return []cluster.Token{{ID: "000000000000", Name: "Firefox on Linux", Scope: cluster.ScopeAdmin, Session: true, CreatedBy: "console", ExpiresAt: m.now.Add(20 * 24 * time.Hour)},
-		{ID: "000000000001", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"}, CreatedBy: "console", ExpiresAt: m.now.Add(80 * 24 * time.Hour)}}, nil
+	return []cluster.Token{{ID: "000000000000", Name: "Firefox on Linux", Scope: cluster.ScopeAdmin, Session: true,
+		CreatedBy: "console", ExpiresAt: m.now.Add(20 * 24 * time.Hour)},
+		{ID: "000000000001", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"},
+			CreatedBy: "console", ExpiresAt: m.now.Add(80 * 24 * time.Hour)}}, nil
 }
 
 func (m *fakeCluster) Status(context.Context) (*api.ClusterStatus, error) {
@@ -335,18 +358,22 @@ func (m *fakeCluster) Status(context.Context) (*api.ClusterStatus, error) {
 			up++
 		}
 	}
-	return &api.ClusterStatus{ID: "sample", Domain: "apps.example.com", Version: "1.0.0", Leader: m.nodes[0].Name, Index: m.index, Servers: 3, Nodes: len(m.nodes), NodesUp: up, Apps: len(m.apps), Alerts: m.alerts()}, nil
+	return &api.ClusterStatus{ID: "sample", Domain: "apps.example.com", Version: "1.0.0", Leader: m.nodes[0].Name,
+		Index: m.index, Servers: 3, Nodes: len(m.nodes), NodesUp: up, Apps: len(m.apps), Alerts: m.alerts()}, nil
 }
 
 func (m *fakeCluster) services() api.Services {
-	return api.Services{Apps: m, Processes: m, Autoscale: m, Traffic: m, Usage: m, Metrics: m, Alerts: m, AlertTargets: m, Drains: m, Config: m, Releases: m, Deploys: m, Builds: m, Logs: m, Runs: m, Output: m,
-		Domains: m, Volumes: m, Backups: m, Events: m, Changes: m, Nodes: m, Tokens: m, Sessions: m, Factors: m, Users: m, Access: m, Provider: m, SignIn: m, Cluster: m}
+	return api.Services{Apps: m, Processes: m, Autoscale: m, Traffic: m, Usage: m, Metrics: m, Alerts: m, AlertTargets: m,
+		Drains: m, Config: m, Releases: m, Deploys: m, Builds: m, Logs: m, Runs: m, Output: m,
+		Domains: m, Volumes: m, Backups: m, Events: m, Changes: m, Nodes: m, Tokens: m, Sessions: m, Factors: m, Users: m,
+		Access: m, Provider: m, SignIn: m, Cluster: m}
 }
 
 // server returns an HTTP server for address, with the API and the dashboard.
 func (m *fakeCluster) server(address string) (*http.Server, error) {
 	log := slog.New(slog.DiscardHandler)
-	paths, routes, err := api.NewHandler(api.HandlerConfig{Services: m.services(), Logger: log, Version: "sample", Authenticate: authenticate})
+	paths, routes, err := api.NewHandler(api.HandlerConfig{Services: m.services(), Logger: log, Version: "sample",
+		Authenticate: authenticate})
 	if err != nil {
 		return nil, err
 	}

@@ -65,12 +65,16 @@ func TestRefusedFormsKeepTheirPage(t *testing.T) {
 		form       url.Values
 		want       []string
 	}{
-		"addresses": {"/apps/shop/traffic", "/apps/shop/settings", url.Values{"allow": {"office"}, "deny": {"192.0.2.9"}, "rate": {"7/s"}},
-			[]string{"<h1>Settings of shop</h1>", "is no address: it is neither one address nor a range of them.", `value="office"`, `value="192.0.2.9"`, `value="7/s"`}},
-		"once more": {"/apps/shop/traffic", "/apps/shop/traffic", url.Values{"allow": {"<b>home"}, "page-of-form": {"/apps/shop/settings"}},
+		"addresses": {"/apps/shop/traffic", "/apps/shop/settings",
+			url.Values{"allow": {"office"}, "deny": {"192.0.2.9"}, "rate": {"7/s"}},
+			[]string{"<h1>Settings of shop</h1>", "is no address: it is neither one address nor a range of them.",
+				`value="office"`, `value="192.0.2.9"`, `value="7/s"`}},
+		"once more": {"/apps/shop/traffic", "/apps/shop/traffic",
+			url.Values{"allow": {"<b>home"}, "page-of-form": {"/apps/shop/settings"}},
 			[]string{"<h1>Settings of shop</h1>", `value="&lt;b&gt;home"`}},
 		"a domain": {"/apps/shop/domains", "", url.Values{"host": {"https://shop2.newuser.example/x"}},
-			[]string{"<h1>Domains of shop</h1>", "is not valid", "A host name looks like shop.example.com.", `value="https://shop2.newuser.example/x"`}},
+			[]string{"<h1>Domains of shop</h1>", "is not valid", "A host name looks like shop.example.com.",
+				`value="https://shop2.newuser.example/x"`}},
 		"a folder": {"/apps/shop/settings", "/apps/shop/settings", url.Values{"branch": {"main"}, "folder": {"../other"}},
 			[]string{"<h1>Settings of shop</h1>", `value="../other"`}},
 		"a question": {"/apps/shop/destroy", "/apps/shop/settings", url.Values{"name": {"shp"}},
@@ -86,7 +90,8 @@ func TestRefusedFormsKeepTheirPage(t *testing.T) {
 				t.Errorf("%s: the page lacks %s", name, want)
 			}
 		}
-		if note := regexp.MustCompile(`(?s)role="alert"[^>]*>([^<]*)<`).FindStringSubmatch(page); note != nil && (strings.Contains(note[1], "--") || strings.Contains(note[1], "paas ")) {
+		if note := regexp.MustCompile(`(?s)role="alert"[^>]*>([^<]*)<`).FindStringSubmatch(page); note != nil &&
+			(strings.Contains(note[1], "--") || strings.Contains(note[1], "paas ")) {
 			t.Errorf("%s: the message is for a command line: %s", name, note[1])
 		}
 	}

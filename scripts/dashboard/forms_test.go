@@ -14,7 +14,8 @@ import (
 // press clicks a button by its text, and waits for a page with another heading.
 func (s *site) press(button, heading string) {
 	s.t.Helper()
-	do(s.t, s.tab, chromedp.Click(fmt.Sprintf(`//main//button[contains(., %q)]`, button)), chromedp.WaitReady(fmt.Sprintf(`//h1[contains(., %q)]`, heading)))
+	do(s.t, s.tab, chromedp.Click(fmt.Sprintf(`//main//button[contains(., %q)]`, button)),
+		chromedp.WaitReady(fmt.Sprintf(`//h1[contains(., %q)]`, heading)))
 }
 
 // fits reports an error if the page that is open scrolls sideways on a phone.
@@ -32,10 +33,13 @@ func (s *site) fits(name string) {
 func TestConfigChangesAreMadeTogether(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/apps/shop/config", "light", 1280)
-	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "debug"), chromedp.Click(chromedp.CSS(`[name=unset][value=STRIPE_KEY]`)),
-		chromedp.SendKeys(chromedp.CSS(`[name=name]`), "WORKERS"), chromedp.SendKeys(chromedp.CSS(`[name=value]`), "4"), chromedp.SendKeys(chromedp.CSS(`[name=env]`), "TAXES='on'\nEMPTY="))
+	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "debug"),
+		chromedp.Click(chromedp.CSS(`[name=unset][value=STRIPE_KEY]`)),
+		chromedp.SendKeys(chromedp.CSS(`[name=name]`), "WORKERS"), chromedp.SendKeys(chromedp.CSS(`[name=value]`), "4"),
+		chromedp.SendKeys(chromedp.CSS(`[name=env]`), "TAXES='on'\nEMPTY="))
 	s.press("See what changes", "Five keys change")
-	if text := evaluate[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") || !strings.Contains(text, "one release, v3") {
+	if text := evaluate[string](s, `document.querySelector("main").innerText`); strings.Contains(text, "debug") ||
+		!strings.Contains(text, "one release, v3") {
 		t.Errorf("the preview says:\n%s", text)
 	}
 	s.checkAccessibility("preview")
@@ -51,7 +55,8 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 	for k, v := range s.config.Set {
 		got[k] = v.Reveal()
 	}
-	if want := "map[EMPTY: LOG_LEVEL:warn TAXES:on WORKERS:4]"; fmt.Sprint(got) != want || fmt.Sprint(s.config.Unset) != "[STRIPE_KEY]" {
+	if want := "map[EMPTY: LOG_LEVEL:warn TAXES:on WORKERS:4]"; fmt.Sprint(got) != want ||
+		fmt.Sprint(s.config.Unset) != "[STRIPE_KEY]" {
 		t.Errorf("set %v, unset %v", got, s.config.Unset)
 	}
 }
@@ -82,7 +87,8 @@ func TestGoingBackToFormResponses(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/alerts", "light", 1280)
 	s.press("Test all", "One target did not take the test")
-	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS("#rail a[href='/events']")), chromedp.WaitReady(`//h1[contains(., "What changed")]`))
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")),
+		chromedp.Click(chromedp.CSS("#rail a[href='/events']")), chromedp.WaitReady(`//h1[contains(., "What changed")]`))
 	evaluate[int](s, `history.back(), 0`)
 	do(t, s.tab, chromedp.WaitReady(`//h1[contains(., "No alert fires")]`))
 }
@@ -112,9 +118,11 @@ func TestLongListsLeaveTheRestInReach(t *testing.T) {
 func TestSearchLeadsToPagesOfTheApp(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/apps/shop", "light", 1280)
-	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(".find")), chromedp.WaitReady(chromedp.CSS("#found a.on")),
+	do(t, s.tab, chromedp.WaitReady(chromedp.CSS("#live .st.ok")), chromedp.Click(chromedp.CSS(".find")),
+		chromedp.WaitReady(chromedp.CSS("#found a.on")),
 		chromedp.SendKeys(chromedp.CSS("#palette input"), "zebra"), chromedp.WaitVisible(chromedp.CSS("#nothing")),
-		chromedp.SendKeys(chromedp.CSS("#palette input"), strings.Repeat(kb.Backspace, len("zebra"))+"domains"), chromedp.WaitNotVisible(chromedp.CSS("#nothing")),
+		chromedp.SendKeys(chromedp.CSS("#palette input"), strings.Repeat(kb.Backspace, len("zebra"))+"domains"),
+		chromedp.WaitNotVisible(chromedp.CSS("#nothing")),
 		chromedp.SendKeys(chromedp.CSS("#palette input"), kb.Enter), chromedp.WaitReady(`//h1[contains(., "Domains of shop")]`))
 }
 
@@ -123,7 +131,9 @@ func TestRefusedFormsShowWhy(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/apps/shop/settings", "light", 1280)
 	for _, word := range []string{"office", "home"} {
-		do(t, s.tab, chromedp.SetValue(chromedp.CSS("[name=allow]"), word), chromedp.Click(`//main//button[contains(., "Save rules")]`), chromedp.WaitReady(fmt.Sprintf(`//input[@name="allow" and @value=%q]`, word)))
+		do(t, s.tab, chromedp.SetValue(chromedp.CSS("[name=allow]"), word),
+			chromedp.Click(`//main//button[contains(., "Save rules")]`),
+			chromedp.WaitReady(fmt.Sprintf(`//input[@name="allow" and @value=%q]`, word)))
 		if !evaluate[bool](s, `(r => r.top >= 0 && r.bottom <= innerHeight)(document.querySelector("main [role=alert]").getBoundingClientRect())`) {
 			t.Errorf("after %s the reason is not on the screen", word)
 		}

@@ -61,11 +61,23 @@ func run(listen, shots, only string, readme bool, m *fakeCluster) error {
 // pages returns all pages by the name of their screenshot. Each | is followed by a button that leads to the next page.
 // A name before the path is the user to sign in as.
 func pages() map[string]string {
-	return map[string]string{"overview": "/", "cluster": "/cluster", "node": "/nodes/ams-1", "builds": "/builds", "events": "/events", "alerts": "/alerts", "rule": "/alerts/rules/node-down", "rule-new": "/alerts/new", "target": "/alerts/targets/new", "drains": "/drains", "people": "/people", "provider": "/provider", "new": "/new",
-		"app": "/apps/checkout", "service": "/apps/db", "deploys": "/apps/shop/deploys", "deploy": "/apps/shop/deploys/d-5", "logs": "/apps/shop/logs", "metrics": "/apps/shop/metrics", "releases": "/apps/shop/releases",
-		"rollback": "/apps/shop/releases/v1/back", "config": "/apps/shop/config", "scale": "/apps/shop/scale", "domains": "/apps/shop/domains", "stopped": "/apps/mailer", "stop": "/apps/shop/stop", "maintained": "/apps/reports", "maintenance": "/apps/shop/maintenance", "runs": "/apps/shop/runs", "volumes": "/apps/shop/volumes", "app-drains": "/apps/shop/drains", "settings": "/apps/shop/settings",
-		"destroy": "/apps/shop/destroy", "login": "/login", "account": "/account", "second-factor": "/login|Sign in", "no-codes": "sam /account", "key": "sam /account|Turn on", "recovery": "/account|New recovery codes", "access": "/apps/shop/access", "missing": "/apps/shp",
-		"sams-overview": "sam /", "sams-app": "sam /apps/shop", "sams-stopped": "sam /apps/mailer", "sams-config": "sam /apps/shop/config", "sams-scale": "sam /apps/shop/scale", "sams-alerts": "sam /alerts", "sams-rule": "sam /alerts/rules/node-down", "sams-settings": "sam /apps/shop/settings", "sams-new": "sam /new", "kims-overview": "kim /", "kims-account": "kim /account"}
+	return map[string]string{"overview": "/", "cluster": "/cluster", "node": "/nodes/ams-1", "builds": "/builds",
+		"events": "/events", "alerts": "/alerts", "rule": "/alerts/rules/node-down", "rule-new": "/alerts/new",
+		"target": "/alerts/targets/new", "drains": "/drains", "people": "/people", "provider": "/provider", "new": "/new",
+		"app": "/apps/checkout", "service": "/apps/db", "deploys": "/apps/shop/deploys",
+		"deploy": "/apps/shop/deploys/d-5", "logs": "/apps/shop/logs", "metrics": "/apps/shop/metrics",
+		"releases": "/apps/shop/releases",
+		"rollback": "/apps/shop/releases/v1/back", "config": "/apps/shop/config", "scale": "/apps/shop/scale",
+		"domains": "/apps/shop/domains", "stopped": "/apps/mailer", "stop": "/apps/shop/stop",
+		"maintained": "/apps/reports", "maintenance": "/apps/shop/maintenance", "runs": "/apps/shop/runs",
+		"volumes": "/apps/shop/volumes", "app-drains": "/apps/shop/drains", "settings": "/apps/shop/settings",
+		"destroy": "/apps/shop/destroy", "login": "/login", "account": "/account", "second-factor": "/login|Sign in",
+		"no-codes": "sam /account", "key": "sam /account|Turn on", "recovery": "/account|New recovery codes",
+		"access": "/apps/shop/access", "missing": "/apps/shp",
+		"sams-overview": "sam /", "sams-app": "sam /apps/shop", "sams-stopped": "sam /apps/mailer",
+		"sams-config": "sam /apps/shop/config", "sams-scale": "sam /apps/shop/scale", "sams-alerts": "sam /alerts",
+		"sams-rule": "sam /alerts/rules/node-down", "sams-settings": "sam /apps/shop/settings",
+		"sams-new": "sam /new", "kims-overview": "kim /", "kims-account": "kim /account"}
 }
 
 func shotPath(dir, name, theme string, width int64) string {

@@ -42,7 +42,8 @@ func TestPagesChangeInPlace(t *testing.T) {
 	look("after going forward", "/apps/accounts accounts Now BODY 0 1")
 	do(t, s.tab, chromedp.KeyEvent("g"), chromedp.KeyEvent("l"), chromedp.WaitReady(chromedp.CSS("#log")))
 	look("after two keys", "/apps/accounts/logs Logs Logs BODY 0 1")
-	do(t, s.tab, chromedp.SendKeys(chromedp.CSS("input[name=q]"), "bank"+kb.Enter), chromedp.WaitReady(chromedp.CSS("input[name=q][value=bank]")))
+	do(t, s.tab, chromedp.SendKeys(chromedp.CSS("input[name=q]"), "bank"+kb.Enter),
+		chromedp.WaitReady(chromedp.CSS("input[name=q][value=bank]")))
 	look("after a search", "/apps/accounts/logs?q=bank&since=1h&level=&process= Logs Logs BODY 0 1")
 	arrive(`document.querySelector(".mark").click()`)
 	look("after the mark", "/ Overview Overview BODY 0 1")
@@ -79,5 +80,6 @@ func TestLogsOfBusyApps(t *testing.T) {
 	}
 	do(t, s.tab, chromedp.KeyEvent(" "))
 	evaluate[any](s, fmt.Sprintf(`(async () => { while (document.querySelector("#log").lastElementChild.id === %q) await pause(50) })()`, was))
-	do(t, s.tab, chromedp.SetValue(chromedp.CSS("input[name=q]"), "bank"), chromedp.SendKeys(chromedp.CSS("input[name=q]"), kb.Enter), chromedp.WaitReady(chromedp.CSS("input[name=q][value=bank]")))
+	do(t, s.tab, chromedp.SetValue(chromedp.CSS("input[name=q]"), "bank"),
+		chromedp.SendKeys(chromedp.CSS("input[name=q]"), kb.Enter), chromedp.WaitReady(chromedp.CSS("input[name=q][value=bank]")))
 }

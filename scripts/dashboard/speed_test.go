@@ -37,9 +37,11 @@ func (s *site) follow(link string) time.Duration {
 	})()`, link))
 	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMouseMoved, at[0], at[1]))
 	evaluate[any](s, `pause(100)`)
-	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMousePressed, at[0], at[1], chromedp.ClickCount(1), chromedp.ButtonLeft))
+	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMousePressed, at[0], at[1], chromedp.ClickCount(1),
+		chromedp.ButtonLeft))
 	evaluate[any](s, `pause(60)`)
-	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMouseReleased, at[0], at[1], chromedp.ClickCount(1), chromedp.ButtonLeft))
+	do(s.t, s.tab, chromedp.MouseEvent(input.DispatchMouseEventTypeMouseReleased, at[0], at[1], chromedp.ClickCount(1),
+		chromedp.ButtonLeft))
 	return time.Duration(evaluate[float64](s, `took`) * float64(time.Millisecond))
 }
 
@@ -83,7 +85,8 @@ func BenchmarkNavigation(b *testing.B) {
 				var took []time.Duration
 				for b.Loop() {
 					took = append(took, click(c.link))
-					evaluate[any](s, `(async () => { const shown = once(document, "shown"); history.back(); await shown; await pause(50) })()`)
+					evaluate[any](s,
+						`(async () => { const shown = once(document, "shown"); history.back(); await shown; await pause(50) })()`)
 				}
 				report(b, took)
 			})

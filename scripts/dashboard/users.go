@@ -49,17 +49,21 @@ func authenticate(_ context.Context, bearer string) (api.Actor, error) {
 // Users returns one user of each kind: with a password and TOTP, invited, and limited to one app.
 func (m *fakeCluster) Users(context.Context) ([]api.UserInfo, error) {
 	person := func(name cluster.UserName, full string, r cluster.Rights) api.UserInfo {
-		return api.UserInfo{User: cluster.User{Name: name, FullName: full, Rights: r, CreatedAt: m.now, CreatedBy: "console"}, HasPassword: true, Browsers: 1}
+		return api.UserInfo{User: cluster.User{Name: name, FullName: full, Rights: r, CreatedAt: m.now,
+			CreatedBy: "console"}, HasPassword: true, Browsers: 1}
 	}
-	maria, invited := person(me, "Maria Silva", cluster.Rights{Role: cluster.RoleOwner}), person(sam, "", cluster.Rights{Role: cluster.RoleViewer})
+	maria, invited := person(me, "Maria Silva", cluster.Rights{Role: cluster.RoleOwner}),
+		person(sam, "", cluster.Rights{Role: cluster.RoleViewer})
 	maria.SecondFactor, maria.Passkeys = true, 2
 	invited.HasPassword, invited.InvitedUntil = false, m.now.Add(70*time.Hour)
 	return []api.UserInfo{maria, invited,
-		person("a.very.long.name.of.a.person@partner.example.com", "Maximiliane Oberhuber-Schönfelder", cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"shop": cluster.RoleDeveloper}})}, nil
+		person("a.very.long.name.of.a.person@partner.example.com", "Maximiliane Oberhuber-Schönfelder",
+			cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"shop": cluster.RoleDeveloper}})}, nil
 }
 
 func (m *fakeCluster) Access(context.Context, cluster.AppName) ([]api.Access, error) {
-	return []api.Access{{User: me, Name: "Maria Silva", Role: cluster.RoleOwner, Everywhere: true}, {User: sam, Name: "sam", Role: cluster.RoleDeveloper}, {Name: "ci", Role: cluster.RoleDeveloper}}, nil
+	return []api.Access{{User: me, Name: "Maria Silva", Role: cluster.RoleOwner, Everywhere: true},
+		{User: sam, Name: "sam", Role: cluster.RoleDeveloper}, {Name: "ci", Role: cluster.RoleDeveloper}}, nil
 }
 
 func (m *fakeCluster) Whoami(ctx context.Context) (*api.Actor, error) {
@@ -69,7 +73,8 @@ func (m *fakeCluster) Whoami(ctx context.Context) (*api.Actor, error) {
 
 // CreateSession always asks for the second factor.
 func (m *fakeCluster) CreateSession(context.Context, api.CreateSession) (*api.NewSession, error) {
-	return &api.NewSession{SecondFactor: &api.SecondFactor{Ticket: "ticket", User: me, ExpiresAt: m.now.Add(5 * time.Minute)}}, nil
+	return &api.NewSession{SecondFactor: &api.SecondFactor{Ticket: "ticket", User: me,
+		ExpiresAt: m.now.Add(5 * time.Minute)}}, nil
 }
 
 func (m *fakeCluster) Factors(ctx context.Context) (*api.Factors, error) {
@@ -79,7 +84,8 @@ func (m *fakeCluster) Factors(ctx context.Context) (*api.Factors, error) {
 	}
 	if api.ActorFrom(ctx).User == me {
 		f.CodesSince, f.RecoveryCodes = m.now.Add(-50*time.Hour), 9
-		f.Passkeys = []api.PasskeyInfo{{ID: "AAAA", Name: "Phone", Host: "apps.example.com", CreatedAt: m.now.Add(-90 * time.Hour), UsedAt: m.now.Add(-3 * time.Hour)},
+		f.Passkeys = []api.PasskeyInfo{{ID: "AAAA", Name: "Phone", Host: "apps.example.com",
+			CreatedAt: m.now.Add(-90 * time.Hour), UsedAt: m.now.Add(-3 * time.Hour)},
 			{ID: "BBBB", Name: "the old notebook that stays at home", Host: "localhost", CreatedAt: m.now.Add(-60 * time.Hour)}}
 	}
 	return f, nil
@@ -87,7 +93,8 @@ func (m *fakeCluster) Factors(ctx context.Context) (*api.Factors, error) {
 
 func (m *fakeCluster) StartCodes(context.Context) (*api.StartedCodes, error) {
 	key := strings.Repeat("JBSWY3DP", 4)
-	return &api.StartedCodes{Key: cluster.Redacted(key), URL: cluster.Redacted("otpauth://totp/paas%20apps.example.com:maria@example.com?issuer=paas%20apps.example.com&secret=" + key), Ticket: "ticket"}, nil
+	return &api.StartedCodes{Key: cluster.Redacted(key),
+		URL: cluster.Redacted("otpauth://totp/paas%20apps.example.com:maria@example.com?issuer=paas%20apps.example.com&secret=" + key), Ticket: "ticket"}, nil
 }
 
 func (m *fakeCluster) RenewRecoveryCodes(context.Context, api.Code) (*api.RecoveryCodes, error) {

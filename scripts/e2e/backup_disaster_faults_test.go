@@ -17,8 +17,10 @@ import (
 // startS3Outside runs versitygw with the buckets "backups" and "empty" on host 0, and returns its URL and directory.
 func (f *fleet) startS3Outside() (url, dir string) {
 	dir = f.t.TempDir()
-	cmd := f.command(f.t.Context(), "../../bin/versitygw", "--port", "10.77.0.254:7070", "--access", "tester", "--secret", "right", "posix", dir)
-	if err := errors.Join(os.Mkdir(filepath.Join(dir, "backups"), 0o755), os.Mkdir(filepath.Join(dir, "empty"), 0o755), cmd.Start()); err != nil {
+	cmd := f.command(f.t.Context(), "../../bin/versitygw", "--port", "10.77.0.254:7070", "--access", "tester", "--secret",
+		"right", "posix", dir)
+	if err := errors.Join(os.Mkdir(filepath.Join(dir, "backups"), 0o755), os.Mkdir(filepath.Join(dir, "empty"), 0o755),
+		cmd.Start()); err != nil {
 		f.t.Fatalf("%v; scripts/host faults installs it", err)
 	}
 	f.t.Cleanup(func() { _ = cmd.Wait() })
@@ -35,7 +37,8 @@ func (h *host) deployShop() {
 	h.must(dir, "deploy", ".", "-a", "shop")
 	h.must(dir, "volumes", "create", "data", "-a", "shop")
 	h.must(dir, "volumes", "attach", "data", "/data", "-a", "shop")
-	h.prints("WRITTEN", "exec", "-a", "shop", "web", "--", "sh", "-c", "grep -q ' /data ' /proc/mounts && cat /built >/data/index.html && echo written | tr a-z A-Z")
+	h.prints("WRITTEN", "exec", "-a", "shop", "web", "--", "sh", "-c",
+		"grep -q ' /data ' /proc/mounts && cat /built >/data/index.html && echo written | tr a-z A-Z")
 	h.must(dir, "volumes", "backup", "data", "--schedule", "on", "-a", "shop")
 	h.must(dir, "volumes", "backup", "data", "-a", "shop")
 }
@@ -109,7 +112,8 @@ func TestFaultAllHostsLost(t *testing.T) {
 	f.fails("still runs at", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket)...)
 	f.fails("has no backup of a cluster", slices.Concat([]string{"backup", "restore", "--data", dir, s3 + "/empty"}, access)...)
 	f.write(f.home, "wrong", "correct horse battery\n")
-	f.fails("opens no backup", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket[:5], []string{"--passphrase-file", "wrong"})...)
+	f.fails("opens no backup", slices.Concat([]string{"backup", "restore", "--data", dir}, bucket[:5],
+		[]string{"--passphrase-file", "wrong"})...)
 	if _, err := os.Stat(dir); err == nil {
 		t.Error("a restore that was refused made its directory")
 	}
@@ -135,7 +139,8 @@ func TestFaultAllHostsLost(t *testing.T) {
 	})
 	f.must(f.home, append(strings.Fields(login[1]), "--name", "h3")...)
 	t.Log(h3.said())
-	contains(t, "the restore", h3.said(), "volume scratch of shop has no backup", "volume valkey-8 of cache has no backup: it is a cache")
+	contains(t, "the restore", h3.said(), "volume scratch of shop has no backup",
+		"volume valkey-8 of cache has no backup: it is a cache")
 	f.prints("postgres-17-restore", "volumes", "-a", "db")
 	h3.end(syscall.SIGKILL) // while the database is being restored
 	h3.start(restore...)
@@ -147,8 +152,10 @@ func TestFaultAllHostsLost(t *testing.T) {
 	router := f.through(h3)
 	f.await("the app serves its volume", 2*time.Minute, func() string { return ask(router.client, "https://shop.localhost/", "built") })
 	t.Logf("apps serve %v after the command", time.Since(began).Round(time.Second))
-	f.prints("SCRAM", "exec", "-a", "shop", "web", "--", "sh", "-c", `(printf '\0\0\0\22\0\3\0\0user\0app\0\0'; sleep 1) | nc db.internal 5432`)
-	f.prints("1000", "exec", "-a", "db", "postgres-b", "--", "sh", "-c", `psql -Atc "select count(*) from orders" postgresql://app:`+password+`@$(hostname -i)/app`)
+	f.prints("SCRAM", "exec", "-a", "shop", "web", "--", "sh", "-c",
+		`(printf '\0\0\0\22\0\3\0\0user\0app\0\0'; sleep 1) | nc db.internal 5432`)
+	f.prints("1000", "exec", "-a", "db", "postgres-b", "--", "sh", "-c",
+		`psql -Atc "select count(*) from orders" postgresql://app:`+password+`@$(hostname -i)/app`)
 	f.prints("volume scratch has no backup", "events", "-a", "shop")
 	f.fails("", "exec", "-a", "shop", "worker", "--", "true")
 	f.must(f.home, "volumes", "accept-loss", "scratch", "-a", "shop", "--confirm", "scratch")
@@ -160,7 +167,8 @@ func TestFaultAllHostsLost(t *testing.T) {
 		t.Errorf("the copy has %s rows", got)
 	}
 	f.stateBackedUp(bucket)
-	t.Log(f.told(append([]string{"backup", "list"}, bucket...)...), f.told("volumes", "-a", "db"), f.told("services", "info", "db"), f.told("events", "--all", "-n", "40"))
+	t.Log(f.told(append([]string{"backup", "list"}, bucket...)...), f.told("volumes", "-a", "db"),
+		f.told("services", "info", "db"), f.told("events", "--all", "-n", "40"))
 	after := files()
 	for _, file := range before {
 		if !slices.Contains(after, file) {

@@ -22,7 +22,8 @@ func TestABackupBringsAppsBack(t *testing.T) {
 	h.push(dir)
 	file, pass := filepath.Join(h.home, "all.backup"), filepath.Join(h.home, "pass")
 	h.write(h.home, "pass", "correct horse battery\n")
-	contains(t, "backup", h.must(dir, "backup", "create", file, "--with-images", "--passphrase-file", pass), "with 1 image and 1 git repository")
+	contains(t, "backup", h.must(dir, "backup", "create", file, "--with-images", "--passphrase-file", pass),
+		"with 1 image and 1 git repository")
 
 	h.signal(syscall.SIGTERM)
 	h.must(h.home, "down", "--purge", "--yes", "--data", h.data)
@@ -31,7 +32,8 @@ func TestABackupBringsAppsBack(t *testing.T) {
 	h.start()
 	h.await("the app serves", time.Minute, func() string { return ask(h.client, "http://back.localhost/", "the second release") })
 
-	if _, said, code := h.paas(dir, "rollback", "--yes", "-a", "back"); code == 0 || !strings.Contains(said, "git push --force paas") {
+	if _, said, code := h.paas(dir, "rollback", "--yes", "-a", "back"); code == 0 ||
+		!strings.Contains(said, "git push --force paas") {
 		t.Errorf("rollback to a release without its image: exit %d\n%s", code, said)
 	}
 	h.write(dir, "index.html", "the third release")

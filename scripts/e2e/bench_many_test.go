@@ -206,7 +206,8 @@ func (h *host) costs(t *testing.T, sites []*site) {
 	<-time.After(30 * time.Second) // the measurement's duration
 	for i, g := range groups {
 		used := cpuOfAll(t, g.pids) - before[i]
-		t.Logf("idle with %d apps: %s: %.2f %% of a processor", len(sites), g.name, 100*used.Seconds()/time.Since(began).Seconds())
+		t.Logf("idle with %d apps: %s: %.2f %% of a processor", len(sites), g.name,
+			100*used.Seconds()/time.Since(began).Seconds())
 	}
 	for _, g := range []struct {
 		name string
@@ -219,8 +220,10 @@ func (h *host) costs(t *testing.T, sites []*site) {
 // firstProcesses returns the host PIDs of the first process in each container of the host's apps.
 func (h *host) firstProcesses() (out []int) {
 	h.t.Helper()
-	ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.allocation", "--filter", "label=paas.cluster="+h.cluster())
-	pids, errs, _ := h.run(h.home, "", "docker", append([]string{"inspect", "--format", "{{.State.Pid}}"}, strings.Fields(ids)...)...)
+	ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.allocation", "--filter",
+		"label=paas.cluster="+h.cluster())
+	pids, errs, _ := h.run(h.home, "", "docker",
+		append([]string{"inspect", "--format", "{{.State.Pid}}"}, strings.Fields(ids)...)...)
 	for _, f := range strings.Fields(pids) {
 		pid, err := strconv.Atoi(f)
 		if err != nil || pid == 0 {

@@ -29,7 +29,8 @@ func newClockBed(t *testing.T) *clockBed {
 	dir := t.TempDir()
 	program, library := filepath.Join(dir, "paas"), filepath.Join(dir, "clock.so")
 	for _, c := range [][]string{
-		{"go", "build", "-trimpath", "-ldflags", "-s -w -checklinkname=0 -X main.offsets=" + dir, "-o", program, "./testdata/clock"},
+		{"go", "build", "-trimpath", "-ldflags", "-s -w -checklinkname=0 -X main.offsets=" + dir, "-o", program,
+			"./testdata/clock"},
 		{"gcc", "-shared", "-fPIC", "-o", library, "testdata/clock.c"},
 	} {
 		build := exec.Command(c[0], c[1:]...)

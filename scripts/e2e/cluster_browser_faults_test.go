@@ -28,7 +28,8 @@ func TestFaultClusterBrowser(t *testing.T) {
 	}
 	b := f.browser("paas.test.", all)
 	link := strings.TrimSpace(f.must(f.home, "open", "--dashboard", "--print"))
-	b.do(60*time.Second, chromedp.Navigate("https://paas.test/enter?"+link[strings.Index(link, "token="):]), chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
+	b.do(60*time.Second, chromedp.Navigate("https://paas.test/enter?"+link[strings.Index(link, "token="):]),
+		chromedp.WaitReady(chromedp.CSS("#live .st.ok")))
 	b.press("Cluster")
 	b.shows("All 3 nodes are up", 20*time.Second)
 
@@ -89,10 +90,13 @@ func (f *fleet) browser(name string, to []string) *tab {
 	if err := os.WriteFile(conf, []byte("nameserver "+outside+"\n"), 0o644); err != nil {
 		f.t.Fatal(err)
 	}
-	return newTab(f.t, chromedp.Flag("ignore-certificate-errors", true), chromedp.Flag("host-resolver-rules", false), chromedp.ModifyCmdFunc(func(cmd *exec.Cmd) {
-		cmd.Args = slices.Concat(f.on, []string{"unshare", "--mount", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, conf, cmd.Path}, cmd.Args[1:])
-		cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
-	}))
+	return newTab(f.t, chromedp.Flag("ignore-certificate-errors", true), chromedp.Flag("host-resolver-rules", false),
+		chromedp.ModifyCmdFunc(func(cmd *exec.Cmd) {
+			cmd.Args = slices.Concat(f.on,
+				[]string{"unshare", "--mount", "sh", "-c", `mount --bind "$0" /etc/resolv.conf && exec "$@"`, conf, cmd.Path},
+				cmd.Args[1:])
+			cmd.Path, cmd.Err = exec.LookPath(cmd.Args[0])
+		}))
 }
 
 // outside is the address of host 0.
@@ -123,7 +127,8 @@ func (f *fleet) resolver(name string, to []string) {
 			a.Rcode = dns.RcodeNameError
 		case q.Question[0].Qtype == dns.TypeA:
 			for _, ip := range to {
-				a.Answer = append(a.Answer, &dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 60}, A: net.ParseIP(ip)})
+				a.Answer = append(a.Answer,
+					&dns.A{Hdr: dns.RR_Header{Name: name, Rrtype: dns.TypeA, Class: dns.ClassINET, Ttl: 60}, A: net.ParseIP(ip)})
 			}
 		}
 		_ = w.WriteMsg(a) // the client retries

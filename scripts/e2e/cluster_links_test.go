@@ -42,7 +42,8 @@ func TestLinks(t *testing.T) {
 	held()
 
 	reaches := func(app, address string) string {
-		if code, said := h.get("https://" + app + ".localhost/dial?to=" + address); code != 200 || strings.Contains(said, "HTTP") {
+		if code, said := h.get("https://" + app + ".localhost/dial?to=" + address); code != 200 ||
+			strings.Contains(said, "HTTP") {
 			return fmt.Sprintf("%s to %s: %d %s", app, address, code, said)
 		}
 		return ""
@@ -56,7 +57,8 @@ func TestLinks(t *testing.T) {
 	refused("beside", back+":80")
 	refused("back", back+":80")
 	refused("beside", f.healthy("front", 1, 30*time.Second)[0].Observed.Address)
-	if _, said, code := f.paas(dir, "apps", "destroy", "back", "--confirm", "back"); code == 0 || !strings.Contains(said, "front") {
+	if _, said, code := f.paas(dir, "apps", "destroy", "back", "--confirm", "back"); code == 0 ||
+		!strings.Contains(said, "front") {
 		t.Errorf("the end of a linked app: exit %d\n%s", code, said)
 	}
 

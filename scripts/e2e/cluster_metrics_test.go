@@ -45,7 +45,8 @@ func clusterScrapes(f *fleet) {
 		all := "\n"
 		for _, m := range f.members {
 			status, text := get(m, "/metrics?node=self", f.token)
-			if status != http.StatusOK || strings.Count(text, "\npaas_node_cpus{") != 1 || !strings.Contains(text, `node="`+m.name+`"`) {
+			if status != http.StatusOK || strings.Count(text, "\npaas_node_cpus{") != 1 ||
+				!strings.Contains(text, `node="`+m.name+`"`) {
 				return fmt.Sprintf("%s: %d %.300s", m.name, status, text)
 			}
 			all += text

@@ -84,7 +84,8 @@ func (m *member) storedSamples(at time.Time) (int, error) {
 		DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 			return (&net.Dialer{}).DialContext(ctx, "unix", socket)
 		}}}
-	resp, err := client.Get("http://telemetry/api/v1/query?" + url.Values{"query": {"count(last_over_time(paas_node_up[8s]))"}, "time": {fmt.Sprint(at.Unix())}}.Encode())
+	resp, err := client.Get("http://telemetry/api/v1/query?" +
+		url.Values{"query": {"count(last_over_time(paas_node_up[8s]))"}, "time": {fmt.Sprint(at.Unix())}}.Encode())
 	if err != nil {
 		return 0, err
 	}

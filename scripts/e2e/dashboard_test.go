@@ -106,7 +106,8 @@ func TestDashboard(t *testing.T) {
 	}
 
 	t.Run("a replica that ends shows at once", func(t *testing.T) {
-		ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.app=shop", "--filter", "label=paas.cluster="+h.cluster())
+		ids, _, _ := h.run(h.home, "", "docker", "ps", "-q", "--filter", "label=paas.app=shop", "--filter",
+			"label=paas.cluster="+h.cluster())
 		h.run(h.home, "", "docker", "kill", strings.Fields(ids)[0])
 		b.do(10*time.Second, chromedp.WaitReady(chromedp.CSS("#replicas .st.bad")))
 		b.do(60*time.Second, chromedp.WaitReady(chromedp.CSS("#replicas .st.ok")))
@@ -140,7 +141,8 @@ func TestDashboard(t *testing.T) {
 		other.shows("shop is well", 10*time.Second)
 		other.do(20*time.Second, chromedp.Navigate(origin+"/apps/shop/scale"))
 		other.shows("Developers can change this", 10*time.Second)
-		if buttons, err := chromedp.Run(other.ctx, chromedp.Evaluate[int](`document.querySelectorAll("main form").length`)); err != nil || buttons != 0 {
+		if buttons, err := chromedp.Run(other.ctx,
+			chromedp.Evaluate[int](`document.querySelectorAll("main form").length`)); err != nil || buttons != 0 {
 			t.Errorf("a viewer sees %d forms (%v)", buttons, err)
 		}
 	})
@@ -186,7 +188,8 @@ func TestDashboard(t *testing.T) {
 		other.shows("Another password", 10*time.Second)
 		other.press("Sign out")
 		other.shows("Email or name", 10*time.Second)
-		other.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("input[name=user]"), "maria"), chromedp.SendKeys(chromedp.CSS("input[name=password]"), "correct horse battery"))
+		other.do(10*time.Second, chromedp.SendKeys(chromedp.CSS("input[name=user]"), "maria"),
+			chromedp.SendKeys(chromedp.CSS("input[name=password]"), "correct horse battery"))
 		other.press("Sign in")
 		other.shows("shop is well", 10*time.Second)
 		h.must(h.home, "users", "remove", "maria")

@@ -45,7 +45,8 @@ func (h *host) measured(query, app string) {
 func startS3(t *testing.T) (url, folder string) {
 	dir, address := t.TempDir(), freeAddr(t)
 	folder = filepath.Join(dir, "backups")
-	cmd := exec.CommandContext(t.Context(), "../../bin/versitygw", "--port", address, "--access", "tester", "--secret", "right", "posix", dir)
+	cmd := exec.CommandContext(t.Context(), "../../bin/versitygw", "--port", address, "--access", "tester", "--secret",
+		"right", "posix", dir)
 	if err := errors.Join(os.Mkdir(folder, 0o755), cmd.Start()); err != nil {
 		t.Fatalf("%v; scripts/host faults installs it", err)
 	}
@@ -63,11 +64,13 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	h.write(h.home, "pass", "correct horse battery\n")
 	h.must(h.home, "backup", "create", "state.backup", "--passphrase-file", "pass")
 	bench := func(args ...string) {
-		h.must(h.home, append([]string{"exec", "-a", "db", "postgres", "--", "pgbench", "-U", "app", "-d", "app", "-n"}, args...)...)
+		h.must(h.home, append([]string{"exec", "-a", "db", "postgres", "--", "pgbench", "-U", "app", "-d", "app",
+			"-n"}, args...)...)
 	}
 	rows := func(service string) (sums string) {
 		for _, table := range []string{"accounts", "branches", "tellers", "history"} {
-			sums += h.sql(service, "select count(*), md5(string_agg(t::text, ',' order by t::text)) from pgbench_"+table+" t") + " "
+			sums += h.sql(service, "select count(*), md5(string_agg(t::text, ',' order by t::text)) from pgbench_"+
+				table+" t") + " "
 		}
 		return sums
 	}
@@ -114,7 +117,9 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	}
 	t.Cleanup(func() { _ = proxy.Wait() })
 	h.await("psql gets through the proxy", 30*time.Second, func() string {
-		if _, errs, code := h.shell(h.home, "docker run --rm --network host postgres:17-trixie psql -c 'table pgbench_branches' postgresql://app:"+h.password("again")+"@"+local); code != 0 {
+		if _, errs, code := h.shell(h.home,
+			"docker run --rm --network host postgres:17-trixie psql -c 'table pgbench_branches' postgresql://app:"+
+				h.password("again")+"@"+local); code != 0 {
 			return "it fails: " + errs
 		}
 		return ""
@@ -152,7 +157,8 @@ func TestFaultVolumeCopies(t *testing.T) {
 		paas("volumes", how, "data", how)
 		paas("volumes", "attach", how, "/"+how, "--process", "worker")
 	}
-	contains(t, "the notes", sh("cmp /data/large /restore/large && cat /restore/note /clone/note /data/note"), "first\nsecond\nsecond")
+	contains(t, "the notes", sh("cmp /data/large /restore/large && cat /restore/note /clone/note /data/note"),
+		"first\nsecond\nsecond")
 	sh("ahead=$(($(wc -l </restore/a) - $(wc -l </restore/b))); [ $ahead = 0 -o $ahead = 1 ]")
 }
 
@@ -160,7 +166,8 @@ func TestFaultVolumeCopies(t *testing.T) {
 func (f *fleet) loadImage(name string) {
 	f.t.Helper()
 	load := f.bed.command("exec", f.leader().index, "docker", "load")
-	if said, err := exec.Command("sh", append([]string{"-c", `docker save "$0" | "$@"`, name}, load...)...).CombinedOutput(); err != nil {
+	if said, err := exec.Command("sh",
+		append([]string{"-c", `docker save "$0" | "$@"`, name}, load...)...).CombinedOutput(); err != nil {
 		f.t.Fatalf("%v: %s", err, said)
 	}
 }

@@ -15,14 +15,16 @@ import (
 func TestFaultMariaDB(t *testing.T) {
 	h := newServiceHost(t)
 	hasRow := func(service string) string {
-		out, errs, _ := h.paas(h.home, "services", "console", service, "--", "--default-character-set=utf8mb4", "-Ne", "select name from people")
+		out, errs, _ := h.paas(h.home, "services", "console", service, "--", "--default-character-set=utf8mb4", "-Ne",
+			"select name from people")
 		if out != "Zoë\n" {
 			return "got " + out + errs
 		}
 		return ""
 	}
 	h.must(h.home, "services", "create", "mariadb", "legacy", "--plan", "tiny")
-	h.must(h.home, "services", "console", "legacy", "--", "-e", "create table people (name text); insert into people values ('Zoë')")
+	h.must(h.home, "services", "console", "legacy", "--", "-e",
+		"create table people (name text); insert into people values ('Zoë')")
 	h.kill("legacy")
 	h.await("the row after a crash", time.Minute, func() string { return hasRow("legacy") })
 	h.must(h.home, "services", "destroy", "legacy", "--confirm", "legacy")
@@ -42,7 +44,8 @@ func TestFaultMariaDB(t *testing.T) {
 	if wrong := hasRow("before"); wrong != "" {
 		t.Error(wrong)
 	}
-	contains(t, "the row of the binary log", h.must(h.home, "services", "console", "before", "--", "-Ne", "select n from later, everybody"), "7")
+	contains(t, "the row of the binary log",
+		h.must(h.home, "services", "console", "before", "--", "-Ne", "select n from later, everybody"), "7")
 	contains(t, "the rehearsal", h.told("services", "backup", "copy", "--verify"), "1 rows in 2 tables")
 	old := h.password("copy")
 	h.must(h.home, "services", "rotate", "copy")
@@ -60,7 +63,8 @@ func TestFaultDatabaseAlerts(t *testing.T) {
 	f.must(f.home, "services", "create", "valkey", "kv", "--standby", "--node", "h1", "--plan", "tiny")
 	f.members[1].powerOff()
 	f.must(f.home, "services", "console", "kv", "--", "config", "set", "maxmemory", "100kb", "maxclients", "40")
-	f.bed.must(t, "exec", "1", "sh", "-c", `docker exec -d $(docker ps -q --filter label=paas.app=kv) bash -c 'for _ in {1..35}; do exec {held}<>/dev/tcp/127.0.0.1/6379; done; sleep 600'`)
+	f.bed.must(t, "exec", "1", "sh", "-c",
+		`docker exec -d $(docker ps -q --filter label=paas.app=kv) bash -c 'for _ in {1..35}; do exec {held}<>/dev/tcp/127.0.0.1/6379; done; sleep 600'`)
 	<-time.After(2 * time.Minute)
 	for _, want := range []string{"the standby of kv is missing or behind", "% of its connections", "% full"} {
 		f.prints(want, "alerts")
@@ -86,7 +90,8 @@ func TestFaultPgbench(t *testing.T) {
 	h.into(&ps, dir, "ps", "-a", "db")
 	url := strings.TrimSpace(h.must(dir, "services", "info", "db", "--url"))
 	linked := []string{h.bin, "exec", "-a", "client", "worker", "--", "pgbench", url}
-	direct := []string{"docker", "run", "--rm", "--network", "host", "postgres:17-trixie", "pgbench", strings.Replace(url, "db.internal:5432", ps.Allocations[0].Observed.Address, 1)}
+	direct := []string{"docker", "run", "--rm", "--network", "host", "postgres:17-trixie", "pgbench",
+		strings.Replace(url, "db.internal:5432", ps.Allocations[0].Observed.Address, 1)}
 	h.must(dir, append(linked[1:], "-iq", "-s10")...)
 	rate := func(command []string, script string) float64 {
 		out, errs, code := h.run(dir, "", command[0], append(command[1:], "-n", "-c8", "-T2", "-b", script)...)

@@ -68,13 +68,15 @@ func TestFaultPostgresImports(t *testing.T) {
 			t.Fatalf("%s left %s objects", after, n)
 		}
 	}
-	for _, flags := range []string{"", "--create", "--clean", "--clean --if-exists --create", "--inserts --use-set-session-authorization", "-Fc", "-Ft", "-Z6"} {
+	for _, flags := range []string{"", "--create", "--clean", "--clean --if-exists --create",
+		"--inserts --use-set-session-authorization", "-Fc", "-Ft", "-Z6"} {
 		dump := h.inService("db", "", "pg_dump -U postgres shop "+flags)
 		for _, n := range []int{len(dump) / 20, len(dump) / 2, len(dump) - 200} {
 			h.fails("was not imported", "services", "import", "db", h.dumpFile(dump[:n]))
 		}
 		isEmpty("a truncated pg_dump " + flags)
-		contains(t, "pg_dump "+flags, h.told("services", "import", "db", h.dumpFile(dump)), "search_path: heroku_ext", "event trigger")
+		contains(t, "pg_dump "+flags, h.told("services", "import", "db", h.dumpFile(dump)), "search_path: heroku_ext",
+			"event trigger")
 		if got := h.sql("db", content); got != want {
 			t.Errorf("pg_dump %s: got %s, want %s", flags, got, want)
 		}
@@ -84,7 +86,8 @@ func TestFaultPostgresImports(t *testing.T) {
 		h.inService("db", "", "dropdb -f -U postgres app; createdb -U postgres -O app app")
 	}
 	// A dump with large objects has a COMMIT of its own.
-	h.fails("division by zero", "services", "import", "db", h.dumpFile(h.inService("db", "", "pg_dump -U postgres shop")+"select 1/0;\n"))
+	h.fails("division by zero", "services", "import", "db",
+		h.dumpFile(h.inService("db", "", "pg_dump -U postgres shop")+"select 1/0;\n"))
 	isEmpty("an error after the last COMMIT")
 	h.fails("pgvector", "services", "import", "db", h.dumpFile("create extension vector;\n"))
 	h.fails("as the superuser", "services", "import", "db", h.dumpFile("create extension dblink;\n"))
@@ -115,7 +118,8 @@ func TestFaultMariaDBImports(t *testing.T) {
 select routine_definition from information_schema.routines where routine_schema = database(); select trigger_name from information_schema.triggers where trigger_schema = database();`
 	want := root("use shop;" + content)
 	const gtid = "SET @@SESSION.SQL_LOG_BIN= 0;\nSET @@GLOBAL.GTID_PURGED=/*!80000 '+'*/ '';\n"
-	for _, flags := range []string{"shop", "--databases shop --add-drop-database", "--master-data --gtid shop", "--skip-comments --skip-extended-insert shop"} {
+	for _, flags := range []string{"shop", "--databases shop --add-drop-database", "--master-data --gtid shop",
+		"--skip-comments --skip-extended-insert shop"} {
 		dump := gtid + h.inService("db", "", "mariadb-dump --skip-ssl --routines --events "+flags)
 		h.fails("truncated", "services", "import", "db", h.dumpFile(dump[:strings.Index(dump, "UNLOCK TABLES")]))
 		h.fails("missing", "services", "import", "db", h.dumpFile(dump+"select * from missing;\n"))
@@ -125,11 +129,14 @@ select routine_definition from information_schema.routines where routine_schema 
 		}
 		root("drop database app; create database app")
 	}
-	h.fails("several databases", "services", "import", "db", h.dumpFile(h.inService("db", "", "mariadb-dump --skip-ssl --all-databases")))
+	h.fails("several databases", "services", "import", "db",
+		h.dumpFile(h.inService("db", "", "mariadb-dump --skip-ssl --all-databases")))
 
 	// An import still cleans up after its caller disconnects, and apps cannot write data that the cleanup would remove.
-	asApp := []string{"services", "console", "db", "--", "-h127.0.0.1", "-p" + h.password("db"), "-e", "create table mine (n int)"}
-	slow := h.command(t.Context(), h.bin, "services", "import", "db", h.dumpFile("create table half (n int);\ndo sleep(600);\nselect * from missing;\n"))
+	asApp := []string{"services", "console", "db", "--", "-h127.0.0.1", "-p" + h.password("db"), "-e",
+		"create table mine (n int)"}
+	slow := h.command(t.Context(), h.bin, "services", "import", "db",
+		h.dumpFile("create table half (n int);\ndo sleep(600);\nselect * from missing;\n"))
 	slow.Dir, slow.Env = h.home, h.env()
 	if err := slow.Start(); err != nil {
 		t.Fatal(err)
@@ -167,5 +174,6 @@ func TestFaultValkeyBackups(t *testing.T) {
 		contains(t, "the field", h.must(h.home, "services", "console", kv+"-copy", "--", "hget", "h", "f"), "value")
 		h.inService(kv, "", "! ls /data/*.rdb")
 	}
-	contains(t, "the expiry", h.must(h.home, "services", "console", "kv9-copy", "--", "hexpiretime", "h", "fields", "1", "f"), "4000000000")
+	contains(t, "the expiry", h.must(h.home, "services", "console", "kv9-copy", "--", "hexpiretime", "h", "fields", "1",
+		"f"), "4000000000")
 }

@@ -64,7 +64,8 @@ func TestFaultPITRAcrossFailovers(t *testing.T) {
 	f.archivedUntil("db", mark("later"))
 	primary.powerOff()
 	f.await("the standby takes over", 2*time.Minute, func() string {
-		if out, _, _ := f.paas(f.home, "services", "psql", "db", "--", "-Atc", "select pg_is_in_recovery()"); strings.TrimSpace(out) == "f" {
+		if out, _, _ := f.paas(f.home, "services", "psql", "db", "--", "-Atc",
+			"select pg_is_in_recovery()"); strings.TrimSpace(out) == "f" {
 			return ""
 		}
 		if !strings.Contains(f.told("services", "info", "db", "--json"), `"alone"`) {
@@ -75,7 +76,8 @@ func TestFaultPITRAcrossFailovers(t *testing.T) {
 	})
 	mark("e")
 	moments["a b c d e"] = nextSecond()
-	if spans := f.archivedUntil("db", mark("f")); len(spans) != 1 || strings.Contains(f.told("events", "-a", "db", "-n", "500"), "has a gap") {
+	if spans := f.archivedUntil("db", mark("f")); len(spans) != 1 ||
+		strings.Contains(f.told("events", "-a", "db", "-n", "500"), "has a gap") {
 		t.Fatalf("after 5 failovers, these times can be restored: %v", spans)
 	}
 	for want, moment := range moments {

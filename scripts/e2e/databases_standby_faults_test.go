@@ -37,7 +37,8 @@ func (h *host) newWriter(settings string) writer {
 // writes waits until a service gets new rows.
 func (w writer) writes(service string) {
 	w.t.Helper()
-	w.prints("NEW ROWS", "services", "psql", service, "--", "-Atc", fmt.Sprintf("select upper('new rows') from acks where at > to_timestamp(%d / 1e3) limit 1", time.Now().UnixMilli()))
+	w.prints("NEW ROWS", "services", "psql", service, "--", "-Atc",
+		fmt.Sprintf("select upper('new rows') from acks where at > to_timestamp(%d / 1e3) limit 1", time.Now().UnixMilli()))
 }
 
 // pause calls do, and returns the longest gap between two rows in the service that serves afterwards.
@@ -51,7 +52,8 @@ func (w writer) pause(service string, do func()) time.Duration {
 func (w writer) gap(service, first string) time.Duration {
 	w.t.Helper()
 	w.writes(service)
-	d, err := time.ParseDuration(w.sql(service, "select round(extract(epoch from max(gap)), 2) from (select at - lag(at) over (order by at) gap from acks where id >= "+first+") g") + "s")
+	d, err := time.ParseDuration(w.sql(service,
+		"select round(extract(epoch from max(gap)), 2) from (select at - lag(at) over (order by at) gap from acks where id >= "+first+") g") + "s")
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -114,7 +116,8 @@ func TestFaultPostgresFailover(t *testing.T) {
 		}
 	}
 	within(t, "cut off", w.pause("db", func() { m.signal(syscall.SIGSTOP); blackhole("add") }), 10*time.Second)
-	contains(t, "the old primary", f.bed.must(t, "exec", m.index, "sh", "-c", "docker exec $(docker ps -q --filter label=paas.app=db) pg_isready; true"), "no response")
+	contains(t, "the old primary", f.bed.must(t, "exec", m.index, "sh", "-c",
+		"docker exec $(docker ps -q --filter label=paas.app=db) pg_isready; true"), "no response")
 	blackhole("del")
 	m.signal(syscall.SIGCONT)
 	f.inStep("db")
@@ -150,7 +153,8 @@ func TestFaultPostgresStandby(t *testing.T) {
 	f.must(f.home, "services", "create", "postgres", "db", "--node", "h2", "--sync")
 	contains(t, "the standby's zone", f.told("services", "info", "db"), "on node h3: in step, synchronous")
 	w := f.newWriter("[process.worker]\nconstraints = [\"name=h1\"]\n")
-	f.bed.must(t, "exec", "1", "sh", "-c", "docker run --name newer postgres:17-trixie touch /newer && docker commit newer postgres:17-trixie")
+	f.bed.must(t, "exec", "1", "sh", "-c",
+		"docker run --name newer postgres:17-trixie touch /newer && docker commit newer postgres:17-trixie")
 	within(t, "a minor upgrade", w.pause("db", func() { f.must(f.home, "services", "upgrade", "db") }), 5*time.Second)
 	f.must(f.home, "exec", "-a", "db", "postgres-b", "--", "ls", "/newer")
 	server, standby, primary := f.members[0], f.members[1], f.inStep("db")
@@ -191,7 +195,8 @@ func TestFaultPairAfterARestore(t *testing.T) {
 	f.prints("SELECT 1", "services", "psql", "db", "--", "-c", "create table later as select 7 as n")
 	server.end(syscall.SIGKILL)
 	f.bed.must(t, "exec", server.index, "rm", "-rf", server.data())
-	f.bed.must(t, "exec", server.index, f.bin, "backup", "restore", f.home+"/state.backup", "--passphrase-file", f.home+"/pass", "--data", server.data())
+	f.bed.must(t, "exec", server.index, f.bin, "backup", "restore", f.home+"/state.backup", "--passphrase-file",
+		f.home+"/pass", "--data", server.data())
 	server.start()
 	f.prints("may have the newest data", "services", "standby", "db", "off")
 	former.powerOn()
@@ -256,7 +261,8 @@ func TestFaultMajorUpgrade(t *testing.T) {
 	}
 	h.must(h.home, "services", "upgrade", "db", "--finish")
 	h.must(h.home, "services", "destroy", "db", "--confirm", "db")
-	contains(t, "the new service", h.sql("db-18", "create table more (n int); select n, version() from keyless"), "3|PostgreSQL 18")
+	contains(t, "the new service", h.sql("db-18", "create table more (n int); select n, version() from keyless"),
+		"3|PostgreSQL 18")
 	w.lostNothing("db-18")
 
 	old := h.password("db-18")

@@ -87,7 +87,8 @@ func (m *machine) newUser() *user {
 func (u *user) exchange(what string, install func()) {
 	u.t.Helper()
 	before := u.engineVersion()
-	loads := []*load{u.load("https://steady.localhost/", "instance=web.", 50), u.load("https://site.localhost/", "static site", 50)}
+	loads := []*load{u.load("https://steady.localhost/", "instance=web.", 50),
+		u.load("https://site.localhost/", "static site", 50)}
 	for _, l := range loads {
 		u.await("the load is on", 20*time.Second, func() string { return l.atLeast(0, 50) })
 	}
@@ -103,7 +104,8 @@ func (u *user) exchange(what string, install func()) {
 	serves := time.Now()
 	deployed := u.works("after-" + what)
 	u.t.Logf("%s from Docker %s (API %s) to %s (API %s): the old engine is gone after %v, the new one answers after %v, apps serve after %v, the next push is live after %v",
-		what, before.Version, before.APIVersion, now.Version, now.APIVersion, gone.Round(time.Millisecond), answers.Round(time.Millisecond),
+		what, before.Version, before.APIVersion, now.Version, now.APIVersion, gone.Round(time.Millisecond),
+		answers.Round(time.Millisecond),
 		serves.Sub(began).Round(time.Millisecond), deployed.Sub(began).Round(time.Millisecond))
 	for _, l := range loads {
 		l.stopButFor(u.t, func(f failure) bool { return f.began.Before(serves) })
@@ -172,7 +174,8 @@ func engine29(t *testing.T) string {
 func (m *machine) replaceEngine(dir, leastAPI string, flags ...string) {
 	m.t.Helper()
 	other := filepath.Join(m.t.TempDir(), "dockerd")
-	text := fmt.Sprintf("#!/bin/sh\nexport DOCKER_MIN_API_VERSION=%s PATH=%s:$PATH\nexec %s/dockerd \"$@\" %s\n", leastAPI, dir, dir, strings.Join(flags, " "))
+	text := fmt.Sprintf("#!/bin/sh\nexport DOCKER_MIN_API_VERSION=%s PATH=%s:$PATH\nexec %s/dockerd \"$@\" %s\n",
+		leastAPI, dir, dir, strings.Join(flags, " "))
 	if err := os.WriteFile(other, []byte(text), 0o755); err != nil {
 		m.t.Fatal(err)
 	}

@@ -43,7 +43,8 @@ func TestReleaseThatCrashesLaterIsRolledBack(t *testing.T) {
 			}
 			return ""
 		})
-		t.Logf("%s was live after %v, v1 served again %v later", bad, live.Sub(began).Round(10*time.Millisecond), time.Since(live).Round(10*time.Millisecond))
+		t.Logf("%s was live after %v, v1 served again %v later", bad, live.Sub(began).Round(10*time.Millisecond),
+			time.Since(live).Round(10*time.Millisecond))
 		mark := asked.mark()
 		h.await("v1 answers", 10*time.Second, func() string { return asked.atLeast(mark, rate) })
 		failed := 0

@@ -61,7 +61,8 @@ func (h *host) calls() string {
 			return (&net.Dialer{}).DialContext(ctx, "tcp", to)
 		}
 	}
-	c, err := grpc.NewClient("passthrough:///calls.localhost", grpc.WithTransportCredentials(credentials.NewTLS(h.client.Transport.(*http.Transport).TLSClientConfig)),
+	c, err := grpc.NewClient("passthrough:///calls.localhost",
+		grpc.WithTransportCredentials(credentials.NewTLS(h.client.Transport.(*http.Transport).TLSClientConfig)),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) { return dial(ctx, h.httpsAddr) }))
 	if err != nil {
 		return err.Error()

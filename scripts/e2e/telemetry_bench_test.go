@@ -44,7 +44,8 @@ func TestBenchTelemetry(t *testing.T) {
 	for _, c := range []struct {
 		simulatedCluster
 		span time.Duration
-	}{{simulatedCluster{nodes: 100, replicas: 20, routers: 3, apps: 100}, 2 * time.Hour}, {simulatedCluster{nodes: 100, replicas: 20, routers: 100, apps: 100}, 50 * time.Minute}} {
+	}{{simulatedCluster{nodes: 100, replicas: 20, routers: 3, apps: 100},
+		2 * time.Hour}, {simulatedCluster{nodes: 100, replicas: 20, routers: 100, apps: 100}, 50 * time.Minute}} {
 		t.Run(fmt.Sprintf("%d routers", c.routers), func(t *testing.T) { c.feed(t, h.bin, c.populate(one, "site"), c.span) })
 	}
 }
@@ -78,7 +79,8 @@ func (f simulatedCluster) feed(t *testing.T, bin string, all []*metricSource, sp
 	for _, s := range all {
 		series += len(s.Names)
 	}
-	t.Logf("%d hosts with %d replicas each, %d routers, %d apps: %d series of %d sources every %v", f.nodes, f.replicas, f.routers, f.apps, series, len(all), cluster.ReadingInterval)
+	t.Logf("%d hosts with %d replicas each, %d routers, %d apps: %d series of %d sources every %v", f.nodes, f.replicas,
+		f.routers, f.apps, series, len(all), cluster.ReadingInterval)
 	start, began, cpu := time.Now().Add(-span).Truncate(time.Second), time.Now(), cpuOf(t, p.PID())
 	for at := batchSpan; at <= span; at += batchSpan {
 		b := telemetry.Batch{After: start.Add(at - batchSpan).UnixMilli(), At: start.Add(at).UnixMilli()}
@@ -94,8 +96,10 @@ func (f simulatedCluster) feed(t *testing.T, bin string, all []*metricSource, sp
 		}
 		if at%(10*time.Minute) == 0 {
 			m := memoryOf(t, p.PID())
-			t.Logf("after %7v, %.0f times as quick: resident %d MB (%d MB at most), private %d MB, processor %.1f %% of a core, disk %d MB, %d MB a day in finished blocks", at, at.Seconds()/time.Since(began).Seconds(),
-				m["VmRSS"]>>20, m["VmHWM"]>>20, m["RssAnon"]>>20, 100*(cpuOf(t, p.PID())-cpu).Seconds()/at.Seconds(), diskUse(dir)>>20, dailyUse(t, dir)>>20)
+			t.Logf("after %7v, %.0f times as quick: resident %d MB (%d MB at most), private %d MB, processor %.1f %% of a core, disk %d MB, %d MB a day in finished blocks",
+				at, at.Seconds()/time.Since(began).Seconds(),
+				m["VmRSS"]>>20, m["VmHWM"]>>20, m["RssAnon"]>>20, 100*(cpuOf(t, p.PID())-cpu).Seconds()/at.Seconds(),
+				diskUse(dir)>>20, dailyUse(t, dir)>>20)
 		}
 	}
 }
@@ -113,7 +117,8 @@ func readAt(all []*metricSource, at time.Duration) (out []cluster.Reading) {
 // startStores runs the process until the test ends.
 func startStores(t *testing.T, bin, dir string) *telemetry.Process {
 	t.Helper()
-	p, err := telemetry.New(telemetry.Config{Command: []string{bin, "telemetry-stores", "--memory", strconv.Itoa(storesMemory)}, Dir: dir, MemoryBytes: storesMemory,
+	p, err := telemetry.New(telemetry.Config{Command: []string{bin, "telemetry-stores", "--memory",
+		strconv.Itoa(storesMemory)}, Dir: dir, MemoryBytes: storesMemory,
 		Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
 	if err != nil {
 		t.Fatal(err)

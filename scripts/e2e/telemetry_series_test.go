@@ -77,7 +77,8 @@ func (f simulatedCluster) populate(one []*metricSource, app string) (all []*metr
 		switch {
 		case has("instance"):
 			for i := range f.nodes * f.replicas {
-				all = append(all, s.as("app", f.app(i), "instance", fmt.Sprint("web.", i/f.apps+1), "node", fmt.Sprint("host-", i%f.nodes)))
+				all = append(all, s.as("app", f.app(i), "instance", fmt.Sprint("web.", i/f.apps+1), "node",
+					fmt.Sprint("host-", i%f.nodes)))
 			}
 		case has("app") && has("node") && !slices.Contains(s.Labels, app):
 			for i := range f.routers { // the dashboard
@@ -106,7 +107,8 @@ func (f simulatedCluster) app(i int) string { return fmt.Sprint("app-", i%f.apps
 
 // as returns a copy of s with new values for those of the given labels that it has.
 func (s *metricSource) as(changes ...string) *metricSource {
-	out := &metricSource{counts: s.counts, Reading: cluster.Reading{Labels: slices.Clone(s.Labels), Names: s.Names, Values: slices.Clone(s.Values)}}
+	out := &metricSource{counts: s.counts,
+		Reading: cluster.Reading{Labels: slices.Clone(s.Labels), Names: s.Names, Values: slices.Clone(s.Values)}}
 	for i := 0; i < len(changes); i += 2 {
 		if at := slices.Index(out.Labels, changes[i]); at >= 0 {
 			out.Labels[at+1] = changes[i+1]

@@ -25,7 +25,8 @@ func (f *fleet) deployWorker(app string) {
 func (f *fleet) attachData(app, node string) string {
 	f.t.Helper()
 	var v struct{ ID string }
-	if err := json.Unmarshal([]byte(f.must(f.home, "volumes", "create", "data", "--node", node, "-a", app, "--json")), &v); err != nil {
+	if err := json.Unmarshal([]byte(f.must(f.home, "volumes", "create", "data", "--node", node, "-a", app, "--json")),
+		&v); err != nil {
 		f.t.Fatal(err)
 	}
 	f.told("volumes", "attach", "data", "/data", "--process", "worker", "-a", app)
@@ -66,7 +67,8 @@ func (m *member) loseDataDirectory() {
 // restoreState starts m from the file of backUpState.
 func (m *member) restoreState() {
 	m.f.t.Helper()
-	m.f.bed.must(m.f.t, "exec", m.index, m.f.bin, "backup", "restore", m.f.home+"/state.backup", "--passphrase-file", m.f.home+"/pass", "--data", m.data())
+	m.f.bed.must(m.f.t, "exec", m.index, m.f.bin, "backup", "restore", m.f.home+"/state.backup", "--passphrase-file",
+		m.f.home+"/pass", "--data", m.data())
 	m.start()
 	m.f.prints(m.name, "nodes")
 }

@@ -40,21 +40,28 @@ func benchCases(t *testing.T) []benchCase {
 	const logs = "console.log('%s')\n"
 	const express = "require('express')().get('/', (q, s) => s.end('hello')).listen(process.env.PORT)\n"
 	apps := onNewNode(map[string]app{
-		"express": {prepare: lockNpm, want: "hello", files: map[string]string{"package.json": `{"dependencies": {"express": "5", "pg": "8"}}`, "index.js": express}},
+		"express": {prepare: lockNpm, want: "hello",
+			files: map[string]string{"package.json": `{"dependencies": {"express": "5", "pg": "8"}}`, "index.js": express}},
 		"typescript": {prepare: lockNpm, want: "hello", files: map[string]string{"index.ts": express, "package.json": `{"dependencies": {"express": "5", "pg": "8"},
 			"scripts": {"build": "tsc index.ts --skipLibCheck --outDir dist", "start": "node dist/index.js"}, "devDependencies": {"typescript": "5", "@types/node": "22"}}`}},
-		"vite": {prepare: "npm create --yes vite@7 site -- --template react" + fromSite + " && " + lockNpm, want: "/assets/index-"},
+		"vite": {prepare: "npm create --yes vite@7 site -- --template react" + fromSite + " && " + lockNpm,
+			want: "/assets/index-"},
 	})
 	return []benchCase{
-		{"Go", app{image: "golang:1-bookworm", want: "hello 1", files: map[string]string{"go.mod": "module x\n\ngo 1.24\n", "main.go": goServer("", "1")}},
+		{"Go", app{image: "golang:1-bookworm", want: "hello 1",
+			files: map[string]string{"go.mod": "module x\n\ngo 1.24\n", "main.go": goServer("", "1")}},
 			"main.go", "func init() { println(%q) }\n", "go.mod", "true", "go build -trimpath -ldflags='-s -w' -o /x .",
 			"FROM golang:1-bookworm AS build\nWORKDIR /src\nCOPY . .\nRUN CACHE/root/.cache/go-build go build -trimpath -ldflags='-s -w' -o /x .\nFROM scratch\nCOPY --from=build /x /x\n"},
 		{"Express", apps["express"], "index.js", logs, "package.json", "npm ci", "", packages},
 		{"TypeScript", apps["typescript"], "index.ts", logs, "package.json", "npm ci", "npm run build",
 			packages + "RUN npm run build\nFROM node:99\nWORKDIR /app\nCOPY package*.json ./\nRUN CACHE/root/.npm npm ci --omit=dev\nCOPY --from=build /app/dist dist\n"},
-		{"Vite", apps["vite"], "src/main.jsx", logs, "package.json", "npm ci", "npm run build", packages + "RUN npm run build\nFROM busybox\nCOPY --from=build /app/dist /site\n"},
-		{"Python", app{image: "python:3.99", want: "hello", files: map[string]string{"runtime.txt": "3.99", "main.py": pythonServer, "requirements.txt": "-i " + pythonIndex(t) + "\ngreeting\n"}},
-			"main.py", "print(%q)\n", "requirements.txt", "python3 -m venv /venv && /venv/bin/pip install -r requirements.txt", "",
+		{"Vite", apps["vite"], "src/main.jsx", logs, "package.json", "npm ci", "npm run build",
+			packages + "RUN npm run build\nFROM busybox\nCOPY --from=build /app/dist /site\n"},
+		{"Python", app{image: "python:3.99", want: "hello",
+			files: map[string]string{"runtime.txt": "3.99", "main.py": pythonServer,
+				"requirements.txt": "-i " + pythonIndex(t) + "\ngreeting\n"}},
+			"main.py", "print(%q)\n", "requirements.txt",
+			"python3 -m venv /venv && /venv/bin/pip install -r requirements.txt", "",
 			"FROM python:3.99\nWORKDIR /app\nCOPY requirements.txt .\nRUN CACHE/root/.cache/pip pip install -r requirements.txt\nCOPY . .\n"},
 	}
 }
@@ -72,7 +79,8 @@ func TestBenchBuild(t *testing.T) {
 			ways := []func(){c.ownTools(t, dir), c.byHand(t, dir), func() {
 				var log bytes.Buffer
 				var err error
-				if result, err = b.Build(t.Context(), builder.Request{App: cluster.AppName("shop-" + strings.ToLower(c.name)), Dir: dir, Log: &log}); err != nil {
+				if result, err = b.Build(t.Context(),
+					builder.Request{App: cluster.AppName("shop-" + strings.ToLower(c.name)), Dir: dir, Log: &log}); err != nil {
 					t.Fatal(err, log.String())
 				}
 				t.Log(result.Phases)
@@ -91,7 +99,8 @@ func TestBenchBuild(t *testing.T) {
 			c.app.checkResponse(t, b, id, result)
 			median := func(way int) float64 { return slices.Sorted(slices.Values(took[way][1:]))[rebuilds/2].Seconds() }
 			fmt.Printf("| %s | %.1f | %.1f | %.1f + %.1f | %.1f | %.1f | %.1f |\n", c.name,
-				took[0][0].Seconds(), took[1][0].Seconds(), (took[2][0] - stored).Seconds(), stored.Seconds(), median(0), median(1), median(2))
+				took[0][0].Seconds(), took[1][0].Seconds(), (took[2][0] - stored).Seconds(), stored.Seconds(), median(0),
+				median(1), median(2))
 			if more := median(2) - median(0); more > allowance.Seconds() {
 				t.Errorf("a rebuild takes %.1f s more than the language's own tools; the limit is %v", more, allowance)
 			}
@@ -117,7 +126,8 @@ func (c benchCase) byHand(t *testing.T, dir string) func() {
 	text := strings.ReplaceAll(c.dockerfile, "CACHE", "--mount=type=cache,id="+identity.NewID()+",target=")
 	return func() {
 		tag := "paas-test/bench:" + identity.NewID()
-		cmd := exec.Command(cmp.Or(os.Getenv("PAAS_BENCH_DOCKER"), "docker"), "build", "--network", "host", "-t", tag, "-f", "-", dir)
+		cmd := exec.Command(cmp.Or(os.Getenv("PAAS_BENCH_DOCKER"), "docker"), "build", "--network", "host", "-t", tag,
+			"-f", "-", dir)
 		cmd.Env, cmd.Stdin = append(os.Environ(), "DOCKER_BUILDKIT=1"), strings.NewReader(text)
 		if out, err := cmd.CombinedOutput(); err != nil {
 			t.Fatalf("docker build: %v\n%s\nPAAS_BENCH_DOCKER names another docker command", err, out)

@@ -49,7 +49,9 @@ func testApps(t *testing.T, apps map[string]app) {
 			dir := a.tree(t)
 			var log bytes.Buffer
 			began := time.Now()
-			result, err := b.Build(t.Context(), builder.Request{App: cluster.AppName(fmt.Sprintf("shop-%d", len(results.rows))), Dir: dir, Config: a.redacted(), Log: &log})
+			result, err := b.Build(t.Context(),
+				builder.Request{App: cluster.AppName(fmt.Sprintf("shop-%d", len(results.rows))), Dir: dir,
+					Config: a.redacted(), Log: &log})
 			t.Logf("built in %v\n%s", time.Since(began).Round(time.Second), log.String())
 			if err != nil {
 				t.Fatal(err)
@@ -70,7 +72,8 @@ func (a app) redacted() map[string]cluster.Redacted {
 
 func newBuilder(t *testing.T) (*builder.Builder, cluster.ClusterID) {
 	t.Helper()
-	c := builder.Config{Dir: t.TempDir(), Cluster: cluster.ClusterID(identity.NewID()), Network: "host", Binary: os.Getenv("PAAS_BINARY")}
+	c := builder.Config{Dir: t.TempDir(), Cluster: cluster.ClusterID(identity.NewID()), Network: "host",
+		Binary: os.Getenv("PAAS_BINARY")}
 	b, err := builder.New(c)
 	if err != nil {
 		t.Fatal(err)
@@ -111,7 +114,8 @@ func (a app) tree(t *testing.T) string {
 		if a.online {
 			network = "host"
 		}
-		t.Log(docker(t, "run", "--rm", "--network", network, "-v", dir+":/work", "-w", "/work", "--entrypoint", "/bin/sh", a.image, "-ec", a.prepare))
+		t.Log(docker(t, "run", "--rm", "--network", network, "-v", dir+":/work", "-w", "/work", "--entrypoint", "/bin/sh",
+			a.image, "-ec", a.prepare))
 		write() // overwrite the generated files
 	}
 	return dir
@@ -122,7 +126,8 @@ func (a app) checkResponse(t *testing.T, b *builder.Builder, id cluster.ClusterI
 	t.Helper()
 	web := result.Processes[cluster.ProcessWeb]
 	name := "paas-languages-" + identity.NewID()
-	args := []string{"run", "-d", "--init", "--name", name, "--label", "paas.cluster=" + string(id), "-e", fmt.Sprintf("PORT=%d", web.Port)}
+	args := []string{"run", "-d", "--init", "--name", name, "--label", "paas.cluster=" + string(id), "-e",
+		fmt.Sprintf("PORT=%d", web.Port)}
 	for key, value := range result.Env {
 		args = append(args, "-e", key+"="+value.Reveal())
 	}

@@ -15,7 +15,8 @@ const withBuildpacks = "[build]\nbuilder = \"paas-test/builder\"\nargs = { BP_GR
 
 func TestDockerBuildpacks(t *testing.T) {
 	testApps(t, map[string]app{
-		"default process": {want: "hello, build 1 by user 1000 for busybox, good day", files: map[string]string{"paas.toml": withBuildpacks, "page.txt": "hello"}},
+		"default process": {want: "hello, build 1 by user 1000 for busybox, good day",
+			files: map[string]string{"paas.toml": withBuildpacks, "page.txt": "hello"}},
 		"procfile": {want: "another page", files: map[string]string{"paas.toml": withBuildpacks, "page.txt": "hello",
 			"Procfile": "web: pages other\n", "other/index.html": "another page"}},
 	})
@@ -27,7 +28,9 @@ func TestDockerBuildpacksKeepLayersAndHideSecrets(t *testing.T) {
 	build := func(files map[string]string) (*builder.Result, string, error) {
 		var log bytes.Buffer
 		files["paas.toml"] = withBuildpacks
-		result, err := b.Build(t.Context(), builder.Request{App: "pages", Dir: app{files: files}.tree(t), Config: map[string]cluster.Redacted{"TOKEN": token, "EMPTY": ""}, Log: &log})
+		result, err := b.Build(t.Context(),
+			builder.Request{App: "pages", Dir: app{files: files}.tree(t),
+				Config: map[string]cluster.Redacted{"TOKEN": token, "EMPTY": ""}, Log: &log})
 		t.Log(log.String())
 		return result, log.String(), err
 	}
@@ -46,7 +49,8 @@ func TestDockerBuildpacksKeepLayersAndHideSecrets(t *testing.T) {
 	}
 	app{want: "second, build 2 by user 1000 for busybox, good day, token of 23"}.checkResponse(t, b, id, result)
 	image := b.Endpoint().Address + "/" + result.Image.Repository + "@" + result.Image.Digest
-	if files := docker(t, "run", "--rm", image, "find", "/layers", "/workspace"); strings.Contains(files, "counter") || strings.Contains(files, "old.txt") {
+	if files := docker(t, "run", "--rm", image, "find", "/layers", "/workspace"); strings.Contains(files, "counter") ||
+		strings.Contains(files, "old.txt") {
 		t.Errorf("the image has the cache, or a file of the first build:\n%s", files)
 	}
 	if strings.Contains(docker(t, "save", image), token) {

@@ -34,8 +34,11 @@ const cargo = "[package]\nname = \"hello\"\nversion = \"0.1.0\"\nedition = \"202
 
 func TestDockerRust(t *testing.T) {
 	testApps(t, map[string]app{
-		"cargo":    {want: "hello from Rust", files: map[string]string{"Cargo.toml": cargo, "src/main.rs": rustServer("hello from Rust")}},
-		"procfile": {want: "hello from target", files: map[string]string{"Cargo.toml": cargo, "src/main.rs": rustServer("hello from target"), "Procfile": "web: ./target/release/hello\n"}},
+		"cargo": {want: "hello from Rust",
+			files: map[string]string{"Cargo.toml": cargo, "src/main.rs": rustServer("hello from Rust")}},
+		"procfile": {want: "hello from target",
+			files: map[string]string{"Cargo.toml": cargo, "src/main.rs": rustServer("hello from target"),
+				"Procfile": "web: ./target/release/hello\n"}},
 	})
 }
 
@@ -102,18 +105,22 @@ func TestDockerJava(t *testing.T) {
 			"pom.xml":                      pom,
 		}},
 		"procfile": {want: "hello from Java 17", files: map[string]string{
-			"src/main/java/shop/Main.java": javaServer, "pom.xml": pom, "Procfile": "web: java $JAVA_OPTS -jar target/shop-*.jar\n",
+			"src/main/java/shop/Main.java": javaServer, "pom.xml": pom,
+			"Procfile": "web: java $JAVA_OPTS -jar target/shop-*.jar\n",
 		}},
-		"maven wrapper": {want: "hello from Java 17", limit: "a script in the wrapper's place calls Debian's Maven", files: map[string]string{
-			"Main.txt": javaServer, "pom.xml": pom, ".mvn/wrapper/maven-wrapper.properties": "",
-			"mvnw": "install -D Main.txt src/main/java/shop/Main.java && exec mvn \"$@\"\n",
-		}},
-		"gradle wrapper, spring boot": {want: "hello from Java 17", limit: "without Spring: only the task, the jar and the port; a script in the wrapper's place calls Debian's Gradle", files: map[string]string{
-			"src/main/java/shop/Main.java": strings.Replace(javaServer, "PORT", "SERVER_PORT", 1), "system.properties": "java.runtime.version=17\n",
-			"gradlew": "exec gradle --offline -b offline.gradle \"$@\"\n", "gradle/wrapper/gradle-wrapper.properties": "",
-			"build.gradle":   "plugins {\n    id 'java'\n    id 'org.springframework.boot' version '3.2.0'\n}\n",
-			"offline.gradle": "apply plugin: 'java'\njar.manifest.attributes('Main-Class': 'shop.Main')\ntask bootJar(dependsOn: jar)\n",
-		}},
+		"maven wrapper": {want: "hello from Java 17", limit: "a script in the wrapper's place calls Debian's Maven",
+			files: map[string]string{
+				"Main.txt": javaServer, "pom.xml": pom, ".mvn/wrapper/maven-wrapper.properties": "",
+				"mvnw": "install -D Main.txt src/main/java/shop/Main.java && exec mvn \"$@\"\n",
+			}},
+		"gradle wrapper, spring boot": {want: "hello from Java 17",
+			limit: "without Spring: only the task, the jar and the port; a script in the wrapper's place calls Debian's Gradle", files: map[string]string{
+				"src/main/java/shop/Main.java": strings.Replace(javaServer, "PORT", "SERVER_PORT", 1),
+				"system.properties":            "java.runtime.version=17\n",
+				"gradlew":                      "exec gradle --offline -b offline.gradle \"$@\"\n", "gradle/wrapper/gradle-wrapper.properties": "",
+				"build.gradle":   "plugins {\n    id 'java'\n    id 'org.springframework.boot' version '3.2.0'\n}\n",
+				"offline.gradle": "apply plugin: 'java'\njar.manifest.attributes('Main-Class': 'shop.Main')\ntask bootJar(dependsOn: jar)\n",
+			}},
 		"gradle": {want: "hello from Java 17", files: map[string]string{
 			"src/main/java/shop/Main.java": javaServer, "settings.gradle": "rootProject.name = 'shop'\n", "system.properties": "java.runtime.version=17\n",
 			"build.gradle": "plugins {\n    id 'java'\n    id 'application'\n}\n\nmainClassName = 'shop.Main'\n",

@@ -15,13 +15,14 @@ func TestDockerPHP(t *testing.T) {
 		"heroku": {want: "hello from web", files: map[string]string{
 			"composer.json": "{}", "web/index.php": "hello from web", "Procfile": "web: vendor/bin/heroku-php-apache2 web/\n",
 		}},
-		"composer and assets": {path: "/some/page?x=1", want: "hello from Shop\\Page at /some/page?x=1 built", files: map[string]string{
-			"composer.json":    `{"name": "me/shop", "require": {"php": "^8.2"}, "autoload": {"psr-4": {"Shop\\": "src/"}}}`,
-			"src/Page.php":     "<?php\nnamespace Shop;\nclass Page { function text() { return 'hello from ' . self::class . ' at ' . $_SERVER['REQUEST_URI']; } }\n",
-			"public/index.php": "<?php\nrequire __DIR__ . '/../vendor/autoload.php';\necho (new Shop\\Page)->text(), ' ', file_get_contents(__DIR__ . '/build/app.js');\n",
-			"package.json":     `{"engines": {"node": "20"}, "scripts": {"build": "node build.js"}}`,
-			"build.js":         "const fs = require('fs'); fs.mkdirSync('public/build', {recursive: true}); fs.writeFileSync('public/build/app.js', 'built');\n",
-		}},
+		"composer and assets": {path: "/some/page?x=1", want: "hello from Shop\\Page at /some/page?x=1 built",
+			files: map[string]string{
+				"composer.json":    `{"name": "me/shop", "require": {"php": "^8.2"}, "autoload": {"psr-4": {"Shop\\": "src/"}}}`,
+				"src/Page.php":     "<?php\nnamespace Shop;\nclass Page { function text() { return 'hello from ' . self::class . ' at ' . $_SERVER['REQUEST_URI']; } }\n",
+				"public/index.php": "<?php\nrequire __DIR__ . '/../vendor/autoload.php';\necho (new Shop\\Page)->text(), ' ', file_get_contents(__DIR__ . '/build/app.js');\n",
+				"package.json":     `{"engines": {"node": "20"}, "scripts": {"build": "node build.js"}}`,
+				"build.js":         "const fs = require('fs'); fs.mkdirSync('public/build', {recursive: true}); fs.writeFileSync('public/build/app.js', 'built');\n",
+			}},
 	})
 }
 
@@ -34,7 +35,8 @@ func composerWith(name, autoload, scripts string) string {
 }
 
 var laravel = app{path: "/shop/1", want: "hello from Laravel in production", limit: debianFramework, files: map[string]string{
-	"composer.json": composerWith("laravel/framework", "debian.php", ""), "debian.php": "<?php require_once 'Illuminate/autoload.php';",
+	"composer.json":              composerWith("laravel/framework", "debian.php", ""),
+	"debian.php":                 "<?php require_once 'Illuminate/autoload.php';",
 	"bootstrap/cache/.gitignore": "", "storage/framework/views/.gitignore": "", "src/.gitignore": "",
 	"bootstrap/app.php": `<?php
 require __DIR__ . '/../vendor/autoload.php';
@@ -54,12 +56,15 @@ return $app;`,
 	"resources/views/page.blade.php": "hello from {{ $name }} in {{ app()->environment() }}",
 }}
 
-var symfony = app{path: "/shop/1", want: "hello from Symfony in prod with a secret", limit: debianFramework, files: map[string]string{
-	"composer.json":                  composerWith("symfony/framework-bundle", "debian.php", `"post-install-cmd": ["@php bin/console cache:clear"]`),
-	"debian.php":                     "<?php require_once 'Symfony/Bundle/FrameworkBundle/autoload.php'; require_once 'Symfony/Component/Console/autoload.php';",
-	"config/bundles.php":             `<?php return [Symfony\Bundle\FrameworkBundle\FrameworkBundle::class => ['all' => true]];`,
-	"config/packages/framework.yaml": "framework: {secret: '%env(APP_SECRET)%'}\n", "config/services.yaml": "", "config/routes/shop.yaml": "shop: {path: '/shop/{id}', controller: 'kernel::page'}\n",
-	"src/Kernel.php": `<?php
+var symfony = app{path: "/shop/1", want: "hello from Symfony in prod with a secret", limit: debianFramework,
+	files: map[string]string{
+		"composer.json": composerWith("symfony/framework-bundle", "debian.php",
+			`"post-install-cmd": ["@php bin/console cache:clear"]`),
+		"debian.php":                     "<?php require_once 'Symfony/Bundle/FrameworkBundle/autoload.php'; require_once 'Symfony/Component/Console/autoload.php';",
+		"config/bundles.php":             `<?php return [Symfony\Bundle\FrameworkBundle\FrameworkBundle::class => ['all' => true]];`,
+		"config/packages/framework.yaml": "framework: {secret: '%env(APP_SECRET)%'}\n", "config/services.yaml": "",
+		"config/routes/shop.yaml": "shop: {path: '/shop/{id}', controller: 'kernel::page'}\n",
+		"src/Kernel.php": `<?php
 namespace App;
 class Kernel extends \Symfony\Component\HttpKernel\Kernel {
   use \Symfony\Bundle\FrameworkBundle\Kernel\MicroKernelTrait;
@@ -67,8 +72,8 @@ class Kernel extends \Symfony\Component\HttpKernel\Kernel {
     return new \Symfony\Component\HttpFoundation\Response("hello from Symfony in $this->environment" . ($this->container->getParameter('kernel.secret') ? ' with a secret' : ''));
   }
 }`,
-	"bin/console": `<?php require 'vendor/autoload.php'; (new Symfony\Bundle\FrameworkBundle\Console\Application(new App\Kernel($_SERVER['APP_ENV'], false)))->run();`,
-	// Symfony's runtime looks for the environment in these two places only.
-	"public/index.php": `<?php require '../vendor/autoload.php';
+		"bin/console": `<?php require 'vendor/autoload.php'; (new Symfony\Bundle\FrameworkBundle\Console\Application(new App\Kernel($_SERVER['APP_ENV'], false)))->run();`,
+		// Symfony's runtime looks for the environment in these two places only.
+		"public/index.php": `<?php require '../vendor/autoload.php';
 (new App\Kernel($_SERVER['APP_ENV'] ?? $_ENV['APP_ENV'] ?? 'dev', false))->handle(Symfony\Component\HttpFoundation\Request::createFromGlobals())->send();`,
-}}
+	}}

@@ -16,24 +16,29 @@ class Hello(http.server.BaseHTTPRequestHandler):
         self.send_response(200); self.end_headers(); self.wfile.write(b"hello from Python")
 http.server.HTTPServer(("", int(os.environ["PORT"])), Hello).serve_forever()
 `}},
-		"flask": {want: "hello from Flask", files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
-			"app.py": "from flask import Flask\napp = Flask(__name__)\n\n@app.get('/')\ndef hello():\n    return 'hello from Flask'\n"}},
-		"flask factory": {want: "hello from a factory", files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
-			"app.py": "from flask import Flask\n\ndef create_app():\n    app = Flask(__name__)\n    app.add_url_rule('/', view_func=lambda: 'hello from a factory')\n    return app\n"}},
+		"flask": {want: "hello from Flask",
+			files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
+				"app.py": "from flask import Flask\napp = Flask(__name__)\n\n@app.get('/')\ndef hello():\n    return 'hello from Flask'\n"}},
+		"flask factory": {want: "hello from a factory",
+			files: map[string]string{".python-version": version, "requirements.txt": "Flask\ngunicorn\n",
+				"app.py": "from flask import Flask\n\ndef create_app():\n    app = Flask(__name__)\n    app.add_url_rule('/', view_func=lambda: 'hello from a factory')\n    return app\n"}},
 		"starlette, pyproject.toml": {want: "hello from Starlette", files: map[string]string{".python-version": version,
 			"pyproject.toml": "[project]\nname = \"x\"\nversion = \"1\"\ndependencies = [\"starlette\", \"uvicorn\"]\n", "static/a.css": "", "migrations/1.sql": "",
 			"app/main.py": "from starlette.applications import Starlette\nfrom starlette.responses import PlainTextResponse\nfrom starlette.routing import Route\n\napp = Starlette(routes=[Route('/', lambda request: PlainTextResponse('hello from Starlette'))])\n"}},
-		"django, static files": {image: "python:3.11", prepare: "django-admin startproject shop . && printf 'STATIC_ROOT = BASE_DIR / \"collected\"\\nALLOWED_HOSTS = [\"*\"]\\n' >>shop/settings.py",
-			path: "/admin/login/", want: "Django administration", files: map[string]string{".python-version": version, "requirements.txt": "Django\ngunicorn\n"}},
-		"package in C": {want: "hello from C 42", files: map[string]string{".python-version": version, "requirements.txt": "./c\n",
-			"c/setup.py": "from setuptools import setup, Extension\nsetup(name='fast', version='1', ext_modules=[Extension('fast', ['fast.c'])])\n",
-			"c/fast.c": `#include <Python.h>
+		"django, static files": {image: "python:3.11",
+			prepare: "django-admin startproject shop . && printf 'STATIC_ROOT = BASE_DIR / \"collected\"\\nALLOWED_HOSTS = [\"*\"]\\n' >>shop/settings.py",
+			path:    "/admin/login/", want: "Django administration",
+			files: map[string]string{".python-version": version, "requirements.txt": "Django\ngunicorn\n"}},
+		"package in C": {want: "hello from C 42",
+			files: map[string]string{".python-version": version, "requirements.txt": "./c\n",
+				"c/setup.py": "from setuptools import setup, Extension\nsetup(name='fast', version='1', ext_modules=[Extension('fast', ['fast.c'])])\n",
+				"c/fast.c": `#include <Python.h>
 static PyObject *answer(PyObject *self, PyObject *args) { return PyLong_FromLong(42); }
 static PyMethodDef methods[] = {{"answer", answer, METH_NOARGS, ""}, {0}};
 static struct PyModuleDef module = {PyModuleDef_HEAD_INIT, "fast", 0, -1, methods};
 PyMODINIT_FUNC PyInit_fast(void) { return PyModule_Create(&module); }
 `,
-			"app.py": `import os, signal, sys, wsgiref.simple_server, fast
+				"app.py": `import os, signal, sys, wsgiref.simple_server, fast
 signal.signal(signal.SIGTERM, lambda *a: sys.exit(0))
 def app(environ, start):
     start("200 OK", [])

@@ -18,13 +18,15 @@ func TestDockerRuby(t *testing.T) {
 			"Gemfile": "source \"https://rubygems.org\"\n\ngem \"sinatra\"\ngem \"webrick\"\n",
 			"app.rb":  "require \"sinatra\"\n\nget(\"/\") { \"hello from one file\" }\n",
 		}},
-		"sinatra with assets": {image: "ruby:3.4", prepare: lockGems, path: "/app.js", want: "built by Node", files: map[string]string{
-			"Gemfile":      "source \"https://rubygems.org\"\n\ngem \"sinatra\"\ngem \"puma\"\n",
-			"config.ru":    "require \"sinatra\"\nrun Sinatra::Application\n",
-			"package.json": `{"engines": {"node": "20"}, "scripts": {"build": "node build.js"}}`,
-			"build.js":     "const fs = require('fs'); fs.mkdirSync('public', {recursive: true}); fs.writeFileSync('public/app.js', 'built by Node');\n",
-		}},
-		"rails": {image: "ruby:3.4", want: "hello from Rails /assets/application-", config: map[string]string{"GREETING": "hello"},
+		"sinatra with assets": {image: "ruby:3.4", prepare: lockGems, path: "/app.js", want: "built by Node",
+			files: map[string]string{
+				"Gemfile":      "source \"https://rubygems.org\"\n\ngem \"sinatra\"\ngem \"puma\"\n",
+				"config.ru":    "require \"sinatra\"\nrun Sinatra::Application\n",
+				"package.json": `{"engines": {"node": "20"}, "scripts": {"build": "node build.js"}}`,
+				"build.js":     "const fs = require('fs'); fs.mkdirSync('public', {recursive: true}); fs.writeFileSync('public/app.js', 'built by Node');\n",
+			}},
+		"rails": {image: "ruby:3.4", want: "hello from Rails /assets/application-",
+			config: map[string]string{"GREETING": "hello"},
 			prepare: "rails new . --force --skip-git --skip-bundle --skip-javascript --skip-spring --skip-listen --skip-bootsnap --skip-test --skip-system-test\n" +
 				"rm -f .ruby-version; printf 'source \"https://rubygems.org\"\\ngem \"rails\"\\ngem \"sqlite3\"\\ngem \"puma\"\\ngem \"sassc-rails\"\\ngem \"terser\"\\n' >Gemfile\n" + lockGems,
 			files: map[string]string{

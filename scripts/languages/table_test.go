@@ -30,7 +30,8 @@ var (
 // note adds a row: the app, how its kind was detected, its base image, and its command.
 func note(test, limit string, result *builder.Result, log string) {
 	language, name, _ := strings.Cut(strings.TrimPrefix(test, "TestDocker"), "/")
-	words := strings.NewReplacer(`["/bin/sh", "-c", "exec `, "", `["/bin/sh", "-c", "`, "", `["`, "", `", "`, " ", `"]`, "", `\"`, `"`)
+	words := strings.NewReplacer(`["/bin/sh", "-c", "exec `, "", `["/bin/sh", "-c", "`, "", `["`, "", `", "`, " ", `"]`,
+		"", `\"`, `"`)
 	runs, web := "the command of its image", result.Processes[cluster.ProcessWeb].Command
 	if m := commandRE.FindAllStringSubmatch(log, -1); len(web) > 0 {
 		runs = "`" + strings.TrimPrefix(strings.Join(web, " "), "/bin/sh -c exec ") + "`"
@@ -48,7 +49,8 @@ func note(test, limit string, result *builder.Result, log string) {
 	} else if len(result.Bases) > 0 {
 		base = "`" + result.Bases[0].Name + "`"
 	}
-	row := "| " + strings.Join([]string{language, strings.ReplaceAll(name, "_", " "), "`" + result.Reason + "`", base, strings.ReplaceAll(runs, "|", "\\|")}, " | ") + " |\n"
+	row := "| " + strings.Join([]string{language, strings.ReplaceAll(name, "_", " "), "`" + result.Reason + "`", base,
+		strings.ReplaceAll(runs, "|", "\\|")}, " | ") + " |\n"
 	results.Lock()
 	defer results.Unlock()
 	results.rows = append(results.rows, row)

@@ -30,7 +30,8 @@ func startHost(paas string) (*host, error) {
 		return nil, err
 	}
 	h := &host{paas: paas, dir: dir, https: ports[0]}
-	_, err = h.run("up", "--detach", "--data", h.data(), "--https", "127.0.0.1:"+ports[0], "--http", "127.0.0.1:"+ports[1], "--listen", "127.0.0.1:"+ports[2])
+	_, err = h.run("up", "--detach", "--data", h.data(), "--https", "127.0.0.1:"+ports[0], "--http",
+		"127.0.0.1:"+ports[1], "--listen", "127.0.0.1:"+ports[2])
 	if err != nil {
 		return nil, errors.Join(err, h.stop())
 	}
@@ -68,12 +69,14 @@ func (h *host) deployWorker() error {
 	if out, err := build.CombinedOutput(); err != nil {
 		return fmt.Errorf("build the worker: %w\n%s", err, out)
 	}
-	if err := os.WriteFile(filepath.Join(app, "Dockerfile"), []byte("FROM scratch\nCOPY worker /worker\nCMD [\"/worker\"]\n"), 0o644); err != nil {
+	if err := os.WriteFile(filepath.Join(app, "Dockerfile"),
+		[]byte("FROM scratch\nCOPY worker /worker\nCMD [\"/worker\"]\n"), 0o644); err != nil {
 		return err
 	}
 	for _, args := range [][]string{
 		{"apps", "create", "load"}, {"deploy", app, "-a", "load"},
-		{"autoscale", "set", "web", "-a", "load", "--min", "1", "--max", fmt.Sprint(most), "--rps", fmt.Sprint(perReplica), "--down-window", window.String()},
+		{"autoscale", "set", "web", "-a", "load", "--min", "1", "--max", fmt.Sprint(most), "--rps",
+			fmt.Sprint(perReplica), "--down-window", window.String()},
 	} {
 		if _, err := h.run(args...); err != nil {
 			return err

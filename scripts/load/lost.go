@@ -62,7 +62,8 @@ func (all losses) String() string {
 	var b strings.Builder
 	b.WriteString("\nlost requests by the second of the run in which they were sent\n\n")
 	for _, l := range all {
-		fmt.Fprintf(&b, "| %d s | %d by %s after %.1f to %.1f s |\n", l.second, l.n, l.why, l.shortest.Seconds(), l.longest.Seconds())
+		fmt.Fprintf(&b, "| %d s | %d by %s after %.1f to %.1f s |\n", l.second, l.n, l.why, l.shortest.Seconds(),
+			l.longest.Seconds())
 	}
 	return b.String()
 }

@@ -57,8 +57,10 @@ func (r result) String() string {
 		what string
 		d    time.Duration
 	}{
-		{"first decision", r.decision}, {"the first new replica serves", r.serve}, {fmt.Sprintf("all %d replicas serve", most), r.all},
-		{fmt.Sprintf("p95 stays below %v", p95Target), r.calm}, {fmt.Sprintf("back at 1 replica after the load fell (window %v)", window), r.least},
+		{"first decision", r.decision}, {"the first new replica serves", r.serve},
+		{fmt.Sprintf("all %d replicas serve", most), r.all},
+		{fmt.Sprintf("p95 stays below %v", p95Target), r.calm},
+		{fmt.Sprintf("back at 1 replica after the load fell (window %v)", window), r.least},
 	} {
 		text := "never"
 		if line.d >= 0 {

@@ -79,7 +79,8 @@ func draw(replicas []count, other []point, began time.Time) string {
 <path d="%sV%.1fH%dZ" fill="#eaeef2"/>
 `, width+10, height, stairs(needed), y(0), left)
 	for n := 0; n <= most; n += 2 {
-		fmt.Fprintf(&b, `<path d="M%d %.1fH%d" stroke="#d0d7de" stroke-width=".5"/><text x="%d" y="%.1f" text-anchor="end">%d</text>`+"\n", left, y(float64(n)), width-15, left-6, y(float64(n))+4, n)
+		fmt.Fprintf(&b, `<path d="M%d %.1fH%d" stroke="#d0d7de" stroke-width=".5"/><text x="%d" y="%.1f" text-anchor="end">%d</text>`+
+			"\n", left, y(float64(n)), width-15, left-6, y(float64(n))+4, n)
 	}
 	for at := time.Duration(0); at <= end; at += 30 * time.Second {
 		fmt.Fprintf(&b, `<text x="%.1f" y="%d" text-anchor="middle">%.0f s</text>`+"\n", x(at), height-18, at.Seconds())

@@ -58,7 +58,8 @@ func (s scenario) run(p *proxy, dir string, seconds time.Duration) (n int, r res
 	log := filepath.Join(dir, "log")
 	_ = os.Remove(log)
 	args := append([]string{"-t1", fmt.Sprintf("-D%dms", seconds.Milliseconds()), "--log-file=" + log}, s.args...)
-	out, err := exec.Command("h2load", append(args, "https://"+strings.Replace(p.address, "127.0.0.1", "localhost", 1)+s.path)...).CombinedOutput()
+	out, err := exec.Command("h2load",
+		append(args, "https://"+strings.Replace(p.address, "127.0.0.1", "localhost", 1)+s.path)...).CombinedOutput()
 	m := done.FindSubmatch(out)
 	if err != nil || m == nil {
 		return 0, r, fmt.Errorf("h2load: %v\n%s", err, out)
@@ -98,7 +99,8 @@ func latencies(path string) (p50, p99 time.Duration, err error) {
 func runHandshakes(address string, seconds time.Duration) (n, failed int) {
 	var good, bad atomic.Int64
 	var all sync.WaitGroup
-	config := &tls.Config{InsecureSkipVerify: true, ServerName: "localhost", NextProtos: []string{"http/1.1"}, CurvePreferences: []tls.CurveID{tls.X25519}}
+	config := &tls.Config{InsecureSkipVerify: true, ServerName: "localhost", NextProtos: []string{"http/1.1"},
+		CurvePreferences: []tls.CurveID{tls.X25519}}
 	for range 8 {
 		all.Go(func() {
 			for began := time.Now(); time.Since(began) < seconds; {

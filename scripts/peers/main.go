@@ -79,7 +79,8 @@ func compare(only string, most, rounds int, seconds time.Duration) error {
 		}
 		for _, p := range proxies[:most] {
 			m := median(all[p])
-			_, _ = fmt.Fprintf(table, "%s\t%s\t%.1f µs\t%s\t%d\t%v\t%v\t%d\t%d MB\n", s.name, p.name, float64(m.cpu.Nanoseconds())/1000,
+			_, _ = fmt.Fprintf(table, "%s\t%s\t%.1f µs\t%s\t%d\t%v\t%v\t%d\t%d MB\n", s.name, p.name,
+				float64(m.cpu.Nanoseconds())/1000,
 				ratios(all[p], all[proxies[0]]), time.Second/m.gap, m.p50, m.p99, m.failed, p.memory()>>20)
 		}
 	}

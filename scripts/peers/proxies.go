@@ -91,7 +91,8 @@ func startAll(dir string, to [2]string) (all []*proxy, err error) {
 		p := &proxy{name: c.name, address: freeAddress()}
 		file := filepath.Join(dir, c.file)
 		_, port, _ := net.SplitHostPort(p.address)
-		text := strings.NewReplacer("ADDRESS", p.address, "PORT", port, "CERTIFICATE", filepath.Join(dir, "cert.pem"), "KEY", filepath.Join(dir, "key.pem"),
+		text := strings.NewReplacer("ADDRESS", p.address, "PORT", port, "CERTIFICATE", filepath.Join(dir, "cert.pem"),
+			"KEY", filepath.Join(dir, "key.pem"),
 			"REPLICA1", to[0], "REPLICA2", to[1], "FOLDER", dir).Replace(c.text)
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			return all, err

@@ -24,13 +24,15 @@ func route(listen, to string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	r, err := router.New(router.Config{HTTP: "127.0.0.1:0", HTTPS: listen, Node: "peers", Zone: "a", Dir: dir, Certificates: &files{ca: ca, all: map[string][]byte{}}})
+	r, err := router.New(router.Config{HTTP: "127.0.0.1:0", HTTPS: listen, Node: "peers", Zone: "a", Dir: dir,
+		Certificates: &files{ca: ca, all: map[string][]byte{}}})
 	if err != nil {
 		return err
 	}
 	rt := cluster.Route{Host: "localhost", App: "app", Internal: true, Edition: 1, Static: true}
 	for _, address := range strings.Split(to, ",") {
-		rt.Upstreams = append(rt.Upstreams, cluster.Upstream{Allocation: cluster.AllocationID(address), Node: "peers", Zone: "a", Address: address, Edition: 1})
+		rt.Upstreams = append(rt.Upstreams,
+			cluster.Upstream{Allocation: cluster.AllocationID(address), Node: "peers", Zone: "a", Address: address, Edition: 1})
 	}
 	r.SetTable(&cluster.RouteTable{Index: 1, Routes: []cluster.Route{rt}})
 	go func() {

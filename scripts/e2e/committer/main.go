@@ -41,7 +41,8 @@ func insert(acks io.Writer, target *url.URL, timeout time.Duration) {
 		}
 		row, began := rand.Text()[:12], time.Now()
 		timer := time.AfterFunc(timeout, c.cancel)
-		timeline, err := c.query("insert into acks values ('" + row + "') returning left(pg_walfile_name(pg_current_wal_lsn()), 8)")
+		timeline, err := c.query("insert into acks values ('" + row +
+			"') returning left(pg_walfile_name(pg_current_wal_lsn()), 8)")
 		timer.Stop()
 		if err != nil {
 			_ = c.Close() // it is broken already
