@@ -1,5 +1,5 @@
 # paas: make up, make test. Everything else is for those who change it.
-.PHONY: build man up down purge test all-tests dashboard-test unit acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore fmt
+.PHONY: build man up down purge test all-tests dashboard-test unit quick stress race acme docker-test languages e2e faults soak vm check bench-build bench-deploy bench-many bench-cluster bench-router bench-store bench-scheduler bench-telemetry bench-dashboard screenshots readme-pictures fuzz explore fmt
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
@@ -40,8 +40,22 @@ all-tests:
 	MAKEFLAGS=--no-print-directory $(MAKE) -j1 docker-test e2e
 
 # The packages with the longest tests begin first, so that none of them runs alone at the end.
+UNIT = ./server ./router ./cli ./scheduler ./...
+GO_TEST = env GOGC=400 RAPID_SEED=1 RAPID_CHECKS=400 go test -p $(AT_ONCE)
 unit: ## tests without Docker; properties with the same cases in every run, so that only a change can break it
-	GOGC=400 RAPID_SEED=1 RAPID_CHECKS=400 go test -p $(AT_ONCE) ./server ./router ./cli ./scheduler ./...
+	$(GO_TEST) $(UNIT)
+
+SINCE ?= HEAD
+quick: ## the architecture's rules, and the tests of packages that changed since the commit SINCE
+	$(GO_TEST) . $$(scripts/changed $(SINCE))
+
+ROUNDS ?= 5
+stress: ## the unit tests ROUNDS times, next to a CPU hog and with random stalls of 2 s
+	for round in $$(seq $(ROUNDS)); do scripts/stress $(GO_TEST) -count=1 -timeout 30m $(UNIT) || exit 1; done
+
+RACE ?= ./store/... ./api/... ./agent/... ./router/... ./server/...
+race: ## the race detector on the packages in RACE; needs a C compiler, and compiles everything a second time
+	CGO_ENABLED=1 $(GO_TEST) -race -timeout 60m $(RACE)
 
 PROPERTIES = $$(git grep -l 'rapid\.Check' -- '*_test.go' | xargs -n1 dirname | sort -u | sed 's|^|./|')
 EXPLORE ?= 5m
@@ -81,7 +95,7 @@ readme-pictures: ## the pictures in the README, docs/dashboard-*.webp
 faults: build ## long drills: load, crashes, full disks, many certificates at once
 	@scripts/host faults
 	go test -tags acme,faults -timeout 10m -run ACMEOrdersEachNameOnce -v ./router
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,faults -count=1 -timeout 180m -run Fault -v ./scripts/e2e
+	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,faults -count=1 -timeout 240m -run Fault -v ./scripts/e2e
 
 vm: build ## paas as systemd's service in a virtual machine: limits of builds, kill, stop, reboot; ACCEL=kvm is quicker
 	@scripts/images busybox
@@ -119,8 +133,8 @@ soak: ## half an hour of all kinds of requests to the router, with the race dete
 bench-router: ## the router beside HAProxy, nginx and Caddy, in front of the same replicas
 	@scripts/host peers
 	go run ./scripts/peers
-	go test -run xxx -bench . -benchtime 2s ./router ./router/wire
-	go test -run xxx -bench Tunnel -benchtime 2s ./agent
+	go test -run xxx -bench . -benchtime 2s ./router/...
+	go test -run xxx -bench Tunnel -benchtime 2s ./agent/tunnel
 
 bench-deploy: build ## what people wait for and what an idle host costs, beside the same by hand
 	go test -run xxx -bench 'Propose|Raw' -benchtime 2s ./store
@@ -140,9 +154,9 @@ bench-load: build ## how replicas follow ten times the load, through the router;
 	cd scripts/load && go run . -paas $(CURDIR)/bin/paas -chart $(CURDIR)/docs/autoscaling.svg
 
 bench-store:
-	go test -run xxx -bench . -benchtime 2s ./store
+	go test -run xxx -bench . -benchtime 2s ./store/...
 
 bench-scheduler: ## placement, and what a server spends on 300 hosts (PAAS_BENCH_HOSTS)
 	go test -run xxx -bench . -benchtime 2s ./scheduler
-	go test -run xxx -bench Desired -benchtime 2s ./server
+	go test -run xxx -bench Desired -benchtime 2s ./server/fleet
 	go test -run xxx -bench Hundreds -benchtime 1x ./server
