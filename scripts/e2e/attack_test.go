@@ -15,7 +15,7 @@ import (
 	"testing"
 )
 
-// capabilitiesOfApps is the mask of the eight that agent/docker_create.go names:
+// capabilitiesOfApps is the mask of the eight that agent/engine/docker_create.go names:
 // CHOWN, DAC_OVERRIDE, FOWNER, FSETID, KILL, SETGID, SETUID, NET_BIND_SERVICE.
 const capabilitiesOfApps = "00000000000004fb"
 
