@@ -55,11 +55,11 @@ func newFarHost(id cluster.NodeID, h http.Handler) *farHost {
 // connect is a connection to the host whose other end is serve's.
 func (f *farHost) connect(ctx context.Context, serve func(net.Conn)) (net.Conn, error) {
 	if f.refuses.Load() {
-		return nil, &upstream.HostError{fmt.Errorf("connection refused")}
+		return nil, &upstream.HostError{Err: fmt.Errorf("connection refused")}
 	}
 	if f.off.Load() {
 		<-ctx.Done()
-		return nil, &upstream.HostError{ctx.Err()}
+		return nil, &upstream.HostError{Err: ctx.Err()}
 	}
 	near, wire := net.Pipe()
 	far, served := net.Pipe()

@@ -12,7 +12,7 @@ import (
 func TestNestEndsInside(t *testing.T) {
 	var order []string
 	part := func(name string) control.Loop {
-		return control.Loop{name, func(ctx context.Context) error {
+		return control.Loop{Name: name, Run: func(ctx context.Context) error {
 			<-ctx.Done()
 			order = append(order, name) // layers end one after the other
 			return nil
@@ -28,7 +28,7 @@ func TestNestEndsInside(t *testing.T) {
 	}
 	broken := errors.New("disk gone")
 	order = nil
-	err := nest(t.Context(), part("store"), control.Loop{"loops", func(context.Context) error { return broken }}, part("front"))
+	err := nest(t.Context(), part("store"), control.Loop{Name: "loops", Run: func(context.Context) error { return broken }}, part("front"))
 	if !errors.Is(err, broken) || strings.Join(order, " ") != "front store" {
 		t.Errorf("%v, order %v", err, order)
 	}
