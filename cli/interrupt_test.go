@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cli/display"
+	"paas/scripts/await"
 )
 
 // started is the program as a process of its own, with pipes.
@@ -66,16 +67,12 @@ func startProgram(t *testing.T, server string, args ...string) *started {
 
 func (s *started) expect(want string) {
 	s.t.Helper()
-	deadline := time.Now().Add(30 * time.Second)
-	for !strings.Contains(s.text(), want) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("waited in vain for %q in:\n%s", want, s.text())
+	await.Within(s.t, want, await.Timeout, func() string {
+		if text := s.text(); !strings.Contains(text, want) {
+			return "the output is:\n" + text
 		}
-		select {
-		case <-s.t.Context().Done():
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
+		return ""
+	})
 }
 
 func (s *started) interrupt() {

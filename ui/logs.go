@@ -17,6 +17,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -314,10 +315,7 @@ func (f *feed) add(l mesh.LogLine) {
 		f.cut()
 	}
 	f.mu.Unlock()
-	select {
-	case f.more <- struct{}{}:
-	default:
-	}
+	wait.Notify(f.more)
 }
 
 // cut drops excess lines, but keeps notices about lines that were lost elsewhere. The caller holds mu.

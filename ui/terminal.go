@@ -17,6 +17,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/wait"
 )
 
 type terminalPage struct {
@@ -129,10 +130,7 @@ func (s *shell) Recv(ctx context.Context) (mesh.Frame, error) {
 }
 
 func (s *shell) touch() {
-	select {
-	case s.changed <- struct{}{}:
-	default:
-	}
+	wait.Notify(s.changed)
 }
 
 func (s *shell) give(ctx context.Context, f mesh.Frame) error {
@@ -157,10 +155,7 @@ func (s *shell) readEmulator() error {
 			s.typed = append(s.typed, buf[:n]...)
 		}
 		s.inputs.Unlock()
-		select {
-		case s.more <- struct{}{}:
-		default:
-		}
+		wait.Notify(s.more)
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 const (
@@ -93,7 +94,7 @@ func (p *Port) Accept(ctx context.Context) error {
 		}
 		if err != nil {
 			p.log.Warn("connection was not accepted", "err", err)
-			if !pause(ctx, acceptPause) {
+			if wait.Sleep(ctx, acceptPause) != nil {
 				return nil
 			}
 			continue
@@ -251,16 +252,4 @@ func (p *Port) admit(cs tls.ConnectionState, roles []identity.Role) (Peer, error
 		return peer, cluster.Errorf(cluster.KindForbidden, "role", "a node of role %s may not speak this protocol", role)
 	}
 	return peer, nil
-}
-
-// pause waits for d; false if ctx ended before.
-func pause(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

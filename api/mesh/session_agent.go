@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // SessionConfig is an agent's side of a session.
@@ -231,10 +232,7 @@ func (s *AgentSession) nudge() error {
 	if s.mux.IsClosed() {
 		return s.server.lost(context.Background(), yamux.ErrSessionShutdown)
 	}
-	select {
-	case s.wake <- struct{}{}:
-	default: // Run already knows that there is something
-	}
+	wait.Notify(s.wake)
 	return nil
 }
 
@@ -310,10 +308,7 @@ func (b *inbox) put(d Desired) {
 	if d.Roster != nil {
 		b.newest.Roster = d.Roster
 	}
-	select {
-	case b.wake <- struct{}{}:
-	default:
-	}
+	wait.Notify(b.wake)
 }
 
 func (b *inbox) take() Desired {

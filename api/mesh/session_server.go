@@ -14,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 // SessionServerConfig is a server's side of all sessions.
@@ -242,10 +243,7 @@ func (s *SessionServer) listen(ctx context.Context, control *streamWire, node cl
 			in.lose(m.Gone)
 		}
 		if m.Router != nil || len(m.Observed)+len(m.Gone) > 0 {
-			select {
-			case wake <- struct{}{}:
-			default:
-			}
+			wait.Notify(wake)
 		}
 	}
 }

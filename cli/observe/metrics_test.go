@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 	"paas/telemetry"
 	"paas/telemetry/stores"
 )
@@ -47,14 +48,14 @@ func TestErrorsNeedRequests(t *testing.T) {
 		text, err := io.ReadAll(resp.Body)
 		return resp.Status + " " + string(text), err
 	}
-	for deadline := time.Now().Add(20 * time.Second); ; {
-		if _, err := client.Get("http://stores/newest"); err == nil {
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatalf("the stores do not answer: %v", err)
+	await.Within(t, "the stores respond", await.Timeout, func() string {
+		resp, err := client.Get("http://stores/newest")
+		if err != nil {
+			return err.Error()
 		}
-		<-time.After(5 * time.Millisecond)
-	}
+		_ = resp.Body.Close()
+		return ""
+	})
 	start := time.Now().Add(-5 * time.Minute).Truncate(time.Second)
 	for i := range 48 { // the one request comes after a minute
 		at := start.Add(time.Duration(i) * cluster.ReadingInterval).UnixMilli()
