@@ -42,7 +42,7 @@ func (g group) awaitCopies(app cluster.AppName, ref, hash string) {
 			continue
 		}
 		git := h.server.git
-		if _, err := git.Repositories().Ask(h.t.Context(), git.Repositories().Path(cluster.AppKey(app)), nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
+		if _, err := git.Repositories().Output(h.t.Context(), git.Repositories().Path(cluster.AppKey(app)), nil, "fsck", "--full", "--strict", "--connectivity-only"); err != nil {
 			h.t.Errorf("%s: %v", h.name, err)
 		}
 	}

@@ -106,7 +106,7 @@ func TestLargeFilesAreBuiltAndOutliveTheServerThatTookThem(t *testing.T) {
 	g.awaitCopies("blog", "refs/heads/main", one)
 	g.await("all servers have the file", func() bool {
 		for _, h := range g {
-			if !git.HasLarge(filepath.Join(h.dir, "git", "blog.git"), file.ID) {
+			if !git.HasLFS(filepath.Join(h.dir, "git", "blog.git"), file.ID) {
 				return false
 			}
 		}
@@ -150,7 +150,7 @@ func TestCopiesOfLargeFilesHeal(t *testing.T) {
 		t.Fatal(err)
 	}
 	follower.start()
-	g.await("the follower has the file again", func() bool { return git.HasLarge(repo, file.ID) })
+	g.await("the follower has the file again", func() bool { return git.HasLFS(repo, file.ID) })
 
 	follower.stop()
 	losePacks(t, repo)
@@ -158,7 +158,7 @@ func TestCopiesOfLargeFilesHeal(t *testing.T) {
 	two := c.commit(map[string]string{"other": "x"})
 	contains(t, c.must("push", "paas", "main"), "v2 is live")
 	g.awaitCopies("blog", "refs/heads/main", two)
-	if !git.HasLarge(repo, file.ID) {
+	if !git.HasLFS(repo, file.ID) {
 		t.Error("the follower lost the file with its repository")
 	}
 }

@@ -20,11 +20,10 @@ type appService struct {
 	databases *databases.Manager
 	deployer  *deploy.Deployer
 	git       *githost.Host
-	keeper    *keeper
+	sweeper   *sweeper
 	runs      api.RunService
 }
 
-// CreateApp implements api.AppService.
 func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppInfo, error) {
 	if in.DeployBranch != "" {
 		if err := cluster.ValidateBranch(in.DeployBranch); err != nil {
@@ -51,7 +50,6 @@ func (s *appService) CreateApp(ctx context.Context, in api.CreateApp) (*api.AppI
 	return s.info(s.Store.State(), app), nil
 }
 
-// UpdateApp implements api.AppService.
 func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api.UpdateApp) (*api.AppInfo, error) {
 	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
@@ -74,7 +72,6 @@ func (s *appService) UpdateApp(ctx context.Context, name cluster.AppName, in api
 	return s.App(ctx, name)
 }
 
-// Apps implements api.AppService.
 func (s *appService) Apps(ctx context.Context) ([]api.AppInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -89,7 +86,6 @@ func (s *appService) Apps(ctx context.Context) ([]api.AppInfo, error) {
 	return out, nil
 }
 
-// App implements api.AppService.
 func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -102,7 +98,6 @@ func (s *appService) App(ctx context.Context, name cluster.AppName) (*api.AppInf
 	return s.info(st, app), nil
 }
 
-// DestroyApp implements api.AppService.
 func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppName) error {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -134,7 +129,7 @@ func (s *appService) DestroyApp(ctx context.Context, name, confirm cluster.AppNa
 	if err != nil {
 		return err
 	}
-	return s.keeper.sweep(ctx)
+	return s.sweeper.sweep(ctx)
 }
 
 // info is an app with what people ask about it first.

@@ -15,16 +15,15 @@ import (
 	"paas/server/control"
 )
 
-// cacheTime bounds asking the routers: people wait for it.
+// cacheTime limits the requests to the routers, because a user is waiting.
 const cacheTime = 5 * time.Second
 
-// cacheService implements api.CacheService: it asks every router.
+// cacheService inspects and purges the response cache of every router.
 type cacheService struct {
 	*control.Plane
 	node func(cluster.NodeID) (mesh.NodeCalls, error)
 }
 
-// Caches implements api.CacheService.
 func (s *cacheService) Caches(ctx context.Context) (*api.CacheReport, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -50,7 +49,6 @@ func (s *cacheService) Caches(ctx context.Context) (*api.CacheReport, error) {
 	return report, nil
 }
 
-// PurgeCache implements api.CacheService.
 func (s *cacheService) PurgeCache(ctx context.Context, app cluster.AppName, in api.PurgeCache) (*api.CachePurge, error) {
 	if err := cluster.ValidateCachePaths(in.Paths); err != nil {
 		return nil, err
@@ -69,7 +67,7 @@ func (s *cacheService) PurgeCache(ctx context.Context, app cluster.AppName, in a
 	return done, nil
 }
 
-// ask returns what each router says, and the names of the nodes whose router says nothing.
+// ask sends a request to all routers. It returns their responses, and the names of the nodes that did not respond.
 func (s *cacheService) ask(ctx context.Context, st *cluster.State, in mesh.CacheRequest) (said [][]cluster.CacheUse, silent []string) {
 	ctx, cancel := context.WithTimeout(ctx, cacheTime)
 	defer cancel()

@@ -8,13 +8,12 @@ import (
 	"paas/store/command"
 )
 
-// SetMaintenance implements api.TrafficService.
 func (s *trafficService) SetMaintenance(ctx context.Context, name cluster.AppName, in api.SetMaintenance) (*api.AppInfo, error) {
 	if _, _, err := s.FindApp(ctx, name); err != nil {
 		return nil, err
 	}
 	if in.Page != "" {
-		if err := cluster.ValidatePage(in.Page); err != nil { // a log entry holds no other text
+		if err := cluster.ValidatePage(in.Page); err != nil { // a Raft log entry can only hold valid text
 			return nil, err
 		}
 	}

@@ -31,12 +31,12 @@ type Config struct {
 type Manager struct {
 	plane   *control.Plane
 	config  Config
-	sweeper *keeper
+	sweeper *sweeper
 }
 
 // New returns a Manager. It starts nothing.
 func New(p *control.Plane, c Config) *Manager {
-	return &Manager{plane: p, config: c, sweeper: &keeper{Plane: p, deployer: c.Deployer, git: c.Git}}
+	return &Manager{plane: p, config: c, sweeper: &sweeper{Plane: p, deployer: c.Deployer, git: c.Git}}
 }
 
 // Part returns the API services for apps, and the loop that removes the files of destroyed ones.
@@ -46,7 +46,7 @@ func (m *Manager) Part() control.Part {
 		Always: []control.Loop{{Name: "retention", Run: m.sweeper.Run}},
 		API: func(s *api.Services) {
 			s.Apps = &appService{
-				Plane: p, deployer: c.Deployer, git: c.Git, keeper: m.sweeper, runs: c.Runs, databases: c.Databases,
+				Plane: p, deployer: c.Deployer, git: c.Git, sweeper: m.sweeper, runs: c.Runs, databases: c.Databases,
 			}
 			s.Processes = &processService{Plane: p, deployer: c.Deployer, fleet: c.Fleet}
 			s.Config, s.Traffic = &configService{p, c.Deployer}, &trafficService{p, c.Passwords}

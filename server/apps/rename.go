@@ -11,7 +11,6 @@ import (
 	"paas/store/command"
 )
 
-// RenameApp implements api.AppService.
 func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api.RenameApp) (*api.AppInfo, error) {
 	if err := in.Name.Validate(); err != nil {
 		return nil, err

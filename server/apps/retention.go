@@ -11,18 +11,17 @@ import (
 	"paas/wait"
 )
 
-// keeper drops what the state does not name any more, on every server: git
-// repositories and logs. It looks at the newest state only, so it repairs what a
-// crash left.
-type keeper struct {
+// sweeper removes the git repositories and logs that the state no longer refers to. It runs on every server and reads
+// only the newest state, so it also cleans up after a crash.
+type sweeper struct {
 	*control.Plane
 	deployer *deploy.Deployer
 	git      *githost.Host
 }
 
-// Run drops until ctx ends. It begins when the state is as new as what lies on the
-// disk: an older one does not name what came after it.
-func (k *keeper) Run(ctx context.Context) error {
+// Run removes files until ctx ends. It first waits until the server has caught up, because an older state does not
+// refer to newer files.
+func (k *sweeper) Run(ctx context.Context) error {
 	select {
 	case <-k.CaughtUp():
 	case <-ctx.Done():
@@ -41,14 +40,13 @@ func (k *keeper) Run(ctx context.Context) error {
 	}
 }
 
-// trim drops what can be made again, or is of little use, for a disk that fills:
-// images that nothing names, unfinished uploads, sources that a build left, and the
-// text of old builds' logs. Volumes are never touched.
-func (k *keeper) trim(ctx context.Context) error {
+// trim frees disk space: it removes unused images, unfinished uploads, leftover sources and the text of old build logs.
+// It never touches volumes.
+func (k *sweeper) trim(ctx context.Context) error {
 	return errors.Join(k.sweep(ctx), k.deployer.Trim(ctx))
 }
 
-// sweep removes repositories and logs of what is gone.
-func (k *keeper) sweep(ctx context.Context) error {
+// sweep removes the repositories and logs of destroyed apps and forgotten builds.
+func (k *sweeper) sweep(ctx context.Context) error {
 	return errors.Join(k.git.Sweep(), k.deployer.SweepLogs())
 }

@@ -9,7 +9,6 @@ import (
 	"paas/store/command"
 )
 
-// Stop implements api.ProcessService.
 func (s *processService) Stop(ctx context.Context, name cluster.AppName, in api.Stop) (*api.ProcessList, error) {
 	st, app, err := s.FindApp(ctx, name)
 	if err != nil {
@@ -30,7 +29,7 @@ func (s *processService) Stop(ctx context.Context, name cluster.AppName, in api.
 	return s.list(st, app), nil
 }
 
-// restartable refuses a restart of process types, none meaning all, that are stopped: nothing would start.
+// restartable refuses to restart stopped process types, because nothing would start. No types means all.
 func restartable(st *cluster.State, app *cluster.App, types []cluster.ProcessType) error {
 	stopped := len(app.Stopped) > 0
 	for _, t := range types {

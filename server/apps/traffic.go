@@ -16,13 +16,12 @@ import (
 	"paas/store/command"
 )
 
-// trafficService implements api.TrafficService.
+// trafficService manages traffic rules and maintenance mode.
 type trafficService struct {
 	*control.Plane
 	passwords *identity.Passwords
 }
 
-// Traffic implements api.TrafficService.
 func (s *trafficService) Traffic(ctx context.Context, name cluster.AppName) (*api.TrafficInfo, error) {
 	_, app, err := s.FindApp(ctx, name)
 	if err != nil {
@@ -39,7 +38,6 @@ func trafficOf(app *cluster.App) *api.TrafficInfo {
 	return info
 }
 
-// ChangeTraffic implements api.TrafficService.
 func (s *trafficService) ChangeTraffic(ctx context.Context, name cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
 	if in == (api.ChangeTraffic{}) {
 		return nil, cluster.Invalid("traffic", "nothing was changed").Because("no rule was named")
@@ -88,7 +86,7 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 	return info, nil
 }
 
-// notesOn says what surprises people about a change of rules.
+// notesOn returns warnings about surprising effects of changed rules.
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
 	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil && !info.With(was, was).Equal(was.With(was, was)) {
 		notes = append(notes, "paas.toml will replace this at the next deploy: it has rules in [process.web.traffic]")
@@ -102,7 +100,7 @@ func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api
 	return notes
 }
 
-// changeRules changes what in names, but for the password.
+// changeRules applies all changes of a request except the password.
 func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error) {
 	if in.User != nil {
 		rules.User = *in.User
@@ -136,7 +134,7 @@ func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error)
 	return rules.Validate()
 }
 
-// protect sets the hash of the user's password. It returns the password if it made one.
+// protect sets the password hash for basic auth. It returns the password if it generated one.
 func (s *trafficService) protect(ctx context.Context, rules *cluster.TrafficRules, given cluster.Redacted) (made cluster.Redacted, err error) {
 	rules.PasswordHash = ""
 	n := utf8.RuneCountInString(given.Reveal())

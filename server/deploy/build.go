@@ -13,13 +13,13 @@ import (
 	"paas/store/command"
 )
 
-// HashRE is a full commit hash, SHA-1 or SHA-256.
+// HashRE matches a full commit hash, SHA-1 or SHA-256.
 var HashRE = cluster.Pattern(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
 
-// errBuildCancelled is the cause of a build's end when a person asked for it.
+// errBuildCancelled ends a build that a user has cancelled.
 var errBuildCancelled = cluster.Errorf(cluster.KindBuildFailed, "build.cancelled", "the build was cancelled")
 
-// build makes the job's image. Whatever happens, the build it recorded ends.
+// build makes the job's image. It always records the end of the build.
 func (d *Deployer) build(ctx context.Context, r *control.Report, j Job, app *cluster.App, dir string) (cluster.BuildID, *builder.Result, error) {
 	out, err := d.startBuild(ctx, j)
 	if err != nil {
@@ -41,8 +41,7 @@ func (d *Deployer) build(ctx context.Context, r *control.Report, j Job, app *clu
 	return out.Build, result, err
 }
 
-// startBuild records a build. Who goes away meanwhile must not leave one that
-// nobody knows of, so it is not their context that ends the wait.
+// startBuild records a build. It outlives ctx, so that a client that disconnects leaves no unfinished record.
 func (d *Deployer) startBuild(ctx context.Context, j Job) (command.Outcome, error) {
 	if ctx.Err() != nil {
 		return command.Outcome{}, context.Cause(ctx)
@@ -58,8 +57,7 @@ func recordPhases(r *control.Report, result *builder.Result, total time.Duration
 	r.Phase("build", max(0, total-push))
 }
 
-// buildLogged runs the builder with its output going to the build's log and to
-// the one who deploys.
+// buildLogged runs the builder, and sends its output to the build log and to the client.
 func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, j Job, app *cluster.App, id cluster.BuildID, dir string) (*builder.Result, error) {
 	log, err := d.logs.create(BuildLogName(id), "app", string(app.Name), "build", string(id))
 	if err != nil {
@@ -97,8 +95,7 @@ func (d *Deployer) buildLogged(ctx context.Context, r *control.Report, j Job, ap
 	return result, err
 }
 
-// whyEnded is the error of a build for people: why its context ended, if it did, and not
-// what the builder met then.
+// whyEnded returns the error of a build for the user. If the context has ended, its cause replaces the builder's error.
 func whyEnded(ctx context.Context, id cluster.BuildID, err error) error {
 	cause := context.Cause(ctx)
 	var known *cluster.Error
@@ -107,19 +104,19 @@ func whyEnded(ctx context.Context, id cluster.BuildID, err error) error {
 		return err
 	case errors.Is(cause, errBuildCancelled):
 		return errBuildCancelled.Because("%s was asked to stop", id)
-	case errors.As(cause, &known): // the disk is full, another server leads, this one stops
+	case errors.As(cause, &known): // a full disk, a leader change or a shutdown
 		return known
 	}
-	return ErrDeployCancelled.Wrap(err) // its caller is gone
+	return ErrDeployCancelled.Wrap(err) // the client has disconnected
 }
 
-// cancelled reports whether a person ended what failed with err.
+// cancelled reports whether err comes from a cancellation by a user.
 func cancelled(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && (e.Code == errBuildCancelled.Code || e.Code == ErrDeployCancelled.Code)
 }
 
-// finishBuild records a build's end; it does not depend on who waits for it.
+// finishBuild records the end of a build, even if ctx has ended.
 func (d *Deployer) finishBuild(ctx context.Context, id cluster.BuildID, result *builder.Result, err error) error {
 	cmd := command.FinishBuild{ID: id, State: cluster.BuildSucceeded}
 	switch {
@@ -154,7 +151,7 @@ func (d *Deployer) untrack(id cluster.BuildID) {
 	delete(d.running, id)
 }
 
-// StopBuilds ends all builds that run here, because of cause.
+// StopBuilds cancels all builds on this server with cause.
 func (d *Deployer) StopBuilds(cause *cluster.Error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -163,7 +160,7 @@ func (d *Deployer) StopBuilds(cause *cluster.Error) {
 	}
 }
 
-// StopBuild ends a build that runs here and reports whether there was one.
+// StopBuild cancels a build, and reports whether it was running on this server.
 func (d *Deployer) StopBuild(id cluster.BuildID) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -174,8 +171,8 @@ func (d *Deployer) StopBuild(id cluster.BuildID) bool {
 	return ok
 }
 
-// FailInterrupted ends all builds under way: only a leader builds, this one has not begun
-// to, and what others did went with their lead.
+// FailInterrupted marks all unfinished builds as failed. A new leader calls it before it builds: builds run only on the
+// leader and end with its term.
 func (d *Deployer) FailInterrupted(ctx context.Context, began time.Time) error {
 	st := d.Store.State()
 	for app := range st.Apps() {

@@ -10,11 +10,10 @@ import (
 	"paas/cluster"
 )
 
-// keptLogs limits the builds of an app that keep their logs on a disk that fills, and
-// how many of its release commands.
+// keptLogs is the number of build logs, and of release command logs, that each app keeps when the disk fills.
 const keptLogs = 5
 
-// trimmedLog is what is left of a log.
+// trimmedLog replaces the text of a trimmed log.
 const trimmedLog = " !     this log was dropped to free disk space\n"
 
 // trimLogs drops the text of logs of all but an app's last builds and release commands.
@@ -50,9 +49,8 @@ func trimLog(path string) error {
 	return os.WriteFile(path, []byte(trimmedLog), 0o600)
 }
 
-// SweepLogs removes the logs of builds and deployments that the state forgot. The
-// directory is listed before the state is read: a log in the list belongs to
-// something that the state has, if it still lives.
+// SweepLogs removes the logs of builds and deployments that are no longer in the state. It lists the directory before
+// it reads the state, so the owner of each listed log was already recorded.
 func (d *Deployer) SweepLogs() error {
 	entries, err := os.ReadDir(d.logs.dir)
 	if err != nil {

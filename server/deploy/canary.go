@@ -12,7 +12,6 @@ import (
 	"paas/store/command"
 )
 
-// PromoteDeployment implements api.DeployService.
 func (d *Deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
 	st, err := d.ReadState(ctx)
 	if err != nil {
@@ -32,7 +31,7 @@ func (d *Deployer) PromoteDeployment(ctx context.Context, app cluster.AppName, i
 	return err
 }
 
-// canaryOf returns the canary that x is at the moment; nil if it is none.
+// canaryOf returns the canary of x, or nil if x is not running as one.
 func canaryOf(st *cluster.State, x *cluster.Deployment) *cluster.Canary {
 	app, err := st.App(x.App)
 	if err != nil || app.Canary == nil || app.Canary.Release != x.Release {
@@ -41,7 +40,7 @@ func canaryOf(st *cluster.State, x *cluster.Deployment) *cluster.Canary {
 	return app.Canary
 }
 
-// CanaryRequest is the canary that a deploy asks for. What paas.toml says holds unless it says another share.
+// CanaryRequest returns the canary settings of a deploy. A requested percentage overrides the one in paas.toml.
 func CanaryRequest(asked string, written *cluster.Canary) (*cluster.Canary, error) {
 	if asked == "" {
 		return written, nil
@@ -57,11 +56,11 @@ func CanaryRequest(asked string, written *cluster.Canary) (*cluster.Canary, erro
 	return &c, nil
 }
 
-// canaryNews is the time between two lines for a person who waits for a canary.
-const canaryNews = 2 * time.Second
+// canaryReportInterval is the interval between progress messages about a canary.
+const canaryReportInterval = 2 * time.Second
 
-// tellCanary reports how x does as a canary, and whether it gets requests as one. again says when
-// to look at that again; it is nil if only the state can change it.
+// tellCanary reports the progress of x as a canary, and returns whether it gets requests as one. It sets w.again to the
+// time of the next report, or to nil if only a change of the state needs one.
 func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves bool) {
 	w.again = nil
 	c := canaryOf(st, x)
@@ -91,11 +90,11 @@ func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves b
 	}
 	seen := w.canaries.Of(st)[x.App]
 	w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
-	w.again = time.After(canaryNews)
+	w.again = time.After(canaryReportInterval)
 	return true
 }
 
-// stepOf is the headline of a rollout.
+// stepOf returns the headline of a rollout.
 func stepOf(st *cluster.State, x *cluster.Deployment) string {
 	switch {
 	case canaryOf(st, x) != nil:

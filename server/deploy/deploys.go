@@ -22,8 +22,8 @@ import (
 //
 //	queue → receive → StartBuild → build → FinishBuild → CreateRelease → (release command) → rollout
 //
-// Until CreateRelease the work is its caller's: who goes away cancels it, and
-// nothing is left. From then on the deployment is the cluster's, watched or not.
+// Before CreateRelease, a client that disconnects cancels the work, and nothing is left. After it, the deployment
+// continues with or without a client.
 type Deployer struct {
 	*control.Plane
 	images    Images
@@ -44,45 +44,44 @@ type Deployer struct {
 	sources map[string]bool                             // directories of sources in use; guarded by mu
 }
 
-// Job is one deploy. Exactly one of image and unpack is set.
+// Job is one deploy. Exactly one of Image and Unpack is set.
 type Job struct {
 	App         cluster.AppName
 	Commit      string // full hash, or ""
-	Description string // of the release; "" makes one
+	Description string // of the release; "" generates one
 	Image       string
 	Unpack      func(ctx context.Context, dir string) error
-	// Hold takes over the app's turn, to give it up later than the deploy's end; nil
-	// gives it up at once.
+	// Hold takes over the app's turn, in order to release it after the deploy. If it is nil, the turn ends with the
+	// deploy.
 	Hold func(leave func())
 	// Push is the branch that moves when the deployment succeeds; nil if none does.
 	Push *cluster.RefMove
-	// Canary is the share that the release gets at first; "" is what its paas.toml says.
+	// Canary is the release's initial share of requests; "" uses paas.toml.
 	Canary string
-	// appFolder says that the source is the app's folder itself.
+	// appFolder is set if the source is the app's directory rather than the whole repository.
 	appFolder bool
-	// Kept says that the app's repository has commit, which is built.
+	// Kept is set if Commit is in the app's repository.
 	Kept bool
-	// renew is the age that base images may have: see builder.Request.
+	// renew is the time since which base images must have been pulled; see builder.Request.
 	renew time.Time
-	// serves is the image that is not released once more; the zero value releases any.
+	// serves is the current image. A build that produces it again makes no release. The zero value releases any image.
 	serves cluster.Image
 	// resolve completes the job when its turn has come; nil for one that is complete.
 	resolve func(*cluster.App) (Job, error)
-	// Keep is told that the release of a build is about to be made, and may refuse
-	// it; nil says nothing against it.
+	// Keep is called before the release is created, and may refuse it. It may be nil.
 	Keep func() error
-	// Plan is that of a service, and nil for other apps.
+	// Plan is the plan of a service, and nil for other apps.
 	Plan *services.Plan
-	// PeerPassword is that of a new service; "" draws one.
+	// PeerPassword is the replication password of a new service; "" generates one.
 	PeerPassword cluster.Redacted
-	// Prepare runs with the image before the release is made, and live when it serves. Both may be nil.
+	// Prepare is called with the image before the release is created, and Live when the release serves. Both may be
+	// nil.
 	Prepare func(cluster.Image) error
 	Live    func() error
-	// Failed cleans up before a failure is told; nil if there is nothing to do.
+	// Failed cleans up before a failure is reported. It may be nil.
 	Failed func()
 }
 
-// DeploySource implements api.DeployService.
 func (d *Deployer) DeploySource(ctx context.Context, app cluster.AppName, in api.DeploySource, send func(api.Progress)) (*api.DeployResult, error) {
 	if in.Archive == nil {
 		return nil, cluster.Invalid("archive", "the deploy has no source").WithHint("try: paas deploy DIR")
@@ -102,7 +101,7 @@ func (d *Deployer) DeploySource(ctx context.Context, app cluster.AppName, in api
 		}})
 }
 
-// CheckDescription refuses what is too long for a release's description.
+// CheckDescription refuses a release description that is too long.
 func CheckDescription(text string) error {
 	if len(text) > 200 {
 		return cluster.Invalid("description", "the description is too long").Because("it may have 200 bytes")
@@ -110,7 +109,6 @@ func CheckDescription(text string) error {
 	return nil
 }
 
-// DeployImage implements api.DeployService.
 func (d *Deployer) DeployImage(ctx context.Context, app cluster.AppName, in api.DeployImage, send func(api.Progress)) (*api.DeployResult, error) {
 	if err := cluster.ValidateImageRef(in.Image); err != nil {
 		return nil, err
@@ -129,7 +127,6 @@ func renewal(fresh bool) time.Time {
 	return time.Time{}
 }
 
-// Deployments implements api.DeployService.
 func (d *Deployer) Deployments(ctx context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
 	st, _, err := d.FindApp(ctx, app)
 	if err != nil {
@@ -143,7 +140,6 @@ func (d *Deployer) Deployments(ctx context.Context, app cluster.AppName) ([]clus
 	return out, nil
 }
 
-// CancelDeployment implements api.DeployService.
 func (d *Deployer) CancelDeployment(ctx context.Context, app cluster.AppName, id cluster.DeploymentID) error {
 	st, err := d.ReadState(ctx)
 	if err != nil {
@@ -172,7 +168,7 @@ func deploymentOf(st *cluster.State, app cluster.AppName, id cluster.DeploymentI
 	return x, err
 }
 
-// Deploy runs a job to its end and tells it, good or bad.
+// Deploy runs a job to its end, and reports its success or failure.
 func (d *Deployer) Deploy(ctx context.Context, r *control.Report, j Job) (*api.DeployResult, error) {
 	res, err := d.RunJob(ctx, r, j)
 	if err != nil {
@@ -212,7 +208,7 @@ func (d *Deployer) RunJob(ctx context.Context, r *control.Report, j Job) (*api.D
 	if err != nil {
 		return nil, err
 	}
-	if err := d.CheckRoom(); err != nil { // nor is the disk what it was
+	if err := d.CheckRoom(); err != nil { // the disk may have filled meanwhile
 		return nil, err
 	}
 	if j.resolve != nil {
@@ -287,8 +283,7 @@ func (d *Deployer) makeRelease(ctx context.Context, r *control.Report, j Job, ap
 	return nil
 }
 
-// release proposes the release. From here on the deployment does not depend on
-// its caller, so the proposal does not either.
+// release proposes the release. The proposal outlives ctx, like the deployment that it starts.
 func (d *Deployer) release(ctx context.Context, j Job, app *cluster.App, id cluster.BuildID, made *builder.Result) (command.Outcome, error) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()

@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// Images makes and keeps images; *builder.Builder does.
+// Images builds and stores images. *builder.Builder is the implementation.
 type Images interface {
 	Run(ctx context.Context) error
 	Endpoint() cluster.RegistryEndpoint
@@ -18,16 +18,16 @@ type Images interface {
 	ImageStore
 }
 
-// ImageStore is one server's share of the images that all servers have.
+// ImageStore is this server's copy of the replicated images.
 type ImageStore interface {
-	// Hold says what to have: what is missing is copied from other servers.
+	// Hold names the images to keep. Missing ones are copied from other servers.
 	Hold(keep map[cluster.Image]bool)
-	// Retain is Hold, and drops the rest.
+	// Retain is like Hold, and also removes all other images.
 	Retain(ctx context.Context, keep map[cluster.Image]bool) error
 	// Ensure copies an image, if it is missing, and waits for it.
 	Ensure(ctx context.Context, image cluster.Image) error
-	// Read gives take all pieces of an image, its manifest last.
+	// Read calls take for each piece of an image, the manifest last.
 	Read(ctx context.Context, image cluster.Image, take func(registry.Piece) error) error
-	// Contents serves other hosts.
+	// Contents returns the handler that serves images to other nodes.
 	Contents() http.Handler
 }

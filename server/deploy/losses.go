@@ -6,7 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// ProcessesOf are those of a release; nil if there is no such release.
+// ProcessesOf returns the processes of a release, or nil if it does not exist.
 func ProcessesOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion) map[cluster.ProcessType]cluster.Process {
 	rel, err := st.Release(app, v)
 	if err != nil {
@@ -23,9 +23,8 @@ func losesWeb(st *cluster.State, app cluster.AppName, v, before cluster.ReleaseV
 	return had && !has && now != nil
 }
 
-// idleTypes are the process types of release v that have no replica although people may
-// wait for one: those that are new, compared with the release before, or all if nothing
-// of the app runs.
+// idleTypes returns the process types of release v that have no replica although the user may expect one: the new
+// types, or all types if the app has no replica at all.
 func idleTypes(st *cluster.State, name cluster.AppName, v, before cluster.ReleaseVersion) []cluster.ProcessType {
 	app, err := st.App(name)
 	if err != nil {
@@ -37,7 +36,7 @@ func idleTypes(st *cluster.State, name cluster.AppName, v, before cluster.Releas
 	for t := range ProcessesOf(st, name, v) {
 		switch _, was := known[t]; {
 		case t == cluster.ProcessRelease:
-		case t == cluster.ProcessWeb || app.Scaled(t) > 0: // web is zero only if a person said so
+		case t == cluster.ProcessWeb || app.Scaled(t) > 0: // web is zero only if a user scaled it down
 			runs = true
 		case was:
 			old = append(old, t)

@@ -9,8 +9,8 @@ import (
 	"paas/store/command"
 )
 
-// findImage refuses to go back to a release whose image no server has, as after a restored backup:
-// it would only fail later.
+// findImage refuses a rollback to a release whose image no server has, as after a restore. The rollout would fail
+// later.
 func (s *releaseService) findImage(ctx context.Context, c command.Rollback) error {
 	st := s.Store.State()
 	rel, err := c.Target(st)
@@ -18,7 +18,7 @@ func (s *releaseService) findImage(ctx context.Context, c command.Rollback) erro
 		return nil //nolint:nilerr // the change itself says why it is refused
 	}
 	if cluster.KindOf(s.deployer.images.Ensure(ctx, rel.Image)) != cluster.KindNotFound {
-		return nil // servers that cannot be asked now may have it
+		return nil // an unreachable server may have it
 	}
 	hint := "deploy its source again: paas deploy -a " + string(c.App)
 	if app, err := st.App(c.App); err == nil && rel.Commit != "" {

@@ -11,16 +11,15 @@ import (
 	"paas/services"
 )
 
-// Rebuild implements api.BuildService.
 func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api.Rebuild, send func(api.Progress)) (*api.DeployResult, error) {
 	since := in.Since
 	if now := time.Now(); since.IsZero() || since.After(now) {
 		since = now
 	}
-	resolve := func(app *cluster.App) (Job, error) { return s.again(app, since) }
+	resolve := func(app *cluster.App) (Job, error) { return s.rebuildJob(app, since) }
 	_, app, err := s.FindApp(ctx, name)
 	if err == nil {
-		_, err = resolve(app) // what cannot be built again does not wait for its turn
+		_, err = resolve(app) // fail before waiting for the app's turn
 	}
 	if err != nil {
 		return nil, err
@@ -28,8 +27,8 @@ func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api
 	return s.Deploy(ctx, control.NewReport(send), Job{App: name, resolve: resolve})
 }
 
-// again is the job that builds anew what serves now.
-func (s *buildService) again(app *cluster.App, since time.Time) (Job, error) {
+// rebuildJob returns the job that rebuilds the current release.
+func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error) {
 	st := s.Store.State()
 	if app.Current == 0 {
 		return Job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
@@ -59,12 +58,11 @@ func (s *buildService) again(app *cluster.App, since time.Time) (Job, error) {
 	return j, nil
 }
 
-// CodeSourceNotKept is of an app whose source no server has.
+// CodeSourceNotKept is the error code for an app whose source no server has.
 const CodeSourceNotKept = "source_not_kept"
 
-// keptSource says where the source of a release is: in the app's repository, or in an image that
-// was deployed as it is. Releases of earlier versions do not tell; their build and the push that
-// it came from do, as long as they are kept.
+// keptSource reports whether the source of a release is in the app's repository, or returns the prebuilt image that it
+// was deployed from. Older versions did not record that; their build and deployment show it while they are kept.
 func keptSource(st *cluster.State, rel *cluster.Release) (pushed bool, prebuilt string) {
 	if rel.Pushed || rel.Prebuilt != "" {
 		return rel.Pushed, rel.Prebuilt

@@ -11,17 +11,16 @@ import (
 	"paas/store/command"
 )
 
-// releasesShown is how many releases a list has if nobody says how many.
+// releasesShown is the default length of a list of releases.
 const releasesShown = 15
 
-// releaseService implements api.ReleaseService.
+// releaseService lists releases and rolls back.
 type releaseService struct {
 	*control.Plane
 	deployer *Deployer
 	copies   *logCopier
 }
 
-// Releases implements api.ReleaseService.
 func (s *releaseService) Releases(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
 	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
@@ -38,7 +37,6 @@ func (s *releaseService) Releases(ctx context.Context, app cluster.AppName, limi
 	return out[:min(limit, len(out))], nil
 }
 
-// Release implements api.ReleaseService.
 func (s *releaseService) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
 	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
@@ -47,7 +45,6 @@ func (s *releaseService) Release(ctx context.Context, app cluster.AppName, v clu
 	return st.Release(app, v)
 }
 
-// Rollback implements api.ReleaseService.
 func (s *releaseService) Rollback(ctx context.Context, app cluster.AppName, in api.Rollback) (*api.DeployResult, error) {
 	if _, _, err := s.FindApp(ctx, app); err != nil {
 		return nil, err
@@ -71,7 +68,6 @@ func (s *releaseService) Rollback(ctx context.Context, app cluster.AppName, in a
 	return &api.DeployResult{App: app, Release: out.Release, Deployment: out.Deployment, URL: s.AppURL(s.Store.State(), app)}, nil
 }
 
-// ReleaseOutput implements api.ReleaseService.
 func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion, w io.Writer) error {
 	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
@@ -82,7 +78,7 @@ func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName,
 		return err
 	}
 	name := releaseLogName(x.ID)
-	if x.State != cluster.DeploymentReleasing { // else it is written here
+	if x.State != cluster.DeploymentReleasing { // a running command writes its log on this server
 		if err := s.copies.need(ctx, endedLog{name: name}, "the release command of "+v.String()); err != nil {
 			return err
 		}
@@ -94,7 +90,7 @@ func (s *releaseService) ReleaseOutput(ctx context.Context, app cluster.AppName,
 	})
 }
 
-// commandOf is the deployment that runs or ran the release command of v.
+// commandOf returns the deployment that runs or ran the release command of v.
 func commandOf(st *cluster.State, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Deployment, error) {
 	r, err := st.Release(app, v)
 	if err != nil {

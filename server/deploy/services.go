@@ -14,7 +14,8 @@ import (
 	"paas/store/command"
 )
 
-// RoomFor refuses a plan that does not fit where the service's data is. A rollout would stop the database, and then wait for room.
+// RoomFor refuses a plan that does not fit on the node of the service's data. A rollout would stop the database and
+// then wait for room.
 func RoomFor(st *cluster.State, name cluster.AppName, service cluster.Service, plan services.Plan) error {
 	var node cluster.NodeID
 	if volume, err := st.Volume(name, service.Volume()); err == nil {
@@ -36,17 +37,18 @@ func RoomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 		WithHint("choose a smaller one with --plan: " + services.Plans())
 }
 
-// roomForRollback is roomFor if a rollback gives a service an earlier plan.
+// roomForRollback calls RoomFor if a rollback gives a service an earlier plan.
 func roomForRollback(st *cluster.State, c command.Rollback) error {
 	app, _ := st.App(c.App)
-	release, _ := c.Target(st) // the command itself says why there is none
+	release, _ := c.Target(st) // applying the command reports the error
 	if release == nil || app.Service == nil {
 		return nil
 	}
 	return RoomFor(st, c.App, *app.Service, services.PlanOf(*app.Service, release))
 }
 
-// AsService makes a release run by the recipe of its service. The first one brings the peers' password; "" draws one.
+// AsService gives a release the recipe of its service. The first release stores the replication password; "" generates
+// one.
 func AsService(c *control.Plane, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"paas/server/control"
 )
 
-// receive unpacks the job's source into a directory of its own; "" for images.
+// receive unpacks the job's source into a new directory, and returns it; "" for an image.
 func (d *Deployer) receive(ctx context.Context, r *control.Report, j Job) (dir string, err error) {
 	if j.Unpack == nil {
 		return "", nil
@@ -43,7 +43,7 @@ func (d *Deployer) sourceDir() (string, error) {
 	return dir, nil
 }
 
-// sweepSources removes sources that no deploy uses, because discard could not.
+// sweepSources removes the unused sources that discard failed to remove.
 func (d *Deployer) sweepSources() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

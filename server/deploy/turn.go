@@ -10,8 +10,8 @@ import (
 	"paas/store/command"
 )
 
-// Turn waits until the app has no other change before this one and no deployment that
-// goes on. It tells what it waits for, and the command that ends that.
+// Turn waits until the app has no earlier change and no deployment in progress. It reports the cause of the wait, and
+// the command that cancels it.
 func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppName, what string) (leave func(), err error) {
 	t := d.queue.join(app, what)
 	told := ""
@@ -39,8 +39,8 @@ func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppN
 	}
 }
 
-// Change waits for the app's turn, and proposes the command that decide makes of the app as the change
-// before left it. No command means that nothing has to change.
+// Change waits for the app's turn, calls decide with the app's newest record, and proposes the resulting command. A nil
+// command changes nothing.
 func (d *Deployer) Change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error)) (*api.DeployResult, error) {
 	if _, _, err := d.FindApp(ctx, name); err != nil {
 		return nil, err
@@ -64,13 +64,13 @@ func (d *Deployer) Change(ctx context.Context, name cluster.AppName, what string
 	return res, err
 }
 
-// waitOf describes what an app's next change waits for: the deployment that goes on, else
-// the build, else the change that has its turn. id tells one from the next.
+// waitOf describes the cause of a wait: the active deployment, or else the running build, or else the change ahead in
+// the queue. id differs for each cause.
 func waitOf(st *cluster.State, app cluster.AppName, ahead *ticket, now time.Time) (id string, wait cluster.Ahead) {
 	if x := st.ActiveDeployment(app); x != nil {
 		rel, err := st.Release(app, x.Release)
 		if err != nil {
-			rel = nil // it is being forgotten with its app
+			rel = nil // it is being removed with its app
 		}
 		return string(x.ID), x.Ahead(rel, now)
 	}

@@ -1,8 +1,8 @@
 // Package git keeps the bare repositories of one server and runs the git programs that
 // work on them.
 //
-// It knows paths, refs and objects. What a push means, who may push, and which server
-// has which objects is the server's business. Every git child has limits of memory and
+// It deals with paths, refs and objects. Package githost handles deploys, authorization
+// and replication. Every git process has limits of memory and
 // time, reads no configuration of the host, and ends with the context that it was
 // started for.
 package git

@@ -9,16 +9,16 @@ import (
 	"strings"
 )
 
-// Module is a submodule: a folder of a commit that git records as a commit of another
-// repository. No push carries its files.
+// Module is a submodule: a directory that git records as a commit of another repository. A push does not include its
+// files.
 type Module struct {
 	Path   string
 	Commit string
-	URL    string // as .gitmodules has it; "" if that does not name the folder
-	Unused bool   // .gitmodules says "update = none": git leaves the folder empty, too
+	URL    string // from .gitmodules; "" if the directory is not listed there
+	Unused bool   // "update = none" in .gitmodules: git leaves the directory empty, too
 }
 
-// Modules lists the submodules of a commit, by path. env shows git objects in quarantine.
+// Modules lists the submodules of a commit, by path. env gives access to objects in quarantine.
 func (r *Repositories) Modules(ctx context.Context, repo, commit string, env []string) ([]Module, error) {
 	env = append([]string{"GIT_DIR=" + repo}, env...)
 	reader, writer := io.Pipe()
@@ -32,7 +32,7 @@ func (r *Repositories) Modules(ctx context.Context, repo, commit string, env []s
 			return nil, context.Cause(ctx)
 		}
 		if crashed(cmd) {
-			return nil, nil // Archive meets the same folders, and says what is wrong with them
+			return nil, nil // Archive reads the same directories, and reports the problem
 		}
 		return nil, fmt.Errorf("list folders of %s: %w: %.300s", commit, err, stderr.String())
 	}
@@ -42,12 +42,12 @@ func (r *Repositories) Modules(ctx context.Context, repo, commit string, env []s
 	var settings bytes.Buffer
 	cmd = r.Command(ctx, env, "config", "--null", "--blob", commit+":.gitmodules", "--get-regexp", `^submodule\..*\.(path|url|update)$`)
 	cmd.Stdout = &settings
-	_ = Run(ctx, cmd) // without a .gitmodules that git can read it says nothing
+	_ = Run(ctx, cmd) // no output without a readable .gitmodules
 	describe(modules, settings.String())
 	return modules, ctx.Err()
 }
 
-// readModules picks the submodules out of what git ls-tree -z prints. It reads to the end.
+// readModules returns the submodules in the output of git ls-tree -z. It reads tree to the end.
 func readModules(tree io.Reader) ([]Module, error) {
 	var out []Module
 	in := bufio.NewReader(tree)
@@ -66,7 +66,7 @@ func readModules(tree io.Reader) ([]Module, error) {
 	}
 }
 
-// describe adds what .gitmodules says, as git config --null prints it.
+// describe adds the settings of .gitmodules, in the format of git config --null.
 func describe(modules []Module, settings string) {
 	sections := map[string]map[string]string{}
 	for entry := range strings.SplitSeq(settings, "\x00") {

@@ -16,12 +16,10 @@ import (
 	"paas/cluster"
 )
 
-// gitStop limits how long a git child may clean up after SIGTERM: it removes
-// what it holds in quarantine.
+// gitStop limits how long a git process may take after SIGTERM to remove its quarantined objects.
 const gitStop = 5 * time.Second
 
-// settings are the same for every git child, whatever the host's configuration
-// says: it is not read.
+// settings returns the configuration of every git process. The host's configuration is not read.
 func (r *Repositories) settings() []string {
 	return []string{
 		"core.hooksPath=" + r.Hooks,
@@ -33,24 +31,23 @@ func (r *Repositories) settings() []string {
 		"receive.maxInputSize=2g",
 		"core.bigFileThreshold=32m", "core.deltaBaseCacheLimit=32m", "pack.threads=1", // see gitData
 		"receive.unpackLimit=1",             // a pack is kept and synced in one step, a thousand loose objects are not
-		"receive.denyNonFastForwards=false", // who force-pushes to deploy means it
+		"receive.denyNonFastForwards=false", // a force push deploys, too
 		"receive.denyCurrentBranch=ignore",
-		"receive.shallowUpdate=true",       // pipelines push what they cloned with depth 1; git would refuse it after its hook
+		"receive.shallowUpdate=true",       // CI systems push shallow clones, which git would refuse after the hook has run
 		"receive.denyDeleteCurrent=ignore", // the hook refuses it with a reason
 		"receive.advertisePushOptions=true",
-		"pack.windowMemory=64m",                      // a thread; within gitData on any host
-		"receive.autogc=true", "gc.autoDetach=false", // a child that stays would have no parent
+		"pack.windowMemory=64m",                      // per thread; within gitData on any host
+		"receive.autogc=true", "gc.autoDetach=false", // a detached process would have no parent
 		"core.protectNTFS=true", "core.protectHFS=true",
 		"core.logAllRefUpdates=false",
-		// A push that was accepted survives a power cut. git's default leaves out refs
-		// and loose objects, which small pushes become. A pack without its index is no
-		// pack to git, which would take that from the page cache.
+		// An accepted push must survive a power loss. By default git does not sync refs, loose objects (which small
+		// pushes become) or pack indexes, and it ignores a pack without its index.
 		"core.fsync=committed,derived-metadata", "core.fsyncMethod=batch",
 		"uploadpack.allowFilter=true",
 	}
 }
 
-// Command makes a git child that dies with ctx, with everything it started.
+// Command returns a git process that is killed with its children when ctx ends.
 func (r *Repositories) Command(ctx context.Context, env []string, args ...string) *exec.Cmd {
 	var full []string
 	for _, s := range r.settings() {
@@ -69,18 +66,16 @@ func (r *Repositories) Command(ctx context.Context, env []string, args ...string
 	return cmd
 }
 
-// Run starts a child and waits for its end. If ctx ended it, nothing of its
-// process group is left.
+// Run starts a process and waits for it. If ctx ends, its whole process group is killed.
 func Run(ctx context.Context, cmd *exec.Cmd) error {
 	err := boundedRun(cmd)
 	if ctx.Err() != nil && cmd.Process != nil {
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // what ignored SIGTERM; nothing if all are gone
+		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // processes that ignored SIGTERM
 	}
 	return err
 }
 
-// boundedRun is cmd.Run with the limits of git's children. Nothing of the input
-// reaches the child before they hold.
+// boundedRun is cmd.Run with resource limits. The process gets no input before they apply.
 func boundedRun(cmd *exec.Cmd) error {
 	bound := make(chan struct{})
 	if cmd.Stdin != nil {
@@ -89,12 +84,11 @@ func boundedRun(cmd *exec.Cmd) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	// A server may be protected from the kernel's search for memory. A child that
-	// unpacks a push is not. It may have ended, or may have a score
-	// that only the kernel's administrator lowers: both are as good.
+	// The server may be protected from the OOM killer, but a process that unpacks a push must not be. The write fails
+	// harmlessly if the process has ended, or if lowering its score needs privileges.
 	_ = os.WriteFile("/proc/"+strconv.Itoa(cmd.Process.Pid)+"/oom_score_adj", []byte("0"), 0o644)
 	if boundGit(cmd.Process.Pid) != nil {
-		_ = cmd.Process.Kill() // or it has ended already; Wait says which
+		_ = cmd.Process.Kill() // Wait reports whether it had ended already
 	}
 	close(bound)
 	return cmd.Wait()
@@ -110,7 +104,7 @@ func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []s
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
-		if crashed(cmd) { // it recurses into folders until its stack ends
+		if crashed(cmd) { // git recurses into directories until its stack overflows
 			return cluster.Errorf(cluster.KindBuildFailed, "source.tree", "the source was refused").Because("git cannot read its folders, they are nested too deeply").
 				WithHint("look for folders in folders thousands of levels deep, remove them, commit and push again")
 		}
@@ -119,15 +113,13 @@ func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []s
 	return nil
 }
 
-// crashed reports whether a child died of itself. Trees that are made on purpose
-// can make git do that.
+// crashed reports whether a process was killed by its own fault. Crafted trees can crash git.
 func crashed(cmd *exec.Cmd) bool {
 	w, ok := cmd.ProcessState.Sys().(syscall.WaitStatus)
 	return ok && w.Signaled() && (w.Signal() == syscall.SIGSEGV || w.Signal() == syscall.SIGBUS || w.Signal() == syscall.SIGABRT)
 }
 
-// Check returns the version of this host's git. The error says why this host cannot take
-// pushes, and what to do about it.
+// Check returns the version of this host's git, or an error with a hint if the host cannot accept pushes.
 func Check(ctx context.Context) (version string, err error) {
 	said, err := exec.CommandContext(ctx, "git", "version").Output()
 	if errors.Is(err, exec.ErrNotFound) {
@@ -137,5 +129,5 @@ func Check(ctx context.Context) (version string, err error) {
 		return "", cluster.Errorf(cluster.KindUnavailable, "git", "git does not say its version").Because("%v", err).
 			WithHint("see what it says: git version").Wrap(err)
 	}
-	return judgeVersion(string(said))
+	return checkVersion(string(said))
 }

@@ -17,9 +17,9 @@ import (
 	"paas/identity"
 )
 
-// Refs lists what a repository's disk says.
+// Refs returns the refs in a repository on disk.
 func (r *Repositories) Refs(ctx context.Context, repo string) (map[string]string, error) {
-	out, err := r.Ask(ctx, repo, nil, "for-each-ref", "--format=%(objectname) %(refname)")
+	out, err := r.Output(ctx, repo, nil, "for-each-ref", "--format=%(objectname) %(refname)")
 	if err != nil {
 		return nil, fmt.Errorf("list refs: %w", err)
 	}
@@ -32,8 +32,8 @@ func (r *Repositories) Refs(ctx context.Context, repo string) (map[string]string
 	return refs, nil
 }
 
-// Ask runs a git child that tells something of a repository.
-func (r *Repositories) Ask(ctx context.Context, repo string, lines []string, args ...string) (string, error) {
+// Output runs a git command in a repository with lines as input, and returns its output.
+func (r *Repositories) Output(ctx context.Context, repo string, lines []string, args ...string) (string, error) {
 	cmd := r.Command(ctx, []string{"GIT_DIR=" + repo}, args...)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
@@ -49,8 +49,8 @@ func (r *Repositories) Ask(ctx context.Context, repo string, lines []string, arg
 	return stdout.String(), nil
 }
 
-// Differences are the moves that make refs what the repository's record says, but
-// for those that a push under way owns.
+// Differences returns the moves that bring refs in line with the repository's record. It leaves out the refs that a
+// running push owns.
 func Differences(refs map[string]string, record *cluster.Repository, owned map[string]bool) []cluster.RefMove {
 	var moves []cluster.RefMove
 	want := map[string]bool{}
@@ -69,8 +69,8 @@ func Differences(refs map[string]string, record *cluster.Repository, owned map[s
 	return moves
 }
 
-// MoveRefs changes a repository's refs, each only from where its move begins. What
-// goes, goes first: a branch may take the place of a folder of branches.
+// MoveRefs updates a repository's refs, each only if it has the move's old value. Deletions come first, because a
+// branch may replace a directory of branches.
 func (r *Repositories) MoveRefs(ctx context.Context, repo string, moves []cluster.RefMove) error {
 	var deletions, updates []string
 	for _, m := range moves {
@@ -87,21 +87,20 @@ func (r *Repositories) MoveRefs(ctx context.Context, repo string, moves []cluste
 		if len(lines) == 0 {
 			continue
 		}
-		if _, err := r.Ask(ctx, repo, lines, "update-ref", "--stdin"); err != nil {
+		if _, err := r.Output(ctx, repo, lines, "update-ref", "--stdin"); err != nil {
 			return fmt.Errorf("move refs: %w", err)
 		}
 	}
 	return nil
 }
 
-// Rehearse has git prepare updates of refs and drop them, and returns why it would refuse
-// them; "" if it would not. A branch takes commits only, cannot be made beside one whose
-// name begins with its own, and can be locked. updates are lines for git update-ref, env
-// shows git objects in quarantine. The error is that of an ended ctx.
-func (r *Repositories) Rehearse(ctx context.Context, repo string, env, updates []string) (refusal string, err error) {
+// CheckUpdates checks ref updates without applying them, and returns git's reason for refusing them, or "". A branch must
+// point to a commit, must not be a path prefix of another one, and may be locked. updates are lines for git update-ref,
+// and env gives access to objects in quarantine. The only error is ctx's.
+func (r *Repositories) CheckUpdates(ctx context.Context, repo string, env, updates []string) (refusal string, err error) {
 	said, err := r.updateRefs(ctx, repo, env, slices.Concat([]string{"start"}, updates, []string{"prepare", "abort"}))
 	if strings.Contains(said, "unknown command: start") { // git before 2.27
-		// It checks one line after the other and changes nothing if one fails: the last does.
+		// It checks the lines in order and changes nothing if one fails, which the last one does.
 		said, err = r.updateRefs(ctx, repo, env, append(slices.Clone(updates), "verify "+absentRef+" "+strings.Repeat("1", 40)))
 		if strings.Contains(said, absentRef) {
 			return "", nil
@@ -117,10 +116,10 @@ func (r *Repositories) Rehearse(ctx context.Context, repo string, env, updates [
 	return cmp.Or(refusal, err.Error()), nil
 }
 
-// absentRef is no ref of any repository: nothing outside of heads and tags can be pushed there.
+// absentRef exists in no repository, because only branches and tags can be pushed.
 const absentRef = "refs/paas/absent"
 
-// updateRefs runs git update-ref with lines and returns what it complained of.
+// updateRefs runs git update-ref with lines, and returns its error output.
 func (r *Repositories) updateRefs(ctx context.Context, repo string, env, lines []string) (said string, err error) {
 	cmd := r.Command(ctx, append([]string{"GIT_DIR=" + repo}, env...), "update-ref", "--stdin")
 	cmd.Stdin = strings.NewReader(strings.Join(lines, "\n") + "\n")
@@ -130,7 +129,7 @@ func (r *Repositories) updateRefs(ctx context.Context, repo string, env, lines [
 	return stderr.String(), err
 }
 
-// IsTag reports whether hash is an annotated tag. env shows git objects in quarantine.
+// IsTag reports whether hash is an annotated tag. env gives access to objects in quarantine.
 func (r *Repositories) IsTag(ctx context.Context, repo string, env []string, hash string) bool {
 	cmd := r.Command(ctx, append([]string{"GIT_DIR=" + repo}, env...), "cat-file", "-t", hash)
 	var kind bytes.Buffer
@@ -141,7 +140,7 @@ func (r *Repositories) IsTag(ctx context.Context, repo string, env []string, has
 // Complete reports whether a repository holds tips and everything behind them, as
 // far as its refs do not vouch for it.
 func (r *Repositories) Complete(ctx context.Context, repo string, tips []string) bool {
-	_, err := r.Ask(ctx, repo, tips, "rev-list", "--objects", "--quiet", "--stdin", "--not", "--all")
+	_, err := r.Output(ctx, repo, tips, "rev-list", "--objects", "--quiet", "--stdin", "--not", "--all")
 	return err == nil
 }
 

@@ -18,8 +18,7 @@ import (
 	"paas/identity"
 )
 
-// Repositories are the bare repositories of one server, one for each app, and the git
-// programs that work on them. It is safe for concurrent use.
+// Repositories are the bare repositories of one server, one for each app. It is safe for concurrent use.
 type Repositories struct {
 	Dir   string // holds KEY.git for each app
 	Hooks string // git's core.hooksPath, see LinkHook
@@ -28,20 +27,19 @@ type Repositories struct {
 	mu sync.Mutex // held while repositories are made or removed
 }
 
-// bornFile is in each repository: when its app was created. An app that was
-// destroyed and made anew does not inherit the other's objects.
+// bornFile holds the creation time of a repository's app, so that a new app with the same name inherits no objects.
 const bornFile = "paas-app-created"
 
-// Open returns the path of the app's repository, made if it is missing.
+// Open returns the path of the app's repository, and creates it if necessary.
 func (r *Repositories) Open(ctx context.Context, app *cluster.App) (string, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	dir := r.Path(app.Key())
 	text, err := os.ReadFile(filepath.Join(dir, bornFile))
 	if err == nil && string(text) == bornText(app.CreatedAt) {
-		return dir, r.mendHead(dir, headOf(app))
+		return dir, r.repairHead(dir, headOf(app))
 	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a disk that cannot be read is no reason to begin anew
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a read error is no reason to start from scratch
 		return "", fmt.Errorf("open repository of %s: %w", app.Name, err)
 	}
 	if err := os.RemoveAll(dir); err != nil {
@@ -52,28 +50,28 @@ func (r *Repositories) Open(ctx context.Context, app *cluster.App) (string, erro
 
 // Initialize makes an empty repository of app at dir.
 func (r *Repositories) Initialize(ctx context.Context, dir string, app *cluster.App) error {
-	// An empty template: no sample hooks, nothing of the host's.
+	// An empty template leaves out sample hooks and the host's files.
 	if out, err := r.Command(ctx, nil, "init", "--quiet", "--bare", "--template=", "--", dir).CombinedOutput(); err != nil {
 		return fmt.Errorf("make repository of %s: %w: %s", app.Name, err, api.PlainText(string(out)))
 	}
-	if err := r.mendHead(dir, headOf(app)); err != nil { // git init learned --initial-branch with 2.28
+	if err := r.repairHead(dir, headOf(app)); err != nil { // git init learned --initial-branch with 2.28
 		return err
 	}
 	if err := os.Chmod(dir, 0o700); err != nil {
 		return fmt.Errorf("protect repository of %s: %w", app.Name, err)
 	}
-	if err := syncTree(dir); err != nil { // git init syncs nothing: a power cut left HEAD empty, and the repository dead
+	if err := syncTree(dir); err != nil { // git init does not sync, and a power loss can leave HEAD empty
 		return fmt.Errorf("make repository of %s: %w", app.Name, err)
 	}
 	return identity.WriteFile(filepath.Join(dir, bornFile), []byte(bornText(app.CreatedAt)))
 }
 
-// Path returns the place of an app's repository, whether there is one or not. The key is valid.
+// Path returns the path of an app's repository, which need not exist. The key must be valid.
 func (r *Repositories) Path(app cluster.AppKey) string {
 	return filepath.Join(r.Dir, string(app)+".git")
 }
 
-// Belongs reports whether repo is there, and of the app that was created at born.
+// Belongs reports whether repo exists and belongs to the app that was created at born.
 func Belongs(repo string, born time.Time) bool {
 	text, err := os.ReadFile(filepath.Join(repo, bornFile))
 	return err == nil && string(text) == bornText(born)
@@ -81,12 +79,12 @@ func Belongs(repo string, born time.Time) bool {
 
 func bornText(at time.Time) string { return at.UTC().Format(time.RFC3339Nano) }
 
-// headOf is the branch that who clones gets.
+// headOf returns the branch that a clone checks out.
 func headOf(app *cluster.App) string { return cmp.Or(app.DeployBranch, "main") }
 
-// mendHead gives a repository the HEAD that it should have. One without a HEAD, or
-// with an empty one, is none to git, and what is in it needs only that.
-func (r *Repositories) mendHead(dir, branch string) error {
+// repairHead sets a repository's HEAD. git does not recognize a repository whose HEAD is missing or empty, although its
+// content is intact.
+func (r *Repositories) repairHead(dir, branch string) error {
 	file, want := filepath.Join(dir, "HEAD"), "ref: refs/heads/"+branch+"\n"
 	now, err := os.ReadFile(file)
 	if err == nil && string(now) == want {
@@ -111,8 +109,8 @@ func syncTree(dir string) error {
 	})
 }
 
-// Sweep removes the repositories of apps that are gone. It asks for each one after it
-// has listed them: an app with a repository was there before.
+// Sweep removes the repositories of destroyed apps. It calls gone after it has listed them, so each app was created
+// before the call.
 func (r *Repositories) Sweep(gone func(cluster.AppKey) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -129,7 +127,7 @@ func (r *Repositories) Sweep(gone func(cluster.AppKey) bool) error {
 	return errors.Join(errs...)
 }
 
-// Replace puts the repository at fresh in the place of repo, which goes to old.
+// Replace moves repo to old, and fresh to repo.
 func (r *Repositories) Replace(repo, fresh, old string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -145,24 +143,22 @@ func (r *Repositories) Replace(repo, fresh, old string) error {
 // ManyPacks is git's own limit: gc --auto does nothing below.
 const ManyPacks = 50
 
-// Compact puts a repository's packs together when there are many: each copy from
-// another server adds one, with objects again that it has. On the server that leads
-// pushes do it (receive.autogc).
+// Compact repacks a repository that has many packs. Each copy from another server adds a pack, often with duplicate
+// objects. On the leader, pushes do this (receive.autogc).
 func (r *Repositories) Compact(ctx context.Context, repo string) error {
 	packs, err := filepath.Glob(filepath.Join(repo, "objects", "pack", "*.pack"))
 	if err != nil || len(packs) <= ManyPacks {
 		return err
 	}
-	_, err = r.Ask(ctx, repo, nil, "gc", "--auto", "--quiet")
+	_, err = r.Output(ctx, repo, nil, "gc", "--auto", "--quiet")
 	return err
 }
 
-// Tidy removes what pushes that were cut off left: objects in quarantine, and the
-// locks of refs, which would refuse every push from then on. Nothing may be pushed
-// to the repository meanwhile.
+// Tidy removes the remains of interrupted pushes: quarantined objects, and ref locks that would refuse every later
+// push. No push may run meanwhile.
 func Tidy(repo string) error {
 	var left []string
-	for _, pattern := range []string{"objects/tmp_objdir-incoming-*", "objects/incoming-*", "*.lock"} { // git before 2.35 has the second
+	for _, pattern := range []string{"objects/tmp_objdir-incoming-*", "objects/incoming-*", "*.lock"} { // git before 2.35 uses the second
 		found, err := filepath.Glob(filepath.Join(repo, pattern))
 		if err != nil {
 			return err
@@ -170,12 +166,12 @@ func Tidy(repo string) error {
 		left = append(left, found...)
 	}
 	err := filepath.WalkDir(filepath.Join(repo, "refs"), func(path string, _ fs.DirEntry, err error) error {
-		if err == nil && strings.HasSuffix(path, ".lock") { // no ref's name ends so
+		if err == nil && strings.HasSuffix(path, ".lock") { // not a valid ref name
 			left = append(left, path)
 		}
 		return err
 	})
-	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a repository that was not made to its end
+	if err != nil && !errors.Is(err, fs.ErrNotExist) { // a partly created repository
 		return fmt.Errorf("look for what a push left: %w", err)
 	}
 	for _, path := range left {
@@ -186,8 +182,8 @@ func Tidy(repo string) error {
 	return nil
 }
 
-// LinkHook makes git's pre-receive hook in the folder hooks a link to this program, which knows by its
-// own name what it is called for: no shell stands between.
+// LinkHook makes the pre-receive hook in the directory hooks a symbolic link to this program, which recognizes the hook
+// by its name. No shell is involved.
 func LinkHook(hooks, binary string) error {
 	link := filepath.Join(hooks, "pre-receive")
 	if now, err := os.Readlink(link); err == nil && now == binary {

@@ -6,15 +6,14 @@ import (
 	"paas/cluster"
 )
 
-// oldestMajor and oldestMinor are the oldest version that pushes were tried with: that
-// of Ubuntu 20.04.
+// oldestMajor and oldestMinor are the oldest git version that pushes were tested with, from Ubuntu 20.04.
 const oldestMajor, oldestMinor = 2, 25
 
 var versionRE = cluster.Pattern(`\b(\d{1,4})\.(\d{1,4})(\.\d+)*`)
 
-// judgeVersion reads "git version 2.25.1" and refuses what is too old. Text without a
-// version passes: what a distribution calls its git is no reason to refuse it.
-func judgeVersion(said string) (version string, err error) {
+// checkVersion parses "git version 2.25.1", and refuses a version that is too old. Text without a version number
+// passes, because distributions change it.
+func checkVersion(said string) (version string, err error) {
 	found := versionRE().FindStringSubmatch(said)
 	if found == nil {
 		return "", nil

@@ -20,7 +20,7 @@ func TestJudgeVersionRefusesOldGit(t *testing.T) {
 		"git version GIT\n":                        {"", false},
 		"git version 2.51.0.windows.1 (something)": {"2.51.0", false},
 	} {
-		version, err := judgeVersion(said)
+		version, err := checkVersion(said)
 		if version != want.version || (cluster.KindOf(err) == cluster.KindInvalid) != want.old {
 			t.Errorf("%q: %q, %v", said, version, err)
 		}

@@ -14,7 +14,7 @@ func (g *Host) Checkout(ctx context.Context, app *cluster.App, commit, dir strin
 	if err != nil {
 		return err
 	}
-	err = g.copies.recall(ctx, app, repo, commit)
+	err = g.copies.ensureCommit(ctx, app, repo, commit)
 	switch {
 	case errors.Is(err, errLost):
 		return cluster.Conflict(deploy.CodeSourceNotKept, "app %s cannot be rebuilt", app.Name).
@@ -28,11 +28,11 @@ func (g *Host) Checkout(ctx context.Context, app *cluster.App, commit, dir strin
 	if err := g.unpackCommit(ctx, repo, commit, nil, dir); err != nil {
 		return err
 	}
-	return g.fillIn(ctx, app, repo, dir)
+	return g.resolvePointers(ctx, app, repo, dir)
 }
 
-// recall makes sure that a repository has a commit to which no branch may lead any more.
-func (c *copier) recall(ctx context.Context, app *cluster.App, repo, commit string) error {
+// ensureCommit makes sure that a repository has a commit, which may no longer be on any branch.
+func (c *copier) ensureCommit(ctx context.Context, app *cluster.App, repo, commit string) error {
 	leave, err := c.turns.Enter(ctx, app.Name, "a copy", func(string) {})
 	if err != nil {
 		return err

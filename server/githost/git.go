@@ -57,8 +57,8 @@ func (g *Host) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		http.NotFound(w, r)
 		return
 	}
-	if file, ok := strings.CutPrefix(action, largePrefix); ok {
-		g.serveLarge(w, r, cluster.AppName(name), file)
+	if file, ok := strings.CutPrefix(action, lfsPrefix); ok {
+		g.serveLFS(w, r, cluster.AppName(name), file)
 		return
 	}
 	repo, app, err := g.open(r.Context(), cluster.AppName(name))

@@ -41,7 +41,7 @@ func (g *Host) Part() control.Part {
 		Routes: []control.PeerRoute{
 			control.ServerRoute("POST /git/{app}/pack", g.copies.servePack),
 			control.ServerRoute("POST /git/{app}/copy", g.copies.serveCopy),
-			control.ServerRoute("POST /git/{app}/large", g.copies.serveLarge),
+			control.ServerRoute("POST /git/{app}/large", g.copies.serveLFS),
 		},
 	}
 }

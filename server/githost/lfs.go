@@ -16,54 +16,53 @@ import (
 )
 
 const (
-	// largePrefix begins what git-lfs asks of a repository.
-	largePrefix = "info/lfs/objects/"
-	largeType   = "application/vnd.git-lfs+json"
-	// maxBatch bounds a list of files; git-lfs sends 100 at once.
+	// lfsPrefix begins the paths of LFS requests in a repository.
+	lfsPrefix    = "info/lfs/objects/"
+	lfsMediaType = "application/vnd.git-lfs+json"
+	// maxBatch limits the bytes of a batch request; git-lfs sends 100 objects at a time.
 	maxBatch = 1 << 20
 )
 
-// largeBatch holds the first question of git-lfs: which files it may send, or get.
-type largeBatch struct {
+// lfsBatchRequest is a request of the LFS batch API.
+type lfsBatchRequest struct {
 	Operation string        `json:"operation"` // "upload" or "download"
 	Objects   []git.Pointer `json:"objects"`
 }
 
-// largeAnswer says where the files go, or are.
-type largeAnswer struct {
-	Transfer string        `json:"transfer"`
-	Objects  []largeObject `json:"objects"`
+// lfsBatchResponse is a response of the LFS batch API.
+type lfsBatchResponse struct {
+	Transfer string      `json:"transfer"`
+	Objects  []lfsObject `json:"objects"`
 }
 
-type largeObject struct {
+type lfsObject struct {
 	git.Pointer
-	Actions map[string]largeAction `json:"actions,omitempty"` // none: nothing is to be done
-	Error   *largeError            `json:"error,omitempty"`
+	Actions map[string]lfsAction `json:"actions,omitempty"` // empty if no transfer is needed
+	Error   *lfsError            `json:"error,omitempty"`
 }
 
-type largeAction struct {
+type lfsAction struct {
 	Href   string            `json:"href"`
 	Header map[string]string `json:"header,omitempty"`
 }
 
-type largeError struct {
+type lfsError struct {
 	Code    int    `json:"code"`
 	Message string `json:"message"`
 }
 
-// serveLarge serves files of Git LFS: its batch API, with transfers of the basic kind.
-// They lie in the app's repository and share its fate.
-func (g *Host) serveLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) {
-	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // transports without deadlines need none lifted
-	if err := g.answerLarge(w, r, name, what); err != nil {
-		g.refuseLarge(w, err)
+// serveLFS serves the LFS batch API and basic transfers. The objects are stored in the app's repository.
+func (g *Host) serveLFS(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) {
+	_ = http.NewResponseController(w).SetReadDeadline(time.Time{}) // fails only for a transport without deadlines
+	if err := g.handleLFS(w, r, name, what); err != nil {
+		g.writeLFSError(w, err)
 	}
 	if r.Method == http.MethodPut {
 		readRest(w, r)
 	}
 }
 
-func (g *Host) answerLarge(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) error {
+func (g *Host) handleLFS(w http.ResponseWriter, r *http.Request, name cluster.AppName, what string) error {
 	_, app, err := g.FindApp(r.Context(), name)
 	if err != nil {
 		return err
@@ -77,15 +76,15 @@ func (g *Host) answerLarge(w http.ResponseWriter, r *http.Request, name cluster.
 	case what == "batch" && r.Method == http.MethodPost:
 		return g.batch(w, r, app, repo)
 	case file.Valid() && r.Method == http.MethodGet:
-		return g.sendLarge(w, r, app, repo, file)
+		return g.downloadLFS(w, r, app, repo, file)
 	case file.Valid() && r.Method == http.MethodPut:
-		return g.takeLarge(w, r, repo, file)
+		return g.uploadLFS(w, r, repo, file)
 	}
 	return cluster.NotFound("large_file", "there is no such file")
 }
 
-// refuseLarge answers in the form whose message git-lfs shows.
-func (g *Host) refuseLarge(w http.ResponseWriter, err error) {
+// writeLFSError writes an error in the format whose message git-lfs shows.
+func (g *Host) writeLFSError(w http.ResponseWriter, err error) {
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Kind == cluster.KindInternal {
 		g.Log.Error("git-lfs request met an internal error", "err", err)
@@ -95,14 +94,14 @@ func (g *Host) refuseLarge(w http.ResponseWriter, err error) {
 	if e.Hint != "" {
 		text += " (hint: " + e.Hint + ")"
 	}
-	w.Header().Set("Content-Type", largeType)
+	w.Header().Set("Content-Type", lfsMediaType)
 	w.WriteHeader(api.StatusOf(e.Kind))
-	_ = json.NewEncoder(w).Encode(map[string]string{"message": control.PlainLine(text)}) // the client is gone: nothing to do about it
+	_ = json.NewEncoder(w).Encode(map[string]string{"message": control.PlainLine(text)}) // the client has disconnected
 }
 
-// batch says for each file what is to be done about it.
+// batch responds with the action for each object.
 func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string) error {
-	var in largeBatch
+	var in lfsBatchRequest
 	if err := json.NewDecoder(io.LimitReader(r.Body, maxBatch)).Decode(&in); err != nil {
 		return cluster.Invalid("body", "the list of files cannot be read").Wrap(err)
 	}
@@ -114,46 +113,46 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 			return err
 		}
 	}
-	out := largeAnswer{Transfer: "basic", Objects: []largeObject{}}
-	left := int64(git.MaxLargeBytes)
+	out := lfsBatchResponse{Transfer: "basic", Objects: []lfsObject{}}
+	left := int64(git.MaxLFSBytes)
 	for _, file := range in.Objects {
 		if !file.Valid() {
 			return cluster.Invalid("objects", "the list of files cannot be read").Because("one has no SHA-256, or no size")
 		}
-		has := git.HasLarge(repo, file.ID) || in.Operation == "download" && g.copies.needLarge(r.Context(), app, repo, file.ID)
-		object := largeObject{Pointer: file}
+		has := git.HasLFS(repo, file.ID) || in.Operation == "download" && g.copies.ensureLFS(r.Context(), app, repo, file.ID)
+		object := lfsObject{Pointer: file}
 		switch {
 		case in.Operation == "upload" && has:
 		case in.Operation == "upload":
 			if left -= file.Bytes; left < 0 {
-				return cluster.Invalid("size", "the files were not taken").Because("a push may bring %d GiB at once", git.MaxLargeBytes>>30).
+				return cluster.Invalid("size", "the files were not taken").Because("a push may bring %d GiB at once", git.MaxLFSBytes>>30).
 					WithHint("push them in several steps, or keep them in a volume")
 			}
-			object.Actions = map[string]largeAction{"upload": {Href: largeHref(r, app.Name, file.ID), Header: map[string]string{"Content-Type": "application/octet-stream"}}}
+			object.Actions = map[string]lfsAction{"upload": {Href: lfsHref(r, app.Name, file.ID), Header: map[string]string{"Content-Type": "application/octet-stream"}}}
 		case has:
-			object.Actions = map[string]largeAction{"download": {Href: largeHref(r, app.Name, file.ID)}}
+			object.Actions = map[string]lfsAction{"download": {Href: lfsHref(r, app.Name, file.ID)}}
 		default:
-			object.Error = &largeError{Code: http.StatusNotFound, Message: "the server does not have it; send it from a work tree that has it: git lfs push --all paas"}
+			object.Error = &lfsError{Code: http.StatusNotFound, Message: "the server does not have it; send it from a work tree that has it: git lfs push --all paas"}
 		}
 		out.Objects = append(out.Objects, object)
 	}
-	w.Header().Set("Content-Type", largeType)
-	_ = json.NewEncoder(w).Encode(out) // the client is gone: nothing to do about it
+	w.Header().Set("Content-Type", lfsMediaType)
+	_ = json.NewEncoder(w).Encode(out) // the client has disconnected
 	return nil
 }
 
-// largeHref returns the address of a file: on the server that git-lfs asked, under the name that it used.
-func largeHref(r *http.Request, app cluster.AppName, id string) string {
-	return "https://" + r.Host + PathPrefix + string(app) + ".git/" + largePrefix + id
+// lfsHref returns the URL of an object, with the host name of the request.
+func lfsHref(r *http.Request, app cluster.AppName, id string) string {
+	return "https://" + r.Host + PathPrefix + string(app) + ".git/" + lfsPrefix + id
 }
 
-// takeLarge stores a file that is pushed.
-func (g *Host) takeLarge(w http.ResponseWriter, r *http.Request, repo string, file git.Pointer) error {
+// uploadLFS stores an uploaded object.
+func (g *Host) uploadLFS(w http.ResponseWriter, r *http.Request, repo string, file git.Pointer) error {
 	if err := g.deployer.CheckRoom(); err != nil {
 		return err
 	}
-	err := git.KeepLarge(repo, g.tmp, file.ID, r.Body)
-	if errors.Is(err, git.ErrOtherFile) || r.Context().Err() != nil {
+	err := git.StoreLFS(repo, g.tmp, file.ID, r.Body)
+	if errors.Is(err, git.ErrHashMismatch) || r.Context().Err() != nil {
 		return cluster.Invalid("file", "the file was not taken").Because("it did not arrive whole").WithHint("push again").Wrap(err)
 	}
 	if err == nil {
@@ -162,9 +161,9 @@ func (g *Host) takeLarge(w http.ResponseWriter, r *http.Request, repo string, fi
 	return err
 }
 
-// sendLarge answers with a file, or the part of it that a download goes on with.
-func (g *Host) sendLarge(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string, file git.Pointer) error {
-	f, err := g.openLarge(r.Context(), app, repo, file.ID)
+// downloadLFS responds with an object, or with the requested range.
+func (g *Host) downloadLFS(w http.ResponseWriter, r *http.Request, app *cluster.App, repo string, file git.Pointer) error {
+	f, err := g.openLFS(r.Context(), app, repo, file.ID)
 	if errors.Is(err, fs.ErrNotExist) {
 		return cluster.NotFound("large_file", "there is no such file")
 	}
@@ -177,8 +176,8 @@ func (g *Host) sendLarge(w http.ResponseWriter, r *http.Request, app *cluster.Ap
 	return nil
 }
 
-// fillIn puts files of Git LFS in the places of their pointers. What no server has stays a
-// pointer, and the builder says so.
-func (g *Host) fillIn(ctx context.Context, app *cluster.App, repo, dir string) error {
-	return git.FillIn(ctx, dir, func(p git.Pointer) (io.ReadCloser, error) { return g.openLarge(ctx, app, repo, p.ID) })
+// resolvePointers replaces LFS pointers by their objects. The pointer of an object that no server has stays, and the builder
+// reports it.
+func (g *Host) resolvePointers(ctx context.Context, app *cluster.App, repo, dir string) error {
+	return git.ResolvePointers(ctx, dir, func(p git.Pointer) (io.ReadCloser, error) { return g.openLFS(ctx, app, repo, p.ID) })
 }

@@ -17,19 +17,18 @@ import (
 	"paas/server/git"
 )
 
-// maxLargeList bounds a server's list of an app's files of Git LFS: some 300,000.
-const maxLargeList = 32 << 20
+// maxLFSList limits the bytes of an app's list of LFS objects, to about 300,000 objects.
+const maxLFSList = 32 << 20
 
-// largeRequest asks a server for one of an app's files of Git LFS, or, without an ID, for
-// the list of them.
-type largeRequest struct {
-	Born time.Time `json:"born"` // the app's, exactly
+// lfsRequest requests one of an app's LFS objects from a server, or without an ID their list.
+type lfsRequest struct {
+	Born time.Time `json:"born"` // the app's exact creation time
 	ID   string    `json:"id,omitempty"`
 }
 
-// serveLarge gives another server files of Git LFS.
-func (c *copier) serveLarge(w http.ResponseWriter, r *http.Request) {
-	var in largeRequest
+// serveLFS sends LFS objects to another server.
+func (c *copier) serveLFS(w http.ResponseWriter, r *http.Request) {
+	var in lfsRequest
 	key, err := readPeerRequest[cluster.AppKey](r, &in)
 	if err != nil || in.ID != "" && !(git.Pointer{ID: in.ID}).Valid() {
 		http.Error(w, "bad request", http.StatusBadRequest)
@@ -40,20 +39,20 @@ func (c *copier) serveLarge(w http.ResponseWriter, r *http.Request) {
 	if in.ID == "" {
 		all := []git.Pointer{}
 		if here {
-			all, err = git.ListLarge(repo)
+			all, err = git.ListLFS(repo)
 		}
 		if err != nil {
 			http.Error(w, control.PlainLine(err.Error()), http.StatusInternalServerError)
 			return
 		}
-		_ = json.NewEncoder(w).Encode(all) // who asked is gone: nothing to do about it
+		_ = json.NewEncoder(w).Encode(all) // the caller has disconnected
 		return
 	}
 	if !here {
 		http.Error(w, "no such app", http.StatusNotFound)
 		return
 	}
-	f, err := git.OpenLarge(repo, in.ID)
+	f, err := git.OpenLFS(repo, in.ID)
 	if err != nil {
 		http.Error(w, "no such file", http.StatusNotFound)
 		return
@@ -62,11 +61,11 @@ func (c *copier) serveLarge(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, "", time.Time{}, f)
 }
 
-// askLarge sends a largeRequest. The answer ends when nothing more comes.
-func (c *copier) askLarge(ctx context.Context, from cluster.NodeID, app *cluster.App, id string, read func(io.Reader) error) error {
+// requestLFS sends an lfsRequest. It gives up when the response stalls.
+func (c *copier) requestLFS(ctx context.Context, from cluster.NodeID, app *cluster.App, id string, read func(io.Reader) error) error {
 	ctx, cancel := context.WithTimeout(ctx, copyTime)
 	defer cancel()
-	body, err := json.Marshal(largeRequest{Born: app.CreatedAt, ID: id})
+	body, err := json.Marshal(lfsRequest{Born: app.CreatedAt, ID: id})
 	if err != nil {
 		return fmt.Errorf("encode request: %w", err)
 	}
@@ -80,76 +79,74 @@ func (c *copier) askLarge(ctx context.Context, from cluster.NodeID, app *cluster
 	return read(&livelyReader{resp.Body, alive})
 }
 
-// alignLarge fetches the files of Git LFS that this server lacks from the first one that
-// gives its own. A push waits for a majority only: the copy of a slower server may end
-// between the commits and these files.
-func (c *copier) alignLarge(ctx context.Context, app *cluster.App) error {
+// syncLFS fetches missing LFS objects from the first server that responds. A push waits only for a majority, so a
+// slower server may have the commits without their objects.
+func (c *copier) syncLFS(ctx context.Context, app *cluster.App) error {
 	repo := c.git.repos.Path(app.Key())
-	if !git.HasAnyLarge(repo) {
+	if !git.UsesLFS(repo) {
 		return nil
 	}
 	var errs []error
 	for _, from := range c.ServersLeaderFirst() {
-		err := c.followLarge(ctx, from, app, repo)
+		err := c.syncLFSFrom(ctx, from, app, repo)
 		if err == nil {
 			return nil
 		}
 		errs = append(errs, err)
 	}
 	err := errors.Join(errs...)
-	if errors.Is(err, git.ErrOtherFile) { // it would be as damaged the next time
+	if errors.Is(err, git.ErrHashMismatch) { // a retry would get the same damaged object
 		c.Log.Warn("files of Git LFS were not copied", "app", string(app.Name), "err", err)
 		return nil
 	}
 	return err
 }
 
-// followLarge fetches the files of Git LFS that another server has and this one lacks.
-func (c *copier) followLarge(ctx context.Context, from cluster.NodeID, app *cluster.App, repo string) error {
+// syncLFSFrom fetches the LFS objects that another server has and this one lacks.
+func (c *copier) syncLFSFrom(ctx context.Context, from cluster.NodeID, app *cluster.App, repo string) error {
 	var all []git.Pointer
-	err := c.askLarge(ctx, from, app, "", func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxLargeList)).Decode(&all) })
+	err := c.requestLFS(ctx, from, app, "", func(r io.Reader) error { return json.NewDecoder(io.LimitReader(r, maxLFSList)).Decode(&all) })
 	if err != nil {
 		return fmt.Errorf("list large files: %w", err)
 	}
 	for _, file := range all {
-		if !file.Valid() || git.HasLarge(repo, file.ID) {
+		if !file.Valid() || git.HasLFS(repo, file.ID) {
 			continue
 		}
-		if err := c.fetchLarge(ctx, from, app, repo, file.ID); err != nil {
+		if err := c.fetchLFS(ctx, from, app, repo, file.ID); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *copier) fetchLarge(ctx context.Context, from cluster.NodeID, app *cluster.App, repo, id string) error {
-	err := c.askLarge(ctx, from, app, id, func(r io.Reader) error { return git.KeepLarge(repo, c.git.tmp, id, r) })
+func (c *copier) fetchLFS(ctx context.Context, from cluster.NodeID, app *cluster.App, repo, id string) error {
+	err := c.requestLFS(ctx, from, app, id, func(r io.Reader) error { return git.StoreLFS(repo, c.git.tmp, id, r) })
 	if err != nil {
 		return fmt.Errorf("copy large file %.12s: %w", id, err)
 	}
 	return nil
 }
 
-// needLarge reports whether this server has a file, fetched from another one if need be:
-// one that has just taken the lead may lack what was pushed to the one before.
-func (c *copier) needLarge(ctx context.Context, app *cluster.App, repo, id string) bool {
-	if git.HasLarge(repo, id) {
+// ensureLFS reports whether this server has an object, and fetches it if necessary. A new leader may lack objects that
+// were pushed to its predecessor.
+func (c *copier) ensureLFS(ctx context.Context, app *cluster.App, repo, id string) bool {
+	if git.HasLFS(repo, id) {
 		return true
 	}
 	for _, from := range c.ServersLeaderFirst() {
-		if c.fetchLarge(ctx, from, app, repo, id) == nil {
+		if c.fetchLFS(ctx, from, app, repo, id) == nil {
 			return true
 		}
 	}
 	return false
 }
 
-// openLarge opens a file of Git LFS that any server has; the error of others is
-// fs.ErrNotExist.
-func (g *Host) openLarge(ctx context.Context, app *cluster.App, repo, id string) (*os.File, error) {
-	f, err := git.OpenLarge(repo, id)
-	if errors.Is(err, fs.ErrNotExist) && g.copies.needLarge(ctx, app, repo, id) {
-		return git.OpenLarge(repo, id)
+// openLFS opens an LFS object. The error is fs.ErrNotExist if no server has it.
+func (g *Host) openLFS(ctx context.Context, app *cluster.App, repo, id string) (*os.File, error) {
+	f, err := git.OpenLFS(repo, id)
+	if errors.Is(err, fs.ErrNotExist) && g.copies.ensureLFS(ctx, app, repo, id) {
+		return git.OpenLFS(repo, id)
 	}
 	return f, err
 }

@@ -48,7 +48,7 @@ type packRequest struct {
 type packHead struct {
 	Lacks   bool     `json:"lacks,omitempty"`
 	Shallow []string `json:"shallow,omitempty"`
-	Large   bool     `json:"large,omitempty"` // there are files of Git LFS, too: see largeRequest
+	Large   bool     `json:"large,omitempty"` // there are files of Git LFS, too: see lfsRequest
 }
 
 // copyRequest asks a server to fetch tips from who asks, and to answer when it holds
@@ -101,7 +101,7 @@ func (c *copier) servePack(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, control.PlainLine(err.Error()), http.StatusInternalServerError)
 		return
 	}
-	if out.Encode(packHead{Shallow: ends, Large: git.HasAnyLarge(repo)}) != nil {
+	if out.Encode(packHead{Shallow: ends, Large: git.UsesLFS(repo)}) != nil {
 		return
 	}
 	cmd := c.git.repos.Command(r.Context(), []string{"GIT_DIR=" + repo}, "pack-objects", "--revs", "--stdout", "--thin", "--delta-base-offset", "-q")
@@ -124,7 +124,7 @@ func (c *copier) knows(ctx context.Context, repo string, in packRequest) ([]stri
 	if len(asked) == 0 {
 		return nil, nil
 	}
-	said, err := c.git.repos.Ask(ctx, repo, asked, "cat-file", "--batch-check=%(objectname)")
+	said, err := c.git.repos.Output(ctx, repo, asked, "cat-file", "--batch-check=%(objectname)")
 	if err != nil {
 		return nil, err
 	}
@@ -177,8 +177,8 @@ func (c *copier) fetch(ctx context.Context, from cluster.NodeID, app *cluster.Ap
 	case head.Lacks:
 		return fmt.Errorf("ask %s for objects: %w", from, errLacks)
 	}
-	if head.Large { // first, so that alignLarge knows of them whatever becomes of this copy
-		if err := git.ExpectLarge(repo); err != nil {
+	if head.Large { // first, so that syncLFS knows of them whatever becomes of this copy
+		if err := git.ExpectLFS(repo); err != nil {
 			return err
 		}
 	}
@@ -288,5 +288,5 @@ func (c *copier) copyFrom(ctx context.Context, from cluster.NodeID, name cluster
 	if err != nil || !in.Large {
 		return err
 	}
-	return c.followLarge(ctx, from, app, repo)
+	return c.syncLFSFrom(ctx, from, app, repo)
 }

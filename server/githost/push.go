@@ -203,7 +203,7 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 		return nil
 	}
 	move := v.deploy.move()
-	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold, Description: v.wish.message, Canary: v.wish.canary,
+	_, err = g.deployer.Deploy(ctx, control.NewReport(tell), deploy.Job{App: p.app, Commit: v.deploy.New, Kept: true, Push: &move, Hold: p.hold, Description: v.options.message, Canary: v.options.canary,
 		Keep: func() error {
 			if err := g.keepPush(ctx, app, p.repo, in); err != nil {
 				return err
@@ -220,13 +220,13 @@ func (g *Host) handle(ctx context.Context, p *push, in hookRequest, tell func(ap
 			if err := g.rehearse(ctx, p.repo, env, in.Updates); err != nil {
 				return err
 			}
-			if err := g.wholeTree(ctx, app, p.repo, v.deploy.New, env); err != nil {
+			if err := g.refuseSubmodules(ctx, app, p.repo, v.deploy.New, env); err != nil {
 				return err
 			}
 			if err := g.unpackCommit(ctx, p.repo, v.deploy.New, env, dir); err != nil {
 				return err
 			}
-			return g.fillIn(ctx, app, p.repo, dir)
+			return g.resolvePointers(ctx, app, p.repo, dir)
 		}})
 	return err // deploy has told it
 }
@@ -261,7 +261,7 @@ func (g *Host) rehearse(ctx context.Context, repo string, quarantined []string, 
 			lines = append(lines, fmt.Sprintf("update %s %s %s", u.Name, u.New, u.Old))
 		}
 	}
-	refusal, err := g.repos.Rehearse(ctx, repo, env, lines)
+	refusal, err := g.repos.CheckUpdates(ctx, repo, env, lines)
 	if err != nil || refusal == "" {
 		return err
 	}

@@ -72,17 +72,17 @@ func TestWhatIsStoredComesWithTheCommandThatDeploysIt(t *testing.T) {
 func TestPushOptionsAreFlagsOfDeploy(t *testing.T) {
 	for _, c := range []struct {
 		options []string
-		want    pushWish
+		want    deployOptions
 		refused string // what the refusal says; "" if there is none
 	}{
-		{nil, pushWish{}, ""},
-		{[]string{"message=Fix the = sign", "canary=10%"}, pushWish{"Fix the = sign", "10%"}, ""},
-		{[]string{"canary=much"}, pushWish{}, "much"},
-		{[]string{"message=" + strings.Repeat("x", 201)}, pushWish{}, "200 bytes"},
-		{[]string{"API_KEY=hunter2"}, pushWish{}, "paas config set API_KEY=VALUE -a blog"},
-		{[]string{"ci.skip"}, pushWish{}, "push without it"},
+		{nil, deployOptions{}, ""},
+		{[]string{"message=Fix the = sign", "canary=10%"}, deployOptions{"Fix the = sign", "10%"}, ""},
+		{[]string{"canary=much"}, deployOptions{}, "much"},
+		{[]string{"message=" + strings.Repeat("x", 201)}, deployOptions{}, "200 bytes"},
+		{[]string{"API_KEY=hunter2"}, deployOptions{}, "paas config set API_KEY=VALUE -a blog"},
+		{[]string{"ci.skip"}, deployOptions{}, "push without it"},
 	} {
-		got, err := wishOfPush("blog", c.options)
+		got, err := parsePushOptions("blog", c.options)
 		if c.refused == "" && (err != nil || got != c.want) {
 			t.Errorf("%q: %+v %v", c.options, got, err)
 		}

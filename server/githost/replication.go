@@ -23,7 +23,7 @@ import (
 // refs are the state's, their objects come from whichever server has them.
 //
 //	push → objects on a majority (spread) → MoveRefs or CreateRelease → acknowledged
-//	state changed → align: fetch what is missing, move the refs; then alignLarge
+//	state changed → align: fetch what is missing, move the refs; then syncLFS
 //
 // A new leader aligns before it serves a repository, so that it serves every push
 // that was acknowledged. Where a server's refs are ahead of the state, a push was not
@@ -93,7 +93,7 @@ func (c *copier) pass(ctx context.Context, st *cluster.State, done map[cluster.A
 		}
 		err := c.align(ctx, app.Name)
 		if err == nil {
-			err = c.alignLarge(ctx, app)
+			err = c.syncLFS(ctx, app)
 		}
 		if err != nil {
 			errs = append(errs, fmt.Errorf("app %s: %w", app.Name, err))
@@ -267,7 +267,7 @@ func (c *copier) renew(ctx context.Context, app *cluster.App, repo string, why e
 	if err := c.follow(ctx, app, fresh); err != nil {
 		return err
 	}
-	if err := git.MoveLarge(repo, fresh); err != nil { // their names say whether they are whole
+	if err := git.MoveLFS(repo, fresh); err != nil { // their names say whether they are whole
 		return fmt.Errorf("keep large files: %w", err)
 	}
 	return c.git.repos.Replace(repo, fresh, filepath.Join(dir, "old.git"))

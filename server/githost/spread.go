@@ -24,7 +24,7 @@ func (c *copier) spread(ctx context.Context, app *cluster.App, tips []string) er
 	if group.Needed() <= 0 || len(tips) == 0 {
 		return nil // the others come for it by themselves
 	}
-	body, err := json.Marshal(copyRequest{Index: c.Store.State().Index(), Born: app.CreatedAt, Tips: tips, Large: git.HasAnyLarge(c.git.repos.Path(app.Key()))})
+	body, err := json.Marshal(copyRequest{Index: c.Store.State().Index(), Born: app.CreatedAt, Tips: tips, Large: git.UsesLFS(c.git.repos.Path(app.Key()))})
 	if err != nil {
 		return fmt.Errorf("encode request: %w", err)
 	}

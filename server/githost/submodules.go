@@ -14,9 +14,9 @@ import (
 // namedModules limits the submodules that an error names.
 const namedModules = 3
 
-// wholeTree refuses a commit that has submodules: a push does not carry their files, and
-// a build with empty folders in their places would fail late, or worse, not at all.
-func (g *Host) wholeTree(ctx context.Context, app *cluster.App, repo, commit string, env []string) error {
+// refuseSubmodules refuses a commit with submodules. A push does not include their files, so the build would fail late, or
+// succeed without them.
+func (g *Host) refuseSubmodules(ctx context.Context, app *cluster.App, repo, commit string, env []string) error {
 	modules, err := g.repos.Modules(ctx, repo, commit, env)
 	if err != nil {
 		return err
@@ -28,7 +28,7 @@ func (g *Host) wholeTree(ctx context.Context, app *cluster.App, repo, commit str
 	return missingModules(app.Name, modules)
 }
 
-// missingModules names submodules whose files are not here, and the way to deploy them.
+// missingModules returns the error that names submodules and the way to deploy them.
 func missingModules(app cluster.AppName, modules []git.Module) *cluster.Error {
 	var named []string
 	for _, m := range modules[:min(namedModules, len(modules))] {
@@ -48,7 +48,7 @@ func missingModules(app cluster.AppName, modules []git.Module) *cluster.Error {
 			"(a submodule that the app does not need: set update = none for it in .gitmodules)")
 }
 
-// withoutUser is a repository's URL without the name and the password in it.
+// withoutUser removes the user name and password from a repository's URL.
 func withoutUser(at string) string {
 	scheme, rest, ok := strings.Cut(at, "://")
 	host, path, _ := strings.Cut(rest, "/")

@@ -11,14 +11,14 @@ import (
 	"paas/server/deploy"
 )
 
-// refUpdate is one line of what git is about to accept.
+// refUpdate is one line of the pre-receive hook's input.
 type refUpdate struct {
 	Old  string `json:"old"`
 	New  string `json:"new"`
 	Name string `json:"name"`
 }
 
-// move is u as the state knows it.
+// move converts u to a cluster.RefMove.
 func (u refUpdate) move() cluster.RefMove {
 	m := cluster.RefMove{Name: u.Name, Old: u.Old, New: u.New}
 	if u.deletes() {
@@ -32,24 +32,23 @@ func (u refUpdate) move() cluster.RefMove {
 
 func (u refUpdate) deletes() bool { return strings.Trim(u.New, "0") == "" }
 
-// verdict says what to do with a push.
+// verdict is the decision about a push.
 type verdict struct {
 	refusal *cluster.Error
 	deploy  *refUpdate // nil: nothing to deploy
-	wish    pushWish
+	options deployOptions
 	notes   []string // for the pusher
 }
 
-// judge decides what a push means for app, whose repository is what record says: at most
-// one deploy; everything else is stored, and said to be. If nothing is deployed, the last
-// note is the command that deploys what was pushed.
+// judge decides about a push to app, whose refs are in record. It deploys at most one update, and stores the others
+// with a note. If nothing is deployed, the last note is the command that deploys the pushed commit.
 func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, options []string) verdict {
-	wish, refusal := wishOfPush(app.Name, options)
+	wish, refusal := parsePushOptions(app.Name, options)
 	if refusal != nil {
 		return verdict{refusal: refusal}
 	}
-	v := verdict{wish: wish}
-	next := "" // deploys the first of what is only stored
+	v := verdict{options: wish}
+	next := "" // the command that deploys the first stored ref
 	store := func(source, text string, args ...any) {
 		v.notes = append(v.notes, fmt.Sprintf(text, args...))
 		if next == "" {
@@ -57,7 +56,7 @@ func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, op
 		}
 	}
 	for i, u := range updates {
-		if refusal := u.unfit(app); refusal != nil {
+		if refusal := u.validate(app); refusal != nil {
 			return verdict{refusal: refusal}
 		}
 		branch, isBranch := strings.CutPrefix(u.Name, "refs/heads/")
@@ -88,8 +87,8 @@ func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, op
 	return v
 }
 
-// unfit returns the reason why u cannot be taken; nil if it can.
-func (u refUpdate) unfit(app *cluster.App) *cluster.Error {
+// validate returns the reason for refusing u, or nil.
+func (u refUpdate) validate(app *cluster.App) *cluster.Error {
 	if !deploy.HashRE().MatchString(u.Old) || !deploy.HashRE().MatchString(u.New) {
 		return cluster.Invalid("push", "the push cannot be read")
 	}
@@ -105,10 +104,9 @@ func (u refUpdate) unfit(app *cluster.App) *cluster.Error {
 	return nil
 }
 
-// strayTag is a new tag that has the name of a branch which the app is deployed from and
-// does not have yet; nil if there is none. git push paas v1.0:main makes one: git has to
-// guess whether main is a branch or a tag, and takes it for what v1.0 is. The tag would
-// make every later push to main ambiguous.
+// strayTag returns a new tag with the name of a deploy branch that does not exist yet, or nil. "git push paas
+// v1.0:main" creates one, because git assumes that main is a tag like v1.0. It would make every later push to main
+// ambiguous.
 func strayTag(app *cluster.App, record *cluster.Repository, updates []refUpdate) *refUpdate {
 	i := slices.IndexFunc(updates, func(u refUpdate) bool {
 		name, isTag := strings.CutPrefix(u.Name, "refs/tags/")
@@ -120,21 +118,21 @@ func strayTag(app *cluster.App, record *cluster.Repository, updates []refUpdate)
 	return &updates[i]
 }
 
-// tagForBranch refuses a tag that was pushed to a branch, and says how its commit gets there.
+// tagForBranch refuses a tag that was pushed to a branch, with the command that pushes its commit.
 func tagForBranch(u refUpdate, branch string) *cluster.Error {
 	return cluster.Conflict("tag_for_branch", "the push was not deployed").
 		WithHint("push its commit: " + pushCommand(sourceOf("", u.New)+"^{}", branch))
 }
 
-// pushCommand brings source to a branch, whether that is there or not.
+// pushCommand returns the command that pushes source to a branch, which need not exist.
 func pushCommand(source, branch string) string {
-	if strings.HasSuffix(source, "^{}") { // quoted as every shell understands it; git cannot guess where a commit goes
+	if strings.HasSuffix(source, "^{}") { // quoted for every shell; git cannot infer the ref type for a commit
 		return fmt.Sprintf(`git push paas "%s:refs/heads/%s"`, source, branch)
 	}
 	return "git push paas " + source + ":" + branch
 }
 
-// wordRE are names that mean nothing else to any shell, nor to git push.
+// wordRE matches names that need no quoting for a shell or for git push.
 var wordRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9._/-]*$`)
 
 // sourceOf returns the name of a ref in a command: its hash if the name needs quotes.
@@ -145,7 +143,7 @@ func sourceOf(name, hash string) string {
 	return hash[:12]
 }
 
-// firstBranch is one that the app is deployed from.
+// firstBranch returns a branch that the app is deployed from.
 func firstBranch(app *cluster.App) string {
 	if app.DeployBranch != "" {
 		return app.DeployBranch
@@ -160,13 +158,12 @@ func deployBranches(app *cluster.App) string {
 	return "main and master"
 }
 
-// pushWish holds the wishes of git push -o: the same as flags of paas deploy.
-type pushWish struct{ message, canary string }
+// deployOptions holds the options of git push -o, which match flags of paas deploy.
+type deployOptions struct{ message, canary string }
 
-// wishOfPush reads push options. An option that means nothing here is refused: a deploy
-// without what it asks for is not what its pusher wants.
-func wishOfPush(app cluster.AppName, options []string) (pushWish, *cluster.Error) {
-	var w pushWish
+// parsePushOptions parses push options. It refuses unknown ones rather than deploy without them.
+func parsePushOptions(app cluster.AppName, options []string) (deployOptions, *cluster.Error) {
+	var w deployOptions
 	for _, option := range options {
 		key, value, _ := strings.Cut(option, "=")
 		var err error

@@ -18,29 +18,29 @@ import (
 	"paas/identity"
 )
 
-// MaxLargeBytes bounds a file of Git LFS: as much as a push may have (receive.maxInputSize).
-const MaxLargeBytes = 2 << 30
+// MaxLFSBytes limits an LFS object to the size of a push (receive.maxInputSize).
+const MaxLFSBytes = 2 << 30
 
 const (
-	// largeDir holds the files of Git LFS in a repository, as git-lfs itself lays them out.
-	largeDir = "lfs"
-	// maxPointerBytes bounds what git-lfs takes for a pointer.
+	// lfsDir holds a repository's LFS objects, in the layout of git-lfs.
+	lfsDir = "lfs"
+	// maxPointerBytes is the size of the largest pointer that git-lfs accepts.
 	maxPointerBytes = 1024
 	pointerVersion  = "version https://git-lfs.github.com/spec/v1"
 )
 
-// Pointer stands for a file of Git LFS in a commit: the file's SHA-256 and its size.
+// Pointer represents an LFS object in a commit by its SHA-256 and size.
 type Pointer struct {
 	ID    string `json:"oid"`
 	Bytes int64  `json:"size"`
 }
 
-var largeRE = cluster.Pattern(`^[0-9a-f]{64}$`)
+var lfsIDRE = cluster.Pattern(`^[0-9a-f]{64}$`)
 
-// Valid reports whether p can be a file's.
-func (p Pointer) Valid() bool { return largeRE().MatchString(p.ID) && p.Bytes >= 0 }
+// Valid reports whether p has a well-formed ID and size.
+func (p Pointer) Valid() bool { return lfsIDRE().MatchString(p.ID) && p.Bytes >= 0 }
 
-// ParsePointer reads what a commit has in the place of a file of Git LFS.
+// ParsePointer parses an LFS pointer file.
 func ParsePointer(text []byte) (p Pointer, ok bool) {
 	if len(text) > maxPointerBytes || !bytes.HasPrefix(text, []byte(pointerVersion+"\n")) {
 		return Pointer{}, false
@@ -62,23 +62,22 @@ func ParsePointer(text []byte) (p Pointer, ok bool) {
 	return p, p.Valid()
 }
 
-func largePath(repo, id string) string {
-	return filepath.Join(repo, largeDir, "objects", id[:2], id[2:4], id)
+func lfsPath(repo, id string) string {
+	return filepath.Join(repo, lfsDir, "objects", id[:2], id[2:4], id)
 }
 
-// OpenLarge opens a file of Git LFS by its valid ID; the error of one that is not here is
-// fs.ErrNotExist.
-func OpenLarge(repo, id string) (*os.File, error) { return os.Open(largePath(repo, id)) }
+// OpenLFS opens an LFS object. id must be valid. The error for a missing object is fs.ErrNotExist.
+func OpenLFS(repo, id string) (*os.File, error) { return os.Open(lfsPath(repo, id)) }
 
-// HasLarge reports whether a repository has the file with a valid ID.
-func HasLarge(repo, id string) bool {
-	_, err := os.Stat(largePath(repo, id))
+// HasLFS reports whether a repository has an LFS object. id must be valid.
+func HasLFS(repo, id string) bool {
+	_, err := os.Stat(lfsPath(repo, id))
 	return err == nil
 }
 
-// ExpectLarge notes that a repository has files of Git LFS, before the first one is there.
-func ExpectLarge(repo string) error {
-	if err := os.MkdirAll(filepath.Join(repo, largeDir), 0o700); err != nil {
+// ExpectLFS marks a repository as using LFS before its first object arrives.
+func ExpectLFS(repo string) error {
+	if err := os.MkdirAll(filepath.Join(repo, lfsDir), 0o700); err != nil {
 		return fmt.Errorf("expect large files: %w", err)
 	}
 	if err := identity.SyncDir(repo); err != nil {
@@ -87,19 +86,18 @@ func ExpectLarge(repo string) error {
 	return nil
 }
 
-// HasAnyLarge reports whether a repository has files of Git LFS, or expects some.
-func HasAnyLarge(repo string) bool {
-	_, err := os.Stat(filepath.Join(repo, largeDir))
+// UsesLFS reports whether a repository has or expects LFS objects.
+func UsesLFS(repo string) bool {
+	_, err := os.Stat(filepath.Join(repo, lfsDir))
 	return err == nil
 }
 
-// ErrOtherFile says that a file is not the one that its name promises.
-var ErrOtherFile = errors.New("its content has another hash than its name says")
+// ErrHashMismatch is returned for an object whose content does not match its ID.
+var ErrHashMismatch = errors.New("its content has another hash than its name says")
 
-// KeepLarge stores what from reads as the file with a valid ID, and is durable when it
-// returns. Half a file is never seen: it is written in the folder tmp, of the same file
-// system.
-func KeepLarge(repo, tmp, id string, from io.Reader) (err error) {
+// StoreLFS stores an LFS object atomically and durably. id must be valid, and tmp must be a directory on the
+// repository's file system.
+func StoreLFS(repo, tmp, id string, from io.Reader) (err error) {
 	f, err := os.CreateTemp(tmp, "large-")
 	if err != nil {
 		return fmt.Errorf("keep a large file: %w", err)
@@ -111,17 +109,17 @@ func KeepLarge(repo, tmp, id string, from io.Reader) (err error) {
 		}
 	}()
 	hash := sha256.New()
-	n, err := io.Copy(io.MultiWriter(f, hash), io.LimitReader(from, MaxLargeBytes+1))
+	n, err := io.Copy(io.MultiWriter(f, hash), io.LimitReader(from, MaxLFSBytes+1))
 	switch {
 	case err != nil:
 		return fmt.Errorf("keep a large file: %w", err)
-	case n > MaxLargeBytes || hex.EncodeToString(hash.Sum(nil)) != id:
-		return ErrOtherFile
+	case n > MaxLFSBytes || hex.EncodeToString(hash.Sum(nil)) != id:
+		return ErrHashMismatch
 	}
 	if err := errors.Join(f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("keep a large file: %w", err)
 	}
-	path := largePath(repo, id)
+	path := lfsPath(repo, id)
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return fmt.Errorf("keep a large file: %w", err)
 	}
@@ -136,11 +134,11 @@ func KeepLarge(repo, tmp, id string, from io.Reader) (err error) {
 	return nil
 }
 
-// ListLarge lists a repository's files of Git LFS.
-func ListLarge(repo string) ([]Pointer, error) {
+// ListLFS lists a repository's LFS objects.
+func ListLFS(repo string) ([]Pointer, error) {
 	all := []Pointer{}
-	err := filepath.WalkDir(filepath.Join(repo, largeDir), func(_ string, d fs.DirEntry, err error) error {
-		if err != nil || !d.Type().IsRegular() || !largeRE().MatchString(d.Name()) {
+	err := filepath.WalkDir(filepath.Join(repo, lfsDir), func(_ string, d fs.DirEntry, err error) error {
+		if err != nil || !d.Type().IsRegular() || !lfsIDRE().MatchString(d.Name()) {
 			return err
 		}
 		info, err := d.Info()
@@ -155,31 +153,29 @@ func ListLarge(repo string) ([]Pointer, error) {
 	return all, err
 }
 
-// MoveLarge brings the files of Git LFS of one repository to another one of the same app,
-// which has none yet.
-func MoveLarge(from, to string) error {
-	if !HasAnyLarge(from) {
+// MoveLFS moves the LFS objects of a repository to another one of the same app, which must have none.
+func MoveLFS(from, to string) error {
+	if !UsesLFS(from) {
 		return nil
 	}
-	if err := os.Remove(filepath.Join(to, largeDir)); err != nil && !errors.Is(err, fs.ErrNotExist) { // it may expect some
+	if err := os.Remove(filepath.Join(to, lfsDir)); err != nil && !errors.Is(err, fs.ErrNotExist) { // ExpectLFS may have created it
 		return err
 	}
-	return os.Rename(filepath.Join(from, largeDir), filepath.Join(to, largeDir))
+	return os.Rename(filepath.Join(from, lfsDir), filepath.Join(to, lfsDir))
 }
 
-// FillIn puts the files of Git LFS into a tree that has pointers in their places. A pointer
-// whose file open does not have (fs.ErrNotExist) stays. Only trees that say in a .gitattributes
-// that they use it are looked through.
-func FillIn(ctx context.Context, dir string, open func(Pointer) (io.ReadCloser, error)) error {
+// ResolvePointers replaces the LFS pointers in a tree by their objects. A pointer stays if open returns fs.ErrNotExist. Only
+// trees whose .gitattributes use LFS are searched.
+func ResolvePointers(ctx context.Context, dir string, open func(Pointer) (io.ReadCloser, error)) error {
 	pointers, err := pointersIn(ctx, dir)
 	if err != nil {
 		return fmt.Errorf("look for pointers: %w", err)
 	}
-	left := int64(MaxLargeBytes)
+	left := int64(MaxLFSBytes)
 	for _, at := range pointers {
 		if left -= at.Bytes; left < 0 {
 			return cluster.Errorf(cluster.KindBuildFailed, "source.large", "the source was refused").
-				Because("its files of Git LFS are larger than %d GiB together", MaxLargeBytes>>30).
+				Because("its files of Git LFS are larger than %d GiB together", MaxLFSBytes>>30).
 				WithHint("keep what the app does not need elsewhere, or store it in a volume")
 		}
 		from, err := open(at.Pointer)
@@ -203,7 +199,7 @@ type pointerAt struct {
 	info fs.FileInfo
 }
 
-// pointersIn finds the pointers below dir, links left alone.
+// pointersIn finds the pointers below dir, without following symbolic links.
 func pointersIn(ctx context.Context, dir string) (found []pointerAt, err error) {
 	uses := false
 	var small []pointerAt
@@ -241,7 +237,7 @@ func pointersIn(ctx context.Context, dir string) (found []pointerAt, err error) 
 	return found, ctx.Err()
 }
 
-// replace writes a file over its pointer, which keeps its mode and its time.
+// replace overwrites a pointer with its object, and keeps the file's mode and modification time.
 func (at pointerAt) replace(ctx context.Context, from io.Reader) error {
 	f, err := os.OpenFile(at.path, os.O_WRONLY|os.O_TRUNC, 0)
 	if err != nil {

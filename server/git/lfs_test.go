@@ -25,21 +25,21 @@ func pointerOf(text string) (id, pointer string) {
 func TestLargeFilesAreKeptWholeOrNotAtAll(t *testing.T) {
 	repo, tmp, tree := t.TempDir(), t.TempDir(), t.TempDir()
 	id, pointer := pointerOf("a photo")
-	if err := KeepLarge(repo, tmp, id, strings.NewReader("half a ph")); !errors.Is(err, ErrOtherFile) || HasLarge(repo, id) {
+	if err := StoreLFS(repo, tmp, id, strings.NewReader("half a ph")); !errors.Is(err, ErrHashMismatch) || HasLFS(repo, id) {
 		t.Errorf("half a file: %v", err)
 	}
-	if err := KeepLarge(repo, tmp, id, io.MultiReader(strings.NewReader("a"), errReader{})); err == nil || HasLarge(repo, id) {
+	if err := StoreLFS(repo, tmp, id, io.MultiReader(strings.NewReader("a"), errReader{})); err == nil || HasLFS(repo, id) {
 		t.Errorf("a pusher who hung up: %v", err)
 	}
 	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
 		t.Errorf("left behind: %v %v", left, err)
 	}
 	for range 2 { // the same file again is no error
-		if err := KeepLarge(repo, tmp, id, strings.NewReader("a photo")); err != nil {
+		if err := StoreLFS(repo, tmp, id, strings.NewReader("a photo")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if all, err := ListLarge(repo); err != nil || !slices.Equal(all, []Pointer{{ID: id, Bytes: 7}}) {
+	if all, err := ListLFS(repo); err != nil || !slices.Equal(all, []Pointer{{ID: id, Bytes: 7}}) {
 		t.Errorf("listed: %v %v", all, err)
 	}
 
@@ -51,7 +51,7 @@ func TestLargeFilesAreKeptWholeOrNotAtAll(t *testing.T) {
 	}
 	fill := func() {
 		t.Helper()
-		if err := FillIn(t.Context(), tree, func(p Pointer) (io.ReadCloser, error) { return OpenLarge(repo, p.ID) }); err != nil {
+		if err := ResolvePointers(t.Context(), tree, func(p Pointer) (io.ReadCloser, error) { return OpenLFS(repo, p.ID) }); err != nil {
 			t.Fatal(err)
 		}
 	}
