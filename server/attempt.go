@@ -7,19 +7,18 @@ import (
 	"paas/store"
 )
 
-// attempt is one try to answer a request as the leader. When it turns out that this
-// server does not lead any more, and nothing was changed or answered yet, the answer is
-// held back: the request is made again where the next leader is. It is for one request,
-// and no more concurrent than its http.ResponseWriter.
+// attempt is one try to serve a request as the leader. If this server turns out to have lost leadership before anything
+// was changed or sent, the response is discarded, so that the request can go to the next leader. It is as safe for
+// concurrent use as its http.ResponseWriter.
 type attempt struct {
 	http.ResponseWriter
 	trail  store.Trail
-	header http.Header // until the answer begins
+	header http.Header // until the response begins
 	begun  bool
-	failed bool // the answer is held back
+	failed bool // the response is discarded
 }
 
-// try serves r with h, and reports whether it was answered. If it was not, w is as it was.
+// try serves r with h, and reports whether a response was sent. If not, w is unchanged.
 func try(h http.Handler, w http.ResponseWriter, r *http.Request) (answered bool) {
 	a := &attempt{ResponseWriter: w, header: maps.Clone(w.Header())}
 	h.ServeHTTP(a, r.WithContext(store.WithTrail(r.Context(), &a.trail)))
@@ -29,7 +28,7 @@ func try(h http.Handler, w http.ResponseWriter, r *http.Request) (answered bool)
 	return !a.failed
 }
 
-// begin lets the answer out.
+// begin sends the buffered header.
 func (a *attempt) begin() {
 	if a.begun || a.failed {
 		return
@@ -38,7 +37,7 @@ func (a *attempt) begin() {
 	maps.Copy(a.ResponseWriter.Header(), a.header)
 }
 
-// Header implements http.ResponseWriter.
+// Header returns the buffered header until the response begins.
 func (a *attempt) Header() http.Header {
 	if a.begun {
 		return a.ResponseWriter.Header()
@@ -46,12 +45,12 @@ func (a *attempt) Header() http.Header {
 	return a.header
 }
 
-// WriteHeader implements http.ResponseWriter.
+// WriteHeader begins the response, unless the status shows that the request can be repeated elsewhere.
 func (a *attempt) WriteHeader(status int) {
 	switch {
 	case a.failed:
 	case status >= 100 && status < 200 && status != http.StatusSwitchingProtocols:
-		a.ResponseWriter.WriteHeader(status) // the answer is still to come
+		a.ResponseWriter.WriteHeader(status) // an informational response
 	case !a.begun && status == http.StatusServiceUnavailable && a.trail.Repeatable():
 		a.failed = true
 	default:
@@ -60,7 +59,6 @@ func (a *attempt) WriteHeader(status int) {
 	}
 }
 
-// Write implements http.ResponseWriter.
 func (a *attempt) Write(p []byte) (int, error) {
 	if a.failed {
 		return len(p), nil
@@ -69,7 +67,7 @@ func (a *attempt) Write(p []byte) (int, error) {
 	return a.ResponseWriter.Write(p)
 }
 
-// FlushError implements what http.ResponseController looks for.
+// FlushError supports http.ResponseController.
 func (a *attempt) FlushError() error {
 	if a.failed {
 		return nil
@@ -78,5 +76,5 @@ func (a *attempt) FlushError() error {
 	return http.NewResponseController(a.ResponseWriter).Flush()
 }
 
-// Unwrap gives http.ResponseController the rest.
+// Unwrap supports http.ResponseController.
 func (a *attempt) Unwrap() http.ResponseWriter { return a.ResponseWriter }

@@ -28,11 +28,11 @@ type BucketSource struct {
 	Passphrase cluster.Redacted
 	// Backup is the ID of a backup; "" is the newest.
 	Backup string
-	// Wait is how long the restored cluster waits for hosts that still have volumes, before it refills these.
+	// Wait is the time that the restored cluster gives hosts with volumes to return, before it refills the volumes.
 	Wait time.Duration
 }
 
-// BucketBackup describes a backup in a bucket, and what a restore of it does with volumes.
+// BucketBackup describes a backup in a bucket, and the effect of restoring it on each volume.
 type BucketBackup struct {
 	*Verified
 	Backup  statebackup.Backup `json:"backup"`
@@ -117,10 +117,10 @@ func RestoreBucket(ctx context.Context, dir string, from BucketSource) (*BucketB
 	})
 }
 
-// stateChange returns the state to use in place of that of a backup.
+// stateChange returns the state to use in place of a backup's.
 type stateChange func(*cluster.State, backupHead, []RestoredVolume) (*cluster.State, error)
 
-// read gives take a backup of the bucket as a file, with the state that change returns.
+// read passes a backup in the bucket to take as a file, with the state that change returns.
 func (s BucketSource) read(ctx context.Context, change stateChange, take backupTaker) (*BucketBackup, error) {
 	bucket, repository, all, err := s.open(ctx)
 	if err != nil {
@@ -156,7 +156,7 @@ func (s BucketSource) read(ctx context.Context, change stateChange, take backupT
 	return found, err
 }
 
-// writeParts writes the parts of a backup in the bucket as a file has them.
+// writeParts writes the parts of a backup in the bucket in the format of a backup file.
 func writeParts(ctx context.Context, contents *statebackup.Contents, out partWriter) error {
 	known := map[string]bool{}
 	err := contents.Parts(ctx, func(head []byte, body func(io.Writer) error) error {

@@ -15,8 +15,8 @@ import (
 	"paas/store"
 )
 
-// RestoreFile is Restore for a server that may get a new address: it prints a login when it starts, and keeps its
-// scheduled backups apart from those of the original cluster.
+// RestoreFile is Restore for a server that may get a new address. It prints a login when it starts, and keeps its
+// scheduled backups apart from the original cluster's.
 func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 	b, err := openBackup(passphrase, r)
 	if err != nil {

@@ -26,10 +26,11 @@ import (
 )
 
 const (
-	// stateSettle lets a burst of changes end, and stateGap is the least time between two backups of the state.
+	// stateSettle lets a burst of changes end, and stateGap is the minimum time between two backups of the state.
 	stateSettle = time.Second
 	stateGap    = 10 * time.Second
-	// stateListEvery is how often the leader looks for missing backups, and for clusters that were restored from its own.
+	// stateListEvery is the interval at which the leader checks for missing backups, and for restored copies of its
+	// cluster.
 	stateListEvery  = 10 * time.Minute
 	statePruneEvery = 6 * time.Hour
 	// partialBackup is the fingerprint of a backup that lacks an image or a repository.
@@ -42,7 +43,7 @@ type stateBackups struct {
 	archives *databases.Backups
 }
 
-// stateProgress is what the leader remembers of one bucket.
+// stateProgress is the leader's memory of one bucket.
 type stateProgress struct {
 	settings         *cluster.BackupSettings
 	newest           statebackup.Backup // of this cluster
@@ -72,7 +73,7 @@ func (s *stateBackups) Run(ctx context.Context) error {
 			waiting, cancel := context.WithTimeout(ctx, min(stateGap<<min(p.failures-1, 10), databases.BackupRetry))
 			_ = s.Until(waiting, func(st *cluster.State) (bool, error) { return st.BackupSettings() != p.settings, nil })
 			cancel()
-		case made: // a large state takes at most a fifth of the time
+		case made: // a large state takes at most 20 % of the time
 			_ = wait.Sleep(ctx, min(max(stateGap, 4*time.Since(began)), time.Minute))
 		default:
 			_ = s.AwaitChange(ctx, st, stateListEvery)
@@ -182,7 +183,7 @@ func (s *stateBackups) save(ctx context.Context, repository statebackup.Reposito
 		return lacks
 	}
 	if _, err := s.Store.Propose(ctx, command.NoteBackup{By: by}); err != nil && ctx.Err() == nil {
-		s.Log.Warn("the time of a backup was not written down", "err", err) // the backup is whole
+		s.Log.Warn("the time of a backup was not written down", "err", err) // the backup itself is complete
 	}
 	return nil
 }
@@ -245,7 +246,7 @@ func fingerprint(st *cluster.State) string {
 	}
 	sum := sha256.New()
 	fmt.Fprintln(sum, last)
-	for v := range st.Volumes() { // these changes, and those of certificates, record no event
+	for v := range st.Volumes() { // changes of volumes and certificates record no event
 		fmt.Fprintln(sum, v.ID, v.Name, v.Node, v.Written, v.Incomplete)
 	}
 	for f := range st.Files("certificates/") {

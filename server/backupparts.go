@@ -21,21 +21,20 @@ const (
 	partImage = "image"
 	partEnd   = "end"
 
-	// maxPartHead and maxChunk bound what a false length can make us allocate, in bytes. A
-	// repository may have many places where its history ends.
+	// maxPartHead and maxChunk limit the bytes allocated for a corrupt length. A head may list many shallow commits.
 	maxPartHead = 16 << 20
 	maxChunk    = 1 << 20
 )
 
-// partHead says what a part holds.
+// partHead describes a part.
 type partHead struct {
 	Kind string
-	App  cluster.AppName `cbor:",omitempty"` // whose repository it is
-	// Shallow are the commits at which that repository ends on purpose.
+	App  cluster.AppName `cbor:",omitempty"` // the owner of a repository
+	// Shallow lists the commits at which the history of a shallow repository ends.
 	Shallow []string `cbor:",omitempty"`
 	Content cluster.Content
 	Size    int64 `cbor:",omitempty"` // of the content, in bytes
-	Known   bool  `cbor:",omitempty"` // its bytes came with another image
+	Known   bool  `cbor:",omitempty"` // the content came with another image
 }
 
 // partWriter writes parts.
@@ -69,7 +68,6 @@ func (p partWriter) chunk(data []byte) error {
 // chunkWriter writes a part's body.
 type chunkWriter struct{ to partWriter }
 
-// Write implements io.Writer.
 func (c chunkWriter) Write(data []byte) (n int, err error) {
 	for n < len(data) && err == nil {
 		next := data[n:min(len(data), n+maxChunk)]
@@ -87,8 +85,7 @@ type partReader struct {
 	open bool   // the body has not ended yet
 }
 
-// next skips the rest of the part before and returns the head of the next one, whose body Read
-// returns.
+// next skips the rest of the current part and returns the next head. Read then returns its body.
 func (p *partReader) next() (h partHead, err error) {
 	if _, err := io.Copy(io.Discard, p); err != nil {
 		return h, err
@@ -108,7 +105,7 @@ func (p *partReader) next() (h partHead, err error) {
 	return h, nil
 }
 
-// Read implements io.Reader for the body of the newest part.
+// Read reads the body of the current part.
 func (p *partReader) Read(b []byte) (int, error) {
 	if p.open && p.left == 0 {
 		size, err := p.length(maxChunk)
@@ -140,7 +137,7 @@ func (p *partReader) length(most uint32) (uint32, error) {
 	return n, nil
 }
 
-// tooShort is err for who needs more than there was.
+// tooShort turns io.EOF into io.ErrUnexpectedEOF.
 func tooShort(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF

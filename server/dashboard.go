@@ -14,8 +14,7 @@ import (
 	"paas/ui"
 )
 
-// newDashboard makes the pages. They ask the API, whose routes they know, through web, as clients
-// on the network do.
+// newDashboard returns the dashboard's handler. The dashboard calls the API through web, like any other client.
 func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api.Route, web *mesh.Handover) (http.Handler, error) {
 	client, err := api.NewClient(api.ClientConfig{URL: "http://localhost", Version: c.Version, Dial: func(context.Context) (net.Conn, error) {
 		near, far := net.Pipe()
@@ -25,8 +24,8 @@ func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api
 	if err != nil {
 		return nil, err
 	}
-	// Parsing templates and packing assets is a third of the processor time of a start, and many
-	// servers never show a page.
+	// Parsing templates and packing assets takes a third of the CPU time of a start, and many servers never show a
+	// page.
 	load := sync.OnceValues(func() (http.Handler, error) {
 		return ui.New(ui.Config{API: client, Routes: routes, Cluster: id, Logger: c.Logger})
 	})
@@ -41,8 +40,8 @@ func newDashboard(c Config, log *slog.Logger, id cluster.ClusterID, routes []api
 	}), nil
 }
 
-// routerConn is a connection that a router made for a browser. Its type hides TLS from
-// net/http, which knows no protocol of ours.
+// routerConn is a connection that a router made for a browser. It hides TLS from net/http, which does not know our ALPN
+// protocols.
 type routerConn struct{ net.Conn }
 
 type routerKey struct{}
@@ -54,12 +53,12 @@ func markRouters(ctx context.Context, conn net.Conn) context.Context {
 	return ctx
 }
 
-// fromRouter takes a router's word for where a request came from, if one brought it.
+// fromRouter sets the client's address and protocol from the headers of a request that a router forwarded.
 func fromRouter(r *http.Request) *http.Request {
 	if r.Context().Value(routerKey{}) == nil {
 		return r
 	}
-	r.Header.Del(api.HeaderSource) // only the dashboard in this process may say that
+	r.Header.Del(api.HeaderSource) // only the dashboard in this process may set it
 	r.RemoteAddr = net.JoinHostPort(r.Header.Get("X-Real-Ip"), "0")
 	if r.Header.Get("X-Forwarded-Proto") == "https" {
 		r.TLS = &tls.ConnectionState{ServerName: r.Host}

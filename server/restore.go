@@ -27,20 +27,19 @@ import (
 type Verified struct {
 	store.BackupHeader
 	Apps int `json:"apps"`
-	// NewestEvent is the time of the last event in the state; zero if it
-	// tells of nothing.
+	// NewestEvent is the time of the last event in the state; zero if there is none.
 	NewestEvent time.Time `json:"newest_event,omitzero"`
-	// Repositories and Images are how many are in it, and ImageBytes what the images take.
+	// Repositories and Images count the backup's content, and ImageBytes is the size of the images.
 	Repositories int   `json:"repositories,omitempty"`
 	Images       int   `json:"images,omitempty"`
 	ImageBytes   int64 `json:"image_bytes,omitempty"`
-	// NeedPush are the apps that have a release whose image is not in it.
+	// NeedPush lists the apps with a release whose image the backup lacks.
 	NeedPush []cluster.AppName `json:"need_push,omitempty"`
-	// Services are those of which it holds settings and passwords, but no data.
+	// Services lists the services whose settings and passwords it holds. It has none of their data.
 	Services []cluster.AppName `json:"services,omitempty"`
 }
 
-// VerifyBackup reads a whole backup and says what it holds, or what is wrong with it.
+// VerifyBackup reads a whole backup, and returns its summary or its fault.
 func VerifyBackup(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 	b, err := openBackup(passphrase, r)
 	if err != nil {
@@ -50,7 +49,7 @@ func VerifyBackup(passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 	return v, broken(err)
 }
 
-// broken says of a backup that ends too early what its reader can do.
+// broken adds a hint to the error of a truncated backup.
 func broken(err error) error {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
@@ -58,13 +57,12 @@ func broken(err error) error {
 	return damagedBackup("it is damaged or cut off").WithHint("copy it again, or take another one; see whether that is whole: paas backup verify FILE").Wrap(err)
 }
 
-// restoring is the folder in a data directory that a restore fills first.
+// restoring is the subdirectory of a data directory that a restore fills first.
 const restoring = ".restoring"
 
-// Restore fills the data directory dir, which must be empty or absent, from a backup that
-// `paas backup create` made: state, sealing key, a new identity for this host in the old cluster,
-// and the repositories and images that are in it. A backup that is not whole changes nothing.
-// Server and agents must be stopped.
+// Restore fills the data directory dir, which must be empty or absent, from a file of `paas backup create`: the state,
+// the encryption key, a new identity for this host in the old cluster, and any repositories and images. A damaged
+// backup changes nothing. Server and agents must be stopped.
 func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.Reader) (*Verified, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -72,7 +70,7 @@ func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.
 	}
 	absent := err != nil
 	for _, e := range entries {
-		if e.Name() != restoring { // of a restore that was cut off
+		if e.Name() != restoring { // left by an interrupted restore
 			return nil, cluster.Conflict("data", "the backup is not restored to %s", dir).Because("the directory is not empty").
 				WithHint("name a new one with: --data DIR")
 		}
@@ -97,12 +95,12 @@ func Restore(ctx context.Context, dir string, passphrase cluster.Redacted, r io.
 	return v, nil
 }
 
-// openedBackup is a backup whose state was read and found good.
+// openedBackup is a backup whose state was read and verified.
 type openedBackup struct {
 	backupHead
 	header *store.BackupHeader
 	state  *cluster.State
-	body   []byte      // the state's, as the store reads it
+	body   []byte      // the state in the store's format
 	parts  *partReader // nil if there is nothing else
 	end    io.Reader   // the whole plaintext
 }
@@ -135,8 +133,7 @@ func openBackup(passphrase cluster.Redacted, r io.Reader) (*openedBackup, error)
 	return b, err
 }
 
-// each calls take for every part behind the state, and says what the backup holds when all of it
-// was read.
+// each calls take for every part after the state, and returns the summary of the whole backup.
 func (b *openedBackup) each(take func(partHead, io.Reader) error) (*Verified, error) {
 	v := &Verified{BackupHeader: *b.header}
 	images := map[string]bool{} // by the digest of their manifests
@@ -170,7 +167,7 @@ func (b *openedBackup) each(take func(partHead, io.Reader) error) (*Verified, er
 	return v, nil
 }
 
-// count fills in what the state says.
+// count fills in the figures that come from the state.
 func (b *openedBackup) count(v *Verified, images map[string]bool) {
 	for app := range b.state.Apps() {
 		v.Apps++
@@ -218,7 +215,7 @@ func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error)
 	})
 }
 
-// restoreRepository makes an app's repository what the state says.
+// restoreRepository creates an app's repository with the refs in the state.
 func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Repositories, h partHead, pack io.Reader) error {
 	app, err := b.state.App(h.App)
 	record := b.state.Repository(h.App)
@@ -248,8 +245,8 @@ func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Reposit
 	return repos.MoveRefs(ctx, repo, moves)
 }
 
-// moveTo brings what is in l to dir, l's parent. The settings come last: without them nothing
-// takes the directory for whole.
+// moveTo moves the content of l to dir, its parent. The settings come last, because they mark the directory as
+// complete.
 func (l layout) moveTo(dir string) error {
 	entries, err := os.ReadDir(l.dir)
 	if err != nil {

@@ -27,7 +27,7 @@ type Bucket struct {
 	name, folder string
 }
 
-// NewBucket prepares a client, and sends nothing.
+// NewBucket returns a client for a bucket. It sends no request.
 func NewBucket(b *cluster.Bucket, secret cluster.Redacted, guard outgoing.Guard) (*Bucket, error) {
 	server, name, folder, err := b.Parts()
 	if err != nil {
@@ -56,7 +56,6 @@ func (b *Bucket) key(id cluster.ArchiveID, p Piece) string {
 	return path.Join(b.folder, string(id), p.Name())
 }
 
-// List implements Place.
 func (b *Bucket) List(ctx context.Context, id cluster.ArchiveID) (map[string]int64, error) {
 	sizes := map[string]int64{}
 	for o := range b.client.ListObjectsIter(ctx, b.name, minio.ListObjectsOptions{Prefix: path.Join(b.folder, string(id)) + "/"}) {
@@ -81,13 +80,12 @@ func (b *Bucket) Folders(ctx context.Context, prefix string) (names []string, er
 	return names, ctx.Err()
 }
 
-// Open implements Place.
 func (b *Bucket) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error) {
 	body, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.name, b.key(id, p), minio.GetObjectOptions{})
 	return body, err
 }
 
-// Put implements Place. It reads the object back.
+// Put uploads a piece, and reads it back to verify it.
 func (b *Bucket) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io.Reader, size int64) error {
 	// Buckets with object lock demand the MD5.
 	if _, err := b.client.PutObject(ctx, b.name, b.key(id, p), from, size, minio.PutObjectOptions{SendContentMd5: true, NumThreads: 1}); err != nil {
@@ -99,7 +97,6 @@ func (b *Bucket) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io
 	return nil
 }
 
-// Remove implements Place.
 func (b *Bucket) Remove(ctx context.Context, id cluster.ArchiveID, p Piece) error {
 	return b.client.RemoveObject(ctx, b.name, b.key(id, p), minio.RemoveObjectOptions{})
 }

@@ -9,7 +9,7 @@ import (
 // Pieces lists an archive's pieces, ordered by Until. Its methods are pure.
 type Pieces []Piece
 
-// Span is a time to each moment of which a restore is possible. A full backup without a log is one moment.
+// Span is a period in which any moment can be restored. A full backup without a log is a single moment.
 type Span struct{ From, To time.Time }
 
 // Newest returns the newest piece of a kind; the zero Piece if there is none.
@@ -34,7 +34,7 @@ func (all Pieces) logAt(until int64, n int) int {
 	return -1
 }
 
-// origins returns for each log piece, by its position, Until of the oldest full backup from which the log leads to it
+// origins returns, for each log piece by position, the Until of the oldest full backup from which the log reaches it
 // without a gap; 0 if there is none.
 func (all Pieces) origins() []int64 {
 	begun := map[int64]int64{}
@@ -58,7 +58,7 @@ func (all Pieces) origins() []int64 {
 	return origins
 }
 
-// Summary holds what the regular work on an archive needs to know of its pieces.
+// Summary holds the facts about an archive's pieces that scheduled work needs.
 type Summary struct {
 	// Full and Log are the newest pieces; zero if there is none.
 	Full, Log Piece
@@ -164,8 +164,8 @@ func (all Pieces) bypass(full Piece) bool {
 
 const day = 24 * time.Hour
 
-// Expired returns the pieces that no restore to a moment since horizon needs. Of backups without a log that are
-// a day older than the newest one, only the first of each day stays. The backup of the moment proven stays, too.
+// Expired returns the pieces that no restore to a moment since horizon needs. Backups without a log that are more than
+// a day older than the newest one are thinned to the first of each day. The backup at the moment proven is kept.
 func (all Pieces) Expired(horizon, proven time.Time) Pieces {
 	if proven.Before(horizon) {
 		horizon = proven

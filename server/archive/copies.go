@@ -36,7 +36,7 @@ func (c *counter) Write(p []byte) (int, error) {
 
 // has returns the listed size of a piece; false if it is not at the place.
 func (s *Shelf) has(place string, p Piece) (size int64, ok bool) {
-	s.at(place, func(k *stock) { size, ok = s.index.has(k.bit, p) })
+	s.at(place, func(k *placeState) { size, ok = s.index.has(k.bit, p) })
 	return size, ok
 }
 
@@ -54,14 +54,14 @@ func (s *Shelf) verify(ctx context.Context, name string, place Place, p Piece, s
 	case err == nil:
 		return size, nil
 	case errors.Is(err, errDamaged) || errors.Is(err, fs.ErrNotExist):
-		s.at(name, func(k *stock) { s.index.remove(k.bit, p) })
+		s.at(name, func(k *placeState) { s.index.remove(k.bit, p) })
 	default:
-		s.at(name, func(k *stock) { k.listedAt = time.Time{} }) // a list tells whether it is gone
+		s.at(name, func(k *placeState) { k.listedAt = time.Time{} }) // the next listing shows whether it is gone
 	}
 	return 0, fmt.Errorf("%s cannot be read: %w", p.Name(), err)
 }
 
-// open returns a copy that is whole, this server's if possible.
+// open returns an intact copy, preferably this server's.
 func (s *Shelf) open(ctx context.Context, p Piece) (io.ReadCloser, int64, error) {
 	places := s.places()
 	failure := fmt.Errorf("no place has %s", p.Name())
@@ -93,7 +93,7 @@ func (s *Shelf) Verify(ctx context.Context, pieces Pieces) error {
 	})
 }
 
-// spreadTime is the time after which Spread begins no more copies, so that a place that is far behind does not keep new pieces from the others.
+// spreadTime is the time after which Spread starts no more copies, so that a lagging place does not delay the others.
 const spreadTime = 10 * time.Second
 
 // spreadPieces is the most that one Spread copies to a place.
@@ -105,7 +105,7 @@ func (s *Shelf) Spread(ctx context.Context, kind Kind) error {
 		err := s.list(ctx, name, place)
 		var missing Pieces
 		if err == nil {
-			s.at(name, func(k *stock) { missing = s.index.missing(k.bit, kind, spreadPieces) })
+			s.at(name, func(k *placeState) { missing = s.index.missing(k.bit, kind, spreadPieces) })
 		}
 		began := time.Now()
 		for _, p := range missing {
@@ -116,7 +116,7 @@ func (s *Shelf) Spread(ctx context.Context, kind Kind) error {
 				err = s.copyTo(ctx, name, place, p)
 			}
 		}
-		s.at(name, func(k *stock) { k.failures[kind] = err })
+		s.at(name, func(k *placeState) { k.failures[kind] = err })
 		return err
 	})
 }
@@ -150,17 +150,17 @@ func (s *Shelf) Remove(ctx context.Context, pieces Pieces) error {
 			if err != nil {
 				return err
 			}
-			s.at(name, func(k *stock) { s.index.remove(k.bit, p) })
+			s.at(name, func(k *placeState) { s.index.remove(k.bit, p) })
 		}
 		return nil
 	})
 }
 
-// Copy describes what one place has of an archive.
+// Copy describes the part of an archive that one place has.
 type Copy struct {
 	Place string
 	Bytes int64
-	// Failure says why the last attempt to complete it failed.
+	// Failure is the error of the last attempt to complete the copy.
 	Failure error
 }
 
@@ -168,7 +168,7 @@ type Copy struct {
 func (s *Shelf) Copies() []Copy {
 	var copies []Copy
 	for _, name := range slices.Sorted(maps.Keys(s.places())) {
-		s.at(name, func(k *stock) {
+		s.at(name, func(k *placeState) {
 			failure := cmp.Or(k.failures[""], k.failures[Full], k.failures[Log])
 			copies = append(copies, Copy{Place: name, Bytes: s.index.bytes(k.bit), Failure: failure})
 		})

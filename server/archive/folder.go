@@ -16,7 +16,7 @@ import (
 // Folder is the Place on this server's disk.
 type Folder struct {
 	Dir string
-	// Temp takes files while they are written. It is on the file system of Dir.
+	// Temp holds files while they are written. It is on the file system of Dir.
 	Temp string
 }
 
@@ -24,7 +24,6 @@ func (f Folder) path(id cluster.ArchiveID, p Piece) string {
 	return filepath.Join(f.Dir, string(id), p.Name())
 }
 
-// List implements Place.
 func (f Folder) List(_ context.Context, id cluster.ArchiveID) (map[string]int64, error) {
 	entries, err := os.ReadDir(filepath.Join(f.Dir, string(id)))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -39,18 +38,15 @@ func (f Folder) List(_ context.Context, id cluster.ArchiveID) (map[string]int64,
 	return sizes, nil
 }
 
-// Open implements Place.
 func (f Folder) Open(_ context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error) {
 	return os.Open(f.path(id, p))
 }
 
-// Put implements Place.
 func (f Folder) Put(_ context.Context, id cluster.ArchiveID, p Piece, from io.Reader, _ int64) error {
 	_, err := f.write(id, &p, func(w io.Writer) error { return copyChecked(w, from, p) })
 	return err
 }
 
-// Remove implements Place.
 func (f Folder) Remove(_ context.Context, id cluster.ArchiveID, p Piece) error {
 	if err := os.Remove(f.path(id, p)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -59,7 +55,7 @@ func (f Folder) Remove(_ context.Context, id cluster.ArchiveID, p Piece) error {
 	return nil
 }
 
-// write stores what fill writes as the piece that p describes afterwards. The file appears whole and durable, or not at all.
+// write stores the output of fill atomically and durably. The file is named after p when fill has returned.
 func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error) (size int64, err error) {
 	file, err := os.CreateTemp(f.Temp, "backup-")
 	if err != nil {
@@ -67,7 +63,7 @@ func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()
-	w := &modestWriter{file: file}
+	w := &reservingWriter{file: file}
 	if err := fill(w); err != nil {
 		return 0, err
 	}
@@ -89,15 +85,15 @@ func syncDir(name string) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
-// modestWriter leaves a tenth of the disk free, up to reserveBytes: the cluster's state lies there, too.
-type modestWriter struct {
+// reservingWriter leaves 10 % of the disk free, up to reserveBytes, because the cluster state is on the same disk.
+type reservingWriter struct {
 	file              *os.File
 	written, nextLook int64
 }
 
 const reserveBytes = 5 << 30
 
-func (w *modestWriter) Write(p []byte) (int, error) {
+func (w *reservingWriter) Write(p []byte) (int, error) {
 	var disk syscall.Statfs_t
 	if w.written >= w.nextLook && syscall.Fstatfs(int(w.file.Fd()), &disk) == nil {
 		if free := int64(disk.Bavail) * disk.Bsize; free < min(reserveBytes, int64(disk.Blocks)*disk.Bsize/10) {

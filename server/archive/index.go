@@ -73,7 +73,7 @@ func (x *index) remove(place placeSet, p Piece) {
 	}
 }
 
-// replace makes files, which are in order, all that a place has.
+// replace sets the pieces of a place to files, which are in order.
 func (x *index) replace(place placeSet, files []file) {
 	room := max(len(x.pieces), len(files))
 	next := index{pieces: make(Pieces, 0, room), holdings: make([]holding, 0, room)}

@@ -12,7 +12,7 @@ import (
 // Route is the pattern at which a server offers its Folder to the others.
 const Route = "/backups/{archive}/{piece...}"
 
-// ServeHTTP answers a Peer.
+// ServeHTTP serves the requests of a Peer.
 func (f Folder) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	id := cluster.ArchiveID(r.PathValue("archive"))
 	p, named := parseName(r.PathValue("piece"))
@@ -42,7 +42,6 @@ type Peer func(ctx context.Context, method, path string, body io.Reader) (*http.
 
 func peerPath(id cluster.ArchiveID, name string) string { return "/backups/" + string(id) + "/" + name }
 
-// List implements Place.
 func (ask Peer) List(ctx context.Context, id cluster.ArchiveID) (sizes map[string]int64, err error) {
 	res, err := ask(ctx, http.MethodGet, peerPath(id, ""), nil)
 	if err != nil {
@@ -53,7 +52,6 @@ func (ask Peer) List(ctx context.Context, id cluster.ArchiveID) (sizes map[strin
 	return sizes, err
 }
 
-// Open implements Place.
 func (ask Peer) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.ReadCloser, error) {
 	res, err := ask(ctx, http.MethodGet, peerPath(id, p.Name()), nil)
 	if err != nil {
@@ -62,12 +60,10 @@ func (ask Peer) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.Rea
 	return res.Body, nil
 }
 
-// Put implements Place.
 func (ask Peer) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io.Reader, _ int64) error {
 	return closed(ask(ctx, http.MethodPut, peerPath(id, p.Name()), io.NopCloser(from)))
 }
 
-// Remove implements Place.
 func (ask Peer) Remove(ctx context.Context, id cluster.ArchiveID, p Piece) error {
 	return closed(ask(ctx, http.MethodDelete, peerPath(id, p.Name()), nil))
 }

@@ -9,7 +9,7 @@ import (
 	"paas/cluster"
 )
 
-// Kind says what a piece holds.
+// Kind is the type of a piece's content.
 type Kind string
 
 // The kinds of pieces.
@@ -26,7 +26,7 @@ type Piece struct {
 	// After is Until of a log piece, or 0. A log piece continues that one without a gap. A full backup began
 	// after it, and needs the log pieces that follow it; with 0 it needs none.
 	After int64
-	// Cursor tells the database where the next log piece begins.
+	// Cursor is the database's position at which the next log piece begins.
 	Cursor string
 	// Sum is the beginning of the file's SHA-256, in hexadecimal.
 	Sum string
@@ -44,7 +44,7 @@ func (p Piece) Name() string {
 // Time returns Until.
 func (p Piece) Time() time.Time { return time.UnixMilli(p.Until).UTC() }
 
-// parseName reads what Name wrote; false for the name of any other file.
+// parseName is the inverse of Name. It returns false for the name of any other file.
 func parseName(name string) (Piece, bool) {
 	m := nameRE().FindStringSubmatch(name)
 	if m == nil {

@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 )
 
-// NewKey draws a key for backups, in the form that the program age reads.
+// NewKey generates a key for backups, in the format of the program age.
 func NewKey() (cluster.Redacted, error) {
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
@@ -23,7 +23,7 @@ func NewKey() (cluster.Redacted, error) {
 	return cluster.Redacted(key.String()), nil
 }
 
-// seal compresses and encrypts all that fill writes.
+// seal compresses and encrypts the output of fill.
 func seal(key *age.X25519Identity, to io.Writer, fill func(io.Writer) error) error {
 	encrypted, err := age.Encrypt(to, key.Recipient())
 	if err != nil {
@@ -40,7 +40,7 @@ func seal(key *age.X25519Identity, to io.Writer, fill func(io.Writer) error) err
 	return errors.Join(compressed.Close(), encrypted.Close())
 }
 
-// unseal undoes seal. It fails if anything was changed or cut off.
+// unseal is the inverse of seal. It fails for modified or truncated data.
 func unseal(key *age.X25519Identity, to io.Writer, from io.Reader) error {
 	decrypted, err := age.Decrypt(from, key)
 	if err != nil {
@@ -55,7 +55,7 @@ func unseal(key *age.X25519Identity, to io.Writer, from io.Reader) error {
 	return err
 }
 
-// errDamaged says that a file differs from what was written.
+// errDamaged is returned for a file whose content has changed.
 var errDamaged = errors.New("its checksum is wrong")
 
 func sumOf(h hash.Hash) string { return hex.EncodeToString(h.Sum(nil)[:sumBytes]) }

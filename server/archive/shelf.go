@@ -27,30 +27,30 @@ type Place interface {
 	Remove(ctx context.Context, id cluster.ArchiveID, p Piece) error
 }
 
-// Config makes a Shelf.
+// Config configures a Shelf.
 type Config struct {
 	ID  cluster.ArchiveID
 	Key cluster.Redacted
-	// Folder takes new pieces first. People know it as Name.
+	// Folder receives new pieces first. Name is its name in messages.
 	Folder Folder
 	Name   string
-	// Others returns the other places that should have all pieces now, by their names for people.
+	// Others returns the other places that should have all pieces now, by their names in messages.
 	Others func() map[string]Place
 }
 
-// Shelf knows which place has which piece of one archive. It is safe for concurrent use.
+// Shelf tracks which place has which piece of one archive. It is safe for concurrent use.
 type Shelf struct {
 	config Config
 	key    *age.X25519Identity
 
 	mu     sync.Mutex
-	stocks map[string]*stock // by the place's name; guarded by mu, as is index
+	states map[string]*placeState // by the place's name; guarded by mu, as is index
 	index  index
 }
 
-// stock is the state of one place.
-type stock struct {
-	bit      placeSet   // stands for the place in the index
+// placeState is the state of one place.
+type placeState struct {
+	bit      placeSet   // represents the place in the index
 	listing  sync.Mutex // held while the place is listed
 	listedAt time.Time
 	added    Pieces         // since the current listing began; nil if there is none
@@ -63,41 +63,41 @@ func NewShelf(c Config) (*Shelf, error) {
 	if err != nil {
 		return nil, errKey
 	}
-	return &Shelf{config: c, key: key, stocks: map[string]*stock{}}, nil
+	return &Shelf{config: c, key: key, states: map[string]*placeState{}}, nil
 }
 
-// places returns all places, and forgets the stocks of those that are gone.
+// places returns all places, and forgets the state of those that are gone.
 func (s *Shelf) places() map[string]Place {
 	places := map[string]Place{s.config.Name: s.config.Folder}
 	maps.Copy(places, s.config.Others())
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, k := range s.stocks {
+	for name, k := range s.states {
 		if places[name] == nil {
 			s.index.replace(k.bit, nil)
-			delete(s.stocks, name)
+			delete(s.states, name)
 		}
 	}
 	return places
 }
 
 // at reads or changes the stock of a place.
-func (s *Shelf) at(place string, use func(*stock)) {
+func (s *Shelf) at(place string, use func(*placeState)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.stocks[place] == nil {
+	if s.states[place] == nil {
 		var used placeSet
-		for _, k := range s.stocks {
+		for _, k := range s.states {
 			used |= k.bit
 		}
-		s.stocks[place] = &stock{bit: ^used & (used + 1), failures: map[Kind]error{}} // the lowest free bit
+		s.states[place] = &placeState{bit: ^used & (used + 1), failures: map[Kind]error{}} // the lowest free bit
 	}
-	use(s.stocks[place])
+	use(s.states[place])
 }
 
 // stored records that a place has a piece.
 func (s *Shelf) stored(place string, p Piece, size int64) {
-	s.at(place, func(k *stock) {
+	s.at(place, func(k *placeState) {
 		s.index.add(k.bit, p, size)
 		if k.added != nil {
 			k.added = append(k.added, p)
@@ -105,7 +105,7 @@ func (s *Shelf) stored(place string, p Piece, size int64) {
 	})
 }
 
-// everywhere works on all places at the same time.
+// everywhere calls work for all places concurrently.
 func (s *Shelf) everywhere(work func(name string, place Place) error) error {
 	places := s.places()
 	failures := make([]error, len(places))
@@ -122,19 +122,19 @@ func (s *Shelf) everywhere(work func(name string, place Place) error) error {
 }
 
 const (
-	// listAgain is the time after which a place is listed again, to find what it lost.
+	// listAgain is the interval at which a place is listed, to find lost pieces.
 	listAgain = time.Hour
 	listTime  = 2 * time.Minute
 )
 
-// Refresh lists the places that were not listed lately.
+// Refresh lists the places that were not listed recently.
 func (s *Shelf) Refresh(ctx context.Context) error {
 	return s.everywhere(func(name string, place Place) error { return s.list(ctx, name, place) })
 }
 
 func (s *Shelf) list(ctx context.Context, name string, place Place) error {
-	var own *stock
-	s.at(name, func(k *stock) { own = k })
+	var own *placeState
+	s.at(name, func(k *placeState) { own = k })
 	own.listing.Lock()
 	defer own.listing.Unlock()
 	s.mu.Lock()
@@ -154,7 +154,7 @@ func (s *Shelf) list(ctx context.Context, name string, place Place) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	added := own.added
-	if own.added, own.failures[""] = nil, err; err != nil || s.stocks[name] != own {
+	if own.added, own.failures[""] = nil, err; err != nil || s.states[name] != own {
 		return err
 	}
 	var newer []file // the listing may lack them
@@ -185,7 +185,7 @@ func (s *Shelf) Summary() Summary {
 	return s.index.summarize()
 }
 
-// Add stores what fill writes, as the piece that it returns. Only this server has it until Spread.
+// Add stores the output of fill as the piece that fill returns. Only this server has it until Spread.
 func (s *Shelf) Add(fill func(io.Writer) (Piece, error)) error {
 	var p Piece
 	size, err := s.config.Folder.write(s.config.ID, &p, func(file io.Writer) error {
@@ -203,7 +203,7 @@ func (s *Shelf) Add(fill func(io.Writer) (Piece, error)) error {
 	return err
 }
 
-// Read writes the content of pieces, one after the other. It takes any copy that is whole.
+// Read writes the content of pieces in order, from any intact copy.
 func (s *Shelf) Read(ctx context.Context, pieces Pieces, to io.Writer) error {
 	for _, p := range pieces {
 		file, _, err := s.open(ctx, p)

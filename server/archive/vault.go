@@ -13,8 +13,8 @@ import (
 	"paas/cluster"
 )
 
-// Vault keeps the pieces of one folder in a single Place, compressed and encrypted like those of a Shelf. It is safe
-// for concurrent use.
+// Vault stores the pieces of one directory in a single Place, compressed and encrypted as in a Shelf. It is safe for
+// concurrent use.
 type Vault struct {
 	place Place
 	id    cluster.ArchiveID
@@ -23,7 +23,7 @@ type Vault struct {
 
 var errKey = errors.New("the key for backups is not valid")
 
-// NewVault makes a Vault, and sends nothing.
+// NewVault returns a Vault. It sends no request.
 func NewVault(place Place, id cluster.ArchiveID, key cluster.Redacted) (*Vault, error) {
 	identity, err := age.ParseX25519Identity(key.Reveal())
 	if err != nil {
@@ -43,7 +43,7 @@ func (v *Vault) List(ctx context.Context) (all Pieces, err error) {
 	return all, err
 }
 
-// Put stores what fill writes as p, and returns p with its checksum. The file is staged in the directory temp.
+// Put stores the output of fill as p, and returns p with its checksum. The file is staged in the directory temp.
 func (v *Vault) Put(ctx context.Context, p Piece, temp string, fill func(io.Writer) error) (Piece, error) {
 	file, err := os.CreateTemp(temp, "backup-")
 	if err != nil {
@@ -51,7 +51,7 @@ func (v *Vault) Put(ctx context.Context, p Piece, temp string, fill func(io.Writ
 	}
 	defer os.Remove(file.Name())
 	defer file.Close()
-	staged, sum := &modestWriter{file: file}, sha256.New()
+	staged, sum := &reservingWriter{file: file}, sha256.New()
 	if err := seal(v.key, io.MultiWriter(staged, sum), fill); err != nil {
 		return p, err
 	}
@@ -61,7 +61,7 @@ func (v *Vault) Put(ctx context.Context, p Piece, temp string, fill func(io.Writ
 	return p, v.place.Put(ctx, v.id, p, io.NewSectionReader(file, 0, staged.written), staged.written)
 }
 
-// Read writes the content of a piece. After an error, what it wrote is incomplete.
+// Read writes the content of a piece. After an error, the output is incomplete.
 func (v *Vault) Read(ctx context.Context, p Piece, to io.Writer) error {
 	file, err := v.place.Open(ctx, v.id, p)
 	if err == nil {

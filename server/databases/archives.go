@@ -17,7 +17,7 @@ import (
 	"paas/store/command"
 )
 
-// Backups makes, copies, rehearses and expires backups while this server leads.
+// Backups makes, copies, tests and expires backups while this server leads.
 type Backups struct {
 	scripts
 	peers      *control.Peering
@@ -39,7 +39,7 @@ const (
 	BucketPurpose    = "backups/bucket"
 )
 
-// Run looks after all archives until ctx ends.
+// Run maintains all archives until ctx ends.
 func (a *Backups) Run(ctx context.Context) error {
 	return control.ForEach(ctx, a.Plane, func(st *cluster.State) (ids []cluster.ArchiveID) {
 		for x := range st.Archives() {
@@ -60,7 +60,7 @@ func (a *Backups) Run(ctx context.Context) error {
 	})
 }
 
-// keeper returns the keeper of an archive, when that has listed its places once.
+// keeper returns the keeper of an archive after its first listing.
 func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKeeper, error) {
 	key, err := a.Key(ctx)
 	if err != nil {
@@ -79,7 +79,7 @@ func (a *Backups) keeper(ctx context.Context, id cluster.ArchiveID) (*archiveKee
 	return k, nil
 }
 
-// Key returns the key of all backups, and draws it if there is none.
+// Key returns the key of all backups, and generates it if necessary.
 func (a *Backups) Key(ctx context.Context) (cluster.Redacted, error) {
 	if a.Store.State().BackupSettings() == nil {
 		key, err := archive.NewKey()
@@ -142,7 +142,7 @@ func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archi
 	return archive.NewBucket(b, secret, a.Guard(true)) // only admins name it
 }
 
-// readings returns the measurements of all archives.
+// readings returns the metrics of all archives.
 func (a *Backups) readings() (all []cluster.Reading) {
 	if state := a.state.Load(); state != nil {
 		all = append(all, cluster.Reading{})

@@ -20,24 +20,24 @@ import (
 )
 
 const (
-	// logEvery is the time between two pieces of a database's log, and so about as much as the loss of its host loses.
+	// logEvery is the interval between pieces of a database's log. The loss of its host loses about that much.
 	logEvery = 10 * time.Second
-	// idleLogEvery holds for a database without changes.
+	// idleLogEvery applies to a database without changes.
 	idleLogEvery = 15 * time.Minute
-	// BackupRetry lies between a failed full backup and the next attempt. After a gap, retries begin at gapRetry and double.
+	// BackupRetry is the delay after a failed full backup. After a gap, retries begin at gapRetry and double.
 	BackupRetry = 5 * time.Minute
 	gapRetry    = time.Second
-	// gapAlert is how long a gap in the log is reported after it was closed.
+	// gapAlert is the time for which a closed gap in the log is still reported.
 	gapAlert = time.Hour
-	// BackupTimeLimit ends a backup or a rehearsal that hangs.
+	// BackupTimeLimit ends a backup or a restore test that hangs.
 	BackupTimeLimit   = 12 * time.Hour
 	volumeBackupEvery = 24 * time.Hour
-	rehearseEvery     = 7 * 24 * time.Hour
-	// rehearseSoon lies before the first rehearsal, and after one that failed.
-	rehearseSoon = time.Hour
+	restoreTestEvery  = 7 * 24 * time.Hour
+	// restoreTestRetry is the delay before the first restore test, and after a failed one.
+	restoreTestRetry = time.Hour
 )
 
-// archiveKeeper looks after one archive.
+// archiveKeeper maintains one archive.
 type archiveKeeper struct {
 	scripts
 	id      cluster.ArchiveID
@@ -54,7 +54,7 @@ type archiveKeeper struct {
 	failures map[archive.Kind]error // of the last attempts; guarded by mu
 }
 
-// run does all that is due until ctx ends. Each job has its own loop, so that a long one holds up no other.
+// run does all scheduled work until ctx ends. Each job has its own loop, so that a long one blocks no other.
 func (k *archiveKeeper) run(ctx context.Context) {
 	if k.record().Inherited != nil {
 		k.keepInherited(ctx)
@@ -69,7 +69,7 @@ func (k *archiveKeeper) run(ctx context.Context) {
 	jobs.Go(func() { k.saveWhenDue(ctx) })
 	loop(logEvery/5, "a database's log was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Log) })
 	loop(logEvery, "a backup was not copied", func(ctx context.Context) error { return k.shelf.Spread(ctx, archive.Full) })
-	loop(time.Minute, "a backup failed its rehearsal", k.rehearseIfDue)
+	loop(time.Minute, "a backup failed its rehearsal", k.testRestoreIfDue)
 	loop(time.Minute, "old backups were not removed", k.expire)
 	for ; ctx.Err() == nil; _ = wait.Sleep(ctx, cluster.ReadingInterval) {
 		k.reading.Store(k.measure(time.Now()))
@@ -81,8 +81,8 @@ func (k *archiveKeeper) record() *cluster.Archive {
 	return cmp.Or(k.Store.State().Archive(k.id), &cluster.Archive{})
 }
 
-// rhythm returns the time between two full backups, and whether a log lies between them.
-func (k *archiveKeeper) rhythm() (every time.Duration, logs bool) {
+// schedule returns the interval between full backups, and whether the log is saved between them.
+func (k *archiveKeeper) schedule() (every time.Duration, logs bool) {
 	if s := k.record().Service; s != nil {
 		if recipe, err := services.Find(s.Kind); err == nil {
 			return recipe.Every, recipe.Has(services.Log)
@@ -105,7 +105,7 @@ func (k *archiveKeeper) reachable() bool {
 
 func (k *archiveKeeper) active() bool { return k.record().Scheduled && k.reachable() }
 
-// note remembers how an attempt went, and returns err.
+// note records the result of an attempt, and returns err.
 func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -115,7 +115,7 @@ func (k *archiveKeeper) note(kind archive.Kind, err error) error {
 
 // fullDue reports whether the newest full backup is old, or the log does not continue it.
 func (k *archiveKeeper) fullDue() bool {
-	every, logs := k.rhythm()
+	every, logs := k.schedule()
 	has := k.shelf.Summary()
 	return backupAge(has.Full.Time(), k.savedAt, logs) >= every || has.Broken
 }
@@ -153,7 +153,7 @@ func (k *archiveKeeper) saveWhenDue(ctx context.Context) {
 	}
 }
 
-// saveFull makes a full backup if it is still wanted when no other one goes on.
+// saveFull waits for a running full backup, and then makes one if it is still wanted.
 func (k *archiveKeeper) saveFull(ctx context.Context, wanted func() bool) error {
 	k.saving.Lock()
 	defer k.saving.Unlock()
@@ -194,7 +194,7 @@ func (k *archiveKeeper) writeFull(ctx context.Context, w io.Writer) (until int64
 	if err == nil && k.primary() != primary { // the new primary's log may not continue this backup
 		err = errors.New("the database failed over during the backup")
 	}
-	if _, logs := k.rhythm(); err == nil && logs {
+	if _, logs := k.schedule(); err == nil && logs {
 		_, err = fmt.Sscan(result, &until)
 	}
 	return until, err
@@ -216,7 +216,7 @@ func (k *archiveKeeper) releaseLog(ctx context.Context) {
 	}
 }
 
-// expire removes what no restore needs any more, and at last the record of an archive that ended.
+// expire removes the pieces that no restore needs, and finally the record of an archive that has ended.
 func (k *archiveKeeper) expire(ctx context.Context) error {
 	if !k.inUse.TryLock() {
 		return nil
@@ -247,7 +247,7 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.Reading {
 	}
 	r := &cluster.Reading{Labels: []string{"app", string(x.App), "volume", string(x.Volume)}}
 	if due, has := x.CreatedAt, k.shelf.Summary(); x.Scheduled {
-		every, logs := k.rhythm()
+		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {
 			if due = has.Full.Time().Add(every); logs {
 				due = control.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))

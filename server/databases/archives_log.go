@@ -64,9 +64,9 @@ func (k *archiveKeeper) standby() *cluster.Allocation {
 	return nil
 }
 
-// followLog saves a database's log until ctx ends, and has its standby keep what is not saved yet.
+// followLog saves a database's log until ctx ends, and makes its standby keep the unsaved part.
 func (k *archiveKeeper) followLog(ctx context.Context) {
-	if _, logs := k.rhythm(); !logs {
+	if _, logs := k.schedule(); !logs {
 		return
 	}
 	var seen pairView
@@ -109,9 +109,10 @@ func (k *archiveKeeper) retain(ctx context.Context, last string) string {
 
 var errNoChanges = errors.New("the database has not changed")
 
-// saveLog saves what the database's log has gained. It saves a piece without changes, too, if the last one has that age.
+// saveLog saves the new part of the database's log. Without changes it saves a piece only if the last one has the given
+// age.
 func (k *archiveKeeper) saveLog(ctx context.Context, age time.Duration) error {
-	if _, logs := k.rhythm(); !logs {
+	if _, logs := k.schedule(); !logs {
 		return nil
 	}
 	k.logging.Lock()

@@ -22,7 +22,7 @@ import (
 // the whole record of the work, so any leader continues it. A volume that a host still has only gets its new archive.
 // Any other is replaced by a new volume that is filled from the inherited archive; the old one stays, under another name.
 
-// refillRetry lies between two attempts to refill a volume.
+// refillRetry is the delay between attempts to refill a volume.
 const refillRetry = 10 * time.Second
 
 // InheritedBy returns the archives that a volume had at restores from the bucket, the newest first.
@@ -94,7 +94,7 @@ type fate int
 
 const (
 	fateOpen     fate = iota // a connected node has not reported yet, or has the volume and is about to get it back
-	fateSurvives             // its node has it, or its standby's node has that one's
+	fateSurvives             // its node has it, or the standby's node has a copy
 	fateLost                 // no connected node has it
 )
 
@@ -313,8 +313,8 @@ func (a *Backups) giveUp(ctx context.Context, lost *cluster.Volume) error {
 	return err
 }
 
-// keepInherited looks after an inherited archive until ctx ends. The original cluster may still use its files, so
-// nothing is ever written to it or deleted from it.
+// keepInherited maintains an inherited archive until ctx ends. The original cluster may still use its files, so nothing
+// is ever written to it or deleted from it.
 func (k *archiveKeeper) keepInherited(ctx context.Context) {
 	k.Repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
 		x := k.record()

@@ -17,7 +17,7 @@ import (
 	"paas/services"
 )
 
-// restoration holds the pieces that lead to one moment.
+// restoration holds the pieces that a restore to one moment needs.
 type restoration struct {
 	*archiveKeeper
 	pieces archive.Pieces
@@ -82,10 +82,10 @@ func (k *archiveKeeper) catchUp(ctx context.Context, moment time.Time) error {
 	if !k.reachable() || !moment.IsZero() && k.shelf.Pieces().For(moment) != nil {
 		return nil
 	}
-	_, logs := k.rhythm()
+	_, logs := k.schedule()
 	defer k.releaseLog(ctx)
 	if err := k.saveLog(ctx, 0); err != nil || logs && !k.shelf.Summary().Broken && len(k.shelf.Summary().Spans) > 0 {
-		return err // without waiting for a full backup that goes on
+		return err // without waiting for a running full backup
 	}
 	return k.saveFull(ctx, moment.IsZero)
 }

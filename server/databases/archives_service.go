@@ -15,7 +15,6 @@ import (
 	"paas/store/command"
 )
 
-// Archives implements api.BackupService.
 func (a *Backups) Archives(ctx context.Context, app cluster.AppName) (all []api.ArchiveInfo, err error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
@@ -55,7 +54,6 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 	info.Failure = control.FailureText(cmp.Or(k.failures[archive.Full], k.failures[archive.Log]))
 }
 
-// BackUp implements api.BackupService.
 func (a *Backups) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress)) (*api.DeployResult, error) {
 	return a.RunTask(ctx, app, send, "no backup was made", func(r *control.Report) (string, error) {
 		k, err := a.keeperFor(ctx, app, volume, in.Action)
@@ -70,7 +68,7 @@ func (a *Backups) BackUp(ctx context.Context, app cluster.AppName, volume cluste
 			return "backups are made only on request from now on", nil
 		case api.BackUpVerify:
 			r.Step("Restoring the newest backup for a test")
-			result, err := k.rehearse(ctx)
+			result, err := k.testRestore(ctx)
 			return "the newest backup can be restored: " + result, control.Explain(err, "the newest backup failed its rehearsal", app)
 		}
 		r.Step("Making a backup")
@@ -114,7 +112,6 @@ func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 	return a.keeper(ctx, x.ID)
 }
 
-// BackupStorage implements api.BackupService.
 func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
@@ -123,7 +120,6 @@ func (a *Backups) BackupStorage(ctx context.Context) (*api.BackupStorageInfo, er
 	return &api.BackupStorageInfo{Bucket: cmp.Or(st.BackupSettings(), &cluster.BackupSettings{}).Bucket, State: a.state.Load()}, nil
 }
 
-// SetBackupStorage implements api.BackupService.
 func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) error {
 	set := command.SetBucket{By: a.By(ctx), Bucket: in.Bucket}
 	if in.Bucket != nil {
@@ -149,7 +145,6 @@ func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) er
 	return err
 }
 
-// BackupKey implements api.BackupService.
 func (a *Backups) BackupKey(ctx context.Context) (*api.BackupKey, error) {
 	if _, err := a.Store.Propose(ctx, command.Audit{By: a.By(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
 		return nil, err

@@ -17,19 +17,18 @@ import (
 	"paas/store/command"
 )
 
-// Manager implements api.DatabaseService.
+// Manager manages databases, and owns their backups.
 type Manager struct {
 	*deploy.Deployer
 	scripts     scripts
 	archives    *Backups
 	writeChecks writecheck.Results // while this server leads
-	cares       sync.Map           // *serviceCare by the service's name
+	memories    sync.Map           // *serviceCare by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
 	creations *deploy.Queue
 	watchers  sync.Map // *pairs.Watcher by the service's name
 }
 
-// CreateService implements api.DatabaseService.
 func (s *Manager) CreateService(ctx context.Context, in api.CreateService, send func(api.Progress)) (*api.DeployResult, error) {
 	r := control.NewReport(send)
 	if in.From != "" {
@@ -53,7 +52,7 @@ func planNameOf(st *cluster.State, name cluster.AppName) string {
 }
 
 // creation records a new service, and returns the job that starts it. It gets the passwords of twin, unless that is nil.
-// Other creations of the name wait until the job's live or failed was called.
+// Other creations of the name wait until the job's Live or Failed was called.
 func (s *Manager) creation(ctx context.Context, r *control.Report, in api.CreateService, twin *cluster.App) (deploy.Job, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
@@ -120,7 +119,7 @@ func (s *Manager) recordService(ctx context.Context, r *control.Report, in api.C
 
 // openService lets apps log in to a new service that runs, and adds its standby unless that is "".
 func (s *Manager) openService(ctx context.Context, r *control.Report, name cluster.AppName, standby string) error {
-	if err := s.admitSoon(ctx, name); err != nil || standby == "" {
+	if err := s.applyLoginsWhenUp(ctx, name); err != nil || standby == "" {
 		return err
 	}
 	return s.addStandby(ctx, r, name, api.ChangeStandby{Action: standby})
@@ -163,13 +162,13 @@ func createCommand(st *cluster.State, in api.CreateService, recipe *services.Rec
 	}
 	if standbyOf(in) != "" {
 		if err = standbyKnown(recipe, standbyOf(in)); err == nil && c.Node != "" {
-			_, err = nodeBeside(st, c.Node, plan, "")
+			_, err = nodeForStandby(st, c.Node, plan, "")
 		}
 	}
 	return c, cmp.Or(err, deploy.RoomOn(st, in.Name, plan, c.Node))
 }
 
-// unfinished reports whether the creation of this very service was cut off, as by a change of the leader.
+// unfinished reports whether an earlier creation of the same service was interrupted, as by a leader change.
 func unfinished(st *cluster.State, name cluster.AppName, service cluster.Service) bool {
 	if v, err := st.Volume(name, service.Volume()); err != nil || v.Incomplete || v.Copy != nil {
 		return false
@@ -178,7 +177,7 @@ func unfinished(st *cluster.State, name cluster.AppName, service cluster.Service
 	return err == nil && app.Service != nil && *app.Service == service && app.Current == 0 && st.ActiveDeployment(name) == nil
 }
 
-// undo removes a service whose creation failed, unless its rollout goes on. A volume that a container had stays.
+// undo removes a service whose creation failed, unless its rollout continues. A volume that a container has used stays.
 func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
@@ -203,7 +202,6 @@ func (s *Manager) undo(ctx context.Context, name cluster.AppName) error {
 	return err
 }
 
-// ScaleService implements api.DatabaseService.
 func (s *Manager) ScaleService(ctx context.Context, name cluster.AppName, in api.ScaleService) (*api.DeployResult, error) {
 	plan, err := services.FindPlan(in.Plan)
 	if err != nil {

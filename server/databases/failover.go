@@ -16,7 +16,7 @@ import (
 	"paas/store/command"
 )
 
-// takeOverPatience is how long a request waits for a failover on hosts of normal speed. The failover continues after it.
+// takeOverPatience limits a request's wait for a failover on hosts of normal speed. The failover continues after it.
 const takeOverPatience = failover.StopTime + time.Minute
 
 // watchPairs runs a pairs.Watcher for each service with a standby.
@@ -35,7 +35,7 @@ func (s *Manager) newWatcher(name cluster.AppName) *pairs.Watcher {
 		Flush: func(ctx context.Context) error { return s.scripts.call(ctx, name, services.Flush) }}, name)
 }
 
-// watcherOf returns the watcher of a pair. If none runs yet, it returns one that has heard nothing.
+// watcherOf returns the watcher of a pair, or a new one without observations if none runs yet.
 func (s *Manager) watcherOf(name cluster.AppName) *pairs.Watcher {
 	if w, ok := s.watchers.Load(name); ok {
 		return w.(*pairs.Watcher)

@@ -28,8 +28,8 @@ func (s *Manager) checkWrites(ctx context.Context, name cluster.AppName, jobs *s
 	}
 }
 
-// WriteError says why a service's primary does not commit although its replica counts as healthy; "" if nothing is
-// known against it.
+// WriteError returns the reason why a service's primary does not commit although its replica is healthy; "" if no test
+// write has failed.
 func (s *Manager) WriteError(st *cluster.State, app *cluster.App) string {
 	primary := st.Member(app.Name, app.Service.Process())
 	if primary == nil || primary.Observed.State != cluster.AllocationHealthy {

@@ -19,7 +19,7 @@ func unfilled(st *cluster.State, app *cluster.App) bool {
 }
 
 // undoInterrupted removes the services whose restore began below cluster.LevelRecovery and ended with an earlier
-// leader, until ctx ends. The state does not say what they were to get, so the user has to repeat the command.
+// leader, until ctx ends. The state does not record their backup, so the user has to repeat the command.
 func (s *Manager) undoInterrupted(ctx context.Context) error {
 	names := func(st *cluster.State) (all []cluster.AppName) {
 		for app := range st.Apps() {

@@ -12,10 +12,9 @@ import (
 	"paas/store/command"
 )
 
-// linkService implements api.LinkService.
+// linkService links apps to other apps and to databases.
 type linkService struct{ *deploy.Deployer }
 
-// Link implements api.LinkService.
 func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.CreateLink) (*api.DeployResult, error) {
 	if err := in.To.Validate(); err != nil {
 		return nil, err
@@ -64,7 +63,6 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 	return recipe.Variable, url, err
 }
 
-// Unlink implements api.LinkService.
 func (s linkService) Unlink(ctx context.Context, name, to cluster.AppName) (*api.DeployResult, error) {
 	if err := to.Validate(); err != nil {
 		return nil, err

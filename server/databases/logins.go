@@ -19,7 +19,7 @@ import (
 // LoginPurpose names no service, because both services of an upgrade have the same logins.
 const LoginPurpose = "services/login"
 
-// newLogin draws a password for the user that follows one.
+// newLogin generates a password for the database user that follows the given one.
 func newLogin(c *control.Plane, recipe *services.Recipe, after string) (cluster.Login, error) {
 	password, err := c.Sealer.Seal([]byte(identity.NewSecret().Reveal()), LoginPurpose)
 	return cluster.Login{User: recipe.UserAfter(after), Password: password}, err
@@ -31,7 +31,6 @@ func serviceURL(c *control.Plane, app *cluster.App, recipe *services.Recipe, hos
 	return recipe.URLAt(host, app.Logins[0].User, cluster.Redacted(password)), err
 }
 
-// ServiceURL implements api.DatabaseService.
 func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
 	app, recipe, err := serviceIn(s.Store.State(), name)
 	if err == nil {
@@ -44,8 +43,8 @@ func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.Se
 	return &api.ServiceURL{URL: url.Reveal()}, err
 }
 
-// admit gives the logins of the state to the containers of a service that may have others.
-func (s *Manager) admit(ctx context.Context, name cluster.AppName) error {
+// applyLogins sets the logins of the state in those containers of a service that may have outdated ones.
+func (s *Manager) applyLogins(ctx context.Context, name cluster.AppName) error {
 	care := s.careOf(name)
 	care.mu.Lock()
 	defer care.mu.Unlock()
@@ -79,21 +78,21 @@ func (s *Manager) admit(ctx context.Context, name cluster.AppName) error {
 		return nil
 	}
 	if recipe.MemberLogins {
-		_ = give(app.Service.Standby()) // one that is away gets them when it is back
+		_ = give(app.Service.Standby()) // an absent standby gets them when it returns
 	}
 	return give(app.Service.Process())
 }
 
-// admitSoon is admit for a database that may still be starting.
-func (s *Manager) admitSoon(ctx context.Context, name cluster.AppName) error {
+// applyLoginsWhenUp is applyLogins for a database that may still be starting.
+func (s *Manager) applyLoginsWhenUp(ctx context.Context, name cluster.AppName) error {
 	for began := time.Now(); ; {
-		if err := s.admit(ctx, name); err == nil || time.Since(began) > 30*time.Second || wait.Sleep(ctx, 300*time.Millisecond) != nil {
+		if err := s.applyLogins(ctx, name); err == nil || time.Since(began) > 30*time.Second || wait.Sleep(ctx, 300*time.Millisecond) != nil {
 			return control.Explain(err, "apps cannot log in with the new password yet", name)
 		}
 	}
 }
 
-// mayDevelop refuses a caller who is no developer of all of apps.
+// mayDevelop refuses a caller without the developer role in each of apps.
 func mayDevelop(ctx context.Context, refusal string, apps ...cluster.AppName) error {
 	for _, app := range apps {
 		if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, app) {

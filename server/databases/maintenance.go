@@ -16,11 +16,11 @@ import (
 	"paas/services"
 )
 
-// measureEvery lies between two measurements of a database.
+// measureEvery is the interval at which a database's metrics are read.
 const measureEvery = 15 * time.Second
 
-// serviceCare holds what the leader remembers of one service.
-type serviceCare struct {
+// serviceMemory is the leader's memory of one service.
+type serviceMemory struct {
 	measured  atomic.Pointer[cluster.Reading]
 	upgrading sync.Mutex // held while a request or the loop works on the upgrade of a service that serves
 
@@ -28,20 +28,20 @@ type serviceCare struct {
 	admitted map[cluster.ProcessType][sha256.Size]byte // sums of container and logins; guarded by mu
 }
 
-func (s *Manager) careOf(name cluster.AppName) *serviceCare {
-	care, _ := s.cares.LoadOrStore(name, &serviceCare{admitted: map[cluster.ProcessType][sha256.Size]byte{}})
-	return care.(*serviceCare)
+func (s *Manager) careOf(name cluster.AppName) *serviceMemory {
+	care, _ := s.memories.LoadOrStore(name, &serviceMemory{admitted: map[cluster.ProcessType][sha256.Size]byte{}})
+	return care.(*serviceMemory)
 }
 
-// Run keeps the logins, measurements and upgrades of all services up to date until ctx ends.
+// Run keeps the logins, metrics and upgrades of all services up to date until ctx ends.
 func (s *Manager) Run(ctx context.Context) error {
 	return control.ForEach(ctx, s.Plane, control.ServicesWith(func(*cluster.App) bool { return true }), func(ctx context.Context, name cluster.AppName) {
-		defer s.cares.Delete(name)
+		defer s.memories.Delete(name)
 		var jobs sync.WaitGroup
 		defer jobs.Wait()
 		jobs.Go(func() {
 			s.Repeat(ctx, time.Second, name, "a service's logins were not set", func(ctx context.Context) error {
-				if err := s.admit(ctx, name); !errors.Is(err, errServiceDown) {
+				if err := s.applyLogins(ctx, name); !errors.Is(err, errServiceDown) {
 					return err
 				}
 				return nil
@@ -58,7 +58,7 @@ func (s *Manager) Run(ctx context.Context) error {
 func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	ctx, cancel := context.WithTimeout(ctx, measureEvery)
 	defer cancel()
-	var out lastWords
+	var out tailBuffer
 	_, err := s.scripts.inPrimary(ctx, name, script{name: services.Measure, out: &out})
 	r := &cluster.Reading{Labels: []string{"app", string(name)}}
 	for line := range strings.Lines(string(out)) {
@@ -72,11 +72,11 @@ func (s *Manager) measure(ctx context.Context, name cluster.AppName) error {
 	return err
 }
 
-// readings returns the newest measurements of all services and backups.
+// readings returns the newest metrics of all services and backups.
 func (s *Manager) readings() []cluster.Reading {
 	all := append(s.archives.readings(), s.healthReadings(s.Store.State())...)
-	for _, care := range s.cares.Range {
-		if r := care.(*serviceCare).measured.Load(); r != nil {
+	for _, care := range s.memories.Range {
+		if r := care.(*serviceMemory).measured.Load(); r != nil {
 			all = append(all, *r)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"paas/store/command"
 )
 
-// RotatePassword implements api.DatabaseService.
 func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the old password is still valid", func(r *control.Report) (string, error) {
 		leave, err := s.Turn(ctx, r, name, "a new password by "+s.By(ctx).Actor)
@@ -45,7 +44,7 @@ func (s *Manager) RotatePassword(ctx context.Context, name cluster.AppName, send
 	})
 }
 
-// retireLogin moves all linked apps to the next login, and ends the old one.
+// retireLogin moves all linked apps to the next login, and revokes the old one.
 func (s *Manager) retireLogin(ctx context.Context, r *control.Report, name cluster.AppName, old, next cluster.Login) error {
 	change, err := changeOfLogin(s.Deployer.Plane, old, next)
 	if err != nil {
@@ -69,10 +68,11 @@ func (s *Manager) setLogins(ctx context.Context, name cluster.AppName, logins []
 	if _, err := s.Store.Propose(ctx, command.SetLogins{By: s.By(ctx), App: name, Logins: logins, Renewed: renewed}); err != nil {
 		return err
 	}
-	return s.admitSoon(ctx, name)
+	return s.applyLoginsWhenUp(ctx, name)
 }
 
-// replaceLogin releases an app with the new login in every URL of its config that has the old one. People may have changed or copied the link's URL.
+// replaceLogin releases an app with the new login in every URL of its config that has the old one. Users may have
+// changed or copied the link's URL.
 func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name cluster.AppName, change loginChange) error {
 	res, err := s.Change(ctx, name, "a new password", func(_ *cluster.State, app *cluster.App) (command.Command, error) {
 		config, err := s.Unseal(app.Key(), app.Config)

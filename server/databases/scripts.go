@@ -34,7 +34,7 @@ type script struct {
 
 var errServiceDown = errors.New("the database does not run")
 
-// scriptError holds the exit code and the last words of a script.
+// scriptError holds the exit code of a script and the end of its error output.
 type scriptError struct {
 	code int
 	said string
@@ -64,7 +64,7 @@ func (s scripts) inPrimary(ctx context.Context, name cluster.AppName, run script
 	return s.inMember(ctx, member, run)
 }
 
-// inMember runs a script in a container of a service. One that the recipe lacks does nothing.
+// inMember runs a script in a container of a service. It does nothing if the recipe lacks the script.
 func (s scripts) inMember(ctx context.Context, a *cluster.Allocation, run script) (string, error) {
 	app, recipe, err := serviceIn(s.Store.State(), a.App)
 	if err != nil || !recipe.Has(run.name) {
@@ -85,7 +85,7 @@ func (s scripts) exec(ctx context.Context, a *cluster.Allocation, command []stri
 
 // over connects the script's streams to a call, and returns the script's result.
 func (run script) over(call func(mesh.Terminal) (int, error)) (string, error) {
-	var said lastWords
+	var said tailBuffer
 	code, err := call(&mesh.Bytes{In: cmp.Or[io.Reader](run.in, strings.NewReader("")), Out: cmp.Or(run.out, io.Discard), Err: &said})
 	if err != nil {
 		return "", err
@@ -98,12 +98,12 @@ func (run script) over(call func(mesh.Terminal) (int, error)) (string, error) {
 	return result, nil
 }
 
-// lastWords keeps the end of what is written to it.
-type lastWords []byte
+// tailBuffer keeps the last bytes that are written to it.
+type tailBuffer []byte
 
 const maxLastWords = 400
 
-func (w *lastWords) Write(p []byte) (int, error) {
+func (w *tailBuffer) Write(p []byte) (int, error) {
 	all := append(*w, p...)
 	*w = all[max(0, len(all)-maxLastWords):]
 	return len(p), nil
@@ -117,7 +117,7 @@ func (s scripts) readVolume(ctx context.Context, v *cluster.Volume, to io.Writer
 	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.Store.State().RefOf(v).Mount}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
 }
 
-// Piped lets consume read what produce writes. It returns the error of the one that failed first.
+// Piped connects the output of produce to the input of consume. It returns the first error.
 func Piped(ctx context.Context, produce func(context.Context, io.Writer) error, consume func(io.Reader) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

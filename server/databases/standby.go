@@ -18,7 +18,6 @@ import (
 	"paas/store/command"
 )
 
-// ChangeStandby implements api.DatabaseService.
 func (s *Manager) ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
 		app, _, err := serviceIn(s.Store.State(), name)
@@ -118,7 +117,7 @@ func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluste
 
 var errNoPair = errors.New("the service has no standby")
 
-// awaitInStep waits until a standby can take over, or cannot ever.
+// awaitInStep waits until a standby can take over, or until that has become impossible.
 func (s *Manager) awaitInStep(ctx context.Context, name cluster.AppName) error {
 	for {
 		st := s.Store.State()
@@ -142,7 +141,7 @@ func (s *Manager) awaitInStep(ctx context.Context, name cluster.AppName) error {
 	}
 }
 
-// standbyNodeOf returns the node that has a standby's data already, else the one that was asked for, else the best one.
+// standbyNodeOf returns the node that already has a standby's data, or else the requested one, or else the best one.
 func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node cluster.NodeID, err error) {
 	release, err := st.Release(app.Name, app.Current)
 	if err == nil && asked != "" {
@@ -165,11 +164,11 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 	if err != nil {
 		return "", err
 	}
-	return nodeBeside(st, v.Node, services.PlanOf(*app.Service, release), release.Image.Arch)
+	return nodeForStandby(st, v.Node, services.PlanOf(*app.Service, release), release.Image.Arch)
 }
 
-// nodeBeside chooses the node for the standby of a primary.
-func nodeBeside(st *cluster.State, primary cluster.NodeID, plan services.Plan, arch string) (cluster.NodeID, error) {
+// nodeForStandby chooses the node for the standby of a primary.
+func nodeForStandby(st *cluster.State, primary cluster.NodeID, plan services.Plan, arch string) (cluster.NodeID, error) {
 	n, err := st.Node(primary)
 	if err != nil {
 		return "", err

@@ -15,7 +15,6 @@ import (
 	"paas/store/command"
 )
 
-// UpgradeService implements api.DatabaseService.
 func (s *Manager) UpgradeService(ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress)) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before", func(r *control.Report) (string, error) {
 		app, recipe, err := serviceIn(s.Store.State(), name)
@@ -118,7 +117,7 @@ func (s *Manager) beginUpgrade(ctx context.Context, r *control.Report, app *clus
 	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas services upgrade %[2]s --switch", next, old), s.moveUpgrade(ctx, old, cluster.UpgradeCopying, cluster.UpgradeFollowing)
 }
 
-// switchTime limits the pause of a switch that does not succeed.
+// switchTime limits the downtime of a switch that fails.
 const switchTime = 15 * time.Second
 
 func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to cluster.AppName) (string, error) {
@@ -143,7 +142,7 @@ func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to
 	return fmt.Sprintf("%s serves the apps after a pause of %.1f s; --switch goes back, and --finish allows changes of the schema again", to, time.Since(began).Seconds()), err
 }
 
-// settleUpgrade undoes a step that no request works on any more, and ends an upgrade whose time is over.
+// settleUpgrade undoes a step that no request works on any more, and ends an upgrade that has expired.
 func (s *Manager) settleUpgrade(ctx context.Context, name cluster.AppName) error {
 	care := s.careOf(name)
 	if !care.upgrading.TryLock() {

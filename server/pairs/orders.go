@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// orderEvery separates two orders or renewals, and quickOrderEvery two orders while writes wait for a failover.
+	// orderEvery is the interval between orders or renewals. quickOrderEvery applies while writes wait for a failover.
 	orderEvery      = time.Second
 	quickOrderEvery = 150 * time.Millisecond
 	// shellTime bounds the wait for a member's shell on hosts of normal speed. Another one replaces it then.

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// decideEvery separates two decisions.
+	// decideEvery is the interval between decisions.
 	decideEvery = 75 * time.Millisecond
 	// flushTime bounds the checkpoint before a switchover.
 	flushTime = 10 * time.Second
@@ -30,14 +30,14 @@ type Store interface {
 	Timeouts() (present, calm time.Duration)
 }
 
-// Config holds what a Watcher needs.
+// Config configures a Watcher.
 type Config struct {
 	Store  Store
 	Log    *slog.Logger
 	Checks *writecheck.Results
 	// Exec runs a command in a member.
 	Exec func(ctx context.Context, member *cluster.Allocation, command []string, t mesh.Terminal) (int, error)
-	// Flush writes what the primary has in memory, so that its next stop is short.
+	// Flush makes the primary write its memory to disk, so that it stops quickly.
 	Flush func(ctx context.Context) error
 }
 
@@ -84,7 +84,7 @@ func (w *Watcher) Run(ctx context.Context) {
 	}
 }
 
-// View returns what the last decision was based on. Its Pair is nil before the first one.
+// View returns the input of the last decision. Its Pair is nil before the first one.
 func (w *Watcher) View() failover.View {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -105,7 +105,7 @@ func (w *Watcher) note(t cluster.ProcessType, change func(failover.Member) failo
 	w.members[t] = change(w.members[t])
 }
 
-// look renews the view.
+// look updates the view.
 func (w *Watcher) look(st *cluster.State, app *cluster.App) failover.View {
 	primary, standby := st.Member(w.name, app.Service.Process()), st.Member(w.name, app.Service.Standby())
 	present, calm := w.cfg.Store.Timeouts()

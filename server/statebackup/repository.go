@@ -44,9 +44,9 @@ type Backup struct {
 	// ID names it for users.
 	ID string    `json:"id"`
 	At time.Time `json:"at"`
-	// RestoredAt is when the cluster that made it was restored; zero for the original.
+	// RestoredAt is the restore time of the cluster that made the backup; zero for the original.
 	RestoredAt time.Time `json:"restored_at,omitzero"`
-	// Fingerprint is the one that Writer.Commit was given.
+	// Fingerprint is the argument of Writer.Commit.
 	Fingerprint string `json:"-"`
 
 	piece archive.Piece

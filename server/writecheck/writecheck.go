@@ -24,7 +24,7 @@ const (
 // Result is the outcome of a member's recent tests. The zero value means that nothing is known.
 type Result struct {
 	Disk failover.Disk
-	// Error says why the member cannot write; "" if it can.
+	// Error is the reason why the member cannot write; "" if it can.
 	Error string
 }
 

@@ -15,27 +15,27 @@ import (
 	"paas/store/command"
 )
 
-// rehearsalDue reports whether an archive that has backups is to be rehearsed.
-func rehearsalDue(x *cluster.Archive, now time.Time) bool {
-	last, wait := x.CreatedAt, rehearseSoon
+// restoreTestDue reports whether an archive with backups needs a restore test.
+func restoreTestDue(x *cluster.Archive, now time.Time) bool {
+	last, wait := x.CreatedAt, restoreTestRetry
 	if x.Rehearsal != nil {
 		if last = x.Rehearsal.At; !x.Rehearsal.Failed {
-			wait = rehearseEvery
+			wait = restoreTestEvery
 		}
 	}
 	return x.EndedAt.IsZero() && now.Sub(last) >= wait
 }
 
-func (k *archiveKeeper) rehearseIfDue(ctx context.Context) error {
-	if !rehearsalDue(k.record(), time.Now()) || len(k.shelf.Summary().Spans) == 0 {
+func (k *archiveKeeper) testRestoreIfDue(ctx context.Context) error {
+	if !restoreTestDue(k.record(), time.Now()) || len(k.shelf.Summary().Spans) == 0 {
 		return nil
 	}
-	_, err := k.rehearse(ctx)
+	_, err := k.testRestore(ctx)
 	return err
 }
 
-// rehearse reads every copy of the newest backup, restores it for a test, and records the result.
-func (k *archiveKeeper) rehearse(ctx context.Context) (result string, err error) {
+// testRestore reads every copy of the newest backup, restores it for a test, and records the result.
+func (k *archiveKeeper) testRestore(ctx context.Context) (result string, err error) {
 	r, err := k.choose(time.Time{})
 	if err != nil {
 		return "", err
@@ -48,11 +48,11 @@ func (k *archiveKeeper) rehearse(ctx context.Context) (result string, err error)
 	}
 	var proven time.Time
 	damaged := k.shelf.Verify(limited, r.pieces)
-	if result, err = check(limited); err == nil { // with any whole copy
+	if result, err = check(limited); err == nil { // with any intact copy
 		proven = r.pieces[0].Time()
 	}
 	err = cmp.Or(damaged, err)
-	if ctx.Err() != nil { // that says nothing about the backup
+	if ctx.Err() != nil { // not a fault of the backup
 		return "", ctx.Err()
 	}
 	by := k.By(ctx)
