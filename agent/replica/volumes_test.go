@@ -24,11 +24,6 @@ func keeping(id cluster.AllocationID, command ...string) mesh.Assignment {
 	return a
 }
 
-// byID identifies a volume as an older server does.
-func byID(id cluster.VolumeID) cluster.VolumeRef {
-	return cluster.VolumeRef{Mount: cluster.Mount{Volume: id}}
-}
-
 // alone fails if two containers ever ran with one volume.
 func (n *node) alone() {
 	n.t.Helper()
