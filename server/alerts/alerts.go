@@ -16,29 +16,29 @@ import (
 	"paas/wait"
 )
 
-// The leader asks for the conditions of alerts every alertsEvery. What another
-// leader sent before it lost the lead is written down by then, see courier.
+// alertsEvery is the interval at which the leader evaluates rules. Within one interval, the previous leader has
+// recorded the notifications that it sent; see notifier.
 const alertsEvery = scheduler.AlertStep
 
-// Querier answers queries of what was measured.
+// Querier evaluates metric queries.
 type Querier interface {
 	Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error)
-	// UnknownMetrics lists the metrics of a query that were never measured.
+	// UnknownMetrics returns the metrics in query that have never been recorded.
 	UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error)
 }
 
-// Alerter finds alerts while this server leads. It implements api.AlertService.
+// Alerter evaluates alert rules on the leader. It implements api.AlertService.
 type Alerter struct {
 	*control.Plane
 	measured Querier
 	courier  *courier
 
 	mu         sync.Mutex
-	problems   map[cluster.AlertName]string // why queries had no answer; guarded by mu
-	unmeasured time.Time                    // since when nothing is measured; zero: something is
+	problems   map[cluster.AlertName]string // errors of failed queries; guarded by mu
+	unmeasured time.Time                    // when metrics stopped arriving; zero while they arrive
 }
 
-// Run looks for alerts while this server leads.
+// Run evaluates the rules and sends notifications until ctx is done. It runs on the leader.
 func (a *Alerter) Run(ctx context.Context) error {
 	a.unmeasured = time.Time{}
 	for wait.Sleep(ctx, alertsEvery) == nil {
@@ -55,7 +55,7 @@ func (a *Alerter) Run(ctx context.Context) error {
 	return nil
 }
 
-// Evaluate writes down which alerts begin and end.
+// Evaluate records the alerts that begin or resolve at now.
 func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 	st := a.Store.State()
 	rules := st.AlertRules()
@@ -74,11 +74,11 @@ func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 	return err
 }
 
-// findings asks for the conditions of all rules that are on.
+// evaluateRules runs the queries of all enabled rules.
 func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
 	var all []scheduler.Finding
 	problems := map[cluster.AlertName]string{}
-	measured := map[time.Duration][]bool{} // by how far back: when anything was
+	measured := map[time.Duration][]bool{} // by lookback: the steps at which any metric was recorded
 	for _, r := range rules {
 		if r.Off {
 			continue
@@ -103,7 +103,7 @@ func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	for name, why := range problems { // each once: order does not matter
+	for name, why := range problems { // map order does not matter
 		if a.problems[name] == "" && ctx.Err() == nil {
 			a.Log.Warn("the query of an alert has no answer", "alert", string(name), "err", why)
 		}
@@ -112,8 +112,8 @@ func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 	return append(all, a.silence(rules, slices.ContainsFunc(slices.Collect(maps.Values(measured)), func(held []bool) bool { return held[0] }), now)...)
 }
 
-// silence is the finding that something is measured, or that nothing is. No query can be
-// asked for that, so that it counts from when this server first found it.
+// missingMetricsFinding returns the finding of the rule that fires when no metrics arrive. No query can detect that, so
+// the condition holds from the time this server first noticed it.
 func (a *Alerter) silence(rules []cluster.AlertRule, measured bool, now time.Time) []scheduler.Finding {
 	i := slices.IndexFunc(rules, func(r cluster.AlertRule) bool { return r.Name == cluster.AlertUnmeasured })
 	if measured {
@@ -132,7 +132,7 @@ func (a *Alerter) silence(rules []cluster.AlertRule, measured bool, now time.Tim
 	return []scheduler.Finding{f}
 }
 
-// conditions asks when a query had an answer, series by series.
+// conditions runs a range query and returns, for each series, the steps at which it had a value.
 func (a *Alerter) conditions(ctx context.Context, query string, now time.Time, back, step time.Duration) ([]scheduler.Condition, error) {
 	series, err := a.measured.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
 	if err != nil {
@@ -179,7 +179,7 @@ func mergedConditions(sorted []scheduler.Condition) (all []scheduler.Condition) 
 	return all
 }
 
-// Firing lists the alerts that fire, the worst first.
+// Firing returns the firing alerts, most severe first.
 func Firing(st *cluster.State) []cluster.Alert {
 	all := []cluster.Alert{}
 	for a := range st.Alerts() {

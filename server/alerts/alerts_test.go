@@ -22,7 +22,7 @@ import (
 	"paas/store/command"
 )
 
-// fakeMetrics is a cluster that is measured and healthy, unless its fields say otherwise.
+// fakeMetrics returns the metrics of a healthy cluster, unless its fields override them.
 type fakeMetrics struct {
 	nodeDown, unavailable atomic.Bool
 	// series is the result of every query if it is not nil.
@@ -49,7 +49,7 @@ func (*fakeMetrics) UnknownMetrics(context.Context, string) ([]cluster.UnknownMe
 	return nil, nil
 }
 
-// wantFiring lets time pass, and compares the rules that fire then.
+// wantFiring advances the time and checks which rules fire.
 func wantFiring(t *testing.T, p *control.Plane, after time.Duration, want ...cluster.AlertName) {
 	t.Helper()
 	time.Sleep(after)

@@ -18,16 +18,15 @@ import (
 )
 
 const (
-	// letterTime bounds sending one message. With writing it down it has to fit into
-	// alertsEvery: the next leader sends what is not written down by then.
+	// sendTimeout limits sending one notification. Sending and recording it must fit into alertsEvery, because the next
+	// leader resends any notification that is not recorded by then.
 	letterTime = 8 * time.Second
-	// longestWait is between two attempts to reach a target that does not answer.
+	// maxRetryDelay is the longest delay between two attempts to reach a failing target.
 	longestWait = 10 * time.Minute
 )
 
-// courier tells targets of alerts, and writes down what they were told. A message that was
-// begun is finished even if this server loses the lead meanwhile: the next leader is told
-// that it was sent.
+// notifier sends notifications to alert targets and records their delivery. If this server loses leadership during a
+// send, it finishes the send and reports the delivery to the new leader.
 type courier struct {
 	*control.Plane
 	peers   *control.Peering
@@ -38,15 +37,15 @@ type courier struct {
 	waits map[cluster.TargetName]*retryState // guarded by mu
 }
 
-// retryState says why a target gets nothing at the moment.
+// retryState is the delivery and backoff state of one target.
 type retryState struct {
-	busy     bool // a message is on its way
-	failures int  // in a row
+	busy     bool // a notification is in flight
+	failures int  // consecutive failures
 	until    time.Time
-	why      string // it did not take the last one; "" if it did
+	why      string // error of the last attempt; "" after a success
 }
 
-// post hands over what targets have yet to be told.
+// enqueue passes pending notifications to Run, skipping targets that are busy or in backoff.
 func (c *courier) post(ctx context.Context, all []scheduler.News, now time.Time) {
 	for _, n := range all {
 		if !c.begin(n.Target.Name, now) {
@@ -60,7 +59,7 @@ func (c *courier) post(ctx context.Context, all []scheduler.News, now time.Time)
 	}
 }
 
-// begin is false while a target is busy, or did not answer a moment ago.
+// begin marks a target as busy. It returns false if the target is already busy or in backoff.
 func (c *courier) begin(name cluster.TargetName, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -89,7 +88,7 @@ func (c *courier) end(name cluster.TargetName, err error, now time.Time) {
 	w.failures++
 }
 
-// retry lets a target be told at once that did not answer before: it was changed, or did now.
+// resetBackoff allows an immediate attempt, after a target was changed or has passed a test.
 func (c *courier) retry(name cluster.TargetName) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -98,7 +97,7 @@ func (c *courier) retry(name cluster.TargetName) {
 	}
 }
 
-// Run sends messages until ctx ends, and finishes those that are on their way.
+// Run sends notifications until ctx is done, then waits for the sends in flight.
 func (c *courier) Run(ctx context.Context) error {
 	var sending sync.WaitGroup
 	defer sending.Wait()
@@ -112,7 +111,7 @@ func (c *courier) Run(ctx context.Context) error {
 	}
 }
 
-// deliver sends one message and writes down that it was sent.
+// deliver sends one notification and records its delivery.
 func (c *courier) deliver(ctx context.Context, n scheduler.News) {
 	st := c.Store.State()
 	_, err := c.send(ctx, n.Target, c.letter(st, n.Begun, n.Ended))
@@ -135,7 +134,8 @@ func (c *courier) letter(st *cluster.State, begun, ended []*cluster.Alert) notif
 	return notify.Letter{Cluster: st.Settings().ID, Domain: st.Settings().Domain, At: time.Now().UTC(), Begun: begun, Ended: ended}
 }
 
-// send lasts no longer than letterTime, also when ctx ends: half a message may have arrived.
+// send delivers l within sendTimeout. It ignores the cancellation of ctx, because part of the notification may already
+// have arrived.
 func (c *courier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Letter) (string, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), letterTime)
 	defer cancel()
@@ -150,11 +150,11 @@ func (c *courier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Let
 	return c.sender.Send(ctx, t.Kind, a, l)
 }
 
-// TargetPurpose binds a target's sealed address to its name.
+// TargetPurpose returns the encryption purpose that binds a target's credentials to its name.
 func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + string(name) }
 
-// note writes down what a target was told, here or at the server that leads now. It goes on
-// until one of them has it, or until a moment after this server is told to stop.
+// recordDelivery records a delivery through the current leader. It retries until it succeeds, or until shortly after
+// ctx is done.
 func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 	for failures := 1; ; failures++ {
 		err := c.noteOnce(ctx, told)
@@ -165,7 +165,7 @@ func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 			c.Log.Warn("what a target was told of alerts was not written down: it may be told again", "target", string(told.Target), "err", err)
 			return
 		}
-		_ = wait.Sleep(context.WithoutCancel(ctx), wait.Backoff(failures)) // it does not end early
+		_ = wait.Sleep(context.WithoutCancel(ctx), wait.Backoff(failures)) // the context is never canceled
 	}
 }
 
@@ -188,7 +188,7 @@ func (c *courier) noteOnce(ctx context.Context, told command.NoteAlertsTold) err
 	return resp.Body.Close()
 }
 
-// serveTold writes down what another server told a target before this one came to lead.
+// serveDelivery records a delivery that the previous leader reports.
 func (c *courier) serveTold(w http.ResponseWriter, r *http.Request) {
 	var told command.NoteAlertsTold
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)

@@ -16,10 +16,9 @@ import (
 	"paas/store/command"
 )
 
-// foundShown limits the alerts that a check of a rule lists.
+// maxCheckResults limits the alerts that CheckAlertRule returns.
 const foundShown = 20
 
-// Alerts implements api.AlertService.
 func (a *Alerter) Alerts(ctx context.Context) (*api.AlertList, error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
@@ -45,7 +44,6 @@ func ruleOf(name cluster.AlertName, in api.SetAlertRule) cluster.AlertRule {
 	return cluster.AlertRule{Name: name, Query: in.Query, For: in.For, Severity: cmp.Or(in.Severity, cluster.SeverityWarning), Summary: in.Summary}
 }
 
-// CheckAlertRule implements api.AlertService.
 func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
 	r, out := ruleOf(name, in), &api.AlertCheck{Found: []api.FoundAlert{}}
 	if err := r.Validate(); err != nil {
@@ -54,14 +52,14 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	found, err := a.conditions(ctx, r.Query, time.Now().UTC(), 0, alertsEvery)
 	if err == nil {
 		var unnamed error
-		if out.Unmeasured, unnamed = a.measured.UnknownMetrics(ctx, r.Query); unnamed != nil { // an older server may have answered
+		if out.Unmeasured, unnamed = a.measured.UnknownMetrics(ctx, r.Query); unnamed != nil { // older servers do not support this query
 			a.Log.Debug("metrics without data are not named", "err", unnamed)
 		}
 	}
 	if cluster.KindOf(err) == cluster.KindInvalid {
 		return nil, err
 	}
-	if err != nil { // the stores do not answer, which keeps no rule from being saved
+	if err != nil { // unavailable stores do not prevent saving a rule
 		out.Problem = err.Error()
 	}
 	out.Total = len(found)
@@ -71,7 +69,6 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	return out, nil
 }
 
-// SetAlertRule implements api.AlertService.
 func (a *Alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*cluster.AlertRule, error) {
 	r := ruleOf(name, in)
 	if err := r.Validate(); err != nil {
@@ -79,7 +76,7 @@ func (a *Alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in a
 	}
 	back, step := scheduler.AlertSpan(&r)
 	if _, err := a.conditions(ctx, r.Query, time.Now().UTC(), back, step); cluster.KindOf(err) == cluster.KindInvalid {
-		return nil, err // any other error is about the stores, and not about the query
+		return nil, err // other errors concern the stores, not the query
 	}
 	if _, err := a.Store.Propose(ctx, command.SetAlertRule{By: a.By(ctx), Rule: r}); err != nil {
 		return nil, err
@@ -87,7 +84,6 @@ func (a *Alerter) SetAlertRule(ctx context.Context, name cluster.AlertName, in a
 	return &r, nil
 }
 
-// SwitchAlertRule implements api.AlertService.
 func (a *Alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, in api.SwitchAlertRule) (*cluster.AlertRule, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
@@ -98,7 +94,6 @@ func (a *Alerter) SwitchAlertRule(ctx context.Context, name cluster.AlertName, i
 	return a.Store.State().AlertRule(name)
 }
 
-// RemoveAlertRule implements api.AlertService.
 func (a *Alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) error {
 	if err := name.Validate(); err != nil {
 		return err
@@ -107,7 +102,6 @@ func (a *Alerter) RemoveAlertRule(ctx context.Context, name cluster.AlertName) e
 	return err
 }
 
-// SilenceAlerts implements api.AlertService.
 func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in api.SilenceAlerts) (*cluster.Silence, error) {
 	if in.For < 0 {
 		return nil, cluster.Invalid("for", "a silence cannot last %v", in.For).WithHint("for example: --for 2h; --for 0 ends it")
@@ -126,7 +120,6 @@ func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in 
 // alertTargets implements api.AlertTargetService.
 type alertTargets struct{ *courier }
 
-// AlertTargets implements api.AlertTargetService.
 func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -145,7 +138,6 @@ func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, 
 	return all, nil
 }
 
-// SetAlertTarget implements api.AlertTargetService.
 func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetName, in api.SetAlertTarget) (*api.SavedAlertTarget, error) {
 	a := notify.Access{URL: in.URL.Reveal(), To: in.To, From: in.From, SMTP: in.SMTP, User: in.User, Password: in.Password.Reveal()}
 	switch in.Kind {
@@ -182,7 +174,6 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	return saved, nil
 }
 
-// RemoveAlertTarget implements api.AlertTargetService.
 func (s alertTargets) RemoveAlertTarget(ctx context.Context, name cluster.TargetName) error {
 	if err := name.Validate(); err != nil {
 		return err
@@ -191,7 +182,6 @@ func (s alertTargets) RemoveAlertTarget(ctx context.Context, name cluster.Target
 	return err
 }
 
-// TestAlertTargets implements api.AlertTargetService.
 func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetName) ([]api.TargetAnswer, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {

@@ -10,13 +10,11 @@ import (
 	"paas/identity"
 )
 
-// nobody's token is compared with when the ID is unknown, so that known and
-// unknown IDs take the same time.
+// dummyToken is checked in place of an unknown token, so that known and unknown IDs take the same time.
 var nobody = &cluster.Token{Hash: make([]byte, sha256.Size)}
 
-// authenticate returns whom a bearer token stands for. Every way to be wrong gives
-// the same answer. A server that has just started asks callers to come back: in a
-// state without the newest commands good tokens are unknown and revoked ones good.
+// authenticate returns the actor of a bearer token. All invalid tokens get the same error. It first waits for the
+// server to catch up, because a stale state lacks new tokens and still has revoked tokens.
 func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
 	if err := c.AwaitCaughtUp(ctx); err != nil {
 		return api.Actor{}, err
@@ -38,7 +36,7 @@ func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	return actorOf(st, t), nil
 }
 
-// actorOf is whom a token stands for, with what they may do in st.
+// actorOf returns the actor of t with its rights in st.
 func actorOf(st *cluster.State, t *cluster.Token) api.Actor {
 	if t.User == "" {
 		return api.Actor{Token: t.ID, Name: t.Name, Scope: t.Scope, Apps: t.Apps, Once: t.Once}

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// A person has deviceLife to agree. The command line, which asks every second, then has
-	// tokenWait to exchange its one-time token.
+	// A user has deviceLife to approve a login. The CLI, which polls every second, then has tokenWait to exchange its
+	// one-time token.
 	deviceLife, tokenWait = 10 * time.Minute, time.Minute
-	// maxDevices bounds logins that wait. The oldest make way: strangers may begin some.
+	// maxDevices limits pending logins, which need no authentication to start. The oldest is evicted first.
 	maxDevices = 1000
 )
 
-// codeLetters make no words, and none looks like another one.
+// codeLetters omits vowels, so that codes form no words, and letters that look alike.
 const codeLetters = "BCDFGHJKLMNPQRSTVWXZ"
 
-// devices are logins that wait for a person. They are memory of the leader: after a change
-// of the lead the command line begins again.
+// deviceService holds the CLI logins that await a user's approval. They are kept in the leader's memory, so the CLI
+// must start over after a change of leader.
 type devices struct {
 	*tokenService
 	mu  sync.Mutex
@@ -34,12 +34,11 @@ type devices struct {
 
 type device struct {
 	api.Device
-	secret [sha256.Size]byte // its hash
+	secret [sha256.Size]byte // hash of the secret
 	until  time.Time
-	token  cluster.Redacted // "" until a person agreed
+	token  cluster.Redacted // "" until a user approves
 }
 
-// StartDevice implements api.DeviceService.
 func (d *devices) StartDevice(ctx context.Context, in api.StartDevice) (*api.StartedDevice, error) {
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
@@ -59,7 +58,7 @@ func (d *devices) StartDevice(ctx context.Context, in api.StartDevice) (*api.Sta
 	return &api.StartedDevice{Secret: cluster.Redacted(text), Code: code, URL: d.DashboardURL() + "/device?code=" + code, ExpiresAt: x.until}, nil
 }
 
-// deviceCode draws eight letters: "BCDF-GHJK".
+// deviceCode returns eight random letters, such as "BCDF-GHJK".
 func deviceCode() string {
 	raw := make([]byte, 8)
 	_, _ = rand.Read(raw) // it never fails
@@ -73,7 +72,7 @@ func deviceCode() string {
 	return string(code)
 }
 
-// forget drops what is over, and the oldest login if there are too many. The caller holds mu.
+// evict removes expired logins, and the oldest login if the table is full. The caller holds mu.
 func (d *devices) forget(now time.Time) {
 	oldest := ""
 	for code, x := range d.all {
@@ -88,7 +87,7 @@ func (d *devices) forget(now time.Time) {
 	}
 }
 
-// waiting returns a login that still needs a person's consent. The caller holds mu.
+// pending returns the login with the given code if it still awaits approval. The caller holds mu.
 func (d *devices) waiting(code string) (*device, error) {
 	x := d.all[code]
 	if x == nil || x.token != "" || time.Now().After(x.until) {
@@ -98,7 +97,6 @@ func (d *devices) waiting(code string) (*device, error) {
 	return x, nil
 }
 
-// Device implements api.DeviceService.
 func (d *devices) Device(_ context.Context, code string) (*api.Device, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -110,7 +108,6 @@ func (d *devices) Device(_ context.Context, code string) (*api.Device, error) {
 	return &shown, nil
 }
 
-// AllowDevice implements api.DeviceService.
 func (d *devices) AllowDevice(ctx context.Context, code string) error {
 	if _, err := d.Device(ctx, code); err != nil {
 		return err
@@ -123,13 +120,12 @@ func (d *devices) AllowDevice(ctx context.Context, code string) error {
 	defer d.mu.Unlock()
 	x, err := d.waiting(code)
 	if err != nil {
-		return err // another person was quicker; the token ends by itself
+		return err // another user approved first; the unused token expires
 	}
 	x.token, x.until = cluster.Redacted(link.Text), time.Now().Add(tokenWait)
 	return nil
 }
 
-// DeviceToken implements api.DeviceService.
 func (d *devices) DeviceToken(_ context.Context, in api.DeviceSecret) (*api.DeviceToken, error) {
 	hash := sha256.Sum256([]byte(in.Secret.Reveal()))
 	d.mu.Lock()

@@ -13,36 +13,35 @@ import (
 )
 
 const (
-	// A person has factorWait to show a second factor after the password, and setupWait to put
-	// a new key into an app.
+	// A user has factorWait to enter a second factor after the password, and setupWait to add a new key to an
+	// authenticator app.
 	factorWait, setupWait = 5 * time.Minute, 30 * time.Minute
 
 	ticketFactor, ticketCodes = "second-factor", "codes"
 )
 
-// codesPurpose binds the key of a person's codes to them.
+// codesPurpose returns the encryption purpose that binds a TOTP key to its user.
 func codesPurpose(name cluster.UserName) string { return "codes/" + string(name) }
 
-// rightPassword is a ticket's content: whose password was right, and which one it was.
+// passwordTicket is the content of a ticket that proves a successful password check.
 type rightPassword struct {
 	User cluster.UserName `json:"user"`
 	Hash []byte           `json:"hash"`
 }
 
-// passwordMark tells one password of a person from the next.
+// passwordMark returns a digest that changes whenever the user's password does.
 func passwordMark(u *cluster.User) []byte {
 	sum := sha256.Sum256([]byte(u.Password))
 	return sum[:]
 }
 
-// drawnKey is a ticket's content: a key that is in no state yet.
+// keyTicket is the content of a ticket that carries a TOTP key before it is stored.
 type drawnKey struct {
 	User cluster.UserName `json:"user"`
 	Key  identity.CodeKey `json:"key"`
 }
 
-// caller returns the person who asks, or refuses tokens that are no person's login: message says
-// what does not happen.
+// caller returns the calling user. If the token is not a user's login, it returns an error with the given message.
 func (s *peopleService) caller(ctx context.Context, message string) (*cluster.User, error) {
 	actor := api.ActorFrom(ctx)
 	if !actor.Personal {
@@ -56,7 +55,6 @@ func (s *peopleService) caller(ctx context.Context, message string) (*cluster.Us
 	return st.User(actor.User)
 }
 
-// Factors implements api.FactorService.
 func (s *peopleService) Factors(ctx context.Context) (*api.Factors, error) {
 	u, err := s.caller(ctx, "there is nothing to show")
 	if err != nil {
@@ -72,7 +70,6 @@ func (s *peopleService) Factors(ctx context.Context) (*api.Factors, error) {
 	return f, nil
 }
 
-// StartCodes implements api.FactorService.
 func (s *peopleService) StartCodes(ctx context.Context) (*api.StartedCodes, error) {
 	u, err := s.caller(ctx, "no key is made")
 	if err != nil {
@@ -90,13 +87,12 @@ func (s *peopleService) StartCodes(ctx context.Context) (*api.StartedCodes, erro
 	return &api.StartedCodes{Key: cluster.Redacted(key.Text()), URL: cluster.Redacted(key.URL(issuer, string(u.Name))), Ticket: text, ExpiresAt: until}, nil
 }
 
-// TurnOnCodes implements api.FactorService.
 func (s *peopleService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api.RecoveryCodes, error) {
 	u, err := s.caller(ctx, "nothing is changed")
 	if err != nil {
 		return nil, err
 	}
-	if u.Codes != nil { // a button that was pressed twice
+	if u.Codes != nil { // the form was submitted twice
 		return nil, cluster.Conflict("second_factor", "nothing is changed").Because("codes are turned on already").WithHint("make new recovery codes if you did not see the first ones")
 	}
 	var made drawnKey
@@ -115,7 +111,7 @@ func (s *peopleService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*a
 	return s.setCodes(ctx, u, cluster.Proof{}, &cluster.Codes{Secret: sealed, Since: now, Step: step})
 }
 
-// asChange is an error of a person who is logged in, and stays so.
+// asConflict turns an authentication error into a conflict, so that a logged-in user stays logged in.
 func asChange(err error) error {
 	if cluster.KindOf(err) != cluster.KindUnauthenticated {
 		return err
@@ -141,7 +137,6 @@ func (s *peopleService) setCodes(ctx context.Context, u *cluster.User, p cluster
 	return out, nil
 }
 
-// RenewRecoveryCodes implements api.FactorService.
 func (s *peopleService) RenewRecoveryCodes(ctx context.Context, in api.Code) (*api.RecoveryCodes, error) {
 	u, p, err := s.proven(ctx, in.Code)
 	if err != nil {
@@ -152,7 +147,6 @@ func (s *peopleService) RenewRecoveryCodes(ctx context.Context, in api.Code) (*a
 	return s.setCodes(ctx, u, p, &codes)
 }
 
-// TurnOffCodes implements api.FactorService.
 func (s *peopleService) TurnOffCodes(ctx context.Context, in api.Code) error {
 	u, p, err := s.proven(ctx, in.Code)
 	if err != nil {
@@ -162,7 +156,7 @@ func (s *peopleService) TurnOffCodes(ctx context.Context, in api.Code) error {
 	return err
 }
 
-// proven returns the caller with the proof that a code is.
+// verifyCaller checks a TOTP or recovery code of the caller, and returns the user and the proof.
 func (s *peopleService) proven(ctx context.Context, code cluster.Redacted) (*cluster.User, cluster.Proof, error) {
 	u, err := s.caller(ctx, "nothing is changed")
 	if err != nil {
@@ -181,7 +175,7 @@ func (s *peopleService) proven(ctx context.Context, code cluster.Redacted) (*clu
 	return u, *p, nil
 }
 
-// proofOf returns what a code of a person proves; nil if it is wrong.
+// checkCode returns the proof for a TOTP or recovery code of u, or nil if the code is wrong.
 func (s *peopleService) proofOf(u *cluster.User, typed cluster.Redacted) (*cluster.Proof, error) {
 	key, err := s.Sealer.Open(u.Codes.Secret, codesPurpose(u.Name))
 	if err != nil {
@@ -199,7 +193,7 @@ func (s *peopleService) proofOf(u *cluster.User, typed cluster.Redacted) (*clust
 	return nil, nil
 }
 
-// askFactor is the answer to a right password of a person who has a second factor.
+// requireSecondFactor returns the response to a correct password of a user who has a second factor.
 func (s *peopleService) askFactor(u *cluster.User) (*api.NewSession, error) {
 	until := time.Now().UTC().Add(factorWait)
 	text, err := s.issue(ticketFactor, rightPassword{u.Name, passwordMark(u)}, until)
@@ -209,7 +203,6 @@ func (s *peopleService) askFactor(u *cluster.User) (*api.NewSession, error) {
 	return &api.NewSession{SecondFactor: &api.SecondFactor{Ticket: text, User: u.Name, ExpiresAt: until}}, nil
 }
 
-// FinishSession implements api.FactorService.
 func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession) (*api.NewToken, error) {
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
@@ -241,7 +234,6 @@ func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession)
 	})
 }
 
-// ResetLogin implements api.UserService.
 func (s *peopleService) ResetLogin(ctx context.Context, name cluster.UserName) (*api.LoginLink, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err

@@ -10,14 +10,14 @@ import (
 	"paas/cluster"
 )
 
-// loginTicket holds what a browser carries from one step of a login to the next, which another
-// server may answer. It is sealed: browsers can neither read nor change it.
+// loginTicket is the state that a browser carries between login steps, which different servers may handle. It is
+// encrypted, so browsers can neither read nor change it.
 type loginTicket struct {
 	Until   time.Time       `json:"until"`
 	Content json.RawMessage `json:"content"`
 }
 
-// issue seals content for one purpose.
+// issue returns an encrypted ticket that is valid for one purpose until the given time.
 func (c *tokenService) issue(purpose string, content any, until time.Time) (cluster.Redacted, error) {
 	raw, err := json.Marshal(content)
 	if err != nil {
@@ -34,8 +34,8 @@ func (c *tokenService) issue(purpose string, content any, until time.Time) (clus
 	return cluster.Redacted(base64.RawURLEncoding.EncodeToString(sealed.Box)), nil
 }
 
-// redeem opens what issue sealed for the same purpose. The error is of api.CodeTicket if it is
-// something else, or too old.
+// redeem decodes a ticket into content. The error has the code api.CodeTicket if the ticket is invalid, expired or for
+// another purpose.
 func (c *tokenService) redeem(purpose string, text cluster.Redacted, content any) error {
 	void := cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "this step came too late").Because("the one before it is no longer valid").
 		WithHint("begin again")

@@ -20,27 +20,27 @@ import (
 	"paas/store/command"
 )
 
-// A person has passkeyWait to answer a question with a passkey.
+// passkeyWait is the time that a user has to respond to a WebAuthn challenge.
 const passkeyWait = 5 * time.Minute
 
 const ticketLogin, ticketPasskey = "passkey-login", "new-passkey"
 
-// question is a ticket's content: what a browser was asked, and where it is.
+// challenge is the content of a ticket that carries a WebAuthn challenge and the browser's origin.
 type question struct {
 	Origin  string               `json:"origin"`
 	AskedAt time.Time            `json:"asked_at"`
 	Session webauthn.SessionData `json:"session"`
 }
 
-// asked is a question that came back.
+// redeemedChallenge is a challenge from a valid ticket, with the relying party of its origin.
 type asked struct {
 	question
 	party *webauthn.WebAuthn
 	host  string
 }
 
-// partyAt is this cluster as browsers at an origin know it. Its ID is the whole host name: a page
-// below it, such as that of an app, has another origin, and its answers are refused.
+// relyingParty returns the WebAuthn relying party and the host name for an origin. Its ID is the full host name. Pages
+// on subdomains, such as apps, have other origins, so their responses are rejected.
 func partyAt(origin string) (*webauthn.WebAuthn, string, error) {
 	refused := cluster.Invalid("origin", "there are no passkeys here")
 	u, err := url.Parse(origin)
@@ -65,14 +65,14 @@ func partyAt(origin string) (*webauthn.WebAuthn, string, error) {
 	return party, host, nil
 }
 
-// passkeyHolder is a person as the library wants one, with the passkeys of one host.
+// webauthnUser adapts a user to webauthn.User, with the passkeys of one host.
 type passkeyHolder struct {
 	*cluster.User
 	id   []byte
 	host string
 }
 
-// holderOf gives a person an ID that says nothing about them to those who find their device.
+// webauthnUserOf returns u with a hashed user handle, which reveals nothing to a finder of the user's device.
 func (s *peopleService) holderOf(u *cluster.User, host string) passkeyHolder {
 	sum := sha256.Sum256([]byte("passkeys/" + string(s.Store.State().Settings().ID) + "/" + string(u.Name)))
 	return passkeyHolder{u, sum[:], host}
@@ -91,7 +91,7 @@ func (h passkeyHolder) WebAuthnCredentials() (all []webauthn.Credential) {
 	return all
 }
 
-// ask seals a question for whichever server gets the answer.
+// issueChallenge puts a challenge into a ticket, so that any server can verify the response.
 func (s *peopleService) ask(purpose, origin string, options any, session *webauthn.SessionData) (*api.PasskeyQuestion, error) {
 	text, err := json.Marshal(options)
 	if err != nil {
@@ -105,7 +105,7 @@ func (s *peopleService) ask(purpose, origin string, options any, session *webaut
 	return &api.PasskeyQuestion{Options: string(text), Ticket: ticket}, nil
 }
 
-// answered opens the question that an answer is for.
+// redeemChallenge returns the challenge in the ticket of a browser's response.
 func (s *peopleService) answered(purpose string, in api.PasskeyAnswer) (*asked, error) {
 	var q question
 	if err := s.redeem(purpose, in.Ticket, &q); err != nil {
@@ -118,7 +118,6 @@ func (s *peopleService) answered(purpose string, in api.PasskeyAnswer) (*asked, 
 	return &asked{q, party, host}, nil
 }
 
-// AskPasskey implements api.PasskeyService.
 func (s *peopleService) AskPasskey(_ context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
 	party, _, err := partyAt(in.Origin)
 	if err != nil {
@@ -131,7 +130,6 @@ func (s *peopleService) AskPasskey(_ context.Context, in api.PasskeyOrigin) (*ap
 	return s.ask(ticketLogin, in.Origin, options.Response, session)
 }
 
-// UsePasskey implements api.PasskeyService.
 func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.NewToken, error) {
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
@@ -167,7 +165,7 @@ func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api
 	return s.session(ctx, owner.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.LogIn{By: by, Token: t, Proof: p} })
 }
 
-// ownerOf returns the person with a passkey, or nil.
+// passkeyOwner returns the user who owns a passkey, or nil.
 func (s *peopleService) ownerOf(id []byte) *cluster.User {
 	for u := range s.Store.State().Users() {
 		if u.Passkey(id) >= 0 {
@@ -177,7 +175,6 @@ func (s *peopleService) ownerOf(id []byte) *cluster.User {
 	return nil
 }
 
-// StartPasskey implements api.PasskeyService.
 func (s *peopleService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
 	u, err := s.caller(ctx, "no passkey is made")
 	if err != nil {
@@ -195,8 +192,7 @@ func (s *peopleService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) 
 	return s.ask(ticketPasskey, in.Origin, options.Response, session)
 }
 
-// AddPasskey implements api.PasskeyService. The password is asked for, because a passkey lasts
-// longer than the browser's session that adds it.
+// AddPasskey requires the user's password, because a passkey outlives the session that adds it.
 func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	u, err := s.caller(ctx, "the passkey is not added")
 	if err != nil {
@@ -230,10 +226,9 @@ func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error
 	return err
 }
 
-// passkeyText is a passkey's ID in addresses and lists.
+// passkeyText encodes a passkey's ID for URLs and lists.
 func passkeyText(id []byte) string { return base64.RawURLEncoding.EncodeToString(id) }
 
-// RemovePasskey implements api.PasskeyService.
 func (s *peopleService) RemovePasskey(ctx context.Context, id string) error {
 	u, err := s.caller(ctx, "no passkey is removed")
 	if err != nil {

@@ -12,10 +12,9 @@ import (
 	"paas/store/command"
 )
 
-// ProviderPurpose binds a client's secret to the provider that it is for.
+// ProviderPurpose returns the encryption purpose that binds a client secret to its identity provider.
 func ProviderPurpose(issuer string) string { return "provider/" + issuer }
 
-// Provider implements api.ProviderService.
 func (s *peopleService) Provider(ctx context.Context) (*api.ProviderInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -37,8 +36,7 @@ func providerOf(st *cluster.State) (*cluster.Provider, error) {
 		WithHint("set one: paas users provider set URL --client-id ID --client-secret SECRET --default viewer")
 }
 
-// redirects are the addresses to which the provider sends browsers back: one for each address
-// that the dashboard has.
+// redirects returns the OIDC redirect URLs, one for each address of the dashboard.
 func (s *peopleService) redirects(st *cluster.State) []string {
 	var all []string
 	add := func(base string) {
@@ -47,7 +45,7 @@ func (s *peopleService) redirects(st *cluster.State) []string {
 		}
 	}
 	domain := st.Settings().Domain
-	if _, err := st.Domain(domain); err != nil && domain != "localhost" { // no app has it: routers lead it here
+	if _, err := st.Domain(domain); err != nil && domain != "localhost" { // without an app on it, the domain serves the dashboard
 		base := "https://" + string(domain)
 		if s.httpsPort != 443 {
 			base += ":" + strconv.Itoa(s.httpsPort)
@@ -61,7 +59,6 @@ func (s *peopleService) redirects(st *cluster.State) []string {
 	return all
 }
 
-// SetProvider implements api.ProviderService.
 func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*api.ProviderInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -102,13 +99,13 @@ func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*a
 	return s.Provider(ctx)
 }
 
-// forAnybody reports whether anyone can open an account at a provider. Google is judged by
-// cluster.Provider, because commands in the log depend on that.
+// hasOpenSignup reports whether anyone can create an account at a provider. cluster.Provider checks for Google itself,
+// because commands in the Raft log depend on that check.
 func forAnybody(issuer string) bool {
-	return issuer == "https://gitlab.com" || issuer == "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0" // Microsoft's private accounts
+	return issuer == "https://gitlab.com" || issuer == "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0" // personal Microsoft accounts
 }
 
-// providerName returns a name for the provider at an address.
+// providerName returns the default display name of an issuer.
 func providerName(issuer string) string {
 	u, err := url.Parse(issuer)
 	switch {
@@ -122,7 +119,6 @@ func providerName(issuer string) string {
 	return u.Hostname()
 }
 
-// RemoveProvider implements api.ProviderService.
 func (s *peopleService) RemoveProvider(ctx context.Context) error {
 	st, err := s.ReadState(ctx)
 	if err != nil {

@@ -46,7 +46,7 @@ func (a *Service) Authenticate(ctx context.Context, bearer string) (api.Actor, e
 	return a.users.authenticate(ctx, bearer)
 }
 
-// NewAdminToken creates an admin token that does not expire.
+// NewAdminToken creates an admin token with the maximum lifetime.
 func (a *Service) NewAdminToken(ctx context.Context, name string) (string, error) {
 	return a.users.admin(ctx, name)
 }

@@ -11,7 +11,6 @@ import (
 	"paas/store/command"
 )
 
-// Login implements api.SessionService.
 func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, error) {
 	actor := api.ActorFrom(ctx)
 	if !actor.Once {
@@ -31,14 +30,13 @@ func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, 
 	if _, err := s.Store.Propose(ctx, command.ExchangeToken{By: s.By(ctx), Once: actor.Token, Token: t}); err != nil {
 		return nil, err
 	}
-	made, err := s.Store.State().Token(id) // the one-time token may have bounded it
+	made, err := s.Store.State().Token(id) // the one-time token may have shortened its lifetime
 	if err != nil {
 		return nil, err
 	}
 	return &api.NewToken{Token: inEffect(s.Store.State(), made), Text: text}, nil
 }
 
-// CreateLoginLink implements api.SessionService.
 func (s *tokenService) CreateLoginLink(ctx context.Context) (*api.LoginLink, error) {
 	made, err := s.onceFor(ctx, linkLife)
 	if err != nil {
@@ -47,7 +45,7 @@ func (s *tokenService) CreateLoginLink(ctx context.Context) (*api.LoginLink, err
 	return s.linkWith(made), nil
 }
 
-// onceFor makes a one-time token with the rights of ctx's own token.
+// createOneTimeForCaller creates a one-time token with the rights of the caller's token.
 func (s *tokenService) onceFor(ctx context.Context, life time.Duration) (*api.NewToken, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -60,7 +58,7 @@ func (s *tokenService) onceFor(ctx context.Context, life time.Duration) (*api.Ne
 	return s.makeOnce(ctx, cluster.Token{Name: own.Name, Scope: own.Scope, Apps: own.Apps, Until: own.ExpiresAt, User: own.User}, life)
 }
 
-// makeOnce makes t a one-time token.
+// createOneTime stores t as a one-time token that expires after life, or at t.Until if that is earlier.
 func (s *tokenService) makeOnce(ctx context.Context, t cluster.Token, life time.Duration) (*api.NewToken, error) {
 	t.Once, t.ExpiresAt = true, time.Now().UTC().Add(life)
 	if !t.Until.IsZero() && t.Until.Before(t.ExpiresAt) {
@@ -69,7 +67,7 @@ func (s *tokenService) makeOnce(ctx context.Context, t cluster.Token, life time.
 	return s.create(ctx, t)
 }
 
-// link makes the one-time token t and the address that carries it.
+// createLink stores t as a one-time token and returns its login link.
 func (s *tokenService) link(ctx context.Context, t cluster.Token, life time.Duration) (*api.LoginLink, error) {
 	made, err := s.makeOnce(ctx, t, life)
 	if err != nil {
@@ -86,13 +84,11 @@ func (s *tokenService) linkWith(made *api.NewToken) *api.LoginLink {
 	return link
 }
 
-// Whoami implements api.SessionService.
 func (s *tokenService) Whoami(ctx context.Context) (*api.Actor, error) {
 	actor := api.ActorFrom(ctx)
 	return &actor, nil
 }
 
-// Logout implements api.SessionService.
 func (s *tokenService) Logout(ctx context.Context) error {
 	return s.revoke(ctx, api.ActorFrom(ctx).Token)
 }

@@ -13,10 +13,9 @@ import (
 	"paas/store/command"
 )
 
-// ticketProvider is a question that a browser carries to the provider and back.
+// ticketProvider is the purpose of tickets that hold a signin.Attempt while the browser visits the provider.
 const ticketProvider = "sign-in"
 
-// SignInWays implements api.SignInService.
 func (s *peopleService) SignInWays(ctx context.Context) (*api.SignInWays, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -29,7 +28,6 @@ func (s *peopleService) SignInWays(ctx context.Context) (*api.SignInWays, error)
 	return ways, nil
 }
 
-// BeginSignIn implements api.SignInService.
 func (s *peopleService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api.BegunSignIn, error) {
 	u, err := url.Parse(in.Redirect)
 	if err != nil || u.Host == "" || u.Path != api.SignInPath || u.RawQuery != "" || len(in.Redirect) > 500 || !cluster.SecureURL(u) {
@@ -56,7 +54,6 @@ func (s *peopleService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*a
 	return &api.BegunSignIn{URL: address, Question: ticket, ExpiresAt: until}, nil
 }
 
-// FinishSignIn implements api.SignInService.
 func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*api.NewToken, error) {
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
@@ -92,7 +89,7 @@ func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (
 	return s.admit(ctx, st, p, who, in.Name)
 }
 
-// admit logs a person in with the role that their groups have now.
+// admit logs a user in with the rights of their current groups.
 func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster.Provider, who *signin.Person, browser string) (*api.NewToken, error) {
 	account := cluster.ProviderAccount{Issuer: p.Issuer, Subject: who.Subject}
 	name, had, err := personOf(st, p, account, who)
@@ -116,14 +113,14 @@ func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster
 	}
 	st = s.Store.State()
 	made, err := st.Token(id)
-	if err != nil { // the last role is gone, which is written down now
+	if err != nil { // the command removed the user's last role
 		return nil, noRole(st, p, who)
 	}
 	return &api.NewToken{Token: inEffect(st, made), Text: text}, nil
 }
 
-// personOf finds who has an account at the provider, with their rights until now: by the account,
-// else by the email address, which the provider has to vouch for.
+// matchUser returns the name and previous rights of the user of a provider account. It matches by account, then by
+// email address, which the provider must have verified.
 func personOf(st *cluster.State, p *cluster.Provider, account cluster.ProviderAccount, who *signin.Person) (cluster.UserName, cluster.Rights, error) {
 	if u := st.UserAt(account); u != nil {
 		return u.Name, u.Rights, nil
@@ -147,11 +144,11 @@ func personOf(st *cluster.State, p *cluster.Provider, account cluster.ProviderAc
 	return name, cluster.Rights{}, nil
 }
 
-// ownersNamed limits how many owners a person without a role is told of.
+// maxOwnersNamed limits the owners that noRoleError names.
 const ownersNamed = 3
 
-// noRole says what the provider told, and whom to ask. Strangers are not told who owns the
-// cluster: only people of the same email domain are.
+// noRoleError returns the error for a user without a role. It lists the user's groups and the owners to contact. Only
+// owners in the user's email domain are named, so that outsiders do not learn who owns the cluster.
 func noRole(st *cluster.State, p *cluster.Provider, who *signin.Person) error {
 	groups := "and names no group of yours"
 	if n := len(who.Groups); n > 0 {

@@ -18,22 +18,20 @@ import (
 const (
 	defaultTokenLife = 90 * 24 * time.Hour
 	maxTokenLife     = 366 * 24 * time.Hour
-	// OneTimeLifetime is how long a one-time login on the console is good for.
+	// OneTimeLifetime is the lifetime of a one-time login that is printed on the console.
 	OneTimeLifetime = 24 * time.Hour
-	// A link to the dashboard works once within linkLife. A browser stays logged in for
-	// sessionLife.
+	// linkLife is the lifetime of a one-time dashboard link, and sessionLife that of a browser session.
 	linkLife, sessionLife = 10 * time.Minute, 30 * 24 * time.Hour
-	// Lists show an expired token for expiredKept, because it explains why a script is refused.
-	// Older ones are deleted every forgetEvery.
+	// An expired token stays listed for expiredRetention, because it explains why a script is rejected. Older tokens
+	// are deleted every purgeInterval.
 	expiredKept, forgetEvery = 7 * 24 * time.Hour, time.Hour
-	// forgottenAtOnce bounds a command.
+	// purgeBatch limits the tokens that one command deletes.
 	forgottenAtOnce = 1000
 )
 
-// tokenService implements api.TokenService, and what of api.SessionService needs no password.
+// tokenService implements api.TokenService and the methods of api.SessionService that need no password.
 type tokenService struct{ *control.Plane }
 
-// CreateToken implements api.TokenService.
 func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*api.NewToken, error) {
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
@@ -64,14 +62,14 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 	}
 	now := time.Now().UTC()
 	t := cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now, CreatedBy: actor.Name, ExpiresAt: now.Add(in.TTL)}
-	// A successor that lives longer than its maker would be more than it has.
+	// A token must not outlive the token that created it, or the caller could extend its own access.
 	if own, err := st.Token(actor.Token); err == nil && !own.ExpiresAt.IsZero() && own.ExpiresAt.Before(t.ExpiresAt) {
 		t.ExpiresAt = own.ExpiresAt
 	}
 	return s.create(ctx, t)
 }
 
-// InDays is a duration as people ask for it: in whole days where it is some.
+// FormatDays formats d as "N days" if it is a whole number of days, and like d.String otherwise.
 func InDays(d time.Duration) string {
 	const day = 24 * time.Hour
 	if d < day || d%day != 0 {
@@ -88,7 +86,7 @@ func tokenName(name string) error {
 	return nil
 }
 
-// create draws a token's secret and stores its hash.
+// create generates a token's secret and stores its hash.
 func (s *tokenService) create(ctx context.Context, t cluster.Token) (*api.NewToken, error) {
 	text, id, hash := identity.NewToken()
 	t.ID, t.Hash = id, hash
@@ -98,7 +96,6 @@ func (s *tokenService) create(ctx context.Context, t cluster.Token) (*api.NewTok
 	return &api.NewToken{Token: t, Text: text}, nil
 }
 
-// Tokens implements api.TokenService.
 func (s *tokenService) Tokens(ctx context.Context) ([]cluster.Token, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -113,13 +110,13 @@ func (s *tokenService) Tokens(ctx context.Context) ([]cluster.Token, error) {
 	return out, nil
 }
 
-// mayHandle reports whether a token is the caller's business: all are an owner's.
+// mayManage reports whether the caller may list and revoke t. Owners may manage all tokens.
 func mayHandle(ctx context.Context, t *cluster.Token) bool {
 	actor := api.ActorFrom(ctx)
 	return actor.May(cluster.RoleOwner, "") || actor.Personal && t.User == actor.User
 }
 
-// inEffect is t with the scope and apps that its person leaves it.
+// effectiveToken returns t with its scope and apps reduced to the current rights of its user.
 func inEffect(st *cluster.State, t *cluster.Token) cluster.Token {
 	out := *t
 	if t.User != "" {
@@ -128,7 +125,6 @@ func inEffect(st *cluster.State, t *cluster.Token) cluster.Token {
 	return out
 }
 
-// RevokeToken implements api.TokenService.
 func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) error {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -149,7 +145,7 @@ func (s *tokenService) revoke(ctx context.Context, id cluster.TokenID) error {
 	return err
 }
 
-// admin makes a lasting admin token for the command line of the same host.
+// createAdmin creates an admin token with the maximum lifetime, for the CLI on the same host.
 func (s *tokenService) admin(ctx context.Context, name string) (string, error) {
 	if err := tokenName(name); err != nil {
 		return "", err
@@ -162,8 +158,8 @@ func (s *tokenService) admin(ctx context.Context, name string) (string, error) {
 	return t.Text, nil
 }
 
-// once makes the first admin's one-time login; "" when there is an admin already, unless the cluster was just restored.
-// A login that was shown before and never used is void from then on.
+// createFirstLogin creates the first admin's one-time token and revokes earlier unused ones. It returns "" if an admin
+// exists, unless the cluster was just restored.
 func (s *tokenService) once(ctx context.Context) (string, error) {
 	st, err := s.Store.Read(ctx)
 	if err != nil {
@@ -191,7 +187,7 @@ func (s *tokenService) once(ctx context.Context) (string, error) {
 	return t.Text, nil
 }
 
-// reachable reports whether an owner can get in: with a token, a password or a passkey.
+// ownerCanLogIn reports whether any owner has a valid token, a password or a passkey.
 func reachable(st *cluster.State, now time.Time) bool {
 	for t := range st.Tokens() {
 		if !t.Once && !t.Expired(now) && st.RightsOf(t).Role == cluster.RoleOwner {
@@ -206,7 +202,7 @@ func reachable(st *cluster.State, now time.Time) bool {
 	return false
 }
 
-// forget drops tokens that expired long ago, while this server leads.
+// purgeExpired periodically deletes tokens that are past expiredRetention. It runs on the leader.
 func (s *tokenService) forget(ctx context.Context) error {
 	for {
 		st := s.Store.State()
@@ -222,7 +218,7 @@ func (s *tokenService) forget(ctx context.Context) error {
 	}
 }
 
-// forgettable are tokens that had expired at a moment.
+// expiredTokens returns up to purgeBatch tokens that had expired at the given time.
 func forgettable(st *cluster.State, at time.Time) (ids []cluster.TokenID) {
 	for t := range st.Tokens() {
 		if t.Expired(at) && len(ids) < forgottenAtOnce {

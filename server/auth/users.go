@@ -11,11 +11,11 @@ import (
 	"paas/store/command"
 )
 
-// An invitation works once within inviteLife.
+// inviteLife is the lifetime of an invitation, which can be used once.
 const inviteLife = 7 * 24 * time.Hour
 
-// peopleService implements api.UserService, api.AccessService, api.ProviderService,
-// api.SignInService and, with what it embeds, api.SessionService.
+// userService implements the API services for users, access, second factors, passkeys and single sign-on. Together with
+// tokenService, it implements api.SessionService.
 type peopleService struct {
 	*tokenService
 	passwords *identity.Passwords
@@ -23,7 +23,6 @@ type peopleService struct {
 	httpsPort int // of the router
 }
 
-// Users implements api.UserService.
 func (s *peopleService) Users(ctx context.Context) ([]api.UserInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -36,7 +35,7 @@ func (s *peopleService) Users(ctx context.Context) ([]api.UserInfo, error) {
 	return out, nil
 }
 
-// userInfo is a person with how they get in.
+// userInfo returns a user with a summary of their credentials and sessions.
 func userInfo(st *cluster.State, u *cluster.User, now time.Time) *api.UserInfo {
 	in := &api.UserInfo{User: *u, HasPassword: u.Password != "", SecondFactor: u.Codes != nil, Passkeys: len(u.Passkeys)}
 	if p := st.Provider(); p != nil && u.Account != nil && u.Account.Issuer == p.Issuer {
@@ -56,7 +55,6 @@ func userInfo(st *cluster.State, u *cluster.User, now time.Time) *api.UserInfo {
 	return in
 }
 
-// CreateUser implements api.UserService.
 func (s *peopleService) CreateUser(ctx context.Context, in api.CreateUser) (*api.UserInfo, error) {
 	u := cluster.User{Name: in.Name, FullName: in.FullName, Rights: cluster.Rights{Role: in.Role, Apps: in.Apps}}
 	if err := u.Validate(); err != nil {
@@ -69,7 +67,6 @@ func (s *peopleService) CreateUser(ctx context.Context, in api.CreateUser) (*api
 	return s.change(ctx, in.Name, command.CreateUser{By: s.By(ctx), User: u})
 }
 
-// UpdateUser implements api.UserService.
 func (s *peopleService) UpdateUser(ctx context.Context, name cluster.UserName, in api.UpdateUser) (*api.UserInfo, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
@@ -77,7 +74,7 @@ func (s *peopleService) UpdateUser(ctx context.Context, name cluster.UserName, i
 	return s.change(ctx, name, command.UpdateUser{By: s.By(ctx), Name: name, FullName: in.FullName, Role: in.Role, Apps: in.Apps, Unlink: in.Unlink})
 }
 
-// change proposes c and shows the person after it.
+// change proposes c and returns the updated user.
 func (s *peopleService) change(ctx context.Context, name cluster.UserName, c command.Command) (*api.UserInfo, error) {
 	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
@@ -90,7 +87,6 @@ func (s *peopleService) change(ctx context.Context, name cluster.UserName, c com
 	return userInfo(st, u, time.Now()), nil
 }
 
-// RemoveUser implements api.UserService.
 func (s *peopleService) RemoveUser(ctx context.Context, name cluster.UserName) error {
 	if err := name.Validate(); err != nil {
 		return err
@@ -99,7 +95,6 @@ func (s *peopleService) RemoveUser(ctx context.Context, name cluster.UserName) e
 	return err
 }
 
-// InviteUser implements api.UserService.
 func (s *peopleService) InviteUser(ctx context.Context, name cluster.UserName) (*api.LoginLink, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
@@ -107,8 +102,8 @@ func (s *peopleService) InviteUser(ctx context.Context, name cluster.UserName) (
 	return s.link(ctx, cluster.Token{Name: "invitation", Scope: cluster.ScopeAdmin, User: name, Invited: true}, inviteLife)
 }
 
-// CreateSession implements api.SessionService. Names that are unknown, and people without a
-// password, get the answer of a wrong one, in the same time.
+// CreateSession logs a user in with a password. Unknown names and users without a password get the same response as a
+// wrong password, in the same time.
 func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession) (*api.NewSession, error) {
 	if err := tokenName(in.Name); err != nil {
 		return nil, err
@@ -139,7 +134,7 @@ func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession)
 	return &api.NewSession{NewToken: made}, nil
 }
 
-// session logs a person in with the command that gets the token.
+// startSession creates a session token for a user and stores it with the command that logIn returns.
 func (s *peopleService) session(ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command) (*api.NewToken, error) {
 	ctx = api.WithActor(ctx, api.Actor{Name: string(user), User: user})
 	text, id, hash := identity.NewToken()
@@ -152,7 +147,6 @@ func (s *peopleService) session(ctx context.Context, user cluster.UserName, name
 	return &api.NewToken{Token: inEffect(s.Store.State(), &t), Text: text}, nil
 }
 
-// ChangePassword implements api.SessionService.
 func (s *peopleService) ChangePassword(ctx context.Context, in api.ChangePassword) error {
 	actor := api.ActorFrom(ctx)
 	u, err := s.caller(ctx, "no password is changed")
@@ -185,7 +179,7 @@ func providerOnly(u *cluster.User, actor api.Actor) bool {
 	return u.Password == "" && u.Account != nil && !actor.Invited
 }
 
-// checkPassword refuses what message says without u's password.
+// checkPassword returns an error with the given message unless password is u's.
 func (s *peopleService) checkPassword(ctx context.Context, u *cluster.User, password cluster.Redacted, message string) error {
 	right, err := s.passwords.Matches(ctx, u.Password, password)
 	if err != nil || right {

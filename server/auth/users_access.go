@@ -11,7 +11,6 @@ import (
 	"paas/store/command"
 )
 
-// Access implements api.AccessService.
 func (s *peopleService) Access(ctx context.Context, name cluster.AppName) ([]api.Access, error) {
 	st, _, err := s.FindApp(ctx, name)
 	if err != nil {
@@ -20,8 +19,8 @@ func (s *peopleService) Access(ctx context.Context, name cluster.AppName) ([]api
 	return accessTo(st, name, time.Now()), nil
 }
 
-// accessTo lists people by name, then tokens without a person by theirs. Browsers and links
-// of the console are logins, so the list leaves them out.
+// accessTo lists the users with access to app, then the tokens without a user, each sorted by name. It omits browser
+// sessions and one-time links, which are logins.
 func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Access {
 	var people, tokens []api.Access
 	for u := range st.Users() {
@@ -39,7 +38,6 @@ func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Acces
 	return append(people, tokens...)
 }
 
-// SetAccess implements api.AccessService.
 func (s *peopleService) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in api.SetAccess) (*api.Access, error) {
 	if in.Role == cluster.RoleNone {
 		return nil, cluster.Invalid("role", "nothing is changed in app %s", app).Because("there is no role given").
@@ -52,7 +50,6 @@ func (s *peopleService) SetAccess(ctx context.Context, app cluster.AppName, name
 	return &api.Access{User: name, Name: cmp.Or(u.FullName, string(name)), Role: u.In(app), Everywhere: u.In(app) == u.Role}, nil
 }
 
-// RemoveAccess implements api.AccessService.
 func (s *peopleService) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
 	_, err := s.setRole(ctx, app, name, cluster.RoleNone)
 	return err

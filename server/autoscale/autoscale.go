@@ -17,11 +17,11 @@ import (
 	"paas/store/command"
 )
 
-// autoscaleEvery sets how often load is judged: as often as hosts report it.
+// autoscaleEvery is the interval between scaling decisions. It matches the nodes' reporting interval.
 const autoscaleEvery = time.Second
 
-// Autoscaler keeps as many replicas as their load needs, where an app asks for that. It
-// implements api.AutoscaleService.
+// Autoscaler adjusts the replica counts of process types that have an autoscaling policy. It implements
+// api.AutoscaleService.
 type Autoscaler struct {
 	*control.Plane
 	loads   *fleet.Loads
@@ -38,28 +38,27 @@ type scaledType struct {
 	of  cluster.ProcessType
 }
 
-// watch remembers the counts that the load of a process type asked for under one policy.
+// history holds the recent recommendations for a process type under one policy.
 type watch struct {
 	policy cluster.Autoscale
 	since  time.Time
-	advice []scheduler.Advice // oldest first, each for fewer replicas than the one before
-	why    string             // of the number that there is
-	count  int                // that there was at the last look
-	called time.Time          // when a request may have been under way last
+	advice []scheduler.Advice // oldest first, in descending order of replicas
+	why    string             // reason for the current replica count
+	count  int                // replica count at the last decision
+	called time.Time          // last time a request may have been in flight
 }
 
-// note adds advice. What is older than the policy's window, or asked for no more replicas,
-// cannot decide any more.
+// add appends a recommendation. It drops earlier entries that can no longer matter, because they are outside the
+// policy's window or recommend no more replicas than x.
 func (w *watch) note(x scheduler.Advice) {
 	from := x.At.Add(-w.policy.Window())
 	w.advice = append(slices.DeleteFunc(w.advice, func(old scheduler.Advice) bool { return old.At.Before(from) || old.Want <= x.Want }), x)
 }
 
-// Run judges all loads once a second while this server leads, and at once when a router
-// holds a request.
+// Run makes scaling decisions on the leader: every second, and immediately when a router holds a request.
 func (a *Autoscaler) Run(ctx context.Context) error {
 	a.mu.Lock()
-	clear(a.watched) // another leader decided since
+	clear(a.watched) // another leader may have scaled since
 	a.mu.Unlock()
 	tick := time.NewTicker(autoscaleEvery)
 	defer tick.Stop()
@@ -81,7 +80,7 @@ func (a *Autoscaler) Run(ctx context.Context) error {
 	}
 }
 
-// decide returns what should change.
+// decide returns the commands for the replica counts that should change.
 func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -104,7 +103,7 @@ func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command
 				a.watched[key] = w
 			}
 			if !routers || w.count != n || st.ActiveDeployment(app.Name) != nil {
-				w.called = now // requests may have come, or may be on their way
+				w.called = now // requests may have arrived unseen or be in flight
 			}
 			w.count = n
 			var want int
@@ -117,7 +116,7 @@ func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command
 	return changes
 }
 
-// want returns how many replicas of a process type there should be, and why.
+// desiredCount returns the replica count that a process type should have, and the reason.
 func (a *Autoscaler) want(st *cluster.State, key scaledType, process *cluster.Process, w *watch, routers bool, now time.Time) (int, string) {
 	policy := w.policy.At(now)
 	if key.of == cluster.ProcessWeb {
@@ -140,7 +139,6 @@ func (a *Autoscaler) want(st *cluster.State, key scaledType, process *cluster.Pr
 	return scheduler.Settle(policy, w.count, w.advice, w.since)
 }
 
-// Autoscales implements api.AutoscaleService.
 func (a *Autoscaler) Autoscales(ctx context.Context, name cluster.AppName) ([]api.AutoscaleInfo, error) {
 	st, err := a.ReadState(ctx)
 	if err != nil {
@@ -171,7 +169,6 @@ func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.Process
 	return api.AutoscaleInfo{Type: t, Autoscale: app.Autoscale[t], Replicas: app.Quantity(t), Why: why}
 }
 
-// SetAutoscale implements api.AutoscaleService.
 func (a *Autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*api.AutoscaleInfo, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
@@ -194,7 +191,6 @@ func (a *Autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t c
 	return &info, nil
 }
 
-// EndAutoscale implements api.AutoscaleService.
 func (a *Autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType) error {
 	if err := t.Validate(); err != nil {
 		return err

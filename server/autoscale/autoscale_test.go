@@ -53,7 +53,7 @@ func TestAutoscalerFollowsLoad(t *testing.T) {
 	}
 }
 
-// TestNewPolicyWatchesFirst: replicas that a person started stay until less load has lasted.
+// Under a new policy, manually started replicas stay until the load has been low for a full window.
 func TestNewPolicyWatchesFirst(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
 	a := New(nil, l, nil)
@@ -78,7 +78,7 @@ func TestNewPolicyWatchesFirst(t *testing.T) {
 		st = d.State()
 	}
 	adopt(nil)
-	seconds(60) // this server has led for long
+	seconds(60) // this server has long been the leader
 	adopt(map[cluster.ProcessType]cluster.Autoscale{"web": policy})
 	if n := seconds(10); n != 0 {
 		t.Errorf("%d changes within the policy's first window", n)
@@ -91,7 +91,7 @@ func TestNewPolicyWatchesFirst(t *testing.T) {
 	}
 }
 
-// TestQuietAppsSleep: a request that a router holds wakes them, and nothing else does.
+// Only a request that a router holds wakes a sleeping app.
 func TestQuietAppsSleep(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
 	a := New(nil, l, nil)
@@ -123,7 +123,7 @@ func TestQuietAppsSleep(t *testing.T) {
 		}
 	}
 	l.RecordWaiting("h1", []cluster.AppName{"shop"}, at)
-	if got := pass(3); got != 0 { // the last replica answered these as it went
+	if got := pass(3); got != 0 { // the last replica served these requests while it stopped
 		t.Errorf("%d replicas without a request that waits", got)
 	}
 	l.RecordWaiting("h2", []cluster.AppName{"blog"}, at)
@@ -152,7 +152,7 @@ func TestAnswersGrowOld(t *testing.T) {
 	}
 }
 
-// TestWhyNothingRuns: a policy may be left of a process type that a release took away.
+// A policy may outlive its process type when a release removes the type.
 func TestWhyNothingRuns(t *testing.T) {
 	st := controltest.LoadedState(t)
 	found, err := st.App("blog")

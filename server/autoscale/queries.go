@@ -15,13 +15,13 @@ import (
 const (
 	// queryEvery is the interval at which the queries of policies are evaluated.
 	queryEvery = 15 * time.Second
-	// freshTime is how long an answer counts: two later ones may be missing.
+	// maxResultAge is how long a query result stays valid. It tolerates two failed evaluations.
 	freshTime = 3 * queryEvery
-	// queriesAtOnce bounds what the stores compute for the autoscaler at a time.
+	// maxConcurrentQueries limits the autoscaler's load on the metric stores.
 	queriesAtOnce = 4
 )
 
-// answers are what the queries of policies said last.
+// queryCache holds the latest result of each policy's query.
 type answers struct {
 	mu  sync.Mutex
 	all map[scaledType]answer // guarded by mu
@@ -33,7 +33,7 @@ type answer struct {
 	at    time.Time
 }
 
-// of returns the newest answer to a query; NaN without one that counts.
+// get returns the latest result of a query, or NaN if it is missing or too old.
 func (a *answers) of(key scaledType, query string, now time.Time) float64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -43,7 +43,7 @@ func (a *answers) of(key scaledType, query string, now time.Time) float64 {
 	return math.NaN()
 }
 
-// ask asks the queries of all policies while this server leads.
+// runQueries periodically evaluates the queries of all policies. It runs on the leader.
 func (a *Autoscaler) ask(ctx context.Context) error {
 	for {
 		kept := map[scaledType]answer{}
@@ -72,7 +72,7 @@ func (a *Autoscaler) ask(ctx context.Context) error {
 				})
 			}
 		}
-		_ = g.Wait() // none returns an error
+		_ = g.Wait() // the goroutines always return nil
 		a.answers.mu.Lock()
 		a.answers.all = kept
 		a.answers.mu.Unlock()
@@ -82,8 +82,7 @@ func (a *Autoscaler) ask(ctx context.Context) error {
 	}
 }
 
-// tryQuery refuses a query that cannot have one number for an answer. One that has none yet
-// is taken.
+// checkQuery rejects a query that can never return a single number. It accepts a query that has no result yet.
 func (a *Autoscaler) tryQuery(ctx context.Context, app cluster.AppName, query string) error {
 	if query == "" {
 		return nil

@@ -13,10 +13,9 @@ import (
 // certificateService implements api.CertificateService.
 type certificateService struct{ *Manager }
 
-// CertificatePurpose binds a sealed key to its certificate.
+// CertificatePurpose returns the encryption purpose that binds a private key to its certificate.
 func CertificatePurpose(id cluster.CertificateID) string { return "certificate/" + string(id) }
 
-// Certificates implements api.CertificateService.
 func (s *certificateService) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -35,7 +34,6 @@ func withoutKey(c *cluster.Certificate) cluster.Certificate {
 	return out
 }
 
-// AddCertificate implements api.CertificateService.
 func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCertificate) (*api.AddedCertificate, error) {
 	up, err := identity.ParseUpload(time.Now(), []byte(in.Certificate.Reveal()), []byte(in.Key.Reveal()), []byte(in.Chain.Reveal()))
 	if err != nil {
@@ -54,13 +52,12 @@ func (s *certificateService) AddCertificate(ctx context.Context, in api.AddCerti
 	return &api.AddedCertificate{Certificate: withoutKey(kept), Alone: up.Alone}, nil
 }
 
-// RemoveCertificate implements api.CertificateService.
 func (s *certificateService) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
 	_, err := s.Store.Propose(ctx, command.RemoveCertificate{By: s.By(ctx), ID: id})
 	return err
 }
 
-// uploaded is the form for routers: the chain with its key.
+// uploaded returns a certificate's chain and decrypted key as PEM for the routers, and its creation time.
 func (n *nodeCalls) uploaded(st *cluster.State, id cluster.CertificateID) ([]byte, time.Time, error) {
 	c, err := st.Certificate(id)
 	if err != nil {

@@ -16,16 +16,16 @@ import (
 	"paas/store/command"
 )
 
-// The purposes bind the sealed parts of the DNS account to their places.
+// Encryption purposes of the DNS account's secrets.
 const (
 	dnsSecretPurpose = "dns-account/secret"
 	orderKeyPurpose  = "dns-account/order-key"
 )
 
-// challengeLabel is the name below a domain at which authorities look for the proof.
+// challengeLabel is the prefix of the TXT record for a dns-01 challenge.
 const challengeLabel = "_acme-challenge."
 
-// wildcardOf returns the name that covers all apps' own names; "" if no authority signs it.
+// wildcardOf returns the wildcard name that covers the apps' default domains, or "" if the domain is private.
 func wildcardOf(st *cluster.State) cluster.Hostname {
 	domain := st.Settings().Domain
 	if domain.Private() {
@@ -45,7 +45,6 @@ func (c *Manager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
 	return zones.Open(a, cluster.Redacted(secret), zones.Config{HTTP: web, Guard: guard})
 }
 
-// DNSAccount implements api.CertificateService.
 func (s *certificateService) DNSAccount(ctx context.Context) (*api.DNSAccountInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -66,7 +65,6 @@ func (s *certificateService) DNSAccount(ctx context.Context) (*api.DNSAccountInf
 	return in, nil
 }
 
-// SetDNSAccount implements api.CertificateService.
 func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAccount) (*api.DNSAccountInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -102,7 +100,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	return s.DNSAccount(ctx)
 }
 
-// newOrderKey returns the key of the account at the certificate authority, a new one if there is none.
+// newOrderKey returns the encrypted ACME account key. It generates a key only if the cluster has no DNS account yet.
 func (c *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	if old := st.DNSAccount(); old != nil {
 		return old.OrderKey, nil
@@ -114,7 +112,7 @@ func (c *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	return c.Sealer.Seal(text, orderKeyPurpose)
 }
 
-// tryAccount writes a record at the place of the proof, and removes it again.
+// testAccount checks the account's permissions by adding and removing a TXT record at name.
 func (s *certificateService) tryAccount(ctx context.Context, a *cluster.DNSAccount, name string) error {
 	account, err := s.zoneAccount(a)
 	if err != nil {
@@ -133,7 +131,6 @@ func (s *certificateService) tryAccount(ctx context.Context, a *cluster.DNSAccou
 	return account.Remove(ctx, zone, r)
 }
 
-// RemoveDNSAccount implements api.CertificateService.
 func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {
 	st, err := s.ReadState(ctx)
 	if err != nil {

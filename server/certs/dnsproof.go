@@ -21,14 +21,14 @@ import (
 )
 
 const (
-	// publishTime bounds the wait for a record. The authority is asked then in any case: the zone's
-	// servers may not answer from here.
+	// propagationTimeout limits the wait for a TXT record. The CA is asked to validate afterwards in any case, because
+	// the zone's name servers may be unreachable from here.
 	publishTime  = 2 * time.Minute
 	publishAgain = 2 * time.Second
 )
 
-// orderByDNS gets a certificate for host, and returns its chain. mine is the key of the account at
-// the authority. The second authority is asked if the first one takes no order.
+// orderByDNS orders a certificate for host and returns its chain. mine is the ACME account key. If the first CA fails
+// for a reason other than validation, orderByDNS tries the second CA.
 func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key crypto.Signer, host string) ([]byte, error) {
 	chain, err := orderAt(ctx, set, p, mine, key, host)
 	var problem acme.Problem
@@ -46,7 +46,7 @@ func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key 
 	return chain, err
 }
 
-// unproven is an authority's answer to a proof that it did not find good. It counts these.
+// validationError reports a failed challenge, which counts against the CA's rate limits.
 type unproven struct{ said string }
 
 func (e *unproven) Error() string { return "the certificate authority says: " + e.said }
@@ -62,7 +62,7 @@ func orderAt(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key cry
 			return nil, fmt.Errorf("bind the account at the authority: %w", err)
 		}
 	}
-	account, err := client.NewAccount(ctx, account) // the same one, if the authority knows the key
+	account, err := client.NewAccount(ctx, account) // returns the existing account if the CA knows the key
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func orderAt(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key cry
 	return chains[0].ChainPEM, nil
 }
 
-// clientOf returns what asks the authority of set. It keeps no connections.
+// acmeClient returns a client for the CA in set. It keeps no idle connections.
 func clientOf(set mesh.ACMESettings) *acme.Client {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
 	if set.CA != "" {
@@ -95,17 +95,17 @@ func clientOf(set mesh.ACMESettings) *acme.Client {
 	return &acme.Client{Directory: set.Directory, UserAgent: "paas", HTTPClient: &http.Client{Transport: transport, Timeout: time.Minute}}
 }
 
-// renewalInfo asks the authority when it wants a certificate renewed (RFC 9773).
+// renewalInfo fetches the CA's suggested renewal window for leaf (RFC 9773).
 func renewalInfo(ctx context.Context, set mesh.ACMESettings, leaf *x509.Certificate) (acme.RenewalInfo, error) {
 	return clientOf(set).GetRenewalInfo(ctx, leaf)
 }
 
-// proof shows an authority a record in the domain's zone. It implements acmez.Solver and acmez.Waiter.
+// dnsSolver solves dns-01 challenges. It implements acmez.Solver and acmez.Waiter.
 type proof struct {
 	account  zones.Account
 	resolver string
 	log      *slog.Logger
-	zone     string // of the record that was written
+	zone     string // set by Present
 }
 
 func proofRecord(c acme.Challenge) zones.Record {

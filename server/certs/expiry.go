@@ -12,20 +12,20 @@ import (
 	"paas/identity"
 )
 
-// expiries knows until when public certificates are good. They are in the state as routers
-// put them there, sealed; each is opened once.
+// expiryCache caches the validity periods of public certificates, so that each encrypted file in the routers' storage
+// is decrypted only once.
 type expiries struct {
 	sealer *identity.Sealer
 	known  map[string]expiry // by key in the certificate storage
 }
 
 type expiry struct {
-	written      time.Time // of the file: it changes with the certificate
+	written      time.Time // modification time of the file, to detect renewals
 	since, until time.Time
 }
 
-// readings are about the hosts that apps have now: what was ordered for others stays in
-// the storage, and is not renewed.
+// samples returns the expiry metrics of the current domains. It skips certificates of removed domains, which stay in
+// storage but are not renewed.
 func (e *expiries) readings(st *cluster.State) []cluster.Reading {
 	uploaded, last := st.Coverage(), map[cluster.Hostname]expiry{}
 	for f := range st.Files("certificates/") {
@@ -34,7 +34,7 @@ func (e *expiries) readings(st *cluster.State) []cluster.Reading {
 		if _, err := st.Domain(host); !ok || err != nil || uploaded.Of(host) != nil {
 			continue
 		}
-		if x := e.of(f); x.until.After(last[host].until) { // authorities may have signed several
+		if x := e.of(f); x.until.After(last[host].until) { // several CAs may have issued certificates
 			last[host] = x
 		}
 	}
@@ -51,7 +51,7 @@ func (e *expiries) readings(st *cluster.State) []cluster.Reading {
 	return all
 }
 
-// of is zero for what is no certificate.
+// get returns the validity period of the certificate in f. The period is zero if f holds no certificate.
 func (e *expiries) of(f *cluster.File) expiry {
 	if x, ok := e.known[f.Key]; ok && x.written.Equal(f.ModifiedAt) {
 		return x

@@ -9,7 +9,7 @@ import (
 	"paas/server/control/controltest"
 )
 
-// TestExpiryOfPublicCertificates reads them where routers put them.
+// Expiry times come from the routers' certificate storage.
 func TestExpiryOfPublicCertificates(t *testing.T) {
 	t.Parallel()
 	p := controltest.New(t)
@@ -34,7 +34,7 @@ func TestExpiryOfPublicCertificates(t *testing.T) {
 	put("certificates/ca/gone.example.com/gone.example.com.crt", authority.CertificatePEM())
 	put("certificates/ca/new.example.com/new.example.com.crt", "nothing yet")
 	e := &expiries{sealer: sealer, known: map[string]expiry{}}
-	for range 2 { // the second time from memory
+	for range 2 { // the second pass uses the cache
 		got := e.readings(d.State())
 		if len(got) != 1 || got[0].Labels[1] != "shop.example.com" || got[0].Names[0] != cluster.MetricCertificateExpiry || got[0].Values[0] < float64(time.Now().Add(identity.NodeLife).Unix()) {
 			t.Errorf("%+v, want the one host that has a certificate", got)

@@ -15,16 +15,15 @@ import (
 )
 
 const (
-	// lookTime bounds how long a list of host names waits for where those lead that need a
-	// certificate, and glanceTime for the others: behind some firewalls nothing answers.
+	// pendingCheckTimeout limits the DNS check of a domain that still needs a certificate, and quickCheckTimeout all
+	// other checks. Some firewalls drop the probes without a response.
 	lookTime   = 4 * time.Second
 	glanceTime = time.Second
-	// lookedAt bounds the names that are looked up for one list, all at once.
+	// maxChecked limits the domains of one list that are checked. The checks run concurrently.
 	lookedAt = 50
 )
 
-// describe says of host names where they lead, which certificate visitors get, and when the
-// next one is ordered.
+// describe fills in each domain's DNS status, current certificate and next order time.
 func (s *domainService) describe(ctx context.Context, st *cluster.State, list []api.DomainInfo) {
 	patient, cancel := context.WithTimeout(ctx, lookTime)
 	defer cancel()
@@ -79,7 +78,7 @@ func whereLeads(f issuance.Finding) (api.DNSVerdict, string) {
 	return api.DNSUnclear, address
 }
 
-// limited says why routers do not order host's certificate before a time; "" if they may.
+// orderDelay returns why and until when routers postpone ordering host's certificate, or "" if they may order now.
 func (s *domainService) limited(st *cluster.State, authority, host string, now time.Time) (string, time.Time) {
 	if h := s.hostOrders(st, authority, host); h.Until.After(now) && h.Problem != "" {
 		return h.Problem, h.Until
@@ -99,8 +98,7 @@ func (s *Manager) hostOrders(st *cluster.State, authority, host string) (h issua
 	return h
 }
 
-// recall reads what routers keep in the certificate storage; into stays as it is if
-// there is nothing that can be read.
+// loadJSON decodes a file of the certificate storage. It leaves into unchanged if the file is missing or unreadable.
 func (s *Manager) recall(st *cluster.State, key string, into any) {
 	f, ok := st.File(key)
 	if !ok {
@@ -115,7 +113,7 @@ func (s *Manager) recall(st *cluster.State, key string, into any) {
 	}
 }
 
-// keep writes what recall reads.
+// storeJSON encodes and encrypts value as a file of the certificate storage.
 func (s *Manager) keep(ctx context.Context, key string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
@@ -129,7 +127,7 @@ func (s *Manager) keep(ctx context.Context, key string, value any) error {
 	return err
 }
 
-// routerAddresses lists the addresses that host names have to lead to.
+// routerAddresses returns the addresses that domains must point to.
 func routerAddresses(st *cluster.State) []netip.Addr {
 	var out []netip.Addr
 	for n := range st.Nodes() {

@@ -16,7 +16,7 @@ import (
 	"paas/issuance"
 )
 
-// fillCertificate says what the state knows of the certificate of d's host, and of its orders.
+// fillCertificate fills in the certificate and order status of d from the state.
 func (s *domainService) fillCertificate(st *cluster.State, d *api.DomainInfo, now time.Time) {
 	if c := st.Coverage().Of(d.Host); c != nil {
 		d.Issuer, d.Expires = c.Issuer, c.NotAfter
@@ -48,7 +48,7 @@ func (s *domainService) fillCertificate(st *cluster.State, d *api.DomainInfo, no
 	}
 }
 
-// leaf reads the certificate under key; nil if there is none.
+// leaf returns the certificate stored under key, or nil.
 func (s *domainService) leaf(st *cluster.State, key string) *x509.Certificate {
 	f, ok := st.File(key)
 	if !ok {
@@ -65,8 +65,8 @@ func (s *domainService) leaf(st *cluster.State, key string) *x509.Certificate {
 	return nil
 }
 
-// renewal returns the time at which routers renew the certificate under key: the one that they chose from the
-// window of the authority, and at the latest when a third of its life is left.
+// renewalTime returns when routers will renew the certificate under key: at the time they picked from the CA's window,
+// but no later than with a third of its lifetime left.
 func (s *domainService) renewal(st *cluster.State, key string, leaf *x509.Certificate) time.Time {
 	var kept struct {
 		Issuer struct {
@@ -83,8 +83,8 @@ func (s *domainService) renewal(st *cluster.State, key string, leaf *x509.Certif
 	return late
 }
 
-// fillShown asks a router for the certificate that visitors get: those of the cluster's own
-// authority lie with the routers alone.
+// fillFromRouter fills in the certificate that a router presents for d. Only the routers hold certificates of the
+// internal CA.
 func (s *domainService) fillShown(ctx context.Context, d *api.DomainInfo, routers []netip.Addr) {
 	dial := s.cfg.Asker.Dial
 	if dial == nil {
@@ -95,10 +95,10 @@ func (s *domainService) fillShown(ctx context.Context, d *api.DomainInfo, router
 		if err != nil {
 			continue
 		}
-		// Nothing is sent: it does not matter who answers.
+		// No data is sent, so the peer need not be verified.
 		hello := tls.Client(conn, &tls.Config{InsecureSkipVerify: true, ServerName: string(d.Host), MinVersion: tls.VersionTLS12})
 		err = hello.HandshakeContext(ctx)
-		_ = conn.Close() // everything was said
+		_ = conn.Close() // only the handshake was needed
 		if err != nil {
 			continue
 		}

@@ -12,23 +12,22 @@ import (
 )
 
 const (
-	// unusedFor is the time for which a certificate is kept that no app needs: a host name that was taken
-	// away and is added again need not wait for the authority's limits.
+	// unusedRetention is how long an unused certificate is kept, so that a domain that is removed and added again does
+	// not run into the CA's rate limits.
 	unusedFor = 24 * time.Hour
-	// unusedLook is the time between two looks.
+	// sweepInterval is the interval between searches for unused certificates.
 	unusedLook = time.Hour
 )
 
-// unused deletes public certificates, their keys and the records of their orders once no app needs
-// them any more.
+// sweeper deletes the public certificates that no app needs, with their keys and order records.
 type unused struct {
 	*control.Plane
-	since map[string]time.Time // by place in the certificate storage
+	since map[string]time.Time // by path in the certificate storage
 }
 
 func newUnused(c *control.Plane) *unused { return &unused{c, map[string]time.Time{}} }
 
-// Run looks until ctx ends.
+// Run deletes unused certificates until ctx is done.
 func (u *unused) Run(ctx context.Context) error {
 	again := time.NewTicker(unusedLook)
 	defer again.Stop()
@@ -46,7 +45,7 @@ func (u *unused) Run(ctx context.Context) error {
 	}
 }
 
-// find returns what no app has needed for long.
+// find returns the storage paths that have been unused for unusedRetention.
 func (u *unused) find(st *cluster.State, now time.Time) (drop []string) {
 	needed := map[string]bool{string(wildcardOf(st)): st.DNSAccount() != nil}
 	for _, rt := range st.Routes().Routes {
@@ -74,8 +73,8 @@ func (u *unused) find(st *cluster.State, now time.Time) (drop []string) {
 	return drop
 }
 
-// placeOf returns what to delete with a file of the certificate storage, and the host that it is
-// for; "" for files that are for no host alone.
+// storagePath returns the path to delete for a file of the certificate storage, and the file's host. Both are "" if the
+// file does not belong to a single host.
 func placeOf(key string) (place, host string) {
 	parts := strings.Split(key, "/")
 	switch {

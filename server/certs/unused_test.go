@@ -9,7 +9,7 @@ import (
 	"paas/server/control/controltest"
 )
 
-// TestUnusedCertificatesAreDeleted: a day after no app needs them, with all that belongs to them.
+// A certificate and its related files are deleted a day after the last app stops using it.
 func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	t.Parallel()
 	p := controltest.New(t)

@@ -15,25 +15,25 @@ import (
 )
 
 const (
-	// orderTime bounds one order of the wildcard certificate; records take minutes to be seen.
+	// orderTimeout limits one order of the wildcard certificate. DNS records take minutes to propagate.
 	orderTime = 10 * time.Minute
-	// idleLook is the longest time between two looks at the wildcard certificate.
+	// maxCheckInterval is the longest interval between two checks of the wildcard certificate.
 	idleLook = time.Hour
-	// renewalTime bounds the question when to renew.
+	// renewalInfoTimeout limits a request for the CA's renewal window.
 	renewalTime = 30 * time.Second
 )
 
-// wildcards orders one certificate for all names directly under the apps' domain, and renews it.
-// Routers serve it as they serve uploaded ones.
+// wildcardRenewer orders and renews one certificate for all names directly under the apps' domain. Routers serve it
+// like an uploaded certificate.
 type wildcards struct {
 	*Manager
-	// window is the time in which the authority wants the certificate called of renewed.
+	// window is the CA's suggested renewal window for the certificate certID.
 	window acme.RenewalInfo
 	of     cluster.CertificateID
-	again  time.Time // when it is asked again
+	again  time.Time // when to fetch the window again
 }
 
-// Run looks at the certificate until ctx ends.
+// Run keeps the wildcard certificate current until ctx is done.
 func (w *wildcards) Run(ctx context.Context) error {
 	for {
 		st := w.Store.State()
@@ -50,9 +50,8 @@ func (w *wildcards) Run(ctx context.Context) error {
 	}
 }
 
-// wildcardDue returns when the wildcard certificate is ordered next; zero if it never is: there is no
-// account, or an operator uploaded one. selected is the time that the authority wants for the renewal;
-// zero if it is not known.
+// wildcardDue returns the time of the next order. It is zero if no order is planned, because there is no DNS account or
+// an operator uploaded a certificate. selected is the renewal time from the CA's window, or zero if unknown.
 func (c *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 	host := wildcardOf(st)
 	old := st.Coverage()[host]
@@ -75,13 +74,13 @@ func (c *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 	return due
 }
 
-// lateRenewal is the latest time at which a certificate is renewed: a third of its life is left.
+// lateRenewal returns the latest renewal time of a certificate, when a third of its lifetime is left.
 func lateRenewal(notBefore, notAfter time.Time) time.Time {
 	return notAfter.Add(-notAfter.Sub(notBefore) / 3)
 }
 
-// look orders the certificate if that is due, and drops one that has ended. Without an account, routers
-// get one for each name before that: see cluster.Route.Ends.
+// reconcile orders the certificate when it is due, and removes it when it has expired. Without a DNS account, routers
+// order a certificate for each name before the expiry; see cluster.Route.Ends.
 func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) error {
 	host := wildcardOf(st)
 	if old := st.Coverage()[host]; old != nil && old.Ordered && now.After(old.NotAfter) {
@@ -95,7 +94,7 @@ func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) 
 	key := issuance.HostKey(issuance.Authority(w.cfg.ACME.Directory), string(host))
 	past := w.hostOrders(st, issuance.Authority(w.cfg.ACME.Directory), string(host))
 	orders := past.Begin(issuance.LimitsOf(w.cfg.ACME.Directory), now)
-	if err := w.keep(ctx, key, orders); err != nil { // a server that dies meanwhile has used it up
+	if err := w.keep(ctx, key, orders); err != nil { // the attempt counts even if this server crashes
 		return err
 	}
 	bounded, cancel := context.WithTimeout(ctx, orderTime)
@@ -116,8 +115,8 @@ func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) 
 	return errors.Join(err, w.keep(after, key, orders))
 }
 
-// ask has the authority say when it wants the certificate renewed, as often as it wishes. Without an
-// answer it is renewed when a third of its life is left.
+// refreshWindow fetches the CA's renewal window, no more often than the CA allows. Without a window, the certificate is
+// renewed with a third of its lifetime left.
 func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Time) {
 	if c == nil || !c.Ordered {
 		return
@@ -131,7 +130,7 @@ func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Ti
 	w.again = now.Add(idleLook)
 	leaf, err := identity.ParseCertificate([]byte(c.Chain))
 	if err != nil {
-		return // it was read when it was kept
+		return // the chain was validated when it was stored
 	}
 	ctx, cancel := context.WithTimeout(ctx, renewalTime)
 	defer cancel()
@@ -141,7 +140,7 @@ func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Ti
 		return
 	}
 	if window.SameWindow(w.window) {
-		window.SelectedTime = w.window.SelectedTime // it was drawn by lot
+		window.SelectedTime = w.window.SelectedTime // keep the random choice stable
 	}
 	w.window = window
 	if window.RetryAfter != nil && window.RetryAfter.After(w.again) {
@@ -149,7 +148,7 @@ func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Ti
 	}
 }
 
-// order gets a certificate for host and has routers serve it.
+// order obtains a certificate for host and stores it for the routers.
 func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.Hostname) error {
 	a := st.DNSAccount()
 	account, err := w.zoneAccount(a)

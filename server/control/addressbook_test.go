@@ -36,7 +36,7 @@ func TestAListOfHostsIsNotReplacedByAnOlderOne(t *testing.T) {
 	}
 }
 
-// TestAListOfHostsThatWasNotSavedIsSavedLater: the disk may be full for a while.
+// Saving is retried, because the disk may be full for a while.
 func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
 	said := &bytes.Buffer{}
 	path := filepath.Join(t.TempDir(), "later", "roster")
@@ -64,7 +64,7 @@ func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
 	}
 }
 
-// What is known of where a node was met goes with it, and with news of its address.
+// The address at which a node was seen is dropped when the node is removed or reports a new address.
 func TestBookForgetsWhoWasMet(t *testing.T) {
 	b, err := OpenAddressBook(t.TempDir()+"/roster.json", "1", slog.New(slog.DiscardHandler))
 	if err != nil {

@@ -8,20 +8,19 @@ import (
 	"paas/cluster"
 )
 
-// ErrNotLeading ends what only the leader does.
+// ErrNotLeading ends work that requires leadership when this server loses it.
 var ErrNotLeading = cluster.Errorf(cluster.KindUnavailable, "not_leader", "this server does not lead the cluster any more").
 	WithHint("try again: another one does")
 
-// Leader is who leads at the moment, as far as this server knows.
+// Leader is this server's view of the current leadership.
 type Leader struct {
-	Term    context.Context // this server leads, until it ends
-	Other   cluster.NodeID  // another server leads; "" if nobody is known to
-	Changed <-chan struct{} // closed when that is not so any more
+	Term    context.Context // set if this server leads; done when its term ends
+	Other   cluster.NodeID  // set if another server leads
+	Changed <-chan struct{} // closed when the leadership changes
 }
 
-// AwaitLeader waits until somebody leads: this server, prepared, or another one. after is
-// who was found not to lead; a channel that is closed when that may have changed is
-// waited for. KindUnavailable when nobody does within d.
+// AwaitLeader waits until another server is the leader, or this server is and has begun its term. It returns an error
+// of KindUnavailable if there is no leader within d.
 func (c *Plane) AwaitLeader(ctx context.Context, d time.Duration) (Leader, error) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()

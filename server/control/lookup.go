@@ -18,7 +18,7 @@ func Earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// NodeName names a node for people.
+// NodeName returns a node's name, or its ID if the name is unknown.
 func NodeName(st *cluster.State, id cluster.NodeID) string {
 	if n, err := st.Node(id); err == nil && n.Name != "" {
 		return n.Name
@@ -26,7 +26,7 @@ func NodeName(st *cluster.State, id cluster.NodeID) string {
 	return string(id)
 }
 
-// NodeNamed finds a node by its ID, or by its name if that is of one node only.
+// NodeNamed finds a node by its ID or by a unique name.
 func NodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 	var found []cluster.NodeID
 	var names []string
@@ -51,7 +51,7 @@ func NodeNamed(st *cluster.State, name string) (cluster.NodeID, error) {
 	return "", e.WithHint("list them with: paas nodes")
 }
 
-// CheckProcessType reports why t has no quantity.
+// CheckProcessType returns an error unless t is a process type of app that can be scaled.
 func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType) error {
 	if err := t.Validate(); err != nil {
 		return err
@@ -61,7 +61,7 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 	}
 	rel, err := st.Release(app.Name, app.Current)
 	if err != nil {
-		return nil // the first release will say which types there are
+		return nil // the process types are unknown before the first release
 	}
 	if _, ok := rel.Processes[t]; ok {
 		return nil
@@ -83,7 +83,7 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 	return e.WithHint(AddTypeHint)
 }
 
-// ReplicaStatus is an allocation as people hear of it.
+// ReplicaStatus returns the status of an allocation for progress reports.
 func ReplicaStatus(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
 	n := api.InstanceNews{Name: a.Instance(), Node: NodeName(st, a.Node), Release: a.Release,
 		State: a.Observed.State, Desired: a.Desired, Reason: PlainLine(a.Observed.Reason), ExitCode: a.Observed.ExitCode}
@@ -106,7 +106,7 @@ func BoolValue(is bool) float64 {
 	return 0
 }
 
-// Plural is a count with its noun.
+// Plural formats n with the singular or plural form of a noun.
 func Plural(n int, one, many string) string {
 	if n == 1 {
 		return "1 " + one
@@ -114,8 +114,8 @@ func Plural(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// NodeState is what is known of a node: of the others nothing, while nobody leads, as it
-// is the leader who hears them.
+// NodeState returns the state of n. Only the leader receives heartbeats, so other nodes are unknown while the cluster
+// has no leader.
 func (c *Plane) NodeState(n *cluster.Node) cluster.NodeState {
 	if _, led := c.Store.Leader(); !led && n.ID != c.Self {
 		return cluster.NodeUnknown
@@ -123,7 +123,7 @@ func (c *Plane) NodeState(n *cluster.Node) cluster.NodeState {
 	return n.State
 }
 
-// CurrentName returns the present name of an app that had another one.
+// CurrentName returns the current name of an app that may have been renamed.
 func (c *Plane) CurrentName(name cluster.AppName) cluster.AppName {
 	return c.Store.State().Called(name)
 }

@@ -40,7 +40,7 @@ func NodeRoute(pattern string, serve http.HandlerFunc) PeerRoute {
 	return PeerRoute{pattern, serve, []identity.Role{identity.RoleServer, identity.RoleAgent}}
 }
 
-// Loop is one part of a running server.
+// Loop is a named background task of a server.
 type Loop struct {
 	Name string
 	Run  func(ctx context.Context) error

@@ -16,7 +16,7 @@ import (
 	"paas/store/command"
 )
 
-// CleanupTime bounds what is still written after the one who asked has gone.
+// CleanupTime limits the writes that continue after a caller has disconnected.
 const CleanupTime = 10 * time.Second
 
 // Config describes a Plane. Only Store and Sealer are required.
@@ -24,7 +24,7 @@ type Config struct {
 	Store  *store.Store
 	Sealer *identity.Sealer
 	Log    *slog.Logger
-	// Self and Zone are this server's.
+	// Self and Zone are this server's node ID and zone.
 	Self cluster.NodeID
 	Zone string
 	// Book has the addresses of the other nodes.
@@ -82,28 +82,28 @@ func (c *Plane) Guard(private bool) outgoing.Guard {
 	return outgoing.Guard{Inside: private, Ports: c.config.NodePorts}
 }
 
-// By says for the store who ctx acts for, and which request it is.
+// By returns the actor, time, source address and request ID of ctx for the audit log.
 func (c *Plane) By(ctx context.Context) command.By {
 	b := command.By{Actor: api.ActorFrom(ctx).Name, At: time.Now().UTC()}
 	if b.Actor == "" {
 		b.Actor = "paas"
 	}
-	if c.Store.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers do not know it
+	if c.Store.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers reject these fields
 		b.Source, b.Request = api.Address(ctx), api.RequestID(ctx)
 	}
 	return b
 }
 
-// AsPlatform returns ctx for what the control plane itself wants to know: it sees all.
+// AsPlatform returns ctx with the control plane as its actor, which has admin rights.
 func AsPlatform(ctx context.Context) context.Context {
 	return api.WithActor(ctx, api.Actor{Name: "paas", Scope: cluster.ScopeAdmin})
 }
 
-// Platform is by for changes that no request asked for.
+// Platform returns the attribution for changes that the control plane makes without a request.
 func Platform() command.By { return command.By{Actor: "paas", At: time.Now().UTC()} }
 
-// ReadState returns a state that holds every acknowledged write, or the newest local
-// one if the caller asked for that.
+// ReadState returns a state that includes every acknowledged write, or the local state if the caller allows stale
+// reads.
 func (c *Plane) ReadState(ctx context.Context) (*cluster.State, error) {
 	if api.Stale(ctx) {
 		return c.Store.State(), nil
@@ -111,8 +111,7 @@ func (c *Plane) ReadState(ctx context.Context) (*cluster.State, error) {
 	return c.Store.Read(ctx)
 }
 
-// FindApp returns an app with the state it is in. An app that is being destroyed is
-// none any more.
+// FindApp returns the current state and an app in it. It returns a conflict if the app is being destroyed.
 func (c *Plane) FindApp(ctx context.Context, name cluster.AppName) (*cluster.State, *cluster.App, error) {
 	st, err := c.ReadState(ctx)
 	if err != nil {
@@ -128,8 +127,7 @@ func (c *Plane) FindApp(ctx context.Context, name cluster.AppName) (*cluster.Sta
 	return st, app, nil
 }
 
-// Until waits for a state that done accepts. It is level-triggered: states may be
-// skipped.
+// Until waits until done returns true or an error. It is level-triggered and may skip states.
 func (c *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, error)) error {
 	for {
 		st := c.Store.State()
@@ -144,8 +142,7 @@ func (c *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, erro
 	}
 }
 
-// AwaitChange waits for a state after st, d at most, whichever comes first: either way it is
-// time for another look. An error means that ctx ended.
+// AwaitChange waits until the state is newer than st or d has passed. It returns an error only if ctx is done.
 func (c *Plane) AwaitChange(ctx context.Context, st *cluster.State, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
@@ -154,16 +151,16 @@ func (c *Plane) AwaitChange(ctx context.Context, st *cluster.State, d time.Durat
 	case <-t.C:
 	case <-ctx.Done():
 	}
-	return context.Cause(ctx) // nil while it lasts
+	return context.Cause(ctx) // nil unless ctx is done
 }
 
-// CleanupContext returns a context that outlives ctx for a moment, with its actor: what
-// was begun is written down even if its caller waits no more.
+// CleanupContext returns a context with the values of ctx that ignores its cancellation and expires after CleanupTime.
+// Use it to record the result of work whose caller may have disconnected.
 func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.WithoutCancel(ctx), CleanupTime)
 }
 
-// AppURL returns the address at which the app answers. That of a service is private, and has no scheme.
+// AppURL returns an app's URL. For a database, it returns the private host:port without a scheme.
 func (c *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	if a, err := st.App(app); err == nil && a.Service != nil {
 		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
@@ -171,8 +168,8 @@ func (c *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	return c.config.WebPorts.URL(st.Settings().Host(app))
 }
 
-// DashboardURL returns the dashboard's address for browsers. They trust plain HTTP on their own
-// host, and no certificate of the cluster's.
+// DashboardURL returns the dashboard's URL. A local cluster uses plain HTTP, because browsers trust that on localhost
+// but do not trust the internal CA.
 func (c *Plane) DashboardURL() string {
 	if c.config.Alone && c.Store.State().Settings().Domain == "localhost" {
 		return "http://localhost:" + strconv.Itoa(c.config.WebPorts.HTTP)
@@ -180,17 +177,17 @@ func (c *Plane) DashboardURL() string {
 	return "https://" + c.config.Address
 }
 
-// GitURL returns the address that the app is pushed to.
+// GitURL returns the URL of an app's Git remote.
 func (c *Plane) GitURL(app cluster.AppName) string {
 	return fmt.Sprintf("https://%s/git/%s.git", c.config.Address, app)
 }
 
-// ConfigPurpose binds a sealed value to its app and key.
+// ConfigPurpose returns the encryption purpose that binds a config value to its app and key.
 func ConfigPurpose(app cluster.AppKey, key string) string {
 	return "config/" + string(app) + "/" + key
 }
 
-// Seal closes config values for one app.
+// Seal encrypts the config values of an app.
 func (c *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (map[string]cluster.Secret, error) {
 	sealed := make(map[string]cluster.Secret, len(values))
 	for key, v := range values {
@@ -203,7 +200,7 @@ func (c *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (ma
 	return sealed, nil
 }
 
-// Unseal opens a release's or an app's config.
+// Unseal decrypts the config values of an app or a release.
 func (c *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (map[string]cluster.Redacted, error) {
 	plain := make(map[string]cluster.Redacted, len(config))
 	for key, s := range config {
@@ -216,11 +213,10 @@ func (c *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (ma
 	return plain, nil
 }
 
-// authWait is how long a request that came before the state did may wait for it.
+// catchUpTimeout limits how long a request waits for a starting server to catch up.
 const authWait = 10 * time.Second
 
-// AwaitCaughtUp returns when this server has applied what was committed before it
-// started.
+// AwaitCaughtUp waits for CaughtUp. It returns an error of KindUnavailable after catchUpTimeout.
 func (c *Plane) AwaitCaughtUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, authWait)
 	defer cancel()

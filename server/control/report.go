@@ -15,11 +15,11 @@ import (
 	"paas/cluster"
 )
 
-// maxLineBytes bounds one line of output on its way to a person.
+// maxLineBytes limits the length of an output line in a progress report.
 const maxLineBytes = 16 << 10
 
-// Report tells one caller how their work goes. It is safe for concurrent use; the
-// caller's function is called by one goroutine at a time.
+// Report streams the progress of an operation to its caller. It is safe for concurrent use, and serializes the calls of
+// the send function.
 type Report struct {
 	mu     sync.Mutex
 	send   func(api.Progress)
@@ -35,6 +35,7 @@ func NewReport(send func(api.Progress)) *Report {
 	return &Report{send: send, began: time.Now(), phases: map[string]int64{}}
 }
 
+// Send timestamps p and passes it to the caller.
 func (r *Report) Send(p api.Progress) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -71,13 +72,13 @@ func (r *Report) PhaseTimes() map[string]int64 {
 	return maps.Clone(r.phases)
 }
 
-// Timed measures a phase from now until the returned function is called.
+// Timed starts timing a phase, and returns a function that stops the timer.
 func (r *Report) Timed(name string) func() {
 	began := time.Now()
 	return func() { r.Phase(name, time.Since(began)) }
 }
 
-// Done is the last word of what worked.
+// Done sends the final message of a successful operation.
 func (r *Report) Done(text string, res *api.DeployResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -85,7 +86,7 @@ func (r *Report) Done(text string, res *api.DeployResult) {
 		Took: time.Since(r.began), Phase: r.phases})
 }
 
-// Failed is the last word of what did not.
+// Failed sends the final message of a failed operation, with the relevant log lines.
 func (r *Report) Failed(e *cluster.Error, log []string) {
 	for i := range log {
 		log[i] = PlainLine(log[i])
@@ -93,8 +94,7 @@ func (r *Report) Failed(e *cluster.Error, log []string) {
 	r.Send(api.Progress{Kind: api.ProgressFailed, Error: e, Log: log, Took: time.Since(r.began)})
 }
 
-// PlainLine makes one bounded line of s, without anything that could do more than show
-// text.
+// PlainLine returns s as a single line of limited length, without control characters or escape sequences.
 func PlainLine(s string) string {
 	if len(s) > maxLineBytes {
 		s = s[:maxLineBytes]
@@ -102,7 +102,7 @@ func PlainLine(s string) string {
 	return api.OneLine(s)
 }
 
-// LineWriter cuts what is written into lines. It is safe for concurrent use.
+// LineWriter splits its input into lines and calls Line for each. It is safe for concurrent use.
 type LineWriter struct {
 	Line func(string)
 	mu   sync.Mutex
@@ -122,14 +122,14 @@ func (w *LineWriter) Write(p []byte) (int, error) {
 		w.rest, p = w.rest[:0], p[i+1:]
 	}
 	w.rest = append(w.rest, p...)
-	if len(w.rest) > maxLineBytes { // an endless line is shown in pieces
+	if len(w.rest) > maxLineBytes { // split overlong lines
 		w.Line(string(w.rest))
 		w.rest = w.rest[:0]
 	}
 	return n, nil
 }
 
-// Flush passes on a last line without an end.
+// Flush passes on an unterminated last line.
 func (w *LineWriter) Flush() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -139,7 +139,7 @@ func (w *LineWriter) Flush() {
 	}
 }
 
-// ErrorLine is an error for people; what nobody classified stays ours.
+// ErrorLine formats err as one line for users. It hides the text of internal and unclassified errors.
 func ErrorLine(err error) string {
 	var e *cluster.Error
 	if errors.As(err, &e) && e.Kind != cluster.KindInternal {
@@ -148,13 +148,13 @@ func ErrorLine(err error) string {
 	return "internal error: the server's log says more"
 }
 
-// OutputTerminal is a terminal that nobody sits at: no input, output to a writer.
+// OutputTerminal is a non-interactive mesh.Terminal that has no input and writes its output to Out.
 type OutputTerminal struct {
 	Out io.Writer
 	eof sync.Once
 }
 
-// Recv implements mesh.Terminal: the input ends at once.
+// Recv returns an EOF frame on the first call. Later calls block until ctx is done.
 func (t *OutputTerminal) Recv(ctx context.Context) (mesh.Frame, error) {
 	first := false
 	t.eof.Do(func() { first = true })
@@ -165,7 +165,6 @@ func (t *OutputTerminal) Recv(ctx context.Context) (mesh.Frame, error) {
 	return mesh.Frame{}, io.EOF
 }
 
-// Send implements mesh.Terminal.
 func (t *OutputTerminal) Send(_ context.Context, f mesh.Frame) error {
 	if f.Kind == mesh.FrameStdout || f.Kind == mesh.FrameStderr {
 		_, err := t.Out.Write(f.Data)

@@ -9,7 +9,7 @@ import (
 	"paas/store"
 )
 
-// voters are the servers that vote, as one server sees them.
+// Voters is the set of voting servers, as seen from one server.
 type voters struct {
 	Others []cluster.NodeID // sorted
 	Self   int              // 1 if this server votes, too
@@ -31,14 +31,15 @@ func (c *Plane) Voters() voters {
 	return v
 }
 
+// Count returns the number of voters.
 func (v voters) Count() int { return len(v.Others) + v.Self }
 
-// Needed is how many of the others have to hold what this server holds, for a majority
-// to. What a majority holds survives the loss of any minority.
+// Needed returns how many other voters must hold a copy of this server's data for a majority to hold it. Such data
+// survives the loss of any minority.
 func (v voters) Needed() int { return cluster.Majority(v.Count()) - v.Self }
 
-// NearestServers are the other servers, likeliest to have an image first: the leader
-// made it; after it those of this server's own zone.
+// NearestServers returns the other servers in the order in which to fetch from them: first the leader, which builds the
+// images, then the servers in this zone.
 func (c *Plane) NearestServers() []cluster.NodeID {
 	leader, _ := c.Store.FollowLeader()
 	rank := map[cluster.NodeID]int{leader: -1}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Between the end of a tenure and that of its loops nothing new begins here.
+// No new work starts between the end of a term and the exit of its loops.
 func TestATenureThatEndsTakesNothingNew(t *testing.T) {
 	ten := newTenure()
 	ctx, cancel := context.WithCancel(t.Context())

@@ -17,7 +17,7 @@ import (
 	"paas/wait"
 )
 
-// ForEach runs one worker for each key that the state has, until the key goes or ctx ends.
+// ForEach runs one worker for each key in the state. It cancels a worker when its key disappears or ctx is done.
 func ForEach[K comparable](ctx context.Context, c *Plane, keys func(*cluster.State) []K, work func(context.Context, K)) error {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -43,7 +43,7 @@ func ForEach[K comparable](ctx context.Context, c *Plane, keys func(*cluster.Sta
 	}
 }
 
-// ServicesWith returns keys for forEach: the services that have started and meet a condition.
+// ServicesWith returns a key function for ForEach that selects the deployed databases for which meets is true.
 func ServicesWith(meets func(*cluster.App) bool) func(*cluster.State) []cluster.AppName {
 	return func(st *cluster.State) (names []cluster.AppName) {
 		for app := range st.Apps() {
@@ -55,7 +55,7 @@ func ServicesWith(meets func(*cluster.App) bool) func(*cluster.State) []cluster.
 	}
 }
 
-// Repeat calls work with pauses until ctx ends, and logs the first of failures in a row.
+// Repeat calls work at an interval until ctx is done. It logs only the first of consecutive failures.
 func (c *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {
 	for failed := false; ctx.Err() == nil; _ = wait.Sleep(ctx, every) {
 		err := work(ctx)
@@ -66,7 +66,7 @@ func (c *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.App
 	}
 }
 
-// RunTask runs long work on the data of an app, and reports its result. refusal says what did not happen if it fails.
+// RunTask runs a long operation on an app's data and reports its result. refusal is the error message if it fails.
 func (c *Plane) RunTask(ctx context.Context, app cluster.AppName, send func(api.Progress), refusal string, work func(*Report) (string, error)) (*api.DeployResult, error) {
 	if _, _, err := c.FindApp(ctx, app); err != nil {
 		return nil, err
@@ -81,7 +81,7 @@ func (c *Plane) RunTask(ctx context.Context, app cluster.AppName, send func(api.
 	return res, nil
 }
 
-// Explain turns the failure of a script or of storage into an error for people.
+// Explain wraps a script or storage failure in a cluster.Error for users.
 func Explain(err error, refusal string, app cluster.AppName) error {
 	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
 		return err
@@ -89,7 +89,7 @@ func Explain(err error, refusal string, app cluster.AppName) error {
 	return cluster.Conflict("data_backup", "%s", refusal).Because("%s", FailureText(err)).WithHint("mend that and try again; more may be in: paas logs -a " + string(app))
 }
 
-// FailureText returns one line for people; "" for nil.
+// FailureText formats err as one short line for users. It returns "" for nil.
 func FailureText(err error) string {
 	if err == nil {
 		return ""
@@ -97,7 +97,7 @@ func FailureText(err error) string {
 	return api.Excerpt(strings.ReplaceAll(err.Error(), "\n", "; "), 500)
 }
 
-// Audit records an event. If that fails, the log has it.
+// Audit records an event, or logs it if that fails.
 func (c *Plane) Audit(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	_, err := c.Store.Propose(ctx, command.Audit{By: Platform(), Action: action, App: app, Target: string(volume), Text: text})
@@ -106,7 +106,7 @@ func (c *Plane) Audit(ctx context.Context, action string, app cluster.AppName, v
 	}
 }
 
-// RemoveTree removes dir, whatever rights its directories have.
+// RemoveTree removes dir, including subdirectories that lack write permission.
 func RemoveTree(dir string) error {
 	err := os.RemoveAll(dir)
 	if !errors.Is(err, fs.ErrPermission) {
@@ -114,7 +114,7 @@ func RemoveTree(dir string) error {
 	}
 	_ = filepath.WalkDir(dir, func(path string, e fs.DirEntry, _ error) error {
 		if e != nil && e.IsDir() {
-			_ = os.Chmod(path, 0o700) // RemoveAll tells if it was not enough
+			_ = os.Chmod(path, 0o700) // RemoveAll reports any remaining problem
 		}
 		return nil
 	})

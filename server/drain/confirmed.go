@@ -8,8 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// unconfirmed is how many bytes were written to a TCP connection that the other host did not
-// confirm yet.
+// unackedBytes returns the number of bytes written to a TCP connection that the peer has not acknowledged.
 func unconfirmed(conn net.Conn) (int, error) {
 	if t, ok := conn.(*tls.Conn); ok {
 		conn = t.NetConn()

@@ -1,7 +1,7 @@
-// Package drain sends lines of output to servers outside of the cluster: as syslog, NDJSON,
-// OpenTelemetry's logs, or to Loki.
+// Package drain sends logs to external servers as syslog, NDJSON, OTLP or Loki pushes, and metrics as Prometheus remote
+// writes.
 //
-// A Pump holds the lines of one drain in memory, within a bound, and delivers them in their
-// order: each line once, unless a target's answer is lost. Adding lines never waits. The
-// package keeps nothing on disk, and no secret of a target is in its errors.
+// A Pump queues the lines of one drain in bounded memory and delivers them in order. Each line is delivered once,
+// unless the target's response is lost. Adding lines never blocks. The package stores nothing on disk, and its errors
+// contain no secrets of a target.
 package drain

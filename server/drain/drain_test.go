@@ -30,7 +30,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// lines are numbered ones of an app's replica.
+// lines returns numbered log lines of a replica.
 func lines(from, to int) []Line {
 	var out []Line
 	for i := from; i < to; i++ {
@@ -68,7 +68,7 @@ func await(t *testing.T, what string, cond func() bool) {
 	}
 }
 
-// shelf is what a target got: the number of each line, in its order.
+// receiver records the lines that a target received, in order.
 type shelf struct {
 	mu   sync.Mutex
 	text []string
@@ -86,7 +86,7 @@ func (s *shelf) len() int {
 	return len(s.text)
 }
 
-// check says that the shelf has "line 0" to "line n-1", each once and in order.
+// check verifies that "line 0" to "line n-1" arrived, each once and in order.
 func (s *shelf) check(t *testing.T, n int) {
 	t.Helper()
 	s.mu.Lock()
@@ -101,7 +101,7 @@ func (s *shelf) check(t *testing.T, n int) {
 	}
 }
 
-// unpacked returns a request's body.
+// readBody returns a request's decompressed body.
 func unpacked(r *http.Request) ([]byte, error) {
 	z, err := gzip.NewReader(r.Body)
 	if err != nil {
@@ -110,7 +110,7 @@ func unpacked(r *http.Request) ([]byte, error) {
 	return io.ReadAll(z)
 }
 
-// takeNDJSON puts the texts of a request on a shelf.
+// serveNDJSON records the lines of an NDJSON request.
 func (s *shelf) takeNDJSON(w http.ResponseWriter, r *http.Request) {
 	body, err := unpacked(r)
 	if err != nil {
@@ -154,7 +154,7 @@ func TestEachLineArrivesOnceWhenATargetComesBack(t *testing.T) {
 	}
 }
 
-// TestASlowTargetDelaysNobody fills the queue of a target that does not answer.
+// The test fills the queue of a target that does not respond.
 func TestASlowTargetDelaysNobody(t *testing.T) {
 	release := make(chan struct{})
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
@@ -219,7 +219,7 @@ func TestLinesThatATargetRefusesMakeWayForTheNext(t *testing.T) {
 	got.check(t, 3)
 }
 
-// TestRequestsAreSigned checks a signature as docs/drains.md says it, and what else is sent.
+// The test verifies the signature as docs/drains.md describes, and the other headers.
 func TestRequestsAreSigned(t *testing.T) {
 	seen := make(chan error, 1)
 	srv := heldport.Server(t, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -279,7 +279,7 @@ func TestOnlyTheGivenAuthorityIsTrusted(t *testing.T) {
 	got.check(t, 1)
 }
 
-// logHost is a syslog server that reads by octet counts.
+// serveSyslog runs a syslog server that reads octet-counted messages.
 func (s *shelf) logHost(t *testing.T, l net.Listener) (stop func()) {
 	var open sync.Map
 	var all sync.WaitGroup

@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// samples are a line of a replica, one of a router, and one of the cluster.
+// samples returns one line each of a replica, a router and the cluster.
 func samples() []Line {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 123456789, time.UTC).UnixNano()
 	return []Line{

@@ -7,13 +7,13 @@ import (
 	"paas/cluster"
 )
 
-// Line is a line of output with the labels of its source.
+// Line is a log line with the labels of its source.
 type Line struct {
 	Labels []string // name, value, name, value…
 	cluster.OutputLine
 }
 
-// bytes is about what l takes in memory.
+// bytes estimates the memory that l uses.
 func (l *Line) bytes() int {
 	n := 120 + len(l.Text)
 	for _, f := range l.Fields {
@@ -22,21 +22,21 @@ func (l *Line) bytes() int {
 	return n
 }
 
-// at is when l was written.
+// at returns the timestamp of l.
 func (l *Line) at() time.Time { return time.Unix(0, l.At).UTC() }
 
-// each calls do for what is known of l beside time and text: labels first.
+// each calls do for the non-empty labels of l, then for its fields.
 func (l *Line) each(do func(name, value string)) {
 	for _, pairs := range [][]string{l.Labels, l.Fields} {
 		for i := 0; i+1 < len(pairs); i += 2 {
-			if pairs[i+1] != "" && pairs[i] != "container" { // a container's ID is the host's own matter
+			if pairs[i+1] != "" && pairs[i] != "container" { // container IDs are internal to the node
 				do(pairs[i], pairs[i+1])
 			}
 		}
 	}
 }
 
-// label returns a label or a field; "" if there is none.
+// label returns the value of a label or field, or "".
 func (l *Line) label(name string) (value string) {
 	l.each(func(k, v string) {
 		if k == name {
@@ -46,7 +46,7 @@ func (l *Line) label(name string) (value string) {
 	return value
 }
 
-// Log is l as "paas logs --json" prints it.
+// Log returns l in the form that "paas logs --json" prints.
 func (l *Line) Log() mesh.LogLine {
 	out := mesh.LogLine{At: l.at(), Text: l.Text}
 	l.each(func(name, value string) {
@@ -65,7 +65,7 @@ func (l *Line) Log() mesh.LogLine {
 			out.Node = value
 		case "stream":
 			out.Stderr = value == "stderr"
-		case "process": // instance begins with it
+		case "process": // the instance name includes it
 		default:
 			if out.Fields == nil {
 				out.Fields = map[string]string{}

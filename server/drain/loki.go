@@ -5,17 +5,17 @@ import (
 	"strconv"
 )
 
-// lokiStream is lines with the same labels, as Loki's push API has them.
+// lokiStream is a stream of Loki's push API: lines that share their labels.
 type lokiStream struct {
 	Stream map[string]string `json:"stream"`
 	Values [][3]any          `json:"values"` // time in ns as text, line, structured metadata
 }
 
-// lokiLabels are the labels of streams: each of their combinations costs Loki an index entry,
-// so what has many values is structured metadata.
+// lokiLabels are the labels that identify a stream. Each combination costs Loki an index entry, so labels with high
+// cardinality are sent as structured metadata.
 type lokiLabels struct{ app, source, process string }
 
-// loki is a request of Loki's push API.
+// encodeLoki encodes lines as a request of Loki's push API.
 func loki(lines []Line) []byte {
 	var out struct {
 		Streams []*lokiStream `json:"streams"`
@@ -50,6 +50,6 @@ func loki(lines []Line) []byte {
 		}
 		s.Values = append(s.Values, [3]any{strconv.FormatInt(l.At, 10), l.Text, rest})
 	}
-	text, _ := json.Marshal(out) // texts always have JSON
+	text, _ := json.Marshal(out) // strings always marshal
 	return text
 }

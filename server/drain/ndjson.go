@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 )
 
-// ndjson is one JSON object a line, as "paas logs --json" prints them.
+// encodeNDJSON encodes each line as a JSON object, like "paas logs --json".
 func ndjson(lines []Line) []byte {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)
 	for i := range lines {
-		_ = enc.Encode(lines[i].Log()) // texts and a time always have JSON
+		_ = enc.Encode(lines[i].Log()) // strings and times always marshal
 	}
 	return out.Bytes()
 }

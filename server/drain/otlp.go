@@ -8,8 +8,8 @@ import (
 	"paas/server/outgoing"
 )
 
-// The parts of an ExportLogsServiceRequest as OTLP/HTTP has them in JSON: keys in
-// lowerCamelCase, 64-bit numbers as text.
+// These types are the OTLP/HTTP JSON form of an ExportLogsServiceRequest: keys in lowerCamelCase, 64-bit numbers as
+// strings.
 type (
 	otlpRequest struct {
 		ResourceLogs []*otlpResource `json:"resourceLogs"`
@@ -42,13 +42,13 @@ type (
 	}
 )
 
-// otlpSeverities are the lowest of each range of OpenTelemetry's log data model.
+// otlpSeverities maps each level to the lowest number of its range in OpenTelemetry's log data model.
 var otlpSeverities = map[string]int{"debug": 5, "info": 9, "warn": 13, "error": 17}
 
-// otlpNames are the names of labels in OpenTelemetry's conventions for resources.
+// otlpNames maps labels to OpenTelemetry's semantic conventions for resources.
 var otlpNames = map[string]string{"app": "service.name", "instance": "service.instance.id", "release": "service.version", "node": "host.name"}
 
-// otlp is an ExportLogsServiceRequest. Each source of lines is a resource.
+// encodeOTLP encodes lines as an ExportLogsServiceRequest, with one resource for each source.
 func otlp(lines []Line) []byte {
 	var out otlpRequest
 	known := map[string]*otlpResource{}
@@ -63,7 +63,7 @@ func otlp(lines []Line) []byte {
 		}
 		r.ScopeLogs[0].LogRecords = append(r.ScopeLogs[0].LogRecords, otlpLine(l))
 	}
-	text, _ := json.Marshal(out) // texts always have JSON
+	text, _ := json.Marshal(out) // strings always marshal
 	return text
 }
 
@@ -80,7 +80,7 @@ func otlpSource(l *Line) *otlpResource {
 		named = named || name == "service.name"
 		r.Resource.Attributes = append(r.Resource.Attributes, otlpAttribute{name, otlpValue{value}})
 	})
-	if !named { // what belongs to no app
+	if !named { // a line of the platform
 		r.Resource.Attributes = append(r.Resource.Attributes, otlpAttribute{"service.name", otlpValue{"paas"}})
 	}
 	return r
@@ -98,7 +98,7 @@ func otlpLine(l *Line) otlpRecord {
 	return r
 }
 
-// otlpJudge finds lines that were refused in an answer that says yes.
+// checkOTLPResponse returns an error if a successful response reports rejected lines.
 func otlpJudge(body []byte) error {
 	var answer struct {
 		PartialSuccess struct {
@@ -107,7 +107,7 @@ func otlpJudge(body []byte) error {
 		} `json:"partialSuccess"`
 	}
 	if json.Unmarshal(body, &answer) != nil {
-		return nil // its status said yes
+		return nil // the status code reported success
 	}
 	n, err := strconv.ParseInt(answer.PartialSuccess.RejectedLogRecords.String(), 10, 32)
 	if err != nil || n <= 0 {

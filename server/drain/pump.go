@@ -11,26 +11,25 @@ import (
 )
 
 const (
-	// QueueBytes is how much waits for one target.
+	// QueueBytes limits the size of a target's queue.
 	QueueBytes = 8 << 20
-	// batchBytes and batchLines bound what is sent at once.
+	// batchBytes and batchLines limit the size of a batch.
 	batchBytes = 1 << 20
 	batchLines = 5000
-	// gatherTime is the least between two batches, unless there is a whole one: a line that
-	// comes alone goes at once, many go together.
+	// batchInterval is the minimum time between two batches, unless a batch is full. A single line is sent immediately,
+	// and a burst is sent together.
 	gatherTime = 250 * time.Millisecond
-	// longestPause is that between two tries to reach a target.
+	// maxRetryDelay is the longest delay between two attempts to reach a target.
 	longestPause = 30 * time.Second
-	// lastTime is how long a pump goes on when its server ends.
+	// flushTimeout is how long a pump keeps delivering after its context is done.
 	lastTime = 3 * time.Second
 )
 
-// Pump holds the lines of one drain until its target has them. Its methods are safe for
-// concurrent use.
+// Pump queues the lines of one drain and delivers them to its target. It is safe for concurrent use.
 type Pump struct {
 	target Target
 	log    *slog.Logger
-	fresh  chan struct{} // has a place for one signal: lines came
+	fresh  chan struct{} // capacity 1; signals new lines
 
 	mu    sync.Mutex
 	lines []Line // guarded by mu, as are the fields below
@@ -38,12 +37,12 @@ type Pump struct {
 	state api.DrainState
 }
 
-// NewPump makes the pump of a target, which it closes in the end.
+// NewPump returns a Pump for t. Run closes t when it returns.
 func NewPump(t Target, log *slog.Logger) *Pump {
 	return &Pump{target: t, log: log, fresh: make(chan struct{}, 1)}
 }
 
-// Add takes lines as long as there is room. It never waits; what finds no room is counted.
+// Add queues lines without blocking. Lines that do not fit are dropped and counted as lost.
 func (p *Pump) Add(lines []Line) {
 	p.mu.Lock()
 	for i := range lines {
@@ -58,11 +57,11 @@ func (p *Pump) Add(lines []Line) {
 	p.mu.Unlock()
 	select {
 	case p.fresh <- struct{}{}:
-	default: // one is waiting already
+	default: // a signal is already pending
 	}
 }
 
-// State says what became of the lines so far.
+// State returns the delivery counters and the last error.
 func (p *Pump) State() api.DrainState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -71,7 +70,7 @@ func (p *Pump) State() api.DrainState {
 	return s
 }
 
-// Run delivers until ctx ends, and what waits then for a moment longer.
+// Run delivers lines until ctx is done, then flushes the queue for up to flushTimeout.
 func (p *Pump) Run(ctx context.Context) {
 	defer p.target.Close()
 	for ctx.Err() == nil {
@@ -89,7 +88,7 @@ func (p *Pump) Run(ctx context.Context) {
 	}
 }
 
-// gather waits until it is time for the next batch.
+// awaitBatch waits until a batch is full or batchInterval has passed since last.
 func (p *Pump) gather(ctx context.Context, last time.Time) {
 	t := time.NewTimer(gatherTime - time.Since(last))
 	defer t.Stop()
@@ -104,14 +103,14 @@ func (p *Pump) gather(ctx context.Context, last time.Time) {
 	}
 }
 
-// whole reports whether a whole batch waits.
+// batchFull reports whether the queue holds a full batch.
 func (p *Pump) whole() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.size >= batchBytes || len(p.lines) >= batchLines
 }
 
-// batch is the oldest lines. They keep their places until they are done.
+// batch returns the oldest lines. They stay in the queue until finishBatch removes them.
 func (p *Pump) batch() []Line {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -124,8 +123,8 @@ func (p *Pump) batch() []Line {
 	return p.lines[:n:n]
 }
 
-// deliver sends the oldest lines, however many tries it takes. It returns false when nothing
-// waits, or when ctx ends.
+// deliver sends one batch and retries until the target accepts or permanently rejects it. It returns false if the queue
+// is empty or ctx is done.
 func (p *Pump) deliver(ctx context.Context) bool {
 	batch := p.batch()
 	if len(batch) == 0 {
@@ -159,7 +158,7 @@ func (p *Pump) deliver(ctx context.Context) bool {
 	}
 }
 
-// done forgets a batch: the target has it, or does not want it.
+// finishBatch removes a delivered or rejected batch from the queue and updates the counters.
 func (p *Pump) done(batch []Line, no *Refusal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -182,11 +181,11 @@ func (p *Pump) done(batch []Line, no *Refusal) {
 	p.state.Sent += uint64(sent)
 	clear(p.lines[:len(batch)])
 	if p.lines = p.lines[len(batch):]; len(p.lines) == 0 {
-		p.lines = nil // a flood's memory is not kept
+		p.lines = nil // release the memory of a burst
 	}
 }
 
-// failed notes why lines were not delivered. The caller holds mu.
+// recordFailure records a delivery error. The caller holds mu.
 func (p *Pump) failed(err error) {
 	if !p.state.Failing {
 		p.log.Warn("drain does not deliver", "address", p.target.Address(), "err", err)

@@ -26,7 +26,7 @@ const (
 	versionHeader                  = "X-Prometheus-Remote-Write-Version"
 )
 
-// Measured is a reading as a line: names and values are its fields.
+// MetricLine converts a sample to a Line whose fields are the metric names and values.
 func Measured(r *cluster.Reading, at time.Time) Line {
 	l := Line{Labels: r.Labels, OutputLine: cluster.OutputLine{At: at.UnixNano(), Fields: make([]string, 0, 2*len(r.Names))}}
 	for i, name := range r.Names {
@@ -35,7 +35,7 @@ func Measured(r *cluster.Reading, at time.Time) Line {
 	return l
 }
 
-// remoteWrite encodes what was measured as a request of Prometheus' remote write protocol.
+// encodeRemoteWrite encodes metric lines as a Prometheus remote write request.
 func remoteWrite(lines []Line) []byte {
 	var out []byte
 	for i := range lines {
@@ -43,7 +43,7 @@ func remoteWrite(lines []Line) []byte {
 		for f := 0; f+1 < len(l.Fields); f += 2 {
 			v, err := strconv.ParseFloat(l.Fields[f+1], 64)
 			if err != nil {
-				continue // a line of another kind, such as a test's
+				continue // not a metric
 			}
 			out = protowire.AppendTag(out, writeSeries, protowire.BytesType)
 			out = protowire.AppendBytes(out, series(l, l.Fields[f], v))
@@ -52,7 +52,7 @@ func remoteWrite(lines []Line) []byte {
 	return out
 }
 
-// sortedLabels are those of a source, of the metric, and of name itself: `name{le="0.1"}`.
+// sortedLabels returns the source's labels, the metric name, and any labels within name, as in `name{le="0.1"}`.
 func sortedLabels(source []string, name string) [][2]string {
 	name, own, _ := strings.Cut(strings.TrimSuffix(name, "}"), "{")
 	all := [][2]string{{metricLabel, name}}
@@ -70,7 +70,7 @@ func sortedLabels(source []string, name string) [][2]string {
 	return all
 }
 
-// series is one value with its labels, which the protocol wants sorted.
+// encodeSeries encodes one value with its labels, which the protocol requires to be sorted.
 func series(l *Line, name string, v float64) []byte {
 	var out []byte
 	for _, pair := range sortedLabels(l.Labels, name) {

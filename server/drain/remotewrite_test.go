@@ -16,7 +16,7 @@ import (
 	"paas/server/outgoing"
 )
 
-// TestRemoteWrite: Prometheus' own types read what is sent.
+// The request is decoded with Prometheus' own types.
 func TestRemoteWrite(t *testing.T) {
 	var got prompb.WriteRequest
 	var head http.Header

@@ -15,25 +15,22 @@ import (
 	"paas/server/outgoing"
 )
 
-// syslog is a target that takes RFC 5424 over TCP, each message after its length (RFC 6587,
-// 3.4.1).
+// syslog is a Target that receives RFC 5424 messages over TCP, framed by octet counting (RFC 6587, 3.4.1).
 type syslog struct {
 	address string
 	url     *url.URL
 	dialer  *net.Dialer
 	trust   *tls.Config
-	conn    net.Conn      // nil: none is open
-	ended   chan struct{} // closed when the target ended conn
+	conn    net.Conn      // nil if not connected
+	ended   chan struct{} // closed when conn has no more to read
 }
 
 func newSyslog(address string, u *url.URL, d *net.Dialer, trust *tls.Config) *syslog {
 	return &syslog{address: address, url: u, dialer: d, trust: trust}
 }
 
-// Address implements Target.
 func (s *syslog) Address() string { return s.address }
 
-// Close implements Target.
 func (s *syslog) Close() {
 	if s.conn != nil {
 		_ = s.conn.Close()
@@ -42,7 +39,6 @@ func (s *syslog) Close() {
 	}
 }
 
-// Pack implements Target.
 func (s *syslog) Pack(lines []Line) Parcel {
 	var out []byte
 	for i := range lines {
@@ -54,16 +50,15 @@ func (s *syslog) Pack(lines []Line) Parcel {
 	return out
 }
 
-// Send implements Target. The protocol has no answers: lines are delivered when the target's
-// host confirmed that it has them.
+// Send writes p. Syslog has no responses, so lines count as delivered when TCP has acknowledged them.
 func (s *syslog) Send(ctx context.Context, p Parcel) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
 	if err := s.connect(ctx); err != nil {
 		return "", outgoing.Explain(err)
 	}
-	conn := s.conn                                                                   // Close may forget it while the next line's function runs
-	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // ends a write that waits
+	conn := s.conn                                                                   // Close may clear s.conn while the function below runs
+	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // interrupts a blocked write
 	defer stop()
 	_, err := conn.Write(p)
 	if err == nil {
@@ -76,7 +71,7 @@ func (s *syslog) Send(ctx context.Context, p Parcel) (string, error) {
 	return "its host confirmed the line; syslog has no other answer", nil
 }
 
-// connect opens a connection unless there is one that still stands.
+// connect opens a connection unless the current connection is still open.
 func (s *syslog) connect(ctx context.Context) error {
 	if s.conn != nil {
 		select {
@@ -101,19 +96,19 @@ func (s *syslog) connect(ctx context.Context) error {
 	s.conn, s.ended = conn, make(chan struct{})
 	go func(ended chan struct{}) {
 		defer close(ended)
-		_, _ = io.Copy(io.Discard, conn) // it ends with the connection
+		_, _ = io.Copy(io.Discard, conn) // returns when the connection closes
 	}(s.ended)
 	return nil
 }
 
-// endedLooks is how often we look for the rest after the target said that it has no more to
-// say: some do so at once, and listen on.
+// pollsAfterEOF is how often awaitAck polls after the target has closed its side. Some targets half-close the
+// connection immediately and keep reading.
 const endedLooks = 8
 
 var errTargetEnded = errors.New("the target ended the connection")
 
-// arrived waits until the target's host confirmed everything that was written. Without that,
-// what was on its way to a target that ended would be lost without a word.
+// awaitAck waits until TCP has acknowledged all written bytes. Otherwise, lines in flight to a target that has stopped
+// would be lost silently.
 func (s *syslog) arrived(ctx context.Context) error {
 	looks := endedLooks
 	for wait := time.Millisecond; ; wait = min(2*wait, 100*time.Millisecond) {
@@ -138,14 +133,14 @@ func (s *syslog) arrived(ctx context.Context) error {
 	}
 }
 
-// severities are syslog's numbers for levels.
+// severities maps log levels to syslog severities.
 var severities = map[string]int{"debug": 7, "info": 6, "warn": 4, "error": 3}
 
-// userFacility is syslog's for programs that are no part of the system, times 8.
+// userFacility is syslog's facility for user-level messages, multiplied by 8.
 const userFacility = 1 << 3
 
-// rfc5424 is a line as a syslog message: the app is its APP-NAME, the replica its PROCID, the
-// source its MSGID, and the rest structured data.
+// rfc5424 formats l as a syslog message. The app is the APP-NAME, the replica the PROCID and the source the MSGID.
+// Other labels become structured data.
 func rfc5424(l *Line) string {
 	var out strings.Builder
 	severity, ok := severities[l.label("level")]
@@ -169,7 +164,7 @@ func rfc5424(l *Line) string {
 	return out.String()
 }
 
-// header is a field of a message's header: printable ASCII without spaces, "-" for none.
+// headerField formats a header field as printable ASCII without spaces, or "-" if text is empty.
 func header(text string, most int) string {
 	text = strings.Map(func(r rune) rune {
 		if r <= ' ' || r > '~' {
@@ -183,8 +178,8 @@ func header(text string, most int) string {
 	return text[:min(len(text), most)]
 }
 
-// structured is what is known of a line and not in the header. 32473 is the number that RFC
-// 5612 gives to those who have none of their own.
+// structuredData formats the labels and fields that are not in the header. 32473 is the enterprise number that RFC 5612
+// reserves for documentation.
 func structured(l *Line) string {
 	var out strings.Builder
 	l.each(func(name, value string) {

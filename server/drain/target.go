@@ -12,42 +12,41 @@ import (
 )
 
 const (
-	// dialTime bounds a connection, TLS included.
+	// dialTimeout limits connecting, including the TLS handshake.
 	dialTime = 10 * time.Second
-	// answerTime bounds the delivery of one batch.
+	// sendTimeout limits the delivery of one batch.
 	answerTime = 30 * time.Second
 )
 
-// Target is a server that takes lines. One goroutine uses it at a time.
+// Target is the destination of a drain. It is not safe for concurrent use.
 type Target interface {
-	// Pack makes of lines what is sent.
+	// Pack encodes lines for Send.
 	Pack(lines []Line) Parcel
-	// Send returns what the target answered. An error is worth another try, unless it is a
-	// Refusal that is final.
+	// Send delivers p and returns a summary of the response. Any error may be retried, except a final Refusal.
 	Send(ctx context.Context, p Parcel) (answer string, err error)
-	// Address is the target for people, without secrets.
+	// Address returns the target's address for display, without secrets.
 	Address() string
-	// Close ends its connections.
+	// Close closes the target's connections.
 	Close()
 }
 
-// Parcel is a batch of lines as one protocol has it.
+// Payload is a batch of lines in a target's wire format.
 type Parcel []byte
 
-// Refusal is an answer that is no yes.
+// Refusal is the error for a response that rejects lines.
 type Refusal struct {
 	Why string
-	// Final says that another try has the same answer: the lines are lost.
+	// Final reports that a retry would fail too, so the lines are lost.
 	Final bool
-	// Lines counts those that are meant; 0 means all.
+	// Lines is the number of rejected lines; 0 means all.
 	Lines int
-	// The target wants to be left alone for After.
+	// After is the delay that the target requests before a retry.
 	After time.Duration
 }
 
 func (r *Refusal) Error() string { return r.Why }
 
-// New makes the target of a drain, which connects only where g lets it.
+// New returns the Target of a drain. It connects only to addresses that g allows.
 func New(t *cluster.DrainTarget, g outgoing.Guard) (Target, error) {
 	end, err := t.End()
 	if err != nil {

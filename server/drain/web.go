@@ -21,10 +21,10 @@ import (
 	"paas/server/outgoing"
 )
 
-// maxAnswer bounds what is read of a target's answer.
+// maxResponseBytes limits how much of a response body is read.
 const maxAnswer = 64 << 10
 
-// web is a target that takes POST requests.
+// httpTarget is a Target that receives POST requests.
 type web struct {
 	of     *cluster.DrainTarget
 	url    *url.URL
@@ -32,14 +32,14 @@ type web struct {
 	client *http.Client
 }
 
-// format is what makes the protocols over HTTP different.
+// format describes one of the protocols over HTTP.
 type format struct {
 	media  string
 	encode func([]Line) []byte
-	// coding is how bodies are packed; "" means gzip. headers are sent with them.
+	// coding is the Content-Encoding; "" means gzip. headers are added to each request.
 	coding  string
 	headers map[string]string
-	// judge reads the answer to a request that was taken; nil: it says nothing more.
+	// checkResponse inspects the body of a successful response. It may be nil.
 	judge func(body []byte) error
 }
 
@@ -47,7 +47,7 @@ func newWeb(t *cluster.DrainTarget, end *cluster.DrainEnd, g outgoing.Guard, tru
 	return &web{of: t, url: end.URL, format: formatOf(end.Protocol), client: &http.Client{
 		Transport: g.Web(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTime, ForceAttemptHTTP2: true,
 			MaxIdleConnsPerHost: 1, IdleConnTimeout: 90 * time.Second, DisableCompression: true}, dialTime),
-		// A redirect may lead anywhere, with the lines and the credentials.
+		// A redirect could send the logs and credentials anywhere.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		Timeout:       answerTime,
 	}}
@@ -65,25 +65,21 @@ func formatOf(p cluster.DrainProtocol) format {
 	return format{media: "application/x-ndjson", encode: ndjson}
 }
 
-// Address implements Target.
 func (w *web) Address() string { return w.of.Address() }
 
-// Close implements Target.
 func (w *web) Close() { w.client.CloseIdleConnections() }
 
-// Pack implements Target.
 func (w *web) Pack(lines []Line) Parcel {
 	if w.format.coding == "snappy" {
 		return s2.EncodeSnappy(nil, w.format.encode(lines))
 	}
 	var body bytes.Buffer
-	z, _ := gzip.NewWriterLevel(&body, gzip.BestSpeed) // the level is a valid one
-	_, _ = z.Write(w.format.encode(lines))             // a buffer takes everything
+	z, _ := gzip.NewWriterLevel(&body, gzip.BestSpeed) // the level is valid
+	_, _ = z.Write(w.format.encode(lines))             // writes to a buffer cannot fail
 	_ = z.Close()
 	return body.Bytes()
 }
 
-// Send implements Target.
 func (w *web) Send(ctx context.Context, p Parcel) (string, error) {
 	req, err := w.request(ctx, p, time.Now())
 	if err != nil {
@@ -115,7 +111,7 @@ func (w *web) Send(ctx context.Context, p Parcel) (string, error) {
 func (w *web) request(ctx context.Context, p Parcel, now time.Time) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.url.String(), bytes.NewReader(p))
 	if err != nil {
-		return nil, errors.New("make a request: the drain's URL cannot be used") // err repeats it
+		return nil, errors.New("make a request: the drain's URL cannot be used") // err would reveal the URL
 	}
 	for name, value := range w.of.Headers {
 		req.Header.Set(name, value)
@@ -132,12 +128,12 @@ func (w *web) request(ctx context.Context, p Parcel, now time.Time) (*http.Reque
 	return req, nil
 }
 
-// refusal is the error of an answer; nil if the target took the lines.
+// responseError returns a Refusal for resp, or nil if the target accepted the lines.
 func refusal(resp *http.Response, answer string) error {
 	no := &Refusal{Why: answer}
 	switch resp.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:
-		no.Final = true // it is about these lines, and the next ones may do
+		no.Final = true // only this batch is at fault
 	case http.StatusTooManyRequests, http.StatusServiceUnavailable:
 		if n, err := strconv.Atoi(resp.Header.Get("Retry-After")); err == nil && n > 0 {
 			no.After = time.Duration(min(n, 3600)) * time.Second

@@ -14,16 +14,15 @@ import (
 	"paas/services"
 )
 
-// Assigner says what each node should have and what routers should serve. It takes
-// over states by what differs from the one before, so that a command costs what it
-// changed, and it wakes the nodes that it concerns. What it says depends on the newest
-// state alone: any number of states may be missed.
+// Assigner computes each node's assignments and the route table. It updates them from the difference between two
+// states, so the cost of a command is proportional to its changes, and it wakes only the affected nodes. The result
+// depends only on the newest state, so any number of states may be skipped.
 type Assigner struct {
 	*control.Plane
 
 	mu sync.Mutex
-	// state is what the rest was made from: the newest that anybody came with. It is
-	// guarded by mu, as is the rest.
+	// state is the newest state that any caller has passed in. The fields below are derived from it, and all are
+	// guarded by mu.
 	state   *cluster.State
 	marks   cluster.Marks // of state
 	shares  map[cluster.AppName]*share
@@ -31,19 +30,18 @@ type Assigner struct {
 	nodes   map[cluster.NodeID]*station
 	table   *cluster.RouteTable
 	routers map[cluster.NodeID]bool
-	// roster is the cluster's hosts.
+	// roster lists the cluster's nodes.
 	roster *cluster.Roster
-	// envs holds the opened config of the releases in use. A release never changes,
-	// so its address names it.
+	// envs caches the decrypted config of the releases in use. Releases are immutable, so the pointer is the key.
 	envs map[*cluster.Release]map[string]cluster.Redacted
 }
 
-// station is what one node should have.
+// nodeAssignments is the desired state of one node.
 type station struct {
 	allocations map[cluster.AppName][]*cluster.Allocation
 	destroyed   []cluster.VolumeID
-	set         *mesh.AssignmentSet // made from these; nil: not yet
-	changed     chan struct{}       // closed when anything for this node changes; nil: no session waits
+	set         *mesh.AssignmentSet // cached result; nil if stale
+	changed     chan struct{}       // closed on any change for this node; nil if no session waits
 }
 
 // NewAssigner returns an Assigner that has seen no state yet.
@@ -67,9 +65,8 @@ func (a *Assigner) Run(ctx context.Context) error {
 	}
 }
 
-// Desired returns what node should have, serve and know at st, or at a newer state
-// that somebody else brought, and a channel that is closed when that changes and Run
-// is under way. Nodes without a router have nothing to serve.
+// DesiredFor returns a node's assignments, routes and roster at st, or at a newer state that the Assigner has seen. The
+// channel is closed when they change, provided that Run is running. Only router nodes get routes.
 func (a *Assigner) Desired(st *cluster.State, node cluster.NodeID) (mesh.Desired, <-chan struct{}, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -86,7 +83,7 @@ func (a *Assigner) Desired(st *cluster.State, node cluster.NodeID) (mesh.Desired
 	return all, n.changed, err
 }
 
-// Routes returns what routers should serve at st.
+// Routes returns the route table at st or at a newer state.
 func (a *Assigner) Routes(st *cluster.State) *cluster.RouteTable {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -106,7 +103,7 @@ func (a *Assigner) station(node cluster.NodeID) *station {
 	return n
 }
 
-// wake tells who waits that there is something else for the node.
+// wake notifies the sessions that wait for a change of this node.
 func (n *station) wake() {
 	if n.changed != nil {
 		close(n.changed)
@@ -114,15 +111,14 @@ func (n *station) wake() {
 	}
 }
 
-// reassign is wake for another set.
+// reassign drops the cached assignments and wakes the node.
 func (n *station) reassign() {
 	n.set = nil
 	n.wake()
 }
 
-// set returns the node's assignments; the one from before while they are the same.
-// Allocations and releases are of one state: an older one may not have the release
-// of a new allocation.
+// assignmentSet returns a node's assignments, from the cache if they are unchanged. Allocations and releases come from
+// the same state, because an older state may lack the release of a new allocation.
 func (a *Assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, error) {
 	if n.set != nil && !slices.ContainsFunc(n.set.Assignments, a.writtenSince) {
 		return n.set, nil
@@ -137,7 +133,7 @@ func (a *Assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, er
 		for _, x := range n.allocations[app] {
 			rel, err := a.state.Release(x.App, x.Release)
 			if err != nil {
-				rel = &cluster.Release{App: x.App, Version: x.Release} // it is to be stopped: that needs no release
+				rel = &cluster.Release{App: x.App, Version: x.Release} // stopping a replica needs no release
 			}
 			one, err := a.assignment(rel, x.Type, x.Slot, rel.Processes[x.Type])
 			if err != nil {
@@ -147,7 +143,7 @@ func (a *Assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, er
 			if s := a.shares[app]; s != nil && s.app.Service != nil && len(x.Mounts) > 0 && x.Mounts[0].Name == s.app.Service.StandbyVolume() {
 				one.Env[services.StandbyVariable] = "yes"
 			}
-			if x.StartedAs != "" { // another environment would be another container
+			if x.StartedAs != "" { // a changed environment would replace the container
 				one.Env["PAAS_APP"] = cluster.Redacted(x.StartedAs)
 			}
 			set.Assignments = append(set.Assignments, *one)
@@ -157,7 +153,7 @@ func (a *Assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, er
 	return set, nil
 }
 
-// mounts returns those of an allocation, with what the state knows of their volumes now.
+// mounts returns an allocation's mounts with the current state of their volumes.
 func (a *Assigner) mounts(x *cluster.Allocation) []cluster.Mount {
 	mounts := slices.Clone(x.Mounts)
 	for i, m := range mounts {
@@ -181,11 +177,11 @@ func (a *Assigner) writtenSince(x mesh.Assignment) bool {
 	})
 }
 
-// OneOff is an assignment beside the app's formation.
+// OneOff returns the assignment of a one-off container, which is not part of the app's formation.
 func (a *Assigner) OneOff(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.refresh(a.Store.State()) // the release may have come with a link
+	a.refresh(a.Store.State()) // the release may have added a link
 	one, err := a.assignment(rel, t, slot, process)
 	if err != nil {
 		return nil, err
@@ -194,8 +190,7 @@ func (a *Assigner) OneOff(rel *cluster.Release, t cluster.ProcessType, slot int,
 	return one, nil
 }
 
-// assignment is one replica with its environment: the release's config, then what
-// the platform says.
+// assignment returns the assignment of one replica. The platform's variables override the release's config.
 func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
 	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version, Image: rel.Image, Process: process}
 	links := a.links[rel.App]

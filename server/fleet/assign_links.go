@@ -9,22 +9,22 @@ import (
 	"paas/cluster"
 )
 
-// appLinks holds what the hosts of one app have to know of links.
+// appLinks holds the link information that the nodes of one app need.
 type appLinks struct {
 	out     []mesh.Link
 	callers []cluster.AppName   // sorted
-	primary cluster.ProcessType // of a service that has callers
-	fenced  bool                // such a service has a standby
+	primary cluster.ProcessType // set for a database with callers
+	fenced  bool                // that database has a standby
 }
 
-// takeLinks takes over the links of all apps, and tells the hosts of those whose links changed.
+// refreshLinks recomputes the links of all apps, and wakes the nodes of the apps whose links changed.
 func (a *Assigner) takeLinks() {
 	now := map[cluster.AppName]appLinks{}
 	for app := range a.state.Apps() {
 		for _, l := range app.AllLinks() {
 			target, err := a.state.App(l.To)
 			if err != nil {
-				continue // the other service of an upgrade that ends
+				continue // the other database of a finishing upgrade
 			}
 			from := now[app.Name]
 			from.out = append(from.out, mesh.Link{Link: l, Hosts: a.linkHosts(app, target), Service: target.Service != nil})
@@ -49,8 +49,8 @@ func (a *Assigner) takeLinks() {
 	a.links = now
 }
 
-// linkHosts lists the hosts that are to run replicas that links lead to. Health is left to each
-// host, which knows it without a server.
+// linkHosts returns the nodes that should run the replicas behind a link. It ignores health, which each node tracks
+// without a server.
 func (a *Assigner) linkHosts(from, to *cluster.App) []mesh.LinkHost {
 	s := a.shares[to.Name]
 	if s == nil || to.Holds() && from.Service == nil {

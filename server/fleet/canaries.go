@@ -6,21 +6,21 @@ import (
 	"paas/cluster"
 )
 
-// Canaries keep what routers counted of apps with a canary. Routers tell all that they saw
-// since it began, so that a new leader knows it a second later.
+// Canaries holds the routers' request counts for apps with a canary release. Routers report totals since the canary
+// began, so a new leader has the full counts within a second.
 type Canaries struct {
 	mu   sync.Mutex
 	apps map[cluster.AppName]map[cluster.NodeID]*counted // guarded by mu
 }
 
-// counted holds the counts of one router. One that restarts begins anew: before has the sum until then.
+// routerCounts holds the counts of one router. A restart resets them; before is the sum up to the last restart.
 type counted struct{ before, last cluster.Comparison }
 
 func newComparisons() *Canaries {
 	return &Canaries{apps: map[cluster.AppName]map[cluster.NodeID]*counted{}}
 }
 
-// heard takes what the router of a host tells.
+// record stores a router's report.
 func (c *Canaries) heard(node cluster.NodeID, all []cluster.Comparison) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -41,7 +41,7 @@ func (c *Canaries) heard(node cluster.NodeID, all []cluster.Comparison) {
 	}
 }
 
-// Of sums up what was seen of the canaries that st has, and forgets all others.
+// Totals returns the counts of each canary in st, summed over all routers. It drops the counts of other apps.
 func (c *Canaries) Of(st *cluster.State) map[cluster.AppName]cluster.Comparison {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -69,7 +69,7 @@ func (c *Canaries) Of(st *cluster.State) map[cluster.AppName]cluster.Comparison 
 	return all
 }
 
-// forget drops everything: it was told to another leader's term.
+// forget drops the counts of an earlier leader term.
 func (c *Canaries) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

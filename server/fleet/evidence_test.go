@@ -11,7 +11,7 @@ import (
 	"paas/cluster"
 )
 
-// A pusher may ask a new leader before the agent that has the last words has found it.
+// A client may request crash logs from a new leader before the agent that has them has reconnected.
 func TestANewLeaderWaitsForTheAgentsEvidence(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := newEvidence()

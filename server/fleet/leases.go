@@ -12,19 +12,18 @@ import (
 )
 
 const (
-	// leaseCheck is how long before a lease ends this server looks whether it is awake:
-	// it was if it comes to the end in time.
+	// leaseCheck is how long before a lease expires the loop wakes up once more. If the following timer fires on time,
+	// this process was not paused at the expiry.
 	leaseCheck = 250 * time.Millisecond
-	// lateTimer is how late a timer may be. One that is later tells that this process was
-	// paused, and nothing about the nodes: what they said lies there unread.
+	// lateTimer is the tolerated timer delay. A longer delay means that this process was paused, and that the nodes'
+	// heartbeats may still be unread.
 	lateTimer = 100 * time.Millisecond
-	// mostExcused bounds how much longer than its lease a node may be silent because this
-	// server was paused, over and over.
+	// maxLeaseExtension limits how far repeated pauses of this process can extend a lease.
 	mostExcused = mesh.NodeLease
 )
 
-// leases judges which nodes are up, while this server leads. Leases are armed
-// anew when it begins to: silence before that was nobody's to hear.
+// watchLeases marks nodes as up or down. It runs on the leader. Leases restart with each term, because this server
+// received no heartbeats before.
 func (f *Fleet) leases(ctx context.Context) error {
 	begun := f.inherit(time.Now())
 	failures := 0
@@ -55,14 +54,14 @@ func (f *Fleet) leases(ctx context.Context) error {
 	}
 }
 
-// leaseOf is how long nodes may be silent: longer while the servers themselves are slow,
-// for agents need time to find the next leader, and their hosts are hardly better.
+// leaseDuration returns how long a node may be silent. The lease grows while the servers are slow, because agents then
+// need longer to find the leader and their hosts are probably slow too.
 func leaseOf(timeout, calm time.Duration) time.Duration {
 	return mesh.NodeLease + 2*max(0, timeout-calm)
 }
 
-// leaseEnd is when the lease of a node ends that was heard last at heard. After a pause of
-// this process each node has a heartbeat's time to be heard.
+// leaseEnd returns the expiry of a lease whose last heartbeat was at heard. After a pause of this process, each node
+// gets one more heartbeat interval.
 func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 	ends := heard.Add(lease)
 	if chance := awake.Add(mesh.HeartbeatInterval); chance.After(ends) {
@@ -71,7 +70,7 @@ func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 	return ends
 }
 
-// judge records each node whose state changed and says when to look again.
+// checkLeases records each change of a node's state, and returns the time of the next check.
 func (f *Fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (next time.Time, err error) {
 	next = now.Add(time.Hour)
 	st := f.Store.State()
@@ -80,7 +79,7 @@ func (f *Fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (ne
 	for n := range st.Nodes() {
 		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
 		if arrives := n.StateAt.Add(mesh.NodeLease); n.State == cluster.NodeUnknown && ends.Before(arrives) && now.Before(arrives) {
-			next = control.Earlier(next, arrives) // it has just joined, and is on its way
+			next = control.Earlier(next, arrives) // the node has just joined and is still connecting
 			continue
 		}
 		state := cluster.NodeDown
@@ -106,23 +105,22 @@ func (f *Fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (ne
 	return next, nil
 }
 
-// headStart is by how much the lease of a server that led may have begun before the
-// tenure of the next one: no more than an election takes. If it still runs it opens a
-// session with the new leader in that time, wherever its lead went.
+// headStart limits how long before this term the previous leader's lease may have begun. It is about the length of an
+// election, within which a running server connects to the new leader.
 const headStart = time.Second
 
-// tenureStart is when a server began to lead, and what it knows from before.
+// termStart holds the start time of a leader term and the last contact with the previous leader.
 type tenureStart struct {
 	at time.Time
-	// predecessor led before, and was heard last at heard; "" if nobody is known to have.
+	// predecessor is the previous leader, or "" if unknown. heard is the time of its last message.
 	predecessor cluster.NodeID
 	heard       time.Time
-	// awake is when this process was found to have been paused last; zero: never.
+	// awake is when this process last resumed from a pause, or zero.
 	awake time.Time
 }
 
-// inherit makes the start of a tenure. Nobody else's silence was heard before it; the
-// leader's was.
+// newTermStart returns the start of a term at now. The previous leader is the only node whose silence this server could
+// observe earlier.
 func (f *Fleet) inherit(now time.Time) tenureStart {
 	id, heard := f.Store.Predecessor()
 	if earliest := now.Add(-headStart); heard.Before(earliest) {
@@ -131,7 +129,7 @@ func (f *Fleet) inherit(now time.Time) tenureStart {
 	return tenureStart{at: now, predecessor: id, heard: control.Earlier(heard, now)}
 }
 
-// doubt is until when a node that was up has the benefit of the doubt.
+// assumedHeartbeat returns the heartbeat time that is assumed for a node that was up when the term began.
 func (s tenureStart) doubt(id cluster.NodeID) time.Time {
 	if id == s.predecessor {
 		return s.heard
@@ -139,8 +137,7 @@ func (s tenureStart) doubt(id cluster.NodeID) time.Time {
 	return s.at
 }
 
-// lastHeard is when n spoke last. A node that was up when this server began to
-// lead has until then the benefit of the doubt.
+// lastHeard returns the time of n's last heartbeat. For a node that is up, it is no earlier than the assumed heartbeat.
 func (f *Fleet) lastHeard(n *cluster.Node, begun tenureStart) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -12,25 +12,24 @@ import (
 )
 
 const (
-	// calmTime is the time whose mean decides how many replicas there are. quickTime is
-	// that of a steep rise, which calls for more of them at once.
+	// stableWindow is the period whose mean load decides the replica count. burstWindow is the shorter period that
+	// detects a steep rise, which needs more replicas immediately.
 	calmTime  = 30 * time.Second
 	quickTime = 3 * time.Second
-	// steepness sets how many times the calm load the quick one has to be.
+	// burstFactor is the ratio of burst load to stable load from which the burst load is used.
 	steepness = 1.5
-	// staleTime limits how long a host's last report counts: a heartbeat may be late.
+	// staleTime is how long a node's last report stays valid. It allows for late heartbeats.
 	staleTime = 5 * time.Second
-	// trafficStep is the time whose traffic is summed up: less than between a host's reports.
+	// trafficStep is the width of a traffic bucket. It is shorter than a node's reporting interval.
 	trafficStep = 500 * time.Millisecond
 )
 
-// Loads keeps what hosts measured during calmTime. It is the leader's memory: a new one
-// begins without.
+// Loads holds the nodes' load reports of the last stableWindow. It is kept in memory, so a new leader starts empty.
 type Loads struct {
 	mu       sync.Mutex
-	since    time.Time // when the first host was heard; zero: none was
+	since    time.Time // time of the first report, or zero
 	hosts    map[cluster.NodeID][]measurement[hostLoad]
-	busy     map[cluster.NodeID]bool // those that get no new replicas while others have room
+	busy     map[cluster.NodeID]bool // nodes that get no new replicas while others have room
 	replicas map[cluster.AllocationID][]measurement[cluster.ReplicaUsage]
 	traffic  map[cluster.AppName][]measurement[traffic]
 	waiting  map[cluster.NodeID]waiting
@@ -38,22 +37,22 @@ type Loads struct {
 	held chan struct{}
 }
 
-// measurement holds values that were true for some time until at.
+// sample is a value that covers the span that ends at at.
 type measurement[T any] struct {
 	at   time.Time
 	span time.Duration
 	is   T
 }
 
-// traffic sums up what all routers sent to an app: with each router's own, a leader of
-// hundreds of hosts and apps would need gigabytes.
+// traffic is the sum of all routers' requests to an app. Separate counts per router would need gigabytes with hundreds
+// of nodes and apps.
 type traffic struct {
 	requests  float64
-	inFlight  float64 // times seconds
+	inFlight  float64 // in request-seconds
 	latencies cluster.Latencies
 }
 
-// hostLoad says how busy a machine is, in percent.
+// hostLoad is a node's CPU and memory use in percent.
 type hostLoad struct{ cpu, memory float64 }
 
 // NewLoads returns Loads without samples.
@@ -63,7 +62,7 @@ func NewLoads() *Loads {
 	return l
 }
 
-// forget drops everything: it was said to another leader's term.
+// forget drops the samples of an earlier leader term.
 func (l *Loads) forget() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -74,10 +73,10 @@ func (l *Loads) forget() {
 	l.waiting = map[cluster.NodeID]waiting{}
 }
 
-// Record takes what a host measured.
+// Record adds a node's usage report.
 func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 	if u.For <= 0 {
-		return // rates of no time mean nothing
+		return // rates over an empty period are undefined
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,9 +101,9 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 	}
 }
 
-// freshPart returns how much of a measurement over span counts as traffic of this moment,
-// after what the same host told before. When a host or its connection stood still, more
-// seconds come at once than have passed; twice the usual one is let through.
+// freshPart returns the fraction of a report over span that counts as current traffic, given the node's earlier
+// reports. After a node or its connection stalls, several seconds of reports arrive together. At most two seconds'
+// worth count per second.
 func freshPart(before []measurement[hostLoad], now time.Time, span time.Duration) float64 {
 	left := 2 * time.Second
 	for _, m := range recent(before, now, time.Second) {
@@ -113,12 +112,12 @@ func freshPart(before []measurement[hostLoad], now time.Time, span time.Duration
 	return min(1, max(0, left.Seconds()/span.Seconds()))
 }
 
-// noted returns all with one more, and without those that are too old.
+// appendSample appends a sample and drops the samples older than stableWindow.
 func noted[T any](all []measurement[T], at time.Time, span time.Duration, is T) []measurement[T] {
 	return append(recent(all, at, calmTime), measurement[T]{at, span, is})
 }
 
-// recent returns those of all, which is sorted by time, that are at most d old.
+// recent returns the samples that are less than d old. all must be sorted by time.
 func recent[T any](all []measurement[T], now time.Time, d time.Duration) []measurement[T] {
 	i := slices.IndexFunc(all, func(m measurement[T]) bool { return now.Sub(m.at) < d })
 	if i < 0 {
@@ -127,9 +126,8 @@ func recent[T any](all []measurement[T], now time.Time, d time.Duration) []measu
 	return all[i:]
 }
 
-// over returns the mean of a value during the last d, in which it was 0 unless measured.
-// Measurements that stand for more than d, because a host or its connection was slow,
-// weigh less each.
+// meanOver returns the time-weighted mean of a value over the last d. Time without samples counts as 0. If the samples
+// cover more than d, because a node or its connection was slow, their weights are scaled down.
 func over[T any](all []measurement[T], now time.Time, d time.Duration, value func(measurement[T]) float64) float64 {
 	sum, measured := 0.0, 0.0
 	for _, m := range recent(all, now, d) {
@@ -139,7 +137,7 @@ func over[T any](all []measurement[T], now time.Time, d time.Duration, value fun
 	return sum / max(measured, d.Seconds())
 }
 
-// Sweep drops what nothing was heard of for calmTime.
+// Sweep drops the nodes, replicas and apps that have had no sample for stableWindow.
 func (l *Loads) Sweep(now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -157,13 +155,13 @@ func drop[K comparable, T any](all map[K][]measurement[T], now time.Time) {
 	}
 }
 
-// Of returns what a process type carries: its calm load, or where that rises steeply the
-// quick one. Its traffic is that of the routers that were heard.
+// ProcessLoad returns the load of a process type: the mean over stableWindow, or over burstWindow for values that rise
+// steeply. Traffic includes only the routers that have reported.
 func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	calm, quick := l.during(calmTime, st, app, t, p, now), l.during(quickTime, st, app, t, p, now)
-	out := quick // how many serve, and what means nothing over a longer time
+	out := quick // the serving count, memory and latency always use the short window
 	for _, f := range []struct {
 		out         *float64
 		calm, quick float64
@@ -178,11 +176,11 @@ func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType
 	return out
 }
 
-// during returns the mean load of the last d.
+// meanLoad returns the mean load over the last d.
 func (l *Loads) during(d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
-	d = min(d, now.Sub(l.since)+time.Second) // a new leader has heard less
+	d = min(d, now.Sub(l.since)+time.Second) // a new leader has a shorter history
 	out := scheduler.Load{}
-	each := float64(1000) // one processor
+	each := float64(1000) // one core
 	if p.CPUReserved && p.CPUMilli > 0 {
 		each = float64(p.CPUMilli)
 	}
@@ -212,8 +210,8 @@ func (l *Loads) during(d time.Duration, st *cluster.State, app cluster.AppName, 
 	return out
 }
 
-// serving returns what of all was measured after a passed its first check. What programs do
-// to start is no load: more replicas would only add to it.
+// afterStartup returns the samples taken after a passed its first health check. Startup work is not load, because more
+// replicas would only add to it.
 func serving(a *cluster.Allocation, all []measurement[cluster.ReplicaUsage], now time.Time) []measurement[cluster.ReplicaUsage] {
 	if a.HealthyAt.After(now) {
 		return all // the clock was set back since
@@ -226,12 +224,12 @@ func serving(a *cluster.Allocation, all []measurement[cluster.ReplicaUsage], now
 }
 
 const (
-	// busyFrom is the percentage of busy processors, or of memory in use, from which on a
-	// host gets no new replicas while others have room; until it is below busyUntil.
+	// A node is busy from busyFrom percent of CPU or memory use, until both are below busyUntil. Busy nodes get no new
+	// replicas while others have room.
 	busyFrom, busyUntil = 85, 75
 )
 
-// busyHosts are those that have had too much to do for calmTime.
+// busyHosts returns the nodes that are busy on average over stableWindow.
 func (l *Loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -247,7 +245,7 @@ func (l *Loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
 	return maps.Clone(l.busy)
 }
 
-// busyness is the mean of what these hosts' processors did; NaN if none was heard.
+// meanHostCPU returns the mean CPU use of the given nodes, or NaN without samples.
 func (l *Loads) busyness(hosts map[cluster.NodeID]bool, now time.Time, d time.Duration) float64 {
 	sum, n := 0.0, 0
 	for id := range hosts {
@@ -258,8 +256,8 @@ func (l *Loads) busyness(hosts map[cluster.NodeID]bool, now time.Time, d time.Du
 	return sum / float64(n)
 }
 
-// HearsRouters reports whether every router that serves has told what it does. Without that
-// nothing is known of the traffic of any app.
+// AllRoutersReported reports whether every running router has a recent report. Otherwise, the traffic of all apps is
+// unknown.
 func (l *Loads) HearsRouters(st *cluster.State, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -271,7 +269,7 @@ func (l *Loads) HearsRouters(st *cluster.State, now time.Time) bool {
 	return true
 }
 
-// sent sums up what routers sent to an app.
+// appTraffic returns an app's request rate, mean requests in flight and p95 latency over the last d.
 func (l *Loads) sent(app cluster.AppName, now time.Time, d time.Duration) (perSecond, inFlight float64, p95 time.Duration) {
 	var latencies cluster.Latencies
 	for _, m := range recent(l.traffic[app], now, d) {

@@ -29,7 +29,7 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 	if got.Serving != 2 || math.Abs(got.CPU-60) > 1 || math.Abs(got.Requests-30) > 1 || math.Abs(got.Memory-50) > 1 || got.HostCPU != 50 || got.P95 != cluster.LatencyBound(10) {
 		t.Errorf("load = %+v, want 60 %% of a processor, 30 requests/s, 50 %% of a limit, hosts at 50 %%", got)
 	}
-	for range 3 { // ten times the load, all at once
+	for range 3 { // a sudden tenfold load
 		at = at.Add(time.Second)
 		l.Record("h1", controltest.Usage("a-1", 400, 200), at)
 		l.Record("h2", controltest.Usage("a-2", 200, 100), at)
@@ -37,7 +37,7 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 	if got := l.Of(st, "blog", "web", &process, at); math.Abs(got.Requests-300) > 1 || math.Abs(got.CPU-60) > 1 {
 		t.Errorf("after a steep rise: %+v, want 300 requests/s and the same CPU", got)
 	}
-	for range 6 { // one router is silent: what it sends is unknown
+	for range 6 { // one router is silent, so its traffic is unknown
 		at = at.Add(time.Second)
 		l.Record("h1", controltest.Usage("a-1", 400, 20), at)
 	}
@@ -81,7 +81,7 @@ func TestLoadsOfSlowHosts(t *testing.T) {
 	}
 }
 
-// TestLoadsDoNotGrowWithRouters: each of hundreds may send requests to each app.
+// Each of hundreds of routers may send requests to every app.
 func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 	l, at := NewLoads(), time.Unix(1000, 0)
 	for range 60 {
@@ -100,7 +100,7 @@ func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 	}
 }
 
-// TestLoadsOfARollout: a release that takes a whole processor to start is no busier.
+// The CPU that a release uses during startup does not count as load.
 func TestLoadsOfARollout(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), NewLoads(), time.Unix(1000, 0)
 	next := cluster.Allocation{ID: "a-3", App: "blog", Type: "web", Slot: 1, Attempt: 2, Release: 2, Node: "h1",

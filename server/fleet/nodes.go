@@ -14,9 +14,8 @@ import (
 	"paas/wait"
 )
 
-// Fleet hears the agents and tells them what they should have. It implements
-// mesh.NodeEvents. What routers acknowledge and when a node was last heard is
-// memory; only what changes in the cluster goes through the store.
+// Fleet receives the agents' reports and sends them their desired state. It implements mesh.NodeEvents. Router
+// acknowledgements and heartbeat times stay in memory; only changes of the cluster go through the store.
 type Fleet struct {
 	*control.Plane
 	welcome   func() mesh.Welcome
@@ -29,20 +28,19 @@ type Fleet struct {
 	misfits   *Unplaced
 	oneOffs   *OneOffs
 	volumes   *VolumeReports
-	// measured takes what is kept of a host.
+	// onSamples receives the metrics that a node reports.
 	measured func(cluster.NodeID, []cluster.Reading, time.Time)
-	// routed has capacity 1: a router's status changed. Sent by NodeRouter, received by the scheduler.
+	// routed has capacity 1. NodeRouter signals it to wake the scheduler when a router's status changes.
 	routed chan struct{}
-	// heard has capacity 1: a node that was not up spoke. Sent by NodeAlive, received by the leases.
+	// heard has capacity 1. NodeAlive signals it to wake watchLeases on a heartbeat of a node that is not up.
 	heard chan struct{}
 
 	mu      sync.Mutex
-	alive   map[cluster.NodeID]time.Time            // when it was last heard; guarded by mu
+	alive   map[cluster.NodeID]time.Time            // last heartbeat; guarded by mu
 	routers map[cluster.NodeID]cluster.RouterStatus // guarded by mu
-	fetched map[cluster.AllocationID]time.Time      // when more of its image arrived last; guarded by mu
+	fetched map[cluster.AllocationID]time.Time      // last progress of an image pull; guarded by mu
 }
 
-// NodeJoined implements mesh.NodeEvents.
 func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, error) {
 	n := h.Node
 	if err := f.lives.enter(n.ID, h.Process); err != nil {
@@ -67,14 +65,13 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	return f.welcome(), nil
 }
 
-// sameReport compares what an agent reports of its host.
+// sameReport reports whether a and b agree in the fields that an agent reports.
 func sameReport(a, b *cluster.Node) bool {
 	return a.Name == b.Name && a.Zone == b.Zone && a.Server == b.Server && a.Router == b.Router && a.Apps == b.Apps &&
 		a.Address == b.Address && a.Arch == b.Arch && a.Version == b.Version && a.DockerVersion == b.DockerVersion &&
 		a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel && maps.Equal(a.Labels, b.Labels)
 }
 
-// NodeObserved implements mesh.NodeEvents.
 func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
 	by := command.By{Actor: "agent " + control.NodeName(f.Store.State(), node), At: time.Now().UTC()}
 	if err := f.observe(ctx, by, node, news.Observed); err != nil {
@@ -83,7 +80,7 @@ func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 	return f.lose(ctx, by, node, news.Gone)
 }
 
-// lose proposes the end of destroyed volumes that nothing is left of.
+// forgetVolumes removes the records of destroyed volumes whose data the node has deleted.
 func (f *Fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
 	awaited := slices.ContainsFunc(f.Store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
 	if !awaited {
@@ -94,8 +91,8 @@ func (f *Fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, go
 	return err
 }
 
-// observe proposes what is new. Evidence is kept first: whoever sees the
-// observation in the state finds it.
+// observe proposes the observations that have changed. It stores crash logs first, so that they are available as soon
+// as the observation is in the state.
 func (f *Fleet) observe(ctx context.Context, by command.By, node cluster.NodeID, observed []mesh.Observed) error {
 	st := f.Store.State()
 	var own []mesh.Observed
@@ -103,7 +100,7 @@ func (f *Fleet) observe(ctx context.Context, by command.By, node cluster.NodeID,
 	for _, o := range observed {
 		a, err := st.Allocation(o.ID)
 		if err != nil || a.Node != node {
-			continue // nobody speaks for another host's replicas
+			continue // a node may report only its own replicas
 		}
 		own = append(own, o)
 		if !sameObservation(a.Observed, o.Observation) {
@@ -118,7 +115,7 @@ func (f *Fleet) observe(ctx context.Context, by command.By, node cluster.NodeID,
 	return err
 }
 
-// sameObservation compares times as moments, whatever wire they came over.
+// sameObservation reports whether a and b are equal, comparing times with Time.Equal.
 func sameObservation(a, b cluster.Observation) bool {
 	if !a.StartedAt.Equal(b.StartedAt) || !a.HealthySince.Equal(b.HealthySince) {
 		return false
@@ -127,10 +124,9 @@ func sameObservation(a, b cluster.Observation) bool {
 	return a == b
 }
 
-// NodeRouter implements mesh.NodeEvents.
 func (f *Fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error {
 	if n, err := f.Store.State().Node(status.Node); err != nil || !n.Router {
-		return nil // it has none: its word would hold up drains
+		return nil // the status of a node without a router would delay draining
 	}
 	f.mu.Lock()
 	f.routers[status.Node] = status
@@ -140,22 +136,22 @@ func (f *Fleet) NodeRouter(_ context.Context, status cluster.RouterStatus) error
 	return nil
 }
 
-// RouterStatuses returns what each router acknowledged last.
+// RouterStatuses returns the last status of each router.
 func (f *Fleet) RouterStatuses() map[cluster.NodeID]cluster.RouterStatus {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.routers)
 }
 
-// fetches returns when more of replicas' images arrived last, as far as this leader heard.
+// pullProgress returns the time of the last reported image pull progress for each replica.
 func (f *Fleet) fetches() map[cluster.AllocationID]time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.fetched)
 }
 
-// SilentReplicas is since when replicas have answered nothing of what routers sent them;
-// of several routers the one that waits longest counts.
+// SilentReplicas returns since when each unresponsive replica has left requests unanswered. If several routers report a
+// replica, the earliest time wins.
 func (f *Fleet) SilentReplicas() map[cluster.AllocationID]time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -170,7 +166,6 @@ func (f *Fleet) SilentReplicas() map[cluster.AllocationID]time.Time {
 	return all
 }
 
-// NodeAlive implements mesh.NodeEvents.
 func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	f.mu.Lock()
 	f.alive[node] = time.Now()
@@ -188,7 +183,7 @@ func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	if says.Readings != nil {
 		f.measured(node, says.Readings, time.Now())
 	}
-	if says.Space != nil && node != f.Self { // this host's own agent says it without a session
+	if says.Space != nil && node != f.Self { // the local agent reports disk space directly
 		f.spaces.Record(node, says.Space)
 	}
 	if n, err := f.Store.State().Node(node); err == nil && n.State != cluster.NodeUp {
@@ -196,11 +191,9 @@ func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	}
 }
 
-// NodeLeft implements mesh.NodeEvents. A session's end says nothing about the
-// node: its lease does.
+// NodeLeft does nothing: a node's state depends on its lease, not on its session.
 func (f *Fleet) NodeLeft(cluster.NodeID) {}
 
-// NodeDesired implements mesh.NodeEvents.
 func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.Indexes) (mesh.Desired, error) {
 	for {
 		all, changed, err := f.assign.Desired(f.Store.State(), node)
@@ -228,7 +221,7 @@ func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.I
 	}
 }
 
-// Reset drops what was heard in an earlier tenure: since then others were told.
+// Reset drops the reports of an earlier term, which are stale because nodes have since reported to another leader.
 func (f *Fleet) Reset() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -241,7 +234,7 @@ func (f *Fleet) Reset() {
 	f.canaries.forget()
 }
 
-// LastHeartbeat is when a node spoke last; zero if this server has not heard it.
+// LastHeartbeat returns the time of a node's last heartbeat, or zero if this server has received none.
 func (f *Fleet) LastHeartbeat(id cluster.NodeID) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -254,7 +247,7 @@ func (f *Fleet) forgetRouter(id cluster.NodeID) {
 	delete(f.routers, id)
 }
 
-// forgetStrangers drops what was heard of nodes and replicas that were removed.
+// forgetRemoved drops the reports of nodes and replicas that are no longer in st.
 func (f *Fleet) forgetStrangers(st *cluster.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 func TestServersThatDecideAreNotRemoved(t *testing.T) {
 	id := func(i int) cluster.NodeID { return cluster.NodeID(strings.Repeat(string(rune('a'+i)), 16)) }
 	for name, x := range map[string]struct {
-		voters, up, learners int // servers of the group; those up are the first
+		voters, up, learners int // members of the Raft group; the first voters are up
 		remove               int
 		refused              bool
 	}{
@@ -54,7 +54,7 @@ func TestServersThatDecideAreNotRemoved(t *testing.T) {
 	}
 }
 
-// TestRoutersHearOfEveryChange: a field of a route that the comparison forgets would never reach them.
+// A change of a route field that the comparison omits would never reach the routers.
 func TestRoutersHearOfEveryChange(t *testing.T) {
 	table := func(r cluster.Route) *cluster.RouteTable { return &cluster.RouteTable{Routes: []cluster.Route{r}} }
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[cluster.Route]()) {
@@ -90,7 +90,7 @@ func TestRoutersHearOfEveryChange(t *testing.T) {
 	}
 }
 
-// TestWhatAVolumeHoldsIsToldHowToLeave: no room that comes moves it.
+// A replica with a volume cannot move, however much capacity becomes free.
 func TestWhatAVolumeHoldsIsToldHowToLeave(t *testing.T) {
 	replica := func(name cluster.AppName, mounts ...cluster.Mount) api.NodeReplica {
 		return api.NodeReplica{AllocationInfo: api.AllocationInfo{Allocation: cluster.Allocation{App: name, Type: "web", Slot: 1, Mounts: mounts}, Instance: "web.1"},

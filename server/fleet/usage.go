@@ -11,7 +11,7 @@ import (
 	"paas/server/control"
 )
 
-// usageTime is the time that people see the mean of.
+// usageWindow is the period over which the usage API averages.
 const usageTime = 5 * time.Second
 
 // usageService implements api.UsageService.
@@ -20,7 +20,6 @@ type usageService struct {
 	loads *Loads
 }
 
-// Usage implements api.UsageService.
 func (s *usageService) Usage(ctx context.Context, app cluster.AppName) (*api.Usage, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -40,7 +39,7 @@ func (s *usageService) Usage(ctx context.Context, app cluster.AppName) (*api.Usa
 	}), nil
 }
 
-// usage is what hosts, and the apps that may be seen, did during usageTime.
+// usage returns the mean usage over usageWindow of the apps that seen accepts, and of the nodes if hosts is set.
 func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cluster.AppName) bool) *api.Usage {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -87,7 +86,7 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 	return out
 }
 
-// mean returns the means of two values over all measurements; nil if there is none.
+// mean returns the means of two values over all samples, or nil without samples.
 func mean[T any](all []measurement[T], values func(T) (float64, float64)) []float64 {
 	if len(all) == 0 {
 		return nil

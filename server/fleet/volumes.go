@@ -31,7 +31,7 @@ func (m *VolumeReports) KnownHoldings(st *cluster.State) scheduler.Holdings {
 	return all
 }
 
-// heard stores a report. nil drops the last one, for a node that begins a new session.
+// record stores a report. nil drops the last report, for a node that begins a new session.
 func (m *VolumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -43,7 +43,8 @@ func (m *VolumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 	}
 }
 
-// removed drops destroyed volumes from a node's report, or they would be orphans until its next one.
+// dropDestroyed removes destroyed volumes from a node's report, where they would look like orphans until the next
+// report.
 func (m *VolumeReports) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -56,7 +57,7 @@ func (m *VolumeReports) removed(st *cluster.State, node cluster.NodeID, gone []c
 	}
 }
 
-// forget drops the reports of an earlier tenure.
+// forget drops the reports of an earlier leader term.
 func (m *VolumeReports) forget() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -89,7 +90,7 @@ func (m *VolumeReports) NoteFilled(id cluster.VolumeID) {
 	m.filled[id] = time.Now()
 }
 
-// Missing reports whether the node of a written volume has said that it lacks the data.
+// Missing reports whether the node of a written volume has reported that it lacks the data.
 func (m *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	m.mu.Lock()
 	r, filled := m.reports[v.Node], m.filled[v.ID]

@@ -9,13 +9,13 @@ import (
 	"paas/wait"
 )
 
-// waiting are the apps of which one router holds requests until a replica serves.
+// waiting lists the apps for which a router holds requests until a replica is ready.
 type waiting struct {
 	at   time.Time
 	apps []cluster.AppName
 }
 
-// RecordWaiting takes of which apps a router holds requests now.
+// RecordWaiting stores the apps for which a router currently holds requests.
 func (l *Loads) RecordWaiting(router cluster.NodeID, apps []cluster.AppName, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -27,8 +27,8 @@ func (l *Loads) RecordWaiting(router cluster.NodeID, apps []cluster.AppName, now
 	wait.Notify(l.held)
 }
 
-// Calls returns what routers told of the requests to an app. Those of a host that fell
-// silent are gone.
+// Calls returns whether a router holds requests for an app, and the time of its last request. It ignores requests held
+// by nodes that have stopped reporting.
 func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

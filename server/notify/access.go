@@ -11,29 +11,28 @@ import (
 	"paas/cluster"
 )
 
-// maxURL bounds an address, in bytes.
+// maxURL limits the length of a URL, in bytes.
 const maxURL = 2000
 
-// Access is what it takes to reach a target. It is stored sealed, as JSON: fields are only
-// ever added.
+// Access holds the address and credentials of a target. It is stored as encrypted JSON, so fields may only be added.
 type Access struct {
-	// URL is that of a webhook, a chat's webhook, or the root of an Alertmanager.
+	// URL is the address of a webhook or chat webhook, or the base URL of an Alertmanager.
 	URL string `json:"url,omitempty"`
-	// Key signs what a webhook gets.
+	// Key signs webhook requests.
 	Key string `json:"key,omitempty"`
-	// To and From are e-mail addresses, and SMTP the host:port that takes the mail.
+	// To and From are e-mail addresses. SMTP is the host:port of the mail server.
 	To   string `json:"to,omitempty"`
 	From string `json:"from,omitempty"`
 	SMTP string `json:"smtp,omitempty"`
-	// User and Password log in there. Without a user the server asks for no login.
+	// User and Password authenticate to the mail server. Without a User, authentication is skipped.
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
 }
 
 var hostRE = cluster.Pattern(`^[A-Za-z0-9_]([A-Za-z0-9_.-]{0,251}[A-Za-z0-9_])?$`)
 
-// Check reports why a cannot reach a target of a kind, and returns what of its address may
-// be shown: the path of a URL is often its only secret.
+// Check validates a for a kind of target, and returns the part of its address that is safe to display. The path of a
+// URL is often its only secret.
 func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 	if err := kind.Validate(); err != nil {
 		return "", err

@@ -8,18 +8,18 @@ import (
 	"paas/cluster"
 )
 
-// Letter is what one target is told at once.
+// Notification is one message to a target about alerts that began or resolved.
 type Letter struct {
 	Cluster cluster.ClusterID
 	Domain  cluster.Hostname
 	At      time.Time
 	Begun   []*cluster.Alert
 	Ended   []*cluster.Alert
-	// Test says that nothing happened: a person wants to see whether letters arrive.
+	// Test marks a notification without alerts that a user sends to check delivery.
 	Test bool
 }
 
-// hook is what a webhook gets.
+// webhookBody is the JSON body of a webhook request.
 type hook struct {
 	Cluster cluster.ClusterID `json:"cluster"`
 	Domain  cluster.Hostname  `json:"domain"`
@@ -50,7 +50,7 @@ func (l *Letter) hook() hook {
 	return h
 }
 
-// managed is an alert as Alertmanager's API takes it.
+// alertmanagerAlert is an alert in the format of Alertmanager's API.
 type managed struct {
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
@@ -58,15 +58,14 @@ type managed struct {
 	EndsAt      time.Time         `json:"endsAt"`
 }
 
-// managedFor is how long an Alertmanager takes an alert for firing when it hears no more of
-// it: it is told of the end when there is one.
+// alertmanagerTTL is how long Alertmanager keeps an alert firing without an update. Resolutions are sent explicitly.
 const managedFor = 30 * 24 * time.Hour
 
 func (l *Letter) managed() []managed {
 	all := []managed{}
 	add := func(a *cluster.Alert, ends time.Time) {
 		m := managed{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary}, StartsAt: a.Since, EndsAt: ends}
-		for name, value := range a.Labels { // into a map: order does not matter
+		for name, value := range a.Labels { // map order does not matter
 			m.Labels[name] = value
 		}
 		m.Labels["alertname"], m.Labels["severity"], m.Labels["cluster"] = string(a.Rule), string(a.Severity), string(l.Cluster)
@@ -78,7 +77,7 @@ func (l *Letter) managed() []managed {
 	for _, a := range l.Ended {
 		add(a, a.Ended)
 	}
-	if l.Test { // it ends by itself
+	if l.Test { // the test alert expires after a minute
 		add(&cluster.Alert{Rule: "test", Severity: cluster.SeverityInfo, Summary: testText, Since: l.At}, l.At.Add(time.Minute))
 	}
 	return all
@@ -86,7 +85,7 @@ func (l *Letter) managed() []managed {
 
 const testText = "This is a test: alerts arrive here."
 
-// subject is the letter in a few words.
+// subject returns a one-line summary.
 func (l *Letter) subject() string {
 	if l.Test {
 		return "test of alerts"
@@ -105,7 +104,7 @@ func more(n int) string {
 	return fmt.Sprintf(" (and %d more)", n)
 }
 
-// text is the letter for people, a line for each alert.
+// text returns the plain-text body, with one line for each alert.
 func (l *Letter) text() string {
 	var b strings.Builder
 	if l.Test {

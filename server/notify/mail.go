@@ -18,11 +18,10 @@ import (
 	"paas/server/outgoing"
 )
 
-// On portSMTPS a mail server speaks TLS from the first byte on.
+// portSMTPS is the port on which mail servers use implicit TLS.
 const portSMTPS = "465"
 
-// mail hands a letter to a mail server. It is encrypted on its way, unless that server is on
-// this host.
+// mail sends a notification by SMTP. It requires TLS unless the mail server is on this host.
 func (s *Sender) mail(ctx context.Context, a Access, l Letter) (string, error) {
 	host, port, err := net.SplitHostPort(a.SMTP)
 	if err != nil {
@@ -63,7 +62,7 @@ func (s *Sender) mail(ctx context.Context, a Access, l Letter) (string, error) {
 	return "the mail server took it for " + a.To, nil
 }
 
-// secure turns encryption on. Without it a server must be enough.
+// startTLS upgrades the connection if the server offers STARTTLS. Otherwise it fails, unless enough is set.
 func secure(c *smtp.Client, config *tls.Config, enough bool) error {
 	if ok, _ := c.Extension("STARTTLS"); ok {
 		if err := c.StartTLS(config); err != nil {
@@ -102,7 +101,7 @@ func hand(c *smtp.Client, a Access, l Letter) error {
 	return nil
 }
 
-// message is a whole mail. Its text is in base64, which no server on the way changes.
+// message returns a complete e-mail. The body is in base64, which relays do not alter.
 func message(a Access, l Letter) []byte {
 	var b bytes.Buffer
 	_, domain, _ := strings.Cut(a.From, "@")

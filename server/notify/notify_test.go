@@ -29,7 +29,7 @@ func letter() Letter {
 		Ended: []*cluster.Alert{{ID: "2", Rule: "disk-full", Severity: cluster.SeverityWarning, Summary: "/data is full", Since: at.Add(-time.Hour), Ended: at}}}
 }
 
-// listener is a server of ours that keeps the last request.
+// listener is a test server that records the last request.
 type listener struct {
 	*httptest.Server
 	path, signature string
@@ -93,7 +93,7 @@ func TestAlertmanagersGetTheirOwnAPI(t *testing.T) {
 	}
 }
 
-// TestFailuresNameNoSecret: the path of a chat's URL is all that it takes to write there.
+// The path of a chat's URL is enough to post there, so errors must not contain it.
 func TestFailuresNameNoSecret(t *testing.T) {
 	gone := listen(t, http.StatusOK)
 	gone.Close()
@@ -163,7 +163,7 @@ func converse(conn net.Conn, config *tls.Config, encrypts bool) string {
 		case word == "DATA":
 			answer("354 go")
 			mail = true
-		case word == "QUIT": // some servers do not answer it
+		case word == "QUIT": // some servers do not reply to QUIT
 			return said.String()
 		default:
 			answer("250 ok")
@@ -241,7 +241,7 @@ func TestAccessIsChecked(t *testing.T) {
 	}
 }
 
-// TestClusterIsNoTarget: the guard holds for messages over HTTP and for mail.
+// The guard applies to both HTTP and SMTP.
 func TestClusterIsNoTarget(t *testing.T) {
 	l := listen(t, http.StatusOK)
 	at := netip.MustParseAddrPort(l.Listener.Addr().String())

@@ -18,31 +18,30 @@ import (
 	"paas/server/outgoing"
 )
 
-// Sender sends letters. It is safe for concurrent use, and keeps no connection.
+// Sender sends notifications. It is safe for concurrent use and keeps no idle connections.
 type Sender struct {
 	client *http.Client
 	tls    *tls.Config
 	dialer *net.Dialer
 }
 
-// dialTime bounds a connection.
+// dialTimeout limits connecting to a target.
 const dialTime = 5 * time.Second
 
-// NewSender returns a Sender that connects only where g lets it. It judges servers by config; nil
-// is by what this host trusts.
+// NewSender returns a Sender that connects only to addresses that g allows. It verifies servers with config, or with
+// the system's root CAs if config is nil.
 func NewSender(config *tls.Config, g outgoing.Guard) *Sender {
 	if config == nil {
 		config = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
 	return &Sender{tls: config, dialer: g.Dialer(dialTime), client: &http.Client{
 		Transport: g.Web(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true, ForceAttemptHTTP2: true}, dialTime),
-		// A letter is for the address that the operator named, and no other.
+		// Notifications go only to the configured address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
-// Send sends one letter and returns the target's answer in a few words. An error says why
-// the target has not taken it, and names no secret.
+// Send sends one notification and returns a summary of the response. Its errors contain no secrets.
 func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l Letter) (answer string, err error) {
 	switch kind {
 	case cluster.TargetEmail:
@@ -55,7 +54,7 @@ func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l 
 	return s.post(ctx, a.URL, a.Key, l.At, l.hook())
 }
 
-// slackText keeps a summary from being read as a link or as a call to everybody.
+// slackText escapes the text, so that Slack does not read a summary as a link or a channel mention.
 func slackText(l *Letter) string {
 	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(l.text())
 }
@@ -81,7 +80,7 @@ func (s *Sender) post(ctx context.Context, address, key string, at time.Time, co
 		return "", err
 	}
 	defer resp.Body.Close()
-	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // the status is what counts
+	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only the status decides success
 	answer := strings.TrimSpace(resp.Status + " " + outgoing.Said(string(said)))
 	if resp.StatusCode/100 != 2 {
 		return "", fmt.Errorf("it answered %s", answer)

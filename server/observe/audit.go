@@ -13,15 +13,15 @@ import (
 )
 
 const (
-	// The server writes its own lines to the stores every noteEvery.
+	// ownLogInterval is the interval at which the server flushes its own log lines to the stores.
 	noteEvery = 500 * time.Millisecond
-	// maxNotes limits the lines that wait for stores that do not answer.
+	// maxOwnLines limits the server's own lines that are buffered while the stores are unavailable.
 	maxNotes = 20_000
-	// trailPage limits the events that are written at once.
+	// auditBatch limits the event lines in one write.
 	trailPage = 500
 )
 
-// note keeps a line of the server's own: of a build, or of the platform.
+// addOwnLine buffers a log line of a build or of the platform.
 func (m *measurements) note(labels []string, line cluster.OutputLine) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -31,7 +31,7 @@ func (m *measurements) note(labels []string, line cluster.OutputLine) {
 	m.notes = append(m.notes, cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}})
 }
 
-// keepNotes hands the server's own lines to the stores until ctx ends.
+// flushOwnLines writes the server's own lines to the stores until ctx is done.
 func (m *measurements) keepNotes(ctx context.Context) error {
 	for wait.Sleep(ctx, noteEvery) == nil {
 		m.mu.Lock()
@@ -52,7 +52,7 @@ func (m *measurements) keepNotes(ctx context.Context) error {
 	return nil
 }
 
-// joinedStreams puts neighbours with the same labels together.
+// mergeStreams joins adjacent streams that have the same labels.
 func joinedStreams(all []cluster.OutputStream) []cluster.OutputStream {
 	var out []cluster.OutputStream
 	for _, s := range all {
@@ -66,8 +66,8 @@ func joinedStreams(all []cluster.OutputStream) []cluster.OutputStream {
 	return out
 }
 
-// trail writes what happened to the cluster into the stores while this server leads: every
-// event is a line of the platform, and what people changed also one of the audit trail.
+// writeAuditTrail copies cluster events to the log stores. It runs on the leader. Every event becomes a platform log
+// line, and a change by a user also becomes an audit line.
 func (m *measurements) trail(ctx context.Context) error {
 	for failures := 0; ctx.Err() == nil; {
 		last, err := m.lastEvent(ctx)
@@ -78,21 +78,21 @@ func (m *measurements) trail(ctx context.Context) error {
 		if err != nil && ctx.Err() == nil {
 			failures++
 			m.Log.Debug("the audit trail waits", "err", err)
-			_ = wait.Sleep(ctx, wait.Backoff(failures)) // its end is the loop's
+			_ = wait.Sleep(ctx, wait.Backoff(failures)) // the loop checks ctx
 		}
 	}
 	return nil
 }
 
-// lastEvent is the index of the newest event in the stores; 0 if there is none.
+// lastEvent returns the index of the newest event in the stores, or 0.
 func (m *measurements) lastEvent(ctx context.Context) (index uint64, err error) {
-	for _, source := range []cluster.OutputSource{cluster.OutputPlatform, cluster.OutputAudit} { // they are kept for different times
+	for _, source := range []cluster.OutputSource{cluster.OutputPlatform, cluster.OutputAudit} { // their retention periods differ
 		err = m.search(ctx, cluster.OutputSearch{Sources: []cluster.OutputSource{source}, Last: 1}, func(f map[string]string) error {
 			n, err := strconv.ParseUint(f["index"], 10, 64)
 			index = max(index, n)
 			return err
 		})
-		if errors.Is(err, errNoStores) { // only drains want events, and only new ones
+		if errors.Is(err, errNoStores) { // without stores, only drains receive events, and only new events
 			return m.Store.State().Index(), nil
 		}
 		if err != nil {
@@ -127,7 +127,7 @@ func (m *measurements) trailFrom(ctx context.Context, last uint64) error {
 	}
 }
 
-// count adds events to those that were counted since this server leads.
+// countEvents adds events to the counters of this leader term.
 func (m *measurements) count(events []*cluster.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -146,7 +146,7 @@ func (m *measurements) count(events []*cluster.Event) {
 	}
 }
 
-// eventReadings are the counts. The caller holds mu.
+// eventSamples returns the event counters as metrics. The caller holds mu.
 func (m *measurements) eventReadings() []cluster.Reading {
 	var all []cluster.Reading
 	for app, actions := range m.happened {
@@ -170,7 +170,7 @@ func eventLines(e *cluster.Event) []cluster.OutputStream {
 			fields = append(fields, f[0], f[1])
 		}
 	}
-	line := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: append(fields, "index", strconv.FormatUint(e.Index, 10))} // eventIndex wants it last
+	line := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: append(fields, "index", strconv.FormatUint(e.Index, 10))} // eventIndex expects the index last
 	of := func(s cluster.OutputSource) cluster.OutputStream {
 		labels := []string{"source", string(s)}
 		if e.App != "" {
@@ -186,20 +186,20 @@ func eventLines(e *cluster.Event) []cluster.OutputStream {
 	return all
 }
 
-// changedByPerson reports whether an event belongs into the audit trail. The cluster's own parts
-// make no requests; a token may have one of their names, which count only where the request is
-// not known: in events from before cluster.LevelPeople.
+// changedByUser reports whether an event belongs in the audit trail. Internal components make no requests, so any event
+// with a request ID does. A token may be named like a component, so the actor's name decides only for events without a
+// request ID, such as all events before cluster.LevelPeople.
 func changedByPerson(e *cluster.Event) bool {
 	return e.Request != "" || e.Actor != "paas" && e.Actor != "scheduler" && !strings.HasPrefix(e.Actor, "agent ")
 }
 
 func eventIndex(s cluster.OutputStream) uint64 {
 	f := s.Lines[len(s.Lines)-1].Fields
-	n, _ := strconv.ParseUint(f[len(f)-1], 10, 64) // eventLines wrote it
+	n, _ := strconv.ParseUint(f[len(f)-1], 10, 64) // eventLines wrote a valid number
 	return n
 }
 
-// noteWriter keeps the lines that are written to it. It belongs to one goroutine at a time.
+// newLogWriter returns a writer that passes each line to keep. It is not safe for concurrent use.
 func noteWriter(keep func(labels []string, line cluster.OutputLine), labels []string) *mesh.Lines {
 	return &mesh.Lines{Take: func(text string) {
 		level := "info"

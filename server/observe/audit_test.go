@@ -6,7 +6,7 @@ import (
 	"paas/cluster"
 )
 
-// TestAuditTrailHasAllRequests: a token's name does not keep its changes out of the trail.
+// A token named like an internal component still appears in the audit trail.
 func TestAuditTrailHasAllRequests(t *testing.T) {
 	for name, c := range map[string]struct {
 		event cluster.Event

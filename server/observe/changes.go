@@ -11,14 +11,13 @@ import (
 	"paas/wait"
 )
 
-// changesPause is the least time between two messages about changes: a rollout changes
-// the state many times a second, and readers read everything again.
+// changesInterval is the minimum time between two change messages. A deployment changes the state many times a second,
+// and each message makes clients reload.
 const changesPause = 200 * time.Millisecond
 
 // changeService implements api.ChangeService.
 type changeService struct{ *control.Plane }
 
-// FollowChanges implements api.ChangeService.
 func (s *changeService) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
 	actor := api.ActorFrom(ctx)
 	seen := s.Store.State()
@@ -46,7 +45,7 @@ func (s *changeService) FollowChanges(ctx context.Context, since uint64, send fu
 	}
 }
 
-// visibleChanges is c without what the actor may not see.
+// visibleChanges returns the part of c that the actor may see.
 func visibleChanges(c cluster.Changes, actor api.Actor) cluster.Changes {
 	c.Apps = slices.DeleteFunc(c.Apps, func(a cluster.AppName) bool { return !actor.May(cluster.RoleViewer, a) })
 	c.Cluster = c.Cluster && actor.May(cluster.RoleViewer, "")

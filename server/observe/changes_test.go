@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-// TestChangesNameOnlyWhatTheReaderMaySee: the name of an app is already news of it.
+// Even the name of an app is hidden from users who may not see the app.
 func TestChangesNameOnlyWhatTheReaderMaySee(t *testing.T) {
 	all := []cluster.AppName{"blog", "shop"}
 	for name, c := range map[string]struct {

@@ -22,57 +22,56 @@ import (
 )
 
 const (
-	// The leader sends new measurements to the servers every batchEvery.
+	// batchEvery is the interval at which the leader sends new metrics to the servers.
 	batchEvery = 2 * time.Second
-	// spareBatches limits the batches that wait while this server's stores start: they read
-	// what they kept for up to six seconds.
+	// maxQueuedBatches limits the batches that are queued while the local stores start, which takes up to six seconds.
 	spareBatches = 30
-	// handTime bounds handing a batch to one server.
+	// replicateTimeout limits sending a batch to one server.
 	handTime = 5 * time.Second
-	// maxSpare limits the output that waits for stores that do not answer, in bytes.
+	// maxSpareBytes limits the logs that are buffered while the stores are unavailable.
 	maxSpare = 32 << 20
-	// gapTime without a batch is a gap.
+	// gapTime is the time without a batch that counts as a gap.
 	gapTime = 5 * batchEvery
 )
 
-// measurements keeps what hosts measured. The leader collects it and hands it to every
-// server; each one keeps its own copy, and fills what it missed from the others.
+// collector stores the nodes' metrics and logs. The leader collects metrics and sends them to every server. Each server
+// keeps its own copy and backfills gaps from the others.
 type measurements struct {
 	*control.Plane
 	peers   *control.Peering
-	stores  *telemetry.Process                       // nil: this server keeps none
-	kept    func([]cluster.OutputStream)             // is told of lines that were given to the stores
-	sendOn  func([]telemetry.Moment)                 // is told of measurements while this server leads
-	sources []func(*cluster.State) []cluster.Reading // of the features; not changed after the start
-	dir     string                                   // of the stores
+	stores  *telemetry.Process                       // nil if this server stores nothing
+	kept    func([]cluster.OutputStream)             // receives lines after they were stored
+	sendOn  func([]telemetry.Moment)                 // receives metrics on the leader
+	sources []func(*cluster.State) []cluster.Reading // the features' metrics; read-only after startup
+	dir     string                                   // directory of the stores
 
-	fresh  chan struct{} // has a place for one signal: waiting grew
-	missed chan struct{} // has a place for one signal: gaps grew
+	fresh  chan struct{} // capacity 1; signals a new batch in waiting
+	missed chan struct{} // capacity 1; signals a new gap
 
-	// No gap begins before oldest, in Unix ms. What is older is history.
+	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
 	mu        sync.Mutex
-	moments   []telemetry.Moment                   // heard since the last batch
-	newest    map[cluster.NodeID][]cluster.Reading // of the leader's term; "" is the cluster's own
-	last      int64                                // time of the newest batch, in Unix ms; 0: none is known
-	waiting   []waitingBatch                       // those that the stores did not take yet
-	spare     [][]byte                             // lines that the stores did not take, and another server has
+	moments   []telemetry.Moment                   // received since the last batch
+	newest    map[cluster.NodeID][]cluster.Reading // latest samples of this term; "" is the cluster itself
+	last      int64                                // time of the newest batch in Unix ms, or 0
+	waiting   []waitingBatch                       // not yet written to the stores
+	spare     [][]byte                             // lines that only another server has stored so far
 	spareSize int                                  // in bytes
-	unkept    int64                                // since when lines are neither stored nor spare, in Unix ms; 0: they are
-	gaps      []gap                                // the newest last
-	notes     []cluster.OutputStream               // lines of this server's own
-	happened  map[cluster.AppName]map[string]int   // events by action, since this server leads
+	unkept    int64                                // since when lines are dropped, in Unix ms, or 0
+	gaps      []gap                                // oldest first
+	notes     []cluster.OutputStream               // buffered build and platform lines
+	happened  map[cluster.AppName]map[string]int   // event counts by action in this term
 }
 
-// heard takes what a host measured.
+// addSamples labels a node's samples and adds them to the next batch.
 func (m *measurements) heard(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
 	st := m.Store.State()
 	n, err := st.Node(node)
 	if err != nil {
-		return // it was removed
+		return // the node was removed
 	}
-	readings = slices.DeleteFunc(readings, func(r cluster.Reading) bool { // of an earlier app with the name
+	readings = slices.DeleteFunc(readings, func(r cluster.Reading) bool { // samples of an earlier app with the same name
 		born := st.BornOf(cluster.AppName(labelOf(r.Labels, "app")))
 		return r.Born != 0 && born != 0 && r.Born != born
 	})
@@ -86,14 +85,14 @@ func (m *measurements) heard(node cluster.NodeID, readings []cluster.Reading, no
 	m.moments = append(m.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
 }
 
-// collect hands out batches while this server leads.
+// collect periodically sends batches of metrics to all servers. It runs on the leader.
 func (m *measurements) collect(ctx context.Context) error {
 	m.mu.Lock()
-	m.moments = nil // they were said to another leader's term
+	m.moments = nil // left over from an earlier term
 	clear(m.newest)
 	clear(m.happened)
 	m.mu.Unlock()
-	var own time.Time // when this server's own readings were made
+	var own time.Time // when the state was last sampled
 	for wait.Sleep(ctx, batchEvery) == nil {
 		now := time.Now()
 		if now.Sub(own) >= cluster.ReadingInterval-batchEvery/2 {
@@ -105,7 +104,7 @@ func (m *measurements) collect(ctx context.Context) error {
 	return nil
 }
 
-// readState adds what the state says, and forgets hosts that were removed or are down.
+// sampleState adds the metrics derived from st, and drops the samples of nodes that are removed or down.
 func (m *measurements) readState(st *cluster.State, now time.Time) {
 	readings := stateReadings(st, m.Self)
 	for _, source := range m.sources {
@@ -123,7 +122,7 @@ func (m *measurements) readState(st *cluster.State, now time.Time) {
 	}
 }
 
-// batch returns the measurements since the last batch; nil if there are none.
+// batch returns the metrics received since the last batch, or nil.
 func (m *measurements) batch(now time.Time) *telemetry.Batch {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -135,7 +134,7 @@ func (m *measurements) batch(now time.Time) *telemetry.Batch {
 	return b
 }
 
-// handOut gives a batch to every server. One that does not take it notices with the next.
+// replicateBatch sends a batch to every server. A server that misses it detects the gap at the next batch.
 func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 	if b == nil {
 		return
@@ -167,16 +166,16 @@ func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 			return nil
 		})
 	}
-	_ = g.Wait() // none returns an error
+	_ = g.Wait() // the goroutines always return nil
 }
 
-// waitingBatch is one that the stores did not take yet.
+// queuedBatch is an encoded batch that has not been written to the stores.
 type waitingBatch struct {
-	after, at int64 // the time that it covers, in Unix ms
+	after, at int64 // the period covered, in Unix ms
 	text      []byte
 }
 
-// take puts a batch aside for this server's stores.
+// queueBatch queues a batch for the local stores, and records a gap if earlier batches are missing.
 func (m *measurements) take(b *telemetry.Batch, text []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -196,12 +195,12 @@ func (m *measurements) take(b *telemetry.Batch, text []byte) {
 	wait.Notify(m.fresh)
 }
 
-// keep gives this server's stores what waits for them, until ctx ends.
+// runWriter writes queued data to the local stores until ctx is done.
 func (m *measurements) keep(ctx context.Context) error {
 	for ctx.Err() == nil {
 		if err := m.hand(ctx); err != nil {
 			m.Log.Debug("measurements wait", "err", err)
-			_ = wait.Sleep(ctx, time.Second) // its end is the loop's
+			_ = wait.Sleep(ctx, time.Second) // the loop checks ctx
 			continue
 		}
 		select {
@@ -212,7 +211,7 @@ func (m *measurements) keep(ctx context.Context) error {
 	return nil
 }
 
-// hand gives the stores the batches and lines that wait, in their order.
+// flush writes the queued metric batches and log lines to the stores, oldest first.
 func (m *measurements) hand(ctx context.Context) error {
 	for {
 		m.mu.Lock()
@@ -224,7 +223,7 @@ func (m *measurements) hand(ctx context.Context) error {
 				return err
 			}
 			m.mu.Lock()
-			if len(m.waiting) > 0 && m.waiting[0].at == waiting[0].at { // it was not dropped meanwhile
+			if len(m.waiting) > 0 && m.waiting[0].at == waiting[0].at { // the batch may have been dropped meanwhile
 				m.waiting = m.waiting[1:]
 			}
 			m.mu.Unlock()
@@ -242,7 +241,7 @@ func (m *measurements) hand(ctx context.Context) error {
 	}
 }
 
-// serveBatch takes a batch from the leader.
+// serveBatch receives a batch from the leader.
 func (m *measurements) serveBatch(w http.ResponseWriter, r *http.Request) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
 	var b telemetry.Batch
@@ -257,7 +256,7 @@ func (m *measurements) serveBatch(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// serveCopy gives another server what this one has of a time.
+// serveCopy sends another server the local metrics of a time range.
 func (m *measurements) serveCopy(w http.ResponseWriter, r *http.Request) {
 	from, err1 := strconv.ParseInt(r.FormValue("from"), 10, 64)
 	to, err2 := strconv.ParseInt(r.FormValue("to"), 10, 64)
@@ -269,15 +268,15 @@ func (m *measurements) serveCopy(w http.ResponseWriter, r *http.Request) {
 		Query: url.Values{"from": {strconv.FormatInt(from, 10)}, "to": {strconv.FormatInt(to, 10)}}})
 }
 
-// serveBlock gives another server a block of older measurements.
+// serveBlock sends another server a block of older metrics.
 func (m *measurements) serveBlock(w http.ResponseWriter, r *http.Request) {
 	m.pass(w, r, telemetry.Question{Method: http.MethodGet, Path: "/block", Query: url.Values{"before": {r.FormValue("before")}}})
 }
 
-// onlyParameter says which apps another server may show to the one who asks.
+// onlyParameter restricts a forwarded query to the apps that the caller may see.
 const onlyParameter = "paas_only_apps"
 
-// serveQuestion asks this server's stores for another server.
+// serveQuery runs another server's query on the local stores.
 func (m *measurements) serveQuestion(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	only := q[onlyParameter]
@@ -285,7 +284,7 @@ func (m *measurements) serveQuestion(w http.ResponseWriter, r *http.Request) {
 	m.pass(w, r, telemetry.Question{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"), Query: q, OnlyApps: only})
 }
 
-// pass gives a request to the stores, and their answer to w.
+// proxy sends q to the local stores and copies their response to w.
 func (m *measurements) pass(w http.ResponseWriter, r *http.Request, q telemetry.Question) {
 	resp, err := m.stores.Ask(r.Context(), q)
 	if err != nil {
@@ -296,11 +295,11 @@ func (m *measurements) pass(w http.ResponseWriter, r *http.Request, q telemetry.
 	w.Header().Set("Content-Type", resp.Header.Get("Content-Type"))
 	w.Header().Set(statusHeader, strconv.Itoa(resp.StatusCode))
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		panic(http.ErrAbortHandler) // the other side must not take half for all
+		panic(http.ErrAbortHandler) // a truncated response must not look complete
 	}
 }
 
-// serveSearch searches this server's lines for another server.
+// serveSearch runs another server's log search on the local stores.
 func (m *measurements) serveSearch(w http.ResponseWriter, r *http.Request) {
 	m.pass(w, r, telemetry.Question{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
 }

@@ -22,7 +22,7 @@ import (
 func TestLinesWithoutRoomAreCopiedLater(t *testing.T) {
 	kept := make(chan int64, 2)
 	m := measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
-		n, _ := io.Copy(io.Discard, r.Body) // a part would be the wrong number
+		n, _ := io.Copy(io.Discard, r.Body) // a partial read fails the size check
 		kept <- n
 		w.WriteHeader(http.StatusNoContent)
 	})
@@ -41,7 +41,7 @@ func TestLinesWithoutRoomAreCopiedLater(t *testing.T) {
 	}
 }
 
-// TestLinesAreCopiedOnceTheDiskHasRoom: another server has them meanwhile.
+// Another server holds the lines while the disk is full.
 func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 	var full atomic.Bool
 	m := measurementsWith(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -84,7 +84,7 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 	}
 }
 
-// measurementsWith are those of a server whose stores answer as serve does.
+// collectorWith returns a collector whose stores are served by serve.
 func measurementsWith(t *testing.T, serve http.HandlerFunc) *measurements {
 	t.Helper()
 	dir := t.TempDir()

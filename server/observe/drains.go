@@ -22,20 +22,20 @@ import (
 )
 
 const (
-	// drainStateTime bounds asking the other servers what became of lines.
+	// drainStateTimeout limits fetching the drain counters from the other servers.
 	drainStateTime = 2 * time.Second
-	// drainTestTime bounds a test: people wait for it.
+	// drainTestTimeout limits a drain test, for which a user is waiting.
 	drainTestTime = 10 * time.Second
 )
 
-// drainService sends on what hosts gave to this server, and implements api.DrainService.
+// drainService forwards the logs and metrics that this server receives to drains. It implements api.DrainService.
 type drainService struct {
 	*control.Plane
 	peers *control.Peering
 
 	mu    sync.RWMutex
 	pumps map[cluster.DrainName]*runningDrain // guarded by mu
-	// unusable says when the drains were made that the log calls unusable. settle alone uses it.
+	// unusable holds the creation time of each drain already logged as unusable. Only reconcile uses it.
 	unusable map[cluster.DrainName]time.Time
 }
 
@@ -64,11 +64,11 @@ func (s *drainService) Run(ctx context.Context) error {
 	}
 }
 
-// settle starts and stops pumps, so that they are those of st.
+// reconcile starts and stops pumps to match the drains in st.
 func (s *drainService) settle(ctx context.Context, st *cluster.State, running *sync.WaitGroup) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for name, r := range s.pumps { // each is stopped by itself: order does not matter
+	for name, r := range s.pumps { // map order does not matter
 		if r.current(st) == nil {
 			r.stop()
 			delete(s.pumps, name)
@@ -93,10 +93,10 @@ func (s *drainService) settle(ctx context.Context, st *cluster.State, running *s
 	}
 }
 
-// DrainPurpose binds a sealed target to its drain.
+// DrainPurpose returns the encryption purpose that binds a target to its drain.
 func DrainPurpose(name cluster.DrainName) string { return "drain/" + string(name) }
 
-// target opens what a drain sends to. The caller closes it.
+// target decrypts and returns a drain's target. The caller must close it.
 func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	text, err := s.Sealer.Open(d.Target, DrainPurpose(d.Name))
 	if err != nil {
@@ -104,12 +104,12 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 	}
 	var t cluster.DrainTarget
 	if err := json.Unmarshal(text, &t); err != nil {
-		return nil, errors.New("read the target of a drain: it is damaged") // err may repeat a part of it
+		return nil, errors.New("read the target of a drain: it is damaged") // err may contain part of the secret
 	}
 	return drain.New(&t, s.Guard(d.Inside))
 }
 
-// current returns the record of the drain in st, which has its app's present name; nil if it was removed.
+// current returns the drain's record in st, with the app's current name, or nil if the drain was removed.
 func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
 	if d, err := st.Drain(r.name); err == nil && d.CreatedAt.Equal(r.born) {
 		return d
@@ -117,12 +117,12 @@ func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
 	return nil
 }
 
-// take hands lines to the drains that want them. It never waits for a target.
+// queueLogs queues log lines on each drain whose filter matches. It never waits for a target.
 func (s *drainService) take(streams []cluster.OutputStream) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
-	for _, r := range s.pumps { // each has its own queue: order does not matter
+	for _, r := range s.pumps { // map order does not matter
 		d := r.current(st)
 		if d == nil || d.Measures() {
 			continue
@@ -151,12 +151,12 @@ func (s *drainService) take(streams []cluster.OutputStream) {
 	}
 }
 
-// measured hands measurements to the drains that want them.
+// queueMetrics queues samples on each metrics drain whose filter matches.
 func (s *drainService) measured(moments []telemetry.Moment) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
-	for _, r := range s.pumps { // each has its own queue: order does not matter
+	for _, r := range s.pumps { // map order does not matter
 		d := r.current(st)
 		if d == nil || !d.Measures() {
 			continue
@@ -175,7 +175,7 @@ func (s *drainService) measured(moments []telemetry.Moment) {
 	}
 }
 
-// states says for each drain what became of the lines that this server got.
+// states returns this server's delivery counters for each drain.
 func (s *drainService) states() map[cluster.DrainName]api.DrainState {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -188,10 +188,10 @@ func (s *drainService) states() map[cluster.DrainName]api.DrainState {
 
 func (s *drainService) serveStates(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(s.states()) // a server that left asks again
+	_ = json.NewEncoder(w).Encode(s.states()) // a peer that disconnected will retry
 }
 
-// allStates adds up what the servers say. One that does not answer is left out.
+// allStates sums the counters of all servers. It skips servers that do not respond.
 func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.DrainState {
 	ctx, cancel := context.WithTimeout(ctx, drainStateTime)
 	defer cancel()
@@ -215,7 +215,7 @@ func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.
 			return nil
 		})
 	}
-	_ = g.Wait() // none returns an error
+	_ = g.Wait() // the goroutines always return nil
 	return all
 }
 
@@ -228,7 +228,6 @@ func (s *drainService) statesOf(ctx context.Context, id cluster.NodeID) (all map
 	return all, json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&all)
 }
 
-// Drains implements api.DrainService.
 func (s *drainService) Drains(ctx context.Context) ([]api.DrainInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -251,7 +250,6 @@ func withoutTarget(d *cluster.Drain) cluster.Drain {
 	return out
 }
 
-// AddDrain implements api.DrainService.
 func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewDrain, error) {
 	if err := api.ActorFrom(ctx).NeedDrain(in.App); err != nil {
 		return nil, err
@@ -295,7 +293,8 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	return &api.NewDrain{Drain: withoutTarget(made), Key: t.Key}, nil
 }
 
-// freeDrainName is "blog-loki", or "loki" for the whole cluster, with a number if that is taken.
+// freeDrainName returns a name such as "blog-loki", or "loki" for a cluster-wide drain. It appends a number if the name
+// is taken.
 func freeDrainName(st *cluster.State, p cluster.DrainProtocol, app cluster.AppName) cluster.DrainName {
 	name := cluster.DrainName(p)
 	if app != "" {
@@ -309,7 +308,6 @@ func freeDrainName(st *cluster.State, p cluster.DrainProtocol, app cluster.AppNa
 	}
 }
 
-// TestDrain implements api.DrainService.
 func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*api.DrainTest, error) {
 	d, err := s.own(ctx, name)
 	if err != nil {
@@ -339,7 +337,6 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	return &api.DrainTest{Name: name, Answer: answer, Took: time.Since(now)}, nil
 }
 
-// RemoveDrain implements api.DrainService.
 func (s *drainService) RemoveDrain(ctx context.Context, name cluster.DrainName) error {
 	if _, err := s.own(ctx, name); err != nil {
 		return err
@@ -348,7 +345,7 @@ func (s *drainService) RemoveDrain(ctx context.Context, name cluster.DrainName) 
 	return err
 }
 
-// own returns a drain that the caller may change.
+// findEditable returns a drain, and an error unless the caller may change it.
 func (s *drainService) own(ctx context.Context, name cluster.DrainName) (*cluster.Drain, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err

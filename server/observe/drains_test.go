@@ -13,7 +13,7 @@ import (
 	"paas/server/control"
 )
 
-// TestUnusableDrainIsLoggedOnce: and once more when it was made anew.
+// The error is logged again only if the drain is recreated.
 func TestUnusableDrainIsLoggedOnce(t *testing.T) {
 	sealer, err := identity.NewSealer(make([]byte, 32))
 	if err != nil {

@@ -13,11 +13,10 @@ import (
 	"paas/cluster"
 )
 
-// exposition serves the newest measurements in the text format that Prometheus reads.
+// exposition serves the latest metrics in Prometheus' text format.
 type exposition struct{ *measurements }
 
-// ServeHTTP answers with the newest measurements of all hosts, or with those of the one that the
-// parameter "node" names, as far as the caller may see them.
+// ServeHTTP writes the latest metrics that the caller may see. The "node" parameter restricts them to one node.
 func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	all, err := e.of(r.URL.Query().Get(nodeParameter))
 	if err != nil {
@@ -30,18 +29,18 @@ func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	if err := expose(w, all); err != nil {
-		panic(http.ErrAbortHandler) // half an answer must not look whole
+		panic(http.ErrAbortHandler) // a truncated response must not look complete
 	}
 }
 
 const (
 	nodeParameter = "node"
-	// selfNode stands for the host that is asked.
+	// selfNode stands for the node that received the request.
 	selfNode = "self"
 )
 
-// ResolveSelf lets next know which host "self" is: another server may answer than the one that was
-// asked.
+// ResolveSelf replaces node=self in requests for /metrics with this node's ID, because next may forward the request to
+// another server.
 func ResolveSelf(self cluster.NodeID, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if q := r.URL.Query(); r.URL.Path == "/metrics" && q.Get(nodeParameter) == selfNode {
@@ -52,11 +51,11 @@ func ResolveSelf(self cluster.NodeID, next http.Handler) http.Handler {
 	})
 }
 
-// of returns what belongs to a host; with "" everything.
+// samples returns the latest samples of a node, or all samples if ref is "".
 func (e *exposition) of(ref string) (all []cluster.Reading, err error) {
 	var n *cluster.Node
 	if ref != "" {
-		if n, err = e.Store.State().FindNode(ref); err != nil { // its reason would name other hosts
+		if n, err = e.Store.State().FindNode(ref); err != nil { // err would name other nodes
 			return nil, cluster.NotFound("node", "there is not one host that is called %.60q", ref).WithHint("name it by its ID: paas nodes --json")
 		}
 	}
@@ -71,8 +70,8 @@ func (e *exposition) of(ref string) (all []cluster.Reading, err error) {
 	return all, nil
 }
 
-// belonging picks a host's own from what the leader says of the cluster. What belongs to no host
-// counts as the leader's, so that a Prometheus that asks each host has everything, and has it once.
+// samplesOfNode selects the cluster-level samples that belong to n. Samples without a node belong to the leader, so
+// that a Prometheus that scrapes every node gets each sample exactly once.
 func belonging(whole []cluster.Reading, n *cluster.Node, leader cluster.NodeID) (own []cluster.Reading) {
 	for _, r := range whole {
 		if name := labelOf(r.Labels, "node"); name == n.Name || name == "" && n.ID == leader {
@@ -82,7 +81,7 @@ func belonging(whole []cluster.Reading, n *cluster.Node, leader cluster.NodeID) 
 	return own
 }
 
-// labelOf is a label's value; "" if there is none.
+// labelOf returns the value of a label, or "".
 func labelOf(labels []string, name string) string {
 	for i := 0; i+1 < len(labels); i += 2 {
 		if labels[i] == name {
@@ -92,7 +91,7 @@ func labelOf(labels []string, name string) string {
 	return ""
 }
 
-// expose writes readings, the samples of a metric together.
+// writeExposition writes samples in Prometheus' text format, grouped by metric family.
 func expose(out io.Writer, all []cluster.Reading) error {
 	samples := map[string][]string{}
 	for _, r := range all {
@@ -131,7 +130,7 @@ func expose(out io.Writer, all []cluster.Reading) error {
 	return w.Flush()
 }
 
-// familyOf is the name that the parts of a histogram share.
+// familyOf returns the metric family of name, which strips the suffixes of a histogram.
 func familyOf(name string) string {
 	for _, part := range []string{"_bucket", "_sum", "_count"} {
 		if f, ok := strings.CutSuffix(name, part); ok && f == cluster.MetricRouterDurations {
@@ -141,7 +140,7 @@ func familyOf(name string) string {
 	return name
 }
 
-// labelText writes labels as Prometheus reads them: a="1",b="2".
+// labelText formats labels in Prometheus' syntax: a="1",b="2".
 func labelText(labels []string) string {
 	escape := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 	var all []string

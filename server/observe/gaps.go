@@ -15,24 +15,24 @@ import (
 )
 
 const (
-	// fillSpan limits the time that is copied at once.
+	// fillSpan limits the time range of one copy request.
 	fillSpan = time.Hour
-	// Measurements of the last fillLimit are copied one by one, older ones as a whole. The
-	// stores refuse single ones from twelve hours on; those that wait so long are given up.
+	// Metrics of the last fillLimit are copied as samples, and older metrics as blocks. The stores reject samples older
+	// than twelve hours, so the part of a gap older than lateLimit is abandoned.
 	fillLimit, lateLimit = 11 * time.Hour, 12*time.Hour - 10*time.Minute
-	// fillPause is the time after a try to fill a gap that failed.
+	// fillRetryDelay is the delay after a failed attempt to fill a gap.
 	fillPause = 5 * time.Second
 	// maxGaps limits the list of gaps. Further gaps extend the last one.
 	maxGaps = 100
 )
 
-// gap is a time, in Unix ms, of which this server missed measurements.
+// gap is a time range, in Unix ms, for which this server lacks metrics.
 type gap struct {
 	from, to int64
-	lines    bool // output as well: the server was away
+	lines    bool // logs are missing too
 }
 
-// miss notes a gap. The caller holds mu.
+// addGap records a gap. The caller holds mu.
 func (m *measurements) miss(g gap) {
 	if n := len(m.gaps); n > 0 && n >= maxGaps {
 		m.gaps[n-1].to = max(m.gaps[n-1].to, g.to)
@@ -42,9 +42,9 @@ func (m *measurements) miss(g gap) {
 	wait.Notify(m.missed)
 }
 
-// fill copies what this server missed from the others until ctx ends, the newest hour first.
+// backfill copies missing data from the other servers, newest hour first, until ctx is done.
 func (m *measurements) fill(ctx context.Context) error {
-	var floor int64 // what this server had when it began
+	var floor int64 // time of the newest local sample at startup
 	for known := false; !known; known = known || wait.Sleep(ctx, time.Second) != nil {
 		newest, err := m.stores.Newest(ctx)
 		floor, known = newest, err == nil
@@ -70,7 +70,7 @@ func (m *measurements) fill(ctx context.Context) error {
 			if errors.Is(err, telemetry.ErrFull) {
 				delay = historyPause
 			}
-			_ = wait.Sleep(ctx, delay) // its end is the loop's
+			_ = wait.Sleep(ctx, delay) // the loop checks ctx
 			continue
 		}
 		m.filled(part)
@@ -78,7 +78,7 @@ func (m *measurements) fill(ctx context.Context) error {
 	return nil
 }
 
-// newestPart is the last hour of the newest gap, as far as it is younger than floor.
+// newestPart returns up to the last fillSpan of the newest gap. It discards the parts of gaps before floor.
 func (m *measurements) newestPart(floor int64) (gap, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -93,7 +93,7 @@ func (m *measurements) newestPart(floor int64) (gap, bool) {
 	return gap{}, false
 }
 
-// filled shortens the gap that a part belonged to.
+// markFilled removes a copied part from its gap.
 func (m *measurements) filled(part gap) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -104,8 +104,8 @@ func (m *measurements) filled(part gap) {
 	}
 }
 
-// copyFrom copies a part of a gap from the other servers: of samples what any of them has, of
-// lines what the first has that has some. Without another server nothing can be had.
+// copyGap copies samples from every other server, and lines from the first server that has any. It succeeds without
+// copying if there is no other server.
 func (m *measurements) copyFrom(ctx context.Context, g gap) error {
 	var errs []error
 	var samples, lines int64

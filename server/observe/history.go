@@ -17,28 +17,27 @@ import (
 )
 
 const (
-	// linesSpan is the time whose lines are copied at once from a server's past.
+	// linesSpan is the time range of old logs that one step copies.
 	linesSpan = 24 * time.Hour
-	// The oldest lines are younger than linesKept: the audit trail is kept for a year.
+	// maxLineAge exceeds the age of the oldest lines: the audit trail is kept for a year.
 	linesKept = 367 * linesSpan
-	// historyPause follows a step that failed.
+	// historyRetryDelay is the delay after a failed step.
 	historyPause = time.Minute
 )
 
-// history notes what a server has yet to copy of the time before it came, or of a long time in which
-// it was away: metrics and lines from Since on that are older than the other moments, in Unix ms.
-// 0: all is copied.
+// history is the range of old data that a server has yet to copy, after it joined or was down for long. Metrics are
+// missing from Since to Metrics, and logs from Since to Lines. Times are in Unix ms; an end of 0 means complete.
 type history struct {
 	Since   int64 `json:"since"`
 	Metrics int64 `json:"metrics"`
 	Lines   int64 `json:"lines"`
 }
 
-// historyFile notes it across restarts.
+// historyFile returns the path of the file that keeps the history across restarts.
 func historyFile(dir string) string { return filepath.Join(dir, "history.json") }
 
-// beginHistory notes that this server lacks everything before a moment (Unix ms), if it never kept
-// any measurements. It has to run before the stores do.
+// beginHistory records that a server without stored metrics lacks all data before a time in Unix ms. It must run before
+// the stores start.
 func beginHistory(dir string, before int64) error {
 	_, err := os.Stat(filepath.Join(dir, "metrics"))
 	if !errors.Is(err, fs.ErrNotExist) {
@@ -47,8 +46,7 @@ func beginHistory(dir string, before int64) error {
 	return (&history{Metrics: before, Lines: before}).write(dir)
 }
 
-// wasAway notes what this server lacks if the newest that it has is older than what counts as a
-// gap.
+// recordDowntime records missing history if the newest local sample is too old to be handled as a gap.
 func (m *measurements) wasAway(newest int64) error {
 	if newest == 0 || newest >= m.oldest {
 		return nil
@@ -56,10 +54,10 @@ func (m *measurements) wasAway(newest int64) error {
 	return m.lacks(newest, m.oldest)
 }
 
-// lacks notes that this server has to copy what is between two moments (Unix ms).
+// recordMissingHistory records that this server must copy the data between two times in Unix ms.
 func (m *measurements) lacks(since, before int64) error {
 	if _, err := os.Stat(historyFile(m.dir)); !errors.Is(err, fs.ErrNotExist) {
-		return err // without one it copies already
+		return err // nil if a copy is already in progress
 	}
 	return (&history{Since: since, Metrics: before, Lines: before}).write(m.dir)
 }
@@ -75,12 +73,12 @@ func (h *history) write(dir string) error {
 	return identity.WriteFile(historyFile(dir), text)
 }
 
-// inherit copies the next part of the history, the newest first. It reports false when there is
-// none. It rests as long as it worked, so that other servers have time for the cluster.
+// stepHistory copies the newest missing part of the history, and reports whether there may be more. It then sleeps as
+// long as the copy took, to limit the load on the other servers.
 func (m *measurements) inherit(ctx context.Context) (more bool) {
 	text, err := os.ReadFile(historyFile(m.dir))
 	if err != nil {
-		return false // it is complete
+		return false // the history is complete
 	}
 	var h history
 	began, rest := time.Now(), time.Duration(0)
@@ -98,8 +96,7 @@ func (m *measurements) inherit(ctx context.Context) (more bool) {
 	return wait.Sleep(ctx, rest) == nil
 }
 
-// copyHistory copies one block of metrics, or the lines of one day, from the first server that
-// answers.
+// copyHistory copies one block of metrics or one day of logs from the first server that responds.
 func (m *measurements) copyHistory(ctx context.Context, h *history) error {
 	var errs []error
 	for _, id := range m.NearestServers() {
@@ -118,7 +115,7 @@ func (m *measurements) copyHistory(ctx context.Context, h *history) error {
 		errs = append(errs, err)
 	}
 	if len(errs) == 0 {
-		*h = history{} // this server is the cluster's only one, and its past is its own
+		*h = history{} // there is no other server to copy from
 	}
 	return errors.Join(errs...)
 }

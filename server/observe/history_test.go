@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// TestOnlyServersThatLackMeasurementsCopyThem: new ones all, those that were away what they missed.
+// A new server copies all history, and a server that was down copies the period it missed.
 func TestOnlyServersThatLackMeasurementsCopyThem(t *testing.T) {
 	const oldest = 1_000_000
 	for name, c := range map[string]struct {
 		kept   bool // it has stores
 		newest int64
-		want   string // "" is no file
+		want   string // "" means no file
 	}{
 		"new":                 {false, 0, `{"since":0,"metrics":1000000,"lines":1000000}`},
 		"restarted":           {true, oldest + 1, ""},

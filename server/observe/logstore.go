@@ -25,14 +25,14 @@ import (
 )
 
 const (
-	// maxOutput bounds what one host sends at once, and maxCopy what a server sends on: the names of
-	// hosts are added to lines, and a batch holds what all hosts measured.
+	// maxOutput limits a node's batch of logs. maxCopy limits a batch between servers, which is larger because lines
+	// gain node names and a metrics batch covers all nodes.
 	maxOutput, maxCopy = 16 << 20, 64 << 20
-	// maxSearch bounds the question of a search.
+	// maxSearch limits the size of a search request.
 	maxSearch = 1 << 20
 )
 
-// serveOutput takes what another host's replicas print.
+// serveLogs receives the logs of another node's replicas.
 func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
 	peer := control.CallerOf(r)
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxOutput))
@@ -49,8 +49,8 @@ func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// takeOutput gives a host's lines to every server. One copy is enough for the host to forget
-// them; it is an error if there is none, and one of KindInvalid if they never can be kept.
+// ingestLogs sends a node's lines to every server. It succeeds if at least one server stores them, after which the node
+// may discard them. An error of KindInvalid means that a retry cannot succeed.
 func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, lines []byte) error {
 	var streams []cluster.OutputStream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
@@ -66,8 +66,8 @@ func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, line
 	return m.keepOutput(ctx, streams)
 }
 
-// attribute labels a stream with the current name of its app: lines may wait on a node while names change. The lines
-// of a destroyed app whose name is taken again belong to no app.
+// relabelApp labels a stream with the current name of its app, which may have been renamed while the node buffered the
+// lines. Lines of a destroyed app whose name was reused get no app label.
 func attribute(st *cluster.State, s *cluster.OutputStream) {
 	born := s.Born
 	s.Born = 0
@@ -84,8 +84,8 @@ func attribute(st *cluster.State, s *cluster.OutputStream) {
 	}
 }
 
-// followContainer corrects the app in the labels of a container whose app was renamed, if another app has taken the
-// old name before the host heard of it. It is for older nodes, which do not send OutputStream.Born.
+// followContainer corrects the app label of a container whose app was renamed, if another app took the old name before
+// the node learned of the rename. It is for older nodes, which do not send OutputStream.Born.
 func followContainer(st *cluster.State, labels []string) {
 	container, at := labelOf(labels, "container"), slices.Index(labels, "app")+1
 	if container == "" || at%2 == 0 || at == len(labels) {
@@ -101,8 +101,8 @@ func followContainer(st *cluster.State, labels []string) {
 	}
 }
 
-// keepOutput gives lines to every server, and then to drains: a host sends again what could
-// not be kept, and drains get each line once.
+// storeLogs sends lines to every server and, only on success, to the drains. Nodes resend after a failure, so this
+// order gives drains each line once.
 func (m *measurements) keepOutput(ctx context.Context, streams []cluster.OutputStream) error {
 	err := m.spread(ctx, streams)
 	if err == nil {
@@ -111,7 +111,7 @@ func (m *measurements) keepOutput(ctx context.Context, streams []cluster.OutputS
 	return err
 }
 
-// spread gives lines to every server.
+// replicateLogs sends lines to every server.
 func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStream) error {
 	text, err := cbor.Marshal(streams)
 	if err != nil {
@@ -128,7 +128,7 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 			return nil
 		})
 	}
-	_ = g.Wait() // none returns an error
+	_ = g.Wait() // the goroutines always return nil
 	kept, unkept := 0, 0
 	for _, err := range errs {
 		switch {
@@ -141,13 +141,13 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 	if kept > 0 {
 		m.notStored(text, errs[0])
 	}
-	if kept > 0 || unkept == len(servers) { // else no server keeps any, and the host need not either
+	if kept > 0 || unkept == len(servers) { // if no server has stores, the node may discard the lines too
 		return nil
 	}
 	return errors.Join(errs...)
 }
 
-// giveOutput gives lines to one server's stores. errNoStores says that it has none.
+// sendLogs writes lines to one server's stores. It returns errNoStores if that server has none.
 func (m *measurements) giveOutput(ctx context.Context, id cluster.NodeID, text []byte) error {
 	if id == m.Self {
 		if m.stores == nil {
@@ -162,7 +162,7 @@ func (m *measurements) giveOutput(ctx context.Context, id cluster.NodeID, text [
 	return resp.Body.Close()
 }
 
-// serveLines takes another server's copy.
+// serveLines stores the lines that another server replicates.
 func (m *measurements) serveLines(w http.ResponseWriter, r *http.Request) {
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
 	if err == nil {
@@ -176,7 +176,7 @@ func (m *measurements) serveLines(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNoContent)
 }
 
-// search calls send for each line that is kept and that q chooses, the oldest first.
+// search calls send for each stored line that matches q, oldest first.
 func (m *measurements) search(ctx context.Context, q cluster.OutputSearch, send func(map[string]string) error) error {
 	text, err := json.Marshal(q)
 	if err != nil {
@@ -210,12 +210,11 @@ func (m *measurements) search(ctx context.Context, q cluster.OutputSearch, send 
 	}
 }
 
-// statusHeader is the status of the stores' answer when another server passes it on: peering
-// takes everything but 2xx for a failure of that server.
+// statusHeader carries the stores' status code in a response between servers, because Peering treats any status but 2xx
+// as a failure of the peer.
 const statusHeader = "Stores-Status"
 
-// askAny asks this server's stores, or another server's if these do not answer: there the
-// question is at path, and body is sent with it.
+// queryAny sends q and body to the local stores. If they fail, it sends the request to path on the other servers.
 func (m *measurements) askAny(ctx context.Context, q telemetry.Question, path string, body []byte) (*http.Response, error) {
 	errs := []error{errNoStores}
 	if m.stores != nil {
@@ -245,7 +244,7 @@ func (m *measurements) askAny(ctx context.Context, q telemetry.Question, path st
 	return nil, unanswerable(errs)
 }
 
-// withoutStores is errNoStores for a server that answered that it has none.
+// asNoStores returns errNoStores if err is a peer's response that it has no stores, and err otherwise.
 func withoutStores(err error) error {
 	if err != nil && strings.Contains(err.Error(), errNoStores.Error()) {
 		return errNoStores
@@ -253,7 +252,7 @@ func withoutStores(err error) error {
 	return err
 }
 
-// unanswerable says why no server's stores answer.
+// storesUnavailable returns the error for a query that failed on every server.
 func unanswerable(errs []error) error {
 	err := errors.Join(errs...)
 	if !slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, errNoStores) }) {
@@ -267,7 +266,6 @@ func unanswerable(errs []error) error {
 // outputService implements api.OutputService.
 type outputService struct{ *measurements }
 
-// SearchOutput implements api.OutputService.
 func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
 	if err := q.Validate(); err != nil {
 		return err
@@ -283,10 +281,10 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 		}
 	}
 	if only, everywhere := actor.Held().Where(cluster.RoleDeveloper); !everywhere && len(q.Apps) == 0 {
-		if len(only) == 0 { // no apps would mean all
+		if len(only) == 0 { // an empty list would select all apps
 			return actor.Need(cluster.RoleDeveloper, "")
 		}
-		q.Apps = only // what belongs to no app is for those who may see the whole cluster
+		q.Apps = only // lines without an app require cluster-wide rights
 	}
 	for _, app := range q.Apps {
 		if _, err := st.App(app); err != nil && (st.Called(app) != app || !s.wrote(ctx, app)) {
@@ -294,7 +292,7 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 		}
 	}
 	q.Apps = st.WithFormer(q.Apps)
-	q.AppsSince = st.NamedAt(q.Apps) // older lines are those of other apps that had these names
+	q.AppsSince = st.NamedAt(q.Apps) // older lines belong to earlier apps with these names
 	if !actor.May(cluster.RoleDeveloper, "") {
 		q.AppsSince = st.LastNamedAt(q.Apps, time.Now())
 	}
@@ -305,7 +303,7 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 	})
 }
 
-// wrote reports whether anything is kept of an app that is there no more.
+// hasLogs reports whether any lines of a destroyed app are still stored.
 func (s *outputService) wrote(ctx context.Context, app cluster.AppName) bool {
 	any := false
 	err := s.search(ctx, cluster.OutputSearch{Apps: []cluster.AppName{app}, Last: 1}, func(map[string]string) error {
@@ -315,7 +313,7 @@ func (s *outputService) wrote(ctx context.Context, app cluster.AppName) bool {
 	return any && err == nil
 }
 
-// lineOf is a found line as the API sends it.
+// lineOf converts a search result to its API form.
 func lineOf(f map[string]string) mesh.LogLine {
 	at, err := time.Parse(time.RFC3339Nano, f["_time"])
 	if err != nil { // a row that a query computed

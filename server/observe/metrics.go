@@ -20,13 +20,12 @@ import (
 	"paas/telemetry"
 )
 
-// noApp is no app's name: nothing matches it.
+// noApp is an invalid app name, which matches no series.
 const noApp = "-"
 
 // Metrics implements api.MetricsService, and http.Handler for Prometheus' HTTP API.
 type Metrics struct{ *measurements }
 
-// Metrics implements api.MetricsService.
 func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error) {
 	if err := cluster.ValidateQuery(q.Query); err != nil {
 		return nil, err
@@ -74,7 +73,7 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 	return all, nil
 }
 
-// UnknownMetrics implements measurer. It covers all apps.
+// UnknownMetrics returns the metrics in query that have never been recorded for any app.
 func (s *Metrics) UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
 	resp, err := s.ask(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
 	if err != nil {
@@ -92,8 +91,7 @@ func seconds(t time.Time) string {
 	return strconv.FormatFloat(float64(t.UnixMilli())/1000, 'f', 3, 64)
 }
 
-// points reads pairs of a time in seconds and a number as text. What is no number, such as
-// the quotient of nothing, is left out.
+// points parses pairs of a Unix time in seconds and a value as a string. It skips NaN and infinite values.
 func points(pairs [][2]any) []api.Point {
 	out := []api.Point{}
 	for _, p := range pairs {
@@ -108,7 +106,7 @@ func points(pairs [][2]any) []api.Point {
 	return out
 }
 
-// ServeHTTP answers Prometheus' HTTP API.
+// ServeHTTP serves Prometheus' HTTP API.
 func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, question, _ := strings.Cut(r.URL.Path, "/api/v1/")
 	err := r.ParseForm()
@@ -118,7 +116,7 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	only := s.visible(r.Context())
 	var since []string
-	if only != nil { // who may see the whole cluster gets the stored history of each name
+	if only != nil { // callers with cluster-wide rights get the full history of each name
 		since = s.beginnings(only)
 	}
 	resp, err := s.ask(r.Context(), only, since, question, r.Form)
@@ -130,26 +128,27 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(resp.StatusCode)
 	if _, err := io.Copy(w, resp.Body); err != nil {
-		panic(http.ErrAbortHandler) // half an answer must not look whole
+		panic(http.ErrAbortHandler) // a truncated response must not look complete
 	}
 }
 
-// ask asks the stores. It covers the apps in only; nil: everything. since is a result of beginnings, or nil.
+// query calls an endpoint of the stores' Prometheus API for the apps in only, or for all if only is nil. since is a
+// result of appStarts, or nil.
 func (s *Metrics) ask(ctx context.Context, only, since []string, question string, form url.Values) (*http.Response, error) {
 	own := url.Values{}
 	maps.Copy(own, form)
-	own[telemetry.AppsSince] = since // also replaces what a caller sent
+	own[telemetry.AppsSince] = since // also overrides a value from the caller
 	passed := maps.Clone(own)
 	passed[onlyParameter] = only
 	return s.askAny(ctx, telemetry.Question{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
 		"/measurements/ask/api/v1/"+question+"?"+passed.Encode(), nil)
 }
 
-// maxBeginnings keeps a query over all apps within the 64 KiB that another server accepts in a request's head.
+// maxAppStarts keeps a query over all apps within the 64 KiB limit for request headers between servers.
 const maxBeginnings = 500
 
-// beginnings returns the values of telemetry.AppsSince that hide what earlier apps left under the names in only. With
-// nil they cover the names, current or former, that were taken last.
+// appStarts returns the telemetry.AppsSince values that hide the data of earlier apps with the names in only. If only
+// is nil, they cover the most recently assigned names, current or former.
 func (s *Metrics) beginnings(only []string) (values []string) {
 	st := s.Store.State()
 	var names []cluster.AppName
@@ -176,7 +175,7 @@ func (s *Metrics) beginnings(only []string) (values []string) {
 
 var errNoStores = errors.New("no server keeps any telemetry")
 
-// visible are the apps whose measurements the caller may see; nil: everything.
+// visibleApps returns the apps whose metrics the caller may see, or nil for all.
 func (s *Metrics) visible(ctx context.Context) []string {
 	apps, everywhere := api.ActorFrom(ctx).Held().Where(cluster.RoleViewer)
 	if everywhere {
@@ -192,8 +191,8 @@ func (s *Metrics) visible(ctx context.Context) []string {
 // numberTimeout limits a query of Number.
 const numberTimeout = 5 * time.Second
 
-// Number asks for the one number that a query over an app's own series has for an answer.
-// KindInvalid: it never has one; KindNotFound: it has none now.
+// Number evaluates a query over an app's series and returns its single value. The error is of KindInvalid if the query
+// can never return one number, and of KindNotFound if it has no value now.
 func (s *Metrics) Number(ctx context.Context, app cluster.AppName, query string) (float64, error) {
 	ctx, cancel := context.WithTimeout(ctx, numberTimeout)
 	defer cancel()

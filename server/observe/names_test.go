@@ -94,7 +94,7 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 	}
 }
 
-// A host that has not heard of a rename still labels lines with the old name.
+// A node that has not learned of a rename still labels lines with the old name.
 func TestLinesOfAContainerFollowItsApp(t *testing.T) {
 	d := (&cluster.State{}).Draft(1)
 	d.PutApp(cluster.App{Name: "blog"})

@@ -7,20 +7,20 @@ import (
 	"paas/telemetry"
 )
 
-// notStored remembers lines that this server's stores did not take for a reason that passes, and
-// that another server has or will have. err is what the stores said.
+// handleWriteError arranges to recover lines that the local stores rejected with a temporary error. Another server has
+// or will have the lines.
 func (m *measurements) notStored(lines []byte, err error) {
 	switch {
 	case errors.Is(err, telemetry.ErrDown):
 		m.putAside(lines)
-	case errors.Is(err, telemetry.ErrFull): // that may last: they are copied from the other server then
+	case errors.Is(err, telemetry.ErrFull): // this may last, so copy the lines from a peer later
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		m.leaveOut()
 	}
 }
 
-// putAside keeps lines until the stores answer again.
+// bufferLines keeps lines in memory until the stores are available again.
 func (m *measurements) putAside(lines []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -31,15 +31,14 @@ func (m *measurements) putAside(lines []byte) {
 	m.spare, m.spareSize = append(m.spare, lines), m.spareSize+len(lines)
 }
 
-// leaveOut notes that lines are missing from now on. The caller holds mu.
+// markDropping records that lines are being dropped from now on. The caller holds mu.
 func (m *measurements) leaveOut() {
 	if m.unkept == 0 {
-		m.unkept = time.Now().Add(-handTime).UnixMilli() // they were on their way
+		m.unkept = time.Now().Add(-handTime).UnixMilli() // include the lines in flight
 	}
 }
 
-// missUnkept notes the time of lines that were left out as a gap, and as history what is too old for
-// one.
+// recordDropped records the period of dropped lines as a gap. Any part too old for a gap becomes missing history.
 func (m *measurements) missUnkept() {
 	m.mu.Lock()
 	from, now := m.unkept, time.Now()

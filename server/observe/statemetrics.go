@@ -7,7 +7,7 @@ import (
 	"paas/server/control"
 )
 
-// stateReadings derives measurements from the cluster's state: hosts, servers and replicas.
+// stateSamples derives the metrics of nodes, servers, certificates and replicas from the cluster state.
 func stateReadings(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 	var all []cluster.Reading
 	var whole cluster.Reading
@@ -38,7 +38,7 @@ func stateReadings(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 	return all
 }
 
-// backupTime is when the newest backup was made, or else what there was to save began.
+// backupTime returns the time of the newest backup, or the cluster's creation time if there is no backup.
 func backupTime(s *cluster.Settings) time.Time {
 	if s.BackedUpAt.IsZero() {
 		return s.CreatedAt
@@ -46,8 +46,8 @@ func backupTime(s *cluster.Settings) time.Time {
 	return s.BackedUpAt
 }
 
-// addTimes adds how long an app's newest build and deployment took, and when its newest
-// release was taken back.
+// addTimes adds the durations of an app's newest build and deployment, and the time of that deployment's automatic
+// rollback, if any.
 func addTimes(r *cluster.Reading, st *cluster.State, app cluster.AppName) {
 	var build, deployment time.Duration
 	var built, deployed, relapsed, worse time.Time
@@ -83,7 +83,7 @@ func addTimes(r *cluster.Reading, st *cluster.State, app cluster.AppName) {
 	}
 }
 
-// appReadings count an app's replicas by process type.
+// appSamples returns an app's metrics, including its replica counts by process type.
 func appReadings(st *cluster.State, app *cluster.App) []cluster.Reading {
 	release, err := st.Release(app.Name, app.Current)
 	if err != nil {
@@ -100,10 +100,10 @@ func appReadings(st *cluster.State, app *cluster.App) []cluster.Reading {
 		}
 		if a.Desired == cluster.DesiredRun {
 			counts[a.Type][a.Observed.State]++
-			ends[a.Instance()+"/"+a.Release.String()] = a // one that takes another's place has the same name
+			ends[a.Instance()+"/"+a.Release.String()] = a // a replacement has the same name
 		}
 	}
-	for _, a := range ends { // each replica once: order does not matter
+	for _, a := range ends { // map order does not matter
 		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}}
 		r.Add(cluster.MetricInstanceRestarts, float64(a.Observed.Restarts))
 		r.Add(cluster.MetricInstanceOutOfMemory, control.BoolValue(a.Observed.OOM))

@@ -8,7 +8,7 @@ import (
 	"paas/server/control"
 )
 
-// TestEventsAreCounted by app and action, from when the server began to lead.
+// Events are counted by app and action, from the start of the leader term.
 func TestEventsAreCounted(t *testing.T) {
 	m := newCollector(t, &control.Plane{}, Config{})
 	m.count([]*cluster.Event{{App: "blog", Action: "deployment.failed"}, {App: "blog", Action: "deployment.failed"}, {Action: "node.joined"}})
@@ -28,7 +28,7 @@ func TestNewestDeploymentsTime(t *testing.T) {
 	d := new(cluster.State).Draft(1)
 	d.PutApp(cluster.App{Name: "blog"})
 	d.PutBuild(cluster.Build{ID: "b-1", App: "blog", CreatedAt: at, FinishedAt: at.Add(7 * time.Second)})
-	d.PutBuild(cluster.Build{ID: "b-2", App: "blog", CreatedAt: at.Add(time.Hour)}) // it goes on
+	d.PutBuild(cluster.Build{ID: "b-2", App: "blog", CreatedAt: at.Add(time.Hour)}) // still running
 	d.PutDeployment(cluster.Deployment{ID: "d-1", App: "blog", CreatedAt: at.Add(time.Minute), FinishedAt: at.Add(63 * time.Second)})
 	d.PutDeployment(cluster.Deployment{ID: "d-2", App: "blog", CreatedAt: at, FinishedAt: at.Add(50 * time.Second)})
 	var r cluster.Reading
@@ -38,7 +38,7 @@ func TestNewestDeploymentsTime(t *testing.T) {
 	}
 }
 
-// TestARelapseIsMeasuredUntilTheNextDeployment ends.
+// The rollback metric is reported until the next deployment finishes.
 func TestARelapseIsMeasuredUntilTheNextDeployment(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	d := new(cluster.State).Draft(1)

@@ -1,5 +1,5 @@
-// Package outgoing decides which addresses servers connect to because a person named them: a
-// target of alerts, logs or measurements, or an identity provider. It judges the address of each
-// connection, after names were looked up: only then it is certain where they lead. Only requests
-// that a proxy carries are judged before. Which people may name them is decided elsewhere. It also puts into words what went wrong there.
+// Package outgoing restricts the connections that servers make to user-supplied addresses: alert targets, drains and
+// identity providers. It checks each connection after DNS resolution, when the destination is certain. Only requests
+// through a proxy are checked beforehand. Callers decide which users may supply an address. The package also explains
+// connection errors to users.
 package outgoing

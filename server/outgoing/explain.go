@@ -9,10 +9,10 @@ import (
 	"paas/api"
 )
 
-// maxSaid bounds what is shown of another server's answer, in characters.
+// maxExcerpt limits the displayed part of a remote server's response, in characters.
 const maxSaid = 200
 
-// Explain says what people can do about an error of a connection, where its own text does not.
+// Explain adds a hint to TLS verification errors and timeouts, whose own text is of little help to users.
 func Explain(err error) error {
 	var untrusted *tls.CertificateVerificationError
 	var late net.Error
@@ -25,5 +25,5 @@ func Explain(err error) error {
 	return err
 }
 
-// Said is the beginning of what another server said, in one line that a terminal can show.
+// Excerpt returns the beginning of a remote server's response as one line that is safe for a terminal.
 func Said(text string) string { return api.Excerpt(text, maxSaid) }

@@ -12,25 +12,25 @@ import (
 	"paas/cluster"
 )
 
-// keepAlive is the time between two probes of a connection without traffic.
+// keepAlive is the interval between TCP keep-alive probes.
 const keepAlive = 15 * time.Second
 
-// Guard keeps connections from addresses that are no targets.
+// Guard blocks connections to addresses that must not be targets.
 type Guard struct {
-	// Inside lets connections reach this host's own addresses.
+	// Inside allows connections to this host's own addresses.
 	Inside bool
-	// Ports returns where the cluster's hosts listen for each other; nil: nowhere. No target is
-	// there, and what arrives there comes from a server.
+	// Ports returns the addresses on which the nodes listen for each other. It may be nil. They are always blocked,
+	// because a request would arrive there as if from a server.
 	Ports func() []netip.AddrPort
 }
 
-// Dialer returns a dialer that connects only where g lets it. It gives up after timeout.
+// Dialer returns a dialer with the given timeout that connects only to addresses that g allows.
 func (g Guard) Dialer(timeout time.Duration) *net.Dialer {
 	return &net.Dialer{Timeout: timeout, KeepAlive: keepAlive,
 		ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error { return g.check(address) }}
 }
 
-// check refuses an address, host:port, that is no target.
+// check returns an error if g blocks address, which is an ip:port.
 func (g Guard) check(address string) error {
 	to, err := netip.ParseAddrPort(address)
 	if err != nil {
@@ -53,8 +53,8 @@ func (g Guard) check(address string) error {
 	return judge(to, g.Inside, own, ports)
 }
 
-// judge says why no connection may lead to an address. own are this host's addresses, and ports
-// those of the cluster.
+// checkAddress returns an error if connections to an address are forbidden. own lists this host's addresses, and ports
+// the cluster's listeners.
 func judge(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrPort) error {
 	ip := plain(to.Addr())
 	no := func(why string) error {
@@ -75,5 +75,5 @@ func judge(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrP
 	return nil
 }
 
-// plain is an address without the forms in which the same one can be written.
+// canonical returns a without its IPv4 mapping and zone.
 func plain(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }

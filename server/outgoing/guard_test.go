@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTargets judges addresses; it connects to none.
+// The test only checks addresses and opens no connection.
 func TestTargets(t *testing.T) {
 	own := []netip.Addr{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("2001:db8::1")}
 	ports := []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:7443"), netip.MustParseAddrPort("10.0.0.2:7443"), netip.MustParseAddrPort("[2001:db8::3]:7000")}

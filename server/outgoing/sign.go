@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// Sign sets the header Paas-Signature, which proves where a request comes from and when it was
-// sent: "t=UNIX-TIME,v1=HEX", where HEX is the HMAC-SHA256 of the time, a dot, and the body as it is
-// sent. Without a key it sets nothing.
+// Sign sets the Paas-Signature header, which authenticates a request and its time. The value is "t=UNIX-TIME,v1=HEX",
+// where HEX is the HMAC-SHA256 of the time, a dot, and the body as sent. Sign does nothing if key is empty.
 func Sign(h http.Header, key string, now time.Time, body []byte) {
 	if key == "" {
 		return

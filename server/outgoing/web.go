@@ -12,12 +12,11 @@ import (
 	"time"
 )
 
-// lookupTime bounds how long a name is looked up that a proxy will look up again.
+// lookupTimeout limits the DNS lookup that precedes a request through a proxy.
 const lookupTime = 2 * time.Second
 
-// Web sends requests where a Guard lets them. If the host's environment names a proxy for an
-// address (HTTPS_PROXY, HTTP_PROXY, NO_PROXY), it sends them there: the operator chose the proxy, so
-// it is not judged, but the address that it shall connect to is. It is safe for concurrent use.
+// Transport is an http.RoundTripper that enforces a Guard. It honors HTTPS_PROXY, HTTP_PROXY and NO_PROXY. The operator
+// chose the proxy, so only the final destination is checked. It is safe for concurrent use.
 type Web struct {
 	guard           Guard
 	direct, proxied *http.Transport
@@ -25,10 +24,9 @@ type Web struct {
 	lookup          func(ctx context.Context, network, host string) ([]netip.Addr, error)
 }
 
-// Web returns what sends requests with the settings of t, which it takes over. Connections wait at
-// most timeout.
+// Transport returns a guarded Transport with the settings of t, and takes ownership of t. timeout limits dialing.
 func (g Guard) Web(t *http.Transport, timeout time.Duration) *Web {
-	t.TLSClientConfig = t.TLSClientConfig.Clone() // HTTP adds its protocols, and the caller may use it for others
+	t.TLSClientConfig = t.TLSClientConfig.Clone() // net/http adds ALPN protocols, and the caller may share the config
 	t.Proxy, t.DialContext = nil, g.Dialer(timeout).DialContext
 	w := &Web{guard: g, direct: t, proxied: t.Clone(), proxy: http.ProxyFromEnvironment, lookup: net.DefaultResolver.LookupNetIP}
 	w.proxied.Proxy = func(r *http.Request) (*url.URL, error) { return w.proxy(r) }
@@ -36,18 +34,18 @@ func (g Guard) Web(t *http.Transport, timeout time.Duration) *Web {
 	return w
 }
 
-// CloseIdleConnections ends connections that no request uses.
+// CloseIdleConnections closes the idle direct and proxied connections.
 func (w *Web) CloseIdleConnections() {
 	w.direct.CloseIdleConnections()
 	w.proxied.CloseIdleConnections()
 }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip sends r if the guard allows its destination.
 func (w *Web) RoundTrip(r *http.Request) (*http.Response, error) {
 	proxy, err := w.proxy(r)
 	switch {
 	case err != nil:
-		err = errors.New("read which proxy this host uses: HTTPS_PROXY or HTTP_PROXY is no URL") // err may repeat a password
+		err = errors.New("read which proxy this host uses: HTTPS_PROXY or HTTP_PROXY is no URL") // err may contain a password
 	case proxy == nil:
 		return w.direct.RoundTrip(r)
 	default:
@@ -62,8 +60,8 @@ func (w *Web) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.proxied.RoundTrip(r)
 }
 
-// judge says why no proxy may be asked to connect to an address. It lets names pass that this host
-// cannot look up: behind a proxy that is usual, and only the proxy knows where they lead.
+// checkProxied returns an error if the guard blocks the destination of a proxied request. It allows names that this
+// host cannot resolve, which is common behind a proxy.
 func (w *Web) judge(ctx context.Context, to *url.URL) error {
 	port := uint64(80)
 	if to.Scheme == "https" {
@@ -77,7 +75,7 @@ func (w *Web) judge(ctx context.Context, to *url.URL) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lookupTime)
 	defer cancel()
-	all, err := w.lookup(ctx, "ip", to.Hostname()) // an address leads to itself
+	all, err := w.lookup(ctx, "ip", to.Hostname()) // an IP address resolves to itself
 	if err != nil {
 		return nil
 	}

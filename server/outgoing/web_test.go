@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// TestProxyCarriesWhatTheGuardAllows sends to a proxy on this host, which connects to nothing.
+// The test uses a local proxy that opens no connections.
 func TestProxyCarriesWhatTheGuardAllows(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, "asked for "+r.URL.String())
@@ -25,7 +25,7 @@ func TestProxyCarriesWhatTheGuardAllows(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	web := Guard{}.Web(&http.Transport{}, time.Minute) // not even this host's own addresses, where the proxy is
+	web := Guard{}.Web(&http.Transport{}, time.Minute) // blocks even this host's own addresses, including the proxy's
 	web.proxy = func(*http.Request) (*url.URL, error) { return at, nil }
 	web.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
 	client := &http.Client{Transport: web}
@@ -49,7 +49,7 @@ func TestProxyCarriesWhatTheGuardAllows(t *testing.T) {
 	}
 }
 
-// TestProxyCarriesTLS: the proxy of this test passes each connection on to a server of its own.
+// The test's proxy forwards each connection to a local test server.
 func TestProxyCarriesTLS(t *testing.T) {
 	target := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Proto+" "+r.Host) }))
 	target.EnableHTTP2 = true
@@ -81,7 +81,7 @@ func TestProxyCarriesTLS(t *testing.T) {
 	trust := target.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
 	trust.NextProtos = nil
 	web := Guard{}.Web(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}, time.Minute)
-	web.direct = nil // nothing may go there
+	web.direct = nil // no request may bypass the proxy
 	web.proxy = func(*http.Request) (*url.URL, error) { return at, nil }
 	web.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
 	resp, err := (&http.Client{Transport: web}).Get("https://example.com/lines")
@@ -98,7 +98,7 @@ func TestProxyCarriesTLS(t *testing.T) {
 	}
 }
 
-// TestTargetsBehindProxy judges addresses; it connects to none.
+// The test only checks addresses and opens no connection.
 func TestTargetsBehindProxy(t *testing.T) {
 	web := Guard{Ports: func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("198.51.100.2:7443")} }}.Web(&http.Transport{}, time.Minute)
 	names := map[string][]netip.Addr{

@@ -10,16 +10,16 @@ import (
 	"paas/cluster"
 )
 
-// connectNoted is the time for which one event stands for all connections of a person to a port.
+// connectAuditWindow is the period in which one audit event covers all of a user's connections to a port.
 const connectNoted = time.Hour
 
-// lately remembers which events were made lately. It is safe for concurrent use.
+// recentEvents deduplicates audit events. It is safe for concurrent use.
 type lately struct {
 	mu sync.Mutex
 	at map[string]time.Time // guarded by mu
 }
 
-// first reports whether key is new since connectNoted before now, and notes it.
+// first records key and returns true, unless key was already recorded within connectAuditWindow.
 func (n *lately) first(key string, now time.Time) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -38,7 +38,6 @@ func (n *lately) first(key string, now time.Time) bool {
 	return true
 }
 
-// Connect implements api.TerminalService.
 func (s *terminalService) Connect(ctx context.Context, in mesh.ConnectRequest, t mesh.Terminal) (int, error) {
 	if in.Port < 1 || in.Port > 65535 {
 		return 0, cluster.Invalid("port", "port %d is out of range", in.Port).WithHint("ports are from 1 to 65535")

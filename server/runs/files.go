@@ -11,7 +11,6 @@ import (
 // maxPath is Linux's limit for a path, in bytes.
 const maxPath = 4096
 
-// Copy implements api.TerminalService.
 func (s *terminalService) Copy(ctx context.Context, in mesh.CopyRequest, t mesh.Terminal) (int, error) {
 	if !strings.HasPrefix(in.Path, "/") || len(in.Path) > maxPath || strings.ContainsRune(in.Path, 0) {
 		return 0, cluster.Invalid("path", "nothing was copied").Because("%.60q is no whole path", in.Path).WithHint("it begins with a slash: paas cp FILE web.1:/data/")

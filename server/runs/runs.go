@@ -20,28 +20,28 @@ import (
 	"paas/store/command"
 )
 
-// errRunStopped is the cause of a one-off command's end when a person asked for it.
+// errRunStopped is the cancellation cause of a one-off command that a user stops.
 var errRunStopped = cluster.Conflict("stopped", "the command was stopped")
 
-// Runner are the one-off commands of people, which are begun by the server that leads and
-// end with its lead. It implements api.RunService.
+// Runner runs and tracks users' one-off commands. They start on the leader and end with its term. It implements
+// api.RunService.
 type Runner struct {
 	*terminalService
-	detached chan func(ctx context.Context) // taken by Run
+	detached chan func(ctx context.Context) // received by Run
 	mu       sync.Mutex
 	now      []*oneOffRun // guarded by mu; oldest first
 }
 
-// oneOffRun is a command that runs, and what ends it.
+// oneOffRun is a running command with its cancel function.
 type oneOffRun struct {
 	api.OneOffRun
 	cancel context.CancelCauseFunc
 }
 
-// Run runs what goes on without its caller, until ctx ends.
+// Run runs the detached commands until ctx is done.
 func (r *Runner) Run(ctx context.Context) error {
 	var g errgroup.Group
-	defer func() { _ = g.Wait() }() // commands tell their end to the state
+	defer func() { _ = g.Wait() }() // let the commands record their exit
 	for {
 		select {
 		case conduct := <-r.detached:
@@ -52,8 +52,7 @@ func (r *Runner) Run(ctx context.Context) error {
 	}
 }
 
-// begin lists a command until end is called. The context that it returns ends when a
-// person stops the command.
+// register lists a command as running until end is called. The returned context is canceled when a user stops it.
 func (r *Runner) begin(ctx context.Context, info api.OneOffRun) (running context.Context, end func()) {
 	running, cancel := context.WithCancelCause(ctx)
 	x := &oneOffRun{info, cancel}
@@ -68,7 +67,6 @@ func (r *Runner) begin(ctx context.Context, info api.OneOffRun) (running context
 	}
 }
 
-// StartRun implements api.RunService.
 func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.StartRun) (*api.OneOffRun, error) {
 	p, err := r.prepare(ctx, mesh.RunRequest{App: app, Command: in.Command, Env: in.Env})
 	if err != nil {
@@ -78,7 +76,7 @@ func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.Start
 	conduct := func(ctx context.Context) {
 		defer p.end()
 		ctx, end := r.begin(ctx, p.info)
-		code, err := p.calls.Run(ctx, p.in, &control.OutputTerminal{Out: io.Discard}) // the agent keeps what it prints
+		code, err := p.calls.Run(ctx, p.in, &control.OutputTerminal{Out: io.Discard}) // the agent stores the logs
 		text := endOfRun(ctx, p.info.Instance, code, err)
 		end()
 		r.tellEnd(ctx, &p.info, text)
@@ -92,7 +90,7 @@ func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.Start
 	}
 }
 
-// endOfRun says how a command ended whose context is ctx.
+// exitText describes how a command with the context ctx ended.
 func endOfRun(ctx context.Context, instance string, code int, err error) string {
 	switch {
 	case errors.Is(context.Cause(ctx), errRunStopped):
@@ -107,7 +105,7 @@ func endOfRun(ctx context.Context, instance string, code int, err error) string 
 	return fmt.Sprintf("%s exited with code %d", instance, code)
 }
 
-// tellEnd records the end of a command that runs detached.
+// recordExit records the end of a detached command as an event.
 func (r *Runner) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
@@ -116,7 +114,6 @@ func (r *Runner) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
 	}
 }
 
-// Runs implements api.RunService.
 func (r *Runner) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun, error) {
 	if _, _, err := r.FindApp(ctx, app); err != nil {
 		return nil, err
@@ -132,7 +129,6 @@ func (r *Runner) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun
 	return out, nil
 }
 
-// StopRun implements api.RunService.
 func (r *Runner) StopRun(ctx context.Context, app cluster.AppName, instance string) error {
 	if _, _, err := r.FindApp(ctx, app); err != nil {
 		return err

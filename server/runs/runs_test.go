@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestTracesNameProgramsAlone: what else a command consists of may be secret.
+// The rest of a command may contain secrets.
 func TestTracesNameProgramsAlone(t *testing.T) {
 	for want, command := range map[string][]string{
 		"the command rake": {"rake", "user:password", "hunter2"},

@@ -16,7 +16,7 @@ import (
 	"paas/store/command"
 )
 
-// processRun is the process type of one-off commands, for people: "run.4711".
+// processRun is the process type in the names of one-off commands, as in "run.4711".
 const processRun cluster.ProcessType = "run"
 
 // terminalService implements api.TerminalService.
@@ -29,7 +29,6 @@ type terminalService struct {
 	connected lately
 }
 
-// Run implements api.TerminalService.
 func (s *terminalService) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
 	p, err := s.prepare(ctx, in)
 	if err != nil {
@@ -45,7 +44,7 @@ func (s *terminalService) Run(ctx context.Context, in mesh.RunRequest, t mesh.Te
 	return code, err
 }
 
-// preparedRun is a one-off command with its place; end gives that back.
+// preparedRun is a one-off command with a reservation on a node. end releases the reservation.
 type preparedRun struct {
 	in    mesh.RunRequest
 	info  api.OneOffRun
@@ -53,7 +52,7 @@ type preparedRun struct {
 	end   func()
 }
 
-// prepare finds a place for a command and records that it is about to begin.
+// prepare reserves a node for a command and records its start in the audit log.
 func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *preparedRun, err error) {
 	if err := checkRun(in); err != nil {
 		return nil, err
@@ -96,7 +95,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 	return &preparedRun{in, s.runInfo(ctx, st, a, node), calls, end}, nil
 }
 
-// checkRun refuses what no container could be given.
+// checkRun validates the arguments and environment of a command.
 func checkRun(in mesh.RunRequest) error {
 	if err := commandGiven(in.Command); err != nil {
 		return err
@@ -115,11 +114,11 @@ func checkRun(in mesh.RunRequest) error {
 	return nil
 }
 
-// programRE matches a program, with or without its path, and finds its name.
+// programRE matches a program with an optional path, and captures its name.
 var programRE = cluster.Pattern(`^(?:[A-Za-z0-9_.+/-]*/)?([A-Za-z0-9_][A-Za-z0-9_.+-]{0,39})$`)
 
-// programOf names a command's program for the trace that it leaves. Its arguments may hold secrets, and so may a
-// first word that is more than a program.
+// programOf returns a command's program name for the audit log. It omits the arguments, and a first word that is not
+// just a program, because they may contain secrets.
 func programOf(command []string) string {
 	if m := programRE().FindStringSubmatch(command[0]); m != nil {
 		return "the command " + m[1]
@@ -127,15 +126,14 @@ func programOf(command []string) string {
 	return "a command"
 }
 
-// audit leaves a trace of who did what where.
+// audit records the caller's action on a replica in the audit log.
 func (s *terminalService) audit(ctx context.Context, action, what string, app cluster.AppName, instance string) error {
 	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: action, App: app, Target: instance, Text: what + " " + instance})
 	return err
 }
 
-// oneOffProcess is a process like the app's web, that listens on nothing. The agent puts
-// the command in the place of web's, and by that knows whether the image's ENTRYPOINT
-// belongs to it.
+// oneOffProcess returns the app's web process without its port and health check. It keeps the web command, from which
+// the agent decides whether the image's ENTRYPOINT applies to the one-off command.
 func oneOffProcess(rel *cluster.Release) cluster.Process {
 	p := rel.Processes[cluster.ProcessWeb]
 	p.Port, p.Check = 0, cluster.Check{}
@@ -152,7 +150,6 @@ func commandGiven(command []string) error {
 	return nil
 }
 
-// Exec implements api.TerminalService.
 func (s *terminalService) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
 	if err := commandGiven(in.Command); err != nil {
 		return 0, err
@@ -168,7 +165,7 @@ func (s *terminalService) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.
 	return calls.Exec(ctx, in, t)
 }
 
-// replica finds a running instance and the node that it is on.
+// replica returns a running replica and the connection to its node.
 func (s *terminalService) replica(ctx context.Context, app cluster.AppName, name string) (*cluster.Allocation, mesh.NodeCalls, error) {
 	st, _, err := s.FindApp(ctx, app)
 	if err != nil {
@@ -183,8 +180,8 @@ func (s *terminalService) replica(ctx context.Context, app cluster.AppName, name
 	return a, calls, err
 }
 
-// runningInstance is the newest attempt of the instance that runs, a healthy one
-// if there is one. The name of a process type stands for any of its replicas.
+// runningInstance returns the newest running attempt of a replica, preferring healthy attempts, or nil. A process type
+// as the name matches any of its replicas.
 func runningInstance(st *cluster.State, app cluster.AppName, name string) *cluster.Allocation {
 	var found []*cluster.Allocation
 	for a := range st.AllocationsOf(app) {

@@ -18,45 +18,45 @@ import (
 )
 
 const (
-	// wellKnown is the path at which a provider describes itself.
+	// wellKnown is the path of a provider's discovery document.
 	wellKnown = "/.well-known/openid-configuration"
-	// Strangers begin logins: a provider is asked askedEvery at most whether it is there. An
-	// answer that comes within describedFor is read with what it said then.
+	// Anyone can begin a login, so that step repeats discovery at most every discoveryInterval. Finishing a login
+	// reuses a discovery document of up to discoveryMaxAge.
 	askedEvery, describedFor = 2 * time.Second, QuestionLife
-	// unknownClient is a provider's answer to a wrong ID or secret.
+	// unknownClient is the OAuth error code for a wrong client ID or secret.
 	unknownClient = "invalid_client"
 )
 
-// Client speaks with identity providers. It is safe for concurrent use.
+// Client signs users in at identity providers. It is safe for concurrent use.
 type Client struct {
 	guard outgoing.Guard
 	mu    sync.Mutex
-	last  *described // guarded by mu, also while a provider is asked: others wait for the answer
+	last  *described // guarded by mu, which is held during discovery so that callers share the result
 }
 
-// New returns a client that connects only where guard lets it.
+// New returns a Client that connects only to addresses that guard allows.
 func New(guard outgoing.Guard) *Client { return &Client{guard: guard} }
 
-// described holds a provider's description of itself, or why there is none.
+// discovery holds a provider's discovery document, or the error from fetching it.
 type described struct {
 	issuer, ca string
 	provider   *oidc.Provider
 	web        *http.Client
 	endpoint   oauth2.Endpoint
-	inBody     bool // it takes clients' secrets in the body of requests, at least those of some
+	inBody     bool // the provider supports client_secret_post, at least for some clients
 	scopes     []string
 	err        error
 	at         time.Time
 }
 
-// Discover asks what is at an address whether it is an identity provider, and returns the
-// address as the provider itself writes it. People may give that of its description, too.
+// Discover checks that address is an identity provider, and returns the issuer URL as the provider spells it. address
+// may also be the URL of the discovery document.
 func (c *Client) Discover(ctx context.Context, address, ca string) (issuer string, err error) {
 	issuer = strings.TrimSuffix(address, wellKnown)
 	x := c.describe(ctx, issuer, issuer, ca)
 	var other *oidc.IssuerMismatchError
 	if errors.As(x.err, &other) && strings.TrimSuffix(other.Discovered, "/") == strings.TrimSuffix(issuer, "/") {
-		issuer = other.Discovered // a slash at its end is a part of it
+		issuer = other.Discovered // a trailing slash is part of the issuer
 		x = c.describe(ctx, issuer, issuer, ca)
 	}
 	c.mu.Lock()
@@ -69,7 +69,8 @@ func (c *Client) Discover(ctx context.Context, address, ca string) (issuer strin
 	return issuer, x.err
 }
 
-// described returns what p said of itself, not longer ago than most if it said something.
+// cachedDiscovery returns p's discovery document, and fetches it again if it is older than most. A failure is cached
+// for discoveryInterval.
 func (c *Client) described(ctx context.Context, p *cluster.Provider, most time.Duration) (*described, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -77,7 +78,7 @@ func (c *Client) described(ctx context.Context, p *cluster.Provider, most time.D
 		most = askedEvery
 	}
 	if x := c.last; x == nil || x.issuer != p.Issuer || x.ca != p.CA || time.Since(x.at) > most {
-		c.last = c.describe(context.WithoutCancel(ctx), p.Name, p.Issuer, p.CA) // others wait for it, too
+		c.last = c.describe(context.WithoutCancel(ctx), p.Name, p.Issuer, p.CA) // other callers share the result
 	}
 	return c.last, c.last.err
 }
@@ -109,7 +110,7 @@ func (x *described) ask(ctx context.Context, name string, guard outgoing.Guard) 
 		return down(ctx, name, err)
 	}
 	x.endpoint, x.scopes = x.provider.Endpoint(), []string{oidc.ScopeOpenID, oidc.ScopeEmail, oidc.ScopeProfile}
-	x.endpoint.AuthStyle = oauth2.AuthStyleInHeader // what counts if it says nothing
+	x.endpoint.AuthStyle = oauth2.AuthStyleInHeader // the default of the specification
 	x.inBody = slices.Contains(more.Methods, "client_secret_post")
 	if len(more.Methods) > 0 && !slices.Contains(more.Methods, "client_secret_basic") {
 		x.endpoint.AuthStyle = oauth2.AuthStyleInParams
@@ -123,7 +124,7 @@ func (x *described) ask(ctx context.Context, name string, guard outgoing.Guard) 
 	return nil
 }
 
-// notItsOwn is the error for an address at which a provider calls itself other.
+// issuerMismatch returns the error for an address whose provider reports a different issuer.
 func notItsOwn(address, other string) *cluster.Error {
 	e := cluster.Invalid("issuer", "%s is not the identity provider's own address", outgoing.Said(address))
 	switch {
@@ -135,18 +136,18 @@ func notItsOwn(address, other string) *cluster.Error {
 	return e.Because("it calls itself %s", outgoing.Said(other)).WithHint("use that address, if it is the one that you mean")
 }
 
-// flow is p's side of x, for browsers that come back to an address.
+// oauthConfig returns the OAuth configuration of p for a redirect URL.
 func (x *described) flow(p *cluster.Provider, secret, redirect string) *oauth2.Config {
 	f := &oauth2.Config{ClientID: p.ClientID, ClientSecret: secret, Endpoint: x.endpoint, RedirectURL: redirect, Scopes: x.scopes}
-	if secret == "" { // a header is for those who have one
+	if secret == "" { // basic authentication needs a secret
 		f.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	return f
 }
 
-// exchange gives the code that answers q for tokens. Some providers take each client's secret in
-// one place only and do not say in which: who is refused in the header tries the body. The code
-// is still good then, because only a client whom the provider knows uses it up.
+// exchange trades an authorization code for tokens. Some providers accept a client's secret only in the header or only
+// in the body without saying which, so a rejected header is retried in the body. The code is still valid then, because
+// only an authenticated client consumes it.
 func (x *described) exchange(ctx context.Context, p *cluster.Provider, secret string, q *Question, code string) (*oauth2.Token, error) {
 	f := x.flow(p, secret, q.Redirect)
 	token, err := f.Exchange(ctx, code, oauth2.VerifierOption(q.Verifier))

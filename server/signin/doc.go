@@ -1,5 +1,4 @@
-// Package signin lets people sign in through an identity provider: OpenID Connect's authorization code
-// flow with PKCE. The provider's address and all that it says is outside input: connections,
-// answers and waiting are bounded. The package keeps nothing but where the provider's pages are:
-// what a question needs until its answer comes is the caller's to keep.
+// Package signin signs users in through an identity provider, with OpenID Connect's authorization code flow and PKCE.
+// The provider's address and responses are untrusted, so destinations, response sizes and waits are limited. The
+// package caches only the discovery document; the caller keeps the Attempt between the two steps of a login.
 package signin

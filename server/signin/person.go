@@ -13,24 +13,24 @@ import (
 	"paas/cluster"
 )
 
-// maxGroups and maxSubject bound what is read of a person; more is no provider's habit.
+// maxGroups and maxSubject limit the groups and the subject's length, far above the values of real providers.
 const maxGroups, maxSubject = 2000, 500
 
-// Person holds what a provider says of the person who signs in.
+// User is the identity that a provider reports for a login.
 type Person struct {
-	// Subject identifies them there, for ever.
+	// Subject is the user's permanent ID at the provider.
 	Subject string
-	// Email is "" if the provider does not vouch for it; Claimed is what it says in any case.
+	// Email is "" unless the address is verified. Claimed is the reported address, verified or not.
 	Email, Claimed string
 	Name           string
 	Groups         []string
 }
 
-// claims holds a provider's statements about a person, by name.
+// claims holds a provider's claims about a user, by name.
 type claims map[string]any
 
-// claims returns what the provider says of a person. Without their groups nothing is decided: they
-// would lose their roles.
+// claims returns the provider's claims about a user. It fails if the provider omits the groups because there are too
+// many, since the user would otherwise lose their roles.
 func (x *described) claims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	said, err := x.allClaims(ctx, p, id, token)
 	if err == nil && len(p.Groups) > 0 && said.elsewhere(p.GroupsClaim) {
@@ -40,8 +40,8 @@ func (x *described) claims(ctx context.Context, p *cluster.Provider, id *oidc.ID
 	return said, err
 }
 
-// allClaims returns what the ID token says. What it lacks may be at the provider's other address
-// for that.
+// allClaims returns the claims of the ID token. If the email or groups are missing, it adds the claims of the UserInfo
+// endpoint.
 func (x *described) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	var said claims
 	if err := id.Claims(&said); err != nil {
@@ -59,7 +59,7 @@ func (x *described) allClaims(ctx context.Context, p *cluster.Provider, id *oidc
 	if err := more.Claims(&also); err != nil || more.Subject != id.Subject {
 		return nil, refused("%s speaks of two persons", p.Name).Wrap(errors.Join(err, errors.New("userinfo has another subject")))
 	}
-	for name, value := range also { // each by itself: order does not matter
+	for name, value := range also { // map order does not matter
 		if said[name] == nil {
 			said[name] = value
 		}
@@ -67,7 +67,7 @@ func (x *described) allClaims(ctx context.Context, p *cluster.Provider, id *oidc
 	return said, nil
 }
 
-// person reads what counts here.
+// user builds a User from the claims.
 func (c claims) person(p *cluster.Provider, subject string) (*Person, error) {
 	if subject == "" || len(subject) > maxSubject || strings.ContainsFunc(subject, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return nil, refused("%s does not say who you are", p.Name)
@@ -79,9 +79,9 @@ func (c claims) person(p *cluster.Provider, subject string) (*Person, error) {
 	return who, nil
 }
 
-// verified reports whether the provider vouches for the email address now. Google does so for
-// its own addresses and those of its customers' domains: others may have changed hands. Microsoft
-// says instead that the address is in a domain of the person's organization.
+// verified reports whether the email address is verified. For Google, only Gmail and Workspace addresses count, because
+// other addresses may have changed owners. Microsoft instead reports that the address is in a domain of the user's
+// organization.
 func (c claims) verified(p *cluster.Provider) bool {
 	said := c.yes("email_verified") || c.yes("xms_edov")
 	if p.Issuer == cluster.GoogleIssuer {
@@ -90,13 +90,12 @@ func (c claims) verified(p *cluster.Provider) bool {
 	return said || p.TrustEmail
 }
 
-// yes reports whether a claim is true, in one of the forms that providers have for it.
+// isTrue reports whether a claim is true, in any of the encodings that providers use.
 func (c claims) yes(name string) bool {
 	return c[name] == true || c[name] == "true" || c[name] == "1" || c[name] == 1.0
 }
 
-// elsewhere reports whether the provider has a claim and does not say it here, as Microsoft does
-// with more than 200 groups.
+// isDistributed reports whether a claim is only referenced in _claim_names, as Microsoft does for more than 200 groups.
 func (c claims) elsewhere(name string) bool {
 	names, _ := c["_claim_names"].(map[string]any)
 	return c.at(name) == nil && names[name] != nil
@@ -107,8 +106,7 @@ func (c claims) text(name string) string {
 	return s
 }
 
-// at is the claim of a name. A dot leads into one that has others in it, as Keycloak's
-// realm_access.roles.
+// lookup returns a claim by name. A dot selects a nested claim, as in Keycloak's realm_access.roles.
 func (c claims) at(name string) any {
 	if value, ok := c[name]; ok {
 		return value
@@ -120,7 +118,7 @@ func (c claims) at(name string) any {
 	return nil
 }
 
-// groups are a person's, sorted.
+// groups returns the valid group names in a claim, sorted and without duplicates.
 func (c claims) groups(name string) []string {
 	var all []string
 	switch value := c.at(name).(type) {

@@ -14,12 +14,11 @@ import (
 	"paas/server/outgoing"
 )
 
-// QuestionLife limits how long a person may take to log in at the provider: callers keep a
-// question no longer.
+// AttemptLifetime limits how long a user may take to log in at the provider. Callers must not keep an Attempt longer.
 const QuestionLife = 10 * time.Minute
 
-// Question holds what the answer is checked with. It is a secret: who has it and an
-// answer can log in.
+// Attempt is the state of a login in progress, which verifies the provider's response. It is secret: together with the
+// response, it is enough to log in.
 type Question struct {
 	Issuer   string `json:"issuer"`
 	Redirect string `json:"redirect"`
@@ -28,12 +27,12 @@ type Question struct {
 	Verifier string `json:"verifier"`
 }
 
-// refused is the error for answers that do not log anybody in.
+// loginError returns the error for a failed login.
 func refused(format string, args ...any) *cluster.Error {
 	return cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").Because(format, args...)
 }
 
-// Ask returns the address of p's login page, which sends browsers back to redirect.
+// Begin starts a login and returns the URL of p's login page, which sends the browser back to redirect.
 func (c *Client) Ask(ctx context.Context, p *cluster.Provider, redirect string) (address string, q *Question, err error) {
 	x, err := c.described(ctx, p, askedEvery)
 	if err != nil {
@@ -43,7 +42,7 @@ func (c *Client) Ask(ctx context.Context, p *cluster.Provider, redirect string) 
 	return x.flow(p, "", redirect).AuthCodeURL(q.State, oidc.Nonce(q.Nonce), oauth2.S256ChallengeOption(q.Verifier)), q, nil
 }
 
-// Check reports why an answer with a state is none to q.
+// Check returns an error unless a response with the given state belongs to this attempt at p.
 func (q *Question) Check(p *cluster.Provider, state string) error {
 	switch {
 	case subtle.ConstantTimeCompare([]byte(state), []byte(q.State)) != 1:
@@ -54,7 +53,7 @@ func (q *Question) Check(p *cluster.Provider, state string) error {
 	return nil
 }
 
-// Answer exchanges the code that answers q for what p knows of the person.
+// Finish exchanges the authorization code of an attempt for the user's identity.
 func (c *Client) Answer(ctx context.Context, p *cluster.Provider, secret string, q *Question, code string) (*Person, error) {
 	x, err := c.described(ctx, p, describedFor)
 	if err != nil {
@@ -73,7 +72,7 @@ func (c *Client) Answer(ctx context.Context, p *cluster.Provider, secret string,
 	if err != nil {
 		return nil, down(ctx, p.Name, err)
 	}
-	raw, _ := token.Extra("id_token").(string) // "" is refused like any other that is none
+	raw, _ := token.Extra("id_token").(string) // Verify rejects an empty token
 	id, err := x.provider.Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, raw)
 	if err != nil {
 		return nil, refused("%s said who you are in a way that cannot be checked", p.Name).Wrap(err)

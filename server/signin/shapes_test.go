@@ -24,14 +24,14 @@ import (
 // its documentation.
 type shape struct {
 	path      string         // of the issuer
-	describes map[string]any // beside its addresses
-	takes     string         // where it takes the client's secret: "header", "body", or "" without one
-	says      map[string]any // the ID token, beside what all have
-	more      map[string]any // userinfo; nil: it has none
+	describes map[string]any // discovery fields other than the endpoints
+	takes     string         // where the client secret is accepted: "header", "body", or "" for no secret
+	says      map[string]any // ID token claims in addition to the standard claims
+	more      map[string]any // UserInfo claims; nil if there is no such endpoint
 	trust     bool           // the owner trusts its email addresses
 }
 
-// serve answers as s does, and returns the settings for it.
+// serve starts a provider that behaves like s, and returns its settings.
 func (s shape) serve(t *testing.T) (p *cluster.Provider, secret string) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -79,7 +79,7 @@ func (s shape) serve(t *testing.T) (p *cluster.Provider, secret string) {
 	return &cluster.Provider{Issuer: issuer, Name: "Example ID", ClientID: "paas", GroupsClaim: "groups", Groups: []cluster.GroupRole{{Group: "ops", Role: cluster.RoleOperator}}, TrustEmail: s.trust}, secret
 }
 
-// signIn goes the whole way but for the pages at the provider.
+// signIn performs a full login, except for the provider's own pages.
 func (s shape) signIn(t *testing.T) (*Person, error) {
 	t.Helper()
 	p, secret := s.serve(t)
@@ -119,7 +119,7 @@ func TestPeopleOfManyProvidersSignIn(t *testing.T) {
 	}
 }
 
-// TestTooManyGroupsChangeNoRole has Microsoft's answer for a person in more than 200 groups.
+// The test uses Microsoft's response for a user in more than 200 groups.
 func TestTooManyGroupsChangeNoRole(t *testing.T) {
 	said := map[string]any{"email": "maria@example.com", "_claim_names": map[string]any{"groups": "src1"}, "_claim_sources": map[string]any{"src1": map[string]any{"endpoint": "https://graph.example.com/getMemberObjects"}}}
 	s := shape{takes: "header", says: said, more: map[string]any{"sub": "42"}}
@@ -150,7 +150,7 @@ func TestWrongAddressesAreExplained(t *testing.T) {
 	}
 }
 
-// TestGoogleVouchesForItsOwnAddresses is about accounts that anybody can make with any address.
+// Anyone can create a Google account with any address.
 func TestGoogleVouchesForItsOwnAddresses(t *testing.T) {
 	p := &cluster.Provider{Issuer: cluster.GoogleIssuer, GroupsClaim: "groups"}
 	for email, c := range map[string]struct {

@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	// answerTime bounds each request to a provider, its connection included.
+	// requestTimeout limits each request to a provider, including connecting.
 	answerTime = 8 * time.Second
-	// maxAnswer bounds what a provider says at once.
+	// maxResponseBytes limits the body of a provider's response.
 	maxAnswer = 1 << 20
 )
 
-// newWeb returns a client for one provider. It follows no redirect: a provider has the
-// addresses that it names, and a client's secret is for no other.
+// newHTTPClient returns a client for one provider. It follows no redirects, so that the client secret goes only to the
+// endpoints that the provider has published.
 func newWeb(ca string, guard outgoing.Guard) (*http.Client, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
@@ -40,10 +40,10 @@ func newWeb(ca string, guard outgoing.Guard) (*http.Client, error) {
 	}, nil
 }
 
-// bounded refuses addresses without TLS, and cuts answers that are too long.
+// strictTransport rejects URLs without TLS and truncates oversized responses.
 type bounded struct{ next http.RoundTripper }
 
-// RoundTrip implements http.RoundTripper.
+// RoundTrip sends r if its URL is secure.
 func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !cluster.SecureURL(r.URL) {
 		return nil, fmt.Errorf("%s is an address without TLS", r.URL.Redacted())
@@ -59,7 +59,7 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	return resp, nil
 }
 
-// down is the error for a provider that does not answer as one.
+// providerError returns the error for a provider that is unreachable or sends an invalid response.
 func down(ctx context.Context, name string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()

@@ -10,33 +10,32 @@ import (
 	"paas/server/outgoing"
 )
 
-// ttl is a record's time to live in seconds, the least that all providers take.
+// ttl is a record's time to live in seconds. It is the lowest value that all providers accept.
 const ttl = 60
 
-// Record is a TXT record. Name has no dot at its end.
+// Record is a TXT record. Name has no trailing dot.
 type Record struct{ Name, Value string }
 
-// Account is one at a DNS provider. It is safe for concurrent use.
+// Account is an account at a DNS provider. It is safe for concurrent use.
 type Account interface {
-	// Zone returns the zone that holds name, without a dot at its end. The error has the
-	// provider's own words.
+	// Zone returns the zone that contains name, without a trailing dot. Errors include the provider's message.
 	Zone(ctx context.Context, name string) (string, error)
-	// Add puts r into a zone, beside other values of the same name, except at Route 53.
+	// Add adds r to a zone. Other values of the same name are kept, except at Route 53.
 	Add(ctx context.Context, zone string, r Record) error
 	Remove(ctx context.Context, zone string, r Record) error
 }
 
-// Config says how accounts are reached.
+// Config configures the connections to DNS providers.
 type Config struct {
 	// HTTP carries the requests to providers' APIs.
 	HTTP http.RoundTripper
-	// Guard judges the address of a DNS server.
+	// Guard restricts the address of an RFC 2136 DNS server.
 	Guard outgoing.Guard
 	// API replaces the address of the provider's API in tests.
 	API string
 }
 
-// Open returns the account that a describes. Nothing is asked yet.
+// Open returns a client for the account a. It sends no request.
 func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, error) {
 	at := func(api string) web {
 		if c.API != "" {
@@ -65,7 +64,7 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 	return nil, fmt.Errorf("provider %.40q is not known", a.Provider)
 }
 
-// parents yields the zones that could hold name, the longest first.
+// parents returns the zones that could contain name, longest first.
 func parents(name string) (all []string) {
 	for {
 		_, rest, ok := strings.Cut(name, ".")
@@ -76,12 +75,12 @@ func parents(name string) (all []string) {
 	}
 }
 
-// noZone is the error for an account that does not hold the domain.
+// noZone returns the error for an account that has no zone for name.
 func noZone(name string) error {
 	return fmt.Errorf("the account has no zone for %s", strings.TrimPrefix(name, "_acme-challenge."))
 }
 
-// below returns name without its zone, as some providers want it; "@" is the zone itself.
+// relativeName returns name without its zone, as some providers require. "@" is the zone apex.
 func below(name, zone string) string {
 	if name == zone {
 		return "@"
@@ -89,5 +88,5 @@ func below(name, zone string) string {
 	return strings.TrimSuffix(name, "."+zone)
 }
 
-// quoted is a TXT value as zone files write it.
+// quoted returns a TXT value in zone file syntax.
 func quoted(value string) string { return `"` + value + `"` }

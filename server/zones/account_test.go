@@ -12,9 +12,9 @@ import (
 	"paas/cluster"
 )
 
-// provider is an API that answers as it is told, and notes what it was asked.
+// provider is a fake API that returns canned responses and records the requests.
 type provider struct {
-	answers map[string]string // by method and path; "" answers nothing, and what is missing is not found
+	answers map[string]string // by method and path; "" is an empty response, and a missing key is a 404
 	asked   []string
 }
 
@@ -61,7 +61,7 @@ func TestProvidersTakeRecords(t *testing.T) {
 		cluster.DNSRoute53: {map[string]string{
 			"GET /hostedzonesbyname?dnsname=apps.example.com&maxitems=10": fmt.Sprintf(zoneXML, true),
 			"GET /hostedzonesbyname?dnsname=example.com&maxitems=10":      fmt.Sprintf(zoneXML, false),
-			"GET /hostedzonesbyname?dnsname=example.org&maxitems=10":      fmt.Sprintf(zoneXML, false), // it lists what follows
+			"GET /hostedzonesbyname?dnsname=example.org&maxitems=10":      fmt.Sprintf(zoneXML, false), // Route 53 lists the zones that follow the name
 			"POST /hostedzone/Z1/rrset":                                   "",
 		}, []string{`<Action>UPSERT</Action><ResourceRecordSet><Name>_acme-challenge.apps.example.com.</Name><Type>TXT</Type><TTL>60</TTL><ResourceRecords><ResourceRecord><Value>&#34;proof&#34;</Value>`, `<Action>DELETE</Action>`}},
 	} {

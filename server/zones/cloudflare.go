@@ -20,7 +20,6 @@ func (c cloudflare) find(ctx context.Context, path string) (string, error) {
 	return url.PathEscape(found.Result[0].ID), nil
 }
 
-// Zone implements Account.
 func (c cloudflare) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
 		if id, err := c.find(ctx, "/zones?name="+url.QueryEscape(zone)); id != "" || err != nil {
@@ -39,7 +38,6 @@ func (c cloudflare) records(ctx context.Context, zone string) (string, error) {
 	return "/zones/" + id + "/dns_records", err
 }
 
-// Add implements Account.
 func (c cloudflare) Add(ctx context.Context, zone string, r Record) error {
 	at, err := c.records(ctx, zone)
 	if err != nil {
@@ -48,7 +46,6 @@ func (c cloudflare) Add(ctx context.Context, zone string, r Record) error {
 	return c.call(ctx, http.MethodPost, at, map[string]any{"type": "TXT", "name": r.Name, "content": quoted(r.Value), "ttl": ttl}, nil)
 }
 
-// Remove implements Account.
 func (c cloudflare) Remove(ctx context.Context, zone string, r Record) error {
 	at, err := c.records(ctx, zone)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 
 type digitalOcean struct{ web }
 
-// Zone implements Account.
 func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
 		if err := d.call(ctx, http.MethodGet, "/domains/"+zone, nil, nil); !missing(err) {
@@ -19,12 +18,10 @@ func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
 	return "", noZone(name)
 }
 
-// Add implements Account.
 func (d digitalOcean) Add(ctx context.Context, zone string, r Record) error {
 	return d.call(ctx, http.MethodPost, "/domains/"+zone+"/records", map[string]any{"type": "TXT", "name": below(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
 }
 
-// Remove implements Account.
 func (d digitalOcean) Remove(ctx context.Context, zone string, r Record) error {
 	var found struct {
 		Records []struct {

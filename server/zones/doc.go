@@ -1,4 +1,3 @@
-// Package zones writes TXT records into the zones that an account at a DNS provider holds, which
-// proves to certificate authorities whose a domain is (dns-01). Each provider takes a few requests,
-// so they are written here: the clients that providers publish bring all that they offer.
+// Package zones adds and removes TXT records at DNS providers, for ACME dns-01 challenges. It calls the providers' APIs
+// directly, because it needs only a few requests and their SDKs are large.
 package zones

@@ -7,7 +7,6 @@ import (
 
 type hetzner struct{ web }
 
-// Zone implements Account.
 func (h hetzner) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
 		if err := h.call(ctx, http.MethodGet, "/zones/"+zone, nil, nil); !missing(err) {
@@ -17,12 +16,10 @@ func (h hetzner) Zone(ctx context.Context, name string) (string, error) {
 	return "", noZone(name)
 }
 
-// Add implements Account.
 func (h hetzner) Add(ctx context.Context, zone string, r Record) error {
 	return h.change(ctx, zone, "add_records", r, map[string]any{"ttl": ttl})
 }
 
-// Remove implements Account.
 func (h hetzner) Remove(ctx context.Context, zone string, r Record) error {
 	return h.change(ctx, zone, "remove_records", r, map[string]any{})
 }

@@ -19,7 +19,8 @@ import (
 
 type route53 struct{ web }
 
-// signer signs requests with an access key. Route 53 belongs to no region, and wants this one.
+// signer returns a function that signs requests with an access key. Route 53 is global and requires the region
+// us-east-1.
 func signer(keyID string, secret cluster.Redacted) func(*http.Request, []byte) error {
 	s := v4.NewSigner()
 	return func(r *http.Request, body []byte) error {
@@ -52,7 +53,6 @@ func (a route53) zoneID(ctx context.Context, zone string) (string, error) {
 	return "", nil
 }
 
-// Zone implements Account.
 func (a route53) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
 		if id, err := a.zoneID(ctx, zone); id != "" || err != nil {
@@ -62,12 +62,10 @@ func (a route53) Zone(ctx context.Context, name string) (string, error) {
 	return "", noZone(name)
 }
 
-// Add implements Account.
 func (a route53) Add(ctx context.Context, zone string, r Record) error {
 	return a.change(ctx, zone, "UPSERT", r)
 }
 
-// Remove implements Account.
 func (a route53) Remove(ctx context.Context, zone string, r Record) error {
 	return a.change(ctx, zone, "DELETE", r)
 }

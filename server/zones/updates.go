@@ -12,7 +12,7 @@ import (
 	"paas/server/outgoing"
 )
 
-// updates change the zones of a DNS server by RFC 2136, signed with a shared key.
+// rfc2136 is an Account that sends dynamic updates to a DNS server, signed with a shared key.
 type updates struct {
 	server, key, algorithm string
 	client                 *dns.Client
@@ -36,7 +36,6 @@ func (u updates) ask(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
 	return answer, nil
 }
 
-// Zone implements Account.
 func (u updates) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
 		answer, err := u.ask(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA))
@@ -59,12 +58,10 @@ func (u updates) change(ctx context.Context, zone string, r Record, do func(m *d
 	return err
 }
 
-// Add implements Account.
 func (u updates) Add(ctx context.Context, zone string, r Record) error {
 	return u.change(ctx, zone, r, (*dns.Msg).Insert)
 }
 
-// Remove implements Account.
 func (u updates) Remove(ctx context.Context, zone string, r Record) error {
 	return u.change(ctx, zone, r, (*dns.Msg).Remove)
 }

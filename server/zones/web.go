@@ -15,20 +15,20 @@ import (
 )
 
 const (
-	// patience bounds one question to a provider.
+	// requestTimeout limits one request to a provider.
 	patience = 20 * time.Second
-	// maxAnswer bounds what is read of an answer.
+	// maxResponseBytes limits how much of a response body is read.
 	maxAnswer = 1 << 20
 )
 
-// web asks a provider's API.
+// apiClient sends requests to a provider's HTTP API.
 type web struct {
-	base   string // address without a slash at its end
+	base   string // URL without a trailing slash
 	client *http.Client
 	sign   func(r *http.Request, body []byte) error
 }
 
-// refusal is an answer that says no.
+// apiError is an error response of a provider.
 type refusal struct {
 	status int
 	said   string
@@ -41,13 +41,13 @@ func (e *refusal) Error() string {
 	return fmt.Sprintf("the provider says: %s (HTTP %d)", e.said, e.status)
 }
 
-// missing reports whether err is the answer for what is not there.
+// isNotFound reports whether err is a 404 response.
 func missing(err error) bool {
 	var no *refusal
 	return errors.As(err, &no) && no.status == http.StatusNotFound
 }
 
-// call sends in as JSON and reads the answer into out; nil for neither.
+// call sends in as JSON and decodes the response into out. Either may be nil.
 func (w web) call(ctx context.Context, method, path string, in, out any) error {
 	var body []byte
 	if in != nil {
@@ -81,7 +81,7 @@ func (w web) send(ctx context.Context, method, path, kind string, body []byte) (
 	if err != nil {
 		return nil, outgoing.Explain(err)
 	}
-	defer func() { _ = resp.Body.Close() }() // it was read
+	defer func() { _ = resp.Body.Close() }() // a close error does not affect the result
 	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 	if err != nil {
 		return nil, fmt.Errorf("read the provider's answer: %w", err)
@@ -92,7 +92,7 @@ func (w web) send(ctx context.Context, method, path, kind string, body []byte) (
 	return answer, nil
 }
 
-// words returns the part of an answer that is for people; all of it if that is not known.
+// errorMessage extracts the message from an error response. It returns the whole body if the format is unknown.
 func words(answer []byte) string {
 	var j struct {
 		Message string

@@ -7,7 +7,7 @@ import (
 	"paas/cluster"
 )
 
-// LoadedState is a state with an app that has two healthy web replicas on two hosts with routers.
+// LoadedState returns a state with an app that has two healthy web replicas on two router nodes.
 func LoadedState(t *testing.T) *cluster.State {
 	t.Helper()
 	d := (&cluster.State{}).Draft(1)
@@ -22,8 +22,7 @@ func LoadedState(t *testing.T) *cluster.State {
 	return d.State()
 }
 
-// Usage makes a host's report for one second, in which its replica used that much processor
-// time and its router sent so many requests.
+// Usage returns a node's report for one second, with the given milli-CPU for a replica and requests for its router.
 func Usage(id cluster.AllocationID, milli int64, requests uint64) *cluster.Usage {
 	return &cluster.Usage{For: time.Second, CPUPercent: 50, Replicas: []cluster.ReplicaUsage{{ID: id, CPUMilli: milli, MemoryBytes: 25 << 20}},
 		Traffic: []cluster.Traffic{{App: "blog", Requests: requests, InFlight: 1, Latencies: cluster.Latencies{10: requests}}}}
