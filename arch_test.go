@@ -97,7 +97,7 @@ var variables = map[string]string{
 	"cli.version":                "set by the linker (Makefile)",
 	"router/wire.classes":        "a table of all bytes, computed once and never written",
 	"telemetry/quiet.set":        "it has to be computed while packages are loaded: that is what the package is for",
-	"server/auth.nobody":         "compared with when a token is unknown, never handed out",
+	"server/auth.dummyToken":     "compared with when a token is unknown, never handed out",
 }
 
 // bannedNames are drawers, not subjects.

@@ -47,7 +47,7 @@ func (s *joinService) CreateJoin(ctx context.Context, in api.CreateJoin) (*api.N
 		in.TTL = defaultJoinLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxJoinLife {
-		return nil, cluster.Invalid("ttl", "a join string cannot last %s", auth.InDays(in.TTL)).Because("it lasts 1 minute to 7 days").
+		return nil, cluster.Invalid("ttl", "a join string cannot last %s", auth.FormatDays(in.TTL)).Because("it lasts 1 minute to 7 days").
 			WithHint("name another time: paas join create --ttl 1d")
 	}
 	return s.create(ctx, in)

@@ -30,17 +30,17 @@ type Querier interface {
 // Alerter evaluates alert rules on the leader. It implements api.AlertService.
 type Alerter struct {
 	*control.Plane
-	measured Querier
-	courier  *courier
+	metrics  Querier
+	notifier *notifier
 
-	mu         sync.Mutex
-	problems   map[cluster.AlertName]string // errors of failed queries; guarded by mu
-	unmeasured time.Time                    // when metrics stopped arriving; zero while they arrive
+	mu           sync.Mutex
+	problems     map[cluster.AlertName]string // errors of failed queries; guarded by mu
+	missingSince time.Time                    // when metrics stopped arriving; zero while they arrive
 }
 
 // Run evaluates the rules and sends notifications until ctx is done. It runs on the leader.
 func (a *Alerter) Run(ctx context.Context) error {
-	a.unmeasured = time.Time{}
+	a.missingSince = time.Time{}
 	for wait.Sleep(ctx, alertsEvery) == nil {
 		if a.Store.State().Settings().FeatureLevel < cluster.LevelAlerts {
 			continue // another server has yet to be upgraded
@@ -59,7 +59,7 @@ func (a *Alerter) Run(ctx context.Context) error {
 func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 	st := a.Store.State()
 	rules := st.AlertRules()
-	found := a.findings(ctx, rules, now)
+	found := a.evaluateRules(ctx, rules, now)
 	var fire []*cluster.Alert
 	for x := range st.Alerts() {
 		if x.Firing() {
@@ -75,7 +75,7 @@ func (a *Alerter) Evaluate(ctx context.Context, now time.Time) error {
 }
 
 // evaluateRules runs the queries of all enabled rules.
-func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
+func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, now time.Time) []scheduler.Finding {
 	var all []scheduler.Finding
 	problems := map[cluster.AlertName]string{}
 	measured := map[time.Duration][]bool{} // by lookback: the steps at which any metric was recorded
@@ -109,24 +109,24 @@ func (a *Alerter) findings(ctx context.Context, rules []cluster.AlertRule, now t
 		}
 	}
 	a.problems = problems
-	return append(all, a.silence(rules, slices.ContainsFunc(slices.Collect(maps.Values(measured)), func(held []bool) bool { return held[0] }), now)...)
+	return append(all, a.missingMetricsFinding(rules, slices.ContainsFunc(slices.Collect(maps.Values(measured)), func(held []bool) bool { return held[0] }), now)...)
 }
 
 // missingMetricsFinding returns the finding of the rule that fires when no metrics arrive. No query can detect that, so
 // the condition holds from the time this server first noticed it.
-func (a *Alerter) silence(rules []cluster.AlertRule, measured bool, now time.Time) []scheduler.Finding {
+func (a *Alerter) missingMetricsFinding(rules []cluster.AlertRule, measured bool, now time.Time) []scheduler.Finding {
 	i := slices.IndexFunc(rules, func(r cluster.AlertRule) bool { return r.Name == cluster.AlertUnmeasured })
 	if measured {
-		a.unmeasured = time.Time{}
-	} else if a.unmeasured.IsZero() {
-		a.unmeasured = now
+		a.missingSince = time.Time{}
+	} else if a.missingSince.IsZero() {
+		a.missingSince = now
 	}
 	back, step := scheduler.AlertSpan(&rules[i])
 	f := scheduler.Finding{Rule: rules[i], Step: step}
 	var held []bool
 	for age := time.Duration(0); age <= back; age += step {
 		f.Measured = append(f.Measured, true)
-		held = append(held, !measured && !now.Add(-age).Before(a.unmeasured))
+		held = append(held, !measured && !now.Add(-age).Before(a.missingSince))
 	}
 	f.Series = []scheduler.Condition{{Labels: map[string]string{}, Held: held}}
 	return []scheduler.Finding{f}
@@ -134,7 +134,7 @@ func (a *Alerter) silence(rules []cluster.AlertRule, measured bool, now time.Tim
 
 // conditions runs a range query and returns, for each series, the steps at which it had a value.
 func (a *Alerter) conditions(ctx context.Context, query string, now time.Time, back, step time.Duration) ([]scheduler.Condition, error) {
-	series, err := a.measured.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
+	series, err := a.metrics.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
 	if err != nil {
 		return nil, err
 	}
@@ -193,9 +193,9 @@ func Firing(st *cluster.State) []cluster.Alert {
 
 // New returns an Alerter that evaluates rules with m. It starts nothing.
 func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
-	return &Alerter{Plane: p, measured: m, problems: map[cluster.AlertName]string{}, courier: &courier{
+	return &Alerter{Plane: p, metrics: m, problems: map[cluster.AlertName]string{}, notifier: &notifier{
 		Plane: p, peers: peers, sender: notify.NewSender(nil, p.Guard(true)),
-		letters: make(chan scheduler.News), waits: map[cluster.TargetName]*retryState{},
+		queue: make(chan scheduler.News), retries: map[cluster.TargetName]*retryState{},
 	}}
 }
 
@@ -203,13 +203,13 @@ func New(p *control.Plane, m Querier, peers *control.Peering) *Alerter {
 func (a *Alerter) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{{Name: "alerts", Run: a.Run}},
-		Always:  []control.Loop{{Name: "alert messages", Run: a.courier.Run}},
-		Routes:  []control.PeerRoute{control.ServerRoute("POST /alerts/told", a.courier.serveTold)},
-		API:     func(s *api.Services) { s.Alerts, s.AlertTargets = a, alertTargets{a.courier} },
+		Always:  []control.Loop{{Name: "alert messages", Run: a.notifier.Run}},
+		Routes:  []control.PeerRoute{control.ServerRoute("POST /alerts/told", a.notifier.serveDelivery)},
+		API:     func(s *api.Services) { s.Alerts, s.AlertTargets = a, alertTargets{a.notifier} },
 	}
 }
 
 // Notify sends the notifications that are due.
 func (a *Alerter) Notify(ctx context.Context, now time.Time) {
-	a.courier.post(ctx, scheduler.AlertNews(a.Store.State(), now), now)
+	a.notifier.enqueue(ctx, scheduler.AlertNews(a.Store.State(), now), now)
 }

@@ -122,7 +122,7 @@ func TestFailedTargetIsRetried(t *testing.T) {
 	m.nodeDown.Store(true)
 	a, now := New(p, m, nil), time.Now().UTC().Truncate(time.Second)
 	controltest.Run(t, a.Part().Always...)
-	targets := alertTargets{a.courier}
+	targets := alertTargets{a.notifier}
 	notify := func(url string) {
 		t.Helper()
 		target := api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}
@@ -137,7 +137,7 @@ func TestFailedTargetIsRetried(t *testing.T) {
 		list, err := targets.AlertTargets(t.Context())
 		return err == nil && len(list) == 1 && strings.Contains(list[0].Problem, "refused")
 	})
-	if a.courier.begin("ops", now) {
+	if a.notifier.begin("ops", now) {
 		t.Error("the target is retried immediately")
 	}
 	notify(webhook.URL)

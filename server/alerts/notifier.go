@@ -20,39 +20,39 @@ import (
 const (
 	// sendTimeout limits sending one notification. Sending and recording it must fit into alertsEvery, because the next
 	// leader resends any notification that is not recorded by then.
-	letterTime = 8 * time.Second
+	sendTimeout = 8 * time.Second
 	// maxRetryDelay is the longest delay between two attempts to reach a failing target.
-	longestWait = 10 * time.Minute
+	maxRetryDelay = 10 * time.Minute
 )
 
 // notifier sends notifications to alert targets and records their delivery. If this server loses leadership during a
 // send, it finishes the send and reports the delivery to the new leader.
-type courier struct {
+type notifier struct {
 	*control.Plane
-	peers   *control.Peering
-	sender  *notify.Sender
-	letters chan scheduler.News
+	peers  *control.Peering
+	sender *notify.Sender
+	queue  chan scheduler.News
 
-	mu    sync.Mutex
-	waits map[cluster.TargetName]*retryState // guarded by mu
+	mu      sync.Mutex
+	retries map[cluster.TargetName]*retryState // guarded by mu
 }
 
 // retryState is the delivery and backoff state of one target.
 type retryState struct {
-	busy     bool // a notification is in flight
-	failures int  // consecutive failures
-	until    time.Time
-	why      string // error of the last attempt; "" after a success
+	busy      bool // a notification is in flight
+	failures  int  // consecutive failures
+	until     time.Time
+	lastError string // error of the last attempt; "" after a success
 }
 
 // enqueue passes pending notifications to Run, skipping targets that are busy or in backoff.
-func (c *courier) post(ctx context.Context, all []scheduler.News, now time.Time) {
+func (c *notifier) enqueue(ctx context.Context, all []scheduler.News, now time.Time) {
 	for _, n := range all {
 		if !c.begin(n.Target.Name, now) {
 			continue
 		}
 		select {
-		case c.letters <- n:
+		case c.queue <- n:
 		case <-ctx.Done():
 			c.end(n.Target.Name, nil, now)
 		}
@@ -60,13 +60,13 @@ func (c *courier) post(ctx context.Context, all []scheduler.News, now time.Time)
 }
 
 // begin marks a target as busy. It returns false if the target is already busy or in backoff.
-func (c *courier) begin(name cluster.TargetName, now time.Time) bool {
+func (c *notifier) begin(name cluster.TargetName, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := c.waits[name]
+	w := c.retries[name]
 	if w == nil {
 		w = &retryState{}
-		c.waits[name] = w
+		c.retries[name] = w
 	}
 	if w.busy || now.Before(w.until) {
 		return false
@@ -75,35 +75,35 @@ func (c *courier) begin(name cluster.TargetName, now time.Time) bool {
 	return true
 }
 
-func (c *courier) end(name cluster.TargetName, err error, now time.Time) {
+func (c *notifier) end(name cluster.TargetName, err error, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	w := c.waits[name]
+	w := c.retries[name]
 	if err == nil {
 		*w = retryState{}
 		return
 	}
-	w.busy, w.why = false, err.Error()
-	w.until = now.Add(min(alertsEvery<<min(w.failures, 6), longestWait))
+	w.busy, w.lastError = false, err.Error()
+	w.until = now.Add(min(alertsEvery<<min(w.failures, 6), maxRetryDelay))
 	w.failures++
 }
 
 // resetBackoff allows an immediate attempt, after a target was changed or has passed a test.
-func (c *courier) retry(name cluster.TargetName) {
+func (c *notifier) resetBackoff(name cluster.TargetName) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if w := c.waits[name]; w != nil {
+	if w := c.retries[name]; w != nil {
 		*w = retryState{busy: w.busy}
 	}
 }
 
 // Run sends notifications until ctx is done, then waits for the sends in flight.
-func (c *courier) Run(ctx context.Context) error {
+func (c *notifier) Run(ctx context.Context) error {
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	for {
 		select {
-		case n := <-c.letters:
+		case n := <-c.queue:
 			sending.Go(func() { c.deliver(ctx, n) })
 		case <-ctx.Done():
 			return nil
@@ -112,9 +112,9 @@ func (c *courier) Run(ctx context.Context) error {
 }
 
 // deliver sends one notification and records its delivery.
-func (c *courier) deliver(ctx context.Context, n scheduler.News) {
+func (c *notifier) deliver(ctx context.Context, n scheduler.News) {
 	st := c.Store.State()
-	_, err := c.send(ctx, n.Target, c.letter(st, n.Begun, n.Ended))
+	_, err := c.send(ctx, n.Target, c.notification(st, n.Begun, n.Ended))
 	if err != nil {
 		c.Log.Warn("a target was not told of alerts and is told again later", "target", string(n.Target.Name), "err", err)
 	} else {
@@ -125,19 +125,19 @@ func (c *courier) deliver(ctx context.Context, n scheduler.News) {
 		for _, a := range n.Ended {
 			note.Ended = append(note.Ended, a.ID)
 		}
-		c.note(ctx, note)
+		c.recordDelivery(ctx, note)
 	}
 	c.end(n.Target.Name, err, time.Now())
 }
 
-func (c *courier) letter(st *cluster.State, begun, ended []*cluster.Alert) notify.Letter {
-	return notify.Letter{Cluster: st.Settings().ID, Domain: st.Settings().Domain, At: time.Now().UTC(), Begun: begun, Ended: ended}
+func (c *notifier) notification(st *cluster.State, begun, ended []*cluster.Alert) notify.Notification {
+	return notify.Notification{Cluster: st.Settings().ID, Domain: st.Settings().Domain, At: time.Now().UTC(), Begun: begun, Ended: ended}
 }
 
 // send delivers l within sendTimeout. It ignores the cancellation of ctx, because part of the notification may already
 // have arrived.
-func (c *courier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Letter) (string, error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), letterTime)
+func (c *notifier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Notification) (string, error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
 	defer cancel()
 	plain, err := c.Sealer.Open(t.Access, TargetPurpose(t.Name))
 	if err != nil {
@@ -155,9 +155,9 @@ func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + st
 
 // recordDelivery records a delivery through the current leader. It retries until it succeeds, or until shortly after
 // ctx is done.
-func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
+func (c *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTold) {
 	for failures := 1; ; failures++ {
-		err := c.noteOnce(ctx, told)
+		err := c.proposeDelivery(ctx, told)
 		if err == nil {
 			return
 		}
@@ -169,7 +169,7 @@ func (c *courier) note(ctx context.Context, told command.NoteAlertsTold) {
 	}
 }
 
-func (c *courier) noteOnce(ctx context.Context, told command.NoteAlertsTold) error {
+func (c *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsTold) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
 	leader, ok := c.Store.Leader()
@@ -189,7 +189,7 @@ func (c *courier) noteOnce(ctx context.Context, told command.NoteAlertsTold) err
 }
 
 // serveDelivery records a delivery that the previous leader reports.
-func (c *courier) serveTold(w http.ResponseWriter, r *http.Request) {
+func (c *notifier) serveDelivery(w http.ResponseWriter, r *http.Request) {
 	var told command.NoteAlertsTold
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)
 	if err == nil {

@@ -17,7 +17,7 @@ import (
 )
 
 // maxCheckResults limits the alerts that CheckAlertRule returns.
-const foundShown = 20
+const maxCheckResults = 20
 
 func (a *Alerter) Alerts(ctx context.Context) (*api.AlertList, error) {
 	st, err := a.ReadState(ctx)
@@ -52,7 +52,7 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 	found, err := a.conditions(ctx, r.Query, time.Now().UTC(), 0, alertsEvery)
 	if err == nil {
 		var unnamed error
-		if out.Unmeasured, unnamed = a.measured.UnknownMetrics(ctx, r.Query); unnamed != nil { // older servers do not support this query
+		if out.Unmeasured, unnamed = a.metrics.UnknownMetrics(ctx, r.Query); unnamed != nil { // older servers do not support this query
 			a.Log.Debug("metrics without data are not named", "err", unnamed)
 		}
 	}
@@ -63,7 +63,7 @@ func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in
 		out.Problem = err.Error()
 	}
 	out.Total = len(found)
-	for _, c := range found[:min(foundShown, len(found))] {
+	for _, c := range found[:min(maxCheckResults, len(found))] {
 		out.Found = append(out.Found, api.FoundAlert{Labels: c.Labels, Summary: c.Summary(&r)})
 	}
 	return out, nil
@@ -118,7 +118,7 @@ func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in 
 }
 
 // alertTargets implements api.AlertTargetService.
-type alertTargets struct{ *courier }
+type alertTargets struct{ *notifier }
 
 func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, error) {
 	st, err := s.ReadState(ctx)
@@ -130,8 +130,8 @@ func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, 
 	var all []api.AlertTargetInfo
 	for t := range st.AlertTargets() {
 		info := api.AlertTargetInfo{AlertTarget: *t}
-		if w := s.waits[t.Name]; w != nil {
-			info.Problem = w.why
+		if w := s.retries[t.Name]; w != nil {
+			info.Problem = w.lastError
 		}
 		all = append(all, info)
 	}
@@ -170,7 +170,7 @@ func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetNam
 	if _, err := s.Store.Propose(ctx, command.SetAlertTarget{By: by, Target: t}); err != nil {
 		return nil, err
 	}
-	s.retry(name)
+	s.resetBackoff(name)
 	return saved, nil
 }
 
@@ -205,13 +205,13 @@ func (s alertTargets) TestAlertTargets(ctx context.Context, name cluster.TargetN
 	var sending sync.WaitGroup
 	for i, t := range targets {
 		sending.Go(func() {
-			l, began := s.letter(st, nil, nil), time.Now()
+			l, began := s.notification(st, nil, nil), time.Now()
 			l.Test = true
 			answer, err := s.send(ctx, t, l)
 			if err != nil {
 				answer = err.Error()
 			} else {
-				s.retry(t.Name)
+				s.resetBackoff(t.Name)
 			}
 			out[i] = api.TargetAnswer{Target: t.Name, Kind: t.Kind, OK: err == nil, Answer: answer, Took: time.Since(began)}
 		})

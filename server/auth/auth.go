@@ -11,7 +11,7 @@ import (
 )
 
 // dummyToken is checked in place of an unknown token, so that known and unknown IDs take the same time.
-var nobody = &cluster.Token{Hash: make([]byte, sha256.Size)}
+var dummyToken = &cluster.Token{Hash: make([]byte, sha256.Size)}
 
 // authenticate returns the actor of a bearer token. All invalid tokens get the same error. It first waits for the
 // server to catch up, because a stale state lacks new tokens and still has revoked tokens.
@@ -28,7 +28,7 @@ func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	st := c.Store.State()
 	t, err := st.Token(id)
 	if err != nil {
-		t = nobody
+		t = dummyToken
 	}
 	if !identity.TokenMatches(t, secret) || t.Expired(time.Now()) {
 		return api.Actor{}, refused

@@ -26,7 +26,7 @@ const codeLetters = "BCDFGHJKLMNPQRSTVWXZ"
 
 // deviceService holds the CLI logins that await a user's approval. They are kept in the leader's memory, so the CLI
 // must start over after a change of leader.
-type devices struct {
+type deviceService struct {
 	*tokenService
 	mu  sync.Mutex
 	all map[string]*device // by code; guarded by mu
@@ -39,8 +39,8 @@ type device struct {
 	token  cluster.Redacted // "" until a user approves
 }
 
-func (d *devices) StartDevice(ctx context.Context, in api.StartDevice) (*api.StartedDevice, error) {
-	if err := tokenName(in.Name); err != nil {
+func (d *deviceService) StartDevice(ctx context.Context, in api.StartDevice) (*api.StartedDevice, error) {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
 	secret := make([]byte, 32)
@@ -49,7 +49,7 @@ func (d *devices) StartDevice(ctx context.Context, in api.StartDevice) (*api.Sta
 	x := &device{Device: api.Device{Name: in.Name, Source: api.Address(ctx), StartAt: now}, secret: sha256.Sum256([]byte(text)), until: now.Add(deviceLife)}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.forget(now)
+	d.evict(now)
 	code := deviceCode()
 	for d.all[code] != nil {
 		code = deviceCode()
@@ -73,7 +73,7 @@ func deviceCode() string {
 }
 
 // evict removes expired logins, and the oldest login if the table is full. The caller holds mu.
-func (d *devices) forget(now time.Time) {
+func (d *deviceService) evict(now time.Time) {
 	oldest := ""
 	for code, x := range d.all {
 		if now.After(x.until) {
@@ -88,7 +88,7 @@ func (d *devices) forget(now time.Time) {
 }
 
 // pending returns the login with the given code if it still awaits approval. The caller holds mu.
-func (d *devices) waiting(code string) (*device, error) {
+func (d *deviceService) pending(code string) (*device, error) {
 	x := d.all[code]
 	if x == nil || x.token != "" || time.Now().After(x.until) {
 		return nil, cluster.NotFound("device", "no command line waits with this code").Because("it was used already, or is too old").
@@ -97,10 +97,10 @@ func (d *devices) waiting(code string) (*device, error) {
 	return x, nil
 }
 
-func (d *devices) Device(_ context.Context, code string) (*api.Device, error) {
+func (d *deviceService) Device(_ context.Context, code string) (*api.Device, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	x, err := d.waiting(code)
+	x, err := d.pending(code)
 	if err != nil {
 		return nil, err
 	}
@@ -108,17 +108,17 @@ func (d *devices) Device(_ context.Context, code string) (*api.Device, error) {
 	return &shown, nil
 }
 
-func (d *devices) AllowDevice(ctx context.Context, code string) error {
+func (d *deviceService) AllowDevice(ctx context.Context, code string) error {
 	if _, err := d.Device(ctx, code); err != nil {
 		return err
 	}
-	link, err := d.onceFor(ctx, tokenWait)
+	link, err := d.createOneTimeForCaller(ctx, tokenWait)
 	if err != nil {
 		return err
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	x, err := d.waiting(code)
+	x, err := d.pending(code)
 	if err != nil {
 		return err // another user approved first; the unused token expires
 	}
@@ -126,7 +126,7 @@ func (d *devices) AllowDevice(ctx context.Context, code string) error {
 	return nil
 }
 
-func (d *devices) DeviceToken(_ context.Context, in api.DeviceSecret) (*api.DeviceToken, error) {
+func (d *deviceService) DeviceToken(_ context.Context, in api.DeviceSecret) (*api.DeviceToken, error) {
 	hash := sha256.Sum256([]byte(in.Secret.Reveal()))
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -24,7 +24,7 @@ const (
 func codesPurpose(name cluster.UserName) string { return "codes/" + string(name) }
 
 // passwordTicket is the content of a ticket that proves a successful password check.
-type rightPassword struct {
+type passwordTicket struct {
 	User cluster.UserName `json:"user"`
 	Hash []byte           `json:"hash"`
 }
@@ -36,13 +36,13 @@ func passwordMark(u *cluster.User) []byte {
 }
 
 // keyTicket is the content of a ticket that carries a TOTP key before it is stored.
-type drawnKey struct {
+type keyTicket struct {
 	User cluster.UserName `json:"user"`
 	Key  identity.CodeKey `json:"key"`
 }
 
 // caller returns the calling user. If the token is not a user's login, it returns an error with the given message.
-func (s *peopleService) caller(ctx context.Context, message string) (*cluster.User, error) {
+func (s *userService) caller(ctx context.Context, message string) (*cluster.User, error) {
 	actor := api.ActorFrom(ctx)
 	if !actor.Personal {
 		return nil, cluster.Errorf(cluster.KindForbidden, "no_person", "%s", message).Because("this token is no person's login").
@@ -55,7 +55,7 @@ func (s *peopleService) caller(ctx context.Context, message string) (*cluster.Us
 	return st.User(actor.User)
 }
 
-func (s *peopleService) Factors(ctx context.Context) (*api.Factors, error) {
+func (s *userService) Factors(ctx context.Context) (*api.Factors, error) {
 	u, err := s.caller(ctx, "there is nothing to show")
 	if err != nil {
 		return nil, err
@@ -70,7 +70,7 @@ func (s *peopleService) Factors(ctx context.Context) (*api.Factors, error) {
 	return f, nil
 }
 
-func (s *peopleService) StartCodes(ctx context.Context) (*api.StartedCodes, error) {
+func (s *userService) StartCodes(ctx context.Context) (*api.StartedCodes, error) {
 	u, err := s.caller(ctx, "no key is made")
 	if err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func (s *peopleService) StartCodes(ctx context.Context) (*api.StartedCodes, erro
 		return nil, cluster.Conflict("second_factor", "no key is made").Because("you have a second factor already").WithHint("turn it off first")
 	}
 	key, until := identity.NewCodeKey(), time.Now().UTC().Add(setupWait)
-	text, err := s.issue(ticketCodes, drawnKey{u.Name, key}, until)
+	text, err := s.issue(ticketCodes, keyTicket{u.Name, key}, until)
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (s *peopleService) StartCodes(ctx context.Context) (*api.StartedCodes, erro
 	return &api.StartedCodes{Key: cluster.Redacted(key.Text()), URL: cluster.Redacted(key.URL(issuer, string(u.Name))), Ticket: text, ExpiresAt: until}, nil
 }
 
-func (s *peopleService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api.RecoveryCodes, error) {
+func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api.RecoveryCodes, error) {
 	u, err := s.caller(ctx, "nothing is changed")
 	if err != nil {
 		return nil, err
@@ -95,9 +95,9 @@ func (s *peopleService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*a
 	if u.Codes != nil { // the form was submitted twice
 		return nil, cluster.Conflict("second_factor", "nothing is changed").Because("codes are turned on already").WithHint("make new recovery codes if you did not see the first ones")
 	}
-	var made drawnKey
+	var made keyTicket
 	if err := s.redeem(ticketCodes, in.Ticket, &made); err != nil {
-		return nil, asChange(err)
+		return nil, asConflict(err)
 	}
 	now := time.Now().UTC()
 	step := made.Key.Step(identity.PlainCode(in.Code.Reveal()), now)
@@ -112,7 +112,7 @@ func (s *peopleService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*a
 }
 
 // asConflict turns an authentication error into a conflict, so that a logged-in user stays logged in.
-func asChange(err error) error {
+func asConflict(err error) error {
 	if cluster.KindOf(err) != cluster.KindUnauthenticated {
 		return err
 	}
@@ -124,7 +124,7 @@ func wrongCode(kind cluster.Kind, message string) *cluster.Error {
 }
 
 // setCodes gives u a second factor with new recovery codes, and returns them.
-func (s *peopleService) setCodes(ctx context.Context, u *cluster.User, p cluster.Proof, c *cluster.Codes) (*api.RecoveryCodes, error) {
+func (s *userService) setCodes(ctx context.Context, u *cluster.User, p cluster.Proof, c *cluster.Codes) (*api.RecoveryCodes, error) {
 	codes, hashes := identity.NewRecoveryCodes()
 	c.Recovery = hashes
 	if _, err := s.Store.Propose(ctx, command.SetCodes{By: s.By(ctx), Name: u.Name, Proof: p, Codes: c}); err != nil {
@@ -137,8 +137,8 @@ func (s *peopleService) setCodes(ctx context.Context, u *cluster.User, p cluster
 	return out, nil
 }
 
-func (s *peopleService) RenewRecoveryCodes(ctx context.Context, in api.Code) (*api.RecoveryCodes, error) {
-	u, p, err := s.proven(ctx, in.Code)
+func (s *userService) RenewRecoveryCodes(ctx context.Context, in api.Code) (*api.RecoveryCodes, error) {
+	u, p, err := s.verifyCaller(ctx, in.Code)
 	if err != nil {
 		return nil, err
 	}
@@ -147,8 +147,8 @@ func (s *peopleService) RenewRecoveryCodes(ctx context.Context, in api.Code) (*a
 	return s.setCodes(ctx, u, p, &codes)
 }
 
-func (s *peopleService) TurnOffCodes(ctx context.Context, in api.Code) error {
-	u, p, err := s.proven(ctx, in.Code)
+func (s *userService) TurnOffCodes(ctx context.Context, in api.Code) error {
+	u, p, err := s.verifyCaller(ctx, in.Code)
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (s *peopleService) TurnOffCodes(ctx context.Context, in api.Code) error {
 }
 
 // verifyCaller checks a TOTP or recovery code of the caller, and returns the user and the proof.
-func (s *peopleService) proven(ctx context.Context, code cluster.Redacted) (*cluster.User, cluster.Proof, error) {
+func (s *userService) verifyCaller(ctx context.Context, code cluster.Redacted) (*cluster.User, cluster.Proof, error) {
 	u, err := s.caller(ctx, "nothing is changed")
 	if err != nil {
 		return nil, cluster.Proof{}, err
@@ -165,7 +165,7 @@ func (s *peopleService) proven(ctx context.Context, code cluster.Redacted) (*clu
 	if u.Codes == nil {
 		return nil, cluster.Proof{}, cluster.Conflict("no_second_factor", "nothing is changed").Because("you have no second factor")
 	}
-	p, err := s.proofOf(u, code)
+	p, err := s.checkCode(u, code)
 	if err == nil && p == nil {
 		err = wrongCode(cluster.KindForbidden, "nothing is changed").WithHint("type what the app shows now, or a recovery code")
 	}
@@ -176,7 +176,7 @@ func (s *peopleService) proven(ctx context.Context, code cluster.Redacted) (*clu
 }
 
 // checkCode returns the proof for a TOTP or recovery code of u, or nil if the code is wrong.
-func (s *peopleService) proofOf(u *cluster.User, typed cluster.Redacted) (*cluster.Proof, error) {
+func (s *userService) checkCode(u *cluster.User, typed cluster.Redacted) (*cluster.Proof, error) {
 	key, err := s.Sealer.Open(u.Codes.Secret, codesPurpose(u.Name))
 	if err != nil {
 		return nil, err
@@ -194,23 +194,23 @@ func (s *peopleService) proofOf(u *cluster.User, typed cluster.Redacted) (*clust
 }
 
 // requireSecondFactor returns the response to a correct password of a user who has a second factor.
-func (s *peopleService) askFactor(u *cluster.User) (*api.NewSession, error) {
+func (s *userService) requireSecondFactor(u *cluster.User) (*api.NewSession, error) {
 	until := time.Now().UTC().Add(factorWait)
-	text, err := s.issue(ticketFactor, rightPassword{u.Name, passwordMark(u)}, until)
+	text, err := s.issue(ticketFactor, passwordTicket{u.Name, passwordMark(u)}, until)
 	if err != nil {
 		return nil, err
 	}
 	return &api.NewSession{SecondFactor: &api.SecondFactor{Ticket: text, User: u.Name, ExpiresAt: until}}, nil
 }
 
-func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession) (*api.NewToken, error) {
-	if err := tokenName(in.Name); err != nil {
+func (s *userService) FinishSession(ctx context.Context, in api.FinishSession) (*api.NewToken, error) {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
 	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
-	var shown rightPassword
+	var shown passwordTicket
 	if err := s.redeem(ticketFactor, in.Ticket, &shown); err != nil {
 		return nil, err
 	}
@@ -219,7 +219,7 @@ func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession)
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "you are not logged in").Because("the login was changed in the meantime").
 			WithHint("begin again with the password")
 	}
-	p, err := s.proofOf(u, in.Code)
+	p, err := s.checkCode(u, in.Code)
 	if err != nil {
 		return nil, err
 	}
@@ -229,12 +229,12 @@ func (s *peopleService) FinishSession(ctx context.Context, in api.FinishSession)
 		}
 		return nil, wrongCode(cluster.KindUnauthenticated, "you are not logged in").WithHint("type what the app shows now, or a recovery code")
 	}
-	return s.session(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
+	return s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
 		return command.LogIn{By: by, Token: t, Proof: *p}
 	})
 }
 
-func (s *peopleService) ResetLogin(ctx context.Context, name cluster.UserName) (*api.LoginLink, error) {
+func (s *userService) ResetLogin(ctx context.Context, name cluster.UserName) (*api.LoginLink, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}

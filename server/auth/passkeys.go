@@ -26,22 +26,22 @@ const passkeyWait = 5 * time.Minute
 const ticketLogin, ticketPasskey = "passkey-login", "new-passkey"
 
 // challenge is the content of a ticket that carries a WebAuthn challenge and the browser's origin.
-type question struct {
+type challenge struct {
 	Origin  string               `json:"origin"`
 	AskedAt time.Time            `json:"asked_at"`
 	Session webauthn.SessionData `json:"session"`
 }
 
 // redeemedChallenge is a challenge from a valid ticket, with the relying party of its origin.
-type asked struct {
-	question
+type redeemedChallenge struct {
+	challenge
 	party *webauthn.WebAuthn
 	host  string
 }
 
 // relyingParty returns the WebAuthn relying party and the host name for an origin. Its ID is the full host name. Pages
 // on subdomains, such as apps, have other origins, so their responses are rejected.
-func partyAt(origin string) (*webauthn.WebAuthn, string, error) {
+func relyingParty(origin string) (*webauthn.WebAuthn, string, error) {
 	refused := cluster.Invalid("origin", "there are no passkeys here")
 	u, err := url.Parse(origin)
 	if err != nil || u.Host == "" || u.Scheme+"://"+u.Host != origin {
@@ -66,23 +66,23 @@ func partyAt(origin string) (*webauthn.WebAuthn, string, error) {
 }
 
 // webauthnUser adapts a user to webauthn.User, with the passkeys of one host.
-type passkeyHolder struct {
+type webauthnUser struct {
 	*cluster.User
 	id   []byte
 	host string
 }
 
 // webauthnUserOf returns u with a hashed user handle, which reveals nothing to a finder of the user's device.
-func (s *peopleService) holderOf(u *cluster.User, host string) passkeyHolder {
+func (s *userService) webauthnUserOf(u *cluster.User, host string) webauthnUser {
 	sum := sha256.Sum256([]byte("passkeys/" + string(s.Store.State().Settings().ID) + "/" + string(u.Name)))
-	return passkeyHolder{u, sum[:], host}
+	return webauthnUser{u, sum[:], host}
 }
 
-func (h passkeyHolder) WebAuthnID() []byte          { return h.id }
-func (h passkeyHolder) WebAuthnName() string        { return string(h.Name) }
-func (h passkeyHolder) WebAuthnDisplayName() string { return string(h.Name) }
+func (h webauthnUser) WebAuthnID() []byte          { return h.id }
+func (h webauthnUser) WebAuthnName() string        { return string(h.Name) }
+func (h webauthnUser) WebAuthnDisplayName() string { return string(h.Name) }
 
-func (h passkeyHolder) WebAuthnCredentials() (all []webauthn.Credential) {
+func (h webauthnUser) WebAuthnCredentials() (all []webauthn.Credential) {
 	for _, k := range h.Passkeys {
 		if k.Host == h.host {
 			all = append(all, webauthn.Credential{ID: k.ID, PublicKey: k.PublicKey, Flags: webauthn.CredentialFlags{BackupEligible: k.Synced}})
@@ -92,13 +92,13 @@ func (h passkeyHolder) WebAuthnCredentials() (all []webauthn.Credential) {
 }
 
 // issueChallenge puts a challenge into a ticket, so that any server can verify the response.
-func (s *peopleService) ask(purpose, origin string, options any, session *webauthn.SessionData) (*api.PasskeyQuestion, error) {
+func (s *userService) issueChallenge(purpose, origin string, options any, session *webauthn.SessionData) (*api.PasskeyQuestion, error) {
 	text, err := json.Marshal(options)
 	if err != nil {
 		return nil, err
 	}
 	now := time.Now().UTC()
-	ticket, err := s.issue(purpose, question{origin, now, *session}, now.Add(passkeyWait))
+	ticket, err := s.issue(purpose, challenge{origin, now, *session}, now.Add(passkeyWait))
 	if err != nil {
 		return nil, err
 	}
@@ -106,20 +106,20 @@ func (s *peopleService) ask(purpose, origin string, options any, session *webaut
 }
 
 // redeemChallenge returns the challenge in the ticket of a browser's response.
-func (s *peopleService) answered(purpose string, in api.PasskeyAnswer) (*asked, error) {
-	var q question
+func (s *userService) redeemChallenge(purpose string, in api.PasskeyAnswer) (*redeemedChallenge, error) {
+	var q challenge
 	if err := s.redeem(purpose, in.Ticket, &q); err != nil {
 		return nil, err
 	}
-	party, host, err := partyAt(q.Origin)
+	party, host, err := relyingParty(q.Origin)
 	if err != nil {
 		return nil, err
 	}
-	return &asked{q, party, host}, nil
+	return &redeemedChallenge{q, party, host}, nil
 }
 
-func (s *peopleService) AskPasskey(_ context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
-	party, _, err := partyAt(in.Origin)
+func (s *userService) AskPasskey(_ context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
+	party, _, err := relyingParty(in.Origin)
 	if err != nil {
 		return nil, err
 	}
@@ -127,17 +127,17 @@ func (s *peopleService) AskPasskey(_ context.Context, in api.PasskeyOrigin) (*ap
 	if err != nil {
 		return nil, err
 	}
-	return s.ask(ticketLogin, in.Origin, options.Response, session)
+	return s.issueChallenge(ticketLogin, in.Origin, options.Response, session)
 }
 
-func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.NewToken, error) {
-	if err := tokenName(in.Name); err != nil {
+func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.NewToken, error) {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
 	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return nil, err
 	}
-	q, err := s.answered(ticketLogin, in.PasskeyAnswer)
+	q, err := s.redeemChallenge(ticketLogin, in.PasskeyAnswer)
 	if err != nil {
 		return nil, err
 	}
@@ -147,12 +147,12 @@ func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api
 	if err != nil {
 		return nil, wrong.Wrap(err)
 	}
-	owner := s.ownerOf(answer.RawID)
+	owner := s.passkeyOwner(answer.RawID)
 	if owner == nil || in.User != "" && owner.Name != in.User {
 		return nil, wrong
 	}
 	_, err = q.party.ValidateDiscoverableLogin(func(_, id []byte) (webauthn.User, error) {
-		h := s.holderOf(owner, q.host)
+		h := s.webauthnUserOf(owner, q.host)
 		if !bytes.Equal(id, h.id) {
 			return nil, errors.New("the passkey belongs to another person")
 		}
@@ -162,11 +162,11 @@ func (s *peopleService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api
 		return nil, wrong.Wrap(err)
 	}
 	p := cluster.Proof{Passkey: answer.RawID, AskedAt: q.AskedAt}
-	return s.session(ctx, owner.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.LogIn{By: by, Token: t, Proof: p} })
+	return s.startSession(ctx, owner.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.LogIn{By: by, Token: t, Proof: p} })
 }
 
 // passkeyOwner returns the user who owns a passkey, or nil.
-func (s *peopleService) ownerOf(id []byte) *cluster.User {
+func (s *userService) passkeyOwner(id []byte) *cluster.User {
 	for u := range s.Store.State().Users() {
 		if u.Passkey(id) >= 0 {
 			return u
@@ -175,25 +175,25 @@ func (s *peopleService) ownerOf(id []byte) *cluster.User {
 	return nil
 }
 
-func (s *peopleService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
+func (s *userService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*api.PasskeyQuestion, error) {
 	u, err := s.caller(ctx, "no passkey is made")
 	if err != nil {
 		return nil, err
 	}
-	party, host, err := partyAt(in.Origin)
+	party, host, err := relyingParty(in.Origin)
 	if err != nil {
 		return nil, err
 	}
-	h := s.holderOf(u, host)
+	h := s.webauthnUserOf(u, host)
 	options, session, err := party.BeginRegistration(h, webauthn.WithExclusions(webauthn.Credentials(h.WebAuthnCredentials()).CredentialDescriptors()))
 	if err != nil {
 		return nil, err
 	}
-	return s.ask(ticketPasskey, in.Origin, options.Response, session)
+	return s.issueChallenge(ticketPasskey, in.Origin, options.Response, session)
 }
 
 // AddPasskey requires the user's password, because a passkey outlives the session that adds it.
-func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
+func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	u, err := s.caller(ctx, "the passkey is not added")
 	if err != nil {
 		return err
@@ -208,16 +208,16 @@ func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error
 			return err
 		}
 	}
-	q, err := s.answered(ticketPasskey, in.PasskeyAnswer)
+	q, err := s.redeemChallenge(ticketPasskey, in.PasskeyAnswer)
 	if err != nil {
-		return asChange(err)
+		return asConflict(err)
 	}
 	refused := cluster.Invalid("passkey", "the passkey is not added").Because("the browser's answer does not fit the question").WithHint("try again")
 	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Answer.Reveal()))
 	if err != nil {
 		return refused.Wrap(err)
 	}
-	made, err := q.party.CreateCredential(s.holderOf(u, q.host), q.Session, answer)
+	made, err := q.party.CreateCredential(s.webauthnUserOf(u, q.host), q.Session, answer)
 	if err != nil {
 		return refused.Wrap(err)
 	}
@@ -229,7 +229,7 @@ func (s *peopleService) AddPasskey(ctx context.Context, in api.AddPasskey) error
 // passkeyText encodes a passkey's ID for URLs and lists.
 func passkeyText(id []byte) string { return base64.RawURLEncoding.EncodeToString(id) }
 
-func (s *peopleService) RemovePasskey(ctx context.Context, id string) error {
+func (s *userService) RemovePasskey(ctx context.Context, id string) error {
 	u, err := s.caller(ctx, "no passkey is removed")
 	if err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 // ProviderPurpose returns the encryption purpose that binds a client secret to its identity provider.
 func ProviderPurpose(issuer string) string { return "provider/" + issuer }
 
-func (s *peopleService) Provider(ctx context.Context) (*api.ProviderInfo, error) {
+func (s *userService) Provider(ctx context.Context) (*api.ProviderInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -37,7 +37,7 @@ func providerOf(st *cluster.State) (*cluster.Provider, error) {
 }
 
 // redirects returns the OIDC redirect URLs, one for each address of the dashboard.
-func (s *peopleService) redirects(st *cluster.State) []string {
+func (s *userService) redirects(st *cluster.State) []string {
 	var all []string
 	add := func(base string) {
 		if address := base + api.SignInPath; !slices.Contains(all, address) {
@@ -59,7 +59,7 @@ func (s *peopleService) redirects(st *cluster.State) []string {
 	return all
 }
 
-func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*api.ProviderInfo, error) {
+func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api.ProviderInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*a
 	if p.Issuer, err = s.provider.Discover(ctx, p.Issuer, p.CA); err != nil {
 		return nil, err
 	}
-	if p.Default > cluster.RoleNone && len(p.Domains) == 0 && forAnybody(p.Issuer) {
+	if p.Default > cluster.RoleNone && len(p.Domains) == 0 && hasOpenSignup(p.Issuer) {
 		return nil, cluster.Invalid("domains", "the default role needs an email domain").Because("anybody can have an account at %s", p.Name).
 			WithHint("for example: --default viewer --domain example.com")
 	}
@@ -101,7 +101,7 @@ func (s *peopleService) SetProvider(ctx context.Context, in api.SetProvider) (*a
 
 // hasOpenSignup reports whether anyone can create an account at a provider. cluster.Provider checks for Google itself,
 // because commands in the Raft log depend on that check.
-func forAnybody(issuer string) bool {
+func hasOpenSignup(issuer string) bool {
 	return issuer == "https://gitlab.com" || issuer == "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0" // personal Microsoft accounts
 }
 
@@ -119,7 +119,7 @@ func providerName(issuer string) string {
 	return u.Hostname()
 }
 
-func (s *peopleService) RemoveProvider(ctx context.Context) error {
+func (s *userService) RemoveProvider(ctx context.Context) error {
 	st, err := s.ReadState(ctx)
 	if err != nil {
 		return err

@@ -19,11 +19,11 @@ type Config struct {
 }
 
 // Service authenticates requests, and manages users, tokens and sessions.
-type Service struct{ users *peopleService }
+type Service struct{ users *userService }
 
 // New returns a Service. It starts nothing.
 func New(p *control.Plane, c Config) *Service {
-	return &Service{&peopleService{
+	return &Service{&userService{
 		tokenService: &tokenService{p}, passwords: c.Passwords, provider: signin.New(p.Guard(true)), httpsPort: c.HTTPSPort,
 	}}
 }
@@ -32,11 +32,11 @@ func New(p *control.Plane, c Config) *Service {
 func (a *Service) Part() control.Part {
 	u := a.users
 	return control.Part{
-		Leading: []control.Loop{{Name: "expired tokens", Run: u.forget}},
+		Leading: []control.Loop{{Name: "expired tokens", Run: u.purgeExpired}},
 		API: func(s *api.Services) {
 			s.Tokens, s.Sessions, s.Users, s.Access = u, u, u, u
 			s.Factors, s.Passkeys, s.Provider, s.SignIn = u, u, u, u
-			s.Devices = &devices{tokenService: u.tokenService, all: map[string]*device{}}
+			s.Devices = &deviceService{tokenService: u.tokenService, all: map[string]*device{}}
 		},
 	}
 }
@@ -48,15 +48,17 @@ func (a *Service) Authenticate(ctx context.Context, bearer string) (api.Actor, e
 
 // NewAdminToken creates an admin token with the maximum lifetime.
 func (a *Service) NewAdminToken(ctx context.Context, name string) (string, error) {
-	return a.users.admin(ctx, name)
+	return a.users.createAdmin(ctx, name)
 }
 
 // OneTimeToken creates a one-time login for the first admin. It returns "" if there is an admin already.
-func (a *Service) OneTimeToken(ctx context.Context) (string, error) { return a.users.once(ctx) }
+func (a *Service) OneTimeToken(ctx context.Context) (string, error) {
+	return a.users.createFirstLogin(ctx)
+}
 
 // LoginLink creates a URL that opens the dashboard once, as an admin.
 func (a *Service) LoginLink(ctx context.Context) (string, error) {
-	link, err := a.users.link(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, OneTimeLifetime)
+	link, err := a.users.createLink(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, OneTimeLifetime)
 	if err != nil {
 		return "", err
 	}

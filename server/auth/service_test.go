@@ -54,7 +54,7 @@ func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := controltest.New(t)
 		token := cluster.Token{ID: "000000000001", Name: "old", Hash: make([]byte, 32), Scope: cluster.ScopeRead,
-			ExpiresAt: time.Now().Add(-expiredKept + 2*time.Hour)}
+			ExpiresAt: time.Now().Add(-expiredRetention + 2*time.Hour)}
 		controltest.Propose(t, p, command.CreateToken{By: command.By{Actor: "tester", At: token.ExpiresAt.Add(-time.Hour)}, Token: token})
 		controltest.Run(t, New(p, Config{}).Part().Leading...)
 		synctest.Wait()
@@ -70,7 +70,7 @@ func TestExpiredTokensAreListedForAWhile(t *testing.T) {
 
 func TestWaitingLoginsAreBounded(t *testing.T) {
 	t.Parallel()
-	d := &devices{tokenService: &tokenService{controltest.New(t)}, all: map[string]*device{}}
+	d := &deviceService{tokenService: &tokenService{controltest.New(t)}, all: map[string]*device{}}
 	var first string
 	for i := range maxDevices + 10 {
 		x, err := d.StartDevice(t.Context(), api.StartDevice{Name: "x"})
@@ -92,7 +92,7 @@ func TestPasskeysNeedAName(t *testing.T) {
 		"https://192.0.2.10:7443": "", "https://[2001:db8::1]": "", "http://apps.example.com": "", "http://127.0.0.1:8080": "",
 		"": "", "null": "", "apps.example.com": "", "https://apps.example.com/": "", "https://a@apps.example.com": "", "ftp://localhost": "", "https://": "",
 	} {
-		party, host, err := partyAt(origin)
+		party, host, err := relyingParty(origin)
 		if host != want || (err == nil) != (want != "") {
 			t.Errorf("%q: host %q, %v, want %q", origin, host, err, want)
 		}
@@ -104,22 +104,22 @@ func TestPasskeysNeedAName(t *testing.T) {
 	}
 }
 
-func TestProvidersForAnybody(t *testing.T) {
+func TestProvidersWithOpenSignup(t *testing.T) {
 	for issuer, want := range map[string]bool{
 		"https://gitlab.com":         true,
 		"https://gitlab.example.com": false,
 		"https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0": true,
 		"https://login.microsoftonline.com/0f1e2d3c-0000-4000-8000-000000000000/v2.0": false,
 	} {
-		if forAnybody(issuer) != want {
+		if hasOpenSignup(issuer) != want {
 			t.Errorf("%s gives accounts to anybody: %t", issuer, !want)
 		}
 	}
 }
 
-func TestALifeInDaysIsToldInDays(t *testing.T) {
+func TestFormatDays(t *testing.T) {
 	for d, want := range map[time.Duration]string{900 * 24 * time.Hour: "900 days", 36 * time.Hour: "36h0m0s", time.Second: "1s"} {
-		if got := InDays(d); got != want {
+		if got := FormatDays(d); got != want {
 			t.Errorf("%d: %s, want %s", d, got, want)
 		}
 	}

@@ -16,7 +16,7 @@ func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, 
 	if !actor.Once {
 		return nil, cluster.Errorf(cluster.KindForbidden, "one_time_token", "only a one-time token can be exchanged")
 	}
-	if err := tokenName(in.Name); err != nil {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
 	text, id, hash := identity.NewToken()
@@ -34,11 +34,11 @@ func (s *tokenService) Login(ctx context.Context, in api.Login) (*api.NewToken, 
 	if err != nil {
 		return nil, err
 	}
-	return &api.NewToken{Token: inEffect(s.Store.State(), made), Text: text}, nil
+	return &api.NewToken{Token: effectiveToken(s.Store.State(), made), Text: text}, nil
 }
 
 func (s *tokenService) CreateLoginLink(ctx context.Context) (*api.LoginLink, error) {
-	made, err := s.onceFor(ctx, linkLife)
+	made, err := s.createOneTimeForCaller(ctx, linkLife)
 	if err != nil {
 		return nil, err
 	}
@@ -46,7 +46,7 @@ func (s *tokenService) CreateLoginLink(ctx context.Context) (*api.LoginLink, err
 }
 
 // createOneTimeForCaller creates a one-time token with the rights of the caller's token.
-func (s *tokenService) onceFor(ctx context.Context, life time.Duration) (*api.NewToken, error) {
+func (s *tokenService) createOneTimeForCaller(ctx context.Context, life time.Duration) (*api.NewToken, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -55,11 +55,11 @@ func (s *tokenService) onceFor(ctx context.Context, life time.Duration) (*api.Ne
 	if err != nil {
 		return nil, err
 	}
-	return s.makeOnce(ctx, cluster.Token{Name: own.Name, Scope: own.Scope, Apps: own.Apps, Until: own.ExpiresAt, User: own.User}, life)
+	return s.createOneTime(ctx, cluster.Token{Name: own.Name, Scope: own.Scope, Apps: own.Apps, Until: own.ExpiresAt, User: own.User}, life)
 }
 
 // createOneTime stores t as a one-time token that expires after life, or at t.Until if that is earlier.
-func (s *tokenService) makeOnce(ctx context.Context, t cluster.Token, life time.Duration) (*api.NewToken, error) {
+func (s *tokenService) createOneTime(ctx context.Context, t cluster.Token, life time.Duration) (*api.NewToken, error) {
 	t.Once, t.ExpiresAt = true, time.Now().UTC().Add(life)
 	if !t.Until.IsZero() && t.Until.Before(t.ExpiresAt) {
 		t.ExpiresAt = t.Until
@@ -68,8 +68,8 @@ func (s *tokenService) makeOnce(ctx context.Context, t cluster.Token, life time.
 }
 
 // createLink stores t as a one-time token and returns its login link.
-func (s *tokenService) link(ctx context.Context, t cluster.Token, life time.Duration) (*api.LoginLink, error) {
-	made, err := s.makeOnce(ctx, t, life)
+func (s *tokenService) createLink(ctx context.Context, t cluster.Token, life time.Duration) (*api.LoginLink, error) {
+	made, err := s.createOneTime(ctx, t, life)
 	if err != nil {
 		return nil, err
 	}

@@ -16,7 +16,7 @@ import (
 // ticketProvider is the purpose of tickets that hold a signin.Attempt while the browser visits the provider.
 const ticketProvider = "sign-in"
 
-func (s *peopleService) SignInWays(ctx context.Context) (*api.SignInWays, error) {
+func (s *userService) SignInWays(ctx context.Context) (*api.SignInWays, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -28,7 +28,7 @@ func (s *peopleService) SignInWays(ctx context.Context) (*api.SignInWays, error)
 	return ways, nil
 }
 
-func (s *peopleService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api.BegunSignIn, error) {
+func (s *userService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api.BegunSignIn, error) {
 	u, err := url.Parse(in.Redirect)
 	if err != nil || u.Host == "" || u.Path != api.SignInPath || u.RawQuery != "" || len(in.Redirect) > 500 || !cluster.SecureURL(u) {
 		return nil, cluster.Invalid("redirect", "the login cannot begin").Because("the browser would not come back to the dashboard with TLS").
@@ -42,11 +42,11 @@ func (s *peopleService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*a
 	if err != nil {
 		return nil, err
 	}
-	address, q, err := s.provider.Ask(ctx, p, in.Redirect)
+	address, q, err := s.provider.Begin(ctx, p, in.Redirect)
 	if err != nil {
 		return nil, err
 	}
-	until := time.Now().UTC().Add(signin.QuestionLife)
+	until := time.Now().UTC().Add(signin.AttemptLifetime)
 	ticket, err := s.issue(ticketProvider, q, until)
 	if err != nil {
 		return nil, err
@@ -54,14 +54,14 @@ func (s *peopleService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*a
 	return &api.BegunSignIn{URL: address, Question: ticket, ExpiresAt: until}, nil
 }
 
-func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*api.NewToken, error) {
-	if err := tokenName(in.Name); err != nil {
+func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*api.NewToken, error) {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
-	var q signin.Question
+	var q signin.Attempt
 	if err := s.redeem(ticketProvider, in.Question, &q); err != nil {
 		return nil, cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").
-			Because("this login was not begun here, or took longer than %d minutes; begin again", signin.QuestionLife/time.Minute).Wrap(err)
+			Because("this login was not begun here, or took longer than %d minutes; begin again", signin.AttemptLifetime/time.Minute).Wrap(err)
 	}
 	st, err := s.ReadState(ctx)
 	if err != nil {
@@ -82,7 +82,7 @@ func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (
 		}
 		secret = string(plain)
 	}
-	who, err := s.provider.Answer(ctx, p, secret, &q, in.Code.Reveal())
+	who, err := s.provider.Finish(ctx, p, secret, &q, in.Code.Reveal())
 	if err != nil {
 		return nil, err
 	}
@@ -90,15 +90,15 @@ func (s *peopleService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (
 }
 
 // admit logs a user in with the rights of their current groups.
-func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster.Provider, who *signin.Person, browser string) (*api.NewToken, error) {
+func (s *userService) admit(ctx context.Context, st *cluster.State, p *cluster.Provider, who *signin.User, browser string) (*api.NewToken, error) {
 	account := cluster.ProviderAccount{Issuer: p.Issuer, Subject: who.Subject}
-	name, had, err := personOf(st, p, account, who)
+	name, had, err := matchUser(st, p, account, who)
 	if err != nil {
 		return nil, err
 	}
 	rights := st.RightsAtSignIn(p, had, who.Groups, who.Email)
 	if rights.Highest() == cluster.RoleNone && had.Highest() == cluster.RoleNone {
-		return nil, noRole(st, p, who)
+		return nil, noRoleError(st, p, who)
 	}
 	ctx = api.WithActor(ctx, api.Actor{Name: string(name), User: name})
 	text, id, hash := identity.NewToken()
@@ -114,14 +114,14 @@ func (s *peopleService) admit(ctx context.Context, st *cluster.State, p *cluster
 	st = s.Store.State()
 	made, err := st.Token(id)
 	if err != nil { // the command removed the user's last role
-		return nil, noRole(st, p, who)
+		return nil, noRoleError(st, p, who)
 	}
-	return &api.NewToken{Token: inEffect(st, made), Text: text}, nil
+	return &api.NewToken{Token: effectiveToken(st, made), Text: text}, nil
 }
 
 // matchUser returns the name and previous rights of the user of a provider account. It matches by account, then by
 // email address, which the provider must have verified.
-func personOf(st *cluster.State, p *cluster.Provider, account cluster.ProviderAccount, who *signin.Person) (cluster.UserName, cluster.Rights, error) {
+func matchUser(st *cluster.State, p *cluster.Provider, account cluster.ProviderAccount, who *signin.User) (cluster.UserName, cluster.Rights, error) {
 	if u := st.UserAt(account); u != nil {
 		return u.Name, u.Rights, nil
 	}
@@ -145,11 +145,11 @@ func personOf(st *cluster.State, p *cluster.Provider, account cluster.ProviderAc
 }
 
 // maxOwnersNamed limits the owners that noRoleError names.
-const ownersNamed = 3
+const maxOwnersNamed = 3
 
 // noRoleError returns the error for a user without a role. It lists the user's groups and the owners to contact. Only
 // owners in the user's email domain are named, so that outsiders do not learn who owns the cluster.
-func noRole(st *cluster.State, p *cluster.Provider, who *signin.Person) error {
+func noRoleError(st *cluster.State, p *cluster.Provider, who *signin.User) error {
 	groups := "and names no group of yours"
 	if n := len(who.Groups); n > 0 {
 		groups = "in the groups " + strings.Join(who.Groups[:min(n, 20)], ", ")
@@ -163,7 +163,7 @@ func noRole(st *cluster.State, p *cluster.Provider, who *signin.Person) error {
 	}
 	ask := "an owner of this cluster"
 	if len(owners) > 0 {
-		ask = strings.Join(owners[:min(len(owners), ownersNamed)], " or ")
+		ask = strings.Join(owners[:min(len(owners), maxOwnersNamed)], " or ")
 	}
 	return cluster.Errorf(cluster.KindForbidden, api.CodeNoRole, "you have no role here").
 		Because("%s knows you as %s %s. Ask %s for a role", p.Name, who.Claimed, groups, ask)

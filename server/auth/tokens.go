@@ -24,16 +24,16 @@ const (
 	linkLife, sessionLife = 10 * time.Minute, 30 * 24 * time.Hour
 	// An expired token stays listed for expiredRetention, because it explains why a script is rejected. Older tokens
 	// are deleted every purgeInterval.
-	expiredKept, forgetEvery = 7 * 24 * time.Hour, time.Hour
+	expiredRetention, purgeInterval = 7 * 24 * time.Hour, time.Hour
 	// purgeBatch limits the tokens that one command deletes.
-	forgottenAtOnce = 1000
+	purgeBatch = 1000
 )
 
 // tokenService implements api.TokenService and the methods of api.SessionService that need no password.
 type tokenService struct{ *control.Plane }
 
 func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*api.NewToken, error) {
-	if err := tokenName(in.Name); err != nil {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
 	if in.Scope == cluster.ScopeNone || in.Scope > cluster.ScopeAdmin {
@@ -43,7 +43,7 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 		in.TTL = defaultTokenLife
 	}
 	if in.TTL < time.Minute || in.TTL > maxTokenLife {
-		return nil, cluster.Invalid("ttl", "a token cannot last %s", InDays(in.TTL)).Because("it lasts 1 minute to 366 days").
+		return nil, cluster.Invalid("ttl", "a token cannot last %s", FormatDays(in.TTL)).Because("it lasts 1 minute to 366 days").
 			WithHint("name a shorter time: paas token create NAME --ttl 366d")
 	}
 	st, err := s.ReadState(ctx)
@@ -70,7 +70,7 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 }
 
 // FormatDays formats d as "N days" if it is a whole number of days, and like d.String otherwise.
-func InDays(d time.Duration) string {
+func FormatDays(d time.Duration) string {
 	const day = 24 * time.Hour
 	if d < day || d%day != 0 {
 		return d.String()
@@ -78,7 +78,7 @@ func InDays(d time.Duration) string {
 	return fmt.Sprintf("%d days", d/day)
 }
 
-func tokenName(name string) error {
+func checkTokenName(name string) error {
 	if name == "" || utf8.RuneCountInString(name) > 64 || control.PlainLine(name) != name || strings.ContainsRune(name, utf8.RuneError) {
 		return cluster.Invalid("token_name", "the token's name is not valid").Because("a name is 1 to 64 printable characters").
 			WithHint("name it after who uses it: paas token create --name ci")
@@ -103,21 +103,21 @@ func (s *tokenService) Tokens(ctx context.Context) ([]cluster.Token, error) {
 	}
 	out := []cluster.Token{}
 	for t := range st.Tokens() {
-		if mayHandle(ctx, t) {
-			out = append(out, inEffect(st, t))
+		if mayManage(ctx, t) {
+			out = append(out, effectiveToken(st, t))
 		}
 	}
 	return out, nil
 }
 
 // mayManage reports whether the caller may list and revoke t. Owners may manage all tokens.
-func mayHandle(ctx context.Context, t *cluster.Token) bool {
+func mayManage(ctx context.Context, t *cluster.Token) bool {
 	actor := api.ActorFrom(ctx)
 	return actor.May(cluster.RoleOwner, "") || actor.Personal && t.User == actor.User
 }
 
 // effectiveToken returns t with its scope and apps reduced to the current rights of its user.
-func inEffect(st *cluster.State, t *cluster.Token) cluster.Token {
+func effectiveToken(st *cluster.State, t *cluster.Token) cluster.Token {
 	out := *t
 	if t.User != "" {
 		out.Scope, out.Apps = st.RightsOf(t).Scope()
@@ -134,7 +134,7 @@ func (s *tokenService) RevokeToken(ctx context.Context, id cluster.TokenID) erro
 	if err != nil {
 		return err
 	}
-	if !mayHandle(ctx, t) {
+	if !mayManage(ctx, t) {
 		return cluster.NotFound("token", "you have no token %s", id).WithHint("list yours with: paas token list")
 	}
 	return s.revoke(ctx, id)
@@ -146,8 +146,8 @@ func (s *tokenService) revoke(ctx context.Context, id cluster.TokenID) error {
 }
 
 // createAdmin creates an admin token with the maximum lifetime, for the CLI on the same host.
-func (s *tokenService) admin(ctx context.Context, name string) (string, error) {
-	if err := tokenName(name); err != nil {
+func (s *tokenService) createAdmin(ctx context.Context, name string) (string, error) {
+	if err := checkTokenName(name); err != nil {
 		return "", err
 	}
 	now := time.Now().UTC()
@@ -160,7 +160,7 @@ func (s *tokenService) admin(ctx context.Context, name string) (string, error) {
 
 // createFirstLogin creates the first admin's one-time token and revokes earlier unused ones. It returns "" if an admin
 // exists, unless the cluster was just restored.
-func (s *tokenService) once(ctx context.Context) (string, error) {
+func (s *tokenService) createFirstLogin(ctx context.Context) (string, error) {
 	st, err := s.Store.Read(ctx)
 	if err != nil {
 		return "", err
@@ -169,7 +169,7 @@ func (s *tokenService) once(ctx context.Context) (string, error) {
 	name := "first login"
 	if awaitsRestoreLogin(st) {
 		name = RestoreLogin
-	} else if reachable(st, now) {
+	} else if ownerCanLogIn(st, now) {
 		return "", nil
 	}
 	t, err := s.create(ctx, cluster.Token{Name: name, Scope: cluster.ScopeAdmin, Once: true,
@@ -188,7 +188,7 @@ func (s *tokenService) once(ctx context.Context) (string, error) {
 }
 
 // ownerCanLogIn reports whether any owner has a valid token, a password or a passkey.
-func reachable(st *cluster.State, now time.Time) bool {
+func ownerCanLogIn(st *cluster.State, now time.Time) bool {
 	for t := range st.Tokens() {
 		if !t.Once && !t.Expired(now) && st.RightsOf(t).Role == cluster.RoleOwner {
 			return true
@@ -203,25 +203,25 @@ func reachable(st *cluster.State, now time.Time) bool {
 }
 
 // purgeExpired periodically deletes tokens that are past expiredRetention. It runs on the leader.
-func (s *tokenService) forget(ctx context.Context) error {
+func (s *tokenService) purgeExpired(ctx context.Context) error {
 	for {
 		st := s.Store.State()
-		ids := forgettable(st, time.Now().Add(-expiredKept))
+		ids := expiredTokens(st, time.Now().Add(-expiredRetention))
 		if len(ids) > 0 && st.Settings().FeatureLevel >= cluster.LevelPeople {
 			if _, err := s.Store.Propose(ctx, command.ForgetTokens{By: control.Platform(), IDs: ids}); err != nil && ctx.Err() == nil {
 				s.Log.Warn("expired tokens stay for another hour", "err", err)
 			}
 		}
-		if wait.Sleep(ctx, forgetEvery) != nil {
+		if wait.Sleep(ctx, purgeInterval) != nil {
 			return nil
 		}
 	}
 }
 
 // expiredTokens returns up to purgeBatch tokens that had expired at the given time.
-func forgettable(st *cluster.State, at time.Time) (ids []cluster.TokenID) {
+func expiredTokens(st *cluster.State, at time.Time) (ids []cluster.TokenID) {
 	for t := range st.Tokens() {
-		if t.Expired(at) && len(ids) < forgottenAtOnce {
+		if t.Expired(at) && len(ids) < purgeBatch {
 			ids = append(ids, t.ID)
 		}
 	}

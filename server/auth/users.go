@@ -16,14 +16,14 @@ const inviteLife = 7 * 24 * time.Hour
 
 // userService implements the API services for users, access, second factors, passkeys and single sign-on. Together with
 // tokenService, it implements api.SessionService.
-type peopleService struct {
+type userService struct {
 	*tokenService
 	passwords *identity.Passwords
 	provider  *signin.Client
 	httpsPort int // of the router
 }
 
-func (s *peopleService) Users(ctx context.Context) ([]api.UserInfo, error) {
+func (s *userService) Users(ctx context.Context) ([]api.UserInfo, error) {
 	st, err := s.ReadState(ctx)
 	if err != nil {
 		return nil, err
@@ -55,7 +55,7 @@ func userInfo(st *cluster.State, u *cluster.User, now time.Time) *api.UserInfo {
 	return in
 }
 
-func (s *peopleService) CreateUser(ctx context.Context, in api.CreateUser) (*api.UserInfo, error) {
+func (s *userService) CreateUser(ctx context.Context, in api.CreateUser) (*api.UserInfo, error) {
 	u := cluster.User{Name: in.Name, FullName: in.FullName, Rights: cluster.Rights{Role: in.Role, Apps: in.Apps}}
 	if err := u.Validate(); err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (s *peopleService) CreateUser(ctx context.Context, in api.CreateUser) (*api
 	return s.change(ctx, in.Name, command.CreateUser{By: s.By(ctx), User: u})
 }
 
-func (s *peopleService) UpdateUser(ctx context.Context, name cluster.UserName, in api.UpdateUser) (*api.UserInfo, error) {
+func (s *userService) UpdateUser(ctx context.Context, name cluster.UserName, in api.UpdateUser) (*api.UserInfo, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *peopleService) UpdateUser(ctx context.Context, name cluster.UserName, i
 }
 
 // change proposes c and returns the updated user.
-func (s *peopleService) change(ctx context.Context, name cluster.UserName, c command.Command) (*api.UserInfo, error) {
+func (s *userService) change(ctx context.Context, name cluster.UserName, c command.Command) (*api.UserInfo, error) {
 	if _, err := s.Store.Propose(ctx, c); err != nil {
 		return nil, err
 	}
@@ -87,7 +87,7 @@ func (s *peopleService) change(ctx context.Context, name cluster.UserName, c com
 	return userInfo(st, u, time.Now()), nil
 }
 
-func (s *peopleService) RemoveUser(ctx context.Context, name cluster.UserName) error {
+func (s *userService) RemoveUser(ctx context.Context, name cluster.UserName) error {
 	if err := name.Validate(); err != nil {
 		return err
 	}
@@ -95,17 +95,17 @@ func (s *peopleService) RemoveUser(ctx context.Context, name cluster.UserName) e
 	return err
 }
 
-func (s *peopleService) InviteUser(ctx context.Context, name cluster.UserName) (*api.LoginLink, error) {
+func (s *userService) InviteUser(ctx context.Context, name cluster.UserName) (*api.LoginLink, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.link(ctx, cluster.Token{Name: "invitation", Scope: cluster.ScopeAdmin, User: name, Invited: true}, inviteLife)
+	return s.createLink(ctx, cluster.Token{Name: "invitation", Scope: cluster.ScopeAdmin, User: name, Invited: true}, inviteLife)
 }
 
 // CreateSession logs a user in with a password. Unknown names and users without a password get the same response as a
 // wrong password, in the same time.
-func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession) (*api.NewSession, error) {
-	if err := tokenName(in.Name); err != nil {
+func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (*api.NewSession, error) {
+	if err := checkTokenName(in.Name); err != nil {
 		return nil, err
 	}
 	if err := s.AwaitCaughtUp(ctx); err != nil {
@@ -125,9 +125,9 @@ func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession)
 		return nil, err
 	}
 	if u.Codes != nil {
-		return s.askFactor(u)
+		return s.requireSecondFactor(u)
 	}
-	made, err := s.session(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.CreateToken{By: by, Token: t} })
+	made, err := s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.CreateToken{By: by, Token: t} })
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (s *peopleService) CreateSession(ctx context.Context, in api.CreateSession)
 }
 
 // startSession creates a session token for a user and stores it with the command that logIn returns.
-func (s *peopleService) session(ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command) (*api.NewToken, error) {
+func (s *userService) startSession(ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command) (*api.NewToken, error) {
 	ctx = api.WithActor(ctx, api.Actor{Name: string(user), User: user})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
@@ -144,10 +144,10 @@ func (s *peopleService) session(ctx context.Context, user cluster.UserName, name
 	if _, err := s.Store.Propose(ctx, logIn(s.By(ctx), t)); err != nil {
 		return nil, err
 	}
-	return &api.NewToken{Token: inEffect(s.Store.State(), &t), Text: text}, nil
+	return &api.NewToken{Token: effectiveToken(s.Store.State(), &t), Text: text}, nil
 }
 
-func (s *peopleService) ChangePassword(ctx context.Context, in api.ChangePassword) error {
+func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword) error {
 	actor := api.ActorFrom(ctx)
 	u, err := s.caller(ctx, "no password is changed")
 	if err != nil {
@@ -180,7 +180,7 @@ func providerOnly(u *cluster.User, actor api.Actor) bool {
 }
 
 // checkPassword returns an error with the given message unless password is u's.
-func (s *peopleService) checkPassword(ctx context.Context, u *cluster.User, password cluster.Redacted, message string) error {
+func (s *userService) checkPassword(ctx context.Context, u *cluster.User, password cluster.Redacted, message string) error {
 	right, err := s.passwords.Matches(ctx, u.Password, password)
 	if err != nil || right {
 		return err

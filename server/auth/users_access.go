@@ -11,7 +11,7 @@ import (
 	"paas/store/command"
 )
 
-func (s *peopleService) Access(ctx context.Context, name cluster.AppName) ([]api.Access, error) {
+func (s *userService) Access(ctx context.Context, name cluster.AppName) ([]api.Access, error) {
 	st, _, err := s.FindApp(ctx, name)
 	if err != nil {
 		return nil, err
@@ -38,7 +38,7 @@ func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Acces
 	return append(people, tokens...)
 }
 
-func (s *peopleService) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in api.SetAccess) (*api.Access, error) {
+func (s *userService) SetAccess(ctx context.Context, app cluster.AppName, name cluster.UserName, in api.SetAccess) (*api.Access, error) {
 	if in.Role == cluster.RoleNone {
 		return nil, cluster.Invalid("role", "nothing is changed in app %s", app).Because("there is no role given").
 			WithHint("to take one away: paas access remove " + string(name) + " -a " + string(app))
@@ -50,12 +50,12 @@ func (s *peopleService) SetAccess(ctx context.Context, app cluster.AppName, name
 	return &api.Access{User: name, Name: cmp.Or(u.FullName, string(name)), Role: u.In(app), Everywhere: u.In(app) == u.Role}, nil
 }
 
-func (s *peopleService) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
+func (s *userService) RemoveAccess(ctx context.Context, app cluster.AppName, name cluster.UserName) error {
 	_, err := s.setRole(ctx, app, name, cluster.RoleNone)
 	return err
 }
 
-func (s *peopleService) setRole(ctx context.Context, app cluster.AppName, name cluster.UserName, role cluster.Role) (*api.UserInfo, error) {
+func (s *userService) setRole(ctx context.Context, app cluster.AppName, name cluster.UserName, role cluster.Role) (*api.UserInfo, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}

@@ -26,10 +26,10 @@ type Autoscaler struct {
 	*control.Plane
 	loads   *fleet.Loads
 	metrics Querier
-	answers *answers
+	results *queryCache
 
-	mu      sync.Mutex
-	watched map[scaledType]*watch // guarded by mu
+	mu        sync.Mutex
+	histories map[scaledType]*history // guarded by mu
 }
 
 // scaledType is a process type of an app.
@@ -39,18 +39,18 @@ type scaledType struct {
 }
 
 // history holds the recent recommendations for a process type under one policy.
-type watch struct {
-	policy cluster.Autoscale
-	since  time.Time
-	advice []scheduler.Advice // oldest first, in descending order of replicas
-	why    string             // reason for the current replica count
-	count  int                // replica count at the last decision
-	called time.Time          // last time a request may have been in flight
+type history struct {
+	policy      cluster.Autoscale
+	since       time.Time
+	advice      []scheduler.Advice // oldest first, in descending order of replicas
+	why         string             // reason for the current replica count
+	count       int                // replica count at the last decision
+	lastRequest time.Time          // last time a request may have been in flight
 }
 
 // add appends a recommendation. It drops earlier entries that can no longer matter, because they are outside the
 // policy's window or recommend no more replicas than x.
-func (w *watch) note(x scheduler.Advice) {
+func (w *history) add(x scheduler.Advice) {
 	from := x.At.Add(-w.policy.Window())
 	w.advice = append(slices.DeleteFunc(w.advice, func(old scheduler.Advice) bool { return old.At.Before(from) || old.Want <= x.Want }), x)
 }
@@ -58,7 +58,7 @@ func (w *watch) note(x scheduler.Advice) {
 // Run makes scaling decisions on the leader: every second, and immediately when a router holds a request.
 func (a *Autoscaler) Run(ctx context.Context) error {
 	a.mu.Lock()
-	clear(a.watched) // another leader may have scaled since
+	clear(a.histories) // another leader may have scaled since
 	a.mu.Unlock()
 	tick := time.NewTicker(autoscaleEvery)
 	defer tick.Stop()
@@ -97,34 +97,34 @@ func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command
 			}
 			key, policy, n := scaledType{app.Name, t}, app.Autoscale[t], app.Quantity(t)
 			known[key] = true
-			w := a.watched[key]
+			w := a.histories[key]
 			if w == nil || !w.policy.Equal(policy) {
-				w = &watch{policy: policy, since: now, count: n, called: now}
-				a.watched[key] = w
+				w = &history{policy: policy, since: now, count: n, lastRequest: now}
+				a.histories[key] = w
 			}
 			if !routers || w.count != n || st.ActiveDeployment(app.Name) != nil {
-				w.called = now // requests may have arrived unseen or be in flight
+				w.lastRequest = now // requests may have arrived unseen or be in flight
 			}
 			w.count = n
 			var want int
-			if want, w.why = a.want(st, key, &process, w, routers, now); want != n {
+			if want, w.why = a.desiredCount(st, key, &process, w, routers, now); want != n {
 				changes = append(changes, command.Rescale{App: app.Name, Of: t, Quantity: want, Why: w.why})
 			}
 		}
 	}
-	maps.DeleteFunc(a.watched, func(key scaledType, _ *watch) bool { return !known[key] })
+	maps.DeleteFunc(a.histories, func(key scaledType, _ *history) bool { return !known[key] })
 	return changes
 }
 
 // desiredCount returns the replica count that a process type should have, and the reason.
-func (a *Autoscaler) want(st *cluster.State, key scaledType, process *cluster.Process, w *watch, routers bool, now time.Time) (int, string) {
+func (a *Autoscaler) desiredCount(st *cluster.State, key scaledType, process *cluster.Process, w *history, routers bool, now time.Time) (int, string) {
 	policy := w.policy.At(now)
 	if key.of == cluster.ProcessWeb {
 		calls := a.loads.Calls(key.app, now)
-		if w.called.After(calls.Last) {
-			calls.Last = w.called
+		if w.lastRequest.After(calls.Last) {
+			calls.Last = w.lastRequest
 		}
-		w.called = calls.Last
+		w.lastRequest = calls.Last
 		if want, why, decides := scheduler.Rest(policy, w.count, calls, now); decides {
 			return want, why
 		}
@@ -134,8 +134,8 @@ func (a *Autoscaler) want(st *cluster.State, key scaledType, process *cluster.Pr
 	if !routers {
 		load.Requests, load.InFlight = math.NaN(), math.NaN()
 	}
-	load.Query = a.answers.of(key, policy.Query, now)
-	w.note(scheduler.Advise(policy, w.count, load, now))
+	load.Query = a.results.get(key, policy.Query, now)
+	w.add(scheduler.Advise(policy, w.count, load, now))
 	return scheduler.Settle(policy, w.count, w.advice, w.since)
 }
 
@@ -163,7 +163,7 @@ func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.Process
 		why = "nothing was deployed yet"
 	} else if _, ok := release.Processes[t]; !ok {
 		why = fmt.Sprintf("%s has no such process type, so nothing of it runs; forget it with: paas autoscale off %s -a %s", app.Current, t, app.Name)
-	} else if w := a.watched[scaledType{app.Name, t}]; w != nil {
+	} else if w := a.histories[scaledType{app.Name, t}]; w != nil {
 		why = w.why
 	}
 	return api.AutoscaleInfo{Type: t, Autoscale: app.Autoscale[t], Replicas: app.Quantity(t), Why: why}
@@ -176,7 +176,7 @@ func (a *Autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t c
 	if err := policy.ValidateFor(t); err != nil {
 		return nil, err
 	}
-	if err := a.tryQuery(ctx, name, policy.Query); err != nil {
+	if err := a.checkQuery(ctx, name, policy.Query); err != nil {
 		return nil, err
 	}
 	if _, err := a.Store.Propose(ctx, command.SetAutoscale{By: a.By(ctx), App: name, Of: t, Policy: &policy}); err != nil {
@@ -216,14 +216,14 @@ type Querier interface {
 func New(p *control.Plane, l *fleet.Loads, metrics Querier) *Autoscaler {
 	return &Autoscaler{
 		Plane: p, loads: l, metrics: metrics,
-		answers: &answers{all: map[scaledType]answer{}}, watched: map[scaledType]*watch{},
+		results: &queryCache{all: map[scaledType]queryResult{}}, histories: map[scaledType]*history{},
 	}
 }
 
 // Part returns the loops and the API service of autoscaling.
 func (a *Autoscaler) Part() control.Part {
 	return control.Part{
-		Leading: []control.Loop{{Name: "autoscaler", Run: a.Run}, {Name: "autoscaler's queries", Run: a.ask}},
+		Leading: []control.Loop{{Name: "autoscaler", Run: a.Run}, {Name: "autoscaler's queries", Run: a.runQueries}},
 		API:     func(s *api.Services) { s.Autoscale = a },
 	}
 }

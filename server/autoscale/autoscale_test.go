@@ -54,7 +54,7 @@ func TestAutoscalerFollowsLoad(t *testing.T) {
 }
 
 // Under a new policy, manually started replicas stay until the load has been low for a full window.
-func TestNewPolicyWatchesFirst(t *testing.T) {
+func TestNewPolicyWaitsBeforeScalingDown(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), fleet.NewLoads(), time.Unix(1000, 0)
 	a := New(nil, l, nil)
 	policy := cluster.Autoscale{Min: 1, Max: 9, CPUPercent: 70, DownWindow: 10 * time.Second}
@@ -86,7 +86,7 @@ func TestNewPolicyWatchesFirst(t *testing.T) {
 	if seconds(1) != 1 {
 		t.Error("idle replicas stay after the window")
 	}
-	if n := len(a.watched[scaledType{"blog", "web"}].advice); n != 1 {
+	if n := len(a.histories[scaledType{"blog", "web"}].advice); n != 1 {
 		t.Errorf("%d pieces of the same advice are kept", n)
 	}
 }
@@ -138,16 +138,16 @@ func TestQuietAppsSleep(t *testing.T) {
 	}
 }
 
-func TestAnswersGrowOld(t *testing.T) {
+func TestQueryResultsExpire(t *testing.T) {
 	key, at := scaledType{"blog", "worker"}, time.Unix(1000, 0)
-	a := answers{all: map[scaledType]answer{key: {"jobs", 7, at}}}
-	if got := a.of(key, "jobs", at.Add(2*queryEvery)); got != 7 {
+	a := queryCache{all: map[scaledType]queryResult{key: {"jobs", 7, at}}}
+	if got := a.get(key, "jobs", at.Add(2*queryEvery)); got != 7 {
 		t.Errorf("after one that is missing: %v, want 7", got)
 	}
-	if got := a.of(key, "jobs", at.Add(freshTime)); !math.IsNaN(got) {
+	if got := a.get(key, "jobs", at.Add(maxResultAge)); !math.IsNaN(got) {
 		t.Errorf("an old answer counts: %v", got)
 	}
-	if got := a.of(key, "other", at); !math.IsNaN(got) {
+	if got := a.get(key, "other", at); !math.IsNaN(got) {
 		t.Errorf("another query's answer counts: %v", got)
 	}
 }

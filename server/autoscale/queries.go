@@ -16,40 +16,40 @@ const (
 	// queryEvery is the interval at which the queries of policies are evaluated.
 	queryEvery = 15 * time.Second
 	// maxResultAge is how long a query result stays valid. It tolerates two failed evaluations.
-	freshTime = 3 * queryEvery
+	maxResultAge = 3 * queryEvery
 	// maxConcurrentQueries limits the autoscaler's load on the metric stores.
-	queriesAtOnce = 4
+	maxConcurrentQueries = 4
 )
 
 // queryCache holds the latest result of each policy's query.
-type answers struct {
+type queryCache struct {
 	mu  sync.Mutex
-	all map[scaledType]answer // guarded by mu
+	all map[scaledType]queryResult // guarded by mu
 }
 
-type answer struct {
+type queryResult struct {
 	query string
 	value float64
 	at    time.Time
 }
 
 // get returns the latest result of a query, or NaN if it is missing or too old.
-func (a *answers) of(key scaledType, query string, now time.Time) float64 {
+func (a *queryCache) get(key scaledType, query string, now time.Time) float64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if x := a.all[key]; query != "" && x.query == query && now.Sub(x.at) < freshTime {
+	if x := a.all[key]; query != "" && x.query == query && now.Sub(x.at) < maxResultAge {
 		return x.value
 	}
 	return math.NaN()
 }
 
 // runQueries periodically evaluates the queries of all policies. It runs on the leader.
-func (a *Autoscaler) ask(ctx context.Context) error {
+func (a *Autoscaler) runQueries(ctx context.Context) error {
 	for {
-		kept := map[scaledType]answer{}
+		kept := map[scaledType]queryResult{}
 		var mu sync.Mutex
 		var g errgroup.Group
-		g.SetLimit(queriesAtOnce)
+		g.SetLimit(maxConcurrentQueries)
 		for app := range a.Store.State().Apps() {
 			for t, policy := range app.Autoscale {
 				if policy.Query == "" {
@@ -57,13 +57,13 @@ func (a *Autoscaler) ask(ctx context.Context) error {
 				}
 				g.Go(func() error {
 					key := scaledType{app.Name, t}
-					x := answer{policy.Query, 0, time.Now()}
+					x := queryResult{policy.Query, 0, time.Now()}
 					var err error
 					if x.value, err = a.metrics.Number(ctx, app.Name, policy.Query); err != nil {
 						a.Log.Debug("a query that decides over replicas has no answer", "app", app.Name, "type", t, "err", err)
-						a.answers.mu.Lock()
-						x = a.answers.all[key]
-						a.answers.mu.Unlock()
+						a.results.mu.Lock()
+						x = a.results.all[key]
+						a.results.mu.Unlock()
 					}
 					mu.Lock()
 					defer mu.Unlock()
@@ -73,9 +73,9 @@ func (a *Autoscaler) ask(ctx context.Context) error {
 			}
 		}
 		_ = g.Wait() // the goroutines always return nil
-		a.answers.mu.Lock()
-		a.answers.all = kept
-		a.answers.mu.Unlock()
+		a.results.mu.Lock()
+		a.results.all = kept
+		a.results.mu.Unlock()
 		if wait.Sleep(ctx, queryEvery) != nil {
 			return nil
 		}
@@ -83,7 +83,7 @@ func (a *Autoscaler) ask(ctx context.Context) error {
 }
 
 // checkQuery rejects a query that can never return a single number. It accepts a query that has no result yet.
-func (a *Autoscaler) tryQuery(ctx context.Context, app cluster.AppName, query string) error {
+func (a *Autoscaler) checkQuery(ctx context.Context, app cluster.AppName, query string) error {
 	if query == "" {
 		return nil
 	}

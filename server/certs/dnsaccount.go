@@ -91,7 +91,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 	if a.OrderKey, err = s.newOrderKey(st); err != nil {
 		return nil, err
 	}
-	if err := s.tryAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
+	if err := s.testAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
 		return nil, no.Because("%v", err).WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) + ", then set it again")
 	}
 	if _, err := s.Store.Propose(ctx, command.SetDNSAccount{By: s.By(ctx), Account: a}); err != nil {
@@ -113,7 +113,7 @@ func (c *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 }
 
 // testAccount checks the account's permissions by adding and removing a TXT record at name.
-func (s *certificateService) tryAccount(ctx context.Context, a *cluster.DNSAccount, name string) error {
+func (s *certificateService) testAccount(ctx context.Context, a *cluster.DNSAccount, name string) error {
 	account, err := s.zoneAccount(a)
 	if err != nil {
 		return err

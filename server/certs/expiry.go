@@ -14,7 +14,7 @@ import (
 
 // expiryCache caches the validity periods of public certificates, so that each encrypted file in the routers' storage
 // is decrypted only once.
-type expiries struct {
+type expiryCache struct {
 	sealer *identity.Sealer
 	known  map[string]expiry // by key in the certificate storage
 }
@@ -26,7 +26,7 @@ type expiry struct {
 
 // samples returns the expiry metrics of the current domains. It skips certificates of removed domains, which stay in
 // storage but are not renewed.
-func (e *expiries) readings(st *cluster.State) []cluster.Reading {
+func (e *expiryCache) samples(st *cluster.State) []cluster.Reading {
 	uploaded, last := st.Coverage(), map[cluster.Hostname]expiry{}
 	for f := range st.Files("certificates/") {
 		name, ok := strings.CutSuffix(path.Base(f.Key), ".crt")
@@ -34,7 +34,7 @@ func (e *expiries) readings(st *cluster.State) []cluster.Reading {
 		if _, err := st.Domain(host); !ok || err != nil || uploaded.Of(host) != nil {
 			continue
 		}
-		if x := e.of(f); x.until.After(last[host].until) { // several CAs may have issued certificates
+		if x := e.get(f); x.until.After(last[host].until) { // several CAs may have issued certificates
 			last[host] = x
 		}
 	}
@@ -52,7 +52,7 @@ func (e *expiries) readings(st *cluster.State) []cluster.Reading {
 }
 
 // get returns the validity period of the certificate in f. The period is zero if f holds no certificate.
-func (e *expiries) of(f *cluster.File) expiry {
+func (e *expiryCache) get(f *cluster.File) expiry {
 	if x, ok := e.known[f.Key]; ok && x.written.Equal(f.ModifiedAt) {
 		return x
 	}

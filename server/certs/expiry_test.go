@@ -33,9 +33,9 @@ func TestExpiryOfPublicCertificates(t *testing.T) {
 	put("certificates/ca/shop.example.com/shop.example.com.key", "a key")
 	put("certificates/ca/gone.example.com/gone.example.com.crt", authority.CertificatePEM())
 	put("certificates/ca/new.example.com/new.example.com.crt", "nothing yet")
-	e := &expiries{sealer: sealer, known: map[string]expiry{}}
+	e := &expiryCache{sealer: sealer, known: map[string]expiry{}}
 	for range 2 { // the second pass uses the cache
-		got := e.readings(d.State())
+		got := e.samples(d.State())
 		if len(got) != 1 || got[0].Labels[1] != "shop.example.com" || got[0].Names[0] != cluster.MetricCertificateExpiry || got[0].Values[0] < float64(time.Now().Add(identity.NodeLife).Unix()) {
 			t.Errorf("%+v, want the one host that has a certificate", got)
 		}

@@ -17,17 +17,17 @@ import (
 const (
 	// pendingCheckTimeout limits the DNS check of a domain that still needs a certificate, and quickCheckTimeout all
 	// other checks. Some firewalls drop the probes without a response.
-	lookTime   = 4 * time.Second
-	glanceTime = time.Second
+	pendingCheckTimeout = 4 * time.Second
+	quickCheckTimeout   = time.Second
 	// maxChecked limits the domains of one list that are checked. The checks run concurrently.
-	lookedAt = 50
+	maxChecked = 50
 )
 
 // describe fills in each domain's DNS status, current certificate and next order time.
 func (s *domainService) describe(ctx context.Context, st *cluster.State, list []api.DomainInfo) {
-	patient, cancel := context.WithTimeout(ctx, lookTime)
+	patient, cancel := context.WithTimeout(ctx, pendingCheckTimeout)
 	defer cancel()
-	brief, cancel := context.WithTimeout(ctx, glanceTime)
+	brief, cancel := context.WithTimeout(ctx, quickCheckTimeout)
 	defer cancel()
 	asker, routers := s.cfg.Asker, routerAddresses(st)
 	asker.Cluster, asker.Resolver = st.Settings().ID, s.cfg.ACME.Resolver
@@ -35,11 +35,11 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 	for i := range list {
 		d := &list[i]
 		s.fillCertificate(st, d, time.Now())
-		if i >= lookedAt {
+		if i >= maxChecked {
 			continue
 		}
 		if d.Expires.IsZero() {
-			wg.Go(func() { s.fillShown(brief, d, routers) })
+			wg.Go(func() { s.fillFromRouter(brief, d, routers) })
 		}
 		if d.Host.Private() || d.Host.Wildcard() {
 			continue
@@ -50,7 +50,7 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 		}
 		wg.Go(func() {
 			found := asker.Ask(wait, string(d.Host))
-			d.DNS, d.Address = whereLeads(found)
+			d.DNS, d.Address = dnsVerdict(found)
 			if d.DNS != api.DNSHere && (d.DNS != api.DNSUnclear || d.Address == "") {
 				d.Record = issuance.Records(routers)
 			}
@@ -62,7 +62,7 @@ func (s *domainService) describe(ctx context.Context, st *cluster.State, list []
 	wg.Wait()
 }
 
-func whereLeads(f issuance.Finding) (api.DNSVerdict, string) {
+func dnsVerdict(f issuance.Finding) (api.DNSVerdict, string) {
 	address := ""
 	if f.Address.IsValid() {
 		address = f.Address.String()
@@ -79,13 +79,13 @@ func whereLeads(f issuance.Finding) (api.DNSVerdict, string) {
 }
 
 // orderDelay returns why and until when routers postpone ordering host's certificate, or "" if they may order now.
-func (s *domainService) limited(st *cluster.State, authority, host string, now time.Time) (string, time.Time) {
+func (s *domainService) orderDelay(st *cluster.State, authority, host string, now time.Time) (string, time.Time) {
 	if h := s.hostOrders(st, authority, host); h.Until.After(now) && h.Problem != "" {
 		return h.Problem, h.Until
 	}
 	domain := issuance.Registered(host)
 	var d issuance.DomainOrders
-	s.recall(st, issuance.DomainKey(authority, domain), &d)
+	s.loadJSON(st, issuance.DomainKey(authority, domain), &d)
 	limits := issuance.LimitsOf(s.cfg.ACME.Directory)
 	if next := d.Next(limits, now); next.After(now) {
 		return d.Explain(limits, domain, now), next
@@ -94,12 +94,12 @@ func (s *domainService) limited(st *cluster.State, authority, host string, now t
 }
 
 func (s *Manager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
-	s.recall(st, issuance.HostKey(authority, host), &h)
+	s.loadJSON(st, issuance.HostKey(authority, host), &h)
 	return h
 }
 
 // loadJSON decodes a file of the certificate storage. It leaves into unchanged if the file is missing or unreadable.
-func (s *Manager) recall(st *cluster.State, key string, into any) {
+func (s *Manager) loadJSON(st *cluster.State, key string, into any) {
 	f, ok := st.File(key)
 	if !ok {
 		return
@@ -114,7 +114,7 @@ func (s *Manager) recall(st *cluster.State, key string, into any) {
 }
 
 // storeJSON encodes and encrypts value as a file of the certificate storage.
-func (s *Manager) keep(ctx context.Context, key string, value any) error {
+func (s *Manager) storeJSON(ctx context.Context, key string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
 		return err

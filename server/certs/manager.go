@@ -36,11 +36,11 @@ func New(p *control.Plane, c Config) *Manager { return &Manager{p, c} }
 func (m *Manager) Part() control.Part {
 	return control.Part{
 		Leading: []control.Loop{
-			{Name: "wildcard certificate", Run: (&wildcards{Manager: m}).Run},
-			{Name: "unused certificates", Run: newUnused(m.Plane).Run},
+			{Name: "wildcard certificate", Run: (&wildcardRenewer{Manager: m}).Run},
+			{Name: "unused certificates", Run: newSweeper(m.Plane).Run},
 		},
 		API:     func(s *api.Services) { s.Domains, s.Certificates = &domainService{m}, &certificateService{m} },
-		Metrics: (&expiries{sealer: m.Sealer, known: map[string]expiry{}}).readings,
+		Metrics: (&expiryCache{sealer: m.Sealer, known: map[string]expiry{}}).samples,
 	}
 }
 

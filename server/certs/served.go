@@ -37,12 +37,12 @@ func (s *domainService) fillCertificate(st *cluster.State, d *api.DomainInfo, no
 		key := issuance.CertificateKey(issuance.Authority(directory), host)
 		if leaf := s.leaf(st, key); leaf != nil && (newest == nil || leaf.NotBefore.After(newest.NotBefore)) {
 			newest = leaf
-			d.Issuer, d.Expires, d.NextTry = identity.IssuerName(leaf), leaf.NotAfter, s.renewal(st, key, leaf)
+			d.Issuer, d.Expires, d.NextTry = identity.IssuerName(leaf), leaf.NotAfter, s.renewalTime(st, key, leaf)
 		}
 	}
 	if newest == nil {
 		d.Pending = true
-		d.Missing, d.NextTry = s.limited(st, first, host, now)
+		d.Missing, d.NextTry = s.orderDelay(st, first, host, now)
 	} else if now.After(d.NextTry) {
 		d.NextTry = orders.Until
 	}
@@ -67,7 +67,7 @@ func (s *domainService) leaf(st *cluster.State, key string) *x509.Certificate {
 
 // renewalTime returns when routers will renew the certificate under key: at the time they picked from the CA's window,
 // but no later than with a third of its lifetime left.
-func (s *domainService) renewal(st *cluster.State, key string, leaf *x509.Certificate) time.Time {
+func (s *domainService) renewalTime(st *cluster.State, key string, leaf *x509.Certificate) time.Time {
 	var kept struct {
 		Issuer struct {
 			Renewal struct {
@@ -75,7 +75,7 @@ func (s *domainService) renewal(st *cluster.State, key string, leaf *x509.Certif
 			} `json:"renewal_info"`
 		} `json:"issuer_data"`
 	}
-	s.recall(st, strings.TrimSuffix(key, ".crt")+".json", &kept)
+	s.loadJSON(st, strings.TrimSuffix(key, ".crt")+".json", &kept)
 	late := lateRenewal(leaf.NotBefore, leaf.NotAfter)
 	if at := kept.Issuer.Renewal.Selected; !at.IsZero() && at.Before(late) {
 		return at
@@ -85,7 +85,7 @@ func (s *domainService) renewal(st *cluster.State, key string, leaf *x509.Certif
 
 // fillFromRouter fills in the certificate that a router presents for d. Only the routers hold certificates of the
 // internal CA.
-func (s *domainService) fillShown(ctx context.Context, d *api.DomainInfo, routers []netip.Addr) {
+func (s *domainService) fillFromRouter(ctx context.Context, d *api.DomainInfo, routers []netip.Addr) {
 	dial := s.cfg.Asker.Dial
 	if dial == nil {
 		dial = (&net.Dialer{}).DialContext

@@ -14,22 +14,22 @@ import (
 const (
 	// unusedRetention is how long an unused certificate is kept, so that a domain that is removed and added again does
 	// not run into the CA's rate limits.
-	unusedFor = 24 * time.Hour
+	unusedRetention = 24 * time.Hour
 	// sweepInterval is the interval between searches for unused certificates.
-	unusedLook = time.Hour
+	sweepInterval = time.Hour
 )
 
 // sweeper deletes the public certificates that no app needs, with their keys and order records.
-type unused struct {
+type sweeper struct {
 	*control.Plane
 	since map[string]time.Time // by path in the certificate storage
 }
 
-func newUnused(c *control.Plane) *unused { return &unused{c, map[string]time.Time{}} }
+func newSweeper(c *control.Plane) *sweeper { return &sweeper{c, map[string]time.Time{}} }
 
 // Run deletes unused certificates until ctx is done.
-func (u *unused) Run(ctx context.Context) error {
-	again := time.NewTicker(unusedLook)
+func (u *sweeper) Run(ctx context.Context) error {
+	again := time.NewTicker(sweepInterval)
 	defer again.Stop()
 	for {
 		for _, place := range u.find(u.Store.State(), time.Now()) {
@@ -46,7 +46,7 @@ func (u *unused) Run(ctx context.Context) error {
 }
 
 // find returns the storage paths that have been unused for unusedRetention.
-func (u *unused) find(st *cluster.State, now time.Time) (drop []string) {
+func (u *sweeper) find(st *cluster.State, now time.Time) (drop []string) {
 	needed := map[string]bool{string(wildcardOf(st)): st.DNSAccount() != nil}
 	for _, rt := range st.Routes().Routes {
 		needed[string(rt.Host)] = !rt.Internal && (rt.Certificate == "" || rt.Ends)
@@ -54,7 +54,7 @@ func (u *unused) find(st *cluster.State, now time.Time) (drop []string) {
 	idle := map[string]time.Time{}
 	for _, root := range []string{"certificates/", "orders/"} {
 		for f := range st.Files(root) {
-			place, host := placeOf(f.Key)
+			place, host := storagePath(f.Key)
 			if host == "" || needed[host] {
 				continue
 			}
@@ -62,7 +62,7 @@ func (u *unused) find(st *cluster.State, now time.Time) (drop []string) {
 			if !known {
 				since = now
 			}
-			if _, seen := idle[place]; !seen && now.Sub(since) >= unusedFor {
+			if _, seen := idle[place]; !seen && now.Sub(since) >= unusedRetention {
 				drop = append(drop, place)
 			}
 			idle[place] = since
@@ -75,7 +75,7 @@ func (u *unused) find(st *cluster.State, now time.Time) (drop []string) {
 
 // storagePath returns the path to delete for a file of the certificate storage, and the file's host. Both are "" if the
 // file does not belong to a single host.
-func placeOf(key string) (place, host string) {
+func storagePath(key string) (place, host string) {
 	parts := strings.Split(key, "/")
 	switch {
 	case len(parts) == 4 && parts[0] == "certificates": // certificates/AUTHORITY/HOST/HOST.crt

@@ -26,7 +26,7 @@ func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	d = with.Draft(1<<20 + 1)
 	d.RemoveDomain("brief.example.com")
 	without := d.State()
-	u, now := newUnused(p), time.Now()
+	u, now := newSweeper(p), time.Now()
 	gone := []string{"certificates/ca/gone.example.com", "orders/ca/hosts/gone.example.com"}
 	for _, look := range []struct {
 		after time.Duration

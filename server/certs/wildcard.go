@@ -16,31 +16,31 @@ import (
 
 const (
 	// orderTimeout limits one order of the wildcard certificate. DNS records take minutes to propagate.
-	orderTime = 10 * time.Minute
+	orderTimeout = 10 * time.Minute
 	// maxCheckInterval is the longest interval between two checks of the wildcard certificate.
-	idleLook = time.Hour
+	maxCheckInterval = time.Hour
 	// renewalInfoTimeout limits a request for the CA's renewal window.
-	renewalTime = 30 * time.Second
+	renewalInfoTimeout = 30 * time.Second
 )
 
 // wildcardRenewer orders and renews one certificate for all names directly under the apps' domain. Routers serve it
 // like an uploaded certificate.
-type wildcards struct {
+type wildcardRenewer struct {
 	*Manager
 	// window is the CA's suggested renewal window for the certificate certID.
-	window acme.RenewalInfo
-	of     cluster.CertificateID
-	again  time.Time // when to fetch the window again
+	window    acme.RenewalInfo
+	certID    cluster.CertificateID
+	refreshAt time.Time // when to fetch the window again
 }
 
 // Run keeps the wildcard certificate current until ctx is done.
-func (w *wildcards) Run(ctx context.Context) error {
+func (w *wildcardRenewer) Run(ctx context.Context) error {
 	for {
 		st := w.Store.State()
-		if err := w.look(ctx, st, time.Now()); err != nil && ctx.Err() == nil {
+		if err := w.reconcile(ctx, st, time.Now()); err != nil && ctx.Err() == nil {
 			w.Log.Warn("wildcard certificate not ordered", "host", string(wildcardOf(st)), "err", err)
 		}
-		wait := idleLook
+		wait := maxCheckInterval
 		if due := w.wildcardDue(w.Store.State(), w.window.SelectedTime); !due.IsZero() {
 			wait = min(wait, max(time.Until(due), time.Second))
 		}
@@ -81,23 +81,23 @@ func lateRenewal(notBefore, notAfter time.Time) time.Time {
 
 // reconcile orders the certificate when it is due, and removes it when it has expired. Without a DNS account, routers
 // order a certificate for each name before the expiry; see cluster.Route.Ends.
-func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) error {
+func (w *wildcardRenewer) reconcile(ctx context.Context, st *cluster.State, now time.Time) error {
 	host := wildcardOf(st)
 	if old := st.Coverage()[host]; old != nil && old.Ordered && now.After(old.NotAfter) {
 		_, err := w.Store.Propose(ctx, command.RemoveCertificate{By: control.Platform(), ID: old.ID})
 		return err
 	}
-	w.ask(ctx, st.Coverage()[host], now)
+	w.refreshWindow(ctx, st.Coverage()[host], now)
 	if due := w.wildcardDue(st, w.window.SelectedTime); due.IsZero() || due.After(now) {
 		return nil
 	}
 	key := issuance.HostKey(issuance.Authority(w.cfg.ACME.Directory), string(host))
 	past := w.hostOrders(st, issuance.Authority(w.cfg.ACME.Directory), string(host))
 	orders := past.Begin(issuance.LimitsOf(w.cfg.ACME.Directory), now)
-	if err := w.keep(ctx, key, orders); err != nil { // the attempt counts even if this server crashes
+	if err := w.storeJSON(ctx, key, orders); err != nil { // the attempt counts even if this server crashes
 		return err
 	}
-	bounded, cancel := context.WithTimeout(ctx, orderTime)
+	bounded, cancel := context.WithTimeout(ctx, orderTimeout)
 	defer cancel()
 	err := w.order(bounded, st, host)
 	after, cancel := control.CleanupContext(ctx)
@@ -107,32 +107,32 @@ func (w *wildcards) look(ctx context.Context, st *cluster.State, now time.Time) 
 		_, err = w.Store.Propose(after, command.DeleteFile{By: control.Platform(), Key: key})
 		return err
 	}
-	var counted *unproven
+	var counted *validationError
 	if !errors.As(err, &counted) {
 		orders = past.Refuse(time.Now())
 	}
 	orders.Problem = err.Error()
-	return errors.Join(err, w.keep(after, key, orders))
+	return errors.Join(err, w.storeJSON(after, key, orders))
 }
 
 // refreshWindow fetches the CA's renewal window, no more often than the CA allows. Without a window, the certificate is
 // renewed with a third of its lifetime left.
-func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Time) {
+func (w *wildcardRenewer) refreshWindow(ctx context.Context, c *cluster.Certificate, now time.Time) {
 	if c == nil || !c.Ordered {
 		return
 	}
-	if w.of != c.ID {
-		w.window, w.of, w.again = acme.RenewalInfo{}, c.ID, time.Time{}
+	if w.certID != c.ID {
+		w.window, w.certID, w.refreshAt = acme.RenewalInfo{}, c.ID, time.Time{}
 	}
-	if now.Before(w.again) {
+	if now.Before(w.refreshAt) {
 		return
 	}
-	w.again = now.Add(idleLook)
+	w.refreshAt = now.Add(maxCheckInterval)
 	leaf, err := identity.ParseCertificate([]byte(c.Chain))
 	if err != nil {
 		return // the chain was validated when it was stored
 	}
-	ctx, cancel := context.WithTimeout(ctx, renewalTime)
+	ctx, cancel := context.WithTimeout(ctx, renewalInfoTimeout)
 	defer cancel()
 	window, err := renewalInfo(ctx, w.cfg.ACME, leaf)
 	if err != nil {
@@ -143,13 +143,13 @@ func (w *wildcards) ask(ctx context.Context, c *cluster.Certificate, now time.Ti
 		window.SelectedTime = w.window.SelectedTime // keep the random choice stable
 	}
 	w.window = window
-	if window.RetryAfter != nil && window.RetryAfter.After(w.again) {
-		w.again = *window.RetryAfter
+	if window.RetryAfter != nil && window.RetryAfter.After(w.refreshAt) {
+		w.refreshAt = *window.RetryAfter
 	}
 }
 
 // order obtains a certificate for host and stores it for the routers.
-func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.Hostname) error {
+func (w *wildcardRenewer) order(ctx context.Context, st *cluster.State, host cluster.Hostname) error {
 	a := st.DNSAccount()
 	account, err := w.zoneAccount(a)
 	if err != nil {
@@ -171,7 +171,7 @@ func (w *wildcards) order(ctx context.Context, st *cluster.State, host cluster.H
 	if err != nil {
 		return err
 	}
-	chain, err := orderByDNS(ctx, w.cfg.ACME, &proof{account: account, resolver: w.cfg.ACME.Resolver, log: w.Log}, mine, key, string(host))
+	chain, err := orderByDNS(ctx, w.cfg.ACME, &dnsSolver{account: account, resolver: w.cfg.ACME.Resolver, log: w.Log}, mine, key, string(host))
 	if err != nil {
 		return err
 	}

@@ -15,10 +15,9 @@ import (
 	"paas/identity"
 )
 
-// AddressBook knows where the cluster's hosts are: what the state says, what the last run of
-// this server wrote down, and who was met at an address since. It is how servers find
-// each other before there is a leader, with addresses that may have changed. It is
-// safe for concurrent use.
+// AddressBook holds the addresses of the nodes, from the state, from a file of the previous run and from recent
+// connections. It lets servers find each other before there is a leader, even if addresses have changed. It is safe
+// for concurrent use.
 type AddressBook struct {
 	path string
 	self cluster.NodeID
@@ -31,7 +30,7 @@ type AddressBook struct {
 	met     map[cluster.NodeID]string // where a node answered that was listed elsewhere
 }
 
-// OpenAddressBook reads what is at path; without it nobody is known.
+// OpenAddressBook loads the address book at path. A missing file yields an empty book.
 func OpenAddressBook(path string, self cluster.NodeID, log *slog.Logger) (*AddressBook, error) {
 	b := &AddressBook{path: path, self: self, log: log, current: &cluster.Roster{}, met: map[cluster.NodeID]string{}}
 	data, err := os.ReadFile(path)
@@ -47,9 +46,8 @@ func OpenAddressBook(path string, self cluster.NodeID, log *slog.Logger) (*Addre
 	return b, nil
 }
 
-// Update takes what the state says, and writes it down if it is news or was not saved
-// before; saved says that nothing is left to write. One at a time may call it. Nobody
-// waits for the disk meanwhile: each new connection asks the book.
+// Update applies a roster and saves it if it is new or not saved yet. saved reports that nothing is left to write.
+// Calls must not overlap. The write does not block lookups, which every new connection needs.
 func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
 	if !b.take(r) && !b.unsaved {
 		return true
@@ -84,7 +82,7 @@ func (b *AddressBook) take(r *cluster.Roster) bool {
 	return true
 }
 
-// Addresses returns where a node may be, likeliest first.
+// Addresses returns the candidate addresses of a node, most likely first.
 func (b *AddressBook) Addresses(id cluster.NodeID) []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -98,7 +96,7 @@ func (b *AddressBook) Addresses(id cluster.NodeID) []string {
 	return all
 }
 
-// Meet notes that a node answers at an address.
+// Meet records that a node responded at an address.
 func (b *AddressBook) Meet(id cluster.NodeID, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -113,8 +111,7 @@ func (b *AddressBook) Meet(id cluster.NodeID, address string) {
 	b.met[id] = address
 }
 
-// NoteCaller notes that a node called from a host: it is likely to answer there, at the
-// port that it had before.
+// NoteCaller records the IP address from which a node connected. It probably listens there on its previous port.
 func (b *AddressBook) NoteCaller(id cluster.NodeID, from net.Addr) {
 	host, _, err := net.SplitHostPort(from.String())
 	if err != nil {

@@ -12,9 +12,8 @@ import (
 	"paas/cluster"
 )
 
-// TestAListOfHostsIsNotReplacedByAnOlderOne: the state of a server that starts is that
-// of its last snapshot.
-func TestAListOfHostsIsNotReplacedByAnOlderOne(t *testing.T) {
+// A starting server has only the state of its last snapshot, which may be older than the saved roster.
+func TestAddressBookIgnoresOlderRoster(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "roster.json")
 	one, two := cluster.Member{ID: "1", Address: "10.0.0.1:7443", Server: true}, cluster.Member{ID: "2", Address: "10.0.0.2:7443", Server: true}
 	b, err := OpenAddressBook(path, "1", slog.New(slog.DiscardHandler))
@@ -37,7 +36,7 @@ func TestAListOfHostsIsNotReplacedByAnOlderOne(t *testing.T) {
 }
 
 // Saving is retried, because the disk may be full for a while.
-func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
+func TestAddressBookRetriesSave(t *testing.T) {
 	said := &bytes.Buffer{}
 	path := filepath.Join(t.TempDir(), "later", "roster")
 	b, err := OpenAddressBook(path, "1", slog.New(slog.NewTextHandler(said, nil)))
@@ -65,7 +64,7 @@ func TestAListOfHostsThatWasNotSavedIsSavedLater(t *testing.T) {
 }
 
 // The address at which a node was seen is dropped when the node is removed or reports a new address.
-func TestBookForgetsWhoWasMet(t *testing.T) {
+func TestAddressBookDropsStaleAddresses(t *testing.T) {
 	b, err := OpenAddressBook(t.TempDir()+"/roster.json", "1", slog.New(slog.DiscardHandler))
 	if err != nil {
 		t.Fatal(err)

@@ -25,16 +25,16 @@ func (c *Plane) AwaitLeader(ctx context.Context, d time.Duration) (Leader, error
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	for {
-		tenure, tenureChanged := c.tenure.now()
+		term, termChanged := c.term.now()
 		id, leadChanged := c.Store.FollowLeader()
 		switch {
-		case tenure != nil:
-			return Leader{Term: tenure, Changed: tenureChanged}, nil
+		case term != nil:
+			return Leader{Term: term, Changed: termChanged}, nil
 		case id != "" && id != c.Self:
 			return Leader{Other: id, Changed: leadChanged}, nil
 		}
 		select {
-		case <-tenureChanged:
+		case <-termChanged:
 		case <-leadChanged:
 		case <-ctx.Done():
 			return Leader{}, cluster.Errorf(cluster.KindUnavailable, api.CodeNoLeader, "the cluster has no leader right now").

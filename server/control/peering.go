@@ -22,8 +22,8 @@ import (
 // PeerDialTime bounds a connection to another server.
 const PeerDialTime = 2 * time.Second
 
-// Peering is how hosts ask a server for what is no business of people: HTTP/1.1 with
-// ALPN paas-peer/1 over the port between hosts. Each path says which roles may ask.
+// Peering carries internal requests from nodes to servers: HTTP/1.1 with ALPN paas-peer/1 on the cluster port. Each
+// route lists the roles that may call it.
 type Peering struct {
 	book   *AddressBook
 	client *http.Client
@@ -79,7 +79,7 @@ func (c *peerConn) Close() error {
 
 type peerKey struct{}
 
-// PeerOf is the host that a request came from, if it came from one.
+// PeerOf returns the ID and role of the node that sent r, and false if r is not from a node.
 func PeerOf(r *http.Request) (cluster.NodeID, identity.Role, bool) {
 	if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 		return "", identity.RoleNone, false
@@ -88,7 +88,7 @@ func PeerOf(r *http.Request) (cluster.NodeID, identity.Role, bool) {
 	return id, role, err == nil
 }
 
-// Serve is the port's.
+// Serve serves a connection that the cluster port has authenticated.
 func (p *Peering) Serve(conn *tls.Conn, peer mesh.Peer) {
 	p.book.NoteCaller(peer.ID, conn.RemoteAddr())
 	held := &peerConn{Conn: conn, peer: peer, closed: make(chan struct{})}
@@ -111,8 +111,8 @@ func (p *Peering) Run(ctx context.Context) error {
 	return nil
 }
 
-// Request sends a request to another server; path begins with a slash. Whatever is no
-// 2xx is an error, with the first words of the answer. The caller closes the body.
+// Request sends a request to another server; path begins with a slash. Any status but 2xx is an error that includes
+// the start of the response body. The caller closes the body.
 func (p *Peering) Request(ctx context.Context, node cluster.NodeID, method, path string, body io.Reader) (*http.Response, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "https://"+string(node)+path, body)
 	if err != nil {
@@ -135,14 +135,14 @@ type position struct {
 	Applied uint64 `json:"applied"`
 }
 
-// ServePosition answers the leader, which wants to know whether a server that joined
-// has caught up.
+// ServePosition returns this server's position in the Raft log, by which the leader checks that a new server has
+// caught up.
 func (c *Plane) ServePosition(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(position{c.Store.Applied()}) // a leader that left asks again
 }
 
-// PositionOf asks a server how far it is.
+// PositionOf fetches a server's position in the Raft log.
 func (p *Peering) PositionOf(ctx context.Context, node cluster.NodeID) (uint64, error) {
 	resp, err := p.Request(ctx, node, http.MethodGet, "/position", nil)
 	if err != nil {

@@ -50,7 +50,7 @@ type Plane struct {
 	Self   cluster.NodeID
 
 	config Config
-	tenure *tenure
+	term   *leaderTerm
 }
 
 // New returns a Plane. It starts nothing.
@@ -67,7 +67,7 @@ func New(c Config) *Plane {
 	if c.CaughtUp == nil {
 		c.CaughtUp = c.Store.CaughtUp()
 	}
-	return &Plane{Store: c.Store, Sealer: c.Sealer, Log: c.Log, Self: c.Self, config: c, tenure: newTenure()}
+	return &Plane{Store: c.Store, Sealer: c.Sealer, Log: c.Log, Self: c.Self, config: c, term: newLeaderTerm()}
 }
 
 // CaughtUp returns a channel that is closed when this server has applied everything that was committed before it
@@ -214,11 +214,11 @@ func (c *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (ma
 }
 
 // catchUpTimeout limits how long a request waits for a starting server to catch up.
-const authWait = 10 * time.Second
+const catchUpTimeout = 10 * time.Second
 
 // AwaitCaughtUp waits for CaughtUp. It returns an error of KindUnavailable after catchUpTimeout.
 func (c *Plane) AwaitCaughtUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, authWait)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	select {
 	case <-c.CaughtUp():

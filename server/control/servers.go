@@ -10,14 +10,14 @@ import (
 )
 
 // Voters is the set of voting servers, as seen from one server.
-type voters struct {
+type Voters struct {
 	Others []cluster.NodeID // sorted
 	Self   int              // 1 if this server votes, too
 }
 
 // Voters returns the servers that vote in Raft.
-func (c *Plane) Voters() voters {
-	var v voters
+func (c *Plane) Voters() Voters {
+	var v Voters
 	for id, voting := range c.Store.Servers() {
 		switch {
 		case voting != store.Voter:
@@ -32,11 +32,11 @@ func (c *Plane) Voters() voters {
 }
 
 // Count returns the number of voters.
-func (v voters) Count() int { return len(v.Others) + v.Self }
+func (v Voters) Count() int { return len(v.Others) + v.Self }
 
 // Needed returns how many other voters must hold a copy of this server's data for a majority to hold it. Such data
 // survives the loss of any minority.
-func (v voters) Needed() int { return cluster.Majority(v.Count()) - v.Self }
+func (v Voters) Needed() int { return cluster.Majority(v.Count()) - v.Self }
 
 // NearestServers returns the other servers in the order in which to fetch from them: first the leader, which builds the
 // images, then the servers in this zone.

@@ -11,7 +11,7 @@ import (
 func TestVotersWantTheLeastMajority(t *testing.T) {
 	for others := range 6 {
 		for self := range 2 {
-			v := voters{Others: make([]cluster.NodeID, others), Self: self}
+			v := Voters{Others: make([]cluster.NodeID, others), Self: self}
 			held := v.Needed() + self
 			if v.Count() > 0 && (2*held <= v.Count() || 2*(held-1) > v.Count()) {
 				t.Errorf("%d others, %d here: %d of %d hold it", others, self, held, v.Count())

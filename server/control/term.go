@@ -5,23 +5,23 @@ import (
 	"sync"
 )
 
-// tenure is a time in which this server leads and has prepared for it: requests and
-// sessions are served then, and passed on to the leader else.
-type tenure struct {
+// leaderTerm tracks the period in which this server is the leader and ready to serve. Outside of it, requests and
+// sessions are forwarded to the leader.
+type leaderTerm struct {
 	mu      sync.Mutex
-	ctx     context.Context // ends with the tenure; nil: this server does not lead; guarded by mu
+	ctx     context.Context // ends with the term; nil: this server does not lead; guarded by mu
 	changed chan struct{}   // closed when ctx is another; guarded by mu
 }
 
-func newTenure() *tenure { return &tenure{changed: make(chan struct{})} }
+func newLeaderTerm() *leaderTerm { return &leaderTerm{changed: make(chan struct{})} }
 
 // begin opens the doors until ctx ends; end must be called then.
-func (t *tenure) begin(ctx context.Context) (end func()) {
+func (t *leaderTerm) begin(ctx context.Context) (end func()) {
 	t.change(func() { t.ctx = ctx })
 	return func() { t.change(func() { t.ctx = nil }) }
 }
 
-func (t *tenure) change(set func()) {
+func (t *leaderTerm) change(set func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	set()
@@ -29,9 +29,8 @@ func (t *tenure) change(set func()) {
 	t.changed = make(chan struct{})
 }
 
-// now returns the context of the present tenure, nil if there is none, and a channel
-// that is closed when that is not so any more.
-func (t *tenure) now() (context.Context, <-chan struct{}) {
+// now returns the context of the current term, or nil, and a channel that is closed when that changes.
+func (t *leaderTerm) now() (context.Context, <-chan struct{}) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.ctx != nil && t.ctx.Err() != nil {
@@ -41,16 +40,16 @@ func (t *tenure) now() (context.Context, <-chan struct{}) {
 }
 
 // BeginTerm lets this server serve as the leader until ctx ends. end must be called then.
-func (c *Plane) BeginTerm(ctx context.Context) (end func()) { return c.tenure.begin(ctx) }
+func (c *Plane) BeginTerm(ctx context.Context) (end func()) { return c.term.begin(ctx) }
 
 // CurrentTerm returns a context that ends with this server's term as leader, or nil if it does not lead. The channel
 // is closed when that changes.
-func (c *Plane) CurrentTerm() (context.Context, <-chan struct{}) { return c.tenure.now() }
+func (c *Plane) CurrentTerm() (context.Context, <-chan struct{}) { return c.term.now() }
 
-// DuringTerm returns ctx, ended by the tenure's end as well.
-func DuringTerm(ctx, tenure context.Context) (context.Context, context.CancelFunc) {
+// DuringTerm returns a context that is done when ctx or term is.
+func DuringTerm(ctx, term context.Context) (context.Context, context.CancelFunc) {
 	both, cancel := context.WithCancelCause(ctx)
-	stop := context.AfterFunc(tenure, func() { cancel(ErrNotLeading) })
+	stop := context.AfterFunc(term, func() { cancel(ErrNotLeading) })
 	return both, func() {
 		stop()
 		cancel(nil)

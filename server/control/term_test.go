@@ -6,8 +6,8 @@ import (
 )
 
 // No new work starts between the end of a term and the exit of its loops.
-func TestATenureThatEndsTakesNothingNew(t *testing.T) {
-	ten := newTenure()
+func TestEndingTermAcceptsNoNewWork(t *testing.T) {
+	ten := newLeaderTerm()
 	ctx, cancel := context.WithCancel(t.Context())
 	end := ten.begin(ctx)
 	if now, _ := ten.now(); now == nil {

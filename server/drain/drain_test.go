@@ -69,25 +69,25 @@ func await(t *testing.T, what string, cond func() bool) {
 }
 
 // receiver records the lines that a target received, in order.
-type shelf struct {
+type receiver struct {
 	mu   sync.Mutex
 	text []string
 }
 
-func (s *shelf) put(text string) {
+func (s *receiver) put(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text = append(s.text, text)
 }
 
-func (s *shelf) len() int {
+func (s *receiver) len() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.text)
 }
 
 // check verifies that "line 0" to "line n-1" arrived, each once and in order.
-func (s *shelf) check(t *testing.T, n int) {
+func (s *receiver) check(t *testing.T, n int) {
 	t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +102,7 @@ func (s *shelf) check(t *testing.T, n int) {
 }
 
 // readBody returns a request's decompressed body.
-func unpacked(r *http.Request) ([]byte, error) {
+func readBody(r *http.Request) ([]byte, error) {
 	z, err := gzip.NewReader(r.Body)
 	if err != nil {
 		return nil, err
@@ -111,8 +111,8 @@ func unpacked(r *http.Request) ([]byte, error) {
 }
 
 // serveNDJSON records the lines of an NDJSON request.
-func (s *shelf) takeNDJSON(w http.ResponseWriter, r *http.Request) {
-	body, err := unpacked(r)
+func (s *receiver) serveNDJSON(w http.ResponseWriter, r *http.Request) {
+	body, err := readBody(r)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
@@ -128,7 +128,7 @@ func (s *shelf) takeNDJSON(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestEachLineArrivesOnceWhenATargetComesBack(t *testing.T) {
-	var got shelf
+	var got receiver
 	var down atomic.Bool
 	down.Store(true)
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -136,7 +136,7 @@ func TestEachLineArrivesOnceWhenATargetComesBack(t *testing.T) {
 			w.WriteHeader(http.StatusBadGateway)
 			return
 		}
-		got.takeNDJSON(w, r)
+		got.serveNDJSON(w, r)
 	}))
 	defer srv.Close()
 	p := pump(t, &cluster.DrainTarget{URL: srv.URL})
@@ -155,7 +155,7 @@ func TestEachLineArrivesOnceWhenATargetComesBack(t *testing.T) {
 }
 
 // The test fills the queue of a target that does not respond.
-func TestASlowTargetDelaysNobody(t *testing.T) {
+func TestSlowTargetDoesNotBlockAdd(t *testing.T) {
 	release := make(chan struct{})
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { <-release }))
 	defer srv.Close()
@@ -165,14 +165,14 @@ func TestASlowTargetDelaysNobody(t *testing.T) {
 	long[0].Text = strings.Repeat("x", 16<<10)
 	began, added := time.Now(), 0
 	for ; p.State().Lost == 0; added++ {
-		if p.Add(long); added > 2*QueueBytes/len(long[0].Text) {
+		if p.Add(long); added > 2*queueBytes/len(long[0].Text) {
 			t.Fatal("the queue has no end")
 		}
 	}
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("adding lines took %v", took)
 	}
-	if s := p.State(); int(s.Waiting)+int(s.Lost) != added || s.Waiting*uint64(long[0].bytes()) > QueueBytes {
+	if s := p.State(); int(s.Waiting)+int(s.Lost) != added || s.Waiting*uint64(long[0].bytes()) > queueBytes {
 		t.Errorf("%d lines were added, state %+v", added, s)
 	}
 }
@@ -197,15 +197,15 @@ func TestARedirectIsNotFollowed(t *testing.T) {
 	}
 }
 
-func TestLinesThatATargetRefusesMakeWayForTheNext(t *testing.T) {
-	var got shelf
+func TestRejectedBatchIsDropped(t *testing.T) {
+	var got receiver
 	var requests atomic.Int32
 	srv := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if requests.Add(1) == 1 {
 			http.Error(w, "too\nold", http.StatusBadRequest)
 			return
 		}
-		got.takeNDJSON(w, r)
+		got.serveNDJSON(w, r)
 	}))
 	defer srv.Close()
 	p := pump(t, &cluster.DrainTarget{URL: srv.URL})
@@ -257,9 +257,9 @@ func TestRequestsAreSigned(t *testing.T) {
 	}
 }
 
-func TestOnlyTheGivenAuthorityIsTrusted(t *testing.T) {
-	var got shelf
-	srv := httptest.NewTLSServer(http.HandlerFunc(got.takeNDJSON))
+func TestOnlyTheGivenCAIsTrusted(t *testing.T) {
+	var got receiver
+	srv := httptest.NewTLSServer(http.HandlerFunc(got.serveNDJSON))
 	defer srv.Close()
 	srv.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelInfo)
 	ca := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw}))
@@ -280,7 +280,7 @@ func TestOnlyTheGivenAuthorityIsTrusted(t *testing.T) {
 }
 
 // serveSyslog runs a syslog server that reads octet-counted messages.
-func (s *shelf) logHost(t *testing.T, l net.Listener) (stop func()) {
+func (s *receiver) serveSyslog(t *testing.T, l net.Listener) (stop func()) {
 	var open sync.Map
 	var all sync.WaitGroup
 	all.Go(func() {
@@ -316,12 +316,12 @@ func (s *shelf) logHost(t *testing.T, l net.Listener) (stop func()) {
 }
 
 func TestSyslogOutlivesItsServer(t *testing.T) {
-	var got shelf
+	var got receiver
 	l, err := net.Listen("tcp", heldport.Address(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	stop := got.logHost(t, l)
+	stop := got.serveSyslog(t, l)
 	p := pump(t, &cluster.DrainTarget{URL: "syslog://" + l.Addr().String()})
 	p.Add(lines(0, 6000))
 	await(t, "the first lines", func() bool { return got.len() == 6000 && p.State().Sent == 6000 })
@@ -331,7 +331,7 @@ func TestSyslogOutlivesItsServer(t *testing.T) {
 	if l, err = net.Listen("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
-	defer got.logHost(t, l)()
+	defer got.serveSyslog(t, l)()
 	await(t, "the rest", func() bool { return got.len() >= 6500 })
 	got.check(t, 6500)
 }
@@ -343,17 +343,17 @@ func TestSyslogOverTLS(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var got shelf
-	defer got.logHost(t, l)()
+	var got receiver
+	defer got.serveSyslog(t, l)()
 	p := pump(t, &cluster.DrainTarget{URL: "syslog+tls://" + l.Addr().String(), CA: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw}))})
 	p.Add(lines(0, 10))
 	await(t, "the lines", func() bool { return got.len() == 10 && p.State().Sent == 10 })
 	got.check(t, 10)
 }
 
-func TestWhatWaitsIsSentWhenTheServerEnds(t *testing.T) {
-	var got shelf
-	srv := httptest.NewServer(http.HandlerFunc(got.takeNDJSON))
+func TestQueueIsFlushedOnShutdown(t *testing.T) {
+	var got receiver
+	srv := httptest.NewServer(http.HandlerFunc(got.serveNDJSON))
 	defer srv.Close()
 	to, err := New(&cluster.DrainTarget{URL: srv.URL}, outgoing.Guard{Inside: true})
 	if err != nil {
@@ -367,13 +367,12 @@ func TestWhatWaitsIsSentWhenTheServerEnds(t *testing.T) {
 	got.check(t, 7000)
 }
 
-// TestCollectorsAreAskedAsTheyExpect sends to a server that has the paths of an
-// OpenTelemetry collector and of Loki, and refuses one of the collector's three lines.
-func TestCollectorsAreAskedAsTheyExpect(t *testing.T) {
+// The test server has the paths of an OpenTelemetry collector and of Loki. The collector rejects one of three lines.
+func TestOTLPAndLokiRequests(t *testing.T) {
 	got := make(chan string, 2)
 	take := func(answer string) http.HandlerFunc {
 		return func(w http.ResponseWriter, r *http.Request) {
-			body, err := unpacked(r)
+			body, err := readBody(r)
 			if err != nil || !json.Valid(body) {
 				http.Error(w, "no JSON", http.StatusBadRequest)
 				return

@@ -34,15 +34,15 @@ at all
 <14>1 2026-01-02T03:04:05.123457Z h1 blog router router [paas@32473 level="info" path="/\"\]\\" status="200"] GET / 200 1.2 ms
 <14>1 2026-01-02T03:04:05.123458Z - paas platform platform - drained
 `},
-		{"NDJSON", string(ndjson(samples())), `{"at":"2026-01-02T03:04:05.123456789Z","instance":"web.1","source":"app","stderr":true,"text":"no \"luck\"\nat all","app":"blog","release":"v7","level":"error","node_name":"h1"}
+		{"NDJSON", string(encodeNDJSON(samples())), `{"at":"2026-01-02T03:04:05.123456789Z","instance":"web.1","source":"app","stderr":true,"text":"no \"luck\"\nat all","app":"blog","release":"v7","level":"error","node_name":"h1"}
 {"at":"2026-01-02T03:04:05.123457789Z","instance":"","source":"router","text":"GET / 200 1.2 ms","app":"blog","level":"info","node_name":"h1","fields":{"path":"/\"]\\","status":"200"}}
 {"at":"2026-01-02T03:04:05.123458789Z","instance":"","source":"platform","text":"drained"}
 `},
-		{"Loki", indented(t, loki(samples())), indented(t, []byte(`{"streams":[
+		{"Loki", indented(t, encodeLoki(samples())), indented(t, []byte(`{"streams":[
 			{"stream":{"app":"blog","process":"web","source":"app"},"values":[["1767323045123456789","no \"luck\"\nat all",{"instance":"web.1","level":"error","node":"h1","release":"v7","stream":"stderr"}]]},
 			{"stream":{"app":"blog","source":"router"},"values":[["1767323045123457789","GET / 200 1.2 ms",{"level":"info","node":"h1","path":"/\"]\\","status":"200"}]]},
 			{"stream":{"source":"platform"},"values":[["1767323045123458789","drained",{}]]}]}`))},
-		{"OTLP", indented(t, otlp(samples())), indented(t, []byte(`{"resourceLogs":[
+		{"OTLP", indented(t, encodeOTLP(samples())), indented(t, []byte(`{"resourceLogs":[
 			{"resource":{"attributes":[{"key":"service.name","value":{"stringValue":"blog"}},{"key":"paas.process","value":{"stringValue":"web"}},
 				{"key":"service.instance.id","value":{"stringValue":"web.1"}},{"key":"service.version","value":{"stringValue":"v7"}},
 				{"key":"paas.source","value":{"stringValue":"app"}},{"key":"host.name","value":{"stringValue":"h1"}}]},
@@ -78,7 +78,7 @@ func TestLinesThatACollectorRejectsAreCounted(t *testing.T) {
 		``: 0, `{}`: 0, `{"partialSuccess":{}}`: 0, `nonsense`: 0, `{"partialSuccess":{"rejectedLogRecords":"0","errorMessage":"a warning"}}`: 0,
 		`{"partialSuccess":{"rejectedLogRecords":"3","errorMessage":"too old"}}`: 3, `{"partialSuccess":{"rejectedLogRecords":4}}`: 4,
 	} {
-		no, _ := otlpJudge([]byte(body)).(*Refusal)
+		no, _ := checkOTLPResponse([]byte(body)).(*Refusal)
 		if got := 0; no != nil {
 			if got = no.Lines; got != want || !no.Final {
 				t.Errorf("%s: %+v", body, no)
@@ -92,7 +92,7 @@ func TestLinesThatACollectorRejectsAreCounted(t *testing.T) {
 func FuzzCollectorAnswer(f *testing.F) {
 	f.Add([]byte(`{"partialSuccess":{"rejectedLogRecords":"3","errorMessage":"too old"}}`))
 	f.Fuzz(func(t *testing.T, body []byte) {
-		if no, ok := otlpJudge(body).(*Refusal); ok && (no.Lines < 1 || strings.ContainsAny(no.Why, "\n\x1b")) {
+		if no, ok := checkOTLPResponse(body).(*Refusal); ok && (no.Lines < 1 || strings.ContainsAny(no.Why, "\n\x1b")) {
 			t.Errorf("%q: %+v", body, no)
 		}
 	})

@@ -16,7 +16,7 @@ type lokiStream struct {
 type lokiLabels struct{ app, source, process string }
 
 // encodeLoki encodes lines as a request of Loki's push API.
-func loki(lines []Line) []byte {
+func encodeLoki(lines []Line) []byte {
 	var out struct {
 		Streams []*lokiStream `json:"streams"`
 	}

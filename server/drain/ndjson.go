@@ -6,7 +6,7 @@ import (
 )
 
 // encodeNDJSON encodes each line as a JSON object, like "paas logs --json".
-func ndjson(lines []Line) []byte {
+func encodeNDJSON(lines []Line) []byte {
 	var out bytes.Buffer
 	enc := json.NewEncoder(&out)
 	enc.SetEscapeHTML(false)

@@ -49,7 +49,7 @@ var otlpSeverities = map[string]int{"debug": 5, "info": 9, "warn": 13, "error": 
 var otlpNames = map[string]string{"app": "service.name", "instance": "service.instance.id", "release": "service.version", "node": "host.name"}
 
 // encodeOTLP encodes lines as an ExportLogsServiceRequest, with one resource for each source.
-func otlp(lines []Line) []byte {
+func encodeOTLP(lines []Line) []byte {
 	var out otlpRequest
 	known := map[string]*otlpResource{}
 	for i := range lines {
@@ -99,7 +99,7 @@ func otlpLine(l *Line) otlpRecord {
 }
 
 // checkOTLPResponse returns an error if a successful response reports rejected lines.
-func otlpJudge(body []byte) error {
+func checkOTLPResponse(body []byte) error {
 	var answer struct {
 		PartialSuccess struct {
 			RejectedLogRecords json.Number `json:"rejectedLogRecords"`

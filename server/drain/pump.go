@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	// QueueBytes limits the size of a target's queue.
-	QueueBytes = 8 << 20
+	// queueBytes limits the size of a target's queue.
+	queueBytes = 8 << 20
 	// batchBytes and batchLines limit the size of a batch.
 	batchBytes = 1 << 20
 	batchLines = 5000
 	// batchInterval is the minimum time between two batches, unless a batch is full. A single line is sent immediately,
 	// and a burst is sent together.
-	gatherTime = 250 * time.Millisecond
+	batchInterval = 250 * time.Millisecond
 	// maxRetryDelay is the longest delay between two attempts to reach a target.
-	longestPause = 30 * time.Second
+	maxRetryDelay = 30 * time.Second
 	// flushTimeout is how long a pump keeps delivering after its context is done.
-	lastTime = 3 * time.Second
+	flushTimeout = 3 * time.Second
 )
 
 // Pump queues the lines of one drain and delivers them to its target. It is safe for concurrent use.
@@ -47,7 +47,7 @@ func (p *Pump) Add(lines []Line) {
 	p.mu.Lock()
 	for i := range lines {
 		n := lines[i].bytes()
-		if p.size+n > QueueBytes {
+		if p.size+n > queueBytes {
 			p.state.Lost++
 			continue
 		}
@@ -79,20 +79,20 @@ func (p *Pump) Run(ctx context.Context) {
 		case <-ctx.Done():
 		}
 		for began := time.Now(); ctx.Err() == nil && p.deliver(ctx); began = time.Now() {
-			p.gather(ctx, began)
+			p.awaitBatch(ctx, began)
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushTimeout)
 	defer cancel()
 	for p.deliver(ctx) {
 	}
 }
 
 // awaitBatch waits until a batch is full or batchInterval has passed since last.
-func (p *Pump) gather(ctx context.Context, last time.Time) {
-	t := time.NewTimer(gatherTime - time.Since(last))
+func (p *Pump) awaitBatch(ctx context.Context, last time.Time) {
+	t := time.NewTimer(batchInterval - time.Since(last))
 	defer t.Stop()
-	for !p.whole() {
+	for !p.batchFull() {
 		select {
 		case <-p.fresh:
 		case <-t.C:
@@ -104,7 +104,7 @@ func (p *Pump) gather(ctx context.Context, last time.Time) {
 }
 
 // batchFull reports whether the queue holds a full batch.
-func (p *Pump) whole() bool {
+func (p *Pump) batchFull() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.size >= batchBytes || len(p.lines) >= batchLines
@@ -131,7 +131,7 @@ func (p *Pump) deliver(ctx context.Context) bool {
 		return false
 	}
 	parcel := p.target.Pack(batch)
-	for pause := 250 * time.Millisecond; ; pause = min(2*pause, longestPause) {
+	for pause := 250 * time.Millisecond; ; pause = min(2*pause, maxRetryDelay) {
 		_, err := p.target.Send(ctx, parcel)
 		if ctx.Err() != nil && err != nil {
 			return false
@@ -139,14 +139,14 @@ func (p *Pump) deliver(ctx context.Context) bool {
 		var no *Refusal
 		refused := errors.As(err, &no)
 		if err == nil || refused && no.Final {
-			p.done(batch, no)
+			p.finishBatch(batch, no)
 			return true
 		}
 		p.mu.Lock()
-		p.failed(err)
+		p.recordFailure(err)
 		p.mu.Unlock()
 		if refused && no.After > 0 {
-			pause = min(no.After, longestPause)
+			pause = min(no.After, maxRetryDelay)
 		}
 		t := time.NewTimer(pause)
 		select {
@@ -159,7 +159,7 @@ func (p *Pump) deliver(ctx context.Context) bool {
 }
 
 // finishBatch removes a delivered or rejected batch from the queue and updates the counters.
-func (p *Pump) done(batch []Line, no *Refusal) {
+func (p *Pump) finishBatch(batch []Line, no *Refusal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i := range batch {
@@ -173,7 +173,7 @@ func (p *Pump) done(batch []Line, no *Refusal) {
 		}
 		sent -= lost
 		p.state.Lost += uint64(lost)
-		p.failed(no)
+		p.recordFailure(no)
 	} else if p.state.Failing {
 		p.log.Info("drain delivers again", "address", p.target.Address())
 		p.state.Failing = false
@@ -186,7 +186,7 @@ func (p *Pump) done(batch []Line, no *Refusal) {
 }
 
 // recordFailure records a delivery error. The caller holds mu.
-func (p *Pump) failed(err error) {
+func (p *Pump) recordFailure(err error) {
 	if !p.state.Failing {
 		p.log.Warn("drain does not deliver", "address", p.target.Address(), "err", err)
 	}

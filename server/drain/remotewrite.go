@@ -27,7 +27,7 @@ const (
 )
 
 // MetricLine converts a sample to a Line whose fields are the metric names and values.
-func Measured(r *cluster.Reading, at time.Time) Line {
+func MetricLine(r *cluster.Reading, at time.Time) Line {
 	l := Line{Labels: r.Labels, OutputLine: cluster.OutputLine{At: at.UnixNano(), Fields: make([]string, 0, 2*len(r.Names))}}
 	for i, name := range r.Names {
 		l.Fields = append(l.Fields, name, strconv.FormatFloat(r.Values[i], 'g', -1, 64))
@@ -36,7 +36,7 @@ func Measured(r *cluster.Reading, at time.Time) Line {
 }
 
 // encodeRemoteWrite encodes metric lines as a Prometheus remote write request.
-func remoteWrite(lines []Line) []byte {
+func encodeRemoteWrite(lines []Line) []byte {
 	var out []byte
 	for i := range lines {
 		l := &lines[i]
@@ -46,7 +46,7 @@ func remoteWrite(lines []Line) []byte {
 				continue // not a metric
 			}
 			out = protowire.AppendTag(out, writeSeries, protowire.BytesType)
-			out = protowire.AppendBytes(out, series(l, l.Fields[f], v))
+			out = protowire.AppendBytes(out, encodeSeries(l, l.Fields[f], v))
 		}
 	}
 	return out
@@ -71,7 +71,7 @@ func sortedLabels(source []string, name string) [][2]string {
 }
 
 // encodeSeries encodes one value with its labels, which the protocol requires to be sorted.
-func series(l *Line, name string, v float64) []byte {
+func encodeSeries(l *Line, name string, v float64) []byte {
 	var out []byte
 	for _, pair := range sortedLabels(l.Labels, name) {
 		var label []byte

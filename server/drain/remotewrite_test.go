@@ -40,7 +40,7 @@ func TestRemoteWrite(t *testing.T) {
 	r.Add(`requests{code="2xx"}`, 12.5)
 	r.Add("up", 1)
 	at := time.UnixMilli(1767323045123)
-	if answer, err := target.Send(t.Context(), target.Pack([]Line{Measured(&r, at)})); err != nil {
+	if answer, err := target.Send(t.Context(), target.Pack([]Line{MetricLine(&r, at)})); err != nil {
 		t.Fatal(answer, err)
 	}
 	var all []string

@@ -39,7 +39,7 @@ func (s *syslog) Close() {
 	}
 }
 
-func (s *syslog) Pack(lines []Line) Parcel {
+func (s *syslog) Pack(lines []Line) Payload {
 	var out []byte
 	for i := range lines {
 		message := rfc5424(&lines[i])
@@ -51,8 +51,8 @@ func (s *syslog) Pack(lines []Line) Parcel {
 }
 
 // Send writes p. Syslog has no responses, so lines count as delivered when TCP has acknowledged them.
-func (s *syslog) Send(ctx context.Context, p Parcel) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
+func (s *syslog) Send(ctx context.Context, p Payload) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	if err := s.connect(ctx); err != nil {
 		return "", outgoing.Explain(err)
@@ -62,7 +62,7 @@ func (s *syslog) Send(ctx context.Context, p Parcel) (string, error) {
 	defer stop()
 	_, err := conn.Write(p)
 	if err == nil {
-		err = s.arrived(ctx)
+		err = s.awaitAck(ctx)
 	}
 	if err != nil {
 		s.Close()
@@ -81,7 +81,7 @@ func (s *syslog) connect(ctx context.Context) error {
 			return nil
 		}
 	}
-	dial, cancel := context.WithTimeout(ctx, dialTime)
+	dial, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	var conn net.Conn
 	var err error
@@ -103,16 +103,16 @@ func (s *syslog) connect(ctx context.Context) error {
 
 // pollsAfterEOF is how often awaitAck polls after the target has closed its side. Some targets half-close the
 // connection immediately and keep reading.
-const endedLooks = 8
+const pollsAfterEOF = 8
 
 var errTargetEnded = errors.New("the target ended the connection")
 
 // awaitAck waits until TCP has acknowledged all written bytes. Otherwise, lines in flight to a target that has stopped
 // would be lost silently.
-func (s *syslog) arrived(ctx context.Context) error {
-	looks := endedLooks
+func (s *syslog) awaitAck(ctx context.Context) error {
+	looks := pollsAfterEOF
 	for wait := time.Millisecond; ; wait = min(2*wait, 100*time.Millisecond) {
-		n, err := unconfirmed(s.conn)
+		n, err := unackedBytes(s.conn)
 		if err != nil || n == 0 {
 			return err
 		}
@@ -156,8 +156,8 @@ func rfc5424(l *Line) string {
 		instance = source
 	}
 	fmt.Fprintf(&out, "<%d>1 %s %s %s %s %s ", userFacility|severity, l.at().Format("2006-01-02T15:04:05.000000Z"),
-		header(l.label("node"), 255), header(app, 48), header(instance, 128), header(source, 32))
-	out.WriteString(structured(l))
+		headerField(l.label("node"), 255), headerField(app, 48), headerField(instance, 128), headerField(source, 32))
+	out.WriteString(structuredData(l))
 	if l.Text != "" {
 		out.WriteString(" " + l.Text)
 	}
@@ -165,7 +165,7 @@ func rfc5424(l *Line) string {
 }
 
 // headerField formats a header field as printable ASCII without spaces, or "-" if text is empty.
-func header(text string, most int) string {
+func headerField(text string, most int) string {
 	text = strings.Map(func(r rune) rune {
 		if r <= ' ' || r > '~' {
 			return '_'
@@ -180,7 +180,7 @@ func header(text string, most int) string {
 
 // structuredData formats the labels and fields that are not in the header. 32473 is the enterprise number that RFC 5612
 // reserves for documentation.
-func structured(l *Line) string {
+func structuredData(l *Line) string {
 	var out strings.Builder
 	l.each(func(name, value string) {
 		switch name {

@@ -13,17 +13,17 @@ import (
 
 const (
 	// dialTimeout limits connecting, including the TLS handshake.
-	dialTime = 10 * time.Second
+	dialTimeout = 10 * time.Second
 	// sendTimeout limits the delivery of one batch.
-	answerTime = 30 * time.Second
+	sendTimeout = 30 * time.Second
 )
 
 // Target is the destination of a drain. It is not safe for concurrent use.
 type Target interface {
 	// Pack encodes lines for Send.
-	Pack(lines []Line) Parcel
+	Pack(lines []Line) Payload
 	// Send delivers p and returns a summary of the response. Any error may be retried, except a final Refusal.
-	Send(ctx context.Context, p Parcel) (answer string, err error)
+	Send(ctx context.Context, p Payload) (answer string, err error)
 	// Address returns the target's address for display, without secrets.
 	Address() string
 	// Close closes the target's connections.
@@ -31,7 +31,7 @@ type Target interface {
 }
 
 // Payload is a batch of lines in a target's wire format.
-type Parcel []byte
+type Payload []byte
 
 // Refusal is the error for a response that rejects lines.
 type Refusal struct {
@@ -60,7 +60,7 @@ func New(t *cluster.DrainTarget, g outgoing.Guard) (Target, error) {
 		}
 	}
 	if end.Protocol == cluster.DrainSyslog {
-		return newSyslog(t.Address(), end.URL, g.Dialer(dialTime), trust), nil
+		return newSyslog(t.Address(), end.URL, g.Dialer(dialTimeout), trust), nil
 	}
-	return newWeb(t, end, g, trust), nil
+	return newHTTPTarget(t, end, g, trust), nil
 }

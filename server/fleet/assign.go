@@ -27,7 +27,7 @@ type Assigner struct {
 	marks   cluster.Marks // of state
 	shares  map[cluster.AppName]*share
 	links   map[cluster.AppName]appLinks
-	nodes   map[cluster.NodeID]*station
+	nodes   map[cluster.NodeID]*nodeAssignments
 	table   *cluster.RouteTable
 	routers map[cluster.NodeID]bool
 	// roster lists the cluster's nodes.
@@ -37,7 +37,7 @@ type Assigner struct {
 }
 
 // nodeAssignments is the desired state of one node.
-type station struct {
+type nodeAssignments struct {
 	allocations map[cluster.AppName][]*cluster.Allocation
 	destroyed   []cluster.VolumeID
 	set         *mesh.AssignmentSet // cached result; nil if stale
@@ -46,7 +46,7 @@ type station struct {
 
 // NewAssigner returns an Assigner that has seen no state yet.
 func NewAssigner(c *control.Plane) *Assigner {
-	return &Assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*station{},
+	return &Assigner{Plane: c, shares: map[cluster.AppName]*share{}, nodes: map[cluster.NodeID]*nodeAssignments{},
 		envs: map[*cluster.Release]map[string]cluster.Redacted{}}
 }
 
@@ -71,11 +71,11 @@ func (a *Assigner) Desired(st *cluster.State, node cluster.NodeID) (mesh.Desired
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(st)
-	n := a.station(node)
+	n := a.assignmentsOf(node)
 	if n.changed == nil {
 		n.changed = make(chan struct{})
 	}
-	set, err := a.set(node, n)
+	set, err := a.assignmentSet(node, n)
 	all := mesh.Desired{Assignments: set, Roster: a.roster}
 	if a.routers[node] {
 		all.Routes = a.table
@@ -91,10 +91,10 @@ func (a *Assigner) Routes(st *cluster.State) *cluster.RouteTable {
 	return a.table
 }
 
-func (a *Assigner) station(node cluster.NodeID) *station {
+func (a *Assigner) assignmentsOf(node cluster.NodeID) *nodeAssignments {
 	n := a.nodes[node]
 	if n == nil {
-		n = &station{allocations: map[cluster.AppName][]*cluster.Allocation{}}
+		n = &nodeAssignments{allocations: map[cluster.AppName][]*cluster.Allocation{}}
 		for _, v := range a.state.DestroyedOn(node) {
 			n.destroyed = append(n.destroyed, v.ID)
 		}
@@ -104,7 +104,7 @@ func (a *Assigner) station(node cluster.NodeID) *station {
 }
 
 // wake notifies the sessions that wait for a change of this node.
-func (n *station) wake() {
+func (n *nodeAssignments) wake() {
 	if n.changed != nil {
 		close(n.changed)
 		n.changed = nil
@@ -112,14 +112,14 @@ func (n *station) wake() {
 }
 
 // reassign drops the cached assignments and wakes the node.
-func (n *station) reassign() {
+func (n *nodeAssignments) reassign() {
 	n.set = nil
 	n.wake()
 }
 
 // assignmentSet returns a node's assignments, from the cache if they are unchanged. Allocations and releases come from
 // the same state, because an older state may lack the release of a new allocation.
-func (a *Assigner) set(node cluster.NodeID, n *station) (*mesh.AssignmentSet, error) {
+func (a *Assigner) assignmentSet(node cluster.NodeID, n *nodeAssignments) (*mesh.AssignmentSet, error) {
 	if n.set != nil && !slices.ContainsFunc(n.set.Assignments, a.writtenSince) {
 		return n.set, nil
 	}

@@ -18,7 +18,7 @@ type appLinks struct {
 }
 
 // refreshLinks recomputes the links of all apps, and wakes the nodes of the apps whose links changed.
-func (a *Assigner) takeLinks() {
+func (a *Assigner) refreshLinks() {
 	now := map[cluster.AppName]appLinks{}
 	for app := range a.state.Apps() {
 		for _, l := range app.AllLinks() {
@@ -41,7 +41,7 @@ func (a *Assigner) takeLinks() {
 		for name := range apps {
 			if s := a.shares[name]; s != nil && !reflect.DeepEqual(a.links[name], now[name]) {
 				for node := range s.nodes {
-					a.station(node).reassign()
+					a.assignmentsOf(node).reassign()
 				}
 			}
 		}

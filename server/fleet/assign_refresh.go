@@ -32,7 +32,7 @@ func (a *Assigner) refresh(st *cluster.State) {
 	}
 	if moved || was.Apps != now.Apps || was.Allocations != now.Allocations {
 		a.takeApps(moved)
-		a.takeLinks()
+		a.refreshLinks()
 	}
 	if first || was.Volumes != now.Volumes {
 		a.takeVolumes()
@@ -103,7 +103,7 @@ func (a *Assigner) share(app *cluster.App, mark cluster.Mark) *share {
 // distribute gives nodes their parts of an app in place of those from before.
 func (a *Assigner) distribute(app cluster.AppName, old, now *share) {
 	for node, list := range now.nodes {
-		n := a.station(node)
+		n := a.assignmentsOf(node)
 		if !sameAssignments(n.allocations[app], list) {
 			n.reassign()
 		}
@@ -114,7 +114,7 @@ func (a *Assigner) distribute(app cluster.AppName, old, now *share) {
 	}
 	for node := range old.nodes {
 		if now.nodes[node] == nil {
-			n := a.station(node)
+			n := a.assignmentsOf(node)
 			delete(n.allocations, app)
 			n.reassign()
 		}
@@ -170,7 +170,7 @@ func (a *Assigner) takeRoutes() {
 	}
 	a.table = t
 	for id := range a.routers {
-		a.station(id).wake()
+		a.assignmentsOf(id).wake()
 	}
 }
 

@@ -10,27 +10,27 @@ import (
 // began, so a new leader has the full counts within a second.
 type Canaries struct {
 	mu   sync.Mutex
-	apps map[cluster.AppName]map[cluster.NodeID]*counted // guarded by mu
+	apps map[cluster.AppName]map[cluster.NodeID]*routerCounts // guarded by mu
 }
 
 // routerCounts holds the counts of one router. A restart resets them; before is the sum up to the last restart.
-type counted struct{ before, last cluster.Comparison }
+type routerCounts struct{ before, last cluster.Comparison }
 
-func newComparisons() *Canaries {
-	return &Canaries{apps: map[cluster.AppName]map[cluster.NodeID]*counted{}}
+func newCanaries() *Canaries {
+	return &Canaries{apps: map[cluster.AppName]map[cluster.NodeID]*routerCounts{}}
 }
 
 // record stores a router's report.
-func (c *Canaries) heard(node cluster.NodeID, all []cluster.Comparison) {
+func (c *Canaries) record(node cluster.NodeID, all []cluster.Comparison) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, x := range all {
 		if c.apps[x.App] == nil {
-			c.apps[x.App] = map[cluster.NodeID]*counted{}
+			c.apps[x.App] = map[cluster.NodeID]*routerCounts{}
 		}
 		n := c.apps[x.App][node]
 		if n == nil || n.last.Release != x.Release {
-			n = &counted{}
+			n = &routerCounts{}
 			c.apps[x.App][node] = n
 		}
 		if x.New.Requests < n.last.New.Requests || x.Old.Requests < n.last.Old.Requests {

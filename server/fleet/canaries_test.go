@@ -6,13 +6,13 @@ import (
 	"paas/cluster"
 )
 
-func TestComparisonsSumUpRouters(t *testing.T) {
+func TestCanariesSumAllRouters(t *testing.T) {
 	d := (&cluster.State{}).Draft(1)
 	d.PutApp(cluster.App{Name: "blog", Canary: &cluster.Canary{Release: 2, Percent: 10}})
 	st := d.State()
-	c := newComparisons()
+	c := newCanaries()
 	says := func(node cluster.NodeID, v cluster.ReleaseVersion, fresh, failed, old uint64) {
-		c.heard(node, []cluster.Comparison{{App: "blog", Release: v, New: cluster.Answers{Requests: fresh, Failed: failed}, Old: cluster.Answers{Requests: old}}})
+		c.record(node, []cluster.Comparison{{App: "blog", Release: v, New: cluster.Answers{Requests: fresh, Failed: failed}, Old: cluster.Answers{Requests: old}}})
 	}
 	want := func(what string, fresh, failed, old uint64) {
 		t.Helper()

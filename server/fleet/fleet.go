@@ -24,9 +24,9 @@ func New(p *control.Plane, c Config) *Fleet {
 		c.Samples = func(cluster.NodeID, []cluster.Reading, time.Time) {}
 	}
 	return &Fleet{
-		Plane: p, welcome: c.Welcome, measured: c.Samples,
-		assign: NewAssigner(p), crashLogs: newEvidence(), spaces: newSpaces(p.Self), lives: newLives(), loads: NewLoads(),
-		canaries: newComparisons(), misfits: newMisfits(), oneOffs: &OneOffs{}, volumes: &VolumeReports{},
+		Plane: p, welcome: c.Welcome, onSamples: c.Samples,
+		assign: NewAssigner(p), crashLogs: newCrashLogs(), spaces: newSpaces(p.Self), lives: newLives(), loads: NewLoads(),
+		canaries: newCanaries(), unplaced: newUnplaced(), oneOffs: &OneOffs{}, volumes: &VolumeReports{},
 		routed:  make(chan struct{}, 1),
 		heard:   make(chan struct{}, 1),
 		alive:   map[cluster.NodeID]time.Time{},
@@ -41,13 +41,13 @@ func (f *Fleet) Part() control.Part {
 		Leading: []control.Loop{
 			{Name: "scheduler", Run: (&planner{Plane: f.Plane, fleet: f}).Run},
 			{Name: "assignments", Run: f.assign.Run},
-			{Name: "leases", Run: f.leases},
+			{Name: "leases", Run: f.watchLeases},
 			{Name: "space", Run: (&diskWatch{f.Plane, f.spaces}).Run},
 		},
 		API: func(s *api.Services) {
 			s.Nodes, s.Usage = &nodeService{f.Plane, f}, &usageService{f.Plane, f.loads}
 		},
-		Metrics: f.volumes.readings,
+		Metrics: f.volumes.samples,
 	}
 }
 
@@ -73,7 +73,7 @@ func (f *Fleet) Loads() *Loads { return f.loads }
 func (f *Fleet) Canaries() *Canaries { return f.canaries }
 
 // Unplaced returns the replicas that the scheduler could not place.
-func (f *Fleet) Unplaced() *Unplaced { return f.misfits }
+func (f *Fleet) Unplaced() *Unplaced { return f.unplaced }
 
 // OneOffs returns the reservations of one-off commands.
 func (f *Fleet) OneOffs() *OneOffs { return f.oneOffs }

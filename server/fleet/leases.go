@@ -19,16 +19,16 @@ const (
 	// heartbeats may still be unread.
 	lateTimer = 100 * time.Millisecond
 	// maxLeaseExtension limits how far repeated pauses of this process can extend a lease.
-	mostExcused = mesh.NodeLease
+	maxLeaseExtension = mesh.NodeLease
 )
 
 // watchLeases marks nodes as up or down. It runs on the leader. Leases restart with each term, because this server
 // received no heartbeats before.
-func (f *Fleet) leases(ctx context.Context) error {
-	begun := f.inherit(time.Now())
+func (f *Fleet) watchLeases(ctx context.Context) error {
+	begun := f.newTermStart(time.Now())
 	failures := 0
 	for {
-		next, err := f.judge(ctx, begun, time.Now())
+		next, err := f.checkLeases(ctx, begun, time.Now())
 		if err != nil {
 			failures++
 			next = time.Now().Add(wait.Backoff(failures))
@@ -56,7 +56,7 @@ func (f *Fleet) leases(ctx context.Context) error {
 
 // leaseDuration returns how long a node may be silent. The lease grows while the servers are slow, because agents then
 // need longer to find the leader and their hosts are probably slow too.
-func leaseOf(timeout, calm time.Duration) time.Duration {
+func leaseDuration(timeout, calm time.Duration) time.Duration {
 	return mesh.NodeLease + 2*max(0, timeout-calm)
 }
 
@@ -65,17 +65,17 @@ func leaseOf(timeout, calm time.Duration) time.Duration {
 func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 	ends := heard.Add(lease)
 	if chance := awake.Add(mesh.HeartbeatInterval); chance.After(ends) {
-		return control.Earlier(chance, ends.Add(mostExcused))
+		return control.Earlier(chance, ends.Add(maxLeaseExtension))
 	}
 	return ends
 }
 
 // checkLeases records each change of a node's state, and returns the time of the next check.
-func (f *Fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (next time.Time, err error) {
+func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time) (next time.Time, err error) {
 	next = now.Add(time.Hour)
 	st := f.Store.State()
-	f.forgetStrangers(st)
-	lease := leaseOf(f.Store.Timeouts())
+	f.forgetRemoved(st)
+	lease := leaseDuration(f.Store.Timeouts())
 	for n := range st.Nodes() {
 		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
 		if arrives := n.StateAt.Add(mesh.NodeLease); n.State == cluster.NodeUnknown && ends.Before(arrives) && now.Before(arrives) {
@@ -110,7 +110,7 @@ func (f *Fleet) judge(ctx context.Context, begun tenureStart, now time.Time) (ne
 const headStart = time.Second
 
 // termStart holds the start time of a leader term and the last contact with the previous leader.
-type tenureStart struct {
+type termStart struct {
 	at time.Time
 	// predecessor is the previous leader, or "" if unknown. heard is the time of its last message.
 	predecessor cluster.NodeID
@@ -121,16 +121,16 @@ type tenureStart struct {
 
 // newTermStart returns the start of a term at now. The previous leader is the only node whose silence this server could
 // observe earlier.
-func (f *Fleet) inherit(now time.Time) tenureStart {
+func (f *Fleet) newTermStart(now time.Time) termStart {
 	id, heard := f.Store.Predecessor()
 	if earliest := now.Add(-headStart); heard.Before(earliest) {
 		heard = earliest
 	}
-	return tenureStart{at: now, predecessor: id, heard: control.Earlier(heard, now)}
+	return termStart{at: now, predecessor: id, heard: control.Earlier(heard, now)}
 }
 
 // assumedHeartbeat returns the heartbeat time that is assumed for a node that was up when the term began.
-func (s tenureStart) doubt(id cluster.NodeID) time.Time {
+func (s termStart) assumedHeartbeat(id cluster.NodeID) time.Time {
 	if id == s.predecessor {
 		return s.heard
 	}
@@ -138,11 +138,11 @@ func (s tenureStart) doubt(id cluster.NodeID) time.Time {
 }
 
 // lastHeard returns the time of n's last heartbeat. For a node that is up, it is no earlier than the assumed heartbeat.
-func (f *Fleet) lastHeard(n *cluster.Node, begun tenureStart) time.Time {
+func (f *Fleet) lastHeard(n *cluster.Node, begun termStart) time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	heard := f.alive[n.ID]
-	if doubt := begun.doubt(n.ID); n.State == cluster.NodeUp && heard.Before(doubt) {
+	if doubt := begun.assumedHeartbeat(n.ID); n.State == cluster.NodeUp && heard.Before(doubt) {
 		return doubt
 	}
 	return heard

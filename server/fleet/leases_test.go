@@ -8,11 +8,11 @@ import (
 	"paas/cluster"
 )
 
-// TestLeaseOfWhoLedBefore: all others were heard by nobody before a tenure begins; the
-// leader was, and an election costs its replacement no time.
-func TestLeaseOfWhoLedBefore(t *testing.T) {
+// Most leases start with the term. The previous leader's lease starts at its last message, so the election does not
+// delay the replacement of its replicas.
+func TestLeaseOfPreviousLeader(t *testing.T) {
 	now := time.Now()
-	begun := tenureStart{at: now, predecessor: "old", heard: now.Add(-600 * time.Millisecond)}
+	begun := termStart{at: now, predecessor: "old", heard: now.Add(-600 * time.Millisecond)}
 	f := &Fleet{alive: map[cluster.NodeID]time.Time{"back": now.Add(time.Second), "old": now.Add(-time.Hour)}}
 	for id, want := range map[cluster.NodeID]time.Time{"old": begun.heard, "agent": now, "back": now.Add(time.Second)} {
 		if got := f.lastHeard(&cluster.Node{ID: id, State: cluster.NodeUp}, begun); !got.Equal(want) {
@@ -32,7 +32,7 @@ func TestLeaseEndsForSilenceAlone(t *testing.T) {
 		"paused early in the lease":   {awake: time.Second, want: lease},
 		"paused until shortly before": {awake: lease - 100*time.Millisecond, want: lease - 100*time.Millisecond + mesh.HeartbeatInterval},
 		"paused beyond its end":       {awake: lease + 2*time.Second, want: lease + 2*time.Second + mesh.HeartbeatInterval},
-		"paused again and again":      {awake: 5 * lease, want: lease + mostExcused},
+		"paused again and again":      {awake: 5 * lease, want: lease + maxLeaseExtension},
 	} {
 		if got := leaseEnd(heard, heard.Add(c.awake), lease).Sub(heard); got != c.want {
 			t.Errorf("%s: the lease ends after %s, want %s", name, got, c.want)
@@ -45,12 +45,12 @@ func TestLeaseEndsForSilenceAlone(t *testing.T) {
 
 func TestLeaseIsLongerWhileServersAreSlow(t *testing.T) {
 	const calm = 300 * time.Millisecond
-	last := leaseOf(calm, calm)
+	last := leaseDuration(calm, calm)
 	if last != mesh.NodeLease {
 		t.Errorf("a calm cluster's lease is %s", last)
 	}
 	for _, timeout := range []time.Duration{3 * calm, 10 * calm} {
-		lease := leaseOf(timeout, calm)
+		lease := leaseDuration(timeout, calm)
 		if lease <= last || lease > 10*time.Second {
 			t.Errorf("with a timeout of %s the lease is %s, after %s", timeout, lease, last)
 		}

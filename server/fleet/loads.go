@@ -14,10 +14,10 @@ import (
 const (
 	// stableWindow is the period whose mean load decides the replica count. burstWindow is the shorter period that
 	// detects a steep rise, which needs more replicas immediately.
-	calmTime  = 30 * time.Second
-	quickTime = 3 * time.Second
+	stableWindow = 30 * time.Second
+	burstWindow  = 3 * time.Second
 	// burstFactor is the ratio of burst load to stable load from which the burst load is used.
-	steepness = 1.5
+	burstFactor = 1.5
 	// staleTime is how long a node's last report stays valid. It allows for late heartbeats.
 	staleTime = 5 * time.Second
 	// trafficStep is the width of a traffic bucket. It is shorter than a node's reporting interval.
@@ -28,20 +28,20 @@ const (
 type Loads struct {
 	mu       sync.Mutex
 	since    time.Time // time of the first report, or zero
-	hosts    map[cluster.NodeID][]measurement[hostLoad]
+	hosts    map[cluster.NodeID][]sample[hostLoad]
 	busy     map[cluster.NodeID]bool // nodes that get no new replicas while others have room
-	replicas map[cluster.AllocationID][]measurement[cluster.ReplicaUsage]
-	traffic  map[cluster.AppName][]measurement[traffic]
+	replicas map[cluster.AllocationID][]sample[cluster.ReplicaUsage]
+	traffic  map[cluster.AppName][]sample[traffic]
 	waiting  map[cluster.NodeID]waiting
 	// held has capacity 1: a router holds requests. Sent by recordWaiting, received by the autoscaler.
 	held chan struct{}
 }
 
 // sample is a value that covers the span that ends at at.
-type measurement[T any] struct {
-	at   time.Time
-	span time.Duration
-	is   T
+type sample[T any] struct {
+	at    time.Time
+	span  time.Duration
+	value T
 }
 
 // traffic is the sum of all routers' requests to an app. Separate counts per router would need gigabytes with hundreds
@@ -67,9 +67,9 @@ func (l *Loads) forget() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.since, l.busy = time.Time{}, map[cluster.NodeID]bool{}
-	l.hosts = map[cluster.NodeID][]measurement[hostLoad]{}
-	l.replicas = map[cluster.AllocationID][]measurement[cluster.ReplicaUsage]{}
-	l.traffic = map[cluster.AppName][]measurement[traffic]{}
+	l.hosts = map[cluster.NodeID][]sample[hostLoad]{}
+	l.replicas = map[cluster.AllocationID][]sample[cluster.ReplicaUsage]{}
+	l.traffic = map[cluster.AppName][]sample[traffic]{}
 	l.waiting = map[cluster.NodeID]waiting{}
 }
 
@@ -84,17 +84,17 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 		l.since = now
 	}
 	fresh := freshPart(l.hosts[node], now, u.For)
-	l.hosts[node] = noted(l.hosts[node], now, u.For, hostLoad{u.CPUPercent, u.MemoryPercent})
+	l.hosts[node] = appendSample(l.hosts[node], now, u.For, hostLoad{u.CPUPercent, u.MemoryPercent})
 	for _, r := range u.Replicas {
-		l.replicas[r.ID] = noted(l.replicas[r.ID], now, u.For, r)
+		l.replicas[r.ID] = appendSample(l.replicas[r.ID], now, u.For, r)
 	}
 	for _, t := range u.Traffic {
 		all := l.traffic[t.App]
 		if len(all) == 0 || now.Sub(all[len(all)-1].at) >= trafficStep {
-			all = noted(all, now, trafficStep, traffic{})
+			all = appendSample(all, now, trafficStep, traffic{})
 			l.traffic[t.App] = all
 		}
-		sum := &all[len(all)-1].is
+		sum := &all[len(all)-1].value
 		sum.requests += fresh * float64(t.Requests)
 		sum.inFlight += fresh * float64(t.InFlight) * u.For.Seconds()
 		sum.latencies.Add(&t.Latencies)
@@ -104,7 +104,7 @@ func (l *Loads) Record(node cluster.NodeID, u *cluster.Usage, now time.Time) {
 // freshPart returns the fraction of a report over span that counts as current traffic, given the node's earlier
 // reports. After a node or its connection stalls, several seconds of reports arrive together. At most two seconds'
 // worth count per second.
-func freshPart(before []measurement[hostLoad], now time.Time, span time.Duration) float64 {
+func freshPart(before []sample[hostLoad], now time.Time, span time.Duration) float64 {
 	left := 2 * time.Second
 	for _, m := range recent(before, now, time.Second) {
 		left -= m.span
@@ -113,13 +113,13 @@ func freshPart(before []measurement[hostLoad], now time.Time, span time.Duration
 }
 
 // appendSample appends a sample and drops the samples older than stableWindow.
-func noted[T any](all []measurement[T], at time.Time, span time.Duration, is T) []measurement[T] {
-	return append(recent(all, at, calmTime), measurement[T]{at, span, is})
+func appendSample[T any](all []sample[T], at time.Time, span time.Duration, is T) []sample[T] {
+	return append(recent(all, at, stableWindow), sample[T]{at, span, is})
 }
 
 // recent returns the samples that are less than d old. all must be sorted by time.
-func recent[T any](all []measurement[T], now time.Time, d time.Duration) []measurement[T] {
-	i := slices.IndexFunc(all, func(m measurement[T]) bool { return now.Sub(m.at) < d })
+func recent[T any](all []sample[T], now time.Time, d time.Duration) []sample[T] {
+	i := slices.IndexFunc(all, func(m sample[T]) bool { return now.Sub(m.at) < d })
 	if i < 0 {
 		return nil
 	}
@@ -128,7 +128,7 @@ func recent[T any](all []measurement[T], now time.Time, d time.Duration) []measu
 
 // meanOver returns the time-weighted mean of a value over the last d. Time without samples counts as 0. If the samples
 // cover more than d, because a node or its connection was slow, their weights are scaled down.
-func over[T any](all []measurement[T], now time.Time, d time.Duration, value func(measurement[T]) float64) float64 {
+func meanOver[T any](all []sample[T], now time.Time, d time.Duration, value func(sample[T]) float64) float64 {
 	sum, measured := 0.0, 0.0
 	for _, m := range recent(all, now, d) {
 		weight := min(m.span, d).Seconds()
@@ -147,9 +147,9 @@ func (l *Loads) Sweep(now time.Time) {
 	drop(l.traffic, now)
 }
 
-func drop[K comparable, T any](all map[K][]measurement[T], now time.Time) {
+func drop[K comparable, T any](all map[K][]sample[T], now time.Time) {
 	for k, list := range all {
-		if recent(list, now, calmTime) == nil {
+		if recent(list, now, stableWindow) == nil {
 			delete(all, k)
 		}
 	}
@@ -160,7 +160,7 @@ func drop[K comparable, T any](all map[K][]measurement[T], now time.Time) {
 func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	calm, quick := l.during(calmTime, st, app, t, p, now), l.during(quickTime, st, app, t, p, now)
+	calm, quick := l.meanLoad(stableWindow, st, app, t, p, now), l.meanLoad(burstWindow, st, app, t, p, now)
 	out := quick // the serving count, memory and latency always use the short window
 	for _, f := range []struct {
 		out         *float64
@@ -169,7 +169,7 @@ func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType
 		{&out.CPU, calm.CPU, quick.CPU}, {&out.Requests, calm.Requests, quick.Requests},
 		{&out.InFlight, calm.InFlight, quick.InFlight}, {&out.HostCPU, calm.HostCPU, quick.HostCPU},
 	} {
-		if f.quick < steepness*f.calm {
+		if f.quick < burstFactor*f.calm {
 			*f.out = f.calm
 		}
 	}
@@ -177,7 +177,7 @@ func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType
 }
 
 // meanLoad returns the mean load over the last d.
-func (l *Loads) during(d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
+func (l *Loads) meanLoad(d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
 	d = min(d, now.Sub(l.since)+time.Second) // a new leader has a shorter history
 	out := scheduler.Load{}
 	each := float64(1000) // one core
@@ -186,37 +186,37 @@ func (l *Loads) during(d time.Duration, st *cluster.State, app cluster.AppName, 
 	}
 	hosts := map[cluster.NodeID]bool{}
 	for a := range st.AllocationsOf(app) {
-		all := serving(a, recent(l.replicas[a.ID], now, d), now)
+		all := afterStartup(a, recent(l.replicas[a.ID], now, d), now)
 		if a.Type != t || len(all) == 0 {
 			continue
 		}
-		out.CPU += over(all, now, d, func(m measurement[cluster.ReplicaUsage]) float64 { return 100 * float64(m.is.CPUMilli) / each })
+		out.CPU += meanOver(all, now, d, func(m sample[cluster.ReplicaUsage]) float64 { return 100 * float64(m.value.CPUMilli) / each })
 		if a.Observed.State == cluster.AllocationHealthy && a.Desired == cluster.DesiredRun && now.Sub(all[len(all)-1].at) < staleTime {
 			out.Serving++
 			hosts[a.Node] = true
 			if p.MemoryBytes > 0 {
-				out.Memory += 100 * float64(all[len(all)-1].is.MemoryBytes) / float64(p.MemoryBytes)
+				out.Memory += 100 * float64(all[len(all)-1].value.MemoryBytes) / float64(p.MemoryBytes)
 			}
 		}
 	}
 	if out.Serving == 0 {
 		out.CPU, out.Memory = math.NaN(), math.NaN()
 	}
-	out.HostCPU = l.busyness(hosts, now, d)
+	out.HostCPU = l.meanHostCPU(hosts, now, d)
 	out.Requests, out.InFlight = math.NaN(), math.NaN()
 	if t == cluster.ProcessWeb {
-		out.Requests, out.InFlight, out.P95 = l.sent(app, now, d)
+		out.Requests, out.InFlight, out.P95 = l.appTraffic(app, now, d)
 	}
 	return out
 }
 
 // afterStartup returns the samples taken after a passed its first health check. Startup work is not load, because more
 // replicas would only add to it.
-func serving(a *cluster.Allocation, all []measurement[cluster.ReplicaUsage], now time.Time) []measurement[cluster.ReplicaUsage] {
+func afterStartup(a *cluster.Allocation, all []sample[cluster.ReplicaUsage], now time.Time) []sample[cluster.ReplicaUsage] {
 	if a.HealthyAt.After(now) {
 		return all // the clock was set back since
 	}
-	i := slices.IndexFunc(all, func(m measurement[cluster.ReplicaUsage]) bool { return !m.at.Add(-m.span).Before(a.HealthyAt) })
+	i := slices.IndexFunc(all, func(m sample[cluster.ReplicaUsage]) bool { return !m.at.Add(-m.span).Before(a.HealthyAt) })
 	if i < 0 || a.Observed.State == cluster.AllocationStarting {
 		return nil
 	}
@@ -234,11 +234,11 @@ func (l *Loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for id, all := range l.hosts {
-		used := mean(recent(all, now, calmTime), func(h hostLoad) (float64, float64) { return h.cpu, h.memory })
+		used := mean(recent(all, now, stableWindow), func(h hostLoad) (float64, float64) { return h.cpu, h.memory })
 		switch {
 		case used == nil || max(used[0], used[1]) < busyUntil:
 			delete(l.busy, id)
-		case max(used[0], used[1]) >= busyFrom && now.Sub(all[0].at) > calmTime/2: // longer than an app takes to start
+		case max(used[0], used[1]) >= busyFrom && now.Sub(all[0].at) > stableWindow/2: // longer than an app takes to start
 			l.busy[id] = true
 		}
 	}
@@ -246,11 +246,11 @@ func (l *Loads) busyHosts(now time.Time) map[cluster.NodeID]bool {
 }
 
 // meanHostCPU returns the mean CPU use of the given nodes, or NaN without samples.
-func (l *Loads) busyness(hosts map[cluster.NodeID]bool, now time.Time, d time.Duration) float64 {
+func (l *Loads) meanHostCPU(hosts map[cluster.NodeID]bool, now time.Time, d time.Duration) float64 {
 	sum, n := 0.0, 0
 	for id := range hosts {
 		for _, m := range recent(l.hosts[id], now, d) {
-			sum, n = sum+m.is.cpu, n+1
+			sum, n = sum+m.value.cpu, n+1
 		}
 	}
 	return sum / float64(n)
@@ -270,12 +270,12 @@ func (l *Loads) HearsRouters(st *cluster.State, now time.Time) bool {
 }
 
 // appTraffic returns an app's request rate, mean requests in flight and p95 latency over the last d.
-func (l *Loads) sent(app cluster.AppName, now time.Time, d time.Duration) (perSecond, inFlight float64, p95 time.Duration) {
+func (l *Loads) appTraffic(app cluster.AppName, now time.Time, d time.Duration) (perSecond, inFlight float64, p95 time.Duration) {
 	var latencies cluster.Latencies
 	for _, m := range recent(l.traffic[app], now, d) {
-		perSecond += m.is.requests / d.Seconds()
-		inFlight += m.is.inFlight / d.Seconds()
-		latencies.Add(&m.is.latencies)
+		perSecond += m.value.requests / d.Seconds()
+		inFlight += m.value.inFlight / d.Seconds()
+		latencies.Add(&m.value.latencies)
 	}
 	return perSecond, inFlight, latencies.Quantile(0.95)
 }

@@ -50,8 +50,7 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 	}
 }
 
-// TestLoadsOfSlowHosts: a host that stood still, or whose messages came all at once, has
-// no more load than it measured.
+// Reports that are delayed or arrive in a burst do not inflate the load.
 func TestLoadsOfSlowHosts(t *testing.T) {
 	st, start := controltest.LoadedState(t), time.Unix(1000, 0)
 	for name, stall := range map[string]func(l *Loads, at time.Time){
@@ -90,11 +89,11 @@ func TestLoadsDoNotGrowWithRouters(t *testing.T) {
 			l.Record(cluster.NodeID(fmt.Sprint(i)), controltest.Usage("a-1", 0, 2), at)
 		}
 	}
-	if n := len(l.traffic["blog"]); n > int(calmTime/trafficStep) {
+	if n := len(l.traffic["blog"]); n > int(stableWindow/trafficStep) {
 		t.Errorf("%d sums are kept for one app", n)
 	}
-	for _, d := range []time.Duration{quickTime, calmTime} {
-		if got, inFlight, _ := l.sent("blog", at, d); math.Abs(got-600) > 100 || math.Abs(inFlight-300) > 50 {
+	for _, d := range []time.Duration{burstWindow, stableWindow} {
+		if got, inFlight, _ := l.appTraffic("blog", at, d); math.Abs(got-600) > 100 || math.Abs(inFlight-300) > 50 {
 			t.Errorf("the last %v: %.0f requests/s and %.0f in flight, want 600 and 300", d, got, inFlight)
 		}
 	}
@@ -131,7 +130,7 @@ func TestLoadsOfARollout(t *testing.T) {
 	check("after the clock was set back", 3, 30)
 }
 
-func TestUsageShowsWhatMayBeSeen(t *testing.T) {
+func TestUsageShowsOnlyVisibleApps(t *testing.T) {
 	st, l, at := controltest.LoadedState(t), NewLoads(), time.Unix(1000, 0)
 	l.Record("h1", controltest.Usage("a-1", 400, 20), at)
 	l.Record("h2", controltest.Usage("a-2", 500, 10), at)

@@ -25,11 +25,11 @@ type Fleet struct {
 	lives     *lives
 	loads     *Loads
 	canaries  *Canaries
-	misfits   *Unplaced
+	unplaced  *Unplaced
 	oneOffs   *OneOffs
 	volumes   *VolumeReports
 	// onSamples receives the metrics that a node reports.
-	measured func(cluster.NodeID, []cluster.Reading, time.Time)
+	onSamples func(cluster.NodeID, []cluster.Reading, time.Time)
 	// routed has capacity 1. NodeRouter signals it to wake the scheduler when a router's status changes.
 	routed chan struct{}
 	// heard has capacity 1. NodeAlive signals it to wake watchLeases on a heartbeat of a node that is not up.
@@ -46,7 +46,7 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 	if err := f.lives.enter(n.ID, h.Process); err != nil {
 		return mesh.Welcome{}, err
 	}
-	f.volumes.heard(n.ID, nil)
+	f.volumes.record(n.ID, nil)
 	now := time.Now().UTC()
 	by := command.By{Actor: "agent " + n.Name, At: now}
 	known, err := f.Store.State().Node(n.ID)
@@ -77,16 +77,16 @@ func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 	if err := f.observe(ctx, by, node, news.Observed); err != nil {
 		return err
 	}
-	return f.lose(ctx, by, node, news.Gone)
+	return f.forgetVolumes(ctx, by, node, news.Gone)
 }
 
 // forgetVolumes removes the records of destroyed volumes whose data the node has deleted.
-func (f *Fleet) lose(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
+func (f *Fleet) forgetVolumes(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
 	awaited := slices.ContainsFunc(f.Store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
 	if !awaited {
 		return nil
 	}
-	f.volumes.removed(f.Store.State(), node, gone)
+	f.volumes.dropDestroyed(f.Store.State(), node, gone)
 	_, err := f.Store.Propose(ctx, command.ForgetVolumes{By: by, Node: node, Volumes: gone})
 	return err
 }
@@ -144,7 +144,7 @@ func (f *Fleet) RouterStatuses() map[cluster.NodeID]cluster.RouterStatus {
 }
 
 // pullProgress returns the time of the last reported image pull progress for each replica.
-func (f *Fleet) fetches() map[cluster.AllocationID]time.Time {
+func (f *Fleet) pullProgress() map[cluster.AllocationID]time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return maps.Clone(f.fetched)
@@ -175,13 +175,13 @@ func (f *Fleet) NodeAlive(node cluster.NodeID, says mesh.Heartbeat) {
 	f.mu.Unlock()
 	if says.Usage != nil {
 		f.loads.Record(node, says.Usage, time.Now())
-		f.canaries.heard(node, says.Usage.Canaries)
+		f.canaries.record(node, says.Usage.Canaries)
 	}
 	if says.Volumes != nil {
-		f.volumes.heard(node, says.Volumes)
+		f.volumes.record(node, says.Volumes)
 	}
 	if says.Readings != nil {
-		f.measured(node, says.Readings, time.Now())
+		f.onSamples(node, says.Readings, time.Now())
 	}
 	if says.Space != nil && node != f.Self { // the local agent reports disk space directly
 		f.spaces.Record(node, says.Space)
@@ -248,7 +248,7 @@ func (f *Fleet) forgetRouter(id cluster.NodeID) {
 }
 
 // forgetRemoved drops the reports of nodes and replicas that are no longer in st.
-func (f *Fleet) forgetStrangers(st *cluster.State) {
+func (f *Fleet) forgetRemoved(st *cluster.State) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	gone := func(id cluster.NodeID) bool {

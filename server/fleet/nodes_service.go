@@ -111,7 +111,7 @@ func (s *nodeService) stays(st *cluster.State, a *cluster.Allocation) []string {
 		}
 		return []string{"its data is on this node: volume " + string(st.MountedVolume(a).Name)}
 	}
-	return s.fleet.misfits.whyNot(a)
+	return s.fleet.unplaced.whyNot(a)
 }
 
 // UpdateNode implements api.NodeService.
@@ -209,7 +209,7 @@ type drainWatch struct {
 func (w *drainWatch) run(ctx context.Context) error {
 	for {
 		st := w.Store.State()
-		_, changed := w.fleet.misfits.Of("")
+		_, changed := w.fleet.unplaced.Of("")
 		n, err := st.Node(w.id)
 		if err != nil {
 			w.r.Done("The node was removed", nil)
@@ -224,7 +224,7 @@ func (w *drainWatch) run(ctx context.Context) error {
 			w.end(n)
 			return nil
 		}
-		if w.fleet.misfits.Index() == st.Index() && stuck(st, d) {
+		if w.fleet.unplaced.Index() == st.Index() && stuck(st, d) {
 			return unmoved(st, d)
 		}
 		select {

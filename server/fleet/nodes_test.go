@@ -11,7 +11,7 @@ import (
 	"paas/store"
 )
 
-func TestServersThatDecideAreNotRemoved(t *testing.T) {
+func TestRemovalKeepsQuorum(t *testing.T) {
 	id := func(i int) cluster.NodeID { return cluster.NodeID(strings.Repeat(string(rune('a'+i)), 16)) }
 	for name, x := range map[string]struct {
 		voters, up, learners int // members of the Raft group; the first voters are up
@@ -55,7 +55,7 @@ func TestServersThatDecideAreNotRemoved(t *testing.T) {
 }
 
 // A change of a route field that the comparison omits would never reach the routers.
-func TestRoutersHearOfEveryChange(t *testing.T) {
+func TestEveryRouteFieldIsCompared(t *testing.T) {
 	table := func(r cluster.Route) *cluster.RouteTable { return &cluster.RouteTable{Routes: []cluster.Route{r}} }
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[cluster.Route]()) {
 		var changed cluster.Route
@@ -91,7 +91,7 @@ func TestRoutersHearOfEveryChange(t *testing.T) {
 }
 
 // A replica with a volume cannot move, however much capacity becomes free.
-func TestWhatAVolumeHoldsIsToldHowToLeave(t *testing.T) {
+func TestDrainExplainsReplicaWithVolume(t *testing.T) {
 	replica := func(name cluster.AppName, mounts ...cluster.Mount) api.NodeReplica {
 		return api.NodeReplica{AllocationInfo: api.AllocationInfo{Allocation: cluster.Allocation{App: name, Type: "web", Slot: 1, Mounts: mounts}, Instance: "web.1"},
 			Stays: []string{"it stays"}}
@@ -117,8 +117,8 @@ func TestWhatAVolumeHoldsIsToldHowToLeave(t *testing.T) {
 }
 
 func TestReplicasOfADrainingNodeSayWhyTheyStay(t *testing.T) {
-	s := &nodeService{fleet: &Fleet{misfits: newMisfits()}}
-	s.fleet.misfits.planned(&cluster.Plan{Index: 1, Unplaced: []cluster.Unplaced{
+	s := &nodeService{fleet: &Fleet{unplaced: newUnplaced()}}
+	s.fleet.unplaced.planned(&cluster.Plan{Index: 1, Unplaced: []cluster.Unplaced{
 		{App: "blog", Type: "web", Slot: 1, Reasons: []string{"no node has 2 GB left"}}, {App: "blog", Type: "web", Slot: 2, Reasons: []string{"no node is in zone b"}}}})
 	replica := func(app cluster.AppName, slot int, change func(*cluster.Allocation)) *cluster.Allocation {
 		a := &cluster.Allocation{App: app, Type: "web", Slot: slot, Desired: cluster.DesiredRun}

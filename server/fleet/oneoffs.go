@@ -8,16 +8,15 @@ import (
 	"paas/scheduler"
 )
 
-// OneOffs is what runs for callers of this server right now. It is memory alone: a
-// one-off process ends with the connection to the server that it was started by.
+// OneOffs tracks the one-off processes that this server has started. They are kept in memory only, because a one-off
+// process ends with its connection to that server.
 type OneOffs struct {
 	mu      sync.Mutex
 	running []*scheduler.OneOff // guarded by mu
 	ended   chan struct{}       // closed when one of running ends; guarded by mu
 }
 
-// Place finds a node with room beside what runs, and takes the room. end gives it
-// back; it is nil if there is an error.
+// Place reserves capacity for a process on a node. end releases the reservation; it is nil if there is an error.
 func (o *OneOffs) Place(st *cluster.State, process cluster.Process, arch string) (node cluster.NodeID, end func(), err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

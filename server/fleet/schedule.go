@@ -33,9 +33,9 @@ func (p *planner) Run(ctx context.Context) error {
 	for {
 		st := p.Store.State()
 		now := time.Now()
-		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.fetches(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
+		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.pullProgress(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
 			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.Of(st)})
-		p.fleet.misfits.planned(&plan)
+		p.fleet.unplaced.planned(&plan)
 		delay := p.untilNext(plan)
 		if plan.Empty() {
 			futile, last = 0, cluster.Plan{}

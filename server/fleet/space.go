@@ -12,11 +12,11 @@ import (
 	"paas/wait"
 )
 
-// Spaces is how full the nodes' file systems are, as their agents last said: memory
-// of the leader, and on other servers of their own host.
+// Spaces holds the last reported usage of the nodes' file systems. The leader knows all nodes, and other servers only
+// their own.
 type Spaces struct {
 	self cluster.NodeID
-	// changed has capacity 1: a level changed. Sent by measured, received by the diskWatch.
+	// changed has capacity 1: a level changed. Sent by Record, received by the diskWatch.
 	changed chan struct{}
 	// here is the same of this host, received by the ownDisk.
 	here  chan struct{}
@@ -28,7 +28,7 @@ func newSpaces(self cluster.NodeID) *Spaces {
 	return &Spaces{self: self, changed: make(chan struct{}, 1), here: make(chan struct{}, 1), nodes: map[cluster.NodeID][]cluster.Space{}}
 }
 
-// Record takes a node's news and judges it.
+// Record stores a node's report and computes the level of each file system.
 func (s *Spaces) Record(node cluster.NodeID, news []cluster.Space) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -42,7 +42,7 @@ func (s *Spaces) Record(node cluster.NodeID, news []cluster.Space) {
 	}
 }
 
-// Of returns a node's file systems; nil when nothing is known of them.
+// Of returns a node's file systems, or nil if it has not reported them.
 func (s *Spaces) Of(node cluster.NodeID) []cluster.Space {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -66,7 +66,8 @@ const codeDiskFull = "disk_full"
 // be told from others', so that only people may drop it.
 const freeSpace = "free some space on it: docker builder prune drops build caches, docker system df shows what is large;\nit goes on by itself then"
 
-// CheckRoom refuses what writes much while a file system of the node that builds is full.
+// CheckRoom returns an error if a file system of the build node is full. Operations that write much data call it
+// first.
 func (s *Spaces) CheckRoom(node cluster.NodeID, name string) error {
 	worst := s.worst(node)
 	if worst.Level != cluster.SpaceFull {

@@ -11,8 +11,8 @@ import (
 	"paas/cluster"
 )
 
-// Unplaced is what the scheduler found no place for when it planned last, and why. It
-// is memory of the leader: the next pass finds the same.
+// Unplaced holds the replicas that the last scheduler pass could not place, with the reasons. It is kept in the
+// leader's memory, because the next pass recomputes it.
 type Unplaced struct {
 	mu      sync.Mutex
 	index   uint64                                 // of the state that was planned for; guarded by mu
@@ -20,7 +20,7 @@ type Unplaced struct {
 	changed chan struct{}                          // closed when index or all changes; likewise
 }
 
-func newMisfits() *Unplaced { return &Unplaced{changed: make(chan struct{})} }
+func newUnplaced() *Unplaced { return &Unplaced{changed: make(chan struct{})} }
 
 // planned takes over what a plan says.
 func (m *Unplaced) planned(p *cluster.Plan) {
@@ -39,16 +39,15 @@ func (m *Unplaced) planned(p *cluster.Plan) {
 	m.changed = make(chan struct{})
 }
 
-// Of returns an app's replicas without a place, and a channel that is closed when
-// anybody's change, or are found to be the same in a newer state: who waits for that
-// state to be planned for hears of nothing else.
+// Of returns an app's unplaced replicas. The channel is closed when the list of any app changes, or when a newer state
+// was planned with the same result, which is the only signal for a caller that waits for that pass.
 func (m *Unplaced) Of(app cluster.AppName) ([]cluster.Unplaced, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.all[app], m.changed
 }
 
-// Index is the index of the state that was planned for last.
+// Index returns the index of the state that was last planned.
 func (m *Unplaced) Index() uint64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -68,8 +67,8 @@ func (m *Unplaced) whyNot(a *cluster.Allocation) []string {
 	return slices.Clone(reasons)
 }
 
-// Stranded is list with the replicas that have to leave their node, too, and wait behind
-// those of their type that found no place: the scheduler asks for few of them at a time.
+// Stranded extends list with the replicas that must also leave their node but are queued behind unplaced replicas of
+// their type. The scheduler moves only a few at a time.
 func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) []cluster.Unplaced {
 	out := slices.Clone(list)
 	for a := range st.AllocationsOf(app) {
@@ -89,7 +88,7 @@ func Stranded(st *cluster.State, app cluster.AppName, list []cluster.Unplaced) [
 	return out
 }
 
-// HasSuccessor reports whether another replica comes or is in the slot of a.
+// HasSuccessor reports whether another replica is starting or running in the slot of a.
 func HasSuccessor(st *cluster.State, a *cluster.Allocation) bool {
 	for o := range st.AllocationsOf(a.App) {
 		if o.Type == a.Type && o.Slot == a.Slot && o.Attempt > a.Attempt && o.Desired == cluster.DesiredRun && o.Live() {

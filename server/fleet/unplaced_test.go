@@ -9,7 +9,7 @@ import (
 // Who watches a drain waits for the newest state to be planned for, even when that
 // changes nothing: it may never hear of another state.
 func TestMisfitsTellThatTheyAreTheSame(t *testing.T) {
-	m := newMisfits()
+	m := newUnplaced()
 	plan := func(index uint64, app cluster.AppName) *cluster.Plan {
 		return &cluster.Plan{Index: index, Unplaced: []cluster.Unplaced{{App: app, Type: "web", Reasons: []string{"no room"}}}}
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // usageWindow is the period over which the usage API averages.
-const usageTime = 5 * time.Second
+const usageWindow = 5 * time.Second
 
 // usageService implements api.UsageService.
 type usageService struct {
@@ -45,7 +45,7 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 	defer l.mu.Unlock()
 	out, on, apps := &api.Usage{}, map[cluster.NodeID]int{}, map[cluster.AppName]*api.AppUsage{}
 	for a := range st.Allocations() {
-		used := mean(recent(l.replicas[a.ID], now, usageTime), func(r cluster.ReplicaUsage) (float64, float64) { return float64(r.CPUMilli), float64(r.MemoryBytes) })
+		used := mean(recent(l.replicas[a.ID], now, usageWindow), func(r cluster.ReplicaUsage) (float64, float64) { return float64(r.CPUMilli), float64(r.MemoryBytes) })
 		if used == nil {
 			continue
 		}
@@ -61,7 +61,7 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 		app := apps[a.App]
 		if app == nil {
 			app = &api.AppUsage{App: a.App}
-			app.Requests, app.InFlight, app.P95 = l.sent(a.App, now, usageTime)
+			app.Requests, app.InFlight, app.P95 = l.appTraffic(a.App, now, usageWindow)
 			apps[a.App] = app
 		}
 		app.Replicas, app.CPUMilli, app.MemoryBytes = app.Replicas+1, app.CPUMilli+r.CPUMilli, app.MemoryBytes+r.MemoryBytes
@@ -70,7 +70,7 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 		out.Apps = append(out.Apps, *app)
 	}
 	for n := range st.Nodes() {
-		if used := mean(recent(l.hosts[n.ID], now, usageTime), func(h hostLoad) (float64, float64) { return h.cpu, h.memory }); hosts && used != nil {
+		if used := mean(recent(l.hosts[n.ID], now, usageWindow), func(h hostLoad) (float64, float64) { return h.cpu, h.memory }); hosts && used != nil {
 			out.Hosts = append(out.Hosts, api.HostUsage{Name: control.NodeName(st, n.ID), Zone: n.Zone, CPUPercent: used[0], MemoryPercent: used[1], Replicas: on[n.ID]})
 		}
 	}
@@ -87,13 +87,13 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 }
 
 // mean returns the means of two values over all samples, or nil without samples.
-func mean[T any](all []measurement[T], values func(T) (float64, float64)) []float64 {
+func mean[T any](all []sample[T], values func(T) (float64, float64)) []float64 {
 	if len(all) == 0 {
 		return nil
 	}
 	sum := make([]float64, 2)
 	for _, m := range all {
-		a, b := values(m.is)
+		a, b := values(m.value)
 		sum[0], sum[1] = sum[0]+a, sum[1]+b
 	}
 	return []float64{sum[0] / float64(len(all)), sum[1] / float64(len(all))}

@@ -32,7 +32,7 @@ func (m *VolumeReports) KnownHoldings(st *cluster.State) scheduler.Holdings {
 }
 
 // record stores a report. nil drops the last report, for a node that begins a new session.
-func (m *VolumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
+func (m *VolumeReports) record(node cluster.NodeID, r *mesh.VolumeReport) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.reports == nil {
@@ -45,7 +45,7 @@ func (m *VolumeReports) heard(node cluster.NodeID, r *mesh.VolumeReport) {
 
 // dropDestroyed removes destroyed volumes from a node's report, where they would look like orphans until the next
 // report.
-func (m *VolumeReports) removed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
+func (m *VolumeReports) dropDestroyed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, v := range st.DestroyedOn(node) {
@@ -104,7 +104,7 @@ func (m *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
-func (m *VolumeReports) readings(st *cluster.State) (all []cluster.Reading) {
+func (m *VolumeReports) samples(st *cluster.State) (all []cluster.Reading) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
 			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}

@@ -39,7 +39,7 @@ func (l *Loads) Calls(app cluster.AppName, now time.Time) (c scheduler.Calls) {
 		}
 	}
 	for _, m := range slices.Backward(l.traffic[app]) {
-		if m.is.requests > 0 || m.is.inFlight > 0 {
+		if m.value.requests > 0 || m.value.inFlight > 0 {
 			c.Last = m.at
 			break
 		}

@@ -22,7 +22,7 @@ import (
 const portSMTPS = "465"
 
 // mail sends a notification by SMTP. It requires TLS unless the mail server is on this host.
-func (s *Sender) mail(ctx context.Context, a Access, l Letter) (string, error) {
+func (s *Sender) mail(ctx context.Context, a Access, l Notification) (string, error) {
 	host, port, err := net.SplitHostPort(a.SMTP)
 	if err != nil {
 		return "", fmt.Errorf("read the mail server's address: %w", err)
@@ -47,7 +47,7 @@ func (s *Sender) mail(ctx context.Context, a Access, l Letter) (string, error) {
 		return "", fmt.Errorf("greet the mail server: %w", err)
 	}
 	defer c.Close()
-	if err := secure(c, config, port == portSMTPS || onThisHost(host)); err != nil {
+	if err := startTLS(c, config, port == portSMTPS || onThisHost(host)); err != nil {
 		return "", err
 	}
 	if a.User != "" {
@@ -55,7 +55,7 @@ func (s *Sender) mail(ctx context.Context, a Access, l Letter) (string, error) {
 			return "", fmt.Errorf("log in to the mail server: %w", err)
 		}
 	}
-	if err := hand(c, a, l); err != nil {
+	if err := sendMail(c, a, l); err != nil {
 		return "", err
 	}
 	_ = c.Quit() // some servers only hang up
@@ -63,7 +63,7 @@ func (s *Sender) mail(ctx context.Context, a Access, l Letter) (string, error) {
 }
 
 // startTLS upgrades the connection if the server offers STARTTLS. Otherwise it fails, unless enough is set.
-func secure(c *smtp.Client, config *tls.Config, enough bool) error {
+func startTLS(c *smtp.Client, config *tls.Config, enough bool) error {
 	if ok, _ := c.Extension("STARTTLS"); ok {
 		if err := c.StartTLS(config); err != nil {
 			return fmt.Errorf("encrypt the connection to the mail server: %w", err)
@@ -81,7 +81,7 @@ func onThisHost(host string) bool {
 	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
-func hand(c *smtp.Client, a Access, l Letter) error {
+func sendMail(c *smtp.Client, a Access, l Notification) error {
 	if err := c.Mail(a.From); err != nil {
 		return fmt.Errorf("name the sender: %w", err)
 	}
@@ -102,7 +102,7 @@ func hand(c *smtp.Client, a Access, l Letter) error {
 }
 
 // message returns a complete e-mail. The body is in base64, which relays do not alter.
-func message(a Access, l Letter) []byte {
+func message(a Access, l Notification) []byte {
 	var b bytes.Buffer
 	_, domain, _ := strings.Cut(a.From, "@")
 	for _, h := range [][2]string{{"From", a.From}, {"To", a.To}, {"Message-ID", "<" + rand.Text() + "@" + domain + ">"}, // large providers refuse mail without one

@@ -22,9 +22,9 @@ import (
 	"paas/server/outgoing"
 )
 
-func letter() Letter {
+func notification() Notification {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	return Letter{Cluster: "feedfeedfeedfeed", Domain: "apps.example.com", At: at,
+	return Notification{Cluster: "feedfeedfeedfeed", Domain: "apps.example.com", At: at,
 		Begun: []*cluster.Alert{{ID: "1", Rule: "node-down", Severity: cluster.SeverityCritical, Summary: "host <h4> is not heard", Labels: map[string]string{"node": "h4"}, Since: at.Add(-time.Minute)}},
 		Ended: []*cluster.Alert{{ID: "2", Rule: "disk-full", Severity: cluster.SeverityWarning, Summary: "/data is full", Since: at.Add(-time.Hour), Ended: at}}}
 }
@@ -52,16 +52,16 @@ func listen(t *testing.T, status int) *listener {
 
 func TestWebhooksGetSignedJSON(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	answer, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetWebhook, Access{URL: l.URL + "/hook", Key: "key"}, letter())
+	answer, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetWebhook, Access{URL: l.URL + "/hook", Key: "key"}, notification())
 	if err != nil || answer != "200 OK thanks" {
 		t.Fatalf("%q, %v", answer, err)
 	}
-	var got hook
+	var got webhookBody
 	if err := json.Unmarshal(l.body, &got); err != nil || len(got.Alerts) != 2 || got.Alerts[0].Status != "firing" || got.Alerts[1].Status != "ended" || got.Alerts[1].Ended == nil {
 		t.Errorf("got %s, %v", l.body, err)
 	}
 	want := http.Header{}
-	outgoing.Sign(want, "key", letter().At, l.body)
+	outgoing.Sign(want, "key", notification().At, l.body)
 	if l.signature != want.Get("Paas-Signature") || !strings.HasPrefix(l.signature, "t=1767323045,v1=") {
 		t.Errorf("signature %q, want %s", l.signature, want)
 	}
@@ -69,7 +69,7 @@ func TestWebhooksGetSignedJSON(t *testing.T) {
 
 func TestChatsGetText(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: l.URL}, letter()); err != nil {
+	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: l.URL}, notification()); err != nil {
 		t.Fatal(err)
 	}
 	var got map[string]string
@@ -81,14 +81,14 @@ func TestChatsGetText(t *testing.T) {
 
 func TestAlertmanagersGetTheirOwnAPI(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetAlertmanager, Access{URL: l.URL + "/am/"}, letter()); err != nil {
+	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetAlertmanager, Access{URL: l.URL + "/am/"}, notification()); err != nil {
 		t.Fatal(err)
 	}
-	var got []managed
+	var got []alertmanagerAlert
 	if err := json.Unmarshal(l.body, &got); err != nil || l.path != "/am/api/v2/alerts" || len(got) != 2 {
 		t.Fatalf("%s got %s: %v", l.path, l.body, err)
 	}
-	if got[0].Labels["alertname"] != "node-down" || got[0].Labels["node"] != "h4" || !got[0].EndsAt.After(letter().At) || !got[1].EndsAt.Equal(letter().At) {
+	if got[0].Labels["alertname"] != "node-down" || got[0].Labels["node"] != "h4" || !got[0].EndsAt.After(notification().At) || !got[1].EndsAt.Equal(notification().At) {
 		t.Errorf("got %s", l.body)
 	}
 }
@@ -99,7 +99,7 @@ func TestFailuresNameNoSecret(t *testing.T) {
 	gone.Close()
 	moved, broken := listen(t, http.StatusFound), listen(t, http.StatusInternalServerError)
 	for name, url := range map[string]string{"gone": gone.URL, "moved": moved.URL, "broken": broken.URL} {
-		_, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: url + "/hunter2"}, letter())
+		_, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: url + "/hunter2"}, notification())
 		if err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -109,8 +109,7 @@ func TestFailuresNameNoSecret(t *testing.T) {
 	}
 }
 
-// mailServer takes one mail on loopback and returns what it was told. Its certificate is
-// that of httptest.
+// mailServer accepts one e-mail on loopback and returns the transcript. It uses httptest's certificate.
 func mailServer(t *testing.T, encrypts bool) (address string, roots *tls.Config, said <-chan string) {
 	t.Helper()
 	web := httptest.NewTLSServer(http.NotFoundHandler())
@@ -176,7 +175,7 @@ func TestMailIsEncryptedAndWhole(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	a := Access{To: "ops@example.com", From: "paas@example.com", SMTP: address, User: "paas", Password: "secret"}
-	if answer, err := NewSender(roots, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, a, letter()); err != nil || !strings.Contains(answer, a.To) {
+	if answer, err := NewSender(roots, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, a, notification()); err != nil || !strings.Contains(answer, a.To) {
 		t.Fatalf("%q, %v", answer, err)
 	}
 	mail := <-said
@@ -196,13 +195,12 @@ func TestMailIsEncryptedAndWhole(t *testing.T) {
 	}
 }
 
-// TestMailServersAreJudged: one with a certificate that this host does not trust gets no
-// password.
-func TestMailServersAreJudged(t *testing.T) {
+// A mail server with an untrusted certificate does not receive the password.
+func TestMailServerCertificateIsVerified(t *testing.T) {
 	address, _, _ := mailServer(t, true)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	_, err := NewSender(&tls.Config{RootCAs: x509.NewCertPool()}, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, Access{To: "a@b", From: "a@b", SMTP: address, User: "u", Password: "p"}, letter())
+	_, err := NewSender(&tls.Config{RootCAs: x509.NewCertPool()}, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, Access{To: "a@b", From: "a@b", SMTP: address, User: "u", Password: "p"}, notification())
 	if err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("%v, want its certificate refused", err)
 	}
@@ -250,7 +248,7 @@ func TestClusterIsNoTarget(t *testing.T) {
 		cluster.TargetWebhook: {URL: l.URL},
 		cluster.TargetEmail:   {To: "a@b", From: "a@b", SMTP: at.String()},
 	} {
-		if _, err := s.Send(t.Context(), kind, a, letter()); err == nil || !strings.Contains(err.Error(), "hosts of the cluster talk to each other there") {
+		if _, err := s.Send(t.Context(), kind, a, notification()); err == nil || !strings.Contains(err.Error(), "hosts of the cluster talk to each other there") {
 			t.Errorf("%v: %v", kind, err)
 		}
 	}

@@ -26,7 +26,7 @@ type Sender struct {
 }
 
 // dialTimeout limits connecting to a target.
-const dialTime = 5 * time.Second
+const dialTimeout = 5 * time.Second
 
 // NewSender returns a Sender that connects only to addresses that g allows. It verifies servers with config, or with
 // the system's root CAs if config is nil.
@@ -34,28 +34,28 @@ func NewSender(config *tls.Config, g outgoing.Guard) *Sender {
 	if config == nil {
 		config = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
-	return &Sender{tls: config, dialer: g.Dialer(dialTime), client: &http.Client{
-		Transport: g.Web(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true, ForceAttemptHTTP2: true}, dialTime),
+	return &Sender{tls: config, dialer: g.Dialer(dialTimeout), client: &http.Client{
+		Transport: g.Web(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true, ForceAttemptHTTP2: true}, dialTimeout),
 		// Notifications go only to the configured address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
 }
 
 // Send sends one notification and returns a summary of the response. Its errors contain no secrets.
-func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l Letter) (answer string, err error) {
+func (s *Sender) Send(ctx context.Context, kind cluster.TargetKind, a Access, l Notification) (answer string, err error) {
 	switch kind {
 	case cluster.TargetEmail:
 		return s.mail(ctx, a, l)
 	case cluster.TargetSlack:
 		return s.post(ctx, a.URL, "", l.At, map[string]string{"text": slackText(&l)})
 	case cluster.TargetAlertmanager:
-		return s.post(ctx, strings.TrimSuffix(a.URL, "/")+"/api/v2/alerts", "", l.At, l.managed())
+		return s.post(ctx, strings.TrimSuffix(a.URL, "/")+"/api/v2/alerts", "", l.At, l.alertmanagerAlerts())
 	}
-	return s.post(ctx, a.URL, a.Key, l.At, l.hook())
+	return s.post(ctx, a.URL, a.Key, l.At, l.webhookBody())
 }
 
 // slackText escapes the text, so that Slack does not read a summary as a link or a channel mention.
-func slackText(l *Letter) string {
+func slackText(l *Notification) string {
 	return strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;").Replace(l.text())
 }
 

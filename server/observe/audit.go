@@ -14,38 +14,38 @@ import (
 
 const (
 	// ownLogInterval is the interval at which the server flushes its own log lines to the stores.
-	noteEvery = 500 * time.Millisecond
+	ownLogInterval = 500 * time.Millisecond
 	// maxOwnLines limits the server's own lines that are buffered while the stores are unavailable.
-	maxNotes = 20_000
+	maxOwnLines = 20_000
 	// auditBatch limits the event lines in one write.
-	trailPage = 500
+	auditBatch = 500
 )
 
 // addOwnLine buffers a log line of a build or of the platform.
-func (m *measurements) note(labels []string, line cluster.OutputLine) {
+func (m *collector) addOwnLine(labels []string, line cluster.OutputLine) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if len(m.notes) >= maxNotes {
-		m.notes = m.notes[1:]
+	if len(m.ownLines) >= maxOwnLines {
+		m.ownLines = m.ownLines[1:]
 	}
-	m.notes = append(m.notes, cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}})
+	m.ownLines = append(m.ownLines, cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}})
 }
 
 // flushOwnLines writes the server's own lines to the stores until ctx is done.
-func (m *measurements) keepNotes(ctx context.Context) error {
-	for wait.Sleep(ctx, noteEvery) == nil {
+func (m *collector) flushOwnLines(ctx context.Context) error {
+	for wait.Sleep(ctx, ownLogInterval) == nil {
 		m.mu.Lock()
-		notes := m.notes
-		m.notes = nil
+		notes := m.ownLines
+		m.ownLines = nil
 		m.mu.Unlock()
 		if len(notes) == 0 {
 			continue
 		}
-		if err := m.keepOutput(ctx, joinedStreams(notes)); err != nil {
+		if err := m.storeLogs(ctx, mergeStreams(notes)); err != nil {
 			m.Log.Debug("lines of builds wait", "err", err)
 			m.mu.Lock()
-			m.notes = append(notes, m.notes...)
-			m.notes = m.notes[max(0, len(m.notes)-maxNotes):]
+			m.ownLines = append(notes, m.ownLines...)
+			m.ownLines = m.ownLines[max(0, len(m.ownLines)-maxOwnLines):]
 			m.mu.Unlock()
 		}
 	}
@@ -53,7 +53,7 @@ func (m *measurements) keepNotes(ctx context.Context) error {
 }
 
 // mergeStreams joins adjacent streams that have the same labels.
-func joinedStreams(all []cluster.OutputStream) []cluster.OutputStream {
+func mergeStreams(all []cluster.OutputStream) []cluster.OutputStream {
 	var out []cluster.OutputStream
 	for _, s := range all {
 		if n := len(out); n > 0 && strings.Join(out[n-1].Labels, "\x00") == strings.Join(s.Labels, "\x00") {
@@ -68,12 +68,12 @@ func joinedStreams(all []cluster.OutputStream) []cluster.OutputStream {
 
 // writeAuditTrail copies cluster events to the log stores. It runs on the leader. Every event becomes a platform log
 // line, and a change by a user also becomes an audit line.
-func (m *measurements) trail(ctx context.Context) error {
+func (m *collector) writeAuditTrail(ctx context.Context) error {
 	for failures := 0; ctx.Err() == nil; {
 		last, err := m.lastEvent(ctx)
 		if err == nil {
 			failures = 0
-			err = m.trailFrom(ctx, last)
+			err = m.writeEventsAfter(ctx, last)
 		}
 		if err != nil && ctx.Err() == nil {
 			failures++
@@ -85,7 +85,7 @@ func (m *measurements) trail(ctx context.Context) error {
 }
 
 // lastEvent returns the index of the newest event in the stores, or 0.
-func (m *measurements) lastEvent(ctx context.Context) (index uint64, err error) {
+func (m *collector) lastEvent(ctx context.Context) (index uint64, err error) {
 	for _, source := range []cluster.OutputSource{cluster.OutputPlatform, cluster.OutputAudit} { // their retention periods differ
 		err = m.search(ctx, cluster.OutputSearch{Sources: []cluster.OutputSource{source}, Last: 1}, func(f map[string]string) error {
 			n, err := strconv.ParseUint(f["index"], 10, 64)
@@ -102,13 +102,13 @@ func (m *measurements) lastEvent(ctx context.Context) (index uint64, err error) 
 	return index, nil
 }
 
-func (m *measurements) trailFrom(ctx context.Context, last uint64) error {
+func (m *collector) writeEventsAfter(ctx context.Context, last uint64) error {
 	for {
 		st := m.Store.State()
 		var lines []cluster.OutputStream
 		var events []*cluster.Event
 		for e := range st.EventsSince(last) {
-			if len(lines) >= trailPage && e.Index != eventIndex(lines[len(lines)-1]) {
+			if len(lines) >= auditBatch && e.Index != eventIndex(lines[len(lines)-1]) {
 				break // events of one command share an index
 			}
 			lines, events = append(lines, eventLines(e)...), append(events, e)
@@ -119,37 +119,37 @@ func (m *measurements) trailFrom(ctx context.Context, last uint64) error {
 			}
 			continue
 		}
-		if err := m.keepOutput(ctx, joinedStreams(lines)); err != nil {
+		if err := m.storeLogs(ctx, mergeStreams(lines)); err != nil {
 			return err
 		}
-		m.count(events)
+		m.countEvents(events)
 		last = eventIndex(lines[len(lines)-1])
 	}
 }
 
 // countEvents adds events to the counters of this leader term.
-func (m *measurements) count(events []*cluster.Event) {
+func (m *collector) countEvents(events []*cluster.Event) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, e := range events {
 		switch e.Action {
 		case "app.destroyed":
-			delete(m.happened, e.App)
+			delete(m.eventCounts, e.App)
 			continue
 		case "app.renamed":
-			delete(m.happened, cluster.AppName(e.Before))
+			delete(m.eventCounts, cluster.AppName(e.Before))
 		}
-		if m.happened[e.App] == nil {
-			m.happened[e.App] = map[string]int{}
+		if m.eventCounts[e.App] == nil {
+			m.eventCounts[e.App] = map[string]int{}
 		}
-		m.happened[e.App][e.Action]++
+		m.eventCounts[e.App][e.Action]++
 	}
 }
 
 // eventSamples returns the event counters as metrics. The caller holds mu.
-func (m *measurements) eventReadings() []cluster.Reading {
+func (m *collector) eventSamples() []cluster.Reading {
 	var all []cluster.Reading
-	for app, actions := range m.happened {
+	for app, actions := range m.eventCounts {
 		var r cluster.Reading
 		if app != "" {
 			r.Labels = []string{"app", string(app)}
@@ -179,7 +179,7 @@ func eventLines(e *cluster.Event) []cluster.OutputStream {
 		return cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}}
 	}
 	all := []cluster.OutputStream{of(cluster.OutputPlatform)}
-	if changedByPerson(e) {
+	if changedByUser(e) {
 		line.Text = e.Actor + ": " + e.Text
 		all = append(all, of(cluster.OutputAudit))
 	}
@@ -189,7 +189,7 @@ func eventLines(e *cluster.Event) []cluster.OutputStream {
 // changedByUser reports whether an event belongs in the audit trail. Internal components make no requests, so any event
 // with a request ID does. A token may be named like a component, so the actor's name decides only for events without a
 // request ID, such as all events before cluster.LevelPeople.
-func changedByPerson(e *cluster.Event) bool {
+func changedByUser(e *cluster.Event) bool {
 	return e.Request != "" || e.Actor != "paas" && e.Actor != "scheduler" && !strings.HasPrefix(e.Actor, "agent ")
 }
 
@@ -200,7 +200,7 @@ func eventIndex(s cluster.OutputStream) uint64 {
 }
 
 // newLogWriter returns a writer that passes each line to keep. It is not safe for concurrent use.
-func noteWriter(keep func(labels []string, line cluster.OutputLine), labels []string) *mesh.Lines {
+func newLogWriter(keep func(labels []string, line cluster.OutputLine), labels []string) *mesh.Lines {
 	return &mesh.Lines{Take: func(text string) {
 		level := "info"
 		if strings.HasPrefix(text, " !") {

@@ -13,7 +13,7 @@ import (
 
 // changesInterval is the minimum time between two change messages. A deployment changes the state many times a second,
 // and each message makes clients reload.
-const changesPause = 200 * time.Millisecond
+const changesInterval = 200 * time.Millisecond
 
 // changeService implements api.ChangeService.
 type changeService struct{ *control.Plane }
@@ -39,7 +39,7 @@ func (s *changeService) FollowChanges(ctx context.Context, since uint64, send fu
 		if err := send(c); err != nil {
 			return err
 		}
-		if err := wait.Sleep(ctx, changesPause); err != nil {
+		if err := wait.Sleep(ctx, changesInterval); err != nil {
 			return err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // Even the name of an app is hidden from users who may not see the app.
-func TestChangesNameOnlyWhatTheReaderMaySee(t *testing.T) {
+func TestChangesListOnlyVisibleApps(t *testing.T) {
 	all := []cluster.AppName{"blog", "shop"}
 	for name, c := range map[string]struct {
 		actor   api.Actor

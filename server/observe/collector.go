@@ -25,25 +25,25 @@ const (
 	// batchEvery is the interval at which the leader sends new metrics to the servers.
 	batchEvery = 2 * time.Second
 	// maxQueuedBatches limits the batches that are queued while the local stores start, which takes up to six seconds.
-	spareBatches = 30
+	maxQueuedBatches = 30
 	// replicateTimeout limits sending a batch to one server.
-	handTime = 5 * time.Second
+	replicateTimeout = 5 * time.Second
 	// maxSpareBytes limits the logs that are buffered while the stores are unavailable.
-	maxSpare = 32 << 20
+	maxSpareBytes = 32 << 20
 	// gapTime is the time without a batch that counts as a gap.
 	gapTime = 5 * batchEvery
 )
 
 // collector stores the nodes' metrics and logs. The leader collects metrics and sends them to every server. Each server
 // keeps its own copy and backfills gaps from the others.
-type measurements struct {
+type collector struct {
 	*control.Plane
-	peers   *control.Peering
-	stores  *telemetry.Process                       // nil if this server stores nothing
-	kept    func([]cluster.OutputStream)             // receives lines after they were stored
-	sendOn  func([]telemetry.Moment)                 // receives metrics on the leader
-	sources []func(*cluster.State) []cluster.Reading // the features' metrics; read-only after startup
-	dir     string                                   // directory of the stores
+	peers     *control.Peering
+	stores    *telemetry.Process                       // nil if this server stores nothing
+	onLogs    func([]cluster.OutputStream)             // receives lines after they were stored
+	onMetrics func([]telemetry.Moment)                 // receives metrics on the leader
+	sources   []func(*cluster.State) []cluster.Reading // the features' metrics; read-only after startup
+	dir       string                                   // directory of the stores
 
 	fresh  chan struct{} // capacity 1; signals a new batch in waiting
 	missed chan struct{} // capacity 1; signals a new gap
@@ -51,21 +51,21 @@ type measurements struct {
 	// oldest is the earliest start of a gap, in Unix ms. Older data is copied as history.
 	oldest int64
 
-	mu        sync.Mutex
-	moments   []telemetry.Moment                   // received since the last batch
-	newest    map[cluster.NodeID][]cluster.Reading // latest samples of this term; "" is the cluster itself
-	last      int64                                // time of the newest batch in Unix ms, or 0
-	waiting   []waitingBatch                       // not yet written to the stores
-	spare     [][]byte                             // lines that only another server has stored so far
-	spareSize int                                  // in bytes
-	unkept    int64                                // since when lines are dropped, in Unix ms, or 0
-	gaps      []gap                                // oldest first
-	notes     []cluster.OutputStream               // buffered build and platform lines
-	happened  map[cluster.AppName]map[string]int   // event counts by action in this term
+	mu            sync.Mutex
+	moments       []telemetry.Moment                   // received since the last batch
+	newest        map[cluster.NodeID][]cluster.Reading // latest samples of this term; "" is the cluster itself
+	last          int64                                // time of the newest batch in Unix ms, or 0
+	waiting       []queuedBatch                        // not yet written to the stores
+	spare         [][]byte                             // lines that only another server has stored so far
+	spareSize     int                                  // in bytes
+	droppingSince int64                                // since when lines are dropped, in Unix ms, or 0
+	gaps          []gap                                // oldest first
+	ownLines      []cluster.OutputStream               // buffered build and platform lines
+	eventCounts   map[cluster.AppName]map[string]int   // event counts by action in this term
 }
 
 // addSamples labels a node's samples and adds them to the next batch.
-func (m *measurements) heard(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
+func (m *collector) addSamples(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
 	st := m.Store.State()
 	n, err := st.Node(node)
 	if err != nil {
@@ -86,33 +86,33 @@ func (m *measurements) heard(node cluster.NodeID, readings []cluster.Reading, no
 }
 
 // collect periodically sends batches of metrics to all servers. It runs on the leader.
-func (m *measurements) collect(ctx context.Context) error {
+func (m *collector) collect(ctx context.Context) error {
 	m.mu.Lock()
 	m.moments = nil // left over from an earlier term
 	clear(m.newest)
-	clear(m.happened)
+	clear(m.eventCounts)
 	m.mu.Unlock()
 	var own time.Time // when the state was last sampled
 	for wait.Sleep(ctx, batchEvery) == nil {
 		now := time.Now()
 		if now.Sub(own) >= cluster.ReadingInterval-batchEvery/2 {
 			own = now
-			m.readState(m.Store.State(), now)
+			m.sampleState(m.Store.State(), now)
 		}
-		m.handOut(ctx, m.batch(now))
+		m.replicateBatch(ctx, m.batch(now))
 	}
 	return nil
 }
 
 // sampleState adds the metrics derived from st, and drops the samples of nodes that are removed or down.
-func (m *measurements) readState(st *cluster.State, now time.Time) {
-	readings := stateReadings(st, m.Self)
+func (m *collector) sampleState(st *cluster.State, now time.Time) {
+	readings := stateSamples(st, m.Self)
 	for _, source := range m.sources {
 		readings = append(readings, source(st)...)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	readings = append(readings, m.eventReadings()...)
+	readings = append(readings, m.eventSamples()...)
 	m.newest[""] = readings
 	m.moments = append(m.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
 	for id := range m.newest {
@@ -123,7 +123,7 @@ func (m *measurements) readState(st *cluster.State, now time.Time) {
 }
 
 // batch returns the metrics received since the last batch, or nil.
-func (m *measurements) batch(now time.Time) *telemetry.Batch {
+func (m *collector) batch(now time.Time) *telemetry.Batch {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if len(m.moments) == 0 {
@@ -135,7 +135,7 @@ func (m *measurements) batch(now time.Time) *telemetry.Batch {
 }
 
 // replicateBatch sends a batch to every server. A server that misses it detects the gap at the next batch.
-func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
+func (m *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
 	if b == nil {
 		return
 	}
@@ -144,11 +144,11 @@ func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 		m.Log.Error("measurements could not be encoded and are lost", "err", err)
 		return
 	}
-	m.take(b, text.Bytes())
-	if m.sendOn != nil {
-		m.sendOn(b.Moments)
+	m.queueBatch(b, text.Bytes())
+	if m.onMetrics != nil {
+		m.onMetrics(b.Moments)
 	}
-	ctx, cancel := context.WithTimeout(ctx, handTime)
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
 	var g errgroup.Group
 	for _, id := range m.OtherServers() {
@@ -170,13 +170,13 @@ func (m *measurements) handOut(ctx context.Context, b *telemetry.Batch) {
 }
 
 // queuedBatch is an encoded batch that has not been written to the stores.
-type waitingBatch struct {
+type queuedBatch struct {
 	after, at int64 // the period covered, in Unix ms
 	text      []byte
 }
 
 // queueBatch queues a batch for the local stores, and records a gap if earlier batches are missing.
-func (m *measurements) take(b *telemetry.Batch, text []byte) {
+func (m *collector) queueBatch(b *telemetry.Batch, text []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	last := m.last
@@ -185,20 +185,20 @@ func (m *measurements) take(b *telemetry.Batch, text []byte) {
 		return
 	}
 	if last == 0 || b.After > last || b.At-last > gapTime.Milliseconds() {
-		m.miss(gap{from: max(last, m.oldest), to: b.At, lines: last == 0})
+		m.addGap(gap{from: max(last, m.oldest), to: b.At, lines: last == 0})
 	}
-	m.waiting = append(m.waiting, waitingBatch{after: last, at: b.At, text: text})
-	if len(m.waiting) > spareBatches {
-		m.miss(gap{from: m.waiting[0].after, to: m.waiting[0].at})
+	m.waiting = append(m.waiting, queuedBatch{after: last, at: b.At, text: text})
+	if len(m.waiting) > maxQueuedBatches {
+		m.addGap(gap{from: m.waiting[0].after, to: m.waiting[0].at})
 		m.waiting = m.waiting[1:]
 	}
 	wait.Notify(m.fresh)
 }
 
 // runWriter writes queued data to the local stores until ctx is done.
-func (m *measurements) keep(ctx context.Context) error {
+func (m *collector) runWriter(ctx context.Context) error {
 	for ctx.Err() == nil {
-		if err := m.hand(ctx); err != nil {
+		if err := m.flush(ctx); err != nil {
 			m.Log.Debug("measurements wait", "err", err)
 			_ = wait.Sleep(ctx, time.Second) // the loop checks ctx
 			continue
@@ -212,7 +212,7 @@ func (m *measurements) keep(ctx context.Context) error {
 }
 
 // flush writes the queued metric batches and log lines to the stores, oldest first.
-func (m *measurements) hand(ctx context.Context) error {
+func (m *collector) flush(ctx context.Context) error {
 	for {
 		m.mu.Lock()
 		waiting, spare := m.waiting, m.spare
@@ -235,14 +235,14 @@ func (m *measurements) hand(ctx context.Context) error {
 			m.spare, m.spareSize = m.spare[1:], m.spareSize-len(spare[0])
 			m.mu.Unlock()
 		default:
-			m.missUnkept()
+			m.recordDropped()
 			return nil
 		}
 	}
 }
 
 // serveBatch receives a batch from the leader.
-func (m *measurements) serveBatch(w http.ResponseWriter, r *http.Request) {
+func (m *collector) serveBatch(w http.ResponseWriter, r *http.Request) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
 	var b telemetry.Batch
 	if err == nil {
@@ -252,40 +252,40 @@ func (m *measurements) serveBatch(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	m.take(&b, text)
+	m.queueBatch(&b, text)
 	w.WriteHeader(http.StatusNoContent)
 }
 
 // serveCopy sends another server the local metrics of a time range.
-func (m *measurements) serveCopy(w http.ResponseWriter, r *http.Request) {
+func (m *collector) serveCopy(w http.ResponseWriter, r *http.Request) {
 	from, err1 := strconv.ParseInt(r.FormValue("from"), 10, 64)
 	to, err2 := strconv.ParseInt(r.FormValue("to"), 10, 64)
 	if err := errors.Join(err1, err2); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	m.pass(w, r, telemetry.Question{Method: http.MethodGet, Path: "/copy",
+	m.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/copy",
 		Query: url.Values{"from": {strconv.FormatInt(from, 10)}, "to": {strconv.FormatInt(to, 10)}}})
 }
 
 // serveBlock sends another server a block of older metrics.
-func (m *measurements) serveBlock(w http.ResponseWriter, r *http.Request) {
-	m.pass(w, r, telemetry.Question{Method: http.MethodGet, Path: "/block", Query: url.Values{"before": {r.FormValue("before")}}})
+func (m *collector) serveBlock(w http.ResponseWriter, r *http.Request) {
+	m.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/block", Query: url.Values{"before": {r.FormValue("before")}}})
 }
 
 // onlyParameter restricts a forwarded query to the apps that the caller may see.
 const onlyParameter = "paas_only_apps"
 
 // serveQuery runs another server's query on the local stores.
-func (m *measurements) serveQuestion(w http.ResponseWriter, r *http.Request) {
+func (m *collector) serveQuery(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	only := q[onlyParameter]
 	q.Del(onlyParameter)
-	m.pass(w, r, telemetry.Question{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"), Query: q, OnlyApps: only})
+	m.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"), Query: q, OnlyApps: only})
 }
 
 // proxy sends q to the local stores and copies their response to w.
-func (m *measurements) pass(w http.ResponseWriter, r *http.Request, q telemetry.Question) {
+func (m *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Question) {
 	resp, err := m.stores.Ask(r.Context(), q)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
@@ -300,10 +300,10 @@ func (m *measurements) pass(w http.ResponseWriter, r *http.Request, q telemetry.
 }
 
 // serveSearch runs another server's log search on the local stores.
-func (m *measurements) serveSearch(w http.ResponseWriter, r *http.Request) {
-	m.pass(w, r, telemetry.Question{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
+func (m *collector) serveSearch(w http.ResponseWriter, r *http.Request) {
+	m.proxy(w, r, telemetry.Question{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
 }
 
-func serveNothing(w http.ResponseWriter, _ *http.Request) {
+func serveNoStores(w http.ResponseWriter, _ *http.Request) {
 	http.Error(w, errNoStores.Error(), http.StatusNotImplemented)
 }

@@ -17,23 +17,22 @@ import (
 	"paas/telemetry"
 )
 
-// TestLinesWithoutRoomAreCopiedLater: this server's stores did not answer for so long that more
-// lines came than wait for them.
+// The local stores are unavailable for so long that the buffer overflows.
 func TestLinesWithoutRoomAreCopiedLater(t *testing.T) {
 	kept := make(chan int64, 2)
-	m := measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
+	m := collectorWith(t, func(w http.ResponseWriter, r *http.Request) {
 		n, _ := io.Copy(io.Discard, r.Body) // a partial read fails the size check
 		kept <- n
 		w.WriteHeader(http.StatusNoContent)
 	})
-	m.putAside(make([]byte, maxSpare))
-	m.putAside([]byte("no room"))
+	m.bufferLines(make([]byte, maxSpareBytes))
+	m.bufferLines([]byte("no room"))
 	for range 2 {
-		if err := m.hand(t.Context()); err != nil {
+		if err := m.flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if n := <-kept; n != maxSpare || len(kept) != 0 {
+	if n := <-kept; n != maxSpareBytes || len(kept) != 0 {
 		t.Errorf("the stores got %d bytes, and %d more requests", n, len(kept))
 	}
 	if len(m.gaps) != 1 || !m.gaps[0].lines || m.gaps[0].from >= m.gaps[0].to {
@@ -44,7 +43,7 @@ func TestLinesWithoutRoomAreCopiedLater(t *testing.T) {
 // Another server holds the lines while the disk is full.
 func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 	var full atomic.Bool
-	m := measurementsWith(t, func(w http.ResponseWriter, _ *http.Request) {
+	m := collectorWith(t, func(w http.ResponseWriter, _ *http.Request) {
 		if full.Load() {
 			http.Error(w, telemetry.ErrFull.Error(), http.StatusInsufficientStorage)
 			return
@@ -58,7 +57,7 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 	}
 	hand := func() {
 		t.Helper()
-		if err := m.hand(t.Context()); err != nil {
+		if err := m.flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -77,7 +76,7 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 		t.Errorf("gaps %+v, want one with lines", m.gaps)
 	}
 
-	m.unkept = time.Now().Add(-3 * fillLimit).UnixMilli()
+	m.droppingSince = time.Now().Add(-3 * fillLimit).UnixMilli()
 	hand()
 	if text, err := os.ReadFile(historyFile(m.dir)); err != nil || len(m.gaps) != 2 {
 		t.Errorf("after days without room: history %s, %v; gaps %+v", text, err, m.gaps)
@@ -85,7 +84,7 @@ func TestLinesAreCopiedOnceTheDiskHasRoom(t *testing.T) {
 }
 
 // collectorWith returns a collector whose stores are served by serve.
-func measurementsWith(t *testing.T, serve http.HandlerFunc) *measurements {
+func collectorWith(t *testing.T, serve http.HandlerFunc) *collector {
 	t.Helper()
 	dir := t.TempDir()
 	if err := os.Mkdir(filepath.Join(dir, "metrics"), 0o700); err != nil { // it has no history to copy
@@ -105,7 +104,7 @@ func measurementsWith(t *testing.T, serve http.HandlerFunc) *measurements {
 	return newCollector(t, &control.Plane{Log: slog.New(slog.DiscardHandler)}, Config{Dir: dir, Stores: stores})
 }
 
-func newCollector(t *testing.T, p *control.Plane, c Config) *measurements {
+func newCollector(t *testing.T, p *control.Plane, c Config) *collector {
 	t.Helper()
 	o, err := New(p, c)
 	if err != nil {

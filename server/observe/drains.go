@@ -23,9 +23,9 @@ import (
 
 const (
 	// drainStateTimeout limits fetching the drain counters from the other servers.
-	drainStateTime = 2 * time.Second
+	drainStateTimeout = 2 * time.Second
 	// drainTestTimeout limits a drain test, for which a user is waiting.
-	drainTestTime = 10 * time.Second
+	drainTestTimeout = 10 * time.Second
 )
 
 // drainService forwards the logs and metrics that this server receives to drains. It implements api.DrainService.
@@ -41,10 +41,10 @@ type drainService struct {
 
 // runningDrain is the pump of a drain. It holds no copy of the record, whose app can be renamed.
 type runningDrain struct {
-	name cluster.DrainName
-	born time.Time
-	pump *drain.Pump
-	stop context.CancelFunc
+	name      cluster.DrainName
+	createdAt time.Time
+	pump      *drain.Pump
+	stop      context.CancelFunc
 }
 
 func newDrainService(c *control.Plane, p *control.Peering) *drainService {
@@ -57,7 +57,7 @@ func (s *drainService) Run(ctx context.Context) error {
 	defer running.Wait()
 	for {
 		st := s.Store.State()
-		s.settle(ctx, st, &running)
+		s.reconcile(ctx, st, &running)
 		if s.AwaitChange(ctx, st, time.Hour) != nil {
 			return nil
 		}
@@ -65,7 +65,7 @@ func (s *drainService) Run(ctx context.Context) error {
 }
 
 // reconcile starts and stops pumps to match the drains in st.
-func (s *drainService) settle(ctx context.Context, st *cluster.State, running *sync.WaitGroup) {
+func (s *drainService) reconcile(ctx context.Context, st *cluster.State, running *sync.WaitGroup) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, r := range s.pumps { // map order does not matter
@@ -87,7 +87,7 @@ func (s *drainService) settle(ctx context.Context, st *cluster.State, running *s
 			continue
 		}
 		ctx, stop := context.WithCancel(ctx)
-		r := &runningDrain{name: d.Name, born: d.CreatedAt, pump: drain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
+		r := &runningDrain{name: d.Name, createdAt: d.CreatedAt, pump: drain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
 		s.pumps[d.Name] = r
 		running.Go(func() { r.pump.Run(ctx) })
 	}
@@ -111,14 +111,14 @@ func (s *drainService) target(d *cluster.Drain) (drain.Target, error) {
 
 // current returns the drain's record in st, with the app's current name, or nil if the drain was removed.
 func (r *runningDrain) current(st *cluster.State) *cluster.Drain {
-	if d, err := st.Drain(r.name); err == nil && d.CreatedAt.Equal(r.born) {
+	if d, err := st.Drain(r.name); err == nil && d.CreatedAt.Equal(r.createdAt) {
 		return d
 	}
 	return nil
 }
 
 // queueLogs queues log lines on each drain whose filter matches. It never waits for a target.
-func (s *drainService) take(streams []cluster.OutputStream) {
+func (s *drainService) queueLogs(streams []cluster.OutputStream) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
@@ -152,7 +152,7 @@ func (s *drainService) take(streams []cluster.OutputStream) {
 }
 
 // queueMetrics queues samples on each metrics drain whose filter matches.
-func (s *drainService) measured(moments []telemetry.Moment) {
+func (s *drainService) queueMetrics(moments []telemetry.Moment) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	st := s.Store.State()
@@ -165,7 +165,7 @@ func (s *drainService) measured(moments []telemetry.Moment) {
 		for _, m := range moments {
 			for i := range m.Readings {
 				if d.App == "" || d.App == cluster.AppName(labelOf(m.Readings[i].Labels, "app")) {
-					lines = append(lines, drain.Measured(&m.Readings[i], time.UnixMilli(m.At)))
+					lines = append(lines, drain.MetricLine(&m.Readings[i], time.UnixMilli(m.At)))
 				}
 			}
 		}
@@ -193,7 +193,7 @@ func (s *drainService) serveStates(w http.ResponseWriter, _ *http.Request) {
 
 // allStates sums the counters of all servers. It skips servers that do not respond.
 func (s *drainService) allStates(ctx context.Context) map[cluster.DrainName]api.DrainState {
-	ctx, cancel := context.WithTimeout(ctx, drainStateTime)
+	ctx, cancel := context.WithTimeout(ctx, drainStateTimeout)
 	defer cancel()
 	all := s.states()
 	var mu sync.Mutex
@@ -309,7 +309,7 @@ func freeDrainName(st *cluster.State, p cluster.DrainProtocol, app cluster.AppNa
 }
 
 func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*api.DrainTest, error) {
-	d, err := s.own(ctx, name)
+	d, err := s.findEditable(ctx, name)
 	if err != nil {
 		return nil, err
 	}
@@ -318,7 +318,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 		return nil, err
 	}
 	defer t.Close()
-	ctx, cancel := context.WithTimeout(ctx, drainTestTime)
+	ctx, cancel := context.WithTimeout(ctx, drainTestTimeout)
 	defer cancel()
 	now := time.Now()
 	line := drain.Line{Labels: []string{"source", string(cluster.OutputPlatform)}, OutputLine: cluster.OutputLine{At: now.UnixNano(),
@@ -338,7 +338,7 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 }
 
 func (s *drainService) RemoveDrain(ctx context.Context, name cluster.DrainName) error {
-	if _, err := s.own(ctx, name); err != nil {
+	if _, err := s.findEditable(ctx, name); err != nil {
 		return err
 	}
 	_, err := s.Store.Propose(ctx, command.RemoveDrain{By: s.By(ctx), Name: name})
@@ -346,7 +346,7 @@ func (s *drainService) RemoveDrain(ctx context.Context, name cluster.DrainName) 
 }
 
 // findEditable returns a drain, and an error unless the caller may change it.
-func (s *drainService) own(ctx context.Context, name cluster.DrainName) (*cluster.Drain, error) {
+func (s *drainService) findEditable(ctx context.Context, name cluster.DrainName) (*cluster.Drain, error) {
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}

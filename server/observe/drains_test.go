@@ -26,7 +26,7 @@ func TestUnusableDrainIsLoggedOnce(t *testing.T) {
 	for i, at := range []time.Time{made, made, made, made.Add(time.Hour), made.Add(time.Hour)} {
 		var d cluster.Draft
 		d.PutDrain(cluster.Drain{Name: "logs", CreatedAt: at})
-		s.settle(t.Context(), d.State(), &running)
+		s.reconcile(t.Context(), d.State(), &running)
 		want := 1
 		if at.After(made) {
 			want = 2

@@ -14,11 +14,11 @@ import (
 )
 
 // exposition serves the latest metrics in Prometheus' text format.
-type exposition struct{ *measurements }
+type exposition struct{ *collector }
 
 // ServeHTTP writes the latest metrics that the caller may see. The "node" parameter restricts them to one node.
 func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	all, err := e.of(r.URL.Query().Get(nodeParameter))
+	all, err := e.samples(r.URL.Query().Get(nodeParameter))
 	if err != nil {
 		api.WriteProblem(w, err, api.RequestID(r.Context()))
 		return
@@ -28,7 +28,7 @@ func (e *exposition) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return seen.In(cluster.AppName(labelOf(r.Labels, "app"))) < cluster.RoleViewer
 	})
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	if err := expose(w, all); err != nil {
+	if err := writeExposition(w, all); err != nil {
 		panic(http.ErrAbortHandler) // a truncated response must not look complete
 	}
 }
@@ -52,7 +52,7 @@ func ResolveSelf(self cluster.NodeID, next http.Handler) http.Handler {
 }
 
 // samples returns the latest samples of a node, or all samples if ref is "".
-func (e *exposition) of(ref string) (all []cluster.Reading, err error) {
+func (e *exposition) samples(ref string) (all []cluster.Reading, err error) {
 	var n *cluster.Node
 	if ref != "" {
 		if n, err = e.Store.State().FindNode(ref); err != nil { // err would name other nodes
@@ -62,7 +62,7 @@ func (e *exposition) of(ref string) (all []cluster.Reading, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if n != nil {
-		return append(slices.Clone(e.newest[n.ID]), belonging(e.newest[""], n, e.Self)...), nil
+		return append(slices.Clone(e.newest[n.ID]), samplesOfNode(e.newest[""], n, e.Self)...), nil
 	}
 	for _, readings := range e.newest {
 		all = append(all, readings...)
@@ -72,7 +72,7 @@ func (e *exposition) of(ref string) (all []cluster.Reading, err error) {
 
 // samplesOfNode selects the cluster-level samples that belong to n. Samples without a node belong to the leader, so
 // that a Prometheus that scrapes every node gets each sample exactly once.
-func belonging(whole []cluster.Reading, n *cluster.Node, leader cluster.NodeID) (own []cluster.Reading) {
+func samplesOfNode(whole []cluster.Reading, n *cluster.Node, leader cluster.NodeID) (own []cluster.Reading) {
 	for _, r := range whole {
 		if name := labelOf(r.Labels, "node"); name == n.Name || name == "" && n.ID == leader {
 			own = append(own, r)
@@ -92,7 +92,7 @@ func labelOf(labels []string, name string) string {
 }
 
 // writeExposition writes samples in Prometheus' text format, grouped by metric family.
-func expose(out io.Writer, all []cluster.Reading) error {
+func writeExposition(out io.Writer, all []cluster.Reading) error {
 	samples := map[string][]string{}
 	for _, r := range all {
 		common := labelText(r.Labels)

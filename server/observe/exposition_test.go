@@ -17,7 +17,7 @@ func TestExposition(t *testing.T) {
 	app.Add(cluster.MetricRouterDurations+"_count", 2.5)
 	app.Add(`jobs{queue="mail"}`, 7)
 	var text strings.Builder
-	if err := expose(&text, []cluster.Reading{host, whole, app}); err != nil {
+	if err := writeExposition(&text, []cluster.Reading{host, whole, app}); err != nil {
 		t.Fatal(err)
 	}
 	want := `jobs{app="blog",queue="mail"} 7

@@ -21,7 +21,7 @@ const (
 	// than twelve hours, so the part of a gap older than lateLimit is abandoned.
 	fillLimit, lateLimit = 11 * time.Hour, 12*time.Hour - 10*time.Minute
 	// fillRetryDelay is the delay after a failed attempt to fill a gap.
-	fillPause = 5 * time.Second
+	fillRetryDelay = 5 * time.Second
 	// maxGaps limits the list of gaps. Further gaps extend the last one.
 	maxGaps = 100
 )
@@ -33,7 +33,7 @@ type gap struct {
 }
 
 // addGap records a gap. The caller holds mu.
-func (m *measurements) miss(g gap) {
+func (m *collector) addGap(g gap) {
 	if n := len(m.gaps); n > 0 && n >= maxGaps {
 		m.gaps[n-1].to = max(m.gaps[n-1].to, g.to)
 	} else {
@@ -43,18 +43,18 @@ func (m *measurements) miss(g gap) {
 }
 
 // backfill copies missing data from the other servers, newest hour first, until ctx is done.
-func (m *measurements) fill(ctx context.Context) error {
+func (m *collector) backfill(ctx context.Context) error {
 	var floor int64 // time of the newest local sample at startup
 	for known := false; !known; known = known || wait.Sleep(ctx, time.Second) != nil {
 		newest, err := m.stores.Newest(ctx)
 		floor, known = newest, err == nil
 	}
-	if err := m.wasAway(floor); err != nil {
+	if err := m.recordDowntime(floor); err != nil {
 		m.Log.Warn("measurements of the time in which this server was away are not copied", "err", err)
 	}
 	for ctx.Err() == nil {
 		part, ok := m.newestPart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
-		if !ok && m.inherit(ctx) {
+		if !ok && m.stepHistory(ctx) {
 			continue
 		}
 		if !ok {
@@ -64,22 +64,22 @@ func (m *measurements) fill(ctx context.Context) error {
 			}
 			continue
 		}
-		if err := m.copyFrom(ctx, part); err != nil {
+		if err := m.copyGap(ctx, part); err != nil {
 			m.Log.Debug("a gap in the measurements waits", "err", err)
-			delay := fillPause
+			delay := fillRetryDelay
 			if errors.Is(err, telemetry.ErrFull) {
-				delay = historyPause
+				delay = historyRetryDelay
 			}
 			_ = wait.Sleep(ctx, delay) // the loop checks ctx
 			continue
 		}
-		m.filled(part)
+		m.markFilled(part)
 	}
 	return nil
 }
 
 // newestPart returns up to the last fillSpan of the newest gap. It discards the parts of gaps before floor.
-func (m *measurements) newestPart(floor int64) (gap, bool) {
+func (m *collector) newestPart(floor int64) (gap, bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for n := len(m.gaps); n > 0; n = len(m.gaps) {
@@ -94,7 +94,7 @@ func (m *measurements) newestPart(floor int64) (gap, bool) {
 }
 
 // markFilled removes a copied part from its gap.
-func (m *measurements) filled(part gap) {
+func (m *collector) markFilled(part gap) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for i := range m.gaps {
@@ -106,7 +106,7 @@ func (m *measurements) filled(part gap) {
 
 // copyGap copies samples from every other server, and lines from the first server that has any. It succeeds without
 // copying if there is no other server.
-func (m *measurements) copyFrom(ctx context.Context, g gap) error {
+func (m *collector) copyGap(ctx context.Context, g gap) error {
 	var errs []error
 	var samples, lines int64
 	asked := 0
@@ -134,7 +134,7 @@ func (m *measurements) copyFrom(ctx context.Context, g gap) error {
 	return nil
 }
 
-func (m *measurements) copySamples(ctx context.Context, id cluster.NodeID, g gap) (int64, error) {
+func (m *collector) copySamples(ctx context.Context, id cluster.NodeID, g gap) (int64, error) {
 	resp, err := m.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements?from=%d&to=%d", g.from, g.to), nil)
 	if err != nil {
 		return 0, err
@@ -143,7 +143,7 @@ func (m *measurements) copySamples(ctx context.Context, id cluster.NodeID, g gap
 	return m.stores.Fill(ctx, resp.Body)
 }
 
-func (m *measurements) copyLines(ctx context.Context, id cluster.NodeID, g gap) (all int64, err error) {
+func (m *collector) copyLines(ctx context.Context, id cluster.NodeID, g gap) (all int64, err error) {
 	for _, sources := range [][]cluster.OutputSource{nil, {cluster.OutputAudit}} {
 		text, err := json.Marshal(cluster.OutputSearch{Sources: sources, Since: time.UnixMilli(g.from), Until: time.UnixMilli(g.to)})
 		if err != nil {

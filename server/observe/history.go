@@ -20,9 +20,9 @@ const (
 	// linesSpan is the time range of old logs that one step copies.
 	linesSpan = 24 * time.Hour
 	// maxLineAge exceeds the age of the oldest lines: the audit trail is kept for a year.
-	linesKept = 367 * linesSpan
+	maxLineAge = 367 * linesSpan
 	// historyRetryDelay is the delay after a failed step.
-	historyPause = time.Minute
+	historyRetryDelay = time.Minute
 )
 
 // history is the range of old data that a server has yet to copy, after it joined or was down for long. Metrics are
@@ -47,15 +47,15 @@ func beginHistory(dir string, before int64) error {
 }
 
 // recordDowntime records missing history if the newest local sample is too old to be handled as a gap.
-func (m *measurements) wasAway(newest int64) error {
+func (m *collector) recordDowntime(newest int64) error {
 	if newest == 0 || newest >= m.oldest {
 		return nil
 	}
-	return m.lacks(newest, m.oldest)
+	return m.recordMissingHistory(newest, m.oldest)
 }
 
 // recordMissingHistory records that this server must copy the data between two times in Unix ms.
-func (m *measurements) lacks(since, before int64) error {
+func (m *collector) recordMissingHistory(since, before int64) error {
 	if _, err := os.Stat(historyFile(m.dir)); !errors.Is(err, fs.ErrNotExist) {
 		return err // nil if a copy is already in progress
 	}
@@ -75,7 +75,7 @@ func (h *history) write(dir string) error {
 
 // stepHistory copies the newest missing part of the history, and reports whether there may be more. It then sleeps as
 // long as the copy took, to limit the load on the other servers.
-func (m *measurements) inherit(ctx context.Context) (more bool) {
+func (m *collector) stepHistory(ctx context.Context) (more bool) {
 	text, err := os.ReadFile(historyFile(m.dir))
 	if err != nil {
 		return false // the history is complete
@@ -91,13 +91,13 @@ func (m *measurements) inherit(ctx context.Context) (more bool) {
 	}
 	if err != nil {
 		m.Log.Debug("older measurements wait to be copied", "err", err)
-		rest = historyPause
+		rest = historyRetryDelay
 	}
 	return wait.Sleep(ctx, rest) == nil
 }
 
 // copyHistory copies one block of metrics or one day of logs from the first server that responds.
-func (m *measurements) copyHistory(ctx context.Context, h *history) error {
+func (m *collector) copyHistory(ctx context.Context, h *history) error {
 	var errs []error
 	for _, id := range m.NearestServers() {
 		if id == m.Self {
@@ -121,7 +121,7 @@ func (m *measurements) copyHistory(ctx context.Context, h *history) error {
 }
 
 // copyBlock copies the newest block of metrics that is missing.
-func (m *measurements) copyBlock(ctx context.Context, id cluster.NodeID, h *history) error {
+func (m *collector) copyBlock(ctx context.Context, id cluster.NodeID, h *history) error {
 	resp, err := m.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements/block?before=%d", h.Metrics), nil)
 	if err != nil {
 		return err
@@ -138,8 +138,8 @@ func (m *measurements) copyBlock(ctx context.Context, id cluster.NodeID, h *hist
 }
 
 // copyDay copies the lines of the newest day that is missing.
-func (m *measurements) copyDay(ctx context.Context, id cluster.NodeID, h *history) error {
-	since := max(h.Since, time.Now().Add(-linesKept).UnixMilli())
+func (m *collector) copyDay(ctx context.Context, id cluster.NodeID, h *history) error {
+	since := max(h.Since, time.Now().Add(-maxLineAge).UnixMilli())
 	day := gap{from: max(since, h.Lines-linesSpan.Milliseconds()), to: h.Lines}
 	if _, err := m.copyLines(ctx, id, day); err != nil {
 		return err

@@ -9,7 +9,7 @@ import (
 )
 
 // A new server copies all history, and a server that was down copies the period it missed.
-func TestOnlyServersThatLackMeasurementsCopyThem(t *testing.T) {
+func TestOnlyMissingHistoryIsCopied(t *testing.T) {
 	const oldest = 1_000_000
 	for name, c := range map[string]struct {
 		kept   bool // it has stores
@@ -27,8 +27,8 @@ func TestOnlyServersThatLackMeasurementsCopyThem(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		m := &measurements{dir: dir, oldest: oldest}
-		if err := errors.Join(beginHistory(dir, oldest), m.wasAway(c.newest)); err != nil {
+		m := &collector{dir: dir, oldest: oldest}
+		if err := errors.Join(beginHistory(dir, oldest), m.recordDowntime(c.newest)); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		got, err := os.ReadFile(historyFile(dir))

@@ -33,11 +33,11 @@ const (
 )
 
 // serveLogs receives the logs of another node's replicas.
-func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
+func (m *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 	peer := control.CallerOf(r)
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxOutput))
 	if err == nil {
-		err = m.takeOutput(r.Context(), peer.ID, lines)
+		err = m.ingestLogs(r.Context(), peer.ID, lines)
 	}
 	switch {
 	case cluster.KindOf(err) == cluster.KindInvalid:
@@ -51,24 +51,24 @@ func (m *measurements) serveOutput(w http.ResponseWriter, r *http.Request) {
 
 // ingestLogs sends a node's lines to every server. It succeeds if at least one server stores them, after which the node
 // may discard them. An error of KindInvalid means that a retry cannot succeed.
-func (m *measurements) takeOutput(ctx context.Context, node cluster.NodeID, lines []byte) error {
+func (m *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines []byte) error {
 	var streams []cluster.OutputStream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return cluster.Invalid("output", "the output cannot be read").Wrap(err)
 	}
 	st := m.Store.State()
 	for i := range streams {
-		attribute(st, &streams[i])
+		relabelApp(st, &streams[i])
 		if n, err := st.Node(node); err == nil {
 			streams[i].Labels = append(streams[i].Labels, "node", n.Name)
 		}
 	}
-	return m.keepOutput(ctx, streams)
+	return m.storeLogs(ctx, streams)
 }
 
 // relabelApp labels a stream with the current name of its app, which may have been renamed while the node buffered the
 // lines. Lines of a destroyed app whose name was reused get no app label.
-func attribute(st *cluster.State, s *cluster.OutputStream) {
+func relabelApp(st *cluster.State, s *cluster.OutputStream) {
 	born := s.Born
 	s.Born = 0
 	for i := 0; i+1 < len(s.Labels); i += 2 {
@@ -103,28 +103,28 @@ func followContainer(st *cluster.State, labels []string) {
 
 // storeLogs sends lines to every server and, only on success, to the drains. Nodes resend after a failure, so this
 // order gives drains each line once.
-func (m *measurements) keepOutput(ctx context.Context, streams []cluster.OutputStream) error {
-	err := m.spread(ctx, streams)
+func (m *collector) storeLogs(ctx context.Context, streams []cluster.OutputStream) error {
+	err := m.replicateLogs(ctx, streams)
 	if err == nil {
-		m.kept(streams)
+		m.onLogs(streams)
 	}
 	return err
 }
 
 // replicateLogs sends lines to every server.
-func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStream) error {
+func (m *collector) replicateLogs(ctx context.Context, streams []cluster.OutputStream) error {
 	text, err := cbor.Marshal(streams)
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, handTime)
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
 	servers := append([]cluster.NodeID{m.Self}, slices.DeleteFunc(m.OtherServers(), func(id cluster.NodeID) bool { return id == m.Self })...)
 	errs := make([]error, len(servers))
 	var g errgroup.Group
 	for i, id := range servers {
 		g.Go(func() error {
-			errs[i] = m.giveOutput(ctx, id, text)
+			errs[i] = m.sendLogs(ctx, id, text)
 			return nil
 		})
 	}
@@ -139,7 +139,7 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 		}
 	}
 	if kept > 0 {
-		m.notStored(text, errs[0])
+		m.handleWriteError(text, errs[0])
 	}
 	if kept > 0 || unkept == len(servers) { // if no server has stores, the node may discard the lines too
 		return nil
@@ -148,7 +148,7 @@ func (m *measurements) spread(ctx context.Context, streams []cluster.OutputStrea
 }
 
 // sendLogs writes lines to one server's stores. It returns errNoStores if that server has none.
-func (m *measurements) giveOutput(ctx context.Context, id cluster.NodeID, text []byte) error {
+func (m *collector) sendLogs(ctx context.Context, id cluster.NodeID, text []byte) error {
 	if id == m.Self {
 		if m.stores == nil {
 			return errNoStores
@@ -157,18 +157,18 @@ func (m *measurements) giveOutput(ctx context.Context, id cluster.NodeID, text [
 	}
 	resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements/lines", bytes.NewReader(text))
 	if err != nil {
-		return withoutStores(err)
+		return asNoStores(err)
 	}
 	return resp.Body.Close()
 }
 
 // serveLines stores the lines that another server replicates.
-func (m *measurements) serveLines(w http.ResponseWriter, r *http.Request) {
+func (m *collector) serveLines(w http.ResponseWriter, r *http.Request) {
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
 	if err == nil {
 		err = m.stores.WriteLines(r.Context(), bytes.NewReader(lines))
 	}
-	m.notStored(lines, err)
+	m.handleWriteError(lines, err)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -177,12 +177,12 @@ func (m *measurements) serveLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // search calls send for each stored line that matches q, oldest first.
-func (m *measurements) search(ctx context.Context, q cluster.OutputSearch, send func(map[string]string) error) error {
+func (m *collector) search(ctx context.Context, q cluster.OutputSearch, send func(map[string]string) error) error {
 	text, err := json.Marshal(q)
 	if err != nil {
 		return err
 	}
-	resp, err := m.askAny(ctx, telemetry.Question{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
+	resp, err := m.queryAny(ctx, telemetry.Question{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
 	if err != nil {
 		return err
 	}
@@ -215,7 +215,7 @@ func (m *measurements) search(ctx context.Context, q cluster.OutputSearch, send 
 const statusHeader = "Stores-Status"
 
 // queryAny sends q and body to the local stores. If they fail, it sends the request to path on the other servers.
-func (m *measurements) askAny(ctx context.Context, q telemetry.Question, path string, body []byte) (*http.Response, error) {
+func (m *collector) queryAny(ctx context.Context, q telemetry.Question, path string, body []byte) (*http.Response, error) {
 	errs := []error{errNoStores}
 	if m.stores != nil {
 		if body != nil {
@@ -233,7 +233,7 @@ func (m *measurements) askAny(ctx context.Context, q telemetry.Question, path st
 		}
 		resp, err := m.peers.Request(ctx, id, q.Method, path, bytes.NewReader(body))
 		if err != nil {
-			errs = append(errs, withoutStores(err))
+			errs = append(errs, asNoStores(err))
 			continue
 		}
 		if status, err := strconv.Atoi(resp.Header.Get(statusHeader)); err == nil {
@@ -241,11 +241,11 @@ func (m *measurements) askAny(ctx context.Context, q telemetry.Question, path st
 		}
 		return resp, nil
 	}
-	return nil, unanswerable(errs)
+	return nil, storesUnavailable(errs)
 }
 
 // asNoStores returns errNoStores if err is a peer's response that it has no stores, and err otherwise.
-func withoutStores(err error) error {
+func asNoStores(err error) error {
 	if err != nil && strings.Contains(err.Error(), errNoStores.Error()) {
 		return errNoStores
 	}
@@ -253,7 +253,7 @@ func withoutStores(err error) error {
 }
 
 // storesUnavailable returns the error for a query that failed on every server.
-func unanswerable(errs []error) error {
+func storesUnavailable(errs []error) error {
 	err := errors.Join(errs...)
 	if !slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, errNoStores) }) {
 		return cluster.Errorf(cluster.KindUnavailable, "telemetry", "nothing is kept of what was measured or printed").Because("%v", errNoStores).
@@ -264,7 +264,7 @@ func unanswerable(errs []error) error {
 }
 
 // outputService implements api.OutputService.
-type outputService struct{ *measurements }
+type outputService struct{ *collector }
 
 func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
 	if err := q.Validate(); err != nil {
@@ -287,7 +287,7 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 		q.Apps = only // lines without an app require cluster-wide rights
 	}
 	for _, app := range q.Apps {
-		if _, err := st.App(app); err != nil && (st.Called(app) != app || !s.wrote(ctx, app)) {
+		if _, err := st.App(app); err != nil && (st.Called(app) != app || !s.hasLogs(ctx, app)) {
 			return err
 		}
 	}
@@ -304,7 +304,7 @@ func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch
 }
 
 // hasLogs reports whether any lines of a destroyed app are still stored.
-func (s *outputService) wrote(ctx context.Context, app cluster.AppName) bool {
+func (s *outputService) hasLogs(ctx context.Context, app cluster.AppName) bool {
 	any := false
 	err := s.search(ctx, cluster.OutputSearch{Apps: []cluster.AppName{app}, Last: 1}, func(map[string]string) error {
 		any = true

@@ -24,13 +24,13 @@ import (
 const noApp = "-"
 
 // Metrics implements api.MetricsService, and http.Handler for Prometheus' HTTP API.
-type Metrics struct{ *measurements }
+type Metrics struct{ *collector }
 
 func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error) {
 	if err := cluster.ValidateQuery(q.Query); err != nil {
 		return nil, err
 	}
-	only := s.visible(ctx)
+	only := s.visibleApps(ctx)
 	if q.App != "" {
 		if err := api.ActorFrom(ctx).Need(cluster.RoleViewer, q.App); err != nil {
 			return nil, err
@@ -44,7 +44,7 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 			only = append(only, string(name))
 		}
 	}
-	resp, err := s.ask(ctx, only, s.beginnings(only), "query_range", url.Values{"query": {q.Query}, "start": {seconds(q.Start)}, "end": {seconds(q.End)},
+	resp, err := s.query(ctx, only, s.appStarts(only), "query_range", url.Values{"query": {q.Query}, "start": {seconds(q.Start)}, "end": {seconds(q.End)},
 		"step": {strconv.Itoa(int(q.Step.Seconds()))}})
 	if err != nil {
 		return nil, err
@@ -75,7 +75,7 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 
 // UnknownMetrics returns the metrics in query that have never been recorded for any app.
 func (s *Metrics) UnknownMetrics(ctx context.Context, query string) ([]cluster.UnknownMetric, error) {
-	resp, err := s.ask(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
+	resp, err := s.query(ctx, nil, nil, "unmeasured", url.Values{"query": {query}})
 	if err != nil {
 		return nil, err
 	}
@@ -114,12 +114,12 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		api.WriteProblem(w, cluster.Invalid("query", "the request's parameters cannot be read").Because("%v", err), api.RequestID(r.Context()))
 		return
 	}
-	only := s.visible(r.Context())
+	only := s.visibleApps(r.Context())
 	var since []string
 	if only != nil { // callers with cluster-wide rights get the full history of each name
-		since = s.beginnings(only)
+		since = s.appStarts(only)
 	}
-	resp, err := s.ask(r.Context(), only, since, question, r.Form)
+	resp, err := s.query(r.Context(), only, since, question, r.Form)
 	if err != nil {
 		api.WriteProblem(w, err, api.RequestID(r.Context()))
 		return
@@ -134,22 +134,22 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // query calls an endpoint of the stores' Prometheus API for the apps in only, or for all if only is nil. since is a
 // result of appStarts, or nil.
-func (s *Metrics) ask(ctx context.Context, only, since []string, question string, form url.Values) (*http.Response, error) {
+func (s *Metrics) query(ctx context.Context, only, since []string, question string, form url.Values) (*http.Response, error) {
 	own := url.Values{}
 	maps.Copy(own, form)
 	own[telemetry.AppsSince] = since // also overrides a value from the caller
 	passed := maps.Clone(own)
 	passed[onlyParameter] = only
-	return s.askAny(ctx, telemetry.Question{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
+	return s.queryAny(ctx, telemetry.Question{Method: http.MethodGet, Path: "/api/v1/" + question, Query: own, OnlyApps: only},
 		"/measurements/ask/api/v1/"+question+"?"+passed.Encode(), nil)
 }
 
 // maxAppStarts keeps a query over all apps within the 64 KiB limit for request headers between servers.
-const maxBeginnings = 500
+const maxAppStarts = 500
 
 // appStarts returns the telemetry.AppsSince values that hide the data of earlier apps with the names in only. If only
 // is nil, they cover the most recently assigned names, current or former.
-func (s *Metrics) beginnings(only []string) (values []string) {
+func (s *Metrics) appStarts(only []string) (values []string) {
 	st := s.Store.State()
 	var names []cluster.AppName
 	for _, name := range only {
@@ -165,7 +165,7 @@ func (s *Metrics) beginnings(only []string) (values []string) {
 	since := st.LastNamedAt(names, time.Now())
 	names = slices.SortedFunc(maps.Keys(since), func(a, b cluster.AppName) int { return since[b].Compare(since[a]) })
 	if only == nil {
-		names = names[:min(len(names), maxBeginnings)]
+		names = names[:min(len(names), maxAppStarts)]
 	}
 	for _, name := range names {
 		values = append(values, telemetry.AppSince(string(name), since[name]))
@@ -176,7 +176,7 @@ func (s *Metrics) beginnings(only []string) (values []string) {
 var errNoStores = errors.New("no server keeps any telemetry")
 
 // visibleApps returns the apps whose metrics the caller may see, or nil for all.
-func (s *Metrics) visible(ctx context.Context) []string {
+func (s *Metrics) visibleApps(ctx context.Context) []string {
 	apps, everywhere := api.ActorFrom(ctx).Held().Where(cluster.RoleViewer)
 	if everywhere {
 		return nil
@@ -197,7 +197,7 @@ func (s *Metrics) Number(ctx context.Context, app cluster.AppName, query string)
 	ctx, cancel := context.WithTimeout(ctx, numberTimeout)
 	defer cancel()
 	only := []string{string(app)}
-	resp, err := s.ask(ctx, only, s.beginnings(only), "query", url.Values{"query": {query}, "time": {seconds(time.Now())}})
+	resp, err := s.query(ctx, only, s.appStarts(only), "query", url.Values{"query": {query}, "time": {seconds(time.Now())}})
 	if err != nil {
 		return 0, err
 	}

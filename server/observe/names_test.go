@@ -38,7 +38,7 @@ func TestSpooledLinesStayWithTheirApp(t *testing.T) {
 		{"wiki", 5, []string{"app", "wiki", "source", "router"}},
 	} {
 		s := cluster.OutputStream{Labels: []string{"app", c.name, "source", "router"}, Born: c.born}
-		if attribute(withNamesReused(), &s); !slices.Equal(s.Labels, c.want) || s.Born != 0 {
+		if relabelApp(withNamesReused(), &s); !slices.Equal(s.Labels, c.want) || s.Born != 0 {
 			t.Errorf("%s, born %d: got %+v, want %v", c.name, c.born, s, c.want)
 		}
 	}
@@ -51,7 +51,7 @@ func TestReadingsOfAnEarlierAppAreDropped(t *testing.T) {
 	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a"}})
 	st := p.Store.State()
 	m, labels := newCollector(t, p, Config{}), []string{"app", "blog"}
-	m.heard(m.Self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
+	m.addSamples(m.Self, []cluster.Reading{{Labels: labels, Values: []float64{1}, Born: st.BornOf("blog") - 1},
 		{Labels: labels, Values: []float64{2}, Born: st.BornOf("blog")}, {Labels: labels, Values: []float64{3}}}, time.Now())
 	if got := m.newest[m.Self]; len(got) != 2 || got[0].Values[0] != 2 || got[1].Values[0] != 3 {
 		t.Errorf("got %+v", got)
@@ -66,7 +66,7 @@ func TestMetricsBeginWithTheApp(t *testing.T) {
 	p := controltest.New(t)
 	app := controltest.CreateApp(t, p, "blog")
 	asked := make(chan []string, 1)
-	s := &Metrics{measurementsWith(t, func(w http.ResponseWriter, r *http.Request) {
+	s := &Metrics{collectorWith(t, func(w http.ResponseWriter, r *http.Request) {
 		asked <- r.URL.Query()[telemetry.AppsSince]
 		_, _ = w.Write([]byte("{}"))
 	})}
@@ -109,11 +109,11 @@ func TestLinesOfAContainerFollowItsApp(t *testing.T) {
 }
 
 func TestEventCountsEndWithTheName(t *testing.T) {
-	m := &measurements{happened: map[cluster.AppName]map[string]int{}}
-	m.count([]*cluster.Event{{App: "blog", Action: "app.created"}, {App: "shop", Action: "app.created"},
+	m := &collector{eventCounts: map[cluster.AppName]map[string]int{}}
+	m.countEvents([]*cluster.Event{{App: "blog", Action: "app.created"}, {App: "shop", Action: "app.created"},
 		{App: "weblog", Action: "app.renamed", Before: "blog"}, {App: "shop", Action: "app.destroyed"}})
-	if len(m.happened) != 1 || m.happened["weblog"] == nil {
-		t.Errorf("counts: %v", m.happened)
+	if len(m.eventCounts) != 1 || m.eventCounts["weblog"] == nil {
+		t.Errorf("counts: %v", m.eventCounts)
 	}
 }
 

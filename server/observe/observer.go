@@ -26,7 +26,7 @@ type Config struct {
 
 // Observer collects, stores and forwards metrics, logs and events.
 type Observer struct {
-	collector *measurements
+	collector *collector
 	drains    *drainService
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
 }
@@ -34,13 +34,13 @@ type Observer struct {
 // New returns an Observer. It starts nothing.
 func New(p *control.Plane, c Config) (*Observer, error) {
 	drains := newDrainService(p, c.Peers)
-	m := &measurements{
-		Plane: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, kept: drains.take, sendOn: drains.measured,
-		oldest:   time.Now().Add(-fillLimit).UnixMilli(),
-		newest:   map[cluster.NodeID][]cluster.Reading{},
-		happened: map[cluster.AppName]map[string]int{},
-		fresh:    make(chan struct{}, 1),
-		missed:   make(chan struct{}, 1),
+	m := &collector{
+		Plane: p, peers: c.Peers, stores: c.Stores, dir: c.Dir, onLogs: drains.queueLogs, onMetrics: drains.queueMetrics,
+		oldest:      time.Now().Add(-fillLimit).UnixMilli(),
+		newest:      map[cluster.NodeID][]cluster.Reading{},
+		eventCounts: map[cluster.AppName]map[string]int{},
+		fresh:       make(chan struct{}, 1),
+		missed:      make(chan struct{}, 1),
 	}
 	if c.Stores != nil {
 		if err := beginHistory(c.Dir, m.oldest); err != nil {
@@ -54,9 +54,9 @@ func New(p *control.Plane, c Config) (*Observer, error) {
 func (o *Observer) Part() control.Part {
 	m := o.collector
 	p := control.Part{
-		Leading: []control.Loop{{Name: "measurements", Run: m.collect}, {Name: "audit trail", Run: m.trail}},
+		Leading: []control.Loop{{Name: "measurements", Run: m.collect}, {Name: "audit trail", Run: m.writeAuditTrail}},
 		Always:  []control.Loop{{Name: "drains", Run: o.drains.Run}},
-		Routes:  []control.PeerRoute{control.ServerRoute("GET /drains", o.drains.serveStates), control.NodeRoute("POST /output", m.serveOutput)},
+		Routes:  []control.PeerRoute{control.ServerRoute("GET /drains", o.drains.serveStates), control.NodeRoute("POST /output", m.serveLogs)},
 		API: func(s *api.Services) {
 			s.Metrics, s.Output, s.Drains = o.Metrics(), &outputService{m}, o.drains
 			s.Logs, s.Events, s.Changes = &logService{m.Plane, o.node}, &eventService{m.Plane}, &changeService{m.Plane}
@@ -64,19 +64,19 @@ func (o *Observer) Part() control.Part {
 	}
 	if m.stores != nil {
 		p.Always = append(p.Always, control.Loop{Name: "measurement stores", Run: m.stores.Run},
-			control.Loop{Name: "measurements' copy", Run: m.keep}, control.Loop{Name: "gaps", Run: m.fill})
+			control.Loop{Name: "measurements' copy", Run: m.runWriter}, control.Loop{Name: "gaps", Run: m.backfill})
 	}
-	p.Always = append(p.Always, control.Loop{Name: "own output", Run: m.keepNotes})
+	p.Always = append(p.Always, control.Loop{Name: "own output", Run: m.flushOwnLines})
 	for pattern, serve := range map[string]http.HandlerFunc{
 		"POST /measurements":        m.serveBatch,
 		"GET /measurements":         m.serveCopy,
 		"GET /measurements/block":   m.serveBlock,
-		"GET /measurements/ask/":    m.serveQuestion,
+		"GET /measurements/ask/":    m.serveQuery,
 		"POST /measurements/lines":  m.serveLines,
 		"POST /measurements/search": m.serveSearch,
 	} {
 		if m.stores == nil {
-			serve = serveNothing
+			serve = serveNoStores
 		}
 		p.Routes = append(p.Routes, control.ServerRoute(pattern, serve))
 	}
@@ -90,17 +90,17 @@ func (o *Observer) AddSource(source func(*cluster.State) []cluster.Reading) {
 
 // AddSamples records the metrics that a node has reported.
 func (o *Observer) AddSamples(node cluster.NodeID, samples []cluster.Reading, now time.Time) {
-	o.collector.heard(node, samples, now)
+	o.collector.addSamples(node, samples, now)
 }
 
 // AddLogs stores a batch of log lines from this server's own agent.
 func (o *Observer) AddLogs(ctx context.Context, lines []byte) error {
-	return o.collector.takeOutput(ctx, o.collector.Self, lines)
+	return o.collector.ingestLogs(ctx, o.collector.Self, lines)
 }
 
 // LogWriter returns a writer whose lines are stored with labels. It is not safe for concurrent use.
 func (o *Observer) LogWriter(labels []string) *mesh.Lines {
-	return noteWriter(o.collector.note, labels)
+	return newLogWriter(o.collector.addOwnLine, labels)
 }
 
 // Metrics returns the service that evaluates queries. It also serves Prometheus' HTTP API.
@@ -116,5 +116,5 @@ func (o *Observer) DrainStates() map[cluster.DrainName]api.DrainState { return o
 func (o *Observer) EventCounts(app cluster.AppName) map[string]int {
 	o.collector.mu.Lock()
 	defer o.collector.mu.Unlock()
-	return maps.Clone(o.collector.happened[app])
+	return maps.Clone(o.collector.eventCounts[app])
 }

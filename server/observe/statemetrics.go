@@ -8,7 +8,7 @@ import (
 )
 
 // stateSamples derives the metrics of nodes, servers, certificates and replicas from the cluster state.
-func stateReadings(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
+func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 	var all []cluster.Reading
 	var whole cluster.Reading
 	servers, up := 0, 0
@@ -33,7 +33,7 @@ func stateReadings(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 		}
 	}
 	for app := range st.Apps() {
-		all = append(all, appReadings(st, app)...)
+		all = append(all, appSamples(st, app)...)
 	}
 	return all
 }
@@ -84,7 +84,7 @@ func addTimes(r *cluster.Reading, st *cluster.State, app cluster.AppName) {
 }
 
 // appSamples returns an app's metrics, including its replica counts by process type.
-func appReadings(st *cluster.State, app *cluster.App) []cluster.Reading {
+func appSamples(st *cluster.State, app *cluster.App) []cluster.Reading {
 	release, err := st.Release(app.Name, app.Current)
 	if err != nil {
 		return nil // nothing was deployed yet

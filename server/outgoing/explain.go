@@ -10,7 +10,7 @@ import (
 )
 
 // maxExcerpt limits the displayed part of a remote server's response, in characters.
-const maxSaid = 200
+const maxExcerpt = 200
 
 // Explain adds a hint to TLS verification errors and timeouts, whose own text is of little help to users.
 func Explain(err error) error {
@@ -26,4 +26,4 @@ func Explain(err error) error {
 }
 
 // Excerpt returns the beginning of a remote server's response as one line that is safe for a terminal.
-func Said(text string) string { return api.Excerpt(text, maxSaid) }
+func Said(text string) string { return api.Excerpt(text, maxExcerpt) }

@@ -43,20 +43,20 @@ func (g Guard) check(address string) error {
 	var own []netip.Addr
 	for _, a := range all {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {
-			own = append(own, plain(p.Addr()))
+			own = append(own, canonical(p.Addr()))
 		}
 	}
 	var ports []netip.AddrPort
 	if g.Ports != nil {
 		ports = g.Ports()
 	}
-	return judge(to, g.Inside, own, ports)
+	return checkAddress(to, g.Inside, own, ports)
 }
 
 // checkAddress returns an error if connections to an address are forbidden. own lists this host's addresses, and ports
 // the cluster's listeners.
-func judge(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrPort) error {
-	ip := plain(to.Addr())
+func checkAddress(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrPort) error {
+	ip := canonical(to.Addr())
 	no := func(why string) error {
 		return fmt.Errorf("%s cannot be a target: %s", netip.AddrPortFrom(ip, to.Port()), why)
 	}
@@ -68,7 +68,7 @@ func judge(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrP
 		return no("it is the server itself, which only the targets of admins reach")
 	}
 	for _, p := range ports {
-		if a := plain(p.Addr()); p.Port() == to.Port() && (a == ip || here(a) && here(ip)) {
+		if a := canonical(p.Addr()); p.Port() == to.Port() && (a == ip || here(a) && here(ip)) {
 			return no("hosts of the cluster talk to each other there")
 		}
 	}
@@ -76,4 +76,4 @@ func judge(to netip.AddrPort, inside bool, own []netip.Addr, ports []netip.AddrP
 }
 
 // canonical returns a without its IPv4 mapping and zone.
-func plain(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }
+func canonical(a netip.Addr) netip.Addr { return a.Unmap().WithZone("") }

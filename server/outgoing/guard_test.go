@@ -39,7 +39,7 @@ func TestTargets(t *testing.T) {
 		"[fd00:a9fe:a9fe::1]:80": {false, false},
 	} {
 		to := netip.MustParseAddrPort(address)
-		if app, admin := judge(to, false, own, ports) == nil, judge(to, true, own, ports) == nil; app != want.app || admin != want.admin {
+		if app, admin := checkAddress(to, false, own, ports) == nil, checkAddress(to, true, own, ports) == nil; app != want.app || admin != want.admin {
 			t.Errorf("%s: an app's target may be there: %t, an admin's: %t; want %t, %t", address, app, admin, want.app, want.admin)
 		}
 	}

@@ -11,26 +11,26 @@ import (
 )
 
 // connectAuditWindow is the period in which one audit event covers all of a user's connections to a port.
-const connectNoted = time.Hour
+const connectAuditWindow = time.Hour
 
 // recentEvents deduplicates audit events. It is safe for concurrent use.
-type lately struct {
+type recentEvents struct {
 	mu sync.Mutex
 	at map[string]time.Time // guarded by mu
 }
 
 // first records key and returns true, unless key was already recorded within connectAuditWindow.
-func (n *lately) first(key string, now time.Time) bool {
+func (n *recentEvents) first(key string, now time.Time) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if n.at == nil {
 		n.at = map[string]time.Time{}
 	}
-	if at, ok := n.at[key]; ok && now.Sub(at) < connectNoted {
+	if at, ok := n.at[key]; ok && now.Sub(at) < connectAuditWindow {
 		return false
 	}
 	for k, at := range n.at {
-		if now.Sub(at) >= connectNoted {
+		if now.Sub(at) >= connectAuditWindow {
 			delete(n.at, k)
 		}
 	}

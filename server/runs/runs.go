@@ -29,7 +29,7 @@ type Runner struct {
 	*terminalService
 	detached chan func(ctx context.Context) // received by Run
 	mu       sync.Mutex
-	now      []*oneOffRun // guarded by mu; oldest first
+	running  []*oneOffRun // guarded by mu; oldest first
 }
 
 // oneOffRun is a running command with its cancel function.
@@ -53,17 +53,17 @@ func (r *Runner) Run(ctx context.Context) error {
 }
 
 // register lists a command as running until end is called. The returned context is canceled when a user stops it.
-func (r *Runner) begin(ctx context.Context, info api.OneOffRun) (running context.Context, end func()) {
+func (r *Runner) register(ctx context.Context, info api.OneOffRun) (running context.Context, end func()) {
 	running, cancel := context.WithCancelCause(ctx)
 	x := &oneOffRun{info, cancel}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.now = append(r.now, x)
+	r.running = append(r.running, x)
 	return running, func() {
 		cancel(nil)
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.now = slices.DeleteFunc(r.now, func(o *oneOffRun) bool { return o == x })
+		r.running = slices.DeleteFunc(r.running, func(o *oneOffRun) bool { return o == x })
 	}
 }
 
@@ -75,11 +75,11 @@ func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.Start
 	p.info.Detached = true
 	conduct := func(ctx context.Context) {
 		defer p.end()
-		ctx, end := r.begin(ctx, p.info)
+		ctx, end := r.register(ctx, p.info)
 		code, err := p.calls.Run(ctx, p.in, &control.OutputTerminal{Out: io.Discard}) // the agent stores the logs
-		text := endOfRun(ctx, p.info.Instance, code, err)
+		text := exitText(ctx, p.info.Instance, code, err)
 		end()
-		r.tellEnd(ctx, &p.info, text)
+		r.recordExit(ctx, &p.info, text)
 	}
 	select {
 	case r.detached <- conduct:
@@ -91,7 +91,7 @@ func (r *Runner) StartRun(ctx context.Context, app cluster.AppName, in api.Start
 }
 
 // exitText describes how a command with the context ctx ended.
-func endOfRun(ctx context.Context, instance string, code int, err error) string {
+func exitText(ctx context.Context, instance string, code int, err error) string {
 	switch {
 	case errors.Is(context.Cause(ctx), errRunStopped):
 		return instance + " was stopped"
@@ -106,7 +106,7 @@ func endOfRun(ctx context.Context, instance string, code int, err error) string 
 }
 
 // recordExit records the end of a detached command as an event.
-func (r *Runner) tellEnd(ctx context.Context, run *api.OneOffRun, text string) {
+func (r *Runner) recordExit(ctx context.Context, run *api.OneOffRun, text string) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
 	if _, err := r.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
@@ -121,7 +121,7 @@ func (r *Runner) Runs(ctx context.Context, app cluster.AppName) ([]api.OneOffRun
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := []api.OneOffRun{}
-	for _, x := range r.now {
+	for _, x := range r.running {
 		if x.App == app {
 			out = append(out, x.OneOffRun)
 		}
@@ -136,7 +136,7 @@ func (r *Runner) StopRun(ctx context.Context, app cluster.AppName, instance stri
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	var others []string
-	for _, x := range r.now {
+	for _, x := range r.running {
 		if x.App != app {
 			continue
 		}

@@ -6,7 +6,7 @@ import (
 )
 
 // The rest of a command may contain secrets.
-func TestTracesNameProgramsAlone(t *testing.T) {
+func TestAuditLogNamesOnlyTheProgram(t *testing.T) {
 	for want, command := range map[string][]string{
 		"the command rake": {"rake", "user:password", "hunter2"},
 		"the command psql": {"/usr/bin/psql", "postgres://u:p@db"},

@@ -26,7 +26,7 @@ type terminalService struct {
 	assign    *fleet.Assigner
 	node      func(cluster.NodeID) (mesh.NodeCalls, error)
 	runs      *Runner
-	connected lately
+	connected recentEvents
 }
 
 func (s *terminalService) Run(ctx context.Context, in mesh.RunRequest, t mesh.Terminal) (int, error) {
@@ -35,7 +35,7 @@ func (s *terminalService) Run(ctx context.Context, in mesh.RunRequest, t mesh.Te
 		return 0, err
 	}
 	defer p.end()
-	running, end := s.runs.begin(ctx, p.info)
+	running, end := s.runs.register(ctx, p.info)
 	defer end()
 	code, err := p.calls.Run(running, p.in, t)
 	if err != nil && errors.Is(context.Cause(running), errRunStopped) {
@@ -97,7 +97,7 @@ func (s *terminalService) prepare(ctx context.Context, in mesh.RunRequest) (p *p
 
 // checkRun validates the arguments and environment of a command.
 func checkRun(in mesh.RunRequest) error {
-	if err := commandGiven(in.Command); err != nil {
+	if err := requireCommand(in.Command); err != nil {
 		return err
 	}
 	if slices.ContainsFunc(in.Command, func(word string) bool { return strings.ContainsRune(word, 0) }) {
@@ -143,7 +143,7 @@ func oneOffProcess(rel *cluster.Release) cluster.Process {
 	return p
 }
 
-func commandGiven(command []string) error {
+func requireCommand(command []string) error {
 	if len(command) == 0 || command[0] == "" {
 		return cluster.Invalid("command", "no command is given").WithHint("put it behind --, as in: paas run -- ls -l")
 	}
@@ -151,7 +151,7 @@ func commandGiven(command []string) error {
 }
 
 func (s *terminalService) Exec(ctx context.Context, in mesh.ExecRequest, t mesh.Terminal) (int, error) {
-	if err := commandGiven(in.Command); err != nil {
+	if err := requireCommand(in.Command); err != nil {
 		return 0, err
 	}
 	a, calls, err := s.replica(ctx, in.App, in.Instance)

@@ -22,7 +22,7 @@ const (
 	wellKnown = "/.well-known/openid-configuration"
 	// Anyone can begin a login, so that step repeats discovery at most every discoveryInterval. Finishing a login
 	// reuses a discovery document of up to discoveryMaxAge.
-	askedEvery, describedFor = 2 * time.Second, QuestionLife
+	discoveryInterval, discoveryMaxAge = 2 * time.Second, AttemptLifetime
 	// unknownClient is the OAuth error code for a wrong client ID or secret.
 	unknownClient = "invalid_client"
 )
@@ -31,17 +31,17 @@ const (
 type Client struct {
 	guard outgoing.Guard
 	mu    sync.Mutex
-	last  *described // guarded by mu, which is held during discovery so that callers share the result
+	last  *discovery // guarded by mu, which is held during discovery so that callers share the result
 }
 
 // New returns a Client that connects only to addresses that guard allows.
 func New(guard outgoing.Guard) *Client { return &Client{guard: guard} }
 
 // discovery holds a provider's discovery document, or the error from fetching it.
-type described struct {
+type discovery struct {
 	issuer, ca string
 	provider   *oidc.Provider
-	web        *http.Client
+	client     *http.Client
 	endpoint   oauth2.Endpoint
 	inBody     bool // the provider supports client_secret_post, at least for some clients
 	scopes     []string
@@ -53,11 +53,11 @@ type described struct {
 // may also be the URL of the discovery document.
 func (c *Client) Discover(ctx context.Context, address, ca string) (issuer string, err error) {
 	issuer = strings.TrimSuffix(address, wellKnown)
-	x := c.describe(ctx, issuer, issuer, ca)
+	x := c.fetchDiscovery(ctx, issuer, issuer, ca)
 	var other *oidc.IssuerMismatchError
 	if errors.As(x.err, &other) && strings.TrimSuffix(other.Discovered, "/") == strings.TrimSuffix(issuer, "/") {
 		issuer = other.Discovered // a trailing slash is part of the issuer
-		x = c.describe(ctx, issuer, issuer, ca)
+		x = c.fetchDiscovery(ctx, issuer, issuer, ca)
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -71,43 +71,43 @@ func (c *Client) Discover(ctx context.Context, address, ca string) (issuer strin
 
 // cachedDiscovery returns p's discovery document, and fetches it again if it is older than most. A failure is cached
 // for discoveryInterval.
-func (c *Client) described(ctx context.Context, p *cluster.Provider, most time.Duration) (*described, error) {
+func (c *Client) cachedDiscovery(ctx context.Context, p *cluster.Provider, most time.Duration) (*discovery, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if x := c.last; x != nil && x.err != nil {
-		most = askedEvery
+		most = discoveryInterval
 	}
 	if x := c.last; x == nil || x.issuer != p.Issuer || x.ca != p.CA || time.Since(x.at) > most {
-		c.last = c.describe(context.WithoutCancel(ctx), p.Name, p.Issuer, p.CA) // other callers share the result
+		c.last = c.fetchDiscovery(context.WithoutCancel(ctx), p.Name, p.Issuer, p.CA) // other callers share the result
 	}
 	return c.last, c.last.err
 }
 
-func (c *Client) describe(ctx context.Context, name, issuer, ca string) *described {
-	x := &described{issuer: issuer, ca: ca}
-	x.err = x.ask(ctx, name, c.guard)
+func (c *Client) fetchDiscovery(ctx context.Context, name, issuer, ca string) *discovery {
+	x := &discovery{issuer: issuer, ca: ca}
+	x.err = x.fetch(ctx, name, c.guard)
 	x.at = time.Now()
 	return x
 }
 
-func (x *described) ask(ctx context.Context, name string, guard outgoing.Guard) (err error) {
-	if x.web, err = newWeb(x.ca, guard); err != nil {
+func (x *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard) (err error) {
+	if x.client, err = newHTTPClient(x.ca, guard); err != nil {
 		return err
 	}
-	x.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, x.web), x.issuer)
+	x.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, x.client), x.issuer)
 	var other *oidc.IssuerMismatchError
 	if errors.As(err, &other) {
-		return notItsOwn(x.issuer, other.Discovered).Wrap(err)
+		return issuerMismatch(x.issuer, other.Discovered).Wrap(err)
 	}
 	if err != nil {
-		return down(ctx, name, err)
+		return providerError(ctx, name, err)
 	}
 	var more struct {
 		Scopes  []string `json:"scopes_supported"`
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
 	}
 	if err := x.provider.Claims(&more); err != nil {
-		return down(ctx, name, err)
+		return providerError(ctx, name, err)
 	}
 	x.endpoint, x.scopes = x.provider.Endpoint(), []string{oidc.ScopeOpenID, oidc.ScopeEmail, oidc.ScopeProfile}
 	x.endpoint.AuthStyle = oauth2.AuthStyleInHeader // the default of the specification
@@ -125,7 +125,7 @@ func (x *described) ask(ctx context.Context, name string, guard outgoing.Guard) 
 }
 
 // issuerMismatch returns the error for an address whose provider reports a different issuer.
-func notItsOwn(address, other string) *cluster.Error {
+func issuerMismatch(address, other string) *cluster.Error {
 	e := cluster.Invalid("issuer", "%s is not the identity provider's own address", outgoing.Said(address))
 	switch {
 	case strings.Contains(other, "{"): // Microsoft's common and organizations
@@ -137,7 +137,7 @@ func notItsOwn(address, other string) *cluster.Error {
 }
 
 // oauthConfig returns the OAuth configuration of p for a redirect URL.
-func (x *described) flow(p *cluster.Provider, secret, redirect string) *oauth2.Config {
+func (x *discovery) oauthConfig(p *cluster.Provider, secret, redirect string) *oauth2.Config {
 	f := &oauth2.Config{ClientID: p.ClientID, ClientSecret: secret, Endpoint: x.endpoint, RedirectURL: redirect, Scopes: x.scopes}
 	if secret == "" { // basic authentication needs a secret
 		f.Endpoint.AuthStyle = oauth2.AuthStyleInParams
@@ -148,8 +148,8 @@ func (x *described) flow(p *cluster.Provider, secret, redirect string) *oauth2.C
 // exchange trades an authorization code for tokens. Some providers accept a client's secret only in the header or only
 // in the body without saying which, so a rejected header is retried in the body. The code is still valid then, because
 // only an authenticated client consumes it.
-func (x *described) exchange(ctx context.Context, p *cluster.Provider, secret string, q *Question, code string) (*oauth2.Token, error) {
-	f := x.flow(p, secret, q.Redirect)
+func (x *discovery) exchange(ctx context.Context, p *cluster.Provider, secret string, q *Attempt, code string) (*oauth2.Token, error) {
+	f := x.oauthConfig(p, secret, q.Redirect)
 	token, err := f.Exchange(ctx, code, oauth2.VerifierOption(q.Verifier))
 	if no := (*oauth2.RetrieveError)(nil); !x.inBody || f.Endpoint.AuthStyle == oauth2.AuthStyleInParams || !errors.As(err, &no) || no.ErrorCode != unknownClient {
 		return token, err

@@ -20,8 +20,8 @@ import (
 	"paas/server/outgoing"
 )
 
-// shape holds the description of an implementation and of a person, recorded from it or taken from
-// its documentation.
+// shape describes a provider's behavior and a user's claims, as recorded from the provider or taken from its
+// documentation.
 type shape struct {
 	path      string         // of the issuer
 	describes map[string]any // discovery fields other than the endpoints
@@ -80,7 +80,7 @@ func (s shape) serve(t *testing.T) (p *cluster.Provider, secret string) {
 }
 
 // signIn performs a full login, except for the provider's own pages.
-func (s shape) signIn(t *testing.T) (*Person, error) {
+func (s shape) signIn(t *testing.T) (*User, error) {
 	t.Helper()
 	p, secret := s.serve(t)
 	c := New(outgoing.Guard{Inside: true})
@@ -88,17 +88,17 @@ func (s shape) signIn(t *testing.T) (*Person, error) {
 	if err != nil || issuer != p.Issuer {
 		t.Fatalf("%s calls itself %s, %v", p.Issuer, issuer, err)
 	}
-	_, q, err := c.Ask(t.Context(), p, "https://paas.example.com/answer")
+	_, q, err := c.Begin(t.Context(), p, "https://paas.example.com/answer")
 	if err != nil {
 		t.Fatal(err)
 	}
 	q.Nonce = "n"
-	return c.Answer(t.Context(), p, secret, q, "code")
+	return c.Finish(t.Context(), p, secret, q, "code")
 }
 
 var bothWays = map[string]any{"token_endpoint_auth_methods_supported": []string{"client_secret_basic", "client_secret_post", "none"}}
 
-func TestPeopleOfManyProvidersSignIn(t *testing.T) {
+func TestUsersOfManyProvidersSignIn(t *testing.T) {
 	maria := map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva", "groups": []string{"ops", "all"}}
 	for name, s := range map[string]shape{
 		"oidc-provider says all in userinfo": {takes: "header", describes: bothWays, more: maria},
@@ -112,7 +112,7 @@ func TestPeopleOfManyProvidersSignIn(t *testing.T) {
 		"GitLab has groups in userinfo":      {takes: "header", says: map[string]any{"email": "maria@example.com", "email_verified": true, "groups_direct": []string{"ops"}}, more: maria},
 		"Microsoft knows the domain":         {path: "/tenant/v2.0", takes: "header", says: map[string]any{"email": "maria@example.com", "xms_edov": true, "name": "Maria Silva", "groups": []string{"all", "ops"}}},
 	} {
-		want := &Person{Subject: "42", Email: "maria@example.com", Claimed: "maria@example.com", Name: "Maria Silva", Groups: []string{"all", "ops"}}
+		want := &User{Subject: "42", Email: "maria@example.com", Claimed: "maria@example.com", Name: "Maria Silva", Groups: []string{"all", "ops"}}
 		if got, err := s.signIn(t); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
@@ -157,7 +157,7 @@ func TestGoogleVouchesForItsOwnAddresses(t *testing.T) {
 		domain string
 		want   bool
 	}{"maria@gmail.com": {"", true}, "maria@example.com": {"example.com", true}, "sam@example.com": {"", false}} {
-		who, err := claims{"email": email, "email_verified": true, "hd": c.domain}.person(p, "42")
+		who, err := claims{"email": email, "email_verified": true, "hd": c.domain}.user(p, "42")
 		if err != nil || (who.Email != "") != c.want {
 			t.Errorf("%s: %+v, %v", email, who, err)
 		}

@@ -37,12 +37,12 @@ type Config struct {
 
 // Open returns a client for the account a. It sends no request.
 func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, error) {
-	at := func(api string) web {
+	at := func(api string) apiClient {
 		if c.API != "" {
 			api = c.API
 		}
 		bearer := "Bearer " + secret.Reveal()
-		return web{base: api, client: &http.Client{Transport: c.HTTP, Timeout: patience}, sign: func(r *http.Request, _ []byte) error {
+		return apiClient{base: api, client: &http.Client{Transport: c.HTTP, Timeout: requestTimeout}, sign: func(r *http.Request, _ []byte) error {
 			r.Header.Set("Authorization", bearer)
 			return nil
 		}}
@@ -59,7 +59,7 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 		w.sign = signer(a.KeyID, secret)
 		return route53{w}, nil
 	case cluster.DNSUpdates:
-		return newUpdates(a, secret, c.Guard), nil
+		return newRFC2136(a, secret, c.Guard), nil
 	}
 	return nil, fmt.Errorf("provider %.40q is not known", a.Provider)
 }
@@ -81,7 +81,7 @@ func noZone(name string) error {
 }
 
 // relativeName returns name without its zone, as some providers require. "@" is the zone apex.
-func below(name, zone string) string {
+func relativeName(name, zone string) string {
 	if name == zone {
 		return "@"
 	}

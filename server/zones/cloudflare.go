@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-type cloudflare struct{ web }
+type cloudflare struct{ apiClient }
 
 type cloudflareIDs struct {
 	Result []struct{ ID string }

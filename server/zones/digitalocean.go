@@ -7,11 +7,11 @@ import (
 	"net/url"
 )
 
-type digitalOcean struct{ web }
+type digitalOcean struct{ apiClient }
 
 func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
-		if err := d.call(ctx, http.MethodGet, "/domains/"+zone, nil, nil); !missing(err) {
+		if err := d.call(ctx, http.MethodGet, "/domains/"+zone, nil, nil); !isNotFound(err) {
 			return zone, err
 		}
 	}
@@ -19,7 +19,7 @@ func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
 }
 
 func (d digitalOcean) Add(ctx context.Context, zone string, r Record) error {
-	return d.call(ctx, http.MethodPost, "/domains/"+zone+"/records", map[string]any{"type": "TXT", "name": below(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
+	return d.call(ctx, http.MethodPost, "/domains/"+zone+"/records", map[string]any{"type": "TXT", "name": relativeName(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
 }
 
 func (d digitalOcean) Remove(ctx context.Context, zone string, r Record) error {

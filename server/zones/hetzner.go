@@ -5,11 +5,11 @@ import (
 	"net/http"
 )
 
-type hetzner struct{ web }
+type hetzner struct{ apiClient }
 
 func (h hetzner) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
-		if err := h.call(ctx, http.MethodGet, "/zones/"+zone, nil, nil); !missing(err) {
+		if err := h.call(ctx, http.MethodGet, "/zones/"+zone, nil, nil); !isNotFound(err) {
 			return zone, err
 		}
 	}
@@ -26,5 +26,5 @@ func (h hetzner) Remove(ctx context.Context, zone string, r Record) error {
 
 func (h hetzner) change(ctx context.Context, zone, action string, r Record, body map[string]any) error {
 	body["records"] = []map[string]string{{"value": quoted(r.Value)}}
-	return h.call(ctx, http.MethodPost, "/zones/"+zone+"/rrsets/"+below(r.Name, zone)+"/TXT/actions/"+action, body, nil)
+	return h.call(ctx, http.MethodPost, "/zones/"+zone+"/rrsets/"+relativeName(r.Name, zone)+"/TXT/actions/"+action, body, nil)
 }

@@ -17,7 +17,7 @@ import (
 	"paas/cluster"
 )
 
-type route53 struct{ web }
+type route53 struct{ apiClient }
 
 // signer returns a function that signs requests with an access key. Route 53 is global and requires the region
 // us-east-1.

@@ -23,13 +23,13 @@ import (
 const (
 	// propagationTimeout limits the wait for a TXT record. The CA is asked to validate afterwards in any case, because
 	// the zone's name servers may be unreachable from here.
-	publishTime  = 2 * time.Minute
-	publishAgain = 2 * time.Second
+	propagationTimeout = 2 * time.Minute
+	propagationPoll    = 2 * time.Second
 )
 
 // orderByDNS orders a certificate for host and returns its chain. mine is the ACME account key. If the first CA fails
 // for a reason other than validation, orderByDNS tries the second CA.
-func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key crypto.Signer, host string) ([]byte, error) {
+func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, key crypto.Signer, host string) ([]byte, error) {
 	chain, err := orderAt(ctx, set, p, mine, key, host)
 	var problem acme.Problem
 	if validated := errors.As(err, &problem) && problem.Resource != nil; err != nil && !validated && set.Second.Directory != "" {
@@ -38,7 +38,7 @@ func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key 
 		chain, err = orderAt(ctx, set, p, mine, key, host)
 	}
 	if errors.As(err, &problem) && problem.Resource != nil {
-		return nil, &unproven{problem.Detail}
+		return nil, &validationError{problem.Detail}
 	}
 	if errors.As(err, &problem) && problem.Detail != "" {
 		return nil, errors.New("the certificate authority says: " + problem.Detail)
@@ -47,12 +47,12 @@ func orderByDNS(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key 
 }
 
 // validationError reports a failed challenge, which counts against the CA's rate limits.
-type unproven struct{ said string }
+type validationError struct{ detail string }
 
-func (e *unproven) Error() string { return "the certificate authority says: " + e.said }
+func (e *validationError) Error() string { return "the certificate authority says: " + e.detail }
 
-func orderAt(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key crypto.Signer, host string) ([]byte, error) {
-	client := acmez.Client{Client: clientOf(set), ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeDNS01: p}}
+func orderAt(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, key crypto.Signer, host string) ([]byte, error) {
+	client := acmez.Client{Client: acmeClient(set), ChallengeSolvers: map[string]acmez.Solver{acme.ChallengeTypeDNS01: p}}
 	account := acme.Account{TermsOfServiceAgreed: true, PrivateKey: mine}
 	if set.Email != "" {
 		account.Contact = []string{"mailto:" + set.Email}
@@ -86,7 +86,7 @@ func orderAt(ctx context.Context, set mesh.ACMESettings, p *proof, mine, key cry
 }
 
 // acmeClient returns a client for the CA in set. It keeps no idle connections.
-func clientOf(set mesh.ACMESettings) *acme.Client {
+func acmeClient(set mesh.ACMESettings) *acme.Client {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
 	if set.CA != "" {
 		transport.TLSClientConfig.RootCAs = x509.NewCertPool()
@@ -97,24 +97,24 @@ func clientOf(set mesh.ACMESettings) *acme.Client {
 
 // renewalInfo fetches the CA's suggested renewal window for leaf (RFC 9773).
 func renewalInfo(ctx context.Context, set mesh.ACMESettings, leaf *x509.Certificate) (acme.RenewalInfo, error) {
-	return clientOf(set).GetRenewalInfo(ctx, leaf)
+	return acmeClient(set).GetRenewalInfo(ctx, leaf)
 }
 
 // dnsSolver solves dns-01 challenges. It implements acmez.Solver and acmez.Waiter.
-type proof struct {
+type dnsSolver struct {
 	account  zones.Account
 	resolver string
 	log      *slog.Logger
 	zone     string // set by Present
 }
 
-func proofRecord(c acme.Challenge) zones.Record {
+func challengeRecord(c acme.Challenge) zones.Record {
 	return zones.Record{Name: c.DNS01TXTRecordName(), Value: c.DNS01KeyAuthorization()}
 }
 
 // Present writes the record.
-func (p *proof) Present(ctx context.Context, c acme.Challenge) (err error) {
-	r := proofRecord(c)
+func (p *dnsSolver) Present(ctx context.Context, c acme.Challenge) (err error) {
+	r := challengeRecord(c)
 	if p.zone, err = p.account.Zone(ctx, r.Name); err != nil {
 		return err
 	}
@@ -122,12 +122,12 @@ func (p *proof) Present(ctx context.Context, c acme.Challenge) (err error) {
 }
 
 // Wait returns once the zone's servers have the record.
-func (p *proof) Wait(ctx context.Context, c acme.Challenge) error {
-	bounded, cancel := context.WithTimeout(ctx, publishTime)
+func (p *dnsSolver) Wait(ctx context.Context, c acme.Challenge) error {
+	bounded, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
-	again := time.NewTicker(publishAgain)
+	again := time.NewTicker(propagationPoll)
 	defer again.Stop()
-	for r := proofRecord(c); ; {
+	for r := challengeRecord(c); ; {
 		there, err := issuance.Published(bounded, p.resolver, p.zone, r.Name, r.Value)
 		if there {
 			return nil
@@ -142,11 +142,11 @@ func (p *proof) Wait(ctx context.Context, c acme.Challenge) error {
 }
 
 // CleanUp removes the record.
-func (p *proof) CleanUp(ctx context.Context, c acme.Challenge) error {
+func (p *dnsSolver) CleanUp(ctx context.Context, c acme.Challenge) error {
 	if p.zone == "" {
 		return nil
 	}
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	return p.account.Remove(ctx, p.zone, proofRecord(c))
+	return p.account.Remove(ctx, p.zone, challengeRecord(c))
 }

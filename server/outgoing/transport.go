@@ -13,7 +13,7 @@ import (
 )
 
 // lookupTimeout limits the DNS lookup that precedes a request through a proxy.
-const lookupTime = 2 * time.Second
+const lookupTimeout = 2 * time.Second
 
 // Transport is an http.RoundTripper that enforces a Guard. It honors HTTPS_PROXY, HTTP_PROXY and NO_PROXY. The operator
 // chose the proxy, so only the final destination is checked. It is safe for concurrent use.
@@ -49,7 +49,7 @@ func (w *Web) RoundTrip(r *http.Request) (*http.Response, error) {
 	case proxy == nil:
 		return w.direct.RoundTrip(r)
 	default:
-		err = w.judge(r.Context(), r.URL)
+		err = w.checkProxied(r.Context(), r.URL)
 	}
 	if err != nil {
 		if r.Body != nil {
@@ -62,7 +62,7 @@ func (w *Web) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // checkProxied returns an error if the guard blocks the destination of a proxied request. It allows names that this
 // host cannot resolve, which is common behind a proxy.
-func (w *Web) judge(ctx context.Context, to *url.URL) error {
+func (w *Web) checkProxied(ctx context.Context, to *url.URL) error {
 	port := uint64(80)
 	if to.Scheme == "https" {
 		port = 443
@@ -73,7 +73,7 @@ func (w *Web) judge(ctx context.Context, to *url.URL) error {
 			return fmt.Errorf("read the port to connect to: %w", err)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTime)
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	all, err := w.lookup(ctx, "ip", to.Hostname()) // an IP address resolves to itself
 	if err != nil {

@@ -13,18 +13,18 @@ import (
 )
 
 // rfc2136 is an Account that sends dynamic updates to a DNS server, signed with a shared key.
-type updates struct {
+type rfc2136 struct {
 	server, key, algorithm string
 	client                 *dns.Client
 }
 
-func newUpdates(a *cluster.DNSAccount, secret cluster.Redacted, g outgoing.Guard) updates {
+func newRFC2136(a *cluster.DNSAccount, secret cluster.Redacted, g outgoing.Guard) rfc2136 {
 	algorithm, key := a.TSIG()
 	key = dns.Fqdn(key)
-	return updates{a.Server, key, dns.Fqdn(algorithm), &dns.Client{Net: "tcp", Timeout: patience, Dialer: g.Dialer(patience), TsigSecret: map[string]string{key: secret.Reveal()}}}
+	return rfc2136{a.Server, key, dns.Fqdn(algorithm), &dns.Client{Net: "tcp", Timeout: requestTimeout, Dialer: g.Dialer(requestTimeout), TsigSecret: map[string]string{key: secret.Reveal()}}}
 }
 
-func (u updates) ask(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
+func (u rfc2136) exchange(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
 	m.SetTsig(u.key, u.algorithm, 300, time.Now().Unix())
 	answer, _, err := u.client.ExchangeContext(ctx, m, u.server)
 	if err != nil {
@@ -36,9 +36,9 @@ func (u updates) ask(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
 	return answer, nil
 }
 
-func (u updates) Zone(ctx context.Context, name string) (string, error) {
+func (u rfc2136) Zone(ctx context.Context, name string) (string, error) {
 	for _, zone := range parents(name) {
-		answer, err := u.ask(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA))
+		answer, err := u.exchange(ctx, new(dns.Msg).SetQuestion(dns.Fqdn(zone), dns.TypeSOA))
 		if err != nil {
 			return "", err
 		}
@@ -51,17 +51,17 @@ func (u updates) Zone(ctx context.Context, name string) (string, error) {
 	return "", noZone(name)
 }
 
-func (u updates) change(ctx context.Context, zone string, r Record, do func(m *dns.Msg, rr []dns.RR)) error {
+func (u rfc2136) change(ctx context.Context, zone string, r Record, do func(m *dns.Msg, rr []dns.RR)) error {
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
 	do(m, []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: ttl}, Txt: []string{r.Value}}})
-	_, err := u.ask(ctx, m)
+	_, err := u.exchange(ctx, m)
 	return err
 }
 
-func (u updates) Add(ctx context.Context, zone string, r Record) error {
+func (u rfc2136) Add(ctx context.Context, zone string, r Record) error {
 	return u.change(ctx, zone, r, (*dns.Msg).Insert)
 }
 
-func (u updates) Remove(ctx context.Context, zone string, r Record) error {
+func (u rfc2136) Remove(ctx context.Context, zone string, r Record) error {
 	return u.change(ctx, zone, r, (*dns.Msg).Remove)
 }

@@ -14,16 +14,15 @@ const (
 	// evidenceLines and evidenceBytes bound one replica's.
 	evidenceLines = 100
 	CrashLogBytes = 32 << 10
-	// CrashLogLines is how many lines a pusher sees.
+	// CrashLogLines is the number of log lines that a failed deployment shows.
 	CrashLogLines = 20
 	// evidencePatience is how long a new leader waits for the agent that has them:
 	// agents and pushers find it at the same time.
 	evidencePatience = mesh.NodeLease
 )
 
-// CrashLogs remembers the last output of replicas that failed. It is memory only:
-// output may hold an app's secrets and never goes through Raft. A new leader hears
-// it from the agents again.
+// CrashLogs holds the last log lines of failed replicas. Logs may contain secrets, so they stay in memory and never go
+// through Raft. Agents send them again to a new leader.
 type CrashLogs struct {
 	mu    sync.Mutex
 	lines map[cluster.AllocationID][]string // guarded by mu
@@ -32,7 +31,7 @@ type CrashLogs struct {
 	more  chan struct{}                     // closed when heard grows; guarded by mu
 }
 
-func newEvidence() *CrashLogs {
+func newCrashLogs() *CrashLogs {
 	return &CrashLogs{lines: map[cluster.AllocationID][]string{}, heard: map[cluster.NodeID]bool{}, more: make(chan struct{})}
 }
 
@@ -60,15 +59,14 @@ func (e *CrashLogs) keep(node cluster.NodeID, observed []mesh.Observed) {
 	}
 }
 
-// forget begins a new tenure: between this one and an earlier one agents told others.
+// forget drops the state of an earlier leader term.
 func (e *CrashLogs) forget() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	clear(e.heard)
 }
 
-// Of returns the last lines of a replica, oldest first. If its node was not heard yet
-// it waits for it, for a while.
+// Of returns the last lines of a replica, oldest first. It waits briefly if the replica's node has not reported yet.
 func (e *CrashLogs) Of(ctx context.Context, node cluster.NodeID, id cluster.AllocationID) []string {
 	ctx, cancel := context.WithTimeout(ctx, evidencePatience)
 	defer cancel()

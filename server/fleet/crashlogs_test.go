@@ -12,9 +12,9 @@ import (
 )
 
 // A client may request crash logs from a new leader before the agent that has them has reconnected.
-func TestANewLeaderWaitsForTheAgentsEvidence(t *testing.T) {
+func TestNewLeaderWaitsForCrashLogs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		e := newEvidence()
+		e := newCrashLogs()
 		words := []mesh.Observed{{ID: "a-1", Log: []string{"boom"}}}
 		took := func(id cluster.AllocationID, want int) time.Duration {
 			t.Helper()
@@ -39,8 +39,8 @@ func TestANewLeaderWaitsForTheAgentsEvidence(t *testing.T) {
 	})
 }
 
-func TestEvidenceIsBounded(t *testing.T) {
-	e := newEvidence()
+func TestCrashLogsAreBounded(t *testing.T) {
+	e := newCrashLogs()
 	var long []string
 	for range 1000 {
 		long = append(long, strings.Repeat("x", 1000))

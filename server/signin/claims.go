@@ -17,7 +17,7 @@ import (
 const maxGroups, maxSubject = 2000, 500
 
 // User is the identity that a provider reports for a login.
-type Person struct {
+type User struct {
 	// Subject is the user's permanent ID at the provider.
 	Subject string
 	// Email is "" unless the address is verified. Claimed is the reported address, verified or not.
@@ -31,10 +31,10 @@ type claims map[string]any
 
 // claims returns the provider's claims about a user. It fails if the provider omits the groups because there are too
 // many, since the user would otherwise lose their roles.
-func (x *described) claims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
+func (x *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	said, err := x.allClaims(ctx, p, id, token)
-	if err == nil && len(p.Groups) > 0 && said.elsewhere(p.GroupsClaim) {
-		return nil, refused("%s does not name your groups, because they are too many", p.Name).
+	if err == nil && len(p.Groups) > 0 && said.isDistributed(p.GroupsClaim) {
+		return nil, loginError("%s does not name your groups, because they are too many", p.Name).
 			WithHint("an owner of this cluster has to make it name only the groups that count here")
 	}
 	return said, err
@@ -42,22 +42,22 @@ func (x *described) claims(ctx context.Context, p *cluster.Provider, id *oidc.ID
 
 // allClaims returns the claims of the ID token. If the email or groups are missing, it adds the claims of the UserInfo
 // endpoint.
-func (x *described) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
+func (x *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	var said claims
 	if err := id.Claims(&said); err != nil {
-		return nil, refused("%s said who you are in a way that cannot be read", p.Name).Wrap(err)
+		return nil, loginError("%s said who you are in a way that cannot be read", p.Name).Wrap(err)
 	}
-	enough := said.text("email") != "" && (len(p.Groups) == 0 || said.at(p.GroupsClaim) != nil)
+	enough := said.text("email") != "" && (len(p.Groups) == 0 || said.lookup(p.GroupsClaim) != nil)
 	if enough || x.provider.UserInfoEndpoint() == "" {
 		return said, nil
 	}
 	more, err := x.provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err != nil {
-		return nil, down(ctx, p.Name, err)
+		return nil, providerError(ctx, p.Name, err)
 	}
 	var also claims
 	if err := more.Claims(&also); err != nil || more.Subject != id.Subject {
-		return nil, refused("%s speaks of two persons", p.Name).Wrap(errors.Join(err, errors.New("userinfo has another subject")))
+		return nil, loginError("%s speaks of two persons", p.Name).Wrap(errors.Join(err, errors.New("userinfo has another subject")))
 	}
 	for name, value := range also { // map order does not matter
 		if said[name] == nil {
@@ -68,11 +68,11 @@ func (x *described) allClaims(ctx context.Context, p *cluster.Provider, id *oidc
 }
 
 // user builds a User from the claims.
-func (c claims) person(p *cluster.Provider, subject string) (*Person, error) {
+func (c claims) user(p *cluster.Provider, subject string) (*User, error) {
 	if subject == "" || len(subject) > maxSubject || strings.ContainsFunc(subject, func(r rune) bool { return !unicode.IsPrint(r) }) {
-		return nil, refused("%s does not say who you are", p.Name)
+		return nil, loginError("%s does not say who you are", p.Name)
 	}
-	who := &Person{Subject: subject, Claimed: strings.ToLower(c.text("email")), Name: c.text("name"), Groups: c.groups(p.GroupsClaim)}
+	who := &User{Subject: subject, Claimed: strings.ToLower(c.text("email")), Name: c.text("name"), Groups: c.groups(p.GroupsClaim)}
 	if c.verified(p) {
 		who.Email = who.Claimed
 	}
@@ -83,7 +83,7 @@ func (c claims) person(p *cluster.Provider, subject string) (*Person, error) {
 // other addresses may have changed owners. Microsoft instead reports that the address is in a domain of the user's
 // organization.
 func (c claims) verified(p *cluster.Provider) bool {
-	said := c.yes("email_verified") || c.yes("xms_edov")
+	said := c.isTrue("email_verified") || c.isTrue("xms_edov")
 	if p.Issuer == cluster.GoogleIssuer {
 		return said && (c.text("hd") != "" || strings.HasSuffix(strings.ToLower(c.text("email")), "@gmail.com"))
 	}
@@ -91,14 +91,14 @@ func (c claims) verified(p *cluster.Provider) bool {
 }
 
 // isTrue reports whether a claim is true, in any of the encodings that providers use.
-func (c claims) yes(name string) bool {
+func (c claims) isTrue(name string) bool {
 	return c[name] == true || c[name] == "true" || c[name] == "1" || c[name] == 1.0
 }
 
 // isDistributed reports whether a claim is only referenced in _claim_names, as Microsoft does for more than 200 groups.
-func (c claims) elsewhere(name string) bool {
+func (c claims) isDistributed(name string) bool {
 	names, _ := c["_claim_names"].(map[string]any)
-	return c.at(name) == nil && names[name] != nil
+	return c.lookup(name) == nil && names[name] != nil
 }
 
 func (c claims) text(name string) string {
@@ -107,13 +107,13 @@ func (c claims) text(name string) string {
 }
 
 // lookup returns a claim by name. A dot selects a nested claim, as in Keycloak's realm_access.roles.
-func (c claims) at(name string) any {
+func (c claims) lookup(name string) any {
 	if value, ok := c[name]; ok {
 		return value
 	}
 	outer, inner, _ := strings.Cut(name, ".")
 	if in, ok := c[outer].(map[string]any); ok {
-		return claims(in).at(inner)
+		return claims(in).lookup(inner)
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func (c claims) at(name string) any {
 // groups returns the valid group names in a claim, sorted and without duplicates.
 func (c claims) groups(name string) []string {
 	var all []string
-	switch value := c.at(name).(type) {
+	switch value := c.lookup(name).(type) {
 	case string:
 		all = []string{value}
 	case []any:

@@ -16,39 +16,39 @@ import (
 
 const (
 	// requestTimeout limits one request to a provider.
-	patience = 20 * time.Second
+	requestTimeout = 20 * time.Second
 	// maxResponseBytes limits how much of a response body is read.
-	maxAnswer = 1 << 20
+	maxResponseBytes = 1 << 20
 )
 
 // apiClient sends requests to a provider's HTTP API.
-type web struct {
+type apiClient struct {
 	base   string // URL without a trailing slash
 	client *http.Client
 	sign   func(r *http.Request, body []byte) error
 }
 
 // apiError is an error response of a provider.
-type refusal struct {
-	status int
-	said   string
+type apiError struct {
+	status  int
+	message string
 }
 
-func (e *refusal) Error() string {
-	if e.said == "" {
+func (e *apiError) Error() string {
+	if e.message == "" {
 		return fmt.Sprintf("the provider answers HTTP %d %s", e.status, http.StatusText(e.status))
 	}
-	return fmt.Sprintf("the provider says: %s (HTTP %d)", e.said, e.status)
+	return fmt.Sprintf("the provider says: %s (HTTP %d)", e.message, e.status)
 }
 
 // isNotFound reports whether err is a 404 response.
-func missing(err error) bool {
-	var no *refusal
+func isNotFound(err error) bool {
+	var no *apiError
 	return errors.As(err, &no) && no.status == http.StatusNotFound
 }
 
 // call sends in as JSON and decodes the response into out. Either may be nil.
-func (w web) call(ctx context.Context, method, path string, in, out any) error {
+func (w apiClient) call(ctx context.Context, method, path string, in, out any) error {
 	var body []byte
 	if in != nil {
 		var err error
@@ -66,7 +66,7 @@ func (w web) call(ctx context.Context, method, path string, in, out any) error {
 	return nil
 }
 
-func (w web) send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
+func (w apiClient) send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, w.base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -82,18 +82,18 @@ func (w web) send(ctx context.Context, method, path, kind string, body []byte) (
 		return nil, outgoing.Explain(err)
 	}
 	defer func() { _ = resp.Body.Close() }() // a close error does not affect the result
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	answer, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil {
 		return nil, fmt.Errorf("read the provider's answer: %w", err)
 	}
 	if resp.StatusCode >= 300 {
-		return nil, &refusal{resp.StatusCode, outgoing.Said(words(answer))}
+		return nil, &apiError{resp.StatusCode, outgoing.Said(errorMessage(answer))}
 	}
 	return answer, nil
 }
 
 // errorMessage extracts the message from an error response. It returns the whole body if the format is unknown.
-func words(answer []byte) string {
+func errorMessage(answer []byte) string {
 	var j struct {
 		Message string
 		Error   struct{ Message string }

@@ -15,11 +15,11 @@ import (
 )
 
 // AttemptLifetime limits how long a user may take to log in at the provider. Callers must not keep an Attempt longer.
-const QuestionLife = 10 * time.Minute
+const AttemptLifetime = 10 * time.Minute
 
 // Attempt is the state of a login in progress, which verifies the provider's response. It is secret: together with the
 // response, it is enough to log in.
-type Question struct {
+type Attempt struct {
 	Issuer   string `json:"issuer"`
 	Redirect string `json:"redirect"`
 	State    string `json:"state"`
@@ -28,61 +28,61 @@ type Question struct {
 }
 
 // loginError returns the error for a failed login.
-func refused(format string, args ...any) *cluster.Error {
+func loginError(format string, args ...any) *cluster.Error {
 	return cluster.Errorf(cluster.KindUnauthenticated, "sign_in", "you are not logged in").Because(format, args...)
 }
 
 // Begin starts a login and returns the URL of p's login page, which sends the browser back to redirect.
-func (c *Client) Ask(ctx context.Context, p *cluster.Provider, redirect string) (address string, q *Question, err error) {
-	x, err := c.described(ctx, p, askedEvery)
+func (c *Client) Begin(ctx context.Context, p *cluster.Provider, redirect string) (address string, q *Attempt, err error) {
+	x, err := c.cachedDiscovery(ctx, p, discoveryInterval)
 	if err != nil {
 		return "", nil, err
 	}
-	q = &Question{Issuer: p.Issuer, Redirect: redirect, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier()}
-	return x.flow(p, "", redirect).AuthCodeURL(q.State, oidc.Nonce(q.Nonce), oauth2.S256ChallengeOption(q.Verifier)), q, nil
+	q = &Attempt{Issuer: p.Issuer, Redirect: redirect, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier()}
+	return x.oauthConfig(p, "", redirect).AuthCodeURL(q.State, oidc.Nonce(q.Nonce), oauth2.S256ChallengeOption(q.Verifier)), q, nil
 }
 
 // Check returns an error unless a response with the given state belongs to this attempt at p.
-func (q *Question) Check(p *cluster.Provider, state string) error {
+func (q *Attempt) Check(p *cluster.Provider, state string) error {
 	switch {
 	case subtle.ConstantTimeCompare([]byte(state), []byte(q.State)) != 1:
-		return refused("the answer belongs to another login; begin again")
+		return loginError("the answer belongs to another login; begin again")
 	case q.Issuer != p.Issuer:
-		return refused("the identity provider was changed meanwhile; begin again")
+		return loginError("the identity provider was changed meanwhile; begin again")
 	}
 	return nil
 }
 
 // Finish exchanges the authorization code of an attempt for the user's identity.
-func (c *Client) Answer(ctx context.Context, p *cluster.Provider, secret string, q *Question, code string) (*Person, error) {
-	x, err := c.described(ctx, p, describedFor)
+func (c *Client) Finish(ctx context.Context, p *cluster.Provider, secret string, q *Attempt, code string) (*User, error) {
+	x, err := c.cachedDiscovery(ctx, p, discoveryMaxAge)
 	if err != nil {
 		return nil, err
 	}
-	ctx = oidc.ClientContext(ctx, x.web)
+	ctx = oidc.ClientContext(ctx, x.client)
 	token, err := x.exchange(ctx, p, secret, q, code)
 	var no *oauth2.RetrieveError
 	if errors.As(err, &no) && no.ErrorCode != "" {
-		e := refused("%s says %s", p.Name, outgoing.Said(no.ErrorCode+" "+no.ErrorDescription)).Wrap(errors.New(no.ErrorCode))
+		e := loginError("%s says %s", p.Name, outgoing.Said(no.ErrorCode+" "+no.ErrorDescription)).Wrap(errors.New(no.ErrorCode))
 		if no.ErrorCode == unknownClient {
 			e = e.WithHint("an owner of this cluster has to set its client ID and secret again")
 		}
 		return nil, e
 	}
 	if err != nil {
-		return nil, down(ctx, p.Name, err)
+		return nil, providerError(ctx, p.Name, err)
 	}
 	raw, _ := token.Extra("id_token").(string) // Verify rejects an empty token
 	id, err := x.provider.Verifier(&oidc.Config{ClientID: p.ClientID}).Verify(ctx, raw)
 	if err != nil {
-		return nil, refused("%s said who you are in a way that cannot be checked", p.Name).Wrap(err)
+		return nil, loginError("%s said who you are in a way that cannot be checked", p.Name).Wrap(err)
 	}
 	if subtle.ConstantTimeCompare([]byte(id.Nonce), []byte(q.Nonce)) != 1 {
-		return nil, refused("%s answered another login; begin again", p.Name)
+		return nil, loginError("%s answered another login; begin again", p.Name)
 	}
 	said, err := x.claims(ctx, p, id, token)
 	if err != nil {
 		return nil, err
 	}
-	return said.person(p, id.Subject)
+	return said.user(p, id.Subject)
 }

@@ -22,11 +22,11 @@ import (
 )
 
 // maxResponseBytes limits how much of a response body is read.
-const maxAnswer = 64 << 10
+const maxResponseBytes = 64 << 10
 
 // httpTarget is a Target that receives POST requests.
-type web struct {
-	of     *cluster.DrainTarget
+type httpTarget struct {
+	config *cluster.DrainTarget
 	url    *url.URL
 	format format
 	client *http.Client
@@ -40,36 +40,36 @@ type format struct {
 	coding  string
 	headers map[string]string
 	// checkResponse inspects the body of a successful response. It may be nil.
-	judge func(body []byte) error
+	checkResponse func(body []byte) error
 }
 
-func newWeb(t *cluster.DrainTarget, end *cluster.DrainEnd, g outgoing.Guard, trust *tls.Config) *web {
-	return &web{of: t, url: end.URL, format: formatOf(end.Protocol), client: &http.Client{
-		Transport: g.Web(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTime, ForceAttemptHTTP2: true,
-			MaxIdleConnsPerHost: 1, IdleConnTimeout: 90 * time.Second, DisableCompression: true}, dialTime),
+func newHTTPTarget(t *cluster.DrainTarget, end *cluster.DrainEnd, g outgoing.Guard, trust *tls.Config) *httpTarget {
+	return &httpTarget{config: t, url: end.URL, format: formatOf(end.Protocol), client: &http.Client{
+		Transport: g.Web(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTimeout, ForceAttemptHTTP2: true,
+			MaxIdleConnsPerHost: 1, IdleConnTimeout: 90 * time.Second, DisableCompression: true}, dialTimeout),
 		// A redirect could send the logs and credentials anywhere.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Timeout:       answerTime,
+		Timeout:       sendTimeout,
 	}}
 }
 
 func formatOf(p cluster.DrainProtocol) format {
 	switch p {
 	case cluster.DrainOTLP:
-		return format{media: "application/json", encode: otlp, judge: otlpJudge}
+		return format{media: "application/json", encode: encodeOTLP, checkResponse: checkOTLPResponse}
 	case cluster.DrainLoki:
-		return format{media: "application/json", encode: loki}
+		return format{media: "application/json", encode: encodeLoki}
 	case cluster.DrainPrometheus:
-		return format{media: "application/x-protobuf", encode: remoteWrite, coding: "snappy", headers: map[string]string{versionHeader: writeVersion}}
+		return format{media: "application/x-protobuf", encode: encodeRemoteWrite, coding: "snappy", headers: map[string]string{versionHeader: writeVersion}}
 	}
-	return format{media: "application/x-ndjson", encode: ndjson}
+	return format{media: "application/x-ndjson", encode: encodeNDJSON}
 }
 
-func (w *web) Address() string { return w.of.Address() }
+func (w *httpTarget) Address() string { return w.config.Address() }
 
-func (w *web) Close() { w.client.CloseIdleConnections() }
+func (w *httpTarget) Close() { w.client.CloseIdleConnections() }
 
-func (w *web) Pack(lines []Line) Parcel {
+func (w *httpTarget) Pack(lines []Line) Payload {
 	if w.format.coding == "snappy" {
 		return s2.EncodeSnappy(nil, w.format.encode(lines))
 	}
@@ -80,7 +80,7 @@ func (w *web) Pack(lines []Line) Parcel {
 	return body.Bytes()
 }
 
-func (w *web) Send(ctx context.Context, p Parcel) (string, error) {
+func (w *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
 	req, err := w.request(ctx, p, time.Now())
 	if err != nil {
 		return "", err
@@ -94,26 +94,26 @@ func (w *web) Send(ctx context.Context, p Parcel) (string, error) {
 		return "", outgoing.Explain(err)
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponseBytes))
 	if err != nil && resp.StatusCode/100 == 2 {
 		return "", fmt.Errorf("read the target's answer: %w", err)
 	}
 	answer := strings.TrimSuffix("HTTP "+strconv.Itoa(resp.StatusCode)+" "+http.StatusText(resp.StatusCode)+": "+outgoing.Said(string(body)), ": ")
-	if err := refusal(resp, answer); err != nil {
+	if err := responseError(resp, answer); err != nil {
 		return "", err
 	}
-	if w.format.judge != nil {
-		return answer, w.format.judge(body)
+	if w.format.checkResponse != nil {
+		return answer, w.format.checkResponse(body)
 	}
 	return answer, nil
 }
 
-func (w *web) request(ctx context.Context, p Parcel, now time.Time) (*http.Request, error) {
+func (w *httpTarget) request(ctx context.Context, p Payload, now time.Time) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.url.String(), bytes.NewReader(p))
 	if err != nil {
 		return nil, errors.New("make a request: the drain's URL cannot be used") // err would reveal the URL
 	}
-	for name, value := range w.of.Headers {
+	for name, value := range w.config.Headers {
 		req.Header.Set(name, value)
 	}
 	req.Header.Set("Content-Type", w.format.media)
@@ -124,12 +124,12 @@ func (w *web) request(ctx context.Context, p Parcel, now time.Time) (*http.Reque
 	if req.Header.Get("User-Agent") == "" {
 		req.Header.Set("User-Agent", "paas")
 	}
-	outgoing.Sign(req.Header, w.of.Key, now, p)
+	outgoing.Sign(req.Header, w.config.Key, now, p)
 	return req, nil
 }
 
 // responseError returns a Refusal for resp, or nil if the target accepted the lines.
-func refusal(resp *http.Response, answer string) error {
+func responseError(resp *http.Response, answer string) error {
 	no := &Refusal{Why: answer}
 	switch resp.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnsupportedMediaType, http.StatusUnprocessableEntity:

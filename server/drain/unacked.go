@@ -9,7 +9,7 @@ import (
 )
 
 // unackedBytes returns the number of bytes written to a TCP connection that the peer has not acknowledged.
-func unconfirmed(conn net.Conn) (int, error) {
+func unackedBytes(conn net.Conn) (int, error) {
 	if t, ok := conn.(*tls.Conn); ok {
 		conn = t.NetConn()
 	}

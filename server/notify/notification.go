@@ -9,7 +9,7 @@ import (
 )
 
 // Notification is one message to a target about alerts that began or resolved.
-type Letter struct {
+type Notification struct {
 	Cluster cluster.ClusterID
 	Domain  cluster.Hostname
 	At      time.Time
@@ -20,15 +20,15 @@ type Letter struct {
 }
 
 // webhookBody is the JSON body of a webhook request.
-type hook struct {
+type webhookBody struct {
 	Cluster cluster.ClusterID `json:"cluster"`
 	Domain  cluster.Hostname  `json:"domain"`
 	Test    bool              `json:"test,omitempty"`
 	Text    string            `json:"text"`
-	Alerts  []hookAlert       `json:"alerts"`
+	Alerts  []webhookAlert    `json:"alerts"`
 }
 
-type hookAlert struct {
+type webhookAlert struct {
 	ID       cluster.AlertID   `json:"id"`
 	Status   string            `json:"status"` // "firing" or "ended"
 	Rule     cluster.AlertName `json:"rule"`
@@ -39,19 +39,19 @@ type hookAlert struct {
 	Ended    *time.Time        `json:"ended,omitempty"`
 }
 
-func (l *Letter) hook() hook {
-	h := hook{Cluster: l.Cluster, Domain: l.Domain, Test: l.Test, Text: l.text(), Alerts: []hookAlert{}}
+func (l *Notification) webhookBody() webhookBody {
+	h := webhookBody{Cluster: l.Cluster, Domain: l.Domain, Test: l.Test, Text: l.text(), Alerts: []webhookAlert{}}
 	for _, a := range l.Begun {
-		h.Alerts = append(h.Alerts, hookAlert{a.ID, "firing", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, nil})
+		h.Alerts = append(h.Alerts, webhookAlert{a.ID, "firing", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, nil})
 	}
 	for _, a := range l.Ended {
-		h.Alerts = append(h.Alerts, hookAlert{a.ID, "ended", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, &a.Ended})
+		h.Alerts = append(h.Alerts, webhookAlert{a.ID, "ended", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, &a.Ended})
 	}
 	return h
 }
 
 // alertmanagerAlert is an alert in the format of Alertmanager's API.
-type managed struct {
+type alertmanagerAlert struct {
 	Labels      map[string]string `json:"labels"`
 	Annotations map[string]string `json:"annotations"`
 	StartsAt    time.Time         `json:"startsAt"`
@@ -59,12 +59,12 @@ type managed struct {
 }
 
 // alertmanagerTTL is how long Alertmanager keeps an alert firing without an update. Resolutions are sent explicitly.
-const managedFor = 30 * 24 * time.Hour
+const alertmanagerTTL = 30 * 24 * time.Hour
 
-func (l *Letter) managed() []managed {
-	all := []managed{}
+func (l *Notification) alertmanagerAlerts() []alertmanagerAlert {
+	all := []alertmanagerAlert{}
 	add := func(a *cluster.Alert, ends time.Time) {
-		m := managed{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary}, StartsAt: a.Since, EndsAt: ends}
+		m := alertmanagerAlert{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary}, StartsAt: a.Since, EndsAt: ends}
 		for name, value := range a.Labels { // map order does not matter
 			m.Labels[name] = value
 		}
@@ -72,7 +72,7 @@ func (l *Letter) managed() []managed {
 		all = append(all, m)
 	}
 	for _, a := range l.Begun {
-		add(a, l.At.Add(managedFor))
+		add(a, l.At.Add(alertmanagerTTL))
 	}
 	for _, a := range l.Ended {
 		add(a, a.Ended)
@@ -86,7 +86,7 @@ func (l *Letter) managed() []managed {
 const testText = "This is a test: alerts arrive here."
 
 // subject returns a one-line summary.
-func (l *Letter) subject() string {
+func (l *Notification) subject() string {
 	if l.Test {
 		return "test of alerts"
 	}
@@ -105,7 +105,7 @@ func more(n int) string {
 }
 
 // text returns the plain-text body, with one line for each alert.
-func (l *Letter) text() string {
+func (l *Notification) text() string {
 	var b strings.Builder
 	if l.Test {
 		b.WriteString(testText + "\n")

@@ -17,14 +17,14 @@ import (
 
 const (
 	// requestTimeout limits each request to a provider, including connecting.
-	answerTime = 8 * time.Second
+	requestTimeout = 8 * time.Second
 	// maxResponseBytes limits the body of a provider's response.
-	maxAnswer = 1 << 20
+	maxResponseBytes = 1 << 20
 )
 
 // newHTTPClient returns a client for one provider. It follows no redirects, so that the client secret goes only to the
 // endpoints that the provider has published.
-func newWeb(ca string, guard outgoing.Guard) (*http.Client, error) {
+func newHTTPClient(ca string, guard outgoing.Guard) (*http.Client, error) {
 	trust := &tls.Config{MinVersion: tls.VersionTLS12}
 	if ca != "" {
 		trust.RootCAs = x509.NewCertPool()
@@ -33,18 +33,18 @@ func newWeb(ca string, guard outgoing.Guard) (*http.Client, error) {
 		}
 	}
 	return &http.Client{
-		Timeout:       answerTime,
+		Timeout:       requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: bounded{guard.Web(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true, DisableKeepAlives: true,
-			MaxResponseHeaderBytes: 64 << 10}, answerTime)},
+		Transport: strictTransport{guard.Web(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true, DisableKeepAlives: true,
+			MaxResponseHeaderBytes: 64 << 10}, requestTimeout)},
 	}, nil
 }
 
 // strictTransport rejects URLs without TLS and truncates oversized responses.
-type bounded struct{ next http.RoundTripper }
+type strictTransport struct{ next http.RoundTripper }
 
 // RoundTrip sends r if its URL is secure.
-func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
+func (b strictTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !cluster.SecureURL(r.URL) {
 		return nil, fmt.Errorf("%s is an address without TLS", r.URL.Redacted())
 	}
@@ -55,12 +55,12 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp.Body = struct {
 		io.Reader
 		io.Closer
-	}{io.LimitReader(resp.Body, maxAnswer), resp.Body}
+	}{io.LimitReader(resp.Body, maxResponseBytes), resp.Body}
 	return resp, nil
 }
 
 // providerError returns the error for a provider that is unreachable or sends an invalid response.
-func down(ctx context.Context, name string, err error) error {
+func providerError(ctx context.Context, name string, err error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 // The test uses a local proxy that opens no connections.
-func TestProxyCarriesWhatTheGuardAllows(t *testing.T) {
+func TestAllowedRequestsUseTheProxy(t *testing.T) {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.WriteString(w, "asked for "+r.URL.String())
 	}))
@@ -129,7 +129,7 @@ func TestTargetsBehindProxy(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := web.judge(t.Context(), to); (err == nil) != want {
+		if err := web.checkProxied(t.Context(), to); (err == nil) != want {
 			t.Errorf("%s: %v", address, err)
 		}
 	}
