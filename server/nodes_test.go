@@ -85,7 +85,7 @@ func TestDesiredChangesOnlyForWhomItConcerns(t *testing.T) {
 	}
 	a := fleet.NewAssigner(h.server.Plane)
 	look := func() (*mesh.AssignmentSet, *cluster.RouteTable) {
-		all, _, err := a.Desired(h.server.Store.State(), h.server.Self)
+		all, _, err := a.DesiredFor(h.server.Store.State(), h.server.Self)
 		if err != nil {
 			t.Fatal(err)
 		}

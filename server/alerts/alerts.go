@@ -109,7 +109,8 @@ func (a *Alerter) evaluateRules(ctx context.Context, rules []cluster.AlertRule, 
 		}
 	}
 	a.problems = problems
-	return append(all, a.missingMetricsFinding(rules, slices.ContainsFunc(slices.Collect(maps.Values(measured)), func(held []bool) bool { return held[0] }), now)...)
+	arriving := slices.ContainsFunc(slices.Collect(maps.Values(measured)), func(held []bool) bool { return held[0] })
+	return append(all, a.missingMetricsFinding(rules, arriving, now)...)
 }
 
 // missingMetricsFinding returns the finding of the rule that fires when no metrics arrive. No query can detect that, so
@@ -134,7 +135,8 @@ func (a *Alerter) missingMetricsFinding(rules []cluster.AlertRule, measured bool
 
 // conditions runs a range query and returns, for each series, the steps at which it had a value.
 func (a *Alerter) conditions(ctx context.Context, query string, now time.Time, back, step time.Duration) ([]scheduler.Condition, error) {
-	series, err := a.metrics.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back), End: now, Step: step})
+	series, err := a.metrics.Metrics(control.AsPlatform(ctx), api.MetricsQuery{Query: query, Start: now.Add(-back),
+		End: now, Step: step})
 	if err != nil {
 		return nil, err
 	}

@@ -46,27 +46,27 @@ type retryState struct {
 }
 
 // enqueue passes pending notifications to Run, skipping targets that are busy or in backoff.
-func (c *notifier) enqueue(ctx context.Context, all []scheduler.News, now time.Time) {
-	for _, n := range all {
-		if !c.begin(n.Target.Name, now) {
+func (n *notifier) enqueue(ctx context.Context, all []scheduler.News, now time.Time) {
+	for _, news := range all {
+		if !n.begin(news.Target.Name, now) {
 			continue
 		}
 		select {
-		case c.queue <- n:
+		case n.queue <- news:
 		case <-ctx.Done():
-			c.end(n.Target.Name, nil, now)
+			n.end(news.Target.Name, nil, now)
 		}
 	}
 }
 
 // begin marks a target as busy. It returns false if the target is already busy or in backoff.
-func (c *notifier) begin(name cluster.TargetName, now time.Time) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	w := c.retries[name]
+func (n *notifier) begin(name cluster.TargetName, now time.Time) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	w := n.retries[name]
 	if w == nil {
 		w = &retryState{}
-		c.retries[name] = w
+		n.retries[name] = w
 	}
 	if w.busy || now.Before(w.until) {
 		return false
@@ -75,10 +75,10 @@ func (c *notifier) begin(name cluster.TargetName, now time.Time) bool {
 	return true
 }
 
-func (c *notifier) end(name cluster.TargetName, err error, now time.Time) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	w := c.retries[name]
+func (n *notifier) end(name cluster.TargetName, err error, now time.Time) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	w := n.retries[name]
 	if err == nil {
 		*w = retryState{}
 		return
@@ -89,22 +89,22 @@ func (c *notifier) end(name cluster.TargetName, err error, now time.Time) {
 }
 
 // resetBackoff allows an immediate attempt, after a target was changed or has passed a test.
-func (c *notifier) resetBackoff(name cluster.TargetName) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if w := c.retries[name]; w != nil {
+func (n *notifier) resetBackoff(name cluster.TargetName) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if w := n.retries[name]; w != nil {
 		*w = retryState{busy: w.busy}
 	}
 }
 
 // Run sends notifications until ctx is done, then waits for the sends in flight.
-func (c *notifier) Run(ctx context.Context) error {
+func (n *notifier) Run(ctx context.Context) error {
 	var sending sync.WaitGroup
 	defer sending.Wait()
 	for {
 		select {
-		case n := <-c.queue:
-			sending.Go(func() { c.deliver(ctx, n) })
+		case news := <-n.queue:
+			sending.Go(func() { n.deliver(ctx, news) })
 		case <-ctx.Done():
 			return nil
 		}
@@ -112,34 +112,35 @@ func (c *notifier) Run(ctx context.Context) error {
 }
 
 // deliver sends one notification and records its delivery.
-func (c *notifier) deliver(ctx context.Context, n scheduler.News) {
-	st := c.Store.State()
-	_, err := c.send(ctx, n.Target, c.notification(st, n.Begun, n.Ended))
+func (n *notifier) deliver(ctx context.Context, news scheduler.News) {
+	st := n.Store.State()
+	_, err := n.send(ctx, news.Target, n.notification(st, news.Begun, news.Ended))
 	if err != nil {
-		c.Log.Warn("a target was not told of alerts and is told again later", "target", string(n.Target.Name), "err", err)
+		n.Log.Warn("a target was not told of alerts and is told again later", "target", string(news.Target.Name), "err", err)
 	} else {
-		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: n.Target.Name}
-		for _, a := range n.Begun {
+		note := command.NoteAlertsTold{By: command.By{Actor: "alerts", At: time.Now().UTC()}, Target: news.Target.Name}
+		for _, a := range news.Begun {
 			note.Begun = append(note.Begun, a.ID)
 		}
-		for _, a := range n.Ended {
+		for _, a := range news.Ended {
 			note.Ended = append(note.Ended, a.ID)
 		}
-		c.recordDelivery(ctx, note)
+		n.recordDelivery(ctx, note)
 	}
-	c.end(n.Target.Name, err, time.Now())
+	n.end(news.Target.Name, err, time.Now())
 }
 
-func (c *notifier) notification(st *cluster.State, begun, ended []*cluster.Alert) notify.Notification {
-	return notify.Notification{Cluster: st.Settings().ID, Domain: st.Settings().Domain, At: time.Now().UTC(), Begun: begun, Ended: ended}
+func (n *notifier) notification(st *cluster.State, begun, ended []*cluster.Alert) notify.Notification {
+	return notify.Notification{Cluster: st.Settings().ID, Domain: st.Settings().Domain, At: time.Now().UTC(),
+		Begun: begun, Ended: ended}
 }
 
 // send delivers l within sendTimeout. It ignores the cancellation of ctx, because part of the notification may already
 // have arrived.
-func (c *notifier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Notification) (string, error) {
+func (n *notifier) send(ctx context.Context, t *cluster.AlertTarget, l notify.Notification) (string, error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), sendTimeout)
 	defer cancel()
-	plain, err := c.Sealer.Open(t.Access, TargetPurpose(t.Name))
+	plain, err := n.Sealer.Open(t.Access, TargetPurpose(t.Name))
 	if err != nil {
 		return "", err
 	}
@@ -147,7 +148,7 @@ func (c *notifier) send(ctx context.Context, t *cluster.AlertTarget, l notify.No
 	if err := json.Unmarshal(plain, &a); err != nil {
 		return "", fmt.Errorf("read how target %s is reached: %w", t.Name, err)
 	}
-	return c.sender.Send(ctx, t.Kind, a, l)
+	return n.sender.Send(ctx, t.Kind, a, l)
 }
 
 // TargetPurpose returns the encryption purpose that binds a target's credentials to its name.
@@ -155,33 +156,34 @@ func TargetPurpose(name cluster.TargetName) string { return "alert-target/" + st
 
 // recordDelivery records a delivery through the current leader. It retries until it succeeds, or until shortly after
 // ctx is done.
-func (c *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTold) {
+func (n *notifier) recordDelivery(ctx context.Context, told command.NoteAlertsTold) {
 	for failures := 1; ; failures++ {
-		err := c.proposeDelivery(ctx, told)
+		err := n.proposeDelivery(ctx, told)
 		if err == nil {
 			return
 		}
 		if ctx.Err() != nil && failures > 5 {
-			c.Log.Warn("what a target was told of alerts was not written down: it may be told again", "target", string(told.Target), "err", err)
+			n.Log.Warn("what a target was told of alerts was not written down: it may be told again",
+				"target", string(told.Target), "err", err)
 			return
 		}
 		_ = wait.Sleep(context.WithoutCancel(ctx), wait.Backoff(failures)) // the context is never canceled
 	}
 }
 
-func (c *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsTold) error {
+func (n *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsTold) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
 	defer cancel()
-	leader, ok := c.Store.Leader()
-	if !ok || leader == c.Self {
-		_, err := c.Store.Propose(ctx, told)
+	leader, ok := n.Store.Leader()
+	if !ok || leader == n.Self {
+		_, err := n.Store.Propose(ctx, told)
 		return err
 	}
 	text, err := json.Marshal(told)
 	if err != nil {
 		return fmt.Errorf("encode what a target was told: %w", err)
 	}
-	resp, err := c.peers.Request(ctx, leader, http.MethodPost, "/alerts/told", bytes.NewReader(text))
+	resp, err := n.peers.Request(ctx, leader, http.MethodPost, "/alerts/told", bytes.NewReader(text))
 	if err != nil {
 		return err
 	}
@@ -189,11 +191,11 @@ func (c *notifier) proposeDelivery(ctx context.Context, told command.NoteAlertsT
 }
 
 // serveDelivery records a delivery that the previous leader reports.
-func (c *notifier) serveDelivery(w http.ResponseWriter, r *http.Request) {
+func (n *notifier) serveDelivery(w http.ResponseWriter, r *http.Request) {
 	var told command.NoteAlertsTold
 	err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 1<<20)).Decode(&told)
 	if err == nil {
-		_, err = c.Store.Propose(r.Context(), told)
+		_, err = n.Store.Propose(r.Context(), told)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -41,7 +41,8 @@ func (a *Alerter) Alerts(ctx context.Context) (*api.AlertList, error) {
 }
 
 func ruleOf(name cluster.AlertName, in api.SetAlertRule) cluster.AlertRule {
-	return cluster.AlertRule{Name: name, Query: in.Query, For: in.For, Severity: cmp.Or(in.Severity, cluster.SeverityWarning), Summary: in.Summary}
+	return cluster.AlertRule{Name: name, Query: in.Query, For: in.For,
+		Severity: cmp.Or(in.Severity, cluster.SeverityWarning), Summary: in.Summary}
 }
 
 func (a *Alerter) CheckAlertRule(ctx context.Context, name cluster.AlertName, in api.SetAlertRule) (*api.AlertCheck, error) {
@@ -139,7 +140,8 @@ func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, 
 }
 
 func (s alertTargets) SetAlertTarget(ctx context.Context, name cluster.TargetName, in api.SetAlertTarget) (*api.SavedAlertTarget, error) {
-	a := notify.Access{URL: in.URL.Reveal(), To: in.To, From: in.From, SMTP: in.SMTP, User: in.User, Password: in.Password.Reveal()}
+	a := notify.Access{URL: in.URL.Reveal(), To: in.To, From: in.From, SMTP: in.SMTP, User: in.User,
+		Password: in.Password.Reveal()}
 	switch in.Kind {
 	case cluster.TargetWebhook:
 		a.Key = rand.Text()

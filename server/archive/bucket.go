@@ -23,7 +23,7 @@ import (
 // Bucket is the Place in S3-compatible storage.
 type Bucket struct {
 	client       *minio.Client
-	web          *outgoing.Web
+	web          *outgoing.Transport
 	name, folder string
 }
 
@@ -39,12 +39,12 @@ func NewBucket(b *cluster.Bucket, secret cluster.Redacted, guard outgoing.Guard)
 			return nil, cluster.Invalid("ca", "the bucket's certificate authority cannot be read").Because("it is no PEM text with a certificate")
 		}
 	}
-	web := guard.Web(&http.Transport{TLSClientConfig: secure, TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute,
+	web := guard.Transport(&http.Transport{TLSClientConfig: secure, TLSHandshakeTimeout: 10 * time.Second, ResponseHeaderTimeout: time.Minute,
 		IdleConnTimeout: time.Minute, DisableCompression: true}, 5*time.Second)
 	client, err := minio.New(server.Host, &minio.Options{Creds: credentials.NewStaticV4(b.KeyID, secret.Reveal(), ""),
 		Secure: server.Scheme == "https", Region: b.Region, Transport: web, MaxRetries: 2})
 	if err != nil {
-		return nil, cluster.Invalid("bucket", "the bucket is not valid").Because("%s", outgoing.Said(err.Error()))
+		return nil, cluster.Invalid("bucket", "the bucket is not valid").Because("%s", outgoing.Excerpt(err.Error()))
 	}
 	return &Bucket{client, web, name, folder}, nil
 }

@@ -15,8 +15,8 @@ var dummyToken = &cluster.Token{Hash: make([]byte, sha256.Size)}
 
 // authenticate returns the actor of a bearer token. All invalid tokens get the same error. It first waits for the
 // server to catch up, because a stale state lacks new tokens and still has revoked tokens.
-func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
-	if err := c.AwaitCaughtUp(ctx); err != nil {
+func (s *tokenService) authenticate(ctx context.Context, bearer string) (api.Actor, error) {
+	if err := s.AwaitCaughtUp(ctx); err != nil {
 		return api.Actor{}, err
 	}
 	refused := cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid").
@@ -25,7 +25,7 @@ func (c *tokenService) authenticate(ctx context.Context, bearer string) (api.Act
 	if err != nil {
 		return api.Actor{}, refused
 	}
-	st := c.Store.State()
+	st := s.Store.State()
 	t, err := st.Token(id)
 	if err != nil {
 		t = dummyToken
@@ -42,7 +42,8 @@ func actorOf(st *cluster.State, t *cluster.Token) api.Actor {
 		return api.Actor{Token: t.ID, Name: t.Name, Scope: t.Scope, Apps: t.Apps, Once: t.Once}
 	}
 	rights := st.RightsOf(t)
-	a := api.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(), Invited: t.Invited}
+	a := api.Actor{Token: t.ID, Name: string(t.User), Once: t.Once, User: t.User, Rights: &rights, Personal: t.Whole(),
+		Invited: t.Invited}
 	a.Scope, a.Apps = rights.Scope()
 	return a
 }

@@ -46,7 +46,8 @@ func (d *deviceService) StartDevice(ctx context.Context, in api.StartDevice) (*a
 	secret := make([]byte, 32)
 	_, _ = rand.Read(secret) // it never fails
 	text, now := base64.RawURLEncoding.EncodeToString(secret), time.Now().UTC()
-	x := &device{Device: api.Device{Name: in.Name, Source: api.Address(ctx), StartAt: now}, secret: sha256.Sum256([]byte(text)), until: now.Add(deviceLife)}
+	x := &device{Device: api.Device{Name: in.Name, Source: api.Address(ctx),
+		StartAt: now}, secret: sha256.Sum256([]byte(text)), until: now.Add(deviceLife)}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.evict(now)
@@ -55,7 +56,8 @@ func (d *deviceService) StartDevice(ctx context.Context, in api.StartDevice) (*a
 		code = deviceCode()
 	}
 	d.all[code] = x
-	return &api.StartedDevice{Secret: cluster.Redacted(text), Code: code, URL: d.DashboardURL() + "/device?code=" + code, ExpiresAt: x.until}, nil
+	return &api.StartedDevice{Secret: cluster.Redacted(text), Code: code, URL: d.DashboardURL() + "/device?code=" + code,
+		ExpiresAt: x.until}, nil
 }
 
 // deviceCode returns eight random letters, such as "BCDF-GHJK".
@@ -91,7 +93,8 @@ func (d *deviceService) evict(now time.Time) {
 func (d *deviceService) pending(code string) (*device, error) {
 	x := d.all[code]
 	if x == nil || x.token != "" || time.Now().After(x.until) {
-		return nil, cluster.NotFound("device", "no command line waits with this code").Because("it was used already, or is too old").
+		return nil, cluster.NotFound("device", "no command line waits with this code").
+			Because("it was used already, or is too old").
 			WithHint("start the login again: paas login")
 	}
 	return x, nil
@@ -140,5 +143,6 @@ func (d *deviceService) DeviceToken(_ context.Context, in api.DeviceSecret) (*ap
 		delete(d.all, code)
 		return &api.DeviceToken{Token: x.token}, nil
 	}
-	return nil, cluster.NotFound("device", "the login is over").Because("no person agreed in time, or another server leads now").WithHint("start it again: paas login")
+	return nil, cluster.NotFound("device", "the login is over").
+		Because("no person agreed in time, or another server leads now").WithHint("start it again: paas login")
 }

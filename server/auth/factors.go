@@ -65,7 +65,8 @@ func (s *userService) Factors(ctx context.Context) (*api.Factors, error) {
 		f.CodesSince, f.RecoveryCodes = u.Codes.Since, len(u.Codes.Recovery)
 	}
 	for _, k := range u.Passkeys {
-		f.Passkeys = append(f.Passkeys, api.PasskeyInfo{ID: passkeyText(k.ID), Name: k.Name, Host: k.Host, CreatedAt: k.CreatedAt, UsedAt: k.AskedAt})
+		f.Passkeys = append(f.Passkeys, api.PasskeyInfo{ID: passkeyText(k.ID), Name: k.Name, Host: k.Host,
+			CreatedAt: k.CreatedAt, UsedAt: k.AskedAt})
 	}
 	return f, nil
 }
@@ -76,7 +77,8 @@ func (s *userService) StartCodes(ctx context.Context) (*api.StartedCodes, error)
 		return nil, err
 	}
 	if u.Codes != nil {
-		return nil, cluster.Conflict("second_factor", "no key is made").Because("you have a second factor already").WithHint("turn it off first")
+		return nil, cluster.Conflict("second_factor", "no key is made").Because("you have a second factor already").
+			WithHint("turn it off first")
 	}
 	key, until := identity.NewCodeKey(), time.Now().UTC().Add(setupWait)
 	text, err := s.issue(ticketCodes, keyTicket{u.Name, key}, until)
@@ -84,7 +86,8 @@ func (s *userService) StartCodes(ctx context.Context) (*api.StartedCodes, error)
 		return nil, err
 	}
 	issuer := "paas " + string(s.Store.State().Settings().Domain)
-	return &api.StartedCodes{Key: cluster.Redacted(key.Text()), URL: cluster.Redacted(key.URL(issuer, string(u.Name))), Ticket: text, ExpiresAt: until}, nil
+	return &api.StartedCodes{Key: cluster.Redacted(key.Text()), URL: cluster.Redacted(key.URL(issuer, string(u.Name))),
+		Ticket: text, ExpiresAt: until}, nil
 }
 
 func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api.RecoveryCodes, error) {
@@ -93,7 +96,8 @@ func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api
 		return nil, err
 	}
 	if u.Codes != nil { // the form was submitted twice
-		return nil, cluster.Conflict("second_factor", "nothing is changed").Because("codes are turned on already").WithHint("make new recovery codes if you did not see the first ones")
+		return nil, cluster.Conflict("second_factor", "nothing is changed").Because("codes are turned on already").
+			WithHint("make new recovery codes if you did not see the first ones")
 	}
 	var made keyTicket
 	if err := s.redeem(ticketCodes, in.Ticket, &made); err != nil {
@@ -102,7 +106,8 @@ func (s *userService) TurnOnCodes(ctx context.Context, in api.TurnOnCodes) (*api
 	now := time.Now().UTC()
 	step := made.Key.Step(identity.PlainCode(in.Code.Reveal()), now)
 	if made.User != u.Name || step == 0 {
-		return nil, wrongCode(cluster.KindForbidden, "nothing is changed").WithHint("type what the app shows now; if it is always wrong, set the clock of its device")
+		return nil, wrongCode(cluster.KindForbidden, "nothing is changed").
+			WithHint("type what the app shows now; if it is always wrong, set the clock of its device")
 	}
 	sealed, err := s.Sealer.Seal(made.Key, codesPurpose(u.Name))
 	if err != nil {
@@ -163,7 +168,8 @@ func (s *userService) verifyCaller(ctx context.Context, code cluster.Redacted) (
 		return nil, cluster.Proof{}, err
 	}
 	if u.Codes == nil {
-		return nil, cluster.Proof{}, cluster.Conflict("no_second_factor", "nothing is changed").Because("you have no second factor")
+		return nil, cluster.Proof{}, cluster.Conflict("no_second_factor", "nothing is changed").
+			Because("you have no second factor")
 	}
 	p, err := s.checkCode(u, code)
 	if err == nil && p == nil {
@@ -216,7 +222,8 @@ func (s *userService) FinishSession(ctx context.Context, in api.FinishSession) (
 	}
 	u, err := s.Store.State().User(shown.User)
 	if err != nil || u.Codes == nil || shown.User != in.User || subtle.ConstantTimeCompare(shown.Hash, passwordMark(u)) != 1 {
-		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "you are not logged in").Because("the login was changed in the meantime").
+		return nil, cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "you are not logged in").
+			Because("the login was changed in the meantime").
 			WithHint("begin again with the password")
 	}
 	p, err := s.checkCode(u, in.Code)
@@ -224,10 +231,13 @@ func (s *userService) FinishSession(ctx context.Context, in api.FinishSession) (
 		return nil, err
 	}
 	if p == nil {
-		if _, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "user.wrongcode", Target: string(u.Name), Text: "wrong code after the right password of " + string(u.Name)}); err != nil {
+		event := command.Audit{By: s.By(ctx), Action: "user.wrongcode", Target: string(u.Name),
+			Text: "wrong code after the right password of " + string(u.Name)}
+		if _, err := s.Store.Propose(ctx, event); err != nil {
 			return nil, err
 		}
-		return nil, wrongCode(cluster.KindUnauthenticated, "you are not logged in").WithHint("type what the app shows now, or a recovery code")
+		return nil, wrongCode(cluster.KindUnauthenticated, "you are not logged in").
+			WithHint("type what the app shows now, or a recovery code")
 	}
 	return s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
 		return command.LogIn{By: by, Token: t, Proof: *p}

@@ -18,7 +18,7 @@ type loginTicket struct {
 }
 
 // issue returns an encrypted ticket that is valid for one purpose until the given time.
-func (c *tokenService) issue(purpose string, content any, until time.Time) (cluster.Redacted, error) {
+func (s *tokenService) issue(purpose string, content any, until time.Time) (cluster.Redacted, error) {
 	raw, err := json.Marshal(content)
 	if err != nil {
 		return "", fmt.Errorf("write ticket for %s: %w", purpose, err)
@@ -27,7 +27,7 @@ func (c *tokenService) issue(purpose string, content any, until time.Time) (clus
 	if err != nil {
 		return "", fmt.Errorf("write ticket for %s: %w", purpose, err)
 	}
-	sealed, err := c.Sealer.Seal(plain, "ticket/"+purpose)
+	sealed, err := s.Sealer.Seal(plain, "ticket/"+purpose)
 	if err != nil {
 		return "", err
 	}
@@ -36,14 +36,15 @@ func (c *tokenService) issue(purpose string, content any, until time.Time) (clus
 
 // redeem decodes a ticket into content. The error has the code api.CodeTicket if the ticket is invalid, expired or for
 // another purpose.
-func (c *tokenService) redeem(purpose string, text cluster.Redacted, content any) error {
-	void := cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "this step came too late").Because("the one before it is no longer valid").
+func (s *tokenService) redeem(purpose string, text cluster.Redacted, content any) error {
+	void := cluster.Errorf(cluster.KindUnauthenticated, api.CodeTicket, "this step came too late").
+		Because("the one before it is no longer valid").
 		WithHint("begin again")
 	box, err := base64.RawURLEncoding.DecodeString(text.Reveal())
 	if err != nil {
 		return void
 	}
-	plain, err := c.Sealer.Open(cluster.Secret{Key: c.Sealer.KeyID(), Box: box}, "ticket/"+purpose)
+	plain, err := s.Sealer.Open(cluster.Secret{Key: s.Sealer.KeyID(), Box: box}, "ticket/"+purpose)
 	if err != nil {
 		return void
 	}

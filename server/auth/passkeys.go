@@ -50,15 +50,18 @@ func relyingParty(origin string) (*webauthn.WebAuthn, string, error) {
 	host := strings.ToLower(u.Hostname())
 	local := host == "localhost" || strings.HasSuffix(host, ".localhost")
 	if _, err := netip.ParseAddr(host); err == nil {
-		return nil, "", refused.Because("browsers keep passkeys for names, not for the address %s", host).WithHint("open the dashboard by its name")
+		return nil, "", refused.Because("browsers keep passkeys for names, not for the address %s", host).
+			WithHint("open the dashboard by its name")
 	}
 	if u.Scheme != "https" && (u.Scheme != "http" || !local) {
-		return nil, "", refused.Because("browsers keep passkeys for HTTPS only").WithHint("open the dashboard at https://" + u.Host)
+		return nil, "", refused.Because("browsers keep passkeys for HTTPS only").
+			WithHint("open the dashboard at https://" + u.Host)
 	}
 	party, err := webauthn.New(&webauthn.Config{RPID: host, RPDisplayName: "paas", RPOrigins: []string{origin},
 		AttestationPreference: fido.PreferNoAttestation,
-		AuthenticatorSelection: fido.AuthenticatorSelection{ResidentKey: fido.ResidentKeyRequirementRequired, RequireResidentKey: fido.ResidentKeyRequired(),
-			UserVerification: fido.VerificationRequired}})
+		AuthenticatorSelection: fido.AuthenticatorSelection{ResidentKey: fido.ResidentKeyRequirementRequired,
+			RequireResidentKey: fido.ResidentKeyRequired(),
+			UserVerification:   fido.VerificationRequired}})
 	if err != nil {
 		return nil, "", refused.Because("%s is no host name for them", host).Wrap(err)
 	}
@@ -78,14 +81,15 @@ func (s *userService) webauthnUserOf(u *cluster.User, host string) webauthnUser 
 	return webauthnUser{u, sum[:], host}
 }
 
-func (h webauthnUser) WebAuthnID() []byte          { return h.id }
-func (h webauthnUser) WebAuthnName() string        { return string(h.Name) }
-func (h webauthnUser) WebAuthnDisplayName() string { return string(h.Name) }
+func (u webauthnUser) WebAuthnID() []byte          { return u.id }
+func (u webauthnUser) WebAuthnName() string        { return string(u.Name) }
+func (u webauthnUser) WebAuthnDisplayName() string { return string(u.Name) }
 
-func (h webauthnUser) WebAuthnCredentials() (all []webauthn.Credential) {
-	for _, k := range h.Passkeys {
-		if k.Host == h.host {
-			all = append(all, webauthn.Credential{ID: k.ID, PublicKey: k.PublicKey, Flags: webauthn.CredentialFlags{BackupEligible: k.Synced}})
+func (u webauthnUser) WebAuthnCredentials() (all []webauthn.Credential) {
+	for _, k := range u.Passkeys {
+		if k.Host == u.host {
+			all = append(all, webauthn.Credential{ID: k.ID, PublicKey: k.PublicKey,
+				Flags: webauthn.CredentialFlags{BackupEligible: k.Synced}})
 		}
 	}
 	return all
@@ -141,7 +145,8 @@ func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.N
 	if err != nil {
 		return nil, err
 	}
-	wrong := cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPasskey, "you are not logged in").Because("the cluster does not know this passkey").
+	wrong := cluster.Errorf(cluster.KindUnauthenticated, api.CodeWrongPasskey, "you are not logged in").
+		Because("the cluster does not know this passkey").
 		WithHint("log in with your password, and add the passkey on the page of your account")
 	answer, err := fido.ParseCredentialRequestResponseBytes([]byte(in.Answer.Reveal()))
 	if err != nil {
@@ -162,7 +167,9 @@ func (s *userService) UsePasskey(ctx context.Context, in api.UsePasskey) (*api.N
 		return nil, wrong.Wrap(err)
 	}
 	p := cluster.Proof{Passkey: answer.RawID, AskedAt: q.AskedAt}
-	return s.startSession(ctx, owner.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.LogIn{By: by, Token: t, Proof: p} })
+	return s.startSession(ctx, owner.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
+		return command.LogIn{By: by, Token: t, Proof: p}
+	})
 }
 
 // passkeyOwner returns the user who owns a passkey, or nil.
@@ -185,7 +192,8 @@ func (s *userService) StartPasskey(ctx context.Context, in api.PasskeyOrigin) (*
 		return nil, err
 	}
 	h := s.webauthnUserOf(u, host)
-	options, session, err := party.BeginRegistration(h, webauthn.WithExclusions(webauthn.Credentials(h.WebAuthnCredentials()).CredentialDescriptors()))
+	existing := webauthn.Credentials(h.WebAuthnCredentials()).CredentialDescriptors()
+	options, session, err := party.BeginRegistration(h, webauthn.WithExclusions(existing))
 	if err != nil {
 		return nil, err
 	}
@@ -200,7 +208,8 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	}
 	actor := api.ActorFrom(ctx)
 	if providerOnly(u, actor) {
-		return cluster.Errorf(cluster.KindForbidden, "provider", "the passkey is not added").Because("you sign in through the identity provider").
+		return cluster.Errorf(cluster.KindForbidden, "provider", "the passkey is not added").
+			Because("you sign in through the identity provider").
 			WithHint("who needs a passkey too asks an owner: paas users invite " + string(u.Name))
 	}
 	if u.Password != "" && !actor.Invited {
@@ -212,7 +221,8 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 	if err != nil {
 		return asConflict(err)
 	}
-	refused := cluster.Invalid("passkey", "the passkey is not added").Because("the browser's answer does not fit the question").WithHint("try again")
+	refused := cluster.Invalid("passkey", "the passkey is not added").
+		Because("the browser's answer does not fit the question").WithHint("try again")
 	answer, err := fido.ParseCredentialCreationResponseBytes([]byte(in.Answer.Reveal()))
 	if err != nil {
 		return refused.Wrap(err)
@@ -222,7 +232,8 @@ func (s *userService) AddPasskey(ctx context.Context, in api.AddPasskey) error {
 		return refused.Wrap(err)
 	}
 	_, err = s.Store.Propose(ctx, command.AddPasskey{By: s.By(ctx), Name: u.Name,
-		Passkey: cluster.Passkey{ID: made.ID, Name: in.Name, Host: q.host, PublicKey: made.PublicKey, Synced: made.Flags.BackupEligible}})
+		Passkey: cluster.Passkey{ID: made.ID, Name: in.Name, Host: q.host, PublicKey: made.PublicKey,
+			Synced: made.Flags.BackupEligible}})
 	return err
 }
 

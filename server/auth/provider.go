@@ -64,8 +64,10 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 	if err != nil {
 		return nil, err
 	}
-	p := cluster.Provider{Issuer: in.Issuer, Name: cmp.Or(in.Name, providerName(in.Issuer)), ClientID: in.ClientID, CA: in.CA, Groups: in.Groups, GroupsClaim: cmp.Or(in.GroupsClaim, "groups"),
-		Default: in.Default, Domains: in.Domains, TrustEmail: in.TrustEmail, Session: cmp.Or(in.Session, cluster.DefaultProviderSession)}
+	p := cluster.Provider{Issuer: in.Issuer, Name: cmp.Or(in.Name, providerName(in.Issuer)), ClientID: in.ClientID,
+		CA: in.CA, Groups: in.Groups, GroupsClaim: cmp.Or(in.GroupsClaim, "groups"),
+		Default: in.Default, Domains: in.Domains, TrustEmail: in.TrustEmail,
+		Session: cmp.Or(in.Session, cluster.DefaultProviderSession)}
 	if err := p.Validate(); err != nil {
 		return nil, err
 	}
@@ -81,7 +83,8 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 		return nil, err
 	}
 	if p.Default > cluster.RoleNone && len(p.Domains) == 0 && hasOpenSignup(p.Issuer) {
-		return nil, cluster.Invalid("domains", "the default role needs an email domain").Because("anybody can have an account at %s", p.Name).
+		return nil, cluster.Invalid("domains", "the default role needs an email domain").
+			Because("anybody can have an account at %s", p.Name).
 			WithHint("for example: --default viewer --domain example.com")
 	}
 	old := st.Provider()
@@ -102,7 +105,8 @@ func (s *userService) SetProvider(ctx context.Context, in api.SetProvider) (*api
 // hasOpenSignup reports whether anyone can create an account at a provider. cluster.Provider checks for Google itself,
 // because commands in the Raft log depend on that check.
 func hasOpenSignup(issuer string) bool {
-	return issuer == "https://gitlab.com" || issuer == "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0" // personal Microsoft accounts
+	return issuer == "https://gitlab.com" ||
+		issuer == "https://login.microsoftonline.com/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0" // personal Microsoft accounts
 }
 
 // providerName returns the default display name of an issuer.

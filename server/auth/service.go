@@ -58,7 +58,8 @@ func (a *Service) OneTimeToken(ctx context.Context) (string, error) {
 
 // LoginLink creates a URL that opens the dashboard once, as an admin.
 func (a *Service) LoginLink(ctx context.Context) (string, error) {
-	link, err := a.users.createLink(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin, CreatedBy: "paas"}, OneTimeLifetime)
+	link, err := a.users.createLink(ctx, cluster.Token{Name: "console", Scope: cluster.ScopeAdmin,
+		CreatedBy: "paas"}, OneTimeLifetime)
 	if err != nil {
 		return "", err
 	}

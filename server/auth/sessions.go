@@ -55,7 +55,8 @@ func (s *tokenService) createOneTimeForCaller(ctx context.Context, life time.Dur
 	if err != nil {
 		return nil, err
 	}
-	return s.createOneTime(ctx, cluster.Token{Name: own.Name, Scope: own.Scope, Apps: own.Apps, Until: own.ExpiresAt, User: own.User}, life)
+	return s.createOneTime(ctx, cluster.Token{Name: own.Name, Scope: own.Scope, Apps: own.Apps, Until: own.ExpiresAt,
+		User: own.User}, life)
 }
 
 // createOneTime stores t as a one-time token that expires after life, or at t.Until if that is earlier.

@@ -31,7 +31,8 @@ func (s *userService) SignInWays(ctx context.Context) (*api.SignInWays, error) {
 func (s *userService) BeginSignIn(ctx context.Context, in api.BeginSignIn) (*api.BegunSignIn, error) {
 	u, err := url.Parse(in.Redirect)
 	if err != nil || u.Host == "" || u.Path != api.SignInPath || u.RawQuery != "" || len(in.Redirect) > 500 || !cluster.SecureURL(u) {
-		return nil, cluster.Invalid("redirect", "the login cannot begin").Because("the browser would not come back to the dashboard with TLS").
+		return nil, cluster.Invalid("redirect", "the login cannot begin").
+			Because("the browser would not come back to the dashboard with TLS").
 			WithHint("open the dashboard at its address with https://")
 	}
 	st, err := s.ReadState(ctx)
@@ -104,7 +105,8 @@ func (s *userService) admit(ctx context.Context, st *cluster.State, p *cluster.P
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()
 	c := command.SignIn{By: s.By(ctx), Name: name, Account: account, Rights: rights, Groups: who.Groups,
-		Token: cluster.Token{ID: id, Hash: hash, Name: browser, Scope: cluster.ScopeAdmin, User: name, Session: true, CreatedAt: now, CreatedBy: string(name), ExpiresAt: now.Add(p.Session)}}
+		Token: cluster.Token{ID: id, Hash: hash, Name: browser, Scope: cluster.ScopeAdmin, User: name, Session: true,
+			CreatedAt: now, CreatedBy: string(name), ExpiresAt: now.Add(p.Session)}}
 	if cluster.ValidateLine("full name", who.Name) == nil {
 		c.FullName = who.Name
 	}

@@ -57,11 +57,13 @@ func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*ap
 	}
 	actor := api.ActorFrom(ctx)
 	if !actor.Held().Covers(cluster.ScopeRights(in.Scope, in.Apps)) {
-		return nil, cluster.Errorf(cluster.KindForbidden, "scope", "no token is made").Because("it would have more rights than you").
+		return nil, cluster.Errorf(cluster.KindForbidden, "scope", "no token is made").
+			Because("it would have more rights than you").
 			WithHint("ask for less: paas token create NAME --scope SCOPE --app APP")
 	}
 	now := time.Now().UTC()
-	t := cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now, CreatedBy: actor.Name, ExpiresAt: now.Add(in.TTL)}
+	t := cluster.Token{Name: in.Name, Scope: in.Scope, Apps: in.Apps, User: actor.User, CreatedAt: now,
+		CreatedBy: actor.Name, ExpiresAt: now.Add(in.TTL)}
 	// A token must not outlive the token that created it, or the caller could extend its own access.
 	if own, err := st.Token(actor.Token); err == nil && !own.ExpiresAt.IsZero() && own.ExpiresAt.Before(t.ExpiresAt) {
 		t.ExpiresAt = own.ExpiresAt
@@ -79,7 +81,8 @@ func FormatDays(d time.Duration) string {
 }
 
 func checkTokenName(name string) error {
-	if name == "" || utf8.RuneCountInString(name) > 64 || control.PlainLine(name) != name || strings.ContainsRune(name, utf8.RuneError) {
+	if name == "" || utf8.RuneCountInString(name) > 64 || control.PlainLine(name) != name ||
+		strings.ContainsRune(name, utf8.RuneError) {
 		return cluster.Invalid("token_name", "the token's name is not valid").Because("a name is 1 to 64 printable characters").
 			WithHint("name it after who uses it: paas token create --name ci")
 	}
@@ -151,7 +154,8 @@ func (s *tokenService) createAdmin(ctx context.Context, name string) (string, er
 		return "", err
 	}
 	now := time.Now().UTC()
-	t, err := s.create(ctx, cluster.Token{Name: name, Scope: cluster.ScopeAdmin, CreatedAt: now, CreatedBy: "paas", ExpiresAt: now.Add(maxTokenLife)})
+	t, err := s.create(ctx, cluster.Token{Name: name, Scope: cluster.ScopeAdmin, CreatedAt: now, CreatedBy: "paas",
+		ExpiresAt: now.Add(maxTokenLife)})
 	if err != nil {
 		return "", err
 	}

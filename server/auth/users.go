@@ -71,7 +71,8 @@ func (s *userService) UpdateUser(ctx context.Context, name cluster.UserName, in 
 	if err := name.Validate(); err != nil {
 		return nil, err
 	}
-	return s.change(ctx, name, command.UpdateUser{By: s.By(ctx), Name: name, FullName: in.FullName, Role: in.Role, Apps: in.Apps, Unlink: in.Unlink})
+	return s.change(ctx, name, command.UpdateUser{By: s.By(ctx), Name: name, FullName: in.FullName, Role: in.Role,
+		Apps: in.Apps, Unlink: in.Unlink})
 }
 
 // change proposes c and returns the updated user.
@@ -127,7 +128,9 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 	if u.Codes != nil {
 		return s.requireSecondFactor(u)
 	}
-	made, err := s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command { return command.CreateToken{By: by, Token: t} })
+	made, err := s.startSession(ctx, u.Name, in.Name, func(by command.By, t cluster.Token) command.Command {
+		return command.CreateToken{By: by, Token: t}
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -157,7 +160,8 @@ func (s *userService) ChangePassword(ctx context.Context, in api.ChangePassword)
 		return err
 	}
 	if providerOnly(u, actor) {
-		return cluster.Errorf(cluster.KindForbidden, "provider", "no password is set").Because("you sign in through the identity provider").
+		return cluster.Errorf(cluster.KindForbidden, "provider", "no password is set").
+			Because("you sign in through the identity provider").
 			WithHint("who needs a password too asks an owner: paas users invite " + string(u.Name))
 	}
 	if u.Password != "" && !actor.Invited {

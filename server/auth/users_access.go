@@ -25,7 +25,8 @@ func accessTo(st *cluster.State, app cluster.AppName, now time.Time) []api.Acces
 	var people, tokens []api.Access
 	for u := range st.Users() {
 		if role := u.In(app); role > cluster.RoleNone {
-			people = append(people, api.Access{User: u.Name, Name: cmp.Or(u.FullName, string(u.Name)), Role: role, Everywhere: role == u.Role})
+			people = append(people, api.Access{User: u.Name, Name: cmp.Or(u.FullName, string(u.Name)), Role: role,
+				Everywhere: role == u.Role})
 		}
 	}
 	for t := range st.Tokens() {

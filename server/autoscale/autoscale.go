@@ -50,9 +50,11 @@ type history struct {
 
 // add appends a recommendation. It drops earlier entries that can no longer matter, because they are outside the
 // policy's window or recommend no more replicas than x.
-func (w *history) add(x scheduler.Advice) {
-	from := x.At.Add(-w.policy.Window())
-	w.advice = append(slices.DeleteFunc(w.advice, func(old scheduler.Advice) bool { return old.At.Before(from) || old.Want <= x.Want }), x)
+func (h *history) add(x scheduler.Advice) {
+	from := x.At.Add(-h.policy.Window())
+	h.advice = append(slices.DeleteFunc(h.advice, func(old scheduler.Advice) bool {
+		return old.At.Before(from) || old.Want <= x.Want
+	}), x)
 }
 
 // Run makes scaling decisions on the leader: every second, and immediately when a router holds a request.
@@ -84,7 +86,7 @@ func (a *Autoscaler) Run(ctx context.Context) error {
 func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command.Rescale) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	known, routers := map[scaledType]bool{}, a.loads.HearsRouters(st, now)
+	known, routers := map[scaledType]bool{}, a.loads.AllRoutersReported(st, now)
 	for app := range st.Apps() {
 		release, err := st.Release(app.Name, app.Current)
 		if err != nil || app.Destroying {
@@ -130,7 +132,7 @@ func (a *Autoscaler) desiredCount(st *cluster.State, key scaledType, process *cl
 		}
 		policy.Min = max(policy.Min, 1)
 	}
-	load := a.loads.Of(st, key.app, key.of, process, now)
+	load := a.loads.ProcessLoad(st, key.app, key.of, process, now)
 	if !routers {
 		load.Requests, load.InFlight = math.NaN(), math.NaN()
 	}
@@ -162,7 +164,8 @@ func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.Process
 	if release, err := st.Release(app.Name, app.Current); err != nil {
 		why = "nothing was deployed yet"
 	} else if _, ok := release.Processes[t]; !ok {
-		why = fmt.Sprintf("%s has no such process type, so nothing of it runs; forget it with: paas autoscale off %s -a %s", app.Current, t, app.Name)
+		why = fmt.Sprintf("%s has no such process type, so nothing of it runs; forget it with: paas autoscale off %s -a %s",
+			app.Current, t, app.Name)
 	} else if w := a.histories[scaledType{app.Name, t}]; w != nil {
 		why = w.why
 	}
@@ -200,7 +203,8 @@ func (a *Autoscaler) EndAutoscale(ctx context.Context, name cluster.AppName, t c
 		return err
 	}
 	if _, ok := app.Autoscale[t]; !ok {
-		return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, name).WithHint("see what is: paas autoscale -a " + string(name))
+		return cluster.NotFound("autoscale", "%s of app %s is not scaled by its load", t, name).
+			WithHint("see what is: paas autoscale -a " + string(name))
 	}
 	_, err = a.Store.Propose(ctx, command.SetAutoscale{By: a.By(ctx), App: name, Of: t})
 	return err

@@ -34,10 +34,10 @@ type queryResult struct {
 }
 
 // get returns the latest result of a query, or NaN if it is missing or too old.
-func (a *queryCache) get(key scaledType, query string, now time.Time) float64 {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if x := a.all[key]; query != "" && x.query == query && now.Sub(x.at) < maxResultAge {
+func (c *queryCache) get(key scaledType, query string, now time.Time) float64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if x := c.all[key]; query != "" && x.query == query && now.Sub(x.at) < maxResultAge {
 		return x.value
 	}
 	return math.NaN()

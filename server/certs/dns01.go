@@ -87,12 +87,14 @@ func orderAt(ctx context.Context, set mesh.ACMESettings, p *dnsSolver, mine, key
 
 // acmeClient returns a client for the CA in set. It keeps no idle connections.
 func acmeClient(set mesh.ACMESettings) *acme.Client {
-	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
+	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true,
+		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
 	if set.CA != "" {
 		transport.TLSClientConfig.RootCAs = x509.NewCertPool()
 		transport.TLSClientConfig.RootCAs.AppendCertsFromPEM([]byte(set.CA))
 	}
-	return &acme.Client{Directory: set.Directory, UserAgent: "paas", HTTPClient: &http.Client{Transport: transport, Timeout: time.Minute}}
+	return &acme.Client{Directory: set.Directory, UserAgent: "paas", HTTPClient: &http.Client{Transport: transport,
+		Timeout: time.Minute}}
 }
 
 // renewalInfo fetches the CA's suggested renewal window for leaf (RFC 9773).
@@ -113,40 +115,40 @@ func challengeRecord(c acme.Challenge) zones.Record {
 }
 
 // Present writes the record.
-func (p *dnsSolver) Present(ctx context.Context, c acme.Challenge) (err error) {
+func (s *dnsSolver) Present(ctx context.Context, c acme.Challenge) (err error) {
 	r := challengeRecord(c)
-	if p.zone, err = p.account.Zone(ctx, r.Name); err != nil {
+	if s.zone, err = s.account.Zone(ctx, r.Name); err != nil {
 		return err
 	}
-	return p.account.Add(ctx, p.zone, r)
+	return s.account.Add(ctx, s.zone, r)
 }
 
 // Wait returns once the zone's servers have the record.
-func (p *dnsSolver) Wait(ctx context.Context, c acme.Challenge) error {
+func (s *dnsSolver) Wait(ctx context.Context, c acme.Challenge) error {
 	bounded, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
 	again := time.NewTicker(propagationPoll)
 	defer again.Stop()
 	for r := challengeRecord(c); ; {
-		there, err := issuance.Published(bounded, p.resolver, p.zone, r.Name, r.Value)
+		there, err := issuance.Published(bounded, s.resolver, s.zone, r.Name, r.Value)
 		if there {
 			return nil
 		}
 		select {
 		case <-again.C:
 		case <-bounded.Done():
-			p.log.Warn("DNS record not seen", "host", r.Name, "err", err)
+			s.log.Warn("DNS record not seen", "host", r.Name, "err", err)
 			return ctx.Err()
 		}
 	}
 }
 
 // CleanUp removes the record.
-func (p *dnsSolver) CleanUp(ctx context.Context, c acme.Challenge) error {
-	if p.zone == "" {
+func (s *dnsSolver) CleanUp(ctx context.Context, c acme.Challenge) error {
+	if s.zone == "" {
 		return nil
 	}
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	return p.account.Remove(ctx, p.zone, challengeRecord(c))
+	return s.account.Remove(ctx, s.zone, challengeRecord(c))
 }

@@ -35,13 +35,14 @@ func wildcardOf(st *cluster.State) cluster.Hostname {
 }
 
 // zoneAccount opens the cluster's account at a DNS provider.
-func (c *Manager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
-	secret, err := c.Sealer.Open(a.Secret, dnsSecretPurpose)
+func (m *Manager) zoneAccount(a *cluster.DNSAccount) (zones.Account, error) {
+	secret, err := m.Sealer.Open(a.Secret, dnsSecretPurpose)
 	if err != nil {
 		return nil, err
 	}
-	guard := c.Guard(true)
-	web := guard.Web(&http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12}, DisableKeepAlives: true}, 10*time.Second)
+	guard := m.Guard(true)
+	web := guard.Transport(&http.Transport{TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
+		DisableKeepAlives: true}, 10*time.Second)
 	return zones.Open(a, cluster.Redacted(secret), zones.Config{HTTP: web, Guard: guard})
 }
 
@@ -75,15 +76,18 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 		return nil, err
 	}
 	if err := cluster.ValidateClientSecret(in.Secret); err != nil || in.Secret == "" {
-		return nil, cluster.Invalid("dns_secret", "the secret of the DNS account is not valid").Because("it must be one word of printable ASCII characters")
+		return nil, cluster.Invalid("dns_secret", "the secret of the DNS account is not valid").
+			Because("it must be one word of printable ASCII characters")
 	}
 	no := cluster.Conflict("dns_account", "the DNS account was not set")
 	host := wildcardOf(st)
 	switch {
 	case host == "":
-		return nil, no.Because("no public authority signs names under %s", st.Settings().Domain).WithHint("the domain of apps is chosen when a cluster begins: paas server --domain apps.example.com")
+		return nil, no.Because("no public authority signs names under %s", st.Settings().Domain).
+			WithHint("the domain of apps is chosen when a cluster begins: paas server --domain apps.example.com")
 	case s.cfg.ACME.Directory == "":
-		return nil, no.Because("the servers order no public certificates").WithHint("start them with --acme-email ops@example.com")
+		return nil, no.Because("the servers order no public certificates").
+			WithHint("start them with --acme-email ops@example.com")
 	}
 	if a.Secret, err = s.Sealer.Seal([]byte(in.Secret.Reveal()), dnsSecretPurpose); err != nil {
 		return nil, err
@@ -92,7 +96,8 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 		return nil, err
 	}
 	if err := s.testAccount(ctx, &a, challengeLabel+string(st.Settings().Domain)); err != nil {
-		return nil, no.Because("%v", err).WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) + ", then set it again")
+		return nil, no.Because("%v", err).
+			WithHint("see that the key may change DNS records of " + issuance.Registered(string(st.Settings().Domain)) + ", then set it again")
 	}
 	if _, err := s.Store.Propose(ctx, command.SetDNSAccount{By: s.By(ctx), Account: a}); err != nil {
 		return nil, err
@@ -101,7 +106,7 @@ func (s *certificateService) SetDNSAccount(ctx context.Context, in api.SetDNSAcc
 }
 
 // newOrderKey returns the encrypted ACME account key. It generates a key only if the cluster has no DNS account yet.
-func (c *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
+func (m *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	if old := st.DNSAccount(); old != nil {
 		return old.OrderKey, nil
 	}
@@ -109,7 +114,7 @@ func (c *Manager) newOrderKey(st *cluster.State) (cluster.Secret, error) {
 	if err != nil {
 		return cluster.Secret{}, err
 	}
-	return c.Sealer.Seal(text, orderKeyPurpose)
+	return m.Sealer.Seal(text, orderKeyPurpose)
 }
 
 // testAccount checks the account's permissions by adding and removing a TXT record at name.
@@ -137,7 +142,8 @@ func (s *certificateService) RemoveDNSAccount(ctx context.Context) error {
 		return err
 	}
 	if st.DNSAccount() == nil {
-		return cluster.NotFound("dns_account", "the cluster has no DNS account").WithHint("set one: paas certs dns set cloudflare --secret -")
+		return cluster.NotFound("dns_account", "the cluster has no DNS account").
+			WithHint("set one: paas certs dns set cloudflare --secret -")
 	}
 	_, err = s.Store.Propose(ctx, command.RemoveDNSAccount{By: s.By(ctx)})
 	return err

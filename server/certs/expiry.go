@@ -26,7 +26,7 @@ type expiry struct {
 
 // samples returns the expiry metrics of the current domains. It skips certificates of removed domains, which stay in
 // storage but are not renewed.
-func (e *expiryCache) samples(st *cluster.State) []cluster.Reading {
+func (c *expiryCache) samples(st *cluster.State) []cluster.Reading {
 	uploaded, last := st.Coverage(), map[cluster.Hostname]expiry{}
 	for f := range st.Files("certificates/") {
 		name, ok := strings.CutSuffix(path.Base(f.Key), ".crt")
@@ -34,11 +34,11 @@ func (e *expiryCache) samples(st *cluster.State) []cluster.Reading {
 		if _, err := st.Domain(host); !ok || err != nil || uploaded.Of(host) != nil {
 			continue
 		}
-		if x := e.get(f); x.until.After(last[host].until) { // several CAs may have issued certificates
+		if x := c.get(f); x.until.After(last[host].until) { // several CAs may have issued certificates
 			last[host] = x
 		}
 	}
-	maps.DeleteFunc(e.known, func(key string, _ expiry) bool {
+	maps.DeleteFunc(c.known, func(key string, _ expiry) bool {
 		_, there := st.File(key)
 		return !there
 	})
@@ -52,18 +52,18 @@ func (e *expiryCache) samples(st *cluster.State) []cluster.Reading {
 }
 
 // get returns the validity period of the certificate in f. The period is zero if f holds no certificate.
-func (e *expiryCache) get(f *cluster.File) expiry {
-	if x, ok := e.known[f.Key]; ok && x.written.Equal(f.ModifiedAt) {
+func (c *expiryCache) get(f *cluster.File) expiry {
+	if x, ok := c.known[f.Key]; ok && x.written.Equal(f.ModifiedAt) {
 		return x
 	}
 	x := expiry{written: f.ModifiedAt}
-	if text, err := e.sealer.Open(f.Value, filePurpose(f.Key)); err == nil {
+	if text, err := c.sealer.Open(f.Value, filePurpose(f.Key)); err == nil {
 		if block, _ := pem.Decode(text); block != nil {
-			if c, err := x509.ParseCertificate(block.Bytes); err == nil {
-				x.since, x.until = c.NotBefore, c.NotAfter
+			if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+				x.since, x.until = cert.NotBefore, cert.NotAfter
 			}
 		}
 	}
-	e.known[f.Key] = x
+	c.known[f.Key] = x
 	return x
 }

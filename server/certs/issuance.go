@@ -93,37 +93,37 @@ func (s *domainService) orderDelay(st *cluster.State, authority, host string, no
 	return "", time.Time{}
 }
 
-func (s *Manager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
-	s.loadJSON(st, issuance.HostKey(authority, host), &h)
+func (m *Manager) hostOrders(st *cluster.State, authority, host string) (h issuance.HostOrders) {
+	m.loadJSON(st, issuance.HostKey(authority, host), &h)
 	return h
 }
 
 // loadJSON decodes a file of the certificate storage. It leaves into unchanged if the file is missing or unreadable.
-func (s *Manager) loadJSON(st *cluster.State, key string, into any) {
+func (m *Manager) loadJSON(st *cluster.State, key string, into any) {
 	f, ok := st.File(key)
 	if !ok {
 		return
 	}
-	b, err := s.Sealer.Open(f.Value, filePurpose(key))
+	b, err := m.Sealer.Open(f.Value, filePurpose(key))
 	if err == nil {
 		err = json.Unmarshal(b, into)
 	}
 	if err != nil {
-		s.Log.Warn("certificate orders not read", "key", key, "err", err)
+		m.Log.Warn("certificate orders not read", "key", key, "err", err)
 	}
 }
 
 // storeJSON encodes and encrypts value as a file of the certificate storage.
-func (s *Manager) storeJSON(ctx context.Context, key string, value any) error {
+func (m *Manager) storeJSON(ctx context.Context, key string, value any) error {
 	b, err := json.Marshal(value)
 	if err != nil {
 		return err
 	}
-	sealed, err := s.Sealer.Seal(b, filePurpose(key))
+	sealed, err := m.Sealer.Seal(b, filePurpose(key))
 	if err != nil {
 		return err
 	}
-	_, err = s.Store.Propose(ctx, command.PutFile{By: control.Platform(), Key: key, Value: sealed})
+	_, err = m.Store.Propose(ctx, command.PutFile{By: control.Platform(), Key: key, Value: sealed})
 	return err
 }
 

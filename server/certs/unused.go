@@ -28,13 +28,13 @@ type sweeper struct {
 func newSweeper(c *control.Plane) *sweeper { return &sweeper{c, map[string]time.Time{}} }
 
 // Run deletes unused certificates until ctx is done.
-func (u *sweeper) Run(ctx context.Context) error {
+func (s *sweeper) Run(ctx context.Context) error {
 	again := time.NewTicker(sweepInterval)
 	defer again.Stop()
 	for {
-		for _, place := range u.find(u.Store.State(), time.Now()) {
-			if _, err := u.Store.Propose(ctx, command.DeleteFile{By: control.Platform(), Key: place}); err != nil && ctx.Err() == nil {
-				u.Log.Warn("unused certificate not deleted", "key", place, "err", err)
+		for _, place := range s.find(s.Store.State(), time.Now()) {
+			if _, err := s.Store.Propose(ctx, command.DeleteFile{By: control.Platform(), Key: place}); err != nil && ctx.Err() == nil {
+				s.Log.Warn("unused certificate not deleted", "key", place, "err", err)
 			}
 		}
 		select {
@@ -46,7 +46,7 @@ func (u *sweeper) Run(ctx context.Context) error {
 }
 
 // find returns the storage paths that have been unused for unusedRetention.
-func (u *sweeper) find(st *cluster.State, now time.Time) (drop []string) {
+func (s *sweeper) find(st *cluster.State, now time.Time) (drop []string) {
 	needed := map[string]bool{string(wildcardOf(st)): st.DNSAccount() != nil}
 	for _, rt := range st.Routes().Routes {
 		needed[string(rt.Host)] = !rt.Internal && (rt.Certificate == "" || rt.Ends)
@@ -58,7 +58,7 @@ func (u *sweeper) find(st *cluster.State, now time.Time) (drop []string) {
 			if host == "" || needed[host] {
 				continue
 			}
-			since, known := u.since[place]
+			since, known := s.since[place]
 			if !known {
 				since = now
 			}
@@ -68,7 +68,7 @@ func (u *sweeper) find(st *cluster.State, now time.Time) (drop []string) {
 			idle[place] = since
 		}
 	}
-	u.since = idle
+	s.since = idle
 	slices.Sort(drop)
 	return drop
 }

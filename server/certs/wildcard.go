@@ -52,13 +52,13 @@ func (w *wildcardRenewer) Run(ctx context.Context) error {
 
 // wildcardDue returns the time of the next order. It is zero if no order is planned, because there is no DNS account or
 // an operator uploaded a certificate. selected is the renewal time from the CA's window, or zero if unknown.
-func (c *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
+func (m *Manager) wildcardDue(st *cluster.State, selected time.Time) time.Time {
 	host := wildcardOf(st)
 	old := st.Coverage()[host]
-	if st.DNSAccount() == nil || host == "" || c.cfg.ACME.Directory == "" || old != nil && !old.Ordered {
+	if st.DNSAccount() == nil || host == "" || m.cfg.ACME.Directory == "" || old != nil && !old.Ordered {
 		return time.Time{}
 	}
-	due := c.hostOrders(st, issuance.Authority(c.cfg.ACME.Directory), string(host)).Until
+	due := m.hostOrders(st, issuance.Authority(m.cfg.ACME.Directory), string(host)).Until
 	if old != nil {
 		renewal := lateRenewal(old.NotBefore, old.NotAfter)
 		if !selected.IsZero() && selected.Before(renewal) {
@@ -171,7 +171,8 @@ func (w *wildcardRenewer) order(ctx context.Context, st *cluster.State, host clu
 	if err != nil {
 		return err
 	}
-	chain, err := orderByDNS(ctx, w.cfg.ACME, &dnsSolver{account: account, resolver: w.cfg.ACME.Resolver, log: w.Log}, mine, key, string(host))
+	solver := &dnsSolver{account: account, resolver: w.cfg.ACME.Resolver, log: w.Log}
+	chain, err := orderByDNS(ctx, w.cfg.ACME, solver, mine, key, string(host))
 	if err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ type AddressBook struct {
 	self cluster.NodeID
 	log  *slog.Logger
 
-	unsaved bool // what is at path is older than roster; for update alone
+	unsaved bool // what is at path is older than roster; for Update alone
 
 	mu      sync.Mutex
 	current *cluster.Roster           // guarded by mu, as is the rest

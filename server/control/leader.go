@@ -21,16 +21,16 @@ type Leader struct {
 
 // AwaitLeader waits until another server is the leader, or this server is and has begun its term. It returns an error
 // of KindUnavailable if there is no leader within d.
-func (c *Plane) AwaitLeader(ctx context.Context, d time.Duration) (Leader, error) {
+func (p *Plane) AwaitLeader(ctx context.Context, d time.Duration) (Leader, error) {
 	ctx, cancel := context.WithTimeout(ctx, d)
 	defer cancel()
 	for {
-		term, termChanged := c.term.now()
-		id, leadChanged := c.Store.FollowLeader()
+		term, termChanged := p.term.now()
+		id, leadChanged := p.Store.FollowLeader()
 		switch {
 		case term != nil:
 			return Leader{Term: term, Changed: termChanged}, nil
-		case id != "" && id != c.Self:
+		case id != "" && id != p.Self:
 			return Leader{Other: id, Changed: leadChanged}, nil
 		}
 		select {

@@ -73,7 +73,8 @@ func CheckProcessType(st *cluster.State, app *cluster.App, t cluster.ProcessType
 		}
 	}
 	slices.Sort(known)
-	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app.Name, t).Because("%s has: %s", rel.Version, strings.Join(known, ", "))
+	e := cluster.NotFound("process_type", "app %s has no process type %.60q", app.Name, t).
+		Because("%s has: %s", rel.Version, strings.Join(known, ", "))
 	if near := cluster.Nearest(string(t), known); len(near) > 0 {
 		return e.WithHint("did you mean: " + near[0])
 	}
@@ -116,16 +117,16 @@ func Plural(n int, one, many string) string {
 
 // NodeState returns the state of n. Only the leader receives heartbeats, so other nodes are unknown while the cluster
 // has no leader.
-func (c *Plane) NodeState(n *cluster.Node) cluster.NodeState {
-	if _, led := c.Store.Leader(); !led && n.ID != c.Self {
+func (p *Plane) NodeState(n *cluster.Node) cluster.NodeState {
+	if _, led := p.Store.Leader(); !led && n.ID != p.Self {
 		return cluster.NodeUnknown
 	}
 	return n.State
 }
 
 // CurrentName returns the current name of an app that may have been renamed.
-func (c *Plane) CurrentName(name cluster.AppName) cluster.AppName {
-	return c.Store.State().Called(name)
+func (p *Plane) CurrentName(name cluster.AppName) cluster.AppName {
+	return p.Store.State().Called(name)
 }
 
 // AddTypeHint is the hint after the name of a process type that resembles none of the app's.

@@ -137,9 +137,9 @@ type position struct {
 
 // ServePosition returns this server's position in the Raft log, by which the leader checks that a new server has
 // caught up.
-func (c *Plane) ServePosition(w http.ResponseWriter, _ *http.Request) {
+func (p *Plane) ServePosition(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(position{c.Store.Applied()}) // a leader that left asks again
+	_ = json.NewEncoder(w).Encode(position{p.Store.Applied()}) // a leader that left asks again
 }
 
 // PositionOf fetches a server's position in the Raft log.

@@ -72,23 +72,23 @@ func New(c Config) *Plane {
 
 // CaughtUp returns a channel that is closed when this server has applied everything that was committed before it
 // started. Until then its state may lack acknowledged writes.
-func (c *Plane) CaughtUp() <-chan struct{} { return c.config.CaughtUp }
+func (p *Plane) CaughtUp() <-chan struct{} { return p.config.CaughtUp }
 
 // Address returns the host:port of this server's API in URLs.
-func (c *Plane) Address() string { return c.config.Address }
+func (p *Plane) Address() string { return p.config.Address }
 
 // Guard returns the policy for outgoing connections. private allows addresses in private networks.
-func (c *Plane) Guard(private bool) outgoing.Guard {
-	return outgoing.Guard{Inside: private, Ports: c.config.NodePorts}
+func (p *Plane) Guard(private bool) outgoing.Guard {
+	return outgoing.Guard{Inside: private, Ports: p.config.NodePorts}
 }
 
 // By returns the actor, time, source address and request ID of ctx for the audit log.
-func (c *Plane) By(ctx context.Context) command.By {
+func (p *Plane) By(ctx context.Context) command.By {
 	b := command.By{Actor: api.ActorFrom(ctx).Name, At: time.Now().UTC()}
 	if b.Actor == "" {
 		b.Actor = "paas"
 	}
-	if c.Store.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers reject these fields
+	if p.Store.State().Settings().FeatureLevel >= cluster.LevelPeople { // older servers reject these fields
 		b.Source, b.Request = api.Address(ctx), api.RequestID(ctx)
 	}
 	return b
@@ -104,16 +104,16 @@ func Platform() command.By { return command.By{Actor: "paas", At: time.Now().UTC
 
 // ReadState returns a state that includes every acknowledged write, or the local state if the caller allows stale
 // reads.
-func (c *Plane) ReadState(ctx context.Context) (*cluster.State, error) {
+func (p *Plane) ReadState(ctx context.Context) (*cluster.State, error) {
 	if api.Stale(ctx) {
-		return c.Store.State(), nil
+		return p.Store.State(), nil
 	}
-	return c.Store.Read(ctx)
+	return p.Store.Read(ctx)
 }
 
 // FindApp returns the current state and an app in it. It returns a conflict if the app is being destroyed.
-func (c *Plane) FindApp(ctx context.Context, name cluster.AppName) (*cluster.State, *cluster.App, error) {
-	st, err := c.ReadState(ctx)
+func (p *Plane) FindApp(ctx context.Context, name cluster.AppName) (*cluster.State, *cluster.App, error) {
+	st, err := p.ReadState(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -128,14 +128,14 @@ func (c *Plane) FindApp(ctx context.Context, name cluster.AppName) (*cluster.Sta
 }
 
 // Until waits until done returns true or an error. It is level-triggered and may skip states.
-func (c *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, error)) error {
+func (p *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, error)) error {
 	for {
-		st := c.Store.State()
+		st := p.Store.State()
 		if ok, err := done(st); ok || err != nil {
 			return err
 		}
 		select {
-		case <-c.Store.Changed(st.Index()):
+		case <-p.Store.Changed(st.Index()):
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
@@ -143,11 +143,11 @@ func (c *Plane) Until(ctx context.Context, done func(*cluster.State) (bool, erro
 }
 
 // AwaitChange waits until the state is newer than st or d has passed. It returns an error only if ctx is done.
-func (c *Plane) AwaitChange(ctx context.Context, st *cluster.State, d time.Duration) error {
+func (p *Plane) AwaitChange(ctx context.Context, st *cluster.State, d time.Duration) error {
 	t := time.NewTimer(d)
 	defer t.Stop()
 	select {
-	case <-c.Store.Changed(st.Index()):
+	case <-p.Store.Changed(st.Index()):
 	case <-t.C:
 	case <-ctx.Done():
 	}
@@ -161,25 +161,25 @@ func CleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // AppURL returns an app's URL. For a database, it returns the private host:port without a scheme.
-func (c *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
+func (p *Plane) AppURL(st *cluster.State, app cluster.AppName) string {
 	if a, err := st.App(app); err == nil && a.Service != nil {
 		return fmt.Sprintf("%s:%d", app.PrivateHost(), a.Service.Port)
 	}
-	return c.config.WebPorts.URL(st.Settings().Host(app))
+	return p.config.WebPorts.URL(st.Settings().Host(app))
 }
 
 // DashboardURL returns the dashboard's URL. A local cluster uses plain HTTP, because browsers trust that on localhost
 // but do not trust the internal CA.
-func (c *Plane) DashboardURL() string {
-	if c.config.Alone && c.Store.State().Settings().Domain == "localhost" {
-		return "http://localhost:" + strconv.Itoa(c.config.WebPorts.HTTP)
+func (p *Plane) DashboardURL() string {
+	if p.config.Alone && p.Store.State().Settings().Domain == "localhost" {
+		return "http://localhost:" + strconv.Itoa(p.config.WebPorts.HTTP)
 	}
-	return "https://" + c.config.Address
+	return "https://" + p.config.Address
 }
 
 // GitURL returns the URL of an app's Git remote.
-func (c *Plane) GitURL(app cluster.AppName) string {
-	return fmt.Sprintf("https://%s/git/%s.git", c.config.Address, app)
+func (p *Plane) GitURL(app cluster.AppName) string {
+	return fmt.Sprintf("https://%s/git/%s.git", p.config.Address, app)
 }
 
 // ConfigPurpose returns the encryption purpose that binds a config value to its app and key.
@@ -188,10 +188,10 @@ func ConfigPurpose(app cluster.AppKey, key string) string {
 }
 
 // Seal encrypts the config values of an app.
-func (c *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (map[string]cluster.Secret, error) {
+func (p *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (map[string]cluster.Secret, error) {
 	sealed := make(map[string]cluster.Secret, len(values))
 	for key, v := range values {
-		s, err := c.Sealer.Seal([]byte(v.Reveal()), ConfigPurpose(app, key))
+		s, err := p.Sealer.Seal([]byte(v.Reveal()), ConfigPurpose(app, key))
 		if err != nil {
 			return nil, err
 		}
@@ -201,10 +201,10 @@ func (c *Plane) Seal(app cluster.AppKey, values map[string]cluster.Redacted) (ma
 }
 
 // Unseal decrypts the config values of an app or a release.
-func (c *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (map[string]cluster.Redacted, error) {
+func (p *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (map[string]cluster.Redacted, error) {
 	plain := make(map[string]cluster.Redacted, len(config))
 	for key, s := range config {
-		v, err := c.Sealer.Open(s, ConfigPurpose(app, key))
+		v, err := p.Sealer.Open(s, ConfigPurpose(app, key))
 		if err != nil {
 			return nil, err
 		}
@@ -217,11 +217,11 @@ func (c *Plane) Unseal(app cluster.AppKey, config map[string]cluster.Secret) (ma
 const catchUpTimeout = 10 * time.Second
 
 // AwaitCaughtUp waits for CaughtUp. It returns an error of KindUnavailable after catchUpTimeout.
-func (c *Plane) AwaitCaughtUp(ctx context.Context) error {
+func (p *Plane) AwaitCaughtUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	select {
-	case <-c.CaughtUp():
+	case <-p.CaughtUp():
 		return nil
 	case <-ctx.Done():
 		return cluster.Errorf(cluster.KindUnavailable, "starting", "the server cannot check tokens yet").

@@ -16,12 +16,12 @@ type Voters struct {
 }
 
 // Voters returns the servers that vote in Raft.
-func (c *Plane) Voters() Voters {
+func (p *Plane) Voters() Voters {
 	var v Voters
-	for id, voting := range c.Store.Servers() {
+	for id, voting := range p.Store.Servers() {
 		switch {
 		case voting != store.Voter:
-		case id == c.Self:
+		case id == p.Self:
 			v.Self = 1
 		default:
 			v.Others = append(v.Others, id)
@@ -40,31 +40,31 @@ func (v Voters) Needed() int { return cluster.Majority(v.Count()) - v.Self }
 
 // NearestServers returns the other servers in the order in which to fetch from them: first the leader, which builds the
 // images, then the servers in this zone.
-func (c *Plane) NearestServers() []cluster.NodeID {
-	leader, _ := c.Store.FollowLeader()
+func (p *Plane) NearestServers() []cluster.NodeID {
+	leader, _ := p.Store.FollowLeader()
 	rank := map[cluster.NodeID]int{leader: -1}
-	for _, m := range c.Store.State().Roster().Servers() {
-		if m.ID != leader && m.Zone != c.config.Zone {
+	for _, m := range p.Store.State().Roster().Servers() {
+		if m.ID != leader && m.Zone != p.config.Zone {
 			rank[m.ID] = 1
 		}
 	}
-	all := c.OtherServers()
+	all := p.OtherServers()
 	slices.SortStableFunc(all, func(a, b cluster.NodeID) int { return cmp.Compare(rank[a], rank[b]) })
 	return all
 }
 
 // OtherServers returns the other servers in the address book.
-func (c *Plane) OtherServers() []cluster.NodeID { return c.config.Book.servers() }
+func (p *Plane) OtherServers() []cluster.NodeID { return p.config.Book.servers() }
 
 // ServerAddresses returns the addresses of all servers, including this one.
-func (c *Plane) ServerAddresses() []string { return c.config.Book.serverAddresses() }
+func (p *Plane) ServerAddresses() []string { return p.config.Book.serverAddresses() }
 
 // ServersLeaderFirst returns the other members of the Raft group, the leader first.
-func (c *Plane) ServersLeaderFirst() []cluster.NodeID {
+func (p *Plane) ServersLeaderFirst() []cluster.NodeID {
 	var all []cluster.NodeID
-	leader, _ := c.Store.Leader()
-	for id := range c.Store.Servers() {
-		if id != c.Self {
+	leader, _ := p.Store.Leader()
+	for id := range p.Store.Servers() {
+		if id != p.Self {
 			all = append(all, id)
 		}
 	}

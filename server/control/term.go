@@ -40,11 +40,11 @@ func (t *leaderTerm) now() (context.Context, <-chan struct{}) {
 }
 
 // BeginTerm lets this server serve as the leader until ctx ends. end must be called then.
-func (c *Plane) BeginTerm(ctx context.Context) (end func()) { return c.term.begin(ctx) }
+func (p *Plane) BeginTerm(ctx context.Context) (end func()) { return p.term.begin(ctx) }
 
 // CurrentTerm returns a context that ends with this server's term as leader, or nil if it does not lead. The channel
 // is closed when that changes.
-func (c *Plane) CurrentTerm() (context.Context, <-chan struct{}) { return c.term.now() }
+func (p *Plane) CurrentTerm() (context.Context, <-chan struct{}) { return p.term.now() }
 
 // DuringTerm returns a context that is done when ctx or term is.
 func DuringTerm(ctx, term context.Context) (context.Context, context.CancelFunc) {

@@ -56,19 +56,19 @@ func ServicesWith(meets func(*cluster.App) bool) func(*cluster.State) []cluster.
 }
 
 // Repeat calls work at an interval until ctx is done. It logs only the first of consecutive failures.
-func (c *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {
+func (p *Plane) Repeat(ctx context.Context, every time.Duration, app cluster.AppName, message string, work func(context.Context) error) {
 	for failed := false; ctx.Err() == nil; _ = wait.Sleep(ctx, every) {
 		err := work(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
-			c.Log.Warn(message, "app", string(app), "err", err)
+			p.Log.Warn(message, "app", string(app), "err", err)
 		}
 		failed = err != nil
 	}
 }
 
 // RunTask runs a long operation on an app's data and reports its result. refusal is the error message if it fails.
-func (c *Plane) RunTask(ctx context.Context, app cluster.AppName, send func(api.Progress), refusal string, work func(*Report) (string, error)) (*api.DeployResult, error) {
-	if _, _, err := c.FindApp(ctx, app); err != nil {
+func (p *Plane) RunTask(ctx context.Context, app cluster.AppName, send func(api.Progress), refusal string, work func(*Report) (string, error)) (*api.DeployResult, error) {
+	if _, _, err := p.FindApp(ctx, app); err != nil {
 		return nil, err
 	}
 	r := NewReport(send)
@@ -86,7 +86,8 @@ func Explain(err error, refusal string, app cluster.AppName) error {
 	if _, ok := errors.AsType[*cluster.Error](err); ok || err == nil {
 		return err
 	}
-	return cluster.Conflict("data_backup", "%s", refusal).Because("%s", FailureText(err)).WithHint("mend that and try again; more may be in: paas logs -a " + string(app))
+	return cluster.Conflict("data_backup", "%s", refusal).Because("%s", FailureText(err)).
+		WithHint("mend that and try again; more may be in: paas logs -a " + string(app))
 }
 
 // FailureText formats err as one short line for users. It returns "" for nil.
@@ -98,11 +99,11 @@ func FailureText(err error) string {
 }
 
 // Audit records an event, or logs it if that fails.
-func (c *Plane) Audit(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
+func (p *Plane) Audit(ctx context.Context, action string, app cluster.AppName, volume cluster.VolumeName, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
-	_, err := c.Store.Propose(ctx, command.Audit{By: Platform(), Action: action, App: app, Target: string(volume), Text: text})
+	_, err := p.Store.Propose(ctx, command.Audit{By: Platform(), Action: action, App: app, Target: string(volume), Text: text})
 	if err != nil && ctx.Err() == nil {
-		c.Log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
+		p.Log.Warn("an event was not recorded", "app", string(app), "text", text, "err", err)
 	}
 }
 

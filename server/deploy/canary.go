@@ -88,7 +88,7 @@ func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves b
 		w.begin(x, fmt.Sprintf("%s gets %d %% of the requests for %s", x.Release, c.Percent, people.Duration(left)))
 		w.r.Line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
 	}
-	seen := w.canaries.Of(st)[x.App]
+	seen := w.canaries.Totals(st)[x.App]
 	w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
 	w.again = time.After(canaryReportInterval)
 	return true

@@ -45,7 +45,7 @@ type format struct {
 
 func newHTTPTarget(t *cluster.DrainTarget, end *cluster.DrainEnd, g outgoing.Guard, trust *tls.Config) *httpTarget {
 	return &httpTarget{config: t, url: end.URL, format: formatOf(end.Protocol), client: &http.Client{
-		Transport: g.Web(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTimeout, ForceAttemptHTTP2: true,
+		Transport: g.Transport(&http.Transport{TLSClientConfig: trust, TLSHandshakeTimeout: dialTimeout, ForceAttemptHTTP2: true,
 			MaxIdleConnsPerHost: 1, IdleConnTimeout: 90 * time.Second, DisableCompression: true}, dialTimeout),
 		// A redirect could send the logs and credentials anywhere.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
@@ -60,32 +60,33 @@ func formatOf(p cluster.DrainProtocol) format {
 	case cluster.DrainLoki:
 		return format{media: "application/json", encode: encodeLoki}
 	case cluster.DrainPrometheus:
-		return format{media: "application/x-protobuf", encode: encodeRemoteWrite, coding: "snappy", headers: map[string]string{versionHeader: writeVersion}}
+		return format{media: "application/x-protobuf", encode: encodeRemoteWrite, coding: "snappy",
+			headers: map[string]string{versionHeader: writeVersion}}
 	}
 	return format{media: "application/x-ndjson", encode: encodeNDJSON}
 }
 
-func (w *httpTarget) Address() string { return w.config.Address() }
+func (h *httpTarget) Address() string { return h.config.Address() }
 
-func (w *httpTarget) Close() { w.client.CloseIdleConnections() }
+func (h *httpTarget) Close() { h.client.CloseIdleConnections() }
 
-func (w *httpTarget) Pack(lines []Line) Payload {
-	if w.format.coding == "snappy" {
-		return s2.EncodeSnappy(nil, w.format.encode(lines))
+func (h *httpTarget) Pack(lines []Line) Payload {
+	if h.format.coding == "snappy" {
+		return s2.EncodeSnappy(nil, h.format.encode(lines))
 	}
 	var body bytes.Buffer
 	z, _ := gzip.NewWriterLevel(&body, gzip.BestSpeed) // the level is valid
-	_, _ = z.Write(w.format.encode(lines))             // writes to a buffer cannot fail
+	_, _ = z.Write(h.format.encode(lines))             // writes to a buffer cannot fail
 	_ = z.Close()
 	return body.Bytes()
 }
 
-func (w *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
-	req, err := w.request(ctx, p, time.Now())
+func (h *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
+	req, err := h.request(ctx, p, time.Now())
 	if err != nil {
 		return "", err
 	}
-	resp, err := w.client.Do(req)
+	resp, err := h.client.Do(req)
 	if err != nil {
 		var where *url.Error
 		if errors.As(err, &where) {
@@ -98,33 +99,34 @@ func (w *httpTarget) Send(ctx context.Context, p Payload) (string, error) {
 	if err != nil && resp.StatusCode/100 == 2 {
 		return "", fmt.Errorf("read the target's answer: %w", err)
 	}
-	answer := strings.TrimSuffix("HTTP "+strconv.Itoa(resp.StatusCode)+" "+http.StatusText(resp.StatusCode)+": "+outgoing.Said(string(body)), ": ")
+	status := "HTTP " + strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
+	answer := strings.TrimSuffix(status+": "+outgoing.Excerpt(string(body)), ": ")
 	if err := responseError(resp, answer); err != nil {
 		return "", err
 	}
-	if w.format.checkResponse != nil {
-		return answer, w.format.checkResponse(body)
+	if h.format.checkResponse != nil {
+		return answer, h.format.checkResponse(body)
 	}
 	return answer, nil
 }
 
-func (w *httpTarget) request(ctx context.Context, p Payload, now time.Time) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, w.url.String(), bytes.NewReader(p))
+func (h *httpTarget) request(ctx context.Context, p Payload, now time.Time) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, h.url.String(), bytes.NewReader(p))
 	if err != nil {
 		return nil, errors.New("make a request: the drain's URL cannot be used") // err would reveal the URL
 	}
-	for name, value := range w.config.Headers {
+	for name, value := range h.config.Headers {
 		req.Header.Set(name, value)
 	}
-	req.Header.Set("Content-Type", w.format.media)
-	req.Header.Set("Content-Encoding", cmp.Or(w.format.coding, "gzip"))
-	for name, value := range w.format.headers {
+	req.Header.Set("Content-Type", h.format.media)
+	req.Header.Set("Content-Encoding", cmp.Or(h.format.coding, "gzip"))
+	for name, value := range h.format.headers {
 		req.Header.Set(name, value)
 	}
 	if req.Header.Get("User-Agent") == "" {
 		req.Header.Set("User-Agent", "paas")
 	}
-	outgoing.Sign(req.Header, w.config.Key, now, p)
+	outgoing.Sign(req.Header, h.config.Key, now, p)
 	return req, nil
 }
 

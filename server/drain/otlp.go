@@ -46,7 +46,9 @@ type (
 var otlpSeverities = map[string]int{"debug": 5, "info": 9, "warn": 13, "error": 17}
 
 // otlpNames maps labels to OpenTelemetry's semantic conventions for resources.
-var otlpNames = map[string]string{"app": "service.name", "instance": "service.instance.id", "release": "service.version", "node": "host.name"}
+var otlpNames = map[string]string{
+	"app": "service.name", "instance": "service.instance.id", "release": "service.version", "node": "host.name",
+}
 
 // encodeOTLP encodes lines as an ExportLogsServiceRequest, with one resource for each source.
 func encodeOTLP(lines []Line) []byte {
@@ -113,5 +115,6 @@ func checkOTLPResponse(body []byte) error {
 	if err != nil || n <= 0 {
 		return nil
 	}
-	return &Refusal{Why: "the target refused " + strconv.FormatInt(n, 10) + " lines: " + outgoing.Said(answer.PartialSuccess.ErrorMessage), Final: true, Lines: int(n)}
+	why := "the target refused " + strconv.FormatInt(n, 10) + " lines: " + outgoing.Excerpt(answer.PartialSuccess.ErrorMessage)
+	return &Refusal{Why: why, Final: true, Lines: int(n)}
 }

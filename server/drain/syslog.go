@@ -57,7 +57,8 @@ func (s *syslog) Send(ctx context.Context, p Payload) (string, error) {
 	if err := s.connect(ctx); err != nil {
 		return "", outgoing.Explain(err)
 	}
-	conn := s.conn                                                                   // Close may clear s.conn while the function below runs
+	conn := s.conn // Close may clear s.conn while the function below runs
+
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }) // interrupts a blocked write
 	defer stop()
 	_, err := conn.Write(p)

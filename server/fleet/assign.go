@@ -67,7 +67,7 @@ func (a *Assigner) Run(ctx context.Context) error {
 
 // DesiredFor returns a node's assignments, routes and roster at st, or at a newer state that the Assigner has seen. The
 // channel is closed when they change, provided that Run is running. Only router nodes get routes.
-func (a *Assigner) Desired(st *cluster.State, node cluster.NodeID) (mesh.Desired, <-chan struct{}, error) {
+func (a *Assigner) DesiredFor(st *cluster.State, node cluster.NodeID) (mesh.Desired, <-chan struct{}, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refresh(st)
@@ -192,7 +192,8 @@ func (a *Assigner) OneOff(rel *cluster.Release, t cluster.ProcessType, slot int,
 
 // assignment returns the assignment of one replica. The platform's variables override the release's config.
 func (a *Assigner) assignment(rel *cluster.Release, t cluster.ProcessType, slot int, process cluster.Process) (*mesh.Assignment, error) {
-	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version, Image: rel.Image, Process: process}
+	one := &mesh.Assignment{App: rel.App, Born: a.state.BornOf(rel.App), Type: t, Slot: slot, Release: rel.Version,
+		Image: rel.Image, Process: process}
 	links := a.links[rel.App]
 	if one.Links = links.out; len(links.callers) > 0 && t == cmp.Or(links.primary, rel.LinkedProcess()) {
 		one.Callers, one.Fenced = links.callers, links.fenced

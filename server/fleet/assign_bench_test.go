@@ -103,7 +103,7 @@ func tell(b *testing.B, a *Assigner, st *cluster.State, waiting []<-chan struct{
 		}
 		told++
 		var err error
-		if _, waiting[i], err = a.Desired(st, benchNode(i)); err != nil {
+		if _, waiting[i], err = a.DesiredFor(st, benchNode(i)); err != nil {
 			b.Fatal(err)
 		}
 	}

@@ -28,10 +28,10 @@ func TestAssignmentsComeFromOneState(t *testing.T) {
 	newer := d.State()
 
 	a := NewAssigner(&control.Plane{})
-	if _, _, err := a.Desired(newer, "n2"); err != nil {
+	if _, _, err := a.DesiredFor(newer, "n2"); err != nil {
 		t.Fatal(err)
 	}
-	all, _, err := a.Desired(older, "n1")
+	all, _, err := a.DesiredFor(older, "n1")
 	set, table := all.Assignments, all.Routes
 	if err != nil || len(set.Assignments) != 1 {
 		t.Fatalf("%+v %v", set, err)
@@ -70,11 +70,11 @@ func TestAssignerThatMissedStatesSaysWhatANewOneSays(t *testing.T) {
 					woken = true
 				default:
 				}
-				want, _, err := fresh.Desired(st, id)
+				want, _, err := fresh.DesiredFor(st, id)
 				if err != nil {
 					t.Fatal(err)
 				}
-				got, changed, err := old.Desired(st, id)
+				got, changed, err := old.DesiredFor(st, id)
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -42,7 +42,7 @@ func (c *Canaries) record(node cluster.NodeID, all []cluster.Comparison) {
 }
 
 // Totals returns the counts of each canary in st, summed over all routers. It drops the counts of other apps.
-func (c *Canaries) Of(st *cluster.State) map[cluster.AppName]cluster.Comparison {
+func (c *Canaries) Totals(st *cluster.State) map[cluster.AppName]cluster.Comparison {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if len(c.apps) == 0 {

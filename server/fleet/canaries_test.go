@@ -16,7 +16,7 @@ func TestCanariesSumAllRouters(t *testing.T) {
 	}
 	want := func(what string, fresh, failed, old uint64) {
 		t.Helper()
-		if got := c.Of(st)["blog"]; got.New.Requests != fresh || got.New.Failed != failed || got.Old.Requests != old {
+		if got := c.Totals(st)["blog"]; got.New.Requests != fresh || got.New.Failed != failed || got.Old.Requests != old {
 			t.Errorf("%s: %d new ones of which %d failed, and %d old ones; want %d, %d, %d", what, got.New.Requests, got.New.Failed, got.Old.Requests, fresh, failed, old)
 		}
 	}
@@ -34,7 +34,7 @@ func TestCanariesSumAllRouters(t *testing.T) {
 	want("a new leader", 20, 3, 200)
 	d = st.Draft(2)
 	d.PutApp(cluster.App{Name: "blog"})
-	if c.Of(d.State()); len(c.apps) != 0 {
+	if c.Totals(d.State()); len(c.apps) != 0 {
 		t.Error("what was seen of a canary outlives it")
 	}
 }

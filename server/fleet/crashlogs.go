@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// evidenceKept bounds how many replicas' last words are remembered.
-	evidenceKept = 512
-	// evidenceLines and evidenceBytes bound one replica's.
-	evidenceLines = 100
+	// maxCrashLogs limits the number of replicas whose logs are kept.
+	maxCrashLogs = 512
+	// maxCrashLines and CrashLogBytes limit the log of one replica.
+	maxCrashLines = 100
 	CrashLogBytes = 32 << 10
 	// CrashLogLines is the number of log lines that a failed deployment shows.
 	CrashLogLines = 20
-	// evidencePatience is how long a new leader waits for the agent that has them:
-	// agents and pushers find it at the same time.
-	evidencePatience = mesh.NodeLease
+	// crashLogWait limits a new leader's wait for the agent that has the logs. Agents and clients reconnect at the
+	// same time.
+	crashLogWait = mesh.NodeLease
 )
 
 // CrashLogs holds the last log lines of failed replicas. Logs may contain secrets, so they stay in memory and never go
@@ -27,7 +27,7 @@ type CrashLogs struct {
 	mu    sync.Mutex
 	lines map[cluster.AllocationID][]string // guarded by mu
 	order []cluster.AllocationID            // oldest first; guarded by mu
-	heard map[cluster.NodeID]bool           // has told what it knows; guarded by mu
+	heard map[cluster.NodeID]bool           // nodes that have reported in this term; guarded by mu
 	more  chan struct{}                     // closed when heard grows; guarded by mu
 }
 
@@ -35,45 +35,45 @@ func newCrashLogs() *CrashLogs {
 	return &CrashLogs{lines: map[cluster.AllocationID][]string{}, heard: map[cluster.NodeID]bool{}, more: make(chan struct{})}
 }
 
-// keep remembers what came with a node's observations.
-func (e *CrashLogs) keep(node cluster.NodeID, observed []mesh.Observed) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
+// keep stores the log lines that came with a node's observations.
+func (c *CrashLogs) keep(node cluster.NodeID, observed []mesh.Observed) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, o := range observed {
 		if len(o.Log) == 0 {
 			continue
 		}
-		if _, known := e.lines[o.ID]; !known {
-			e.order = append(e.order, o.ID)
+		if _, known := c.lines[o.ID]; !known {
+			c.order = append(c.order, o.ID)
 		}
-		e.lines[o.ID] = Tail(o.Log, evidenceLines, CrashLogBytes)
+		c.lines[o.ID] = Tail(o.Log, maxCrashLines, CrashLogBytes)
 	}
-	for len(e.order) > evidenceKept {
-		delete(e.lines, e.order[0])
-		e.order = e.order[1:]
+	for len(c.order) > maxCrashLogs {
+		delete(c.lines, c.order[0])
+		c.order = c.order[1:]
 	}
-	if !e.heard[node] {
-		e.heard[node] = true
-		close(e.more)
-		e.more = make(chan struct{})
+	if !c.heard[node] {
+		c.heard[node] = true
+		close(c.more)
+		c.more = make(chan struct{})
 	}
 }
 
 // forget drops the state of an earlier leader term.
-func (e *CrashLogs) forget() {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	clear(e.heard)
+func (c *CrashLogs) forget() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.heard)
 }
 
 // Of returns the last lines of a replica, oldest first. It waits briefly if the replica's node has not reported yet.
-func (e *CrashLogs) Of(ctx context.Context, node cluster.NodeID, id cluster.AllocationID) []string {
-	ctx, cancel := context.WithTimeout(ctx, evidencePatience)
+func (c *CrashLogs) Of(ctx context.Context, node cluster.NodeID, id cluster.AllocationID) []string {
+	ctx, cancel := context.WithTimeout(ctx, crashLogWait)
 	defer cancel()
 	for {
-		e.mu.Lock()
-		lines, more, last := Tail(e.lines[id], CrashLogLines, CrashLogBytes), e.more, id == "" || e.heard[node]
-		e.mu.Unlock()
+		c.mu.Lock()
+		lines, more, last := Tail(c.lines[id], CrashLogLines, CrashLogBytes), c.more, id == "" || c.heard[node]
+		c.mu.Unlock()
 		if len(lines) > 0 || last {
 			return lines
 		}

@@ -33,7 +33,7 @@ func TestNewLeaderWaitsForCrashLogs(t *testing.T) {
 			t.Errorf("waited %v for a node that has told all that it knows", d)
 		}
 		e.forget()
-		if d := took("a-silent", 0); d != evidencePatience {
+		if d := took("a-silent", 0); d != crashLogWait {
 			t.Errorf("waited %v for a node that does not come", d)
 		}
 	})
@@ -45,13 +45,13 @@ func TestCrashLogsAreBounded(t *testing.T) {
 	for range 1000 {
 		long = append(long, strings.Repeat("x", 1000))
 	}
-	for i := range 2 * evidenceKept {
+	for i := range 2 * maxCrashLogs {
 		e.keep("n1", []mesh.Observed{{ID: allocationID(i), Log: long}, {ID: "a-silent"}})
 	}
-	if len(e.lines) != evidenceKept || len(e.order) != evidenceKept {
+	if len(e.lines) != maxCrashLogs || len(e.order) != maxCrashLogs {
 		t.Errorf("%d and %d are kept", len(e.lines), len(e.order))
 	}
-	if got := e.Of(t.Context(), "n1", allocationID(2*evidenceKept-1)); len(got) != CrashLogLines {
+	if got := e.Of(t.Context(), "n1", allocationID(2*maxCrashLogs-1)); len(got) != CrashLogLines {
 		t.Errorf("%d lines are told", len(got))
 	}
 	if got := e.Of(t.Context(), "n1", allocationID(0)); len(got) != 0 {

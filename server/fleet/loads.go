@@ -157,7 +157,7 @@ func drop[K comparable, T any](all map[K][]sample[T], now time.Time) {
 
 // ProcessLoad returns the load of a process type: the mean over stableWindow, or over burstWindow for values that rise
 // steeply. Traffic includes only the routers that have reported.
-func (l *Loads) Of(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
+func (l *Loads) ProcessLoad(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	calm, quick := l.meanLoad(stableWindow, st, app, t, p, now), l.meanLoad(burstWindow, st, app, t, p, now)
@@ -190,7 +190,9 @@ func (l *Loads) meanLoad(d time.Duration, st *cluster.State, app cluster.AppName
 		if a.Type != t || len(all) == 0 {
 			continue
 		}
-		out.CPU += meanOver(all, now, d, func(m sample[cluster.ReplicaUsage]) float64 { return 100 * float64(m.value.CPUMilli) / each })
+		out.CPU += meanOver(all, now, d, func(m sample[cluster.ReplicaUsage]) float64 {
+			return 100 * float64(m.value.CPUMilli) / each
+		})
 		if a.Observed.State == cluster.AllocationHealthy && a.Desired == cluster.DesiredRun && now.Sub(all[len(all)-1].at) < staleTime {
 			out.Serving++
 			hosts[a.Node] = true
@@ -258,7 +260,7 @@ func (l *Loads) meanHostCPU(hosts map[cluster.NodeID]bool, now time.Time, d time
 
 // AllRoutersReported reports whether every running router has a recent report. Otherwise, the traffic of all apps is
 // unknown.
-func (l *Loads) HearsRouters(st *cluster.State, now time.Time) bool {
+func (l *Loads) AllRoutersReported(st *cluster.State, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for n := range st.Nodes() {

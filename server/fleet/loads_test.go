@@ -17,7 +17,7 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 		t.Fatal(err)
 	}
 	process := release.Processes["web"]
-	if got := l.Of(st, "blog", "web", &process, at); got.Serving != 0 || !math.IsNaN(got.CPU) || l.HearsRouters(st, at) {
+	if got := l.ProcessLoad(st, "blog", "web", &process, at); got.Serving != 0 || !math.IsNaN(got.CPU) || l.AllRoutersReported(st, at) {
 		t.Errorf("before any host was heard: %+v", got)
 	}
 	for range 40 {
@@ -25,7 +25,7 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 		l.Record("h1", controltest.Usage("a-1", 400, 20), at)
 		l.Record("h2", controltest.Usage("a-2", 200, 10), at)
 	}
-	got := l.Of(st, "blog", "web", &process, at)
+	got := l.ProcessLoad(st, "blog", "web", &process, at)
 	if got.Serving != 2 || math.Abs(got.CPU-60) > 1 || math.Abs(got.Requests-30) > 1 || math.Abs(got.Memory-50) > 1 || got.HostCPU != 50 || got.P95 != cluster.LatencyBound(10) {
 		t.Errorf("load = %+v, want 60 %% of a processor, 30 requests/s, 50 %% of a limit, hosts at 50 %%", got)
 	}
@@ -34,14 +34,14 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 		l.Record("h1", controltest.Usage("a-1", 400, 200), at)
 		l.Record("h2", controltest.Usage("a-2", 200, 100), at)
 	}
-	if got := l.Of(st, "blog", "web", &process, at); math.Abs(got.Requests-300) > 1 || math.Abs(got.CPU-60) > 1 {
+	if got := l.ProcessLoad(st, "blog", "web", &process, at); math.Abs(got.Requests-300) > 1 || math.Abs(got.CPU-60) > 1 {
 		t.Errorf("after a steep rise: %+v, want 300 requests/s and the same CPU", got)
 	}
 	for range 6 { // one router is silent, so its traffic is unknown
 		at = at.Add(time.Second)
 		l.Record("h1", controltest.Usage("a-1", 400, 20), at)
 	}
-	if got := l.Of(st, "blog", "web", &process, at); l.HearsRouters(st, at) || got.Serving != 1 {
+	if got := l.ProcessLoad(st, "blog", "web", &process, at); l.AllRoutersReported(st, at) || got.Serving != 1 {
 		t.Errorf("with a silent router: %+v", got)
 	}
 	l.Sweep(at.Add(time.Minute))
@@ -74,7 +74,7 @@ func TestLoadsOfSlowHosts(t *testing.T) {
 		at = at.Add(10 * time.Second)
 		l.Record("h2", controltest.Usage("a-2", 0, 0), at)
 		stall(l, at)
-		if got := l.Of(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 || math.Abs(got.CPU-40) > 1 {
+		if got := l.ProcessLoad(st, "blog", "web", &cluster.Process{}, at); got.Requests > 21 || got.Requests < 10 || math.Abs(got.CPU-40) > 1 {
 			t.Errorf("%s: %+v, want 20 requests/s at most and 40 %% of a processor", name, got)
 		}
 	}
@@ -108,7 +108,7 @@ func TestLoadsOfARollout(t *testing.T) {
 		t.Helper()
 		d := st.Draft(st.Index() + 1)
 		d.PutAllocation(next)
-		if got := l.Of(d.State(), "blog", "web", &cluster.Process{}, at); got.Serving != serving || math.Abs(got.CPU-cpu) > 1 {
+		if got := l.ProcessLoad(d.State(), "blog", "web", &cluster.Process{}, at); got.Serving != serving || math.Abs(got.CPU-cpu) > 1 {
 			t.Errorf("%s: %+v, want %d replicas with %.0f %% of a processor", when, got, serving, cpu)
 		}
 	}

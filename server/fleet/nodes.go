@@ -69,7 +69,8 @@ func (f *Fleet) NodeJoined(ctx context.Context, h mesh.Hello) (mesh.Welcome, err
 func sameReport(a, b *cluster.Node) bool {
 	return a.Name == b.Name && a.Zone == b.Zone && a.Server == b.Server && a.Router == b.Router && a.Apps == b.Apps &&
 		a.Address == b.Address && a.Arch == b.Arch && a.Version == b.Version && a.DockerVersion == b.DockerVersion &&
-		a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel && maps.Equal(a.Labels, b.Labels)
+		a.MemoryBytes == b.MemoryBytes && a.CPUMilli == b.CPUMilli && a.FeatureLevel == b.FeatureLevel &&
+		maps.Equal(a.Labels, b.Labels)
 }
 
 func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh.News) error {
@@ -82,7 +83,9 @@ func (f *Fleet) NodeObserved(ctx context.Context, node cluster.NodeID, news mesh
 
 // forgetVolumes removes the records of destroyed volumes whose data the node has deleted.
 func (f *Fleet) forgetVolumes(ctx context.Context, by command.By, node cluster.NodeID, gone []cluster.VolumeID) error {
-	awaited := slices.ContainsFunc(f.Store.State().DestroyedOn(node), func(v *cluster.Volume) bool { return slices.Contains(gone, v.ID) })
+	awaited := slices.ContainsFunc(f.Store.State().DestroyedOn(node), func(v *cluster.Volume) bool {
+		return slices.Contains(gone, v.ID)
+	})
 	if !awaited {
 		return nil
 	}
@@ -196,7 +199,7 @@ func (f *Fleet) NodeLeft(cluster.NodeID) {}
 
 func (f *Fleet) NodeDesired(ctx context.Context, node cluster.NodeID, has mesh.Indexes) (mesh.Desired, error) {
 	for {
-		all, changed, err := f.assign.Desired(f.Store.State(), node)
+		all, changed, err := f.assign.DesiredFor(f.Store.State(), node)
 		if err != nil {
 			return mesh.Desired{}, err
 		}

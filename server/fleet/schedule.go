@@ -34,7 +34,7 @@ func (p *planner) Run(ctx context.Context) error {
 		st := p.Store.State()
 		now := time.Now()
 		plan := scheduler.Compute(scheduler.Input{State: st, Routers: p.fleet.RouterStatuses(), Fetched: p.fleet.pullProgress(), Now: now.UTC(), LeadingSince: w.since(now, now.Sub(began)),
-			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.Of(st)})
+			Busy: p.fleet.loads.busyHosts(now), Comparisons: p.fleet.canaries.Totals(st)})
 		p.fleet.unplaced.planned(&plan)
 		delay := p.untilNext(plan)
 		if plan.Empty() {

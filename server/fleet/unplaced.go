@@ -23,45 +23,45 @@ type Unplaced struct {
 func newUnplaced() *Unplaced { return &Unplaced{changed: make(chan struct{})} }
 
 // planned takes over what a plan says.
-func (m *Unplaced) planned(p *cluster.Plan) {
+func (u *Unplaced) planned(p *cluster.Plan) {
 	all := map[cluster.AppName][]cluster.Unplaced{}
-	for _, u := range p.Unplaced {
-		all[u.App] = append(all[u.App], u)
+	for _, x := range p.Unplaced {
+		all[x.App] = append(all[x.App], x)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	same := len(all) == 0 && len(m.all) == 0 || reflect.DeepEqual(all, m.all)
-	if same && p.Index == m.index {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	same := len(all) == 0 && len(u.all) == 0 || reflect.DeepEqual(all, u.all)
+	if same && p.Index == u.index {
 		return
 	}
-	m.index, m.all = p.Index, all
-	close(m.changed)
-	m.changed = make(chan struct{})
+	u.index, u.all = p.Index, all
+	close(u.changed)
+	u.changed = make(chan struct{})
 }
 
 // Of returns an app's unplaced replicas. The channel is closed when the list of any app changes, or when a newer state
 // was planned with the same result, which is the only signal for a caller that waits for that pass.
-func (m *Unplaced) Of(app cluster.AppName) ([]cluster.Unplaced, <-chan struct{}) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.all[app], m.changed
+func (u *Unplaced) Of(app cluster.AppName) ([]cluster.Unplaced, <-chan struct{}) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.all[app], u.changed
 }
 
 // Index returns the index of the state that was last planned.
-func (m *Unplaced) Index() uint64 {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.index
+func (u *Unplaced) Index() uint64 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.index
 }
 
 // whyNot returns why no node takes a replica in the place of a: the reasons of its own
 // slot, else those of any other of its type, which waits for the same.
-func (m *Unplaced) whyNot(a *cluster.Allocation) []string {
-	list, _ := m.Of(a.App)
+func (u *Unplaced) whyNot(a *cluster.Allocation) []string {
+	list, _ := u.Of(a.App)
 	var reasons []string
-	for _, u := range list {
-		if u.Type == a.Type && (u.Slot == a.Slot || reasons == nil) {
-			reasons = u.Reasons
+	for _, x := range list {
+		if x.Type == a.Type && (x.Slot == a.Slot || reasons == nil) {
+			reasons = x.Reasons
 		}
 	}
 	return slices.Clone(reasons)

@@ -45,7 +45,9 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 	defer l.mu.Unlock()
 	out, on, apps := &api.Usage{}, map[cluster.NodeID]int{}, map[cluster.AppName]*api.AppUsage{}
 	for a := range st.Allocations() {
-		used := mean(recent(l.replicas[a.ID], now, usageWindow), func(r cluster.ReplicaUsage) (float64, float64) { return float64(r.CPUMilli), float64(r.MemoryBytes) })
+		used := mean(recent(l.replicas[a.ID], now, usageWindow), func(r cluster.ReplicaUsage) (float64, float64) {
+			return float64(r.CPUMilli), float64(r.MemoryBytes)
+		})
 		if used == nil {
 			continue
 		}
@@ -53,7 +55,8 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 		if !seen(a.App) {
 			continue
 		}
-		r := api.ReplicaUsageNow{App: a.App, Instance: a.Instance(), Node: control.NodeName(st, a.Node), CPUMilli: int64(used[0]), MemoryBytes: int64(used[1])}
+		r := api.ReplicaUsageNow{App: a.App, Instance: a.Instance(), Node: control.NodeName(st, a.Node),
+			CPUMilli: int64(used[0]), MemoryBytes: int64(used[1])}
 		if rel, err := st.Release(a.App, a.Release); err == nil {
 			r.LimitBytes = rel.Processes[a.Type].MemoryBytes
 		}
@@ -71,7 +74,8 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 	}
 	for n := range st.Nodes() {
 		if used := mean(recent(l.hosts[n.ID], now, usageWindow), func(h hostLoad) (float64, float64) { return h.cpu, h.memory }); hosts && used != nil {
-			out.Hosts = append(out.Hosts, api.HostUsage{Name: control.NodeName(st, n.ID), Zone: n.Zone, CPUPercent: used[0], MemoryPercent: used[1], Replicas: on[n.ID]})
+			out.Hosts = append(out.Hosts, api.HostUsage{Name: control.NodeName(st, n.ID), Zone: n.Zone,
+				CPUPercent: used[0], MemoryPercent: used[1], Replicas: on[n.ID]})
 		}
 	}
 	slices.SortFunc(out.Hosts, func(a, b api.HostUsage) int {
@@ -81,7 +85,8 @@ func (l *Loads) usage(st *cluster.State, now time.Time, hosts bool, seen func(cl
 		return cmp.Or(cmp.Compare(b.CPUMilli, a.CPUMilli), cmp.Compare(b.Requests, a.Requests), cmp.Compare(a.App, b.App))
 	})
 	slices.SortFunc(out.Replicas, func(a, b api.ReplicaUsageNow) int {
-		return cmp.Or(cmp.Compare(b.CPUMilli, a.CPUMilli), cmp.Compare(b.MemoryBytes, a.MemoryBytes), cmp.Compare(a.App, b.App), cmp.Compare(a.Instance, b.Instance))
+		return cmp.Or(cmp.Compare(b.CPUMilli, a.CPUMilli), cmp.Compare(b.MemoryBytes, a.MemoryBytes),
+			cmp.Compare(a.App, b.App), cmp.Compare(a.Instance, b.Instance))
 	})
 	return out
 }

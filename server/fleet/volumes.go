@@ -21,56 +21,56 @@ type VolumeReports struct {
 }
 
 // KnownHoldings is like Holdings, but leaves out nodes whose engine does not respond.
-func (m *VolumeReports) KnownHoldings(st *cluster.State) scheduler.Holdings {
-	all := m.Holdings(st)
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (vr *VolumeReports) KnownHoldings(st *cluster.State) scheduler.Holdings {
+	all := vr.Holdings(st)
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
 	maps.DeleteFunc(all, func(id cluster.NodeID, _ []cluster.HeldVolume) bool {
-		return m.reports[id] == nil || m.reports[id].Unknown
+		return vr.reports[id] == nil || vr.reports[id].Unknown
 	})
 	return all
 }
 
 // record stores a report. nil drops the last report, for a node that begins a new session.
-func (m *VolumeReports) record(node cluster.NodeID, r *mesh.VolumeReport) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.reports == nil {
-		m.reports = map[cluster.NodeID]*mesh.VolumeReport{}
+func (vr *VolumeReports) record(node cluster.NodeID, r *mesh.VolumeReport) {
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
+	if vr.reports == nil {
+		vr.reports = map[cluster.NodeID]*mesh.VolumeReport{}
 	}
-	if m.reports[node] = r; r == nil {
-		delete(m.reports, node)
+	if vr.reports[node] = r; r == nil {
+		delete(vr.reports, node)
 	}
 }
 
 // dropDestroyed removes destroyed volumes from a node's report, where they would look like orphans until the next
 // report.
-func (m *VolumeReports) dropDestroyed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (vr *VolumeReports) dropDestroyed(st *cluster.State, node cluster.NodeID, gone []cluster.VolumeID) {
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
 	for _, v := range st.DestroyedOn(node) {
-		if r := m.reports[node]; r != nil && slices.Contains(gone, v.ID) {
+		if r := vr.reports[node]; r != nil && slices.Contains(gone, v.ID) {
 			if i := st.RefOf(v).Find(r.Held); i >= 0 {
-				m.reports[node] = &mesh.VolumeReport{Held: slices.Delete(slices.Clone(r.Held), i, i+1)}
+				vr.reports[node] = &mesh.VolumeReport{Held: slices.Delete(slices.Clone(r.Held), i, i+1)}
 			}
 		}
 	}
 }
 
 // forget drops the reports of an earlier leader term.
-func (m *VolumeReports) forget() {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	clear(m.reports)
+func (vr *VolumeReports) forget() {
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
+	clear(vr.reports)
 }
 
 // Holdings returns the reports of members. A node whose engine does not respond counts as holding nothing.
-func (m *VolumeReports) Holdings(st *cluster.State) scheduler.Holdings {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	maps.DeleteFunc(m.reports, func(id cluster.NodeID, _ *mesh.VolumeReport) bool { return st.WasRemoved(id) })
+func (vr *VolumeReports) Holdings(st *cluster.State) scheduler.Holdings {
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
+	maps.DeleteFunc(vr.reports, func(id cluster.NodeID, _ *mesh.VolumeReport) bool { return st.WasRemoved(id) })
 	all := scheduler.Holdings{}
-	for id, r := range m.reports {
+	for id, r := range vr.reports {
 		all[id] = r.Held
 	}
 	return all
@@ -80,21 +80,21 @@ func (m *VolumeReports) Holdings(st *cluster.State) scheduler.Holdings {
 const reportDelay = 30 * time.Second
 
 // NoteFilled records that a copy into a volume is complete, so that an older report does not make it look lost.
-func (m *VolumeReports) NoteFilled(id cluster.VolumeID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.filled == nil {
-		m.filled = map[cluster.VolumeID]time.Time{}
+func (vr *VolumeReports) NoteFilled(id cluster.VolumeID) {
+	vr.mu.Lock()
+	defer vr.mu.Unlock()
+	if vr.filled == nil {
+		vr.filled = map[cluster.VolumeID]time.Time{}
 	}
-	maps.DeleteFunc(m.filled, func(_ cluster.VolumeID, at time.Time) bool { return time.Since(at) >= reportDelay })
-	m.filled[id] = time.Now()
+	maps.DeleteFunc(vr.filled, func(_ cluster.VolumeID, at time.Time) bool { return time.Since(at) >= reportDelay })
+	vr.filled[id] = time.Now()
 }
 
 // Missing reports whether the node of a written volume has reported that it lacks the data.
-func (m *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
-	m.mu.Lock()
-	r, filled := m.reports[v.Node], m.filled[v.ID]
-	m.mu.Unlock()
+func (vr *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
+	vr.mu.Lock()
+	r, filled := vr.reports[v.Node], vr.filled[v.ID]
+	vr.mu.Unlock()
 	if r == nil || r.Unknown || time.Since(filled) < reportDelay {
 		return false
 	}
@@ -104,11 +104,11 @@ func (m *VolumeReports) Missing(st *cluster.State, v *cluster.Volume) bool {
 	return scheduler.Holdings{v.Node: r.Held}.Missing(st, v)
 }
 
-func (m *VolumeReports) samples(st *cluster.State) (all []cluster.Reading) {
+func (vr *VolumeReports) samples(st *cluster.State) (all []cluster.Reading) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
 			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
-			r.Add(cluster.MetricVolumeMissing, control.BoolValue(m.Missing(st, v)))
+			r.Add(cluster.MetricVolumeMissing, control.BoolValue(vr.Missing(st, v)))
 			all = append(all, r)
 		}
 	}

@@ -41,7 +41,8 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 		return a.checkMail()
 	}
 	if a.To+a.From+a.SMTP+a.User+a.Password != "" {
-		return "", cluster.Invalid("target", "a target of kind %s is not told by e-mail", kind).WithHint("for e-mail: paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")
+		return "", cluster.Invalid("target", "a target of kind %s is not told by e-mail", kind).
+			WithHint("for e-mail: paas alerts targets add NAME --email ADDRESS --smtp HOST:PORT")
 	}
 	u, err := url.Parse(a.URL)
 	bad := cluster.Invalid("url", "the URL cannot be used").WithHint("for example: https://alerts.example.com/hook")
@@ -60,12 +61,14 @@ func (a *Access) Check(kind cluster.TargetKind) (shown string, err error) {
 
 func (a *Access) checkMail() (shown string, err error) {
 	if a.URL != "" {
-		return "", cluster.Invalid("url", "a mailbox has no URL").WithHint("name the server that takes the mail: --smtp HOST:PORT")
+		return "", cluster.Invalid("url", "a mailbox has no URL").
+			WithHint("name the server that takes the mail: --smtp HOST:PORT")
 	}
 	for _, address := range []string{a.To, a.From} {
 		parsed, err := mail.ParseAddress(address)
 		if err != nil || parsed.Address != address || len(address) > 200 || cluster.ValidateLine("address", address) != nil {
-			return "", cluster.Invalid("email", "%.60q is no e-mail address", address).WithHint("for example: --email ops@example.com")
+			return "", cluster.Invalid("email", "%.60q is no e-mail address", address).
+				WithHint("for example: --email ops@example.com")
 		}
 	}
 	host, port, err := net.SplitHostPort(a.SMTP)
@@ -75,7 +78,8 @@ func (a *Access) checkMail() (shown string, err error) {
 	if a.User == "" && a.Password != "" {
 		return "", cluster.Invalid("user", "a password needs a user").WithHint("name the user: --user NAME")
 	}
-	if a.User != "" && cluster.ValidateLine("user", a.User) != nil || len(a.Password) > 1000 || strings.ContainsAny(a.Password, "\x00\r\n") {
+	if a.User != "" && cluster.ValidateLine("user", a.User) != nil ||
+		len(a.Password) > 1000 || strings.ContainsAny(a.Password, "\x00\r\n") {
 		return "", cluster.Invalid("user", "no mail server takes such a user or password").Because("each is one line")
 	}
 	return a.To, nil

@@ -105,8 +105,9 @@ func sendMail(c *smtp.Client, a Access, l Notification) error {
 func message(a Access, l Notification) []byte {
 	var b bytes.Buffer
 	_, domain, _ := strings.Cut(a.From, "@")
-	for _, h := range [][2]string{{"From", a.From}, {"To", a.To}, {"Message-ID", "<" + rand.Text() + "@" + domain + ">"}, // large providers refuse mail without one
-		{"Subject", mime.QEncoding.Encode("utf-8", "[paas] "+outgoing.Said(l.subject()))},
+	for _, h := range [][2]string{{"From", a.From}, {"To", a.To},
+		{"Message-ID", "<" + rand.Text() + "@" + domain + ">"}, // large providers refuse mail without one
+		{"Subject", mime.QEncoding.Encode("utf-8", "[paas] "+outgoing.Excerpt(l.subject()))},
 		{"Date", l.At.Format(time.RFC1123Z)}, {"MIME-Version", "1.0"}, {"Content-Type", "text/plain; charset=utf-8"},
 		{"Content-Transfer-Encoding", "base64"}, {"Auto-Submitted", "auto-generated"}} {
 		fmt.Fprintf(&b, "%s: %s\r\n", h[0], h[1])

@@ -39,12 +39,12 @@ type webhookAlert struct {
 	Ended    *time.Time        `json:"ended,omitempty"`
 }
 
-func (l *Notification) webhookBody() webhookBody {
-	h := webhookBody{Cluster: l.Cluster, Domain: l.Domain, Test: l.Test, Text: l.text(), Alerts: []webhookAlert{}}
-	for _, a := range l.Begun {
+func (n *Notification) webhookBody() webhookBody {
+	h := webhookBody{Cluster: n.Cluster, Domain: n.Domain, Test: n.Test, Text: n.text(), Alerts: []webhookAlert{}}
+	for _, a := range n.Begun {
 		h.Alerts = append(h.Alerts, webhookAlert{a.ID, "firing", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, nil})
 	}
-	for _, a := range l.Ended {
+	for _, a := range n.Ended {
 		h.Alerts = append(h.Alerts, webhookAlert{a.ID, "ended", a.Rule, a.Severity, a.Summary, a.Labels, a.Since, &a.Ended})
 	}
 	return h
@@ -61,24 +61,25 @@ type alertmanagerAlert struct {
 // alertmanagerTTL is how long Alertmanager keeps an alert firing without an update. Resolutions are sent explicitly.
 const alertmanagerTTL = 30 * 24 * time.Hour
 
-func (l *Notification) alertmanagerAlerts() []alertmanagerAlert {
+func (n *Notification) alertmanagerAlerts() []alertmanagerAlert {
 	all := []alertmanagerAlert{}
 	add := func(a *cluster.Alert, ends time.Time) {
-		m := alertmanagerAlert{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary}, StartsAt: a.Since, EndsAt: ends}
+		m := alertmanagerAlert{Labels: map[string]string{}, Annotations: map[string]string{"summary": a.Summary},
+			StartsAt: a.Since, EndsAt: ends}
 		for name, value := range a.Labels { // map order does not matter
 			m.Labels[name] = value
 		}
-		m.Labels["alertname"], m.Labels["severity"], m.Labels["cluster"] = string(a.Rule), string(a.Severity), string(l.Cluster)
+		m.Labels["alertname"], m.Labels["severity"], m.Labels["cluster"] = string(a.Rule), string(a.Severity), string(n.Cluster)
 		all = append(all, m)
 	}
-	for _, a := range l.Begun {
-		add(a, l.At.Add(alertmanagerTTL))
+	for _, a := range n.Begun {
+		add(a, n.At.Add(alertmanagerTTL))
 	}
-	for _, a := range l.Ended {
+	for _, a := range n.Ended {
 		add(a, a.Ended)
 	}
-	if l.Test { // the test alert expires after a minute
-		add(&cluster.Alert{Rule: "test", Severity: cluster.SeverityInfo, Summary: testText, Since: l.At}, l.At.Add(time.Minute))
+	if n.Test { // the test alert expires after a minute
+		add(&cluster.Alert{Rule: "test", Severity: cluster.SeverityInfo, Summary: testText, Since: n.At}, n.At.Add(time.Minute))
 	}
 	return all
 }
@@ -86,15 +87,15 @@ func (l *Notification) alertmanagerAlerts() []alertmanagerAlert {
 const testText = "This is a test: alerts arrive here."
 
 // subject returns a one-line summary.
-func (l *Notification) subject() string {
-	if l.Test {
+func (n *Notification) subject() string {
+	if n.Test {
 		return "test of alerts"
 	}
-	first := append(append([]*cluster.Alert{}, l.Begun...), l.Ended...)[0]
-	if len(l.Begun) == 0 {
-		return "over: " + first.Summary + more(len(l.Ended)-1)
+	first := append(append([]*cluster.Alert{}, n.Begun...), n.Ended...)[0]
+	if len(n.Begun) == 0 {
+		return "over: " + first.Summary + more(len(n.Ended)-1)
 	}
-	return first.Summary + more(len(l.Begun)-1)
+	return first.Summary + more(len(n.Begun)-1)
 }
 
 func more(n int) string {
@@ -105,17 +106,17 @@ func more(n int) string {
 }
 
 // text returns the plain-text body, with one line for each alert.
-func (l *Notification) text() string {
+func (n *Notification) text() string {
 	var b strings.Builder
-	if l.Test {
+	if n.Test {
 		b.WriteString(testText + "\n")
 	}
-	for _, a := range l.Begun {
+	for _, a := range n.Begun {
 		fmt.Fprintf(&b, "%s: %s\n", strings.ToUpper(string(a.Severity)), a.Summary)
 	}
-	for _, a := range l.Ended {
+	for _, a := range n.Ended {
 		fmt.Fprintf(&b, "over after %s: %s\n", a.Ended.Sub(a.Since).Round(time.Second), a.Summary)
 	}
-	fmt.Fprintf(&b, "cluster %s (%s)", l.Domain, l.Cluster)
+	fmt.Fprintf(&b, "cluster %s (%s)", n.Domain, n.Cluster)
 	return b.String()
 }

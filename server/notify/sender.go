@@ -35,7 +35,8 @@ func NewSender(config *tls.Config, g outgoing.Guard) *Sender {
 		config = &tls.Config{MinVersion: tls.VersionTLS12}
 	}
 	return &Sender{tls: config, dialer: g.Dialer(dialTimeout), client: &http.Client{
-		Transport: g.Web(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true, ForceAttemptHTTP2: true}, dialTimeout),
+		Transport: g.Transport(&http.Transport{TLSClientConfig: config, DisableKeepAlives: true,
+			ForceAttemptHTTP2: true}, dialTimeout),
 		// Notifications go only to the configured address.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
@@ -81,7 +82,7 @@ func (s *Sender) post(ctx context.Context, address, key string, at time.Time, co
 	}
 	defer resp.Body.Close()
 	said, _ := io.ReadAll(io.LimitReader(resp.Body, 200)) // only the status decides success
-	answer := strings.TrimSpace(resp.Status + " " + outgoing.Said(string(said)))
+	answer := strings.TrimSpace(resp.Status + " " + outgoing.Excerpt(string(said)))
 	if resp.StatusCode/100 != 2 {
 		return "", fmt.Errorf("it answered %s", answer)
 	}

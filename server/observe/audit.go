@@ -22,31 +22,31 @@ const (
 )
 
 // addOwnLine buffers a log line of a build or of the platform.
-func (m *collector) addOwnLine(labels []string, line cluster.OutputLine) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.ownLines) >= maxOwnLines {
-		m.ownLines = m.ownLines[1:]
+func (c *collector) addOwnLine(labels []string, line cluster.OutputLine) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.ownLines) >= maxOwnLines {
+		c.ownLines = c.ownLines[1:]
 	}
-	m.ownLines = append(m.ownLines, cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}})
+	c.ownLines = append(c.ownLines, cluster.OutputStream{Labels: labels, Lines: []cluster.OutputLine{line}})
 }
 
 // flushOwnLines writes the server's own lines to the stores until ctx is done.
-func (m *collector) flushOwnLines(ctx context.Context) error {
+func (c *collector) flushOwnLines(ctx context.Context) error {
 	for wait.Sleep(ctx, ownLogInterval) == nil {
-		m.mu.Lock()
-		notes := m.ownLines
-		m.ownLines = nil
-		m.mu.Unlock()
+		c.mu.Lock()
+		notes := c.ownLines
+		c.ownLines = nil
+		c.mu.Unlock()
 		if len(notes) == 0 {
 			continue
 		}
-		if err := m.storeLogs(ctx, mergeStreams(notes)); err != nil {
-			m.Log.Debug("lines of builds wait", "err", err)
-			m.mu.Lock()
-			m.ownLines = append(notes, m.ownLines...)
-			m.ownLines = m.ownLines[max(0, len(m.ownLines)-maxOwnLines):]
-			m.mu.Unlock()
+		if err := c.storeLogs(ctx, mergeStreams(notes)); err != nil {
+			c.Log.Debug("lines of builds wait", "err", err)
+			c.mu.Lock()
+			c.ownLines = append(notes, c.ownLines...)
+			c.ownLines = c.ownLines[max(0, len(c.ownLines)-maxOwnLines):]
+			c.mu.Unlock()
 		}
 	}
 	return nil
@@ -68,16 +68,16 @@ func mergeStreams(all []cluster.OutputStream) []cluster.OutputStream {
 
 // writeAuditTrail copies cluster events to the log stores. It runs on the leader. Every event becomes a platform log
 // line, and a change by a user also becomes an audit line.
-func (m *collector) writeAuditTrail(ctx context.Context) error {
+func (c *collector) writeAuditTrail(ctx context.Context) error {
 	for failures := 0; ctx.Err() == nil; {
-		last, err := m.lastEvent(ctx)
+		last, err := c.lastEvent(ctx)
 		if err == nil {
 			failures = 0
-			err = m.writeEventsAfter(ctx, last)
+			err = c.writeEventsAfter(ctx, last)
 		}
 		if err != nil && ctx.Err() == nil {
 			failures++
-			m.Log.Debug("the audit trail waits", "err", err)
+			c.Log.Debug("the audit trail waits", "err", err)
 			_ = wait.Sleep(ctx, wait.Backoff(failures)) // the loop checks ctx
 		}
 	}
@@ -85,15 +85,15 @@ func (m *collector) writeAuditTrail(ctx context.Context) error {
 }
 
 // lastEvent returns the index of the newest event in the stores, or 0.
-func (m *collector) lastEvent(ctx context.Context) (index uint64, err error) {
+func (c *collector) lastEvent(ctx context.Context) (index uint64, err error) {
 	for _, source := range []cluster.OutputSource{cluster.OutputPlatform, cluster.OutputAudit} { // their retention periods differ
-		err = m.search(ctx, cluster.OutputSearch{Sources: []cluster.OutputSource{source}, Last: 1}, func(f map[string]string) error {
+		err = c.search(ctx, cluster.OutputSearch{Sources: []cluster.OutputSource{source}, Last: 1}, func(f map[string]string) error {
 			n, err := strconv.ParseUint(f["index"], 10, 64)
 			index = max(index, n)
 			return err
 		})
 		if errors.Is(err, errNoStores) { // without stores, only drains receive events, and only new events
-			return m.Store.State().Index(), nil
+			return c.Store.State().Index(), nil
 		}
 		if err != nil {
 			return 0, err
@@ -102,9 +102,9 @@ func (m *collector) lastEvent(ctx context.Context) (index uint64, err error) {
 	return index, nil
 }
 
-func (m *collector) writeEventsAfter(ctx context.Context, last uint64) error {
+func (c *collector) writeEventsAfter(ctx context.Context, last uint64) error {
 	for {
-		st := m.Store.State()
+		st := c.Store.State()
 		var lines []cluster.OutputStream
 		var events []*cluster.Event
 		for e := range st.EventsSince(last) {
@@ -114,42 +114,42 @@ func (m *collector) writeEventsAfter(ctx context.Context, last uint64) error {
 			lines, events = append(lines, eventLines(e)...), append(events, e)
 		}
 		if len(lines) == 0 {
-			if err := m.AwaitChange(ctx, st, time.Hour); err != nil {
+			if err := c.AwaitChange(ctx, st, time.Hour); err != nil {
 				return err
 			}
 			continue
 		}
-		if err := m.storeLogs(ctx, mergeStreams(lines)); err != nil {
+		if err := c.storeLogs(ctx, mergeStreams(lines)); err != nil {
 			return err
 		}
-		m.countEvents(events)
+		c.countEvents(events)
 		last = eventIndex(lines[len(lines)-1])
 	}
 }
 
 // countEvents adds events to the counters of this leader term.
-func (m *collector) countEvents(events []*cluster.Event) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (c *collector) countEvents(events []*cluster.Event) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	for _, e := range events {
 		switch e.Action {
 		case "app.destroyed":
-			delete(m.eventCounts, e.App)
+			delete(c.eventCounts, e.App)
 			continue
 		case "app.renamed":
-			delete(m.eventCounts, cluster.AppName(e.Before))
+			delete(c.eventCounts, cluster.AppName(e.Before))
 		}
-		if m.eventCounts[e.App] == nil {
-			m.eventCounts[e.App] = map[string]int{}
+		if c.eventCounts[e.App] == nil {
+			c.eventCounts[e.App] = map[string]int{}
 		}
-		m.eventCounts[e.App][e.Action]++
+		c.eventCounts[e.App][e.Action]++
 	}
 }
 
 // eventSamples returns the event counters as metrics. The caller holds mu.
-func (m *collector) eventSamples() []cluster.Reading {
+func (c *collector) eventSamples() []cluster.Reading {
 	var all []cluster.Reading
-	for app, actions := range m.eventCounts {
+	for app, actions := range c.eventCounts {
 		var r cluster.Reading
 		if app != "" {
 			r.Labels = []string{"app", string(app)}
@@ -170,7 +170,8 @@ func eventLines(e *cluster.Event) []cluster.OutputStream {
 			fields = append(fields, f[0], f[1])
 		}
 	}
-	line := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: append(fields, "index", strconv.FormatUint(e.Index, 10))} // eventIndex expects the index last
+	fields = append(fields, "index", strconv.FormatUint(e.Index, 10)) // eventIndex expects the index last
+	line := cluster.OutputLine{At: e.At.UnixNano(), Text: e.Text, Fields: fields}
 	of := func(s cluster.OutputSource) cluster.OutputStream {
 		labels := []string{"source", string(s)}
 		if e.App != "" {

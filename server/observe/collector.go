@@ -65,8 +65,8 @@ type collector struct {
 }
 
 // addSamples labels a node's samples and adds them to the next batch.
-func (m *collector) addSamples(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
-	st := m.Store.State()
+func (c *collector) addSamples(node cluster.NodeID, readings []cluster.Reading, now time.Time) {
+	st := c.Store.State()
 	n, err := st.Node(node)
 	if err != nil {
 		return // the node was removed
@@ -79,89 +79,89 @@ func (m *collector) addSamples(node cluster.NodeID, readings []cluster.Reading, 
 		readings[i].Born = 0
 		readings[i].Labels = append(readings[i].Labels, "node", n.Name, "zone", string(n.Zone))
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.newest[node] = readings
-	m.moments = append(m.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.newest[node] = readings
+	c.moments = append(c.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
 }
 
 // collect periodically sends batches of metrics to all servers. It runs on the leader.
-func (m *collector) collect(ctx context.Context) error {
-	m.mu.Lock()
-	m.moments = nil // left over from an earlier term
-	clear(m.newest)
-	clear(m.eventCounts)
-	m.mu.Unlock()
+func (c *collector) collect(ctx context.Context) error {
+	c.mu.Lock()
+	c.moments = nil // left over from an earlier term
+	clear(c.newest)
+	clear(c.eventCounts)
+	c.mu.Unlock()
 	var own time.Time // when the state was last sampled
 	for wait.Sleep(ctx, batchEvery) == nil {
 		now := time.Now()
 		if now.Sub(own) >= cluster.ReadingInterval-batchEvery/2 {
 			own = now
-			m.sampleState(m.Store.State(), now)
+			c.sampleState(c.Store.State(), now)
 		}
-		m.replicateBatch(ctx, m.batch(now))
+		c.replicateBatch(ctx, c.batch(now))
 	}
 	return nil
 }
 
 // sampleState adds the metrics derived from st, and drops the samples of nodes that are removed or down.
-func (m *collector) sampleState(st *cluster.State, now time.Time) {
-	readings := stateSamples(st, m.Self)
-	for _, source := range m.sources {
+func (c *collector) sampleState(st *cluster.State, now time.Time) {
+	readings := stateSamples(st, c.Self)
+	for _, source := range c.sources {
 		readings = append(readings, source(st)...)
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	readings = append(readings, m.eventSamples()...)
-	m.newest[""] = readings
-	m.moments = append(m.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
-	for id := range m.newest {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	readings = append(readings, c.eventSamples()...)
+	c.newest[""] = readings
+	c.moments = append(c.moments, telemetry.Moment{At: now.UnixMilli(), Readings: readings})
+	for id := range c.newest {
 		if n, err := st.Node(id); id != "" && (err != nil || n.State == cluster.NodeDown) {
-			delete(m.newest, id)
+			delete(c.newest, id)
 		}
 	}
 }
 
 // batch returns the metrics received since the last batch, or nil.
-func (m *collector) batch(now time.Time) *telemetry.Batch {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if len(m.moments) == 0 {
+func (c *collector) batch(now time.Time) *telemetry.Batch {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.moments) == 0 {
 		return nil
 	}
-	b := &telemetry.Batch{After: m.last, At: max(now.UnixMilli(), m.last+1), Moments: m.moments}
-	m.moments = nil
+	b := &telemetry.Batch{After: c.last, At: max(now.UnixMilli(), c.last+1), Moments: c.moments}
+	c.moments = nil
 	return b
 }
 
 // replicateBatch sends a batch to every server. A server that misses it detects the gap at the next batch.
-func (m *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
+func (c *collector) replicateBatch(ctx context.Context, b *telemetry.Batch) {
 	if b == nil {
 		return
 	}
 	var text bytes.Buffer
 	if err := b.Encode(&text); err != nil {
-		m.Log.Error("measurements could not be encoded and are lost", "err", err)
+		c.Log.Error("measurements could not be encoded and are lost", "err", err)
 		return
 	}
-	m.queueBatch(b, text.Bytes())
-	if m.onMetrics != nil {
-		m.onMetrics(b.Moments)
+	c.queueBatch(b, text.Bytes())
+	if c.onMetrics != nil {
+		c.onMetrics(b.Moments)
 	}
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
 	var g errgroup.Group
-	for _, id := range m.OtherServers() {
-		if id == m.Self {
+	for _, id := range c.OtherServers() {
+		if id == c.Self {
 			continue
 		}
 		g.Go(func() error {
-			resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements", bytes.NewReader(text.Bytes()))
+			resp, err := c.peers.Request(ctx, id, http.MethodPost, "/measurements", bytes.NewReader(text.Bytes()))
 			if err == nil {
 				err = resp.Body.Close()
 			}
 			if err != nil {
-				m.Log.Debug("a server did not take measurements", "server", id, "err", err)
+				c.Log.Debug("a server did not take measurements", "server", id, "err", err)
 			}
 			return nil
 		})
@@ -176,35 +176,35 @@ type queuedBatch struct {
 }
 
 // queueBatch queues a batch for the local stores, and records a gap if earlier batches are missing.
-func (m *collector) queueBatch(b *telemetry.Batch, text []byte) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	last := m.last
-	m.last = max(last, b.At)
-	if m.stores == nil {
+func (c *collector) queueBatch(b *telemetry.Batch, text []byte) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	last := c.last
+	c.last = max(last, b.At)
+	if c.stores == nil {
 		return
 	}
 	if last == 0 || b.After > last || b.At-last > gapTime.Milliseconds() {
-		m.addGap(gap{from: max(last, m.oldest), to: b.At, lines: last == 0})
+		c.addGap(gap{from: max(last, c.oldest), to: b.At, lines: last == 0})
 	}
-	m.waiting = append(m.waiting, queuedBatch{after: last, at: b.At, text: text})
-	if len(m.waiting) > maxQueuedBatches {
-		m.addGap(gap{from: m.waiting[0].after, to: m.waiting[0].at})
-		m.waiting = m.waiting[1:]
+	c.waiting = append(c.waiting, queuedBatch{after: last, at: b.At, text: text})
+	if len(c.waiting) > maxQueuedBatches {
+		c.addGap(gap{from: c.waiting[0].after, to: c.waiting[0].at})
+		c.waiting = c.waiting[1:]
 	}
-	wait.Notify(m.fresh)
+	wait.Notify(c.fresh)
 }
 
 // runWriter writes queued data to the local stores until ctx is done.
-func (m *collector) runWriter(ctx context.Context) error {
+func (c *collector) runWriter(ctx context.Context) error {
 	for ctx.Err() == nil {
-		if err := m.flush(ctx); err != nil {
-			m.Log.Debug("measurements wait", "err", err)
+		if err := c.flush(ctx); err != nil {
+			c.Log.Debug("measurements wait", "err", err)
 			_ = wait.Sleep(ctx, time.Second) // the loop checks ctx
 			continue
 		}
 		select {
-		case <-m.fresh:
+		case <-c.fresh:
 		case <-ctx.Done():
 		}
 	}
@@ -212,37 +212,37 @@ func (m *collector) runWriter(ctx context.Context) error {
 }
 
 // flush writes the queued metric batches and log lines to the stores, oldest first.
-func (m *collector) flush(ctx context.Context) error {
+func (c *collector) flush(ctx context.Context) error {
 	for {
-		m.mu.Lock()
-		waiting, spare := m.waiting, m.spare
-		m.mu.Unlock()
+		c.mu.Lock()
+		waiting, spare := c.waiting, c.spare
+		c.mu.Unlock()
 		switch {
 		case len(waiting) > 0:
-			if err := m.stores.Write(ctx, bytes.NewReader(waiting[0].text)); err != nil {
+			if err := c.stores.Write(ctx, bytes.NewReader(waiting[0].text)); err != nil {
 				return err
 			}
-			m.mu.Lock()
-			if len(m.waiting) > 0 && m.waiting[0].at == waiting[0].at { // the batch may have been dropped meanwhile
-				m.waiting = m.waiting[1:]
+			c.mu.Lock()
+			if len(c.waiting) > 0 && c.waiting[0].at == waiting[0].at { // the batch may have been dropped meanwhile
+				c.waiting = c.waiting[1:]
 			}
-			m.mu.Unlock()
+			c.mu.Unlock()
 		case len(spare) > 0:
-			if err := m.stores.WriteLines(ctx, bytes.NewReader(spare[0])); err != nil {
+			if err := c.stores.WriteLines(ctx, bytes.NewReader(spare[0])); err != nil {
 				return err
 			}
-			m.mu.Lock()
-			m.spare, m.spareSize = m.spare[1:], m.spareSize-len(spare[0])
-			m.mu.Unlock()
+			c.mu.Lock()
+			c.spare, c.spareSize = c.spare[1:], c.spareSize-len(spare[0])
+			c.mu.Unlock()
 		default:
-			m.recordDropped()
+			c.recordDropped()
 			return nil
 		}
 	}
 }
 
 // serveBatch receives a batch from the leader.
-func (m *collector) serveBatch(w http.ResponseWriter, r *http.Request) {
+func (c *collector) serveBatch(w http.ResponseWriter, r *http.Request) {
 	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
 	var b telemetry.Batch
 	if err == nil {
@@ -252,41 +252,43 @@ func (m *collector) serveBatch(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	m.queueBatch(&b, text)
+	c.queueBatch(&b, text)
 	w.WriteHeader(http.StatusNoContent)
 }
 
 // serveCopy sends another server the local metrics of a time range.
-func (m *collector) serveCopy(w http.ResponseWriter, r *http.Request) {
+func (c *collector) serveCopy(w http.ResponseWriter, r *http.Request) {
 	from, err1 := strconv.ParseInt(r.FormValue("from"), 10, 64)
 	to, err2 := strconv.ParseInt(r.FormValue("to"), 10, 64)
 	if err := errors.Join(err1, err2); err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
-	m.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/copy",
+	c.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/copy",
 		Query: url.Values{"from": {strconv.FormatInt(from, 10)}, "to": {strconv.FormatInt(to, 10)}}})
 }
 
 // serveBlock sends another server a block of older metrics.
-func (m *collector) serveBlock(w http.ResponseWriter, r *http.Request) {
-	m.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/block", Query: url.Values{"before": {r.FormValue("before")}}})
+func (c *collector) serveBlock(w http.ResponseWriter, r *http.Request) {
+	c.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: "/block",
+		Query: url.Values{"before": {r.FormValue("before")}}})
 }
 
 // onlyParameter restricts a forwarded query to the apps that the caller may see.
 const onlyParameter = "paas_only_apps"
 
 // serveQuery runs another server's query on the local stores.
-func (m *collector) serveQuery(w http.ResponseWriter, r *http.Request) {
+func (c *collector) serveQuery(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	only := q[onlyParameter]
 	q.Del(onlyParameter)
-	m.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"), Query: q, OnlyApps: only})
+	c.proxy(w, r, telemetry.Question{Method: http.MethodGet, Path: strings.TrimPrefix(r.URL.Path, "/measurements/ask"),
+		Query: q, OnlyApps: only})
 }
 
 // proxy sends q to the local stores and copies their response to w.
-func (m *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Question) {
-	resp, err := m.stores.Ask(r.Context(), q)
+func (c *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Question) {
+	resp, err := c.stores.Ask(r.Context(), q)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -300,8 +302,8 @@ func (m *collector) proxy(w http.ResponseWriter, r *http.Request, q telemetry.Qu
 }
 
 // serveSearch runs another server's log search on the local stores.
-func (m *collector) serveSearch(w http.ResponseWriter, r *http.Request) {
-	m.proxy(w, r, telemetry.Question{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
+func (c *collector) serveSearch(w http.ResponseWriter, r *http.Request) {
+	c.proxy(w, r, telemetry.Question{Method: http.MethodPost, Path: "/search", Body: http.MaxBytesReader(w, r.Body, maxSearch)})
 }
 
 func serveNoStores(w http.ResponseWriter, _ *http.Request) {

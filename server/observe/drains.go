@@ -87,7 +87,8 @@ func (s *drainService) reconcile(ctx context.Context, st *cluster.State, running
 			continue
 		}
 		ctx, stop := context.WithCancel(ctx)
-		r := &runningDrain{name: d.Name, createdAt: d.CreatedAt, pump: drain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
+		r := &runningDrain{name: d.Name, createdAt: d.CreatedAt,
+			pump: drain.NewPump(target, s.Log.With("drain", string(d.Name))), stop: stop}
 		s.pumps[d.Name] = r
 		running.Go(func() { r.pump.Run(ctx) })
 	}
@@ -272,7 +273,8 @@ func (s *drainService) AddDrain(ctx context.Context, in api.AddDrain) (*api.NewD
 	if err != nil {
 		return nil, err
 	}
-	d := cluster.Drain{Name: in.Name, App: in.App, Sources: in.Sources, Address: t.Address(), Inside: api.ActorFrom(ctx).May(cluster.RoleOwner, "")}
+	d := cluster.Drain{Name: in.Name, App: in.App, Sources: in.Sources, Address: t.Address(),
+		Inside: api.ActorFrom(ctx).May(cluster.RoleOwner, "")}
 	if d.Name == "" {
 		d.Name = freeDrainName(st, end.Protocol, in.App)
 	}
@@ -321,8 +323,9 @@ func (s *drainService) TestDrain(ctx context.Context, name cluster.DrainName) (*
 	ctx, cancel := context.WithTimeout(ctx, drainTestTimeout)
 	defer cancel()
 	now := time.Now()
-	line := drain.Line{Labels: []string{"source", string(cluster.OutputPlatform)}, OutputLine: cluster.OutputLine{At: now.UnixNano(),
-		Text: "drain " + string(name) + " was tested by " + s.By(ctx).Actor, Fields: []string{"level", "info"}}}
+	line := drain.Line{Labels: []string{"source", string(cluster.OutputPlatform)},
+		OutputLine: cluster.OutputLine{At: now.UnixNano(),
+			Text: "drain " + string(name) + " was tested by " + s.By(ctx).Actor, Fields: []string{"level", "info"}}}
 	if d.App != "" {
 		line.Labels = append(line.Labels, "app", string(d.App))
 	}

@@ -33,39 +33,39 @@ type gap struct {
 }
 
 // addGap records a gap. The caller holds mu.
-func (m *collector) addGap(g gap) {
-	if n := len(m.gaps); n > 0 && n >= maxGaps {
-		m.gaps[n-1].to = max(m.gaps[n-1].to, g.to)
+func (c *collector) addGap(g gap) {
+	if n := len(c.gaps); n > 0 && n >= maxGaps {
+		c.gaps[n-1].to = max(c.gaps[n-1].to, g.to)
 	} else {
-		m.gaps = append(m.gaps, g)
+		c.gaps = append(c.gaps, g)
 	}
-	wait.Notify(m.missed)
+	wait.Notify(c.missed)
 }
 
 // backfill copies missing data from the other servers, newest hour first, until ctx is done.
-func (m *collector) backfill(ctx context.Context) error {
+func (c *collector) backfill(ctx context.Context) error {
 	var floor int64 // time of the newest local sample at startup
 	for known := false; !known; known = known || wait.Sleep(ctx, time.Second) != nil {
-		newest, err := m.stores.Newest(ctx)
+		newest, err := c.stores.Newest(ctx)
 		floor, known = newest, err == nil
 	}
-	if err := m.recordDowntime(floor); err != nil {
-		m.Log.Warn("measurements of the time in which this server was away are not copied", "err", err)
+	if err := c.recordDowntime(floor); err != nil {
+		c.Log.Warn("measurements of the time in which this server was away are not copied", "err", err)
 	}
 	for ctx.Err() == nil {
-		part, ok := m.newestPart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
-		if !ok && m.stepHistory(ctx) {
+		part, ok := c.newestPart(max(floor, time.Now().Add(-lateLimit).UnixMilli()))
+		if !ok && c.stepHistory(ctx) {
 			continue
 		}
 		if !ok {
 			select {
-			case <-m.missed:
+			case <-c.missed:
 			case <-ctx.Done():
 			}
 			continue
 		}
-		if err := m.copyGap(ctx, part); err != nil {
-			m.Log.Debug("a gap in the measurements waits", "err", err)
+		if err := c.copyGap(ctx, part); err != nil {
+			c.Log.Debug("a gap in the measurements waits", "err", err)
 			delay := fillRetryDelay
 			if errors.Is(err, telemetry.ErrFull) {
 				delay = historyRetryDelay
@@ -73,50 +73,50 @@ func (m *collector) backfill(ctx context.Context) error {
 			_ = wait.Sleep(ctx, delay) // the loop checks ctx
 			continue
 		}
-		m.markFilled(part)
+		c.markFilled(part)
 	}
 	return nil
 }
 
 // newestPart returns up to the last fillSpan of the newest gap. It discards the parts of gaps before floor.
-func (m *collector) newestPart(floor int64) (gap, bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for n := len(m.gaps); n > 0; n = len(m.gaps) {
-		g := m.gaps[n-1]
+func (c *collector) newestPart(floor int64) (gap, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for n := len(c.gaps); n > 0; n = len(c.gaps) {
+		g := c.gaps[n-1]
 		if g.from = max(g.from, floor); g.from < g.to {
 			g.from = max(g.from, g.to-fillSpan.Milliseconds())
 			return g, true
 		}
-		m.gaps = m.gaps[:n-1]
+		c.gaps = c.gaps[:n-1]
 	}
 	return gap{}, false
 }
 
 // markFilled removes a copied part from its gap.
-func (m *collector) markFilled(part gap) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for i := range m.gaps {
-		if m.gaps[i].to == part.to {
-			m.gaps[i].to = part.from
+func (c *collector) markFilled(part gap) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i := range c.gaps {
+		if c.gaps[i].to == part.to {
+			c.gaps[i].to = part.from
 		}
 	}
 }
 
 // copyGap copies samples from every other server, and lines from the first server that has any. It succeeds without
 // copying if there is no other server.
-func (m *collector) copyGap(ctx context.Context, g gap) error {
+func (c *collector) copyGap(ctx context.Context, g gap) error {
 	var errs []error
 	var samples, lines int64
 	asked := 0
-	for _, id := range m.NearestServers() {
-		if id == m.Self {
+	for _, id := range c.NearestServers() {
+		if id == c.Self {
 			continue
 		}
-		n, err := m.copySamples(ctx, id, g)
+		n, err := c.copySamples(ctx, id, g)
 		if err == nil && g.lines && lines == 0 {
-			lines, err = m.copyLines(ctx, id, g)
+			lines, err = c.copyLines(ctx, id, g)
 		}
 		if err != nil {
 			errs = append(errs, err)
@@ -129,31 +129,33 @@ func (m *collector) copyGap(ctx context.Context, g gap) error {
 		return errors.Join(errs...)
 	}
 	if samples+lines > 0 {
-		m.Log.Info("missing measurements copied from other servers", "samples", samples, "lines", lines, "span", time.Duration(g.to-g.from)*time.Millisecond)
+		c.Log.Info("missing measurements copied from other servers",
+			"samples", samples, "lines", lines, "span", time.Duration(g.to-g.from)*time.Millisecond)
 	}
 	return nil
 }
 
-func (m *collector) copySamples(ctx context.Context, id cluster.NodeID, g gap) (int64, error) {
-	resp, err := m.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements?from=%d&to=%d", g.from, g.to), nil)
+func (c *collector) copySamples(ctx context.Context, id cluster.NodeID, g gap) (int64, error) {
+	resp, err := c.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements?from=%d&to=%d", g.from, g.to), nil)
 	if err != nil {
 		return 0, err
 	}
 	defer resp.Body.Close()
-	return m.stores.Fill(ctx, resp.Body)
+	return c.stores.Fill(ctx, resp.Body)
 }
 
-func (m *collector) copyLines(ctx context.Context, id cluster.NodeID, g gap) (all int64, err error) {
+func (c *collector) copyLines(ctx context.Context, id cluster.NodeID, g gap) (all int64, err error) {
 	for _, sources := range [][]cluster.OutputSource{nil, {cluster.OutputAudit}} {
-		text, err := json.Marshal(cluster.OutputSearch{Sources: sources, Since: time.UnixMilli(g.from), Until: time.UnixMilli(g.to)})
+		text, err := json.Marshal(cluster.OutputSearch{Sources: sources, Since: time.UnixMilli(g.from),
+			Until: time.UnixMilli(g.to)})
 		if err != nil {
 			return all, err
 		}
-		resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements/search", bytes.NewReader(text))
+		resp, err := c.peers.Request(ctx, id, http.MethodPost, "/measurements/search", bytes.NewReader(text))
 		if err != nil {
 			return all, err
 		}
-		n, err := m.stores.FillLines(ctx, resp.Body)
+		n, err := c.stores.FillLines(ctx, resp.Body)
 		if closing := resp.Body.Close(); err == nil {
 			err = closing
 		}

@@ -47,19 +47,19 @@ func beginHistory(dir string, before int64) error {
 }
 
 // recordDowntime records missing history if the newest local sample is too old to be handled as a gap.
-func (m *collector) recordDowntime(newest int64) error {
-	if newest == 0 || newest >= m.oldest {
+func (c *collector) recordDowntime(newest int64) error {
+	if newest == 0 || newest >= c.oldest {
 		return nil
 	}
-	return m.recordMissingHistory(newest, m.oldest)
+	return c.recordMissingHistory(newest, c.oldest)
 }
 
 // recordMissingHistory records that this server must copy the data between two times in Unix ms.
-func (m *collector) recordMissingHistory(since, before int64) error {
-	if _, err := os.Stat(historyFile(m.dir)); !errors.Is(err, fs.ErrNotExist) {
+func (c *collector) recordMissingHistory(since, before int64) error {
+	if _, err := os.Stat(historyFile(c.dir)); !errors.Is(err, fs.ErrNotExist) {
 		return err // nil if a copy is already in progress
 	}
-	return (&history{Since: since, Metrics: before, Lines: before}).write(m.dir)
+	return (&history{Since: since, Metrics: before, Lines: before}).write(c.dir)
 }
 
 func (h *history) write(dir string) error {
@@ -75,39 +75,39 @@ func (h *history) write(dir string) error {
 
 // stepHistory copies the newest missing part of the history, and reports whether there may be more. It then sleeps as
 // long as the copy took, to limit the load on the other servers.
-func (m *collector) stepHistory(ctx context.Context) (more bool) {
-	text, err := os.ReadFile(historyFile(m.dir))
+func (c *collector) stepHistory(ctx context.Context) (more bool) {
+	text, err := os.ReadFile(historyFile(c.dir))
 	if err != nil {
 		return false // the history is complete
 	}
 	var h history
 	began, rest := time.Now(), time.Duration(0)
 	if err = json.Unmarshal(text, &h); err == nil {
-		err = m.copyHistory(ctx, &h)
+		err = c.copyHistory(ctx, &h)
 	}
 	if err == nil {
-		err = h.write(m.dir)
+		err = h.write(c.dir)
 		rest = time.Since(began)
 	}
 	if err != nil {
-		m.Log.Debug("older measurements wait to be copied", "err", err)
+		c.Log.Debug("older measurements wait to be copied", "err", err)
 		rest = historyRetryDelay
 	}
 	return wait.Sleep(ctx, rest) == nil
 }
 
 // copyHistory copies one block of metrics or one day of logs from the first server that responds.
-func (m *collector) copyHistory(ctx context.Context, h *history) error {
+func (c *collector) copyHistory(ctx context.Context, h *history) error {
 	var errs []error
-	for _, id := range m.NearestServers() {
-		if id == m.Self {
+	for _, id := range c.NearestServers() {
+		if id == c.Self {
 			continue
 		}
 		var err error
 		if h.Metrics > 0 {
-			err = m.copyBlock(ctx, id, h)
+			err = c.copyBlock(ctx, id, h)
 		} else {
-			err = m.copyDay(ctx, id, h)
+			err = c.copyDay(ctx, id, h)
 		}
 		if err == nil {
 			return nil
@@ -121,13 +121,13 @@ func (m *collector) copyHistory(ctx context.Context, h *history) error {
 }
 
 // copyBlock copies the newest block of metrics that is missing.
-func (m *collector) copyBlock(ctx context.Context, id cluster.NodeID, h *history) error {
-	resp, err := m.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements/block?before=%d", h.Metrics), nil)
+func (c *collector) copyBlock(ctx context.Context, id cluster.NodeID, h *history) error {
+	resp, err := c.peers.Request(ctx, id, http.MethodGet, fmt.Sprintf("/measurements/block?before=%d", h.Metrics), nil)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	begins, err := m.stores.FillBlock(ctx, resp.Body)
+	begins, err := c.stores.FillBlock(ctx, resp.Body)
 	if err != nil {
 		return err
 	}
@@ -138,10 +138,10 @@ func (m *collector) copyBlock(ctx context.Context, id cluster.NodeID, h *history
 }
 
 // copyDay copies the lines of the newest day that is missing.
-func (m *collector) copyDay(ctx context.Context, id cluster.NodeID, h *history) error {
+func (c *collector) copyDay(ctx context.Context, id cluster.NodeID, h *history) error {
 	since := max(h.Since, time.Now().Add(-maxLineAge).UnixMilli())
 	day := gap{from: max(since, h.Lines-linesSpan.Milliseconds()), to: h.Lines}
-	if _, err := m.copyLines(ctx, id, day); err != nil {
+	if _, err := c.copyLines(ctx, id, day); err != nil {
 		return err
 	}
 	if h.Lines = day.from; h.Lines <= since {

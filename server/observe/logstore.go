@@ -33,11 +33,11 @@ const (
 )
 
 // serveLogs receives the logs of another node's replicas.
-func (m *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
+func (c *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 	peer := control.CallerOf(r)
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxOutput))
 	if err == nil {
-		err = m.ingestLogs(r.Context(), peer.ID, lines)
+		err = c.ingestLogs(r.Context(), peer.ID, lines)
 	}
 	switch {
 	case cluster.KindOf(err) == cluster.KindInvalid:
@@ -51,19 +51,19 @@ func (m *collector) serveLogs(w http.ResponseWriter, r *http.Request) {
 
 // ingestLogs sends a node's lines to every server. It succeeds if at least one server stores them, after which the node
 // may discard them. An error of KindInvalid means that a retry cannot succeed.
-func (m *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines []byte) error {
+func (c *collector) ingestLogs(ctx context.Context, node cluster.NodeID, lines []byte) error {
 	var streams []cluster.OutputStream
 	if err := cbor.Unmarshal(lines, &streams); err != nil {
 		return cluster.Invalid("output", "the output cannot be read").Wrap(err)
 	}
-	st := m.Store.State()
+	st := c.Store.State()
 	for i := range streams {
 		relabelApp(st, &streams[i])
 		if n, err := st.Node(node); err == nil {
 			streams[i].Labels = append(streams[i].Labels, "node", n.Name)
 		}
 	}
-	return m.storeLogs(ctx, streams)
+	return c.storeLogs(ctx, streams)
 }
 
 // relabelApp labels a stream with the current name of its app, which may have been renamed while the node buffered the
@@ -103,28 +103,29 @@ func followContainer(st *cluster.State, labels []string) {
 
 // storeLogs sends lines to every server and, only on success, to the drains. Nodes resend after a failure, so this
 // order gives drains each line once.
-func (m *collector) storeLogs(ctx context.Context, streams []cluster.OutputStream) error {
-	err := m.replicateLogs(ctx, streams)
+func (c *collector) storeLogs(ctx context.Context, streams []cluster.OutputStream) error {
+	err := c.replicateLogs(ctx, streams)
 	if err == nil {
-		m.onLogs(streams)
+		c.onLogs(streams)
 	}
 	return err
 }
 
 // replicateLogs sends lines to every server.
-func (m *collector) replicateLogs(ctx context.Context, streams []cluster.OutputStream) error {
+func (c *collector) replicateLogs(ctx context.Context, streams []cluster.OutputStream) error {
 	text, err := cbor.Marshal(streams)
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
 	defer cancel()
-	servers := append([]cluster.NodeID{m.Self}, slices.DeleteFunc(m.OtherServers(), func(id cluster.NodeID) bool { return id == m.Self })...)
+	others := slices.DeleteFunc(c.OtherServers(), func(id cluster.NodeID) bool { return id == c.Self })
+	servers := append([]cluster.NodeID{c.Self}, others...)
 	errs := make([]error, len(servers))
 	var g errgroup.Group
 	for i, id := range servers {
 		g.Go(func() error {
-			errs[i] = m.sendLogs(ctx, id, text)
+			errs[i] = c.sendLogs(ctx, id, text)
 			return nil
 		})
 	}
@@ -139,7 +140,7 @@ func (m *collector) replicateLogs(ctx context.Context, streams []cluster.OutputS
 		}
 	}
 	if kept > 0 {
-		m.handleWriteError(text, errs[0])
+		c.handleWriteError(text, errs[0])
 	}
 	if kept > 0 || unkept == len(servers) { // if no server has stores, the node may discard the lines too
 		return nil
@@ -148,14 +149,14 @@ func (m *collector) replicateLogs(ctx context.Context, streams []cluster.OutputS
 }
 
 // sendLogs writes lines to one server's stores. It returns errNoStores if that server has none.
-func (m *collector) sendLogs(ctx context.Context, id cluster.NodeID, text []byte) error {
-	if id == m.Self {
-		if m.stores == nil {
+func (c *collector) sendLogs(ctx context.Context, id cluster.NodeID, text []byte) error {
+	if id == c.Self {
+		if c.stores == nil {
 			return errNoStores
 		}
-		return m.stores.WriteLines(ctx, bytes.NewReader(text))
+		return c.stores.WriteLines(ctx, bytes.NewReader(text))
 	}
-	resp, err := m.peers.Request(ctx, id, http.MethodPost, "/measurements/lines", bytes.NewReader(text))
+	resp, err := c.peers.Request(ctx, id, http.MethodPost, "/measurements/lines", bytes.NewReader(text))
 	if err != nil {
 		return asNoStores(err)
 	}
@@ -163,12 +164,12 @@ func (m *collector) sendLogs(ctx context.Context, id cluster.NodeID, text []byte
 }
 
 // serveLines stores the lines that another server replicates.
-func (m *collector) serveLines(w http.ResponseWriter, r *http.Request) {
+func (c *collector) serveLines(w http.ResponseWriter, r *http.Request) {
 	lines, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxCopy))
 	if err == nil {
-		err = m.stores.WriteLines(r.Context(), bytes.NewReader(lines))
+		err = c.stores.WriteLines(r.Context(), bytes.NewReader(lines))
 	}
-	m.handleWriteError(lines, err)
+	c.handleWriteError(lines, err)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return
@@ -177,12 +178,12 @@ func (m *collector) serveLines(w http.ResponseWriter, r *http.Request) {
 }
 
 // search calls send for each stored line that matches q, oldest first.
-func (m *collector) search(ctx context.Context, q cluster.OutputSearch, send func(map[string]string) error) error {
+func (c *collector) search(ctx context.Context, q cluster.OutputSearch, send func(map[string]string) error) error {
 	text, err := json.Marshal(q)
 	if err != nil {
 		return err
 	}
-	resp, err := m.queryAny(ctx, telemetry.Question{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
+	resp, err := c.queryAny(ctx, telemetry.Question{Method: http.MethodPost, Path: "/search"}, "/measurements/search", text)
 	if err != nil {
 		return err
 	}
@@ -215,23 +216,23 @@ func (m *collector) search(ctx context.Context, q cluster.OutputSearch, send fun
 const statusHeader = "Stores-Status"
 
 // queryAny sends q and body to the local stores. If they fail, it sends the request to path on the other servers.
-func (m *collector) queryAny(ctx context.Context, q telemetry.Question, path string, body []byte) (*http.Response, error) {
+func (c *collector) queryAny(ctx context.Context, q telemetry.Question, path string, body []byte) (*http.Response, error) {
 	errs := []error{errNoStores}
-	if m.stores != nil {
+	if c.stores != nil {
 		if body != nil {
 			q.Body = bytes.NewReader(body)
 		}
-		resp, err := m.stores.Ask(ctx, q)
+		resp, err := c.stores.Ask(ctx, q)
 		if err == nil {
 			return resp, nil
 		}
 		errs[0] = err
 	}
-	for _, id := range m.NearestServers() {
-		if id == m.Self || ctx.Err() != nil {
+	for _, id := range c.NearestServers() {
+		if id == c.Self || ctx.Err() != nil {
 			continue
 		}
-		resp, err := m.peers.Request(ctx, id, q.Method, path, bytes.NewReader(body))
+		resp, err := c.peers.Request(ctx, id, q.Method, path, bytes.NewReader(body))
 		if err != nil {
 			errs = append(errs, asNoStores(err))
 			continue
@@ -256,11 +257,13 @@ func asNoStores(err error) error {
 func storesUnavailable(errs []error) error {
 	err := errors.Join(errs...)
 	if !slices.ContainsFunc(errs, func(err error) bool { return !errors.Is(err, errNoStores) }) {
-		return cluster.Errorf(cluster.KindUnavailable, "telemetry", "nothing is kept of what was measured or printed").Because("%v", errNoStores).
+		return cluster.Errorf(cluster.KindUnavailable, "telemetry", "nothing is kept of what was measured or printed").
+			Because("%v", errNoStores).
 			WithHint("start a server without --no-telemetry").Wrap(err)
 	}
 	return cluster.Errorf(cluster.KindUnavailable, "telemetry", "what was measured or printed cannot be read at the moment").
-		Because("the process that keeps it does not answer, and is started again if it ended").WithHint("try again in a few seconds").Wrap(err)
+		Because("the process that keeps it does not answer, and is started again if it ended").
+		WithHint("try again in a few seconds").Wrap(err)
 }
 
 // outputService implements api.OutputService.
@@ -319,7 +322,8 @@ func lineOf(f map[string]string) mesh.LogLine {
 	if err != nil { // a row that a query computed
 		return mesh.LogLine{Fields: f}
 	}
-	l := mesh.LogLine{At: at, App: cluster.AppName(f["app"]), Instance: f["instance"], Source: f["source"], Release: f["release"], Level: f["level"],
+	l := mesh.LogLine{At: at, App: cluster.AppName(f["app"]), Instance: f["instance"], Source: f["source"],
+		Release: f["release"], Level: f["level"],
 		Node: f["node"], Stderr: f["stream"] == "stderr", Text: f["_msg"]}
 	for k, v := range f {
 		switch k {

@@ -44,7 +44,8 @@ func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series
 			only = append(only, string(name))
 		}
 	}
-	resp, err := s.query(ctx, only, s.appStarts(only), "query_range", url.Values{"query": {q.Query}, "start": {seconds(q.Start)}, "end": {seconds(q.End)},
+	resp, err := s.query(ctx, only, s.appStarts(only), "query_range", url.Values{"query": {q.Query},
+		"start": {seconds(q.Start)}, "end": {seconds(q.End)},
 		"step": {strconv.Itoa(int(q.Step.Seconds()))}})
 	if err != nil {
 		return nil, err
@@ -111,7 +112,8 @@ func (s *Metrics) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, question, _ := strings.Cut(r.URL.Path, "/api/v1/")
 	err := r.ParseForm()
 	if err != nil {
-		api.WriteProblem(w, cluster.Invalid("query", "the request's parameters cannot be read").Because("%v", err), api.RequestID(r.Context()))
+		api.WriteProblem(w, cluster.Invalid("query", "the request's parameters cannot be read").
+			Because("%v", err), api.RequestID(r.Context()))
 		return
 	}
 	only := s.visibleApps(r.Context())
@@ -213,7 +215,8 @@ func (s *Metrics) Number(ctx context.Context, app cluster.AppName, query string)
 		return 0, fmt.Errorf("read the answer of the measurements' stores: %w", err)
 	}
 	if out.Error != "" {
-		return 0, cluster.Invalid("query", "the query has no answer").Because("%s", out.Error).WithHint("try it first: paas metrics query -a " + string(app))
+		return 0, cluster.Invalid("query", "the query has no answer").Because("%s", out.Error).
+			WithHint("try it first: paas metrics query -a " + string(app))
 	}
 	return oneNumber(out.Data.Type, out.Data.Result)
 }
@@ -234,14 +237,16 @@ func oneNumber(kind string, result []byte) (float64, error) {
 			return 0, fmt.Errorf("read a vector: %w", err)
 		}
 		if len(all) > 1 {
-			return 0, cluster.Invalid("query", "the query has %d numbers for an answer, not one", len(all)).WithHint("write sum(…) or max(…) around it")
+			return 0, cluster.Invalid("query", "the query has %d numbers for an answer, not one", len(all)).
+				WithHint("write sum(…) or max(…) around it")
 		}
 		if len(all) == 0 {
 			return 0, cluster.NotFound("query", "the query has no answer at the moment")
 		}
 		pair = all[0].Value
 	default:
-		return 0, cluster.Invalid("query", "the query has a %s for an answer, not a number", kind).WithHint("write sum(rate(…[1m])) around it")
+		return 0, cluster.Invalid("query", "the query has a %s for an answer, not a number", kind).
+			WithHint("write sum(rate(…[1m])) around it")
 	}
 	text, _ := pair[1].(string)
 	v, err := strconv.ParseFloat(text, 64)

@@ -104,7 +104,8 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.Reading {
 		}
 	}
 	for _, a := range ends { // map order does not matter
-		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(a.Type), "instance", a.Instance(), "release", a.Release.String()}}
+		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(a.Type),
+			"instance", a.Instance(), "release", a.Release.String()}}
 		r.Add(cluster.MetricInstanceRestarts, float64(a.Observed.Restarts))
 		r.Add(cluster.MetricInstanceOutOfMemory, control.BoolValue(a.Observed.OOM))
 		all = append(all, r)

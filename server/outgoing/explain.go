@@ -26,4 +26,4 @@ func Explain(err error) error {
 }
 
 // Excerpt returns the beginning of a remote server's response as one line that is safe for a terminal.
-func Said(text string) string { return api.Excerpt(text, maxExcerpt) }
+func Excerpt(text string) string { return api.Excerpt(text, maxExcerpt) }

@@ -17,7 +17,7 @@ const lookupTimeout = 2 * time.Second
 
 // Transport is an http.RoundTripper that enforces a Guard. It honors HTTPS_PROXY, HTTP_PROXY and NO_PROXY. The operator
 // chose the proxy, so only the final destination is checked. It is safe for concurrent use.
-type Web struct {
+type Transport struct {
 	guard           Guard
 	direct, proxied *http.Transport
 	proxy           func(*http.Request) (*url.URL, error)
@@ -25,23 +25,23 @@ type Web struct {
 }
 
 // Transport returns a guarded Transport with the settings of t, and takes ownership of t. timeout limits dialing.
-func (g Guard) Web(t *http.Transport, timeout time.Duration) *Web {
+func (g Guard) Transport(t *http.Transport, timeout time.Duration) *Transport {
 	t.TLSClientConfig = t.TLSClientConfig.Clone() // net/http adds ALPN protocols, and the caller may share the config
 	t.Proxy, t.DialContext = nil, g.Dialer(timeout).DialContext
-	w := &Web{guard: g, direct: t, proxied: t.Clone(), proxy: http.ProxyFromEnvironment, lookup: net.DefaultResolver.LookupNetIP}
+	w := &Transport{guard: g, direct: t, proxied: t.Clone(), proxy: http.ProxyFromEnvironment, lookup: net.DefaultResolver.LookupNetIP}
 	w.proxied.Proxy = func(r *http.Request) (*url.URL, error) { return w.proxy(r) }
 	w.proxied.DialContext = (&net.Dialer{Timeout: timeout, KeepAlive: keepAlive}).DialContext
 	return w
 }
 
 // CloseIdleConnections closes the idle direct and proxied connections.
-func (w *Web) CloseIdleConnections() {
+func (w *Transport) CloseIdleConnections() {
 	w.direct.CloseIdleConnections()
 	w.proxied.CloseIdleConnections()
 }
 
 // RoundTrip sends r if the guard allows its destination.
-func (w *Web) RoundTrip(r *http.Request) (*http.Response, error) {
+func (w *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	proxy, err := w.proxy(r)
 	switch {
 	case err != nil:
@@ -62,7 +62,7 @@ func (w *Web) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // checkProxied returns an error if the guard blocks the destination of a proxied request. It allows names that this
 // host cannot resolve, which is common behind a proxy.
-func (w *Web) checkProxied(ctx context.Context, to *url.URL) error {
+func (w *Transport) checkProxied(ctx context.Context, to *url.URL) error {
 	port := uint64(80)
 	if to.Scheme == "https" {
 		port = 443

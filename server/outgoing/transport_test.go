@@ -25,7 +25,7 @@ func TestAllowedRequestsUseTheProxy(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	web := Guard{}.Web(&http.Transport{}, time.Minute) // blocks even this host's own addresses, including the proxy's
+	web := Guard{}.Transport(&http.Transport{}, time.Minute) // blocks even this host's own addresses, including the proxy's
 	web.proxy = func(*http.Request) (*url.URL, error) { return at, nil }
 	web.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
 	client := &http.Client{Transport: web}
@@ -80,7 +80,7 @@ func TestProxyCarriesTLS(t *testing.T) {
 	}
 	trust := target.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
 	trust.NextProtos = nil
-	web := Guard{}.Web(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}, time.Minute)
+	web := Guard{}.Transport(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true}, time.Minute)
 	web.direct = nil // no request may bypass the proxy
 	web.proxy = func(*http.Request) (*url.URL, error) { return at, nil }
 	web.lookup = func(context.Context, string, string) ([]netip.Addr, error) { return nil, errors.New("no such host") }
@@ -100,7 +100,7 @@ func TestProxyCarriesTLS(t *testing.T) {
 
 // The test only checks addresses and opens no connection.
 func TestTargetsBehindProxy(t *testing.T) {
-	web := Guard{Ports: func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("198.51.100.2:7443")} }}.Web(&http.Transport{}, time.Minute)
+	web := Guard{Ports: func() []netip.AddrPort { return []netip.AddrPort{netip.MustParseAddrPort("198.51.100.2:7443")} }}.Transport(&http.Transport{}, time.Minute)
 	names := map[string][]netip.Addr{
 		"out.example.com":   {netip.MustParseAddr("198.51.100.7")},
 		"peer.example.com":  {netip.MustParseAddr("198.51.100.2")},

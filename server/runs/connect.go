@@ -20,21 +20,21 @@ type recentEvents struct {
 }
 
 // first records key and returns true, unless key was already recorded within connectAuditWindow.
-func (n *recentEvents) first(key string, now time.Time) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.at == nil {
-		n.at = map[string]time.Time{}
+func (e *recentEvents) first(key string, now time.Time) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.at == nil {
+		e.at = map[string]time.Time{}
 	}
-	if at, ok := n.at[key]; ok && now.Sub(at) < connectAuditWindow {
+	if at, ok := e.at[key]; ok && now.Sub(at) < connectAuditWindow {
 		return false
 	}
-	for k, at := range n.at {
+	for k, at := range e.at {
 		if now.Sub(at) >= connectAuditWindow {
-			delete(n.at, k)
+			delete(e.at, k)
 		}
 	}
-	n.at[key] = now
+	e.at[key] = now
 	return true
 }
 

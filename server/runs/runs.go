@@ -109,7 +109,8 @@ func exitText(ctx context.Context, instance string, code int, err error) string 
 func (r *Runner) recordExit(ctx context.Context, run *api.OneOffRun, text string) {
 	ctx, cancel := control.CleanupContext(ctx)
 	defer cancel()
-	if _, err := r.Store.Propose(ctx, command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}); err != nil {
+	event := command.Audit{By: control.Platform(), Action: "run.ended", App: run.App, Target: run.Instance, Text: text}
+	if _, err := r.Store.Propose(ctx, event); err != nil {
 		r.Log.Warn("end of a one-off command was not recorded", "app", string(run.App), "instance", run.Instance, "err", err)
 	}
 }

@@ -128,7 +128,8 @@ func programOf(command []string) string {
 
 // audit records the caller's action on a replica in the audit log.
 func (s *terminalService) audit(ctx context.Context, action, what string, app cluster.AppName, instance string) error {
-	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: action, App: app, Target: instance, Text: what + " " + instance})
+	_, err := s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: action, App: app, Target: instance,
+		Text: what + " " + instance})
 	return err
 }
 

@@ -38,16 +38,17 @@ func (c *Client) Begin(ctx context.Context, p *cluster.Provider, redirect string
 	if err != nil {
 		return "", nil, err
 	}
-	q = &Attempt{Issuer: p.Issuer, Redirect: redirect, State: rand.Text(), Nonce: rand.Text(), Verifier: oauth2.GenerateVerifier()}
+	q = &Attempt{Issuer: p.Issuer, Redirect: redirect, State: rand.Text(), Nonce: rand.Text(),
+		Verifier: oauth2.GenerateVerifier()}
 	return x.oauthConfig(p, "", redirect).AuthCodeURL(q.State, oidc.Nonce(q.Nonce), oauth2.S256ChallengeOption(q.Verifier)), q, nil
 }
 
 // Check returns an error unless a response with the given state belongs to this attempt at p.
-func (q *Attempt) Check(p *cluster.Provider, state string) error {
+func (a *Attempt) Check(p *cluster.Provider, state string) error {
 	switch {
-	case subtle.ConstantTimeCompare([]byte(state), []byte(q.State)) != 1:
+	case subtle.ConstantTimeCompare([]byte(state), []byte(a.State)) != 1:
 		return loginError("the answer belongs to another login; begin again")
-	case q.Issuer != p.Issuer:
+	case a.Issuer != p.Issuer:
 		return loginError("the identity provider was changed meanwhile; begin again")
 	}
 	return nil
@@ -63,7 +64,8 @@ func (c *Client) Finish(ctx context.Context, p *cluster.Provider, secret string,
 	token, err := x.exchange(ctx, p, secret, q, code)
 	var no *oauth2.RetrieveError
 	if errors.As(err, &no) && no.ErrorCode != "" {
-		e := loginError("%s says %s", p.Name, outgoing.Said(no.ErrorCode+" "+no.ErrorDescription)).Wrap(errors.New(no.ErrorCode))
+		e := loginError("%s says %s", p.Name, outgoing.Excerpt(no.ErrorCode+" "+no.ErrorDescription)).
+			Wrap(errors.New(no.ErrorCode))
 		if no.ErrorCode == unknownClient {
 			e = e.WithHint("an owner of this cluster has to set its client ID and secret again")
 		}

@@ -31,8 +31,8 @@ type claims map[string]any
 
 // claims returns the provider's claims about a user. It fails if the provider omits the groups because there are too
 // many, since the user would otherwise lose their roles.
-func (x *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
-	said, err := x.allClaims(ctx, p, id, token)
+func (d *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
+	said, err := d.allClaims(ctx, p, id, token)
 	if err == nil && len(p.Groups) > 0 && said.isDistributed(p.GroupsClaim) {
 		return nil, loginError("%s does not name your groups, because they are too many", p.Name).
 			WithHint("an owner of this cluster has to make it name only the groups that count here")
@@ -42,22 +42,23 @@ func (x *discovery) claims(ctx context.Context, p *cluster.Provider, id *oidc.ID
 
 // allClaims returns the claims of the ID token. If the email or groups are missing, it adds the claims of the UserInfo
 // endpoint.
-func (x *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
+func (d *discovery) allClaims(ctx context.Context, p *cluster.Provider, id *oidc.IDToken, token *oauth2.Token) (claims, error) {
 	var said claims
 	if err := id.Claims(&said); err != nil {
 		return nil, loginError("%s said who you are in a way that cannot be read", p.Name).Wrap(err)
 	}
 	enough := said.text("email") != "" && (len(p.Groups) == 0 || said.lookup(p.GroupsClaim) != nil)
-	if enough || x.provider.UserInfoEndpoint() == "" {
+	if enough || d.provider.UserInfoEndpoint() == "" {
 		return said, nil
 	}
-	more, err := x.provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
+	more, err := d.provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err != nil {
 		return nil, providerError(ctx, p.Name, err)
 	}
 	var also claims
 	if err := more.Claims(&also); err != nil || more.Subject != id.Subject {
-		return nil, loginError("%s speaks of two persons", p.Name).Wrap(errors.Join(err, errors.New("userinfo has another subject")))
+		return nil, loginError("%s speaks of two persons", p.Name).
+			Wrap(errors.Join(err, errors.New("userinfo has another subject")))
 	}
 	for name, value := range also { // map order does not matter
 		if said[name] == nil {
@@ -72,7 +73,8 @@ func (c claims) user(p *cluster.Provider, subject string) (*User, error) {
 	if subject == "" || len(subject) > maxSubject || strings.ContainsFunc(subject, func(r rune) bool { return !unicode.IsPrint(r) }) {
 		return nil, loginError("%s does not say who you are", p.Name)
 	}
-	who := &User{Subject: subject, Claimed: strings.ToLower(c.text("email")), Name: c.text("name"), Groups: c.groups(p.GroupsClaim)}
+	who := &User{Subject: subject, Claimed: strings.ToLower(c.text("email")), Name: c.text("name"),
+		Groups: c.groups(p.GroupsClaim)}
 	if c.verified(p) {
 		who.Email = who.Claimed
 	}

@@ -90,14 +90,14 @@ func (c *Client) fetchDiscovery(ctx context.Context, name, issuer, ca string) *d
 	return x
 }
 
-func (x *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard) (err error) {
-	if x.client, err = newHTTPClient(x.ca, guard); err != nil {
+func (d *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard) (err error) {
+	if d.client, err = newHTTPClient(d.ca, guard); err != nil {
 		return err
 	}
-	x.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, x.client), x.issuer)
+	d.provider, err = oidc.NewProvider(oidc.ClientContext(ctx, d.client), d.issuer)
 	var other *oidc.IssuerMismatchError
 	if errors.As(err, &other) {
-		return issuerMismatch(x.issuer, other.Discovered).Wrap(err)
+		return issuerMismatch(d.issuer, other.Discovered).Wrap(err)
 	}
 	if err != nil {
 		return providerError(ctx, name, err)
@@ -106,19 +106,19 @@ func (x *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard
 		Scopes  []string `json:"scopes_supported"`
 		Methods []string `json:"token_endpoint_auth_methods_supported"`
 	}
-	if err := x.provider.Claims(&more); err != nil {
+	if err := d.provider.Claims(&more); err != nil {
 		return providerError(ctx, name, err)
 	}
-	x.endpoint, x.scopes = x.provider.Endpoint(), []string{oidc.ScopeOpenID, oidc.ScopeEmail, oidc.ScopeProfile}
-	x.endpoint.AuthStyle = oauth2.AuthStyleInHeader // the default of the specification
-	x.inBody = slices.Contains(more.Methods, "client_secret_post")
+	d.endpoint, d.scopes = d.provider.Endpoint(), []string{oidc.ScopeOpenID, oidc.ScopeEmail, oidc.ScopeProfile}
+	d.endpoint.AuthStyle = oauth2.AuthStyleInHeader // the default of the specification
+	d.inBody = slices.Contains(more.Methods, "client_secret_post")
 	if len(more.Methods) > 0 && !slices.Contains(more.Methods, "client_secret_basic") {
-		x.endpoint.AuthStyle = oauth2.AuthStyleInParams
+		d.endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
 	if slices.Contains(more.Scopes, "groups") {
-		x.scopes = append(x.scopes, "groups")
+		d.scopes = append(d.scopes, "groups")
 	}
-	if u, err := url.Parse(x.endpoint.AuthURL); err != nil || !cluster.SecureURL(u) || u.Host == "" {
+	if u, err := url.Parse(d.endpoint.AuthURL); err != nil || !cluster.SecureURL(u) || u.Host == "" {
 		return cluster.Invalid("issuer", "%s cannot be used", name).Because("its login page has no address with TLS")
 	}
 	return nil
@@ -126,19 +126,21 @@ func (x *discovery) fetch(ctx context.Context, name string, guard outgoing.Guard
 
 // issuerMismatch returns the error for an address whose provider reports a different issuer.
 func issuerMismatch(address, other string) *cluster.Error {
-	e := cluster.Invalid("issuer", "%s is not the identity provider's own address", outgoing.Said(address))
+	e := cluster.Invalid("issuer", "%s is not the identity provider's own address", outgoing.Excerpt(address))
 	switch {
 	case strings.Contains(other, "{"): // Microsoft's common and organizations
-		return e.Because("it is for the people of all organizations").WithHint("use that of yours: https://login.microsoftonline.com/TENANT_ID/v2.0")
+		return e.Because("it is for the people of all organizations").
+			WithHint("use that of yours: https://login.microsoftonline.com/TENANT_ID/v2.0")
 	case strings.HasPrefix(other, "https://sts.windows.net/"):
-		return e.Because("Microsoft has another one there for older programs").WithHint("put /v2.0 at its end: https://login.microsoftonline.com/TENANT_ID/v2.0")
+		return e.Because("Microsoft has another one there for older programs").
+			WithHint("put /v2.0 at its end: https://login.microsoftonline.com/TENANT_ID/v2.0")
 	}
-	return e.Because("it calls itself %s", outgoing.Said(other)).WithHint("use that address, if it is the one that you mean")
+	return e.Because("it calls itself %s", outgoing.Excerpt(other)).WithHint("use that address, if it is the one that you mean")
 }
 
 // oauthConfig returns the OAuth configuration of p for a redirect URL.
-func (x *discovery) oauthConfig(p *cluster.Provider, secret, redirect string) *oauth2.Config {
-	f := &oauth2.Config{ClientID: p.ClientID, ClientSecret: secret, Endpoint: x.endpoint, RedirectURL: redirect, Scopes: x.scopes}
+func (d *discovery) oauthConfig(p *cluster.Provider, secret, redirect string) *oauth2.Config {
+	f := &oauth2.Config{ClientID: p.ClientID, ClientSecret: secret, Endpoint: d.endpoint, RedirectURL: redirect, Scopes: d.scopes}
 	if secret == "" { // basic authentication needs a secret
 		f.Endpoint.AuthStyle = oauth2.AuthStyleInParams
 	}
@@ -148,10 +150,11 @@ func (x *discovery) oauthConfig(p *cluster.Provider, secret, redirect string) *o
 // exchange trades an authorization code for tokens. Some providers accept a client's secret only in the header or only
 // in the body without saying which, so a rejected header is retried in the body. The code is still valid then, because
 // only an authenticated client consumes it.
-func (x *discovery) exchange(ctx context.Context, p *cluster.Provider, secret string, q *Attempt, code string) (*oauth2.Token, error) {
-	f := x.oauthConfig(p, secret, q.Redirect)
+func (d *discovery) exchange(ctx context.Context, p *cluster.Provider, secret string, q *Attempt, code string) (*oauth2.Token, error) {
+	f := d.oauthConfig(p, secret, q.Redirect)
 	token, err := f.Exchange(ctx, code, oauth2.VerifierOption(q.Verifier))
-	if no := (*oauth2.RetrieveError)(nil); !x.inBody || f.Endpoint.AuthStyle == oauth2.AuthStyleInParams || !errors.As(err, &no) || no.ErrorCode != unknownClient {
+	var no *oauth2.RetrieveError
+	if !d.inBody || f.Endpoint.AuthStyle == oauth2.AuthStyleInParams || !errors.As(err, &no) || no.ErrorCode != unknownClient {
 		return token, err
 	}
 	f.Endpoint.AuthStyle = oauth2.AuthStyleInParams

@@ -35,7 +35,8 @@ func newHTTPClient(ca string, guard outgoing.Guard) (*http.Client, error) {
 	return &http.Client{
 		Timeout:       requestTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-		Transport: strictTransport{guard.Web(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true, DisableKeepAlives: true,
+		Transport: strictTransport{guard.Transport(&http.Transport{TLSClientConfig: trust, ForceAttemptHTTP2: true,
+			DisableKeepAlives:      true,
 			MaxResponseHeaderBytes: 64 << 10}, requestTimeout)},
 	}, nil
 }
@@ -44,11 +45,11 @@ func newHTTPClient(ca string, guard outgoing.Guard) (*http.Client, error) {
 type strictTransport struct{ next http.RoundTripper }
 
 // RoundTrip sends r if its URL is secure.
-func (b strictTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+func (t strictTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if !cluster.SecureURL(r.URL) {
 		return nil, fmt.Errorf("%s is an address without TLS", r.URL.Redacted())
 	}
-	resp, err := b.next.RoundTrip(r)
+	resp, err := t.next.RoundTrip(r)
 	if err != nil {
 		return nil, err
 	}
@@ -68,5 +69,6 @@ func providerError(ctx context.Context, name string, err error) error {
 	if in := (*url.Error)(nil); errors.As(err, &in) {
 		what, why = "%s does not answer", in.Err
 	}
-	return cluster.Errorf(cluster.KindUnavailable, "provider", what, name).Because("%s", outgoing.Said(outgoing.Explain(why).Error())).Wrap(err)
+	return cluster.Errorf(cluster.KindUnavailable, "provider", what, name).
+		Because("%s", outgoing.Excerpt(outgoing.Explain(why).Error())).Wrap(err)
 }

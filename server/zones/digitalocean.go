@@ -19,7 +19,8 @@ func (d digitalOcean) Zone(ctx context.Context, name string) (string, error) {
 }
 
 func (d digitalOcean) Add(ctx context.Context, zone string, r Record) error {
-	return d.call(ctx, http.MethodPost, "/domains/"+zone+"/records", map[string]any{"type": "TXT", "name": relativeName(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
+	return d.call(ctx, http.MethodPost, "/domains/"+zone+"/records",
+		map[string]any{"type": "TXT", "name": relativeName(r.Name, zone), "data": r.Value, "ttl": ttl}, nil)
 }
 
 func (d digitalOcean) Remove(ctx context.Context, zone string, r Record) error {

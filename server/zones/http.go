@@ -48,7 +48,7 @@ func isNotFound(err error) bool {
 }
 
 // call sends in as JSON and decodes the response into out. Either may be nil.
-func (w apiClient) call(ctx context.Context, method, path string, in, out any) error {
+func (c apiClient) call(ctx context.Context, method, path string, in, out any) error {
 	var body []byte
 	if in != nil {
 		var err error
@@ -56,7 +56,7 @@ func (w apiClient) call(ctx context.Context, method, path string, in, out any) e
 			return err
 		}
 	}
-	answer, err := w.send(ctx, method, path, "application/json", body)
+	answer, err := c.send(ctx, method, path, "application/json", body)
 	if err != nil || out == nil {
 		return err
 	}
@@ -66,18 +66,18 @@ func (w apiClient) call(ctx context.Context, method, path string, in, out any) e
 	return nil
 }
 
-func (w apiClient) send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
-	r, err := http.NewRequestWithContext(ctx, method, w.base+path, bytes.NewReader(body))
+func (c apiClient) send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
+	r, err := http.NewRequestWithContext(ctx, method, c.base+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	if len(body) > 0 {
 		r.Header.Set("Content-Type", kind)
 	}
-	if err := w.sign(r, body); err != nil {
+	if err := c.sign(r, body); err != nil {
 		return nil, err
 	}
-	resp, err := w.client.Do(r)
+	resp, err := c.client.Do(r)
 	if err != nil {
 		return nil, outgoing.Explain(err)
 	}
@@ -87,7 +87,7 @@ func (w apiClient) send(ctx context.Context, method, path, kind string, body []b
 		return nil, fmt.Errorf("read the provider's answer: %w", err)
 	}
 	if resp.StatusCode >= 300 {
-		return nil, &apiError{resp.StatusCode, outgoing.Said(errorMessage(answer))}
+		return nil, &apiError{resp.StatusCode, outgoing.Excerpt(errorMessage(answer))}
 	}
 	return answer, nil
 }

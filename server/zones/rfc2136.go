@@ -21,7 +21,8 @@ type rfc2136 struct {
 func newRFC2136(a *cluster.DNSAccount, secret cluster.Redacted, g outgoing.Guard) rfc2136 {
 	algorithm, key := a.TSIG()
 	key = dns.Fqdn(key)
-	return rfc2136{a.Server, key, dns.Fqdn(algorithm), &dns.Client{Net: "tcp", Timeout: requestTimeout, Dialer: g.Dialer(requestTimeout), TsigSecret: map[string]string{key: secret.Reveal()}}}
+	return rfc2136{a.Server, key, dns.Fqdn(algorithm), &dns.Client{Net: "tcp", Timeout: requestTimeout,
+		Dialer: g.Dialer(requestTimeout), TsigSecret: map[string]string{key: secret.Reveal()}}}
 }
 
 func (u rfc2136) exchange(ctx context.Context, m *dns.Msg) (*dns.Msg, error) {
@@ -53,7 +54,8 @@ func (u rfc2136) Zone(ctx context.Context, name string) (string, error) {
 
 func (u rfc2136) change(ctx context.Context, zone string, r Record, do func(m *dns.Msg, rr []dns.RR)) error {
 	m := new(dns.Msg).SetUpdate(dns.Fqdn(zone))
-	do(m, []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: dns.TypeTXT, Class: dns.ClassINET, Ttl: ttl}, Txt: []string{r.Value}}})
+	do(m, []dns.RR{&dns.TXT{Hdr: dns.RR_Header{Name: dns.Fqdn(r.Name), Rrtype: dns.TypeTXT, Class: dns.ClassINET,
+		Ttl: ttl}, Txt: []string{r.Value}}})
 	_, err := u.exchange(ctx, m)
 	return err
 }

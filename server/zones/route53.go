@@ -25,7 +25,8 @@ func signer(keyID string, secret cluster.Redacted) func(*http.Request, []byte) e
 	s := v4.NewSigner()
 	return func(r *http.Request, body []byte) error {
 		sum := sha256.Sum256(body)
-		return s.SignHTTP(r.Context(), aws.Credentials{AccessKeyID: keyID, SecretAccessKey: secret.Reveal()}, r, hex.EncodeToString(sum[:]), "route53", "us-east-1", time.Now())
+		return s.SignHTTP(r.Context(), aws.Credentials{AccessKeyID: keyID,
+			SecretAccessKey: secret.Reveal()}, r, hex.EncodeToString(sum[:]), "route53", "us-east-1", time.Now())
 	}
 }
 
