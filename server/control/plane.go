@@ -77,9 +77,9 @@ func (p *Plane) CaughtUp() <-chan struct{} { return p.config.CaughtUp }
 // Address returns the host:port of this server's API in URLs.
 func (p *Plane) Address() string { return p.config.Address }
 
-// Guard returns the policy for outgoing connections. private allows addresses in private networks.
-func (p *Plane) Guard(private bool) outgoing.Guard {
-	return outgoing.Guard{Inside: private, Ports: p.config.NodePorts}
+// Guard returns the policy for outgoing connections. local allows this host's own addresses.
+func (p *Plane) Guard(local bool) outgoing.Guard {
+	return outgoing.Guard{Inside: local, Ports: p.config.NodePorts}
 }
 
 // By returns the actor, time, source address and request ID of ctx for the audit log.
