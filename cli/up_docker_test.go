@@ -67,7 +67,7 @@ func TestDockerUpInTheBackground(t *testing.T) {
 		t.Fatalf("ports changed: %+v, %v", again, err)
 	}
 	must("kept\tnot deployed", "apps")
-	must("is gone", "down", "--purge", "--yes", "--data", data)
+	must("is removed", "down", "--purge", "--yes", "--data", data)
 	if _, err := os.Stat(data); err == nil {
 		t.Fatal("purge left the data directory")
 	}
