@@ -92,10 +92,10 @@ readme-pictures: ## the pictures in the README, docs/dashboard-*.webp
 	@scripts/host browser
 	go run ./scripts/dashboard -listen 127.0.0.1:0 -readme -shots docs
 
-faults: build ## long drills: load, crashes, full disks, many certificates at once
+faults: build ## long drills: load, crashes, partitions, full disks; DRILLS=PATTERN selects some, JOBS=2 runs two at a time
 	@scripts/host faults
 	go test -tags acme,faults -timeout 10m -run ACMEOrdersEachNameOnce -v ./router
-	PAAS_BINARY=$(CURDIR)/bin/paas go test -tags e2e,faults -count=1 -timeout 240m -run Fault -v ./scripts/e2e
+	scripts/faults '$(DRILLS)'
 
 vm: build ## paas as systemd's service in a virtual machine: limits of builds, kill, stop, reboot; ACCEL=kvm is quicker
 	@scripts/images busybox
