@@ -223,7 +223,7 @@ func (e *takenError) Unwrap() error { return e.err }
 
 // unread reports whether an HTTP/1 connection broke for a reason other than the request. The kernel resets a connection
 // that is closed with unread bytes, but sends FIN for a process that exits after reading everything. A broken tunnel
-// sends no orderly close either.
+// is reset too.
 func unread(err error) bool {
 	var host *upstream.HostError
 	return errors.As(err, &host) || errors.Is(err, socket.ErrNotIdle) || errors.Is(err, syscall.ECONNRESET) ||

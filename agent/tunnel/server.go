@@ -100,6 +100,9 @@ func (t *Server) Serve(ctx context.Context, conn *tls.Conn, peer mesh.Peer) {
 			<-t.slots
 		}()
 	}
+	if container != nil {
+		resetOnClose(conn.NetConn(), true) // before the router can send a request
+	}
 	if err := answer(conn, status); err != nil || status != tunnelOpen {
 		_ = conn.CloseWrite() // with what was said
 		return
@@ -225,6 +228,7 @@ func (t *Server) splice(ctx context.Context, near *tls.Conn, container *net.TCPC
 	if t.copy(near, container) != nil || near.CloseWrite() != nil {
 		broken()
 	}
+	resetOnClose(raw, false) // a reset would discard the end of the response
 	up.Wait()
 }
 
@@ -239,10 +243,20 @@ func (t *Server) copy(to io.Writer, from io.Reader) error {
 
 // reset closes a connection such that the other side sees that it broke.
 func reset(conn net.Conn) {
-	if tcp, ok := conn.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // fails only on a closed one
-	}
+	resetOnClose(conn, true)
 	_ = conn.Close() // nothing is wanted of it any more
+}
+
+// resetOnClose sets whether closing conn sends RST instead of FIN, also when this process is killed. crypto/tls reports
+// a FIN between records as io.EOF, so the router would blame the replica for it and not retry the request.
+func resetOnClose(conn net.Conn, on bool) {
+	linger := -1
+	if on {
+		linger = 0
+	}
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(linger) // fails only on a closed connection
+	}
 }
 
 // serveLink answers a tunnel that another host's gateway opened.

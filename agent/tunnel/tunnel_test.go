@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -205,6 +206,20 @@ func TestTunnelEndsAsTheAppDoes(t *testing.T) {
 		_ = conn.Close()
 		within(t, gone, "the app never learned that its client is gone")
 	})
+}
+
+// The router retries a request whose tunnel broke, but not one on which the replica closed the connection.
+func TestStoppedHostBreaksItsTunnels(t *testing.T) {
+	e := newTwoEnds(t, identity.RoleServer, 10)
+	conn, err := e.Upstream(t.Context(), e.replica("a-1", listenAs(t, echoAll)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	e.port.Close() // as the kernel does when the process exits
+	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("Read returned %v, want a reset", err)
+	}
 }
 
 func within[T any](t testing.TB, c <-chan T, what string) T {
