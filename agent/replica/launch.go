@@ -296,7 +296,8 @@ func (r *replica) exitedAs(ctx context.Context, c engine.Container) (happening, 
 	r.obs.ExitCode = c.ExitCode
 	starved := c.OOM || r.oom.Load() // a process of it, at some time
 	r.obs.OOM = starved && c.ExitCode == exitKilled
-	killed, seen := r.killed.Load(), r.watched.saw(c.FinishedAt)
+	// A container that is found dead needs no comparison of times, which a clock step during boot would mislead.
+	killed, seen := r.killed.Load(), r.phase != phasePending && r.watched.saw(c.FinishedAt)
 	r.outside = !r.obs.OOM && (killed || !seen)
 	r.obs.Reason = fmt.Sprintf("exited with code %d after %s", c.ExitCode, span(ran))
 	switch {

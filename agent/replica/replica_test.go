@@ -468,6 +468,9 @@ func TestReplicasReturnAtOnceAfterARestart(t *testing.T) {
 	for name, end := range map[string]func(n *node){
 		"paas down": func(n *node) { _ = n.fake.Remove(t.Context(), "c1") },
 		"reboot":    func(n *node) { n.fake.Kill("c1", 137) },
+		"power loss, and the clock is set back after Docker has started": func(n *node) {
+			n.fake.KillAt("c1", 255, time.Now().Add(time.Hour))
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			inBubble(t, func(n *node) {

@@ -353,6 +353,14 @@ func (f *Fake) Kill(id string, code int) {
 	f.finish(f.containers[id], code)
 }
 
+// KillAt is like Kill, with another exit time than the present.
+func (f *Fake) KillAt(id string, code int, at time.Time) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	f.finish(f.containers[id], code)
+	f.containers[id].FinishedAt = at
+}
+
 // Signal stops a container with a kill event, as "docker stop" and a Docker shutdown do.
 func (f *Fake) Signal(id string, code int) {
 	f.Mu.Lock()
