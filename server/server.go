@@ -224,18 +224,31 @@ func (s *Server) Run(ctx context.Context) error {
 	return nil
 }
 
-// stepTime bounds the search for a successor.
-const stepTime = 3 * time.Second
+const (
+	// stepTime bounds the search for a successor.
+	stepTime = 3 * time.Second
+	// lameDuckTime is how long a former leader keeps its connections after the transfer. Until other servers know the
+	// successor they forward requests here, and cannot retry one whose connection is closed without a response.
+	lameDuckTime = 300 * time.Millisecond
+)
 
 // stepDown gives the lead to another server when ctx ends.
 func (s *Server) stepDown(ctx context.Context) error {
 	<-ctx.Done()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepTime)
 	defer cancel()
+	led := s.isLeader()
 	if err := s.Store.Step(ctx); err != nil {
 		s.Log.Warn("no other server took the lead; they will elect one", "err", err)
+	} else if led && !s.isLeader() {
+		_ = wait.Sleep(ctx, lameDuckTime) // stepTime is over
 	}
 	return nil
+}
+
+func (s *Server) isLeader() bool {
+	id, known := s.Store.Leader()
+	return known && id == s.Self
 }
 
 // announce closes ready when the server leads or follows who does, and has what they

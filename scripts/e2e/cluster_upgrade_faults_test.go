@@ -33,13 +33,16 @@ func upgradeCluster(t *testing.T, released string) {
 	l := f.newLedger("ledger")
 	traffic := entry.load("https://shop.localhost/", "version=", 50)
 	f.await("the load is on", 20*time.Second, func() string { return traffic.atLeast(0, 50) })
+	began := time.Now()
 	if n := f.replaceServers(l); n > 0 {
 		t.Logf("%d writes through other servers failed while the released version stopped:\n%s", n, l.writeErrors())
 	}
+	// A released version may close a tunnel in a way that looks like a crash of the replica.
+	duringRelease := inFlight(span{began, time.Now()})
 	if n := f.replaceServers(l); n > 0 {
 		t.Errorf("%d writes through other servers failed while a server was restarted:\n%s", n, l.writeErrors())
 	}
-	traffic.stop(t)
+	traffic.stopButFor(t, func(x failure) bool { return duringRelease(x) && strings.Contains(x.text, "H-broken") })
 	agent := f.members[3] // its router is the one that the requests came through
 	agent.end(syscall.SIGTERM)
 	agent.program = f.bin
