@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -262,14 +263,18 @@ const (
 // Enter asks the servers that j names, one after the other, to let the host with
 // key in, and returns who it is now. It may be repeated with the same key: whoever
 // joined already gets the same identity. Errors are *cluster.Error for people.
-func Enter(ctx context.Context, j identity.JoinString, key *identity.Key, in JoinRequest) (*identity.Node, *Joined, error) {
+//
+// dial opens the connections; nil means TCP.
+func Enter(
+	ctx context.Context, dial mesh.DialFunc, j identity.JoinString, key *identity.Key, in JoinRequest,
+) (*identity.Node, *Joined, error) {
 	csr, err := key.Request()
 	if err != nil {
 		return nil, nil, err
 	}
 	in.ID, in.Secret, in.CSR = j.ID, j.Secret, csr
 	for round := 1; ; round++ {
-		joined, err := enterAny(ctx, j, in)
+		joined, err := enterAny(ctx, dial, j, in)
 		if err == nil {
 			n, err := entered(j, key, in, joined)
 			return n, joined, err
@@ -286,10 +291,10 @@ func Enter(ctx context.Context, j identity.JoinString, key *identity.Key, in Joi
 }
 
 // enterAny returns the first answer of a server of the cluster, or why there is none.
-func enterAny(ctx context.Context, j identity.JoinString, in JoinRequest) (*Joined, error) {
+func enterAny(ctx context.Context, dial mesh.DialFunc, j identity.JoinString, in JoinRequest) (*Joined, error) {
 	var last error
 	for _, address := range j.Addresses {
-		joined, err := enterAt(ctx, address, j, in)
+		joined, err := enterAt(ctx, dial, address, j, in)
 		if err == nil {
 			return joined, nil
 		}
@@ -306,8 +311,12 @@ func elsewhere(err error) bool {
 	return errors.As(err, &e) && (e.Kind == cluster.KindUnavailable || e.Code == identity.CodeStranger)
 }
 
-func enterAt(ctx context.Context, address string, j identity.JoinString, in JoinRequest) (*Joined, error) {
-	c, err := NewClient(ClientConfig{URL: "https://" + address, TLS: j.ClientConfig()})
+func enterAt(ctx context.Context, dial mesh.DialFunc, address string, j identity.JoinString, in JoinRequest) (*Joined, error) {
+	config := ClientConfig{URL: "https://" + address, TLS: j.ClientConfig()}
+	if dial != nil {
+		config.Dial = func(ctx context.Context) (net.Conn, error) { return dial(ctx, "tcp", address) }
+	}
+	c, err := NewClient(config)
 	if err != nil {
 		return nil, err
 	}

@@ -145,7 +145,7 @@ func newGallery(t *testing.T) *gallery {
 	if _, err := h.server.Store.Propose(t.Context(), command.CreateToken{By: command.By{Actor: "tester", At: time.Now().UTC()}, Token: token}); err != nil {
 		t.Fatal(err)
 	}
-	r := &gallery{host: h, once: once, http: &http.Client{Transport: &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())},
+	r := &gallery{host: h, once: once, http: &http.Client{Transport: h.transport(),
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 	t.Cleanup(r.http.CloseIdleConnections)
 	r.known, r.index = r.state(), h.server.Store.State().Index()

@@ -93,7 +93,7 @@ func (h *host) adopt(name string) *host {
 			h.t.Logf("%s said:\n%s", name, other.log)
 		}
 	})
-	if _, err := Join(h.t.Context(), Config{Dir: other.dir, Listen: other.listen, Name: name, Zone: "a"}, h.joinString(identity.RoleServer)); err != nil {
+	if _, err := Join(h.t.Context(), Config{Dir: other.dir, Listen: other.listen, Name: name, Zone: "a"}.inMemory(), h.joinString(identity.RoleServer)); err != nil {
 		h.t.Fatal(err)
 	}
 	other.start()
@@ -213,10 +213,7 @@ func (h *host) sees(want map[string]cluster.NodeState) {
 func (h *host) hearsNobody() {
 	h.t.Helper()
 	var why error
-	c, err := api.NewClient(api.ClientConfig{URL: "https://" + h.server.Addr().String(), TLS: identity.PinnedConfig(h.server.CAPEM()), Token: cluster.Redacted(h.token), LastKnown: func(err error) { why = err }})
-	if err != nil {
-		h.t.Fatal(err)
-	}
+	c := h.newClient(api.ClientConfig{Token: cluster.Redacted(h.token), LastKnown: func(err error) { why = err }})
 	defer c.Close()
 	nodes, err := c.Nodes(h.t.Context())
 	if err != nil || len(nodes) != 3 || why == nil || !strings.Contains(why.Error(), "waited 3s") {

@@ -38,7 +38,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	deployer := deploy.New(p, deploy.Config{Images: s.images, Fleet: s.fleet, Peers: s.peers, Node: sessions.Node,
 		LogDir: s.layout.builds(), TempDir: s.layout.tmp(), LogWriter: s.observer.LogWriter})
 	s.git, err = githost.New(p, githost.Config{Deployer: deployer, Peers: s.peers,
-		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket()})
+		Dir: s.layout.git(), HookDir: s.layout.hooks(), TempDir: s.layout.tmp(), Socket: s.layout.socket(), Listen: c.listen})
 	if err != nil {
 		return err
 	}

@@ -61,6 +61,9 @@ type Config struct {
 	PlainLoopback bool
 	Logger        *slog.Logger
 
+	// listen and dial replace the network between hosts in tests.
+	listen func(network, address string) (net.Listener, error)
+	dial   mesh.DialFunc
 	// asker replaces the system's resolver and the network in tests.
 	asker issuance.Asker
 	// raftTimeout replaces Raft's timeouts and its lease in tests; 0 keeps the store's.
@@ -73,6 +76,13 @@ type Config struct {
 
 func (c Config) webPorts() cluster.WebPorts {
 	return cluster.WebPorts{HTTP: c.PublicHTTP, HTTPS: c.PublicHTTPS, PlainLoopback: c.PlainLoopback}
+}
+
+func (c Config) openPort() (net.Listener, error) {
+	if c.listen != nil {
+		return c.listen("tcp", c.Listen)
+	}
+	return net.Listen("tcp", c.Listen)
 }
 
 // stores makes what runs the process that keeps measurements; nil without one.

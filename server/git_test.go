@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/githost"
 )
 
@@ -394,7 +393,7 @@ func TestGitRefusals(t *testing.T) {
 	}
 	contains(t, out, "no app", "paas apps create blgo")
 	h.createApp("blog")
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())}}
+	client := &http.Client{Transport: h.transport()}
 	defer client.CloseIdleConnections()
 	for _, path := range []string{"/git/blog.git/info/refs?service=git-upload-archive", "/git/blog.git/HEAD", "/git/../seal.key",
 		"/git/blog.git/objects/info/packs", "/git/blog.git/config"} {

@@ -146,7 +146,7 @@ func (h *host) start() {
 	h.t.Helper()
 	// A child process that another test starts has a copy of the last listener until its exec.
 	group{h}.await("the port is free", func() bool {
-		conn, err := net.Dial("tcp", h.listen)
+		conn, err := dial(h.t.Context(), "tcp", h.listen)
 		if err == nil {
 			_ = conn.Close()
 		}
@@ -154,7 +154,7 @@ func (h *host) start() {
 	})
 	s, err := New(Config{Dir: h.dir, Listen: h.listen, Name: h.name, Zone: "a", Version: "test", PublicHTTPS: 8443, ACME: h.acme, Domain: h.domain, asker: h.asker,
 		Logger: slog.New(slog.NewTextHandler(h.log, nil)), images: h.images.open, raftTimeout: h.raftTimeout,
-		copyPatience: h.copyPatience})
+		copyPatience: h.copyPatience}.inMemory())
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -222,12 +222,25 @@ func (h *host) restart() {
 // as returns a client with another token.
 func (h *host) as(token string) *api.Client {
 	h.t.Helper()
-	c, err := api.NewClient(api.ClientConfig{URL: "https://" + h.server.Addr().String(), Token: cluster.Redacted(token),
-		TLS: identity.PinnedConfig(h.server.CAPEM()), Version: "test"})
+	return h.newClient(api.ClientConfig{Token: cluster.Redacted(token), Version: "test"})
+}
+
+// newClient returns a client of h. It sets URL, TLS and Dial.
+func (h *host) newClient(config api.ClientConfig) *api.Client {
+	h.t.Helper()
+	address := h.server.Addr().String()
+	config.URL, config.TLS = "https://"+address, identity.PinnedConfig(h.server.CAPEM())
+	config.Dial = func(ctx context.Context) (net.Conn, error) { return dial(ctx, "tcp", address) }
+	c, err := api.NewClient(config)
 	if err != nil {
 		h.t.Fatal(err)
 	}
 	return c
+}
+
+// transport returns an HTTP transport that trusts h's authority.
+func (h *host) transport() *http.Transport {
+	return &http.Transport{DialContext: dial, TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())}
 }
 
 func (h *host) wait(what string, c <-chan struct{}) {
@@ -503,8 +516,7 @@ func (a *stubAgent) connect(ctx context.Context, s *Server) error {
 	if a.node != nil {
 		node, name, zone = a.node, "agent-"+string(a.node.ID), a.zone
 	}
-	d := tls.Dialer{Config: node.ClientConfig(mesh.ALPNSession)}
-	conn, err := d.DialContext(ctx, "tcp", s.Addr().String())
+	conn, err := dialTLS(ctx, s.Addr().String(), node.ClientConfig(mesh.ALPNSession))
 	if err != nil {
 		return err
 	}

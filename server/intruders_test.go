@@ -173,7 +173,7 @@ func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
 	h := newHost(t)
 	n := h.member(identity.RoleAgent)
 	dial := func() (*mesh.AgentSession, error) {
-		d := &mesh.Dialer{Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
+		d := &mesh.Dialer{Connect: dial, Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
 		conn, err := d.Dial(t.Context(), h.server.Self, mesh.ALPNSession)
 		if err != nil {
 			return nil, err

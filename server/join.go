@@ -65,11 +65,11 @@ func Join(ctx context.Context, c Config, j identity.JoinString) (*cluster.Roster
 			in.IPs = append(in.IPs, a.Unmap())
 		}
 	}
-	n, joined, err := api.Enter(ctx, j, key, in)
+	n, joined, err := api.Enter(ctx, c.dial, j, key, in)
 	if err != nil {
 		return nil, err
 	}
-	t, err := fetchTrust(ctx, n, &joined.Roster, j.Addresses)
+	t, err := fetchTrust(ctx, c.dial, n, &joined.Roster, j.Addresses)
 	if err != nil {
 		return nil, err
 	}
@@ -140,8 +140,8 @@ func (s *Server) serveTrust(w http.ResponseWriter, _ *http.Request) {
 }
 
 // fetchTrust asks the servers, one after the other, as n.
-func fetchTrust(ctx context.Context, n *identity.Node, r *cluster.Roster, also []string) (*joinTrust, error) {
-	d := &mesh.Dialer{Node: func() *identity.Node { return n }, Addresses: func(id cluster.NodeID) []string {
+func fetchTrust(ctx context.Context, dial mesh.DialFunc, n *identity.Node, r *cluster.Roster, also []string) (*joinTrust, error) {
+	d := &mesh.Dialer{Connect: dial, Node: func() *identity.Node { return n }, Addresses: func(id cluster.NodeID) []string {
 		m, _ := r.Member(id)
 		all := slices.DeleteFunc(slices.Concat([]string{m.Address}, also), func(a string) bool { return a == "" })
 		return slices.Compact(all)

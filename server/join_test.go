@@ -113,7 +113,7 @@ func TestOnlyServersGetTheClustersKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	ask := func(n *identity.Node) (int, error) {
-		d := &mesh.Dialer{Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
+		d := &mesh.Dialer{Connect: dial, Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
 		client := &http.Client{Transport: d.Transport(mesh.ALPNPeer, control.PeerDialTime)}
 		defer client.CloseIdleConnections()
 		res, err := client.Get("https://" + string(self.ID) + "/trust")

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"paas/cluster"
-	"paas/identity"
 	"paas/server/git"
 )
 
@@ -55,7 +54,7 @@ func (h *host) asLFS(method, at, mediaType, body string) (status int, answer str
 	}
 	req.Header.Set("Content-Type", mediaType)
 	req.SetBasicAuth("paas", h.token)
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())}}
+	client := &http.Client{Transport: h.transport()}
 	defer client.CloseIdleConnections()
 	res, err := client.Do(req)
 	if err != nil {

@@ -120,11 +120,13 @@ func (f *front) serveHTTP(ctx context.Context, l *mesh.Handover) error {
 	base, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	cut := func() { end(deploy.ErrStopping) }
 	defer cut()
-	var requests sync.RWMutex // held for reading by each request, WebSockets included
+	var requests activeRequests
 	srv := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			requests.RLock()
-			defer requests.RUnlock()
+			if !requests.begin() {
+				panic(http.ErrAbortHandler) // the server has stopped
+			}
+			defer requests.end()
 			f.handler.ServeHTTP(w, fromRouter(r))
 		}),
 		BaseContext:       func(net.Listener) context.Context { return base },
@@ -149,18 +151,54 @@ func (f *front) serveHTTP(ctx context.Context, l *mesh.Handover) error {
 	defer time.AfterFunc(finishTime, cut).Stop()
 	ending, stop := context.WithTimeout(context.WithoutCancel(ctx), finishTime+drainTime)
 	defer stop()
+	drained := requests.drain()
 	go func() { // HTTP/2 connections would keep Shutdown for a second after their last request
-		requests.Lock()
-		defer requests.Unlock()
+		<-drained
 		stop()
 	}()
 	if srv.Shutdown(ending) != nil {
 		_ = srv.Close() // idle connections, and whoever did not listen
 	}
-	requests.Lock() // they were told, by context and by connection
-	defer requests.Unlock()
+	<-drained // their contexts and connections have ended
 	if err := <-done; !errors.Is(err, http.ErrServerClosed) {
 		return err
 	}
 	return nil
+}
+
+// activeRequests counts running handlers. Unlike http.Server's count, it includes WebSockets.
+type activeRequests struct {
+	mu      sync.Mutex
+	count   int
+	drained chan struct{} // nil until drain is called; closed when count is 0 after that
+}
+
+// begin counts a request. It reports false once the requests have drained.
+func (a *activeRequests) begin() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.drained != nil && a.count == 0 {
+		return false
+	}
+	a.count++
+	return true
+}
+
+func (a *activeRequests) end() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if a.count--; a.count == 0 && a.drained != nil {
+		close(a.drained)
+	}
+}
+
+// drain returns a channel that is closed when no request runs. It must be called only once.
+func (a *activeRequests) drain() <-chan struct{} {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.drained = make(chan struct{})
+	if a.count == 0 {
+		close(a.drained)
+	}
+	return a.drained
 }

@@ -24,7 +24,7 @@ func (h *host) others(members ...cluster.Member) *control.Peering {
 		h.t.Fatal(err)
 	}
 	b.Update(&cluster.Roster{Members: members})
-	return control.NewPeering(b, &mesh.Dialer{Node: h.server.node.Load, Addresses: b.Addresses}, nil, log)
+	return control.NewPeering(b, &mesh.Dialer{Connect: dial, Node: h.server.node.Load, Addresses: b.Addresses}, nil, log)
 }
 
 // silentServers are n servers that take connections and say nothing, until whoever

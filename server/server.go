@@ -98,7 +98,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	}
 	s.sans = as
 	s.node.Store(s.trust.node)
-	if s.listener, err = net.Listen("tcp", c.Listen); err != nil {
+	if s.listener, err = c.openPort(); err != nil {
 		return cluster.Errorf(cluster.KindConflict, "listen", "the server cannot listen on %s", c.Listen).
 			Because("%v", err).WithHint("stop what uses the port, or choose another one with: --listen").Wrap(err)
 	}
@@ -108,7 +108,7 @@ func (s *Server) open(c Config, now time.Time) error {
 	if s.book, err = control.OpenAddressBook(l.roster(), self, log); err != nil {
 		return err
 	}
-	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.Meet}
+	s.dialer = &mesh.Dialer{Node: s.node.Load, Addresses: s.addressesOf, Met: s.book.Meet, Connect: c.dial}
 	if !c.Alone {
 		s.raft = store.NewTransport(self, raftPeers{s.dialer})
 	}

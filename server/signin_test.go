@@ -24,7 +24,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/identity"
 	"paas/scripts/heldport"
 )
 
@@ -110,7 +109,7 @@ func (h *host) browser() *http.Client {
 	if err != nil {
 		h.t.Fatal(err)
 	}
-	transport := &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())}
+	transport := h.transport()
 	h.t.Cleanup(transport.CloseIdleConnections)
 	return &http.Client{Transport: transport, Jar: jar, Timeout: longEnough}
 }

@@ -12,7 +12,6 @@ import (
 
 	"paas/api"
 	"paas/cluster"
-	"paas/identity"
 )
 
 // invite lets a person in and returns their client, logged in with the invitation.
@@ -285,7 +284,7 @@ func TestEveryRouteAsksForItsRole(t *testing.T) {
 		t.Fatal(err)
 	}
 	want, callers := demands(t), everybody(h)
-	web := &http.Client{Transport: &http.Transport{TLSClientConfig: identity.PinnedConfig(h.server.CAPEM())}, Timeout: longEnough}
+	web := &http.Client{Transport: h.transport(), Timeout: longEnough}
 	defer web.CloseIdleConnections()
 	sent := 0
 	for _, r := range routes {

@@ -225,7 +225,7 @@ func withTwoNodes(t *testing.T, process string, configure ...func(*host)) (h *ho
 		}
 	}
 	h.mustDeploy("blog", procfile(process))
-	node, _, err := api.Enter(t.Context(), h.joinString(identity.RoleAgent), newKey(t), api.JoinRequest{Role: identity.RoleAgent, Name: "other", Zone: "a",
+	node, _, err := api.Enter(t.Context(), dial, h.joinString(identity.RoleAgent), newKey(t), api.JoinRequest{Role: identity.RoleAgent, Name: "other", Zone: "a",
 		Address: "10.9.8.7:7443", Apps: true, IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}})
 	if err != nil {
 		t.Fatal(err)

@@ -38,6 +38,9 @@ const (
 // attemptTime bounds one try at one address, when there are others.
 const attemptTime = time.Second
 
+// DialFunc is like net.Dialer.DialContext.
+type DialFunc func(ctx context.Context, network, address string) (net.Conn, error)
+
 // Dialer connects to hosts of the cluster by who they are. It is safe for concurrent
 // use.
 type Dialer struct {
@@ -50,6 +53,8 @@ type Dialer struct {
 	// Met is told who was found at an address that was believed to be another's, or
 	// after likelier ones had failed; nil does not care.
 	Met func(id cluster.NodeID, address string)
+	// Connect opens the connections below TLS; nil means DialHost.
+	Connect DialFunc
 }
 
 // Dial connects to a node, and to no other, and does the handshake.
@@ -157,9 +162,16 @@ func (e *NotSentError) Error() string { return "connect: " + e.Err.Error() }
 // Unwrap returns why.
 func (e *NotSentError) Unwrap() error { return e.Err }
 
+func (d *Dialer) connect(ctx context.Context, address, alpn string) (net.Conn, error) {
+	if d.Connect != nil {
+		return d.Connect(ctx, "tcp", address)
+	}
+	return DialHost(ctx, address, alpn)
+}
+
 // dialAt tries one address.
 func (d *Dialer) dialAt(ctx context.Context, address string, id cluster.NodeID, alpn string) (*tls.Conn, error) {
-	raw, err := DialHost(ctx, address, alpn)
+	raw, err := d.connect(ctx, address, alpn)
 	if err != nil {
 		return nil, err
 	}

@@ -133,13 +133,17 @@ func readUpdates(r io.Reader) ([]refUpdate, error) {
 // hookServer answers the hooks of this server's git children.
 type hookServer struct {
 	git    *Host
-	listen *net.UnixListener
+	listen net.Listener
 	remove string // directory to remove at the end; "" if the socket lies in the data directory
 }
 
 // listenHooks makes the socket, for the owner only.
-func listenHooks(socket string) (listener *net.UnixListener, path, remove string, err error) {
-	path = socket
+func listenHooks(c Config) (listener net.Listener, path, remove string, err error) {
+	path = c.Socket
+	if c.Listen != nil {
+		listener, err = c.Listen("unix", path)
+		return listener, path, "", err
+	}
 	if len(path) > maxSocketPath { // the kernel's limit; the data directory's depth is the operator's
 		if remove, err = os.MkdirTemp("", "paas-"); err != nil { // 0700
 			return nil, "", "", fmt.Errorf("make hook socket: %w", err)
@@ -149,7 +153,7 @@ func listenHooks(socket string) (listener *net.UnixListener, path, remove string
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, "", "", fmt.Errorf("remove old hook socket: %w", err)
 	}
-	listener, err = net.ListenUnix("unix", &net.UnixAddr{Name: path, Net: "unix"})
+	listener, err = net.Listen("unix", path)
 	if err != nil {
 		return nil, "", "", fmt.Errorf("make hook socket: %w", err)
 	}

@@ -2,6 +2,7 @@ package githost
 
 import (
 	"context"
+	"net"
 
 	"paas/cluster"
 	"paas/server/control"
@@ -17,11 +18,13 @@ type Config struct {
 	Dir, HookDir, TempDir string
 	// Socket is the path at which the hook reaches the server.
 	Socket string
+	// Listen replaces the Unix socket in tests that run no hook.
+	Listen func(network, address string) (net.Listener, error)
 }
 
 // New returns a Host, and opens the socket of its hook. Call RunHooks or Close.
 func New(p *control.Plane, c Config) (*Host, error) {
-	listener, path, remove, err := listenHooks(c.Socket)
+	listener, path, remove, err := listenHooks(c)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,64 @@
+package server
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"runtime"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"paas/scripts/memnet"
+)
+
+// memory is the network of the running bubble, or nil outside one.
+var memory atomic.Pointer[memnet.Network]
+
+// inBubble runs a test with fake time, in which hosts and their clients use an in-memory network. Tests that run git
+// against a server, or that are about sockets, cannot use it.
+//
+// The test must not be parallel: yamux keeps timers in a global pool, and a timer must not enter or leave a bubble.
+func inBubble(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	emptyPools()
+	defer emptyPools()
+	memory.Store(new(memnet.Network))
+	defer memory.Store(nil)
+	synctest.Test(t, test)
+}
+
+// emptyPools empties every sync.Pool, which takes two collections.
+func emptyPools() {
+	runtime.GC()
+	runtime.GC()
+}
+
+// inMemory returns c with the network of the running bubble, if there is one.
+func (c Config) inMemory() Config {
+	if n := memory.Load(); n != nil {
+		c.listen, c.dial = n.Listen, n.Dial
+	}
+	return c
+}
+
+// dial connects to a host, inside or outside a bubble.
+func dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if n := memory.Load(); n != nil {
+		return n.Dial(ctx, network, address)
+	}
+	return new(net.Dialer).DialContext(ctx, network, address)
+}
+
+func dialTLS(ctx context.Context, address string, config *tls.Config) (*tls.Conn, error) {
+	raw, err := dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	conn := tls.Client(raw, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = raw.Close() // the handshake's error matters
+		return nil, err
+	}
+	return conn, nil
+}
