@@ -102,35 +102,37 @@ func hear(t *testing.T, heard <-chan string, want string) {
 
 // TestAlertsAreToldOnceOverARestart stops the server between the beginning and the end.
 func TestAlertsAreToldOnceOverARestart(t *testing.T) {
-	h, m := newHost(t), &measuredNow{}
-	url, heard := hooked(t)
-	if _, err := h.client.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
-		t.Fatal(err)
-	}
-	m.down.Store(true)
-	now := time.Now().UTC().Truncate(time.Second)
-	a := h.watch(m)
-	h.pass(a, now)
-	hear(t, heard, "node-down firing")
-	h.told(now)
-	if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "host h4 is not heard" {
-		t.Errorf("%+v, %v", list, err)
-	}
-	if s, err := h.client.Status(t.Context()); err != nil || len(s.Alerts) != 1 {
-		t.Errorf("%+v, %v, want it to show the alert", s, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h, m := newHost(t), &measuredNow{}
+		url, heard := hooked(t)
+		if _, err := h.client.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
+			t.Fatal(err)
+		}
+		m.down.Store(true)
+		now := time.Now().UTC().Truncate(time.Second)
+		a := h.watch(m)
+		h.pass(a, now)
+		hear(t, heard, "node-down firing")
+		h.told(now)
+		if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "host h4 is not heard" {
+			t.Errorf("%+v, %v", list, err)
+		}
+		if s, err := h.client.Status(t.Context()); err != nil || len(s.Alerts) != 1 {
+			t.Errorf("%+v, %v, want it to show the alert", s, err)
+		}
 
-	h.restart()
-	a = h.watch(m)
-	h.pass(a, now.Add(15*time.Second))
-	m.down.Store(false)
-	h.pass(a, now.Add(30*time.Second))
-	hear(t, heard, "node-down ended")
-	h.told(now)
-	h.pass(a, now.Add(45*time.Second))
-	if len(heard) > 0 {
-		t.Errorf("the webhook was also told %q", <-heard)
-	}
+		h.restart()
+		a = h.watch(m)
+		h.pass(a, now.Add(15*time.Second))
+		m.down.Store(false)
+		h.pass(a, now.Add(30*time.Second))
+		hear(t, heard, "node-down ended")
+		h.told(now)
+		h.pass(a, now.Add(45*time.Second))
+		if len(heard) > 0 {
+			t.Errorf("the webhook was also told %q", <-heard)
+		}
+	})
 }
 
 // TestTheNextLeaderIsToldWhatWasSent: a message was on its way when the lead changed.
@@ -156,88 +158,96 @@ func TestTheNextLeaderIsToldWhatWasSent(t *testing.T) {
 }
 
 func TestAlertTargetsCanBeTested(t *testing.T) {
-	h := newHost(t)
-	if _, err := h.client.TestAlertTargets(t.Context(), ""); cluster.KindOf(err) != cluster.KindNotFound {
-		t.Errorf("without a target: %v", err)
-	}
-	url, heard := hooked(t)
-	gone := "http://" + heldport.Address(t)
-	for name, to := range map[cluster.TargetName]string{"ops": url, "old": gone} {
-		if _, err := h.client.SetAlertTarget(t.Context(), name, api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		if _, err := h.client.TestAlertTargets(t.Context(), ""); cluster.KindOf(err) != cluster.KindNotFound {
+			t.Errorf("without a target: %v", err)
 		}
-	}
-	got, err := h.client.TestAlertTargets(t.Context(), "")
-	if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK || !strings.HasPrefix(got[1].Answer, "200") {
-		t.Errorf("%+v, %v", got, err)
-	}
-	hear(t, heard, "test")
-	list, err := h.client.AlertTargets(t.Context())
-	if err != nil || len(list) != 2 || strings.Contains(list[0].Shown, "hunter2") {
-		t.Errorf("%+v, %v, want addresses without their secret", list, err)
-	}
-	if err := h.client.RemoveAlertTarget(t.Context(), "old"); err != nil {
-		t.Error(err)
-	}
-	if got, err := h.client.TestAlertTargets(t.Context(), "old"); cluster.KindOf(err) != cluster.KindNotFound {
-		t.Errorf("%+v, %v", got, err)
-	}
+		url, heard := hooked(t)
+		gone := "http://" + heldport.Address(t)
+		for name, to := range map[cluster.TargetName]string{"ops": url, "old": gone} {
+			if _, err := h.client.SetAlertTarget(t.Context(), name, api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		got, err := h.client.TestAlertTargets(t.Context(), "")
+		if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK || !strings.HasPrefix(got[1].Answer, "200") {
+			t.Errorf("%+v, %v", got, err)
+		}
+		hear(t, heard, "test")
+		list, err := h.client.AlertTargets(t.Context())
+		if err != nil || len(list) != 2 || strings.Contains(list[0].Shown, "hunter2") {
+			t.Errorf("%+v, %v, want addresses without their secret", list, err)
+		}
+		if err := h.client.RemoveAlertTarget(t.Context(), "old"); err != nil {
+			t.Error(err)
+		}
+		if got, err := h.client.TestAlertTargets(t.Context(), "old"); cluster.KindOf(err) != cluster.KindNotFound {
+			t.Errorf("%+v, %v", got, err)
+		}
+	})
 }
 
 func TestARuleWithoutAnAnswerSaysSo(t *testing.T) {
-	h := newHost(t)
-	a := h.watch(&measuredNow{})
-	in := api.SetAlertRule{Query: "nonsense(", Summary: "x"}
-	if _, err := a.SetAlertRule(t.Context(), "busy", in); cluster.KindOf(err) != cluster.KindInvalid {
-		t.Errorf("%v, want the query refused", err)
-	}
-	if _, err := h.client.SetAlertRule(t.Context(), "busy", in); err != nil { // its server can ask no stores
-		t.Fatal(err)
-	}
-	h.pass(a, time.Now().UTC())
-	list, err := a.Alerts(t.Context())
-	if err != nil || list.Rules[2].Name != "busy" || !list.Rules[2].Own || list.Rules[2].Problem == "" || list.Rules[0].Problem != "" {
-		t.Errorf("%+v, %v", list, err)
-	}
-	if err := h.client.RemoveAlertRule(t.Context(), "busy"); err != nil {
-		t.Error(err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		a := h.watch(&measuredNow{})
+		in := api.SetAlertRule{Query: "nonsense(", Summary: "x"}
+		if _, err := a.SetAlertRule(t.Context(), "busy", in); cluster.KindOf(err) != cluster.KindInvalid {
+			t.Errorf("%v, want the query refused", err)
+		}
+		if _, err := h.client.SetAlertRule(t.Context(), "busy", in); err != nil { // its server can ask no stores
+			t.Fatal(err)
+		}
+		h.pass(a, time.Now().UTC())
+		list, err := a.Alerts(t.Context())
+		if err != nil || list.Rules[2].Name != "busy" || !list.Rules[2].Own || list.Rules[2].Problem == "" || list.Rules[0].Problem != "" {
+			t.Errorf("%+v, %v", list, err)
+		}
+		if err := h.client.RemoveAlertRule(t.Context(), "busy"); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestARuleCanBeCheckedBeforeItIsSaved(t *testing.T) {
-	h, m := newHost(t), &measuredNow{}
-	m.down.Store(true)
-	a := h.watch(m)
-	in := api.SetAlertRule{Query: "paas_node_up == 0", Summary: "{{node}} is down: {{value}}"}
-	got, err := a.CheckAlertRule(t.Context(), "mine", in)
-	if err != nil || got.Total != 1 || len(got.Found) != 1 || got.Found[0].Summary != "h4 is down: 0" || got.Problem != "" {
-		t.Errorf("%+v, %v", got, err)
-	}
-	in.Query = "paas_app_relase > 1"
-	if got, err := a.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Total != 0 || len(got.Unmeasured) != 1 {
-		t.Errorf("%+v, %v, want the name that nothing is measured under", got, err)
-	}
-	in.Query = "nonsense("
-	if _, err := a.CheckAlertRule(t.Context(), "mine", in); cluster.KindOf(err) != cluster.KindInvalid {
-		t.Errorf("%v, want the query refused", err)
-	}
-	if got, err := h.client.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Problem == "" { // its server can ask no stores
-		t.Errorf("%+v, %v, want to hear why there is no answer", got, err)
-	}
-	if _, err := h.server.Store.State().AlertRule("mine"); err == nil {
-		t.Error("the rule was saved")
-	}
+	inBubble(t, func(t *testing.T) {
+		h, m := newHost(t), &measuredNow{}
+		m.down.Store(true)
+		a := h.watch(m)
+		in := api.SetAlertRule{Query: "paas_node_up == 0", Summary: "{{node}} is down: {{value}}"}
+		got, err := a.CheckAlertRule(t.Context(), "mine", in)
+		if err != nil || got.Total != 1 || len(got.Found) != 1 || got.Found[0].Summary != "h4 is down: 0" || got.Problem != "" {
+			t.Errorf("%+v, %v", got, err)
+		}
+		in.Query = "paas_app_relase > 1"
+		if got, err := a.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Total != 0 || len(got.Unmeasured) != 1 {
+			t.Errorf("%+v, %v, want the name that nothing is measured under", got, err)
+		}
+		in.Query = "nonsense("
+		if _, err := a.CheckAlertRule(t.Context(), "mine", in); cluster.KindOf(err) != cluster.KindInvalid {
+			t.Errorf("%v, want the query refused", err)
+		}
+		if got, err := h.client.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Problem == "" { // its server can ask no stores
+			t.Errorf("%+v, %v, want to hear why there is no answer", got, err)
+		}
+		if _, err := h.server.Store.State().AlertRule("mine"); err == nil {
+			t.Error("the rule was saved")
+		}
+	})
 }
 
 func TestAReplacedTargetIsNamed(t *testing.T) {
-	h := newHost(t)
-	for i, want := range []string{"", "slack, https://chat.example.com", "webhook, https://ops.example.com"} {
-		in := api.SetAlertTarget{Kind: cluster.TargetSlack, URL: "https://chat.example.com/hunter2"}
-		if i == 1 {
-			in = api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: "https://ops.example.com/hunter2"}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		for i, want := range []string{"", "slack, https://chat.example.com", "webhook, https://ops.example.com"} {
+			in := api.SetAlertTarget{Kind: cluster.TargetSlack, URL: "https://chat.example.com/hunter2"}
+			if i == 1 {
+				in = api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: "https://ops.example.com/hunter2"}
+			}
+			if got, err := h.client.SetAlertTarget(t.Context(), "ops", in); err != nil || got.Replaced != want {
+				t.Errorf("%d: replaced %+v, %v, want %q", i, got, err, want)
+			}
 		}
-		if got, err := h.client.SetAlertTarget(t.Context(), "ops", in); err != nil || got.Replaced != want {
-			t.Errorf("%d: replaced %+v, %v, want %q", i, got, err, want)
-		}
-	}
+	})
 }

@@ -163,25 +163,28 @@ func TestABucketThatRefusesTheStateIsReported(t *testing.T) {
 }
 
 func TestARestoredFileOffersALogin(t *testing.T) {
-	h := newHost(t)
-	backup, _ := h.backup(false)
-	h.stop()
-	h.dir, h.listen = h.dir+"-restored", heldport.Address(t)
-	if _, err := RestoreFile(t.Context(), h.dir, testPassphrase, bytes.NewReader(backup)); err != nil {
-		t.Fatal(err)
-	}
-	h.start()
-	h.wantLogin()
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		backup, _ := h.backup(false)
+		h.stop()
+		h.dir, h.listen = h.dir+"-restored", heldport.Address(t)
+		if _, err := RestoreFile(t.Context(), h.dir, testPassphrase, bytes.NewReader(backup)); err != nil {
+			t.Fatal(err)
+		}
+		h.start()
+		h.wantLogin()
+	})
 }
 
 func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	before := fingerprint(h.server.Store.State())
-	if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil || fingerprint(h.server.Store.State()) != before {
-		t.Errorf("a backup makes the next one due: %v", err)
-	}
-	if h.createApp("blog"); fingerprint(h.server.Store.State()) == before {
-		t.Error("a new app makes no backup due")
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		before := fingerprint(h.server.Store.State())
+		if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil || fingerprint(h.server.Store.State()) != before {
+			t.Errorf("a backup makes the next one due: %v", err)
+		}
+		if h.createApp("blog"); fingerprint(h.server.Store.State()) == before {
+			t.Error("a new app makes no backup due")
+		}
+	})
 }

@@ -28,6 +28,12 @@ func inBubble(t *testing.T, test func(*testing.T)) {
 	synctest.Test(t, test)
 }
 
+// runInBubble is t.Run with inBubble.
+func runInBubble(t *testing.T, name string, test func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { inBubble(t, test) })
+}
+
 // emptyPools empties every sync.Pool, which takes two collections.
 func emptyPools() {
 	runtime.GC()

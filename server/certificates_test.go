@@ -20,63 +20,64 @@ import (
 // TestUploadedCertificates goes from the API to what a router is given, across a restart.
 // The key is in no answer, log or export.
 func TestUploadedCertificates(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
-	if err != nil {
-		t.Fatal(err)
-	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{"*.xn--bcher-kva.example.com"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
-	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keyDER, err := x509.MarshalPKCS8PrivateKey(key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	keyPEM := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
-	secret := strings.Split(keyPEM, "\n")[1]
-	wild := api.AddDomain{Host: "*.Bücher.example.com."}
-	if _, err := h.client.AddDomain(t.Context(), "blog", wild); err == nil || !strings.Contains(err.Error(), "no uploaded certificate covers it") {
-		t.Errorf("a wildcard without a certificate: %v", err)
-	}
-	added, err := h.client.AddCertificate(t.Context(), api.AddCertificate{Key: cluster.Redacted(keyPEM),
-		Certificate: cluster.Redacted(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if d, err := h.client.AddDomain(t.Context(), "blog", wild); err != nil || d.Host != "*.xn--bcher-kva.example.com" || d.TLS != "uploaded" {
-		t.Errorf("AddDomain = %+v, %v", d, err)
-	}
-	h.restart()
-	h.await("a router is given it", func() bool {
-		text, _, err := h.session().LoadFile(t.Context(), "uploaded/"+string(added.ID))
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 		if err != nil {
-			return false
+			t.Fatal(err)
 		}
-		_, err = tls.X509KeyPair(text, text)
-		return err == nil
+		template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{"*.xn--bcher-kva.example.com"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+		der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		keyDER, err := x509.MarshalPKCS8PrivateKey(key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		keyPEM := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
+		secret := strings.Split(keyPEM, "\n")[1]
+		wild := api.AddDomain{Host: "*.Bücher.example.com."}
+		if _, err := h.client.AddDomain(t.Context(), "blog", wild); err == nil || !strings.Contains(err.Error(), "no uploaded certificate covers it") {
+			t.Errorf("a wildcard without a certificate: %v", err)
+		}
+		added, err := h.client.AddCertificate(t.Context(), api.AddCertificate{Key: cluster.Redacted(keyPEM),
+			Certificate: cluster.Redacted(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if d, err := h.client.AddDomain(t.Context(), "blog", wild); err != nil || d.Host != "*.xn--bcher-kva.example.com" || d.TLS != "uploaded" {
+			t.Errorf("AddDomain = %+v, %v", d, err)
+		}
+		h.restart()
+		h.await("a router is given it", func() bool {
+			text, _, err := h.session().LoadFile(t.Context(), "uploaded/"+string(added.ID))
+			if err != nil {
+				return false
+			}
+			_, err = tls.X509KeyPair(text, text)
+			return err == nil
+		})
+		list, err := h.client.Certificates(t.Context())
+		if err != nil || len(list) != 1 || list[0].ID != added.ID {
+			t.Errorf("Certificates = %v, %v", list, err)
+		}
+		var export strings.Builder
+		if err := h.client.Export(t.Context(), &export); err != nil || !strings.Contains(export.String(), string(added.ID)) {
+			t.Errorf("export: %v", err)
+		}
+		shown, _ := json.Marshal([]any{list, added})
+		for where, text := range map[string]string{"export": export.String(), "answers": string(shown), "log": h.log.String()} {
+			if strings.Contains(text, secret) {
+				t.Errorf("the key is in the %s", where)
+			}
+		}
+		if err := h.client.RemoveDomain(t.Context(), "blog", "*.bücher.example.com"); err != nil {
+			t.Error(err)
+		}
+		if err := h.client.RemoveCertificate(t.Context(), added.ID); err != nil {
+			t.Error(err)
+		}
 	})
-	list, err := h.client.Certificates(t.Context())
-	if err != nil || len(list) != 1 || list[0].ID != added.ID {
-		t.Errorf("Certificates = %v, %v", list, err)
-	}
-	var export strings.Builder
-	if err := h.client.Export(t.Context(), &export); err != nil || !strings.Contains(export.String(), string(added.ID)) {
-		t.Errorf("export: %v", err)
-	}
-	shown, _ := json.Marshal([]any{list, added})
-	for where, text := range map[string]string{"export": export.String(), "answers": string(shown), "log": h.log.String()} {
-		if strings.Contains(text, secret) {
-			t.Errorf("the key is in the %s", where)
-		}
-	}
-	if err := h.client.RemoveDomain(t.Context(), "blog", "*.bücher.example.com"); err != nil {
-		t.Error(err)
-	}
-	if err := h.client.RemoveCertificate(t.Context(), added.ID); err != nil {
-		t.Error(err)
-	}
 }

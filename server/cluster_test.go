@@ -122,32 +122,33 @@ func (g group) leader() (at int, others []int) {
 
 // TestAnyServerTakesChanges asks followers, and goes on when the leader is gone.
 func TestAnyServerTakesChanges(t *testing.T) {
-	t.Parallel()
-	g := newGroup(t, 3)
-	first, others := g.leader()
-	for i, at := range others {
-		name := cluster.AppName(fmt.Sprintf("app-%d", i))
-		if _, err := g[at].client.CreateApp(t.Context(), api.CreateApp{Name: name}); err != nil {
-			t.Fatalf("through a follower: %v", err)
-		}
-		if list, err := g[first].client.Apps(t.Context()); err != nil || len(list) != i+1 {
-			t.Fatalf("the leader has %v, %v", list, err)
-		}
-	}
-	g[first].stop()
-	if _, err := g[others[0]].client.CreateApp(t.Context(), api.CreateApp{Name: "later"}); err != nil {
-		t.Fatalf("after the leader stopped: %v", err)
-	}
-	next, _ := g.leader()
-	g.await("the agents of the servers that are left", func() bool {
-		nodes, err := g[next].client.Nodes(t.Context())
-		up := 0
-		for _, n := range nodes {
-			if n.State == cluster.NodeUp {
-				up++
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		first, others := g.leader()
+		for i, at := range others {
+			name := cluster.AppName(fmt.Sprintf("app-%d", i))
+			if _, err := g[at].client.CreateApp(t.Context(), api.CreateApp{Name: name}); err != nil {
+				t.Fatalf("through a follower: %v", err)
+			}
+			if list, err := g[first].client.Apps(t.Context()); err != nil || len(list) != i+1 {
+				t.Fatalf("the leader has %v, %v", list, err)
 			}
 		}
-		return err == nil && up == 2
+		g[first].stop()
+		if _, err := g[others[0]].client.CreateApp(t.Context(), api.CreateApp{Name: "later"}); err != nil {
+			t.Fatalf("after the leader stopped: %v", err)
+		}
+		next, _ := g.leader()
+		g.await("the agents of the servers that are left", func() bool {
+			nodes, err := g[next].client.Nodes(t.Context())
+			up := 0
+			for _, n := range nodes {
+				if n.State == cluster.NodeUp {
+					up++
+				}
+			}
+			return err == nil && up == 2
+		})
 	})
 }
 
@@ -241,43 +242,45 @@ func TestGitShowsWhyNobodyLeads(t *testing.T) {
 // TestRecoveryThatDidNotHappenRemovesNobody: a host that died between the mark and
 // the recovery itself comes back to the others.
 func TestRecoveryThatDidNotHappenRemovesNobody(t *testing.T) {
-	t.Parallel()
-	g := newGroup(t, 3)
-	first, others := g.leader()
-	for _, i := range others {
-		if err := identity.WriteFile(layout{g[i].dir}.recovered(), nil); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		first, others := g.leader()
+		for _, i := range others {
+			if err := identity.WriteFile(layout{g[i].dir}.recovered(), nil); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	g[first].stop()
-	next, _ := g.leader()
-	if _, err := os.Stat(layout{g[next].dir}.recovered()); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the mark is still there: %v", err)
-	}
-	if nodes, err := g[next].client.Nodes(t.Context()); err != nil || len(nodes) != 3 {
-		t.Errorf("%d nodes, %v", len(nodes), err)
-	}
+		g[first].stop()
+		next, _ := g.leader()
+		if _, err := os.Stat(layout{g[next].dir}.recovered()); !errors.Is(err, fs.ErrNotExist) {
+			t.Errorf("the mark is still there: %v", err)
+		}
+		if nodes, err := g[next].client.Nodes(t.Context()); err != nil || len(nodes) != 3 {
+			t.Errorf("%d nodes, %v", len(nodes), err)
+		}
+	})
 }
 
 // TestARemovedServerEnds: it would ask for votes for ever. Who is led is not removed,
 // whatever somebody says.
 func TestARemovedServerEnds(t *testing.T) {
-	t.Parallel()
-	g := newGroup(t, 3)
-	first, _ := g.leader()
-	gone := g[(first+1)%3]
-	other := g[(first+2)%3]
-	hasty, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
-	defer cancel()
-	if other.server.ledByNobody(hasty) {
-		t.Error("a server that is led takes itself for removed")
-	}
-	if _, err := g[first].client.RemoveNode(t.Context(), string(gone.server.Self), api.RemoveNode{Force: true}); err != nil {
-		t.Fatal(err)
-	}
-	g.await("it misses its leader", func() bool { id, _ := gone.server.Store.FollowLeader(); return id == "" })
-	gone.server.Dismiss()
-	if err := gone.ends(); !errors.Is(err, ErrRemoved) {
-		t.Errorf("it ended with %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		first, _ := g.leader()
+		gone := g[(first+1)%3]
+		other := g[(first+2)%3]
+		hasty, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		if other.server.ledByNobody(hasty) {
+			t.Error("a server that is led takes itself for removed")
+		}
+		if _, err := g[first].client.RemoveNode(t.Context(), string(gone.server.Self), api.RemoveNode{Force: true}); err != nil {
+			t.Fatal(err)
+		}
+		g.await("it misses its leader", func() bool { id, _ := gone.server.Store.FollowLeader(); return id == "" })
+		gone.server.Dismiss()
+		if err := gone.ends(); !errors.Is(err, ErrRemoved) {
+			t.Errorf("it ended with %v", err)
+		}
+	})
 }

@@ -46,7 +46,7 @@ func (s *Server) compose(c Config, began time.Time) error {
 	s.auth = auth.New(p, auth.Config{Passwords: passwords, HTTPSPort: c.PublicHTTPS})
 	runner := runs.New(p, runs.Config{Assigner: s.fleet.Assigner(), OneOffs: s.fleet.OneOffs(), Node: sessions.Node})
 	s.data = databases.New(p, databases.Config{Deployer: deployer, Sessions: sessions, Peers: s.peers,
-		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name, CopyPatience: c.copyPatience,
+		OneOffs: s.fleet.OneOffs(), Volumes: s.fleet.Volumes(), ServerName: c.Name,
 		Backups: archive.Folder{Dir: s.layout.backups(), Temp: s.layout.tmp()}})
 	manager := apps.New(p, apps.Config{Deployer: deployer, Git: s.git, Databases: s.data, Fleet: s.fleet, Runs: runner,
 		Passwords: passwords, Node: sessions.Node})

@@ -68,8 +68,6 @@ type Config struct {
 	asker issuance.Asker
 	// raftTimeout replaces Raft's timeouts and its lease in tests; 0 keeps the store's.
 	raftTimeout time.Duration
-	// copyPatience replaces the time that a copy waits for a node in tests.
-	copyPatience time.Duration
 	// images replaces builder.New in tests.
 	images func(builder.Config) (deploy.Images, error)
 }

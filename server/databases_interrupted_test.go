@@ -9,22 +9,23 @@ import (
 )
 
 func TestAnInterruptedRestoreOfAServiceIsRemoved(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	service := cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
-	for name, restore := range map[cluster.AppName]bool{"created": false, "restored": true} {
-		create := command.CreateService{By: control.Platform(), Name: name, Service: service, Path: "/data", Restore: restore}
-		if _, err := h.server.Store.Propose(t.Context(), create); err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		service := cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
+		for name, restore := range map[cluster.AppName]bool{"created": false, "restored": true} {
+			create := command.CreateService{By: control.Platform(), Name: name, Service: service, Path: "/data", Restore: restore}
+			if _, err := h.server.Store.Propose(t.Context(), create); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	h.await("the service and its volume are gone", func() bool {
-		st := h.server.Store.State()
-		_, noApp := st.App("restored")
-		_, noVolume := st.Volume("restored", service.Volume())
-		return noApp != nil && noVolume != nil
+		h.await("the service and its volume are gone", func() bool {
+			st := h.server.Store.State()
+			_, noApp := st.App("restored")
+			_, noVolume := st.Volume("restored", service.Volume())
+			return noApp != nil && noVolume != nil
+		})
+		if _, err := h.server.Store.State().App("created"); err != nil {
+			t.Errorf("a service that another request can finish was removed: %v", err)
+		}
 	})
-	if _, err := h.server.Store.State().App("created"); err != nil {
-		t.Errorf("a service that another request can finish was removed: %v", err)
-	}
 }

@@ -140,10 +140,11 @@ func TestDNSAccountsAreTried(t *testing.T) {
 }
 
 func TestDNSAccountNeedsAPublicDomain(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	_, err := h.client.SetDNSAccount(t.Context(), api.SetDNSAccount{Provider: cluster.DNSCloudflare, Secret: "s"})
-	if e := wantKind(t, err, cluster.KindConflict, "dns_account"); !strings.Contains(e.Reason, "no public authority signs names under localhost") {
-		t.Errorf("%v", e)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		_, err := h.client.SetDNSAccount(t.Context(), api.SetDNSAccount{Provider: cluster.DNSCloudflare, Secret: "s"})
+		if e := wantKind(t, err, cluster.KindConflict, "dns_account"); !strings.Contains(e.Reason, "no public authority signs names under localhost") {
+			t.Errorf("%v", e)
+		}
+	})
 }

@@ -15,37 +15,38 @@ import (
 // TestExpositionOfOneHost: "self" is the host that was asked, and what is the cluster's own comes
 // with the leader's, so that nothing is told twice.
 func TestExpositionOfOneHost(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	agent := h.member(identity.RoleAgent)
-	reading := cluster.Reading{}
-	reading.Add(cluster.MetricNodeCPUs, 7)
-	h.server.observer.AddSamples(agent.ID, []cluster.Reading{reading}, time.Now())
-	ask := func(query string) (int, string) {
-		req := h.get("/metrics" + query)
-		req.Header.Set("Authorization", "Bearer "+h.token)
-		res, err := (&http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}).RoundTrip(req)
-		if err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		agent := h.member(identity.RoleAgent)
+		reading := cluster.Reading{}
+		reading.Add(cluster.MetricNodeCPUs, 7)
+		h.server.observer.AddSamples(agent.ID, []cluster.Reading{reading}, time.Now())
+		ask := func(query string) (int, string) {
+			req := h.get("/metrics" + query)
+			req.Header.Set("Authorization", "Bearer "+h.token)
+			res, err := (&http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}).RoundTrip(req)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer res.Body.Close()
+			text, err := io.ReadAll(res.Body)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return res.StatusCode, string(text)
 		}
-		defer res.Body.Close()
-		text, err := io.ReadAll(res.Body)
-		if err != nil {
-			t.Fatal(err)
+		h.await("the leader measured the cluster", func() bool { _, text := ask(""); return strings.Contains(text, "\npaas_servers ") })
+		has := func(text string) (agents, clusters bool) {
+			return strings.Contains(text, "\npaas_node_cpus{"), strings.Contains(text, "\npaas_servers ")
 		}
-		return res.StatusCode, string(text)
-	}
-	h.await("the leader measured the cluster", func() bool { _, text := ask(""); return strings.Contains(text, "\npaas_servers ") })
-	has := func(text string) (agents, clusters bool) {
-		return strings.Contains(text, "\npaas_node_cpus{"), strings.Contains(text, "\npaas_servers ")
-	}
-	for query, want := range map[string][2]bool{"": {true, true}, "?node=self": {false, true}, "?node=" + string(agent.ID): {true, false}} {
-		status, text := ask(query)
-		if agents, clusters := has(text); status != http.StatusOK || agents != want[0] || clusters != want[1] {
-			t.Errorf("%q: %d, an agent's %v, the cluster's %v, want %v\n%s", query, status, agents, clusters, want, text)
+		for query, want := range map[string][2]bool{"": {true, true}, "?node=self": {false, true}, "?node=" + string(agent.ID): {true, false}} {
+			status, text := ask(query)
+			if agents, clusters := has(text); status != http.StatusOK || agents != want[0] || clusters != want[1] {
+				t.Errorf("%q: %d, an agent's %v, the cluster's %v, want %v\n%s", query, status, agents, clusters, want, text)
+			}
 		}
-	}
-	if status, text := ask("?node=nowhere"); status != http.StatusNotFound || !strings.Contains(text, "nowhere") {
-		t.Errorf("a host that is not there: %d %s", status, text)
-	}
+		if status, text := ask("?node=nowhere"); status != http.StatusNotFound || !strings.Contains(text, "nowhere") {
+			t.Errorf("a host that is not there: %d %s", status, text)
+		}
+	})
 }

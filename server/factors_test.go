@@ -46,119 +46,121 @@ func turnOn(t *testing.T, c *api.Client) (*app, *api.RecoveryCodes) {
 }
 
 func TestLoginWithASecondFactor(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	ctx := t.Context()
-	maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
-	started, err := maria.StartCodes(ctx)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = h.client.StartCodes(ctx)
-	wantKind(t, err, cluster.KindForbidden, "no_person")
-	if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
-		t.Fatal(err)
-	}
-	sam := h.invite(api.CreateUser{Name: "sam", Role: cluster.RoleViewer})
-	_, err = sam.TurnOnCodes(ctx, api.TurnOnCodes{Ticket: started.Ticket, Code: "123456"}) // the key is maria's
-	wantKind(t, err, cluster.KindForbidden, api.CodeWrongCode)
-	a, recovery := turnOn(t, maria)
-
-	password := func() *api.SecondFactor {
-		t.Helper()
-		made, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria", Password: goodPassword, Name: "Safari"})
-		if err != nil || made.NewToken != nil || made.SecondFactor == nil {
-			t.Fatalf("a right password gives %+v %v", made, err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		ctx := t.Context()
+		maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
+		started, err := maria.StartCodes(ctx)
+		if err != nil {
+			t.Fatal(err)
 		}
-		return made.SecondFactor
-	}
-	finish := func(f *api.SecondFactor, code cluster.Redacted) (*api.NewToken, error) {
-		return h.as("").FinishSession(ctx, api.FinishSession{User: f.User, Ticket: f.Ticket, Code: code, Name: "Safari"})
-	}
-	asked, code := password(), a.code()
-	_, err = finish(asked, "no code")
-	wantKind(t, err, cluster.KindUnauthenticated, api.CodeWrongCode)
-	made, err := finish(asked, code)
-	if err != nil || made.User != "maria" || !made.Session {
-		t.Fatalf("%+v %v", made, err)
-	}
-	if who, err := h.as(made.Text).Whoami(ctx); err != nil || !who.Personal {
-		t.Errorf("%+v %v", who, err)
-	}
-	_, err = finish(asked, code)
-	wantKind(t, err, cluster.KindConflict, "code_used")
-	if _, err = finish(password(), cluster.Redacted(strings.ToUpper(recovery.Codes[3].Reveal()))); err != nil {
-		t.Error(err)
-	}
-	if f, err := maria.Factors(ctx); err != nil || !f.Password || f.CodesSince.IsZero() || f.RecoveryCodes != 9 {
-		t.Errorf("%+v %v", f, err)
-	}
-	_, err = finish(&api.SecondFactor{User: "sam", Ticket: asked.Ticket}, recovery.Codes[4])
-	wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
-	_, err = finish(&api.SecondFactor{User: "maria", Ticket: started.Ticket}, recovery.Codes[4]) // it is for another step
-	wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
-
-	next, err := maria.RenewRecoveryCodes(ctx, api.Code{Code: recovery.Codes[4]})
-	if err != nil || len(next.Codes) != 10 {
-		t.Fatalf("%v %v", next, err)
-	}
-	wantKind(t, maria.TurnOffCodes(ctx, api.Code{Code: recovery.Codes[5]}), cluster.KindForbidden, api.CodeWrongCode)
-	old := password()
-	if err := maria.ChangePassword(ctx, api.ChangePassword{Old: goodPassword, New: "another good password"}); err != nil {
-		t.Fatal(err)
-	}
-	_, err = finish(old, next.Codes[0])
-	wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
-	if err := maria.TurnOffCodes(ctx, api.Code{Code: next.Codes[1]}); err != nil {
-		t.Fatal(err)
-	}
-	made2, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria", Password: "another good password", Name: "Safari"})
-	if err != nil || made2.NewToken == nil {
-		t.Errorf("without a second factor: %+v %v", made2, err)
-	}
-	var trail strings.Builder
-	if err := h.client.Export(ctx, &trail); err != nil {
-		t.Fatal(err)
-	}
-	// The six digits of a code also occur by chance inside times and IDs.
-	if regexp.MustCompile(`[^\w.]` + code.Reveal() + `\b`).MatchString(trail.String() + h.log.String()) {
-		t.Errorf("%s is in the state or in the log", code.Reveal())
-	}
-	for _, secret := range []cluster.Redacted{started.Key, recovery.Codes[0], next.Codes[0]} {
-		if strings.Contains(trail.String(), secret.Reveal()) || strings.Contains(h.log.String(), secret.Reveal()) {
-			t.Errorf("%s is in the state or in the log", secret.Reveal())
+		_, err = h.client.StartCodes(ctx)
+		wantKind(t, err, cluster.KindForbidden, "no_person")
+		if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
+			t.Fatal(err)
 		}
-	}
+		sam := h.invite(api.CreateUser{Name: "sam", Role: cluster.RoleViewer})
+		_, err = sam.TurnOnCodes(ctx, api.TurnOnCodes{Ticket: started.Ticket, Code: "123456"}) // the key is maria's
+		wantKind(t, err, cluster.KindForbidden, api.CodeWrongCode)
+		a, recovery := turnOn(t, maria)
+
+		password := func() *api.SecondFactor {
+			t.Helper()
+			made, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria", Password: goodPassword, Name: "Safari"})
+			if err != nil || made.NewToken != nil || made.SecondFactor == nil {
+				t.Fatalf("a right password gives %+v %v", made, err)
+			}
+			return made.SecondFactor
+		}
+		finish := func(f *api.SecondFactor, code cluster.Redacted) (*api.NewToken, error) {
+			return h.as("").FinishSession(ctx, api.FinishSession{User: f.User, Ticket: f.Ticket, Code: code, Name: "Safari"})
+		}
+		asked, code := password(), a.code()
+		_, err = finish(asked, "no code")
+		wantKind(t, err, cluster.KindUnauthenticated, api.CodeWrongCode)
+		made, err := finish(asked, code)
+		if err != nil || made.User != "maria" || !made.Session {
+			t.Fatalf("%+v %v", made, err)
+		}
+		if who, err := h.as(made.Text).Whoami(ctx); err != nil || !who.Personal {
+			t.Errorf("%+v %v", who, err)
+		}
+		_, err = finish(asked, code)
+		wantKind(t, err, cluster.KindConflict, "code_used")
+		if _, err = finish(password(), cluster.Redacted(strings.ToUpper(recovery.Codes[3].Reveal()))); err != nil {
+			t.Error(err)
+		}
+		if f, err := maria.Factors(ctx); err != nil || !f.Password || f.CodesSince.IsZero() || f.RecoveryCodes != 9 {
+			t.Errorf("%+v %v", f, err)
+		}
+		_, err = finish(&api.SecondFactor{User: "sam", Ticket: asked.Ticket}, recovery.Codes[4])
+		wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
+		_, err = finish(&api.SecondFactor{User: "maria", Ticket: started.Ticket}, recovery.Codes[4]) // it is for another step
+		wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
+
+		next, err := maria.RenewRecoveryCodes(ctx, api.Code{Code: recovery.Codes[4]})
+		if err != nil || len(next.Codes) != 10 {
+			t.Fatalf("%v %v", next, err)
+		}
+		wantKind(t, maria.TurnOffCodes(ctx, api.Code{Code: recovery.Codes[5]}), cluster.KindForbidden, api.CodeWrongCode)
+		old := password()
+		if err := maria.ChangePassword(ctx, api.ChangePassword{Old: goodPassword, New: "another good password"}); err != nil {
+			t.Fatal(err)
+		}
+		_, err = finish(old, next.Codes[0])
+		wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
+		if err := maria.TurnOffCodes(ctx, api.Code{Code: next.Codes[1]}); err != nil {
+			t.Fatal(err)
+		}
+		made2, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria", Password: "another good password", Name: "Safari"})
+		if err != nil || made2.NewToken == nil {
+			t.Errorf("without a second factor: %+v %v", made2, err)
+		}
+		var trail strings.Builder
+		if err := h.client.Export(ctx, &trail); err != nil {
+			t.Fatal(err)
+		}
+		// The six digits of a code also occur by chance inside times and IDs.
+		if regexp.MustCompile(`[^\w.]` + code.Reveal() + `\b`).MatchString(trail.String() + h.log.String()) {
+			t.Errorf("%s is in the state or in the log", code.Reveal())
+		}
+		for _, secret := range []cluster.Redacted{started.Key, recovery.Codes[0], next.Codes[0]} {
+			if strings.Contains(trail.String(), secret.Reveal()) || strings.Contains(h.log.String(), secret.Reveal()) {
+				t.Errorf("%s is in the state or in the log", secret.Reveal())
+			}
+		}
+	})
 }
 
 // Who lost everything begins again with an invitation.
 func TestOwnersResetLogins(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	ctx := t.Context()
-	maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
-	if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
-		t.Fatal(err)
-	}
-	turnOn(t, maria)
-	_, err := maria.ResetLogin(ctx, "maria")
-	wantKind(t, err, cluster.KindForbidden, "role")
-	link, err := h.client.ResetLogin(ctx, "maria")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = maria.Whoami(ctx)
-	wantKind(t, err, cluster.KindUnauthenticated, "")
-	list, err := h.client.Users(ctx)
-	if err != nil || list[0].HasPassword || list[0].SecondFactor || list[0].InvitedUntil.IsZero() {
-		t.Errorf("%+v %v", list, err)
-	}
-	_, once, _ := strings.Cut(link.URL, "token=")
-	made, err := h.as(once).Login(ctx, api.Login{Name: "Firefox", Session: true})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := h.as(made.Text).ChangePassword(ctx, api.ChangePassword{New: "another good password"}); err != nil {
-		t.Error(err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		ctx := t.Context()
+		maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
+		if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
+			t.Fatal(err)
+		}
+		turnOn(t, maria)
+		_, err := maria.ResetLogin(ctx, "maria")
+		wantKind(t, err, cluster.KindForbidden, "role")
+		link, err := h.client.ResetLogin(ctx, "maria")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = maria.Whoami(ctx)
+		wantKind(t, err, cluster.KindUnauthenticated, "")
+		list, err := h.client.Users(ctx)
+		if err != nil || list[0].HasPassword || list[0].SecondFactor || list[0].InvitedUntil.IsZero() {
+			t.Errorf("%+v %v", list, err)
+		}
+		_, once, _ := strings.Cut(link.URL, "token=")
+		made, err := h.as(once).Login(ctx, api.Login{Name: "Firefox", Session: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := h.as(made.Text).ChangePassword(ctx, api.ChangePassword{New: "another good password"}); err != nil {
+			t.Error(err)
+		}
+	})
 }

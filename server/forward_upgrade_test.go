@@ -31,23 +31,24 @@ func (s switching) RoundTrip(*http.Request) (*http.Response, error) {
 // of the answer. When the request is over the body ends all the same, and the server
 // does not.
 func TestATerminalThroughAFollowerEnds(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.await("the server leads", func() bool {
-		at, err := h.server.AwaitLeader(t.Context(), holdTime)
-		return err == nil && at.Term != nil
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.await("the server leads", func() bool {
+			at, err := h.server.AwaitLeader(t.Context(), holdTime)
+			return err == nil && at.Term != nil
+		})
+		body := endedBody{make(chan struct{})}
+		ctx, cancel := context.WithCancel(t.Context())
+		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://leader/", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp, err := (&toLeader{Plane: h.server.Plane, transport: switching{body}}).RoundTrip(req)
+		if err != nil {
+			t.Fatal(err)
+		}
+		resp.Body = nil
+		cancel()
+		<-body.closed
 	})
-	body := endedBody{make(chan struct{})}
-	ctx, cancel := context.WithCancel(t.Context())
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://leader/", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	resp, err := (&toLeader{Plane: h.server.Plane, transport: switching{body}}).RoundTrip(req)
-	if err != nil {
-		t.Fatal(err)
-	}
-	resp.Body = nil
-	cancel()
-	<-body.closed
 }

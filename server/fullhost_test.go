@@ -12,34 +12,35 @@ import (
 // 64 MiB, or with one of them and another app: there is no room for one more replica,
 // nor for the release command.
 func TestAFullHostTakesADeployWithAReleaseCommand(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		replicas, others int
-		told             string
-	}{
-		{16, 0, "no room for another replica: stopping web.1 first"},
-		{1, 15, "no room for a second replica: stopping web.1 first; it is back when the new one is healthy"},
-	} {
-		h := newHost(t)
-		for app, n := range map[cluster.AppName]int{"blog": c.replicas, "other": c.others} {
-			if n == 0 {
-				continue
+	inBubble(t, func(t *testing.T) {
+		for _, c := range []struct {
+			replicas, others int
+			told             string
+		}{
+			{16, 0, "no room for another replica: stopping web.1 first"},
+			{1, 15, "no room for a second replica: stopping web.1 first; it is back when the new one is healthy"},
+		} {
+			h := newHost(t)
+			for app, n := range map[cluster.AppName]int{"blog": c.replicas, "other": c.others} {
+				if n == 0 {
+					continue
+				}
+				h.createApp(app)
+				h.mustDeploy(app, procfile("web: linger gate\n"))
+				if _, err := h.client.Scale(t.Context(), app, api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: n}}}); err != nil {
+					t.Fatal(err)
+				}
+				if _, err := h.settle(app); err != nil {
+					t.Fatal(err)
+				}
 			}
-			h.createApp(app)
-			h.mustDeploy(app, procfile("web: linger gate\n"))
-			if _, err := h.client.Scale(t.Context(), app, api.Scale{Changes: []api.ScaleChange{{Type: "web", Quantity: n}}}); err != nil {
-				t.Fatal(err)
+			_, n, err := h.deployGated("blog", procfile("web: ok\nrelease: ok\n"), "no room for", "gate")
+			if err != nil {
+				t.Fatalf("%v\n%s", err, n)
 			}
-			if _, err := h.settle(app); err != nil {
-				t.Fatal(err)
+			if got := strings.Count(n.String(), "no room for"); got != 1 || !strings.Contains(n.String(), c.told) {
+				t.Errorf("told %d times, want %q once:\n%s", got, c.told, n)
 			}
 		}
-		_, n, err := h.deployGated("blog", procfile("web: ok\nrelease: ok\n"), "no room for", "gate")
-		if err != nil {
-			t.Fatalf("%v\n%s", err, n)
-		}
-		if got := strings.Count(n.String(), "no room for"); got != 1 || !strings.Contains(n.String(), c.told) {
-			t.Errorf("told %d times, want %q once:\n%s", got, c.told, n)
-		}
-	}
+	})
 }

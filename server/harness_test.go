@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
@@ -70,8 +71,6 @@ type host struct {
 	domain cluster.Hostname
 	// raftTimeout counts from the next start on; 0 is the product's.
 	raftTimeout time.Duration
-	// copyPatience is Config.copyPatience from the next start on.
-	copyPatience time.Duration
 
 	server *Server
 	client *api.Client
@@ -153,8 +152,7 @@ func (h *host) start() {
 		return err != nil
 	})
 	s, err := New(Config{Dir: h.dir, Listen: h.listen, Name: h.name, Zone: "a", Version: "test", PublicHTTPS: 8443, ACME: h.acme, Domain: h.domain, asker: h.asker,
-		Logger: slog.New(slog.NewTextHandler(h.log, nil)), images: h.images.open, raftTimeout: h.raftTimeout,
-		copyPatience: h.copyPatience}.inMemory())
+		Logger: slog.New(slog.NewTextHandler(h.log, nil)), images: h.images.open, raftTimeout: h.raftTimeout}.inMemory())
 	if err != nil {
 		h.t.Fatal(err)
 	}
@@ -225,11 +223,11 @@ func (h *host) as(token string) *api.Client {
 	return h.newClient(api.ClientConfig{Token: cluster.Redacted(token), Version: "test"})
 }
 
-// newClient returns a client of h. It sets URL, TLS and Dial.
+// newClient returns a client of h. It sets URL and Dial, and TLS if that is nil.
 func (h *host) newClient(config api.ClientConfig) *api.Client {
 	h.t.Helper()
 	address := h.server.Addr().String()
-	config.URL, config.TLS = "https://"+address, identity.PinnedConfig(h.server.CAPEM())
+	config.URL, config.TLS = "https://"+address, cmp.Or(config.TLS, identity.PinnedConfig(h.server.CAPEM()))
 	config.Dial = func(ctx context.Context) (net.Conn, error) { return dial(ctx, "tcp", address) }
 	c, err := api.NewClient(config)
 	if err != nil {

@@ -124,29 +124,30 @@ func TestNobodyGetsInWithABadCertificate(t *testing.T) {
 
 // Certificates give nobody a right on people's API.
 func TestNoCertificateIsAToken(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	for _, x := range h.intruders() {
-		for _, alpn := range []string{"h2", "http/1.1"} {
-			cfg := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{alpn}, MinVersion: tls.VersionTLS12}
-			if x.node != nil {
-				cfg.Certificates = x.node.ServerConfig().Certificates
-			}
-			tr := &http.Transport{TLSClientConfig: cfg, DisableKeepAlives: true, ForceAttemptHTTP2: alpn == "h2"}
-			for _, path := range []string{"/v1/nodes", "/v1/joins", "/v1/export", "/trust", "/position"} {
-				res, err := tr.RoundTrip(h.get(path))
-				if err != nil {
-					continue // refused before
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		for _, x := range h.intruders() {
+			for _, alpn := range []string{"h2", "http/1.1"} {
+				cfg := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{alpn}, MinVersion: tls.VersionTLS12}
+				if x.node != nil {
+					cfg.Certificates = x.node.ServerConfig().Certificates
 				}
-				if res.StatusCode < 400 && !strings.HasPrefix(res.Header.Get("Location"), "/login") {
-					t.Errorf("%s as %s with %s: got %d", path, x.name, alpn, res.StatusCode)
+				tr := &http.Transport{TLSClientConfig: cfg, DisableKeepAlives: true, ForceAttemptHTTP2: alpn == "h2"}
+				for _, path := range []string{"/v1/nodes", "/v1/joins", "/v1/export", "/trust", "/position"} {
+					res, err := tr.RoundTrip(h.get(path))
+					if err != nil {
+						continue // refused before
+					}
+					if res.StatusCode < 400 && !strings.HasPrefix(res.Header.Get("Location"), "/login") {
+						t.Errorf("%s as %s with %s: got %d", path, x.name, alpn, res.StatusCode)
+					}
+					_, _ = io.Copy(io.Discard, res.Body)
+					_ = res.Body.Close()
 				}
-				_, _ = io.Copy(io.Discard, res.Body)
-				_ = res.Body.Close()
+				tr.CloseIdleConnections()
 			}
-			tr.CloseIdleConnections()
 		}
-	}
+	})
 }
 
 func (h *host) get(path string) *http.Request {
@@ -169,66 +170,67 @@ func (h *host) awaitRoster(cond func(*cluster.Roster) bool) {
 // A session that runs when its node is removed ends at once, and none is let in after
 // it; the certificate of a session is renewed for its own node alone.
 func TestRemovedAgentIsOutAtOnceAndRenewsNothing(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	n := h.member(identity.RoleAgent)
-	dial := func() (*mesh.AgentSession, error) {
-		d := &mesh.Dialer{Connect: dial, Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
-		conn, err := d.Dial(t.Context(), h.server.Self, mesh.ALPNSession)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		n := h.member(identity.RoleAgent)
+		dial := func() (*mesh.AgentSession, error) {
+			d := &mesh.Dialer{Connect: dial, Node: func() *identity.Node { return n }, Addresses: func(cluster.NodeID) []string { return []string{h.server.Addr().String()} }}
+			conn, err := d.Dial(t.Context(), h.server.Self, mesh.ALPNSession)
+			if err != nil {
+				return nil, err
+			}
+			return mesh.NewAgentSession(t.Context(), mesh.SessionConfig{Conn: conn, Hello: mesh.Hello{Node: cluster.Node{ID: n.ID, Name: "new", Zone: "b", Server: true}},
+				Calls: h.agent, Logger: h.server.Log})
+		}
+		s, err := dial()
 		if err != nil {
-			return nil, err
+			t.Fatal(err)
 		}
-		return mesh.NewAgentSession(t.Context(), mesh.SessionConfig{Conn: conn, Hello: mesh.Hello{Node: cluster.Node{ID: n.ID, Name: "new", Zone: "b", Server: true}},
-			Calls: h.agent, Logger: h.server.Log})
-	}
-	s, err := dial()
-	if err != nil {
-		t.Fatal(err)
-	}
-	ended := make(chan error, 1)
-	go func() { ended <- s.Run(t.Context(), func(mesh.Desired) {}) }()
+		ended := make(chan error, 1)
+		go func() { ended <- s.Run(t.Context(), func(mesh.Desired) {}) }()
 
-	// It asks for a certificate that says more than it is, and gets its own.
-	key := newKey(t)
-	csr, err := key.Request()
-	if err != nil {
-		t.Fatal(err)
-	}
-	chain, err := s.RenewCertificate(t.Context(), csr)
-	if err != nil {
-		t.Fatal(err)
-	}
-	fresh, err := n.Renewed(key, chain)
-	if err != nil || !fresh.NotAfter().After(n.NotAfter().Add(-time.Minute)) {
-		t.Fatalf("renewed %v, %v", fresh, err)
-	}
-	if rec, err := h.server.Store.State().Node(n.ID); err != nil || rec.Server {
-		t.Errorf("an agent said that it is a server, and its record is %+v, %v", rec, err)
-	}
-	if _, err := s.RenewCertificate(t.Context(), []byte("nonsense")); cluster.KindOf(err) != cluster.KindInvalid {
-		t.Errorf("nonsense was signed: %v", err)
-	}
-
-	began := time.Now()
-	if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
-		t.Fatal(err)
-	}
-	select {
-	case <-ended:
-		t.Logf("out after %s", time.Since(began))
-	case <-time.After(longEnough):
-		t.Fatal("the session of a removed node goes on")
-	}
-	for _, as := range []*identity.Node{n, fresh} {
-		n = as
-		if _, err := dial(); err == nil {
-			t.Error("a removed node got a session")
+		// It asks for a certificate that says more than it is, and gets its own.
+		key := newKey(t)
+		csr, err := key.Request()
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	if _, err := h.server.joins.renew(t.Context(), mesh.Peer{ID: n.ID, Role: identity.RoleAgent}, csr); err == nil {
-		t.Error("a removed node got a certificate")
-	}
-	if strings.Contains(h.log.String(), "panic") {
-		t.Error("something panicked")
-	}
+		chain, err := s.RenewCertificate(t.Context(), csr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fresh, err := n.Renewed(key, chain)
+		if err != nil || !fresh.NotAfter().After(n.NotAfter().Add(-time.Minute)) {
+			t.Fatalf("renewed %v, %v", fresh, err)
+		}
+		if rec, err := h.server.Store.State().Node(n.ID); err != nil || rec.Server {
+			t.Errorf("an agent said that it is a server, and its record is %+v, %v", rec, err)
+		}
+		if _, err := s.RenewCertificate(t.Context(), []byte("nonsense")); cluster.KindOf(err) != cluster.KindInvalid {
+			t.Errorf("nonsense was signed: %v", err)
+		}
+
+		began := time.Now()
+		if _, err := h.server.Store.Propose(t.Context(), command.RemoveNode{By: control.Platform(), ID: n.ID, Until: time.Now().Add(time.Hour)}); err != nil {
+			t.Fatal(err)
+		}
+		select {
+		case <-ended:
+			t.Logf("out after %s", time.Since(began))
+		case <-time.After(longEnough):
+			t.Fatal("the session of a removed node goes on")
+		}
+		for _, as := range []*identity.Node{n, fresh} {
+			n = as
+			if _, err := dial(); err == nil {
+				t.Error("a removed node got a session")
+			}
+		}
+		if _, err := h.server.joins.renew(t.Context(), mesh.Peer{ID: n.ID, Role: identity.RoleAgent}, csr); err == nil {
+			t.Error("a removed node got a certificate")
+		}
+		if strings.Contains(h.log.String(), "panic") {
+			t.Error("something panicked")
+		}
+	})
 }

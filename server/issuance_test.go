@@ -21,76 +21,77 @@ import (
 // TestDomainsSayWhatTheirCertificateWaitsFor: the record is missing, the authority said
 // no, its limit is used up, and at last the certificate is there.
 func TestDomainsSayWhatTheirCertificateWaitsFor(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	const directory = "https://acme-v02.api.letsencrypt.org/directory"
-	h.acme = mesh.ACMESettings{Directory: directory, Email: "ops@example.com"}
-	h.asker = issuance.Asker{
-		Lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
-			if host == "new.example.com" {
-				return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
-			}
-			return []netip.Addr{netip.MustParseAddr("203.0.113.5")}, nil
-		},
-		Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("connection refused") },
-	}
-	h.restart()
-	if _, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: "new.example.com"}); err != nil {
-		t.Fatal(err)
-	}
-	domain := func() api.DomainInfo {
-		list, err := h.client.Domains(t.Context(), "blog")
-		if err != nil || len(list) != 2 {
-			t.Fatalf("Domains = %+v, %v", list, err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		const directory = "https://acme-v02.api.letsencrypt.org/directory"
+		h.acme = mesh.ACMESettings{Directory: directory, Email: "ops@example.com"}
+		h.asker = issuance.Asker{
+			Lookup: func(_ context.Context, host string) ([]netip.Addr, error) {
+				if host == "new.example.com" {
+					return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
+				}
+				return []netip.Addr{netip.MustParseAddr("203.0.113.5")}, nil
+			},
+			Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("connection refused") },
 		}
-		if list[0].Pending {
-			t.Errorf("%s waits for a public certificate", list[0].Host)
-		}
-		return list[1]
-	}
-	if d := domain(); !d.Pending || !strings.Contains(d.Missing, "new.example.com does not resolve yet: set an A") || !d.NextTry.IsZero() {
-		t.Errorf("without a record: %+v", d)
-	}
-	s := h.session()
-	keep := func(key string, value any) {
-		b, err := json.Marshal(value)
-		if err == nil {
-			err = s.StoreFile(t.Context(), key, b)
-		}
-		if err != nil {
+		h.restart()
+		if _, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: "new.example.com"}); err != nil {
 			t.Fatal(err)
 		}
-	}
-	authority, now := issuance.Authority(directory), time.Now().UTC().Truncate(time.Second)
-	week := issuance.DomainOrders{}
-	for range 50 {
-		week = week.Begin(issuance.LimitsOf(directory), now)
-	}
-	keep(issuance.DomainKey(authority, "example.com"), week)
-	if d := domain(); !strings.Contains(d.Missing, "50 new names of example.com in 7 days") || !d.NextTry.Equal(now.Add(7*24*time.Hour)) {
-		t.Errorf("without room in the week: %+v", d)
-	}
-	keep(issuance.HostKey(authority, "new.example.com"), issuance.HostOrders{Until: now.Add(time.Hour), Problem: "the certificate authority says: CAA forbids it"})
-	if d := domain(); !strings.Contains(d.Missing, "CAA forbids it") || !d.NextTry.Equal(now.Add(time.Hour)) {
-		t.Errorf("after a refusal: %+v", d)
-	}
-	key := issuance.CertificateKey(authority, "new.example.com")
-	if err := s.StoreFile(t.Context(), key, []byte(h.server.trust.authority.CertificatePEM())); err != nil {
-		t.Fatal(err)
-	}
-	d := domain()
-	if d.Pending || d.Missing != "" || d.TLS != "acme" || d.Issuer == "" || d.LastError != "the certificate authority says: CAA forbids it" {
-		t.Errorf("with a certificate: %+v", d)
-	}
-	if left := d.Expires.Sub(now); left < time.Hour || d.NextTry.Before(now.Add(left/2)) {
-		t.Errorf("it ends at %v, and is renewed at %v", d.Expires, d.NextTry)
-	}
-	selected := now.Add(30 * 24 * time.Hour)
-	keep(strings.TrimSuffix(key, ".crt")+".json", map[string]any{"issuer_data": map[string]any{"renewal_info": map[string]any{"_selectedTime": selected}}})
-	if d := domain(); !d.NextTry.Equal(selected) {
-		t.Errorf("renewed at %v, want the time of the authority's window: %v", d.NextTry, selected)
-	}
+		domain := func() api.DomainInfo {
+			list, err := h.client.Domains(t.Context(), "blog")
+			if err != nil || len(list) != 2 {
+				t.Fatalf("Domains = %+v, %v", list, err)
+			}
+			if list[0].Pending {
+				t.Errorf("%s waits for a public certificate", list[0].Host)
+			}
+			return list[1]
+		}
+		if d := domain(); !d.Pending || !strings.Contains(d.Missing, "new.example.com does not resolve yet: set an A") || !d.NextTry.IsZero() {
+			t.Errorf("without a record: %+v", d)
+		}
+		s := h.session()
+		keep := func(key string, value any) {
+			b, err := json.Marshal(value)
+			if err == nil {
+				err = s.StoreFile(t.Context(), key, b)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		authority, now := issuance.Authority(directory), time.Now().UTC().Truncate(time.Second)
+		week := issuance.DomainOrders{}
+		for range 50 {
+			week = week.Begin(issuance.LimitsOf(directory), now)
+		}
+		keep(issuance.DomainKey(authority, "example.com"), week)
+		if d := domain(); !strings.Contains(d.Missing, "50 new names of example.com in 7 days") || !d.NextTry.Equal(now.Add(7*24*time.Hour)) {
+			t.Errorf("without room in the week: %+v", d)
+		}
+		keep(issuance.HostKey(authority, "new.example.com"), issuance.HostOrders{Until: now.Add(time.Hour), Problem: "the certificate authority says: CAA forbids it"})
+		if d := domain(); !strings.Contains(d.Missing, "CAA forbids it") || !d.NextTry.Equal(now.Add(time.Hour)) {
+			t.Errorf("after a refusal: %+v", d)
+		}
+		key := issuance.CertificateKey(authority, "new.example.com")
+		if err := s.StoreFile(t.Context(), key, []byte(h.server.trust.authority.CertificatePEM())); err != nil {
+			t.Fatal(err)
+		}
+		d := domain()
+		if d.Pending || d.Missing != "" || d.TLS != "acme" || d.Issuer == "" || d.LastError != "the certificate authority says: CAA forbids it" {
+			t.Errorf("with a certificate: %+v", d)
+		}
+		if left := d.Expires.Sub(now); left < time.Hour || d.NextTry.Before(now.Add(left/2)) {
+			t.Errorf("it ends at %v, and is renewed at %v", d.Expires, d.NextTry)
+		}
+		selected := now.Add(30 * 24 * time.Hour)
+		keep(strings.TrimSuffix(key, ".crt")+".json", map[string]any{"issuer_data": map[string]any{"renewal_info": map[string]any{"_selectedTime": selected}}})
+		if d := domain(); !d.NextTry.Equal(selected) {
+			t.Errorf("renewed at %v, want the time of the authority's window: %v", d.NextTry, selected)
+		}
+	})
 }
 
 // TestDomainsShowWhatTheRouterServes: certificates of the cluster's own authority are known
@@ -123,36 +124,37 @@ func TestDomainsShowWhatTheRouterServes(t *testing.T) {
 
 // TestDomainsSayWhichRecordIsMissing: also where no public certificate waits for the name.
 func TestDomainsSayWhichRecordIsMissing(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	h.asker.Lookup = func(_ context.Context, host string) ([]netip.Addr, error) {
-		switch host {
-		case "new.example.com":
-			return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
-		case "mute.example.com":
-			return nil, errors.New("timeout")
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.asker.Lookup = func(_ context.Context, host string) ([]netip.Addr, error) {
+			switch host {
+			case "new.example.com":
+				return nil, &net.DNSError{Err: "no such host", IsNotFound: true}
+			case "mute.example.com":
+				return nil, errors.New("timeout")
+			}
+			return []netip.Addr{netip.MustParseAddr("203.0.113.5")}, nil
 		}
-		return []netip.Addr{netip.MustParseAddr("203.0.113.5")}, nil
-	}
-	h.restart()
-	const record = "an A or AAAA record to the public address of this cluster's routers, which the cluster does not know"
-	for host, want := range map[cluster.Hostname]string{
-		"new.example.com":    "does not lead here, as DNS has no address for it: set " + record,
-		"mute.example.com":   "may not lead here, as DNS does not answer: it needs " + record,
-		"walled.example.com": "", // an address translation may stand between
-	} {
-		if _, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: host}); err != nil {
-			t.Fatal(err)
-		}
-		list, err := h.client.Domains(t.Context(), "blog")
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, d := range list {
-			if d.Host == host && d.Astray() != want {
-				t.Errorf("%s %s; want %q", host, d.Astray(), want)
+		h.restart()
+		const record = "an A or AAAA record to the public address of this cluster's routers, which the cluster does not know"
+		for host, want := range map[cluster.Hostname]string{
+			"new.example.com":    "does not lead here, as DNS has no address for it: set " + record,
+			"mute.example.com":   "may not lead here, as DNS does not answer: it needs " + record,
+			"walled.example.com": "", // an address translation may stand between
+		} {
+			if _, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: host}); err != nil {
+				t.Fatal(err)
+			}
+			list, err := h.client.Domains(t.Context(), "blog")
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, d := range list {
+				if d.Host == host && d.Astray() != want {
+					t.Errorf("%s %s; want %q", host, d.Astray(), want)
+				}
 			}
 		}
-	}
+	})
 }

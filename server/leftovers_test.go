@@ -12,51 +12,52 @@ import (
 // TestNextAppGetsNoDataOfTheFirst gives the name of a destroyed app to a new app, and to a renamed one that is older
 // than the data.
 func TestNextAppGetsNoDataOfTheFirst(t *testing.T) {
-	t.Parallel()
-	for _, renamed := range []bool{false, true} {
-		h, ctx := newHost(t), t.Context()
-		h.createApp("shop")
-		h.createApp("blog")
-		h.mustDeploy("blog", procfile("web: ok\n"))
-		h.giveVolume("data")
-		must := func(_ any, err error) {
-			t.Helper()
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-		must(h.client.BackUp(ctx, "blog", "data", api.BackUp{Action: api.BackUpNow}, nil))
-		must(nil, h.client.DestroyApp(ctx, "blog", "blog"))
-		if renamed {
-			must(h.client.RenameApp(ctx, "shop", api.RenameApp{Name: "blog"}))
-		} else {
+	inBubble(t, func(t *testing.T) {
+		for _, renamed := range []bool{false, true} {
+			h, ctx := newHost(t), t.Context()
+			h.createApp("shop")
 			h.createApp("blog")
-		}
-		h.mustDeploy("blog", procfile("web: ok\n"))
-		own := map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}
-		maria := h.invite(api.CreateUser{Name: "maria", Apps: own})
-		victor := h.invite(api.CreateUser{Name: "victor", Role: cluster.RoleViewer, Apps: own})
-		for client, want := range map[*api.Client]int{maria: 0, victor: 1, h.client: 1} {
-			volumes, err := client.Volumes(ctx, "blog")
-			must(nil, err)
-			backups, err := client.Archives(ctx, "blog")
-			if err != nil || len(volumes) != want || len(backups) != want {
-				t.Errorf("%d volumes and %d backups are listed, want %d; %v", len(volumes), len(backups), want, err)
+			h.mustDeploy("blog", procfile("web: ok\n"))
+			h.giveVolume("data")
+			must := func(_ any, err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			must(h.client.BackUp(ctx, "blog", "data", api.BackUp{Action: api.BackUpNow}, nil))
+			must(nil, h.client.DestroyApp(ctx, "blog", "blog"))
+			if renamed {
+				must(h.client.RenameApp(ctx, "shop", api.RenameApp{Name: "blog"}))
+			} else {
+				h.createApp("blog")
+			}
+			h.mustDeploy("blog", procfile("web: ok\n"))
+			own := map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}
+			maria := h.invite(api.CreateUser{Name: "maria", Apps: own})
+			victor := h.invite(api.CreateUser{Name: "victor", Role: cluster.RoleViewer, Apps: own})
+			for client, want := range map[*api.Client]int{maria: 0, victor: 1, h.client: 1} {
+				volumes, err := client.Volumes(ctx, "blog")
+				must(nil, err)
+				backups, err := client.Archives(ctx, "blog")
+				if err != nil || len(volumes) != want || len(backups) != want {
+					t.Errorf("%d volumes and %d backups are listed, want %d; %v", len(volumes), len(backups), want, err)
+				}
+			}
+			refusesLeftover(t, maria)
+			refusesLeftover(t, victor)
+			must(h.client.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "restored"}, nil))
+
+			must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data"}))
+			h.awaitVolume("data", "the replica has the kept volume", inUse)
+			must(nil, maria.DetachVolume(ctx, "blog", "data"))
+			must(maria.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/files"}))
+			_, err := maria.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "copy"}, func(api.Progress) {})
+			if !strings.Contains(fmt.Sprint(err), "has no backups") {
+				t.Errorf("the earlier backups came with the volume: %v", err)
 			}
 		}
-		refusesLeftover(t, maria)
-		refusesLeftover(t, victor)
-		must(h.client.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "restored"}, nil))
-
-		must(h.client.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/data"}))
-		h.awaitVolume("data", "the replica has the kept volume", inUse)
-		must(nil, maria.DetachVolume(ctx, "blog", "data"))
-		must(maria.AttachVolume(ctx, "blog", "data", api.AttachVolume{Path: "/files"}))
-		_, err := maria.CopyVolume(ctx, "blog", "data", api.CopyVolume{Action: api.CopyRestore, Name: "copy"}, func(api.Progress) {})
-		if !strings.Contains(fmt.Sprint(err), "has no backups") {
-			t.Errorf("the earlier backups came with the volume: %v", err)
-		}
-	}
+	})
 }
 
 func refusesLeftover(t *testing.T, c *api.Client) {

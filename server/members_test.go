@@ -2,9 +2,9 @@ package server
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -33,7 +33,7 @@ func silentServers(t *testing.T, n int) (members []cluster.Member, all chan stru
 	t.Helper()
 	all, left = make(chan struct{}, n), &atomic.Int64{}
 	for i := range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := memory.Load().Listen("tcp", fmt.Sprintf("192.0.2.%d:7443", i+1))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,29 +56,30 @@ func silentServers(t *testing.T, n int) (members []cluster.Member, all chan stru
 // TestSilentServersAreAskedTogether: one that does not answer does not keep the others
 // from their place in the group.
 func TestSilentServersAreAskedTogether(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	list, called, left := silentServers(t, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	done := make(chan int, 1)
-	go func() {
-		m := &members{h.server.Plane, h.others(list...)}
-		done <- len(m.positions(ctx, list))
-	}()
-	for range list {
-		select {
-		case <-called:
-		case <-done:
-			t.Fatal("the look ended before all were asked")
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		list, called, left := silentServers(t, 3)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		done := make(chan int, 1)
+		go func() {
+			m := &members{h.server.Plane, h.others(list...)}
+			done <- len(m.positions(ctx, list))
+		}()
+		for range list {
+			select {
+			case <-called:
+			case <-done:
+				t.Fatal("the look ended before all were asked")
+			}
 		}
-	}
-	if n := left.Load(); n != 0 {
-		t.Errorf("%d silent servers were given up before all were asked", n)
-	}
-	cancel()
-	if n := <-done; n != 0 {
-		t.Errorf("%d silent servers answered", n)
-	}
-	h.await("nobody calls any more", func() bool { return left.Load() == int64(len(list)) })
+		if n := left.Load(); n != 0 {
+			t.Errorf("%d silent servers were given up before all were asked", n)
+		}
+		cancel()
+		if n := <-done; n != 0 {
+			t.Errorf("%d silent servers answered", n)
+		}
+		h.await("nobody calls any more", func() bool { return left.Load() == int64(len(list)) })
+	})
 }

@@ -55,56 +55,59 @@ func TestDrainFollowsARename(t *testing.T) {
 
 // A second "services create" with the same name that is given up leaves the first one alone.
 func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
-	h := newHost(t)
-	h.images.building = make(chan string, 2)
-	t.Chdir(t.TempDir())
-	if err := os.WriteFile("build", []byte("wait"), 0o600); err != nil { // the stub's pull waits
-		t.Fatal(err)
-	}
-	in := api.CreateService{Kind: "postgres", Name: "db"}
-	// The service is called directly, so that it has cleaned up when a call returns.
-	databases := h.server.data
-	first := make(chan error, 1)
-	var running sync.WaitGroup
-	defer running.Wait()
-	firstCtx, endFirst := context.WithCancel(control.AsPlatform(t.Context()))
-	defer endFirst()
-	running.Go(func() { _, err := databases.CreateService(firstCtx, in, func(api.Progress) {}); first <- err })
-	select {
-	case <-h.images.building:
-	case err := <-first:
-		t.Fatal(err)
-	}
-	ctx, interrupt := context.WithCancel(t.Context())
-	defer interrupt()
-	waited := false
-	_, err := databases.CreateService(control.AsPlatform(ctx), in, func(p api.Progress) {
-		if strings.HasPrefix(p.Text, "Waiting for") {
-			waited = true
-			interrupt()
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.images.building = make(chan string, 2)
+		t.Chdir(t.TempDir())
+		if err := os.WriteFile("build", []byte("wait"), 0o600); err != nil { // the stub's pull waits
+			t.Fatal(err)
+		}
+		in := api.CreateService{Kind: "postgres", Name: "db"}
+		// The service is called directly, so that it has cleaned up when a call returns.
+		databases := h.server.data
+		first := make(chan error, 1)
+		var running sync.WaitGroup
+		defer running.Wait()
+		firstCtx, endFirst := context.WithCancel(control.AsPlatform(t.Context()))
+		defer endFirst()
+		running.Go(func() { _, err := databases.CreateService(firstCtx, in, func(api.Progress) {}); first <- err })
+		select {
+		case <-h.images.building:
+		case err := <-first:
+			t.Fatal(err)
+		}
+		ctx, interrupt := context.WithCancel(t.Context())
+		defer interrupt()
+		waited := false
+		_, err := databases.CreateService(control.AsPlatform(ctx), in, func(p api.Progress) {
+			if strings.HasPrefix(p.Text, "Waiting for") {
+				waited = true
+				interrupt()
+			}
+		})
+		if !waited {
+			t.Fatalf("the second one did not wait: %v", err)
+		}
+		if app, err := h.server.Store.State().App("db"); err != nil || app.Destroying || len(first) > 0 {
+			t.Errorf("the service that the first command is creating was destroyed: %v", err)
 		}
 	})
-	if !waited {
-		t.Fatalf("the second one did not wait: %v", err)
-	}
-	if app, err := h.server.Store.State().App("db"); err != nil || app.Destroying || len(first) > 0 {
-		t.Errorf("the service that the first command is creating was destroyed: %v", err)
-	}
 }
 
 func TestNextAppOfANameSeesNoEarlierEvents(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	if err := h.client.DestroyApp(t.Context(), "blog", "blog"); err != nil {
-		t.Fatal(err)
-	}
-	h.createApp("blog")
-	maria := h.invite(api.CreateUser{Name: "maria", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleDeveloper}})
-	events, err := maria.Events(t.Context(), "blog", 0)
-	if err != nil || len(events) == 0 || slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.HasPrefix(e.Action, "app.destroy") }) {
-		t.Errorf("she sees %+v, %v", events, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		if err := h.client.DestroyApp(t.Context(), "blog", "blog"); err != nil {
+			t.Fatal(err)
+		}
+		h.createApp("blog")
+		maria := h.invite(api.CreateUser{Name: "maria", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleDeveloper}})
+		events, err := maria.Events(t.Context(), "blog", 0)
+		if err != nil || len(events) == 0 || slices.ContainsFunc(events, func(e cluster.Event) bool { return strings.HasPrefix(e.Action, "app.destroy") }) {
+			t.Errorf("she sees %+v, %v", events, err)
+		}
+	})
 }
 
 // namesInMemory lists the fields that hold an app's name, among all that a stopped server reaches through its own types.

@@ -10,34 +10,35 @@ import (
 // What browsers answer is tested with a browser (scripts/e2e/factors_test.go). These are the
 // answers that no browser gives.
 func TestPasskeysThatNobodyHas(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	ctx := t.Context()
-	maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
-	if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
-		t.Fatal(err)
-	}
-	at := api.PasskeyOrigin{Origin: "https://apps.example.com"}
-	login, err := h.as("").AskPasskey(ctx, at)
-	if err != nil {
-		t.Fatal(err)
-	}
-	first, err := maria.StartPasskey(ctx, at)
-	if err != nil {
-		t.Fatal(err)
-	}
-	use := func(q *api.PasskeyQuestion) error {
-		_, err := h.as("").UsePasskey(ctx, api.UsePasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: q.Ticket, Answer: "{}"}, Name: "Safari"})
-		return err
-	}
-	wantKind(t, use(login), cluster.KindUnauthenticated, api.CodeWrongPasskey)
-	wantKind(t, use(first), cluster.KindUnauthenticated, api.CodeTicket) // it asked for another thing
-	add := api.AddPasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: first.Ticket, Answer: "{}"}, Name: "laptop"}
-	wantKind(t, maria.AddPasskey(ctx, add), cluster.KindForbidden, api.CodeWrongPassword)
-	add.Password = goodPassword
-	wantKind(t, maria.AddPasskey(ctx, add), cluster.KindInvalid, "passkey")
-	add.Ticket = login.Ticket
-	wantKind(t, maria.AddPasskey(ctx, add), cluster.KindConflict, api.CodeTicket)
-	wantKind(t, maria.RemovePasskey(ctx, "AAAA"), cluster.KindNotFound, "passkey")
-	wantKind(t, maria.RemovePasskey(ctx, "?"), cluster.KindInvalid, "passkey")
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		ctx := t.Context()
+		maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
+		if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
+			t.Fatal(err)
+		}
+		at := api.PasskeyOrigin{Origin: "https://apps.example.com"}
+		login, err := h.as("").AskPasskey(ctx, at)
+		if err != nil {
+			t.Fatal(err)
+		}
+		first, err := maria.StartPasskey(ctx, at)
+		if err != nil {
+			t.Fatal(err)
+		}
+		use := func(q *api.PasskeyQuestion) error {
+			_, err := h.as("").UsePasskey(ctx, api.UsePasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: q.Ticket, Answer: "{}"}, Name: "Safari"})
+			return err
+		}
+		wantKind(t, use(login), cluster.KindUnauthenticated, api.CodeWrongPasskey)
+		wantKind(t, use(first), cluster.KindUnauthenticated, api.CodeTicket) // it asked for another thing
+		add := api.AddPasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: first.Ticket, Answer: "{}"}, Name: "laptop"}
+		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindForbidden, api.CodeWrongPassword)
+		add.Password = goodPassword
+		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindInvalid, "passkey")
+		add.Ticket = login.Ticket
+		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindConflict, api.CodeTicket)
+		wantKind(t, maria.RemovePasskey(ctx, "AAAA"), cluster.KindNotFound, "passkey")
+		wantKind(t, maria.RemovePasskey(ctx, "?"), cluster.KindInvalid, "passkey")
+	})
 }

@@ -78,41 +78,43 @@ func TestRebuildReleasesWhatTheBaseImageGot(t *testing.T) {
 }
 
 func TestRebuildPullsAPrebuiltImageAgain(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	if _, err := h.client.DeployImage(t.Context(), "blog", api.DeployImage{Image: "example.com/blog:1"}, nil); err != nil {
-		t.Fatal(err)
-	}
-	h.images.renew("moved")
-	res, n, err := h.rebuild("blog")
-	if err != nil || res.Release != 2 {
-		t.Fatalf("%+v %v\n%s", res, err, n)
-	}
-	if asked := h.images.asked; len(asked) != 1 || asked[0].Image != "example.com/blog:1" || asked[0].Before.Digest == "" {
-		t.Errorf("asked for %+v", asked)
-	}
-	if rel, err := h.client.Release(t.Context(), "blog", 2); err != nil || rel.Prebuilt != "example.com/blog:1" {
-		t.Errorf("%+v %v", rel, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		if _, err := h.client.DeployImage(t.Context(), "blog", api.DeployImage{Image: "example.com/blog:1"}, nil); err != nil {
+			t.Fatal(err)
+		}
+		h.images.renew("moved")
+		res, n, err := h.rebuild("blog")
+		if err != nil || res.Release != 2 {
+			t.Fatalf("%+v %v\n%s", res, err, n)
+		}
+		if asked := h.images.asked; len(asked) != 1 || asked[0].Image != "example.com/blog:1" || asked[0].Before.Digest == "" {
+			t.Errorf("asked for %+v", asked)
+		}
+		if rel, err := h.client.Release(t.Context(), "blog", 2); err != nil || rel.Prebuilt != "example.com/blog:1" {
+			t.Errorf("%+v %v", rel, err)
+		}
+	})
 }
 
 func TestRebuildRefusesWhatItHasNoSourceOf(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	refused := func(code, hint string) {
-		t.Helper()
-		_, _, err := h.rebuild("blog")
-		var e *cluster.Error
-		if !errors.As(err, &e) || e.Kind != cluster.KindConflict || e.Code != code || !strings.Contains(e.Hint, hint) {
-			t.Errorf("%#v, want %s", err, code)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		refused := func(code, hint string) {
+			t.Helper()
+			_, _, err := h.rebuild("blog")
+			var e *cluster.Error
+			if !errors.As(err, &e) || e.Kind != cluster.KindConflict || e.Code != code || !strings.Contains(e.Hint, hint) {
+				t.Errorf("%#v, want %s", err, code)
+			}
 		}
-	}
-	refused("no_release", "git push paas main")
-	h.mustDeploy("blog", procfile("web: ok\n"))
-	refused(deploy.CodeSourceNotKept, "paas deploy --fresh DIR -a blog")
-	if builds, err := h.client.Builds(t.Context(), "blog"); err != nil || len(builds) != 1 {
-		t.Errorf("a refusal began a build: %+v %v", builds, err)
-	}
+		refused("no_release", "git push paas main")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		refused(deploy.CodeSourceNotKept, "paas deploy --fresh DIR -a blog")
+		if builds, err := h.client.Builds(t.Context(), "blog"); err != nil || len(builds) != 1 {
+			t.Errorf("a refusal began a build: %+v %v", builds, err)
+		}
+	})
 }

@@ -86,22 +86,23 @@ func TestRenamedAppKeepsWhatItHas(t *testing.T) {
 }
 
 func TestRenameWaitsForNothing(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	h.mustDeploy("blog", procfile("web: ok\n"))
-	leave, err := h.server.leader.deployer.Turn(t.Context(), control.NewReport(nil), "blog", "a deploy by ada")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"})
-	if e := wantKind(t, err, cluster.KindConflict, "app_busy"); !strings.Contains(e.Reason, "a deploy by ada") {
-		t.Errorf("it says %q", e.Reason)
-	}
-	leave()
-	if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
-		t.Error(err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		leave, err := h.server.leader.deployer.Turn(t.Context(), control.NewReport(nil), "blog", "a deploy by ada")
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"})
+		if e := wantKind(t, err, cluster.KindConflict, "app_busy"); !strings.Contains(e.Reason, "a deploy by ada") {
+			t.Errorf("it says %q", e.Reason)
+		}
+		leave()
+		if _, err := h.client.RenameApp(t.Context(), "blog", api.RenameApp{Name: "weblog"}); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // A server that was away while an app was renamed, and another one got its name, mixes up neither.

@@ -36,98 +36,102 @@ func (h *host) awaitEvents(want ...string) {
 }
 
 func TestFullDiskRefusesBuildsWithTheNumberAndHeals(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	h.mustDeploy("blog", map[string]string{"Procfile": "web: ok"})
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.mustDeploy("blog", map[string]string{"Procfile": "web: ok"})
 
-	h.measured(15)
-	h.awaitEvents("disk.tight")
-	h.await("caches are trimmed", func() bool { h.images.mu.Lock(); defer h.images.mu.Unlock(); return h.images.trimmed == 1 })
-	h.mustDeploy("blog", map[string]string{"Procfile": "web: ok", "a": "1"}) // tight is no reason to refuse
+		h.measured(15)
+		h.awaitEvents("disk.tight")
+		h.await("caches are trimmed", func() bool { h.images.mu.Lock(); defer h.images.mu.Unlock(); return h.images.trimmed == 1 })
+		h.mustDeploy("blog", map[string]string{"Procfile": "web: ok", "a": "1"}) // tight is no reason to refuse
 
-	h.measured(7)
-	h.awaitEvents("disk.tight", "disk.full")
-	_, _, err := h.deploy("blog", map[string]string{"Procfile": "web: ok", "a": "2"})
-	if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "93% full (7.0 of 100.0 GB free)") ||
-		!strings.Contains(err.Error(), "/var/lib/paas") {
-		t.Errorf("deploy on a full disk: got %v", err)
-	}
-	s, err := h.client.Status(t.Context())
-	if err != nil || len(s.LowSpace) != 1 || s.LowSpace[0].Node != "node-1" || s.LowSpace[0].Level != cluster.SpaceFull {
-		t.Errorf("status: got %+v, %v", s, err)
-	}
-	nodes, err := h.client.Nodes(t.Context())
-	if err != nil || len(nodes) != 1 || len(nodes[0].Space) != 1 || nodes[0].Space[0].Percent() != 93 {
-		t.Errorf("nodes: got %+v, %v", nodes, err)
-	}
-	h.measured(7) // no news: nothing is said twice
+		h.measured(7)
+		h.awaitEvents("disk.tight", "disk.full")
+		_, _, err := h.deploy("blog", map[string]string{"Procfile": "web: ok", "a": "2"})
+		if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "93% full (7.0 of 100.0 GB free)") ||
+			!strings.Contains(err.Error(), "/var/lib/paas") {
+			t.Errorf("deploy on a full disk: got %v", err)
+		}
+		s, err := h.client.Status(t.Context())
+		if err != nil || len(s.LowSpace) != 1 || s.LowSpace[0].Node != "node-1" || s.LowSpace[0].Level != cluster.SpaceFull {
+			t.Errorf("status: got %+v, %v", s, err)
+		}
+		nodes, err := h.client.Nodes(t.Context())
+		if err != nil || len(nodes) != 1 || len(nodes[0].Space) != 1 || nodes[0].Space[0].Percent() != 93 {
+			t.Errorf("nodes: got %+v, %v", nodes, err)
+		}
+		h.measured(7) // no news: nothing is said twice
 
-	h.measured(60)
-	h.awaitEvents("disk.tight", "disk.full", "disk.ample")
-	h.mustDeploy("blog", map[string]string{"Procfile": "web: ok", "a": "3"})
-	if s, err := h.client.Status(t.Context()); err != nil || len(s.LowSpace) != 0 {
-		t.Errorf("status after: got %+v, %v", s, err)
-	}
-	if n := strings.Count(h.log.String(), "nothing is built until it is freed"); n != 1 {
-		t.Errorf("the log tells %d times of the full disk", n)
-	}
+		h.measured(60)
+		h.awaitEvents("disk.tight", "disk.full", "disk.ample")
+		h.mustDeploy("blog", map[string]string{"Procfile": "web: ok", "a": "3"})
+		if s, err := h.client.Status(t.Context()); err != nil || len(s.LowSpace) != 0 {
+			t.Errorf("status after: got %+v, %v", s, err)
+		}
+		if n := strings.Count(h.log.String(), "nothing is built until it is freed"); n != 1 {
+			t.Errorf("the log tells %d times of the full disk", n)
+		}
+	})
 }
 
 // TestFollowerTrimsItsOwnDisk: whoever leads has nothing to do with it.
 func TestFollowerTrimsItsOwnDisk(t *testing.T) {
-	t.Parallel()
-	g := newGroup(t, 3)
-	at, others := g.leader()
-	full, idle := g[others[0]], g[others[1]]
-	trims := func(h *host) int { h.images.mu.Lock(); defer h.images.mu.Unlock(); return h.images.trimmed }
-	full.measured(15)
-	g.await("the follower trims itself", func() bool { return trims(full) == 1 })
-	full.measured(5)
-	full.measured(5) // no news
-	if trims(g[at]) != 0 || trims(idle) != 0 {
-		t.Errorf("servers with room were trimmed, too: %d and %d times", trims(g[at]), trims(idle))
-	}
+	inBubble(t, func(t *testing.T) {
+		g := newGroup(t, 3)
+		at, others := g.leader()
+		full, idle := g[others[0]], g[others[1]]
+		trims := func(h *host) int { h.images.mu.Lock(); defer h.images.mu.Unlock(); return h.images.trimmed }
+		full.measured(15)
+		g.await("the follower trims itself", func() bool { return trims(full) == 1 })
+		full.measured(5)
+		full.measured(5) // no news
+		if trims(g[at]) != 0 || trims(idle) != 0 {
+			t.Errorf("servers with room were trimmed, too: %d and %d times", trims(g[at]), trims(idle))
+		}
+	})
 }
 
 func TestFullDiskStopsTheBuildUnderWay(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	h.images.building = make(chan string, 1)
-	failed := make(chan error, 1)
-	go func() {
-		_, _, err := h.deploy("blog", map[string]string{"Procfile": "web: ok", "build": "wait"})
-		failed <- err
-	}()
-	<-h.images.building
-	h.measured(4)
-	err := <-failed
-	if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "96% full") {
-		t.Errorf("got %v", err)
-	}
-	for b := range h.server.Store.State().Builds("blog") {
-		if b.State != cluster.BuildFailed || !strings.Contains(b.Failure, "96% full") {
-			t.Errorf("build: got %s, %q", b.State, b.Failure)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.images.building = make(chan string, 1)
+		failed := make(chan error, 1)
+		go func() {
+			_, _, err := h.deploy("blog", map[string]string{"Procfile": "web: ok", "build": "wait"})
+			failed <- err
+		}()
+		<-h.images.building
+		h.measured(4)
+		err := <-failed
+		if cluster.KindOf(err) != cluster.KindUnplaceable || !strings.Contains(err.Error(), "96% full") {
+			t.Errorf("got %v", err)
 		}
-	}
+		for b := range h.server.Store.State().Builds("blog") {
+			if b.State != cluster.BuildFailed || !strings.Contains(b.Failure, "96% full") {
+				t.Errorf("build: got %s, %q", b.State, b.Failure)
+			}
+		}
+	})
 }
 
 func TestPushIsRefusedBeforeAnythingIsSent(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	h.measured(2)
-	for _, path := range []string{"info/refs?service=git-receive-pack", "info/refs?service=git-upload-pack"} {
-		status, body := h.askGit(path)
-		if strings.Contains(path, "upload") {
-			if status != 200 {
-				t.Errorf("fetch: got %d %q", status, body)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.measured(2)
+		for _, path := range []string{"info/refs?service=git-receive-pack", "info/refs?service=git-upload-pack"} {
+			status, body := h.askGit(path)
+			if strings.Contains(path, "upload") {
+				if status != 200 {
+					t.Errorf("fetch: got %d %q", status, body)
+				}
+			} else if status != api.StatusOf(cluster.KindUnplaceable) || !strings.Contains(body, "98% full") || !strings.Contains(body, "docker builder prune") {
+				t.Errorf("push: got %d %q", status, body)
 			}
-		} else if status != api.StatusOf(cluster.KindUnplaceable) || !strings.Contains(body, "98% full") || !strings.Contains(body, "docker builder prune") {
-			t.Errorf("push: got %d %q", status, body)
 		}
-	}
+	})
 }
 
 // askGit makes one request as git does.

@@ -11,82 +11,85 @@ import (
 
 // TestWhoChangesRulesHearsWhatFollows: a push names the rules that it changes, and a command what undoes it.
 func TestWhoChangesRulesHearsWhatFollows(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	user, rate := "staging", "20/s"
-	change := func(in api.ChangeTraffic) string {
-		t.Helper()
-		info, err := h.client.ChangeTraffic(t.Context(), "blog", in)
-		if err != nil {
-			t.Fatal(err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		user, rate := "staging", "20/s"
+		change := func(in api.ChangeTraffic) string {
+			t.Helper()
+			info, err := h.client.ChangeTraffic(t.Context(), "blog", in)
+			if err != nil {
+				t.Fatal(err)
+			}
+			return strings.Join(info.Notes, "\n")
 		}
-		return strings.Join(info.Notes, "\n")
-	}
-	if notes := change(api.ChangeTraffic{User: &user, Rate: &rate}); notes != "" {
-		t.Errorf("the first rules: %s", notes)
-	}
-	if notes := change(api.ChangeTraffic{User: &user}); notes != "the old password is void: browsers ask for the new one" {
-		t.Errorf("another password: %q", notes)
-	}
-	for _, step := range []struct {
-		allow, says string
-	}{
-		{"10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32; no longer: 20/s for each address"}, {"10.9.9.9/32", ""},
-		{"", "v3 has no rules in paas.toml: 20/s for each address; no longer: only from 10.9.9.9/32"},
-	} {
-		files := procfile("web: ok\n")
-		if step.allow != "" {
-			files["allow"] = step.allow
+		if notes := change(api.ChangeTraffic{User: &user, Rate: &rate}); notes != "" {
+			t.Errorf("the first rules: %s", notes)
 		}
-		_, n, err := h.deploy("blog", files)
-		if err != nil || !strings.Contains(n.String(), step.says) || step.says == "" && strings.Contains(n.String(), "paas.toml") {
-			t.Errorf("a push with %q: %v, want %q in\n%s", step.allow, err, step.says, n)
+		if notes := change(api.ChangeTraffic{User: &user}); notes != "the old password is void: browsers ask for the new one" {
+			t.Errorf("another password: %q", notes)
 		}
-		sticky := step.says == ""
-		if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes, "paas.toml will replace this at the next deploy") != sticky {
-			t.Errorf("a command after a push with %q: %q", step.allow, notes)
+		for _, step := range []struct {
+			allow, says string
+		}{
+			{"10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32; no longer: 20/s for each address"}, {"10.9.9.9/32", ""},
+			{"", "v3 has no rules in paas.toml: 20/s for each address; no longer: only from 10.9.9.9/32"},
+		} {
+			files := procfile("web: ok\n")
+			if step.allow != "" {
+				files["allow"] = step.allow
+			}
+			_, n, err := h.deploy("blog", files)
+			if err != nil || !strings.Contains(n.String(), step.says) || step.says == "" && strings.Contains(n.String(), "paas.toml") {
+				t.Errorf("a push with %q: %v, want %q in\n%s", step.allow, err, step.says, n)
+			}
+			sticky := step.says == ""
+			if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes, "paas.toml will replace this at the next deploy") != sticky {
+				t.Errorf("a command after a push with %q: %q", step.allow, notes)
+			}
 		}
-	}
+	})
 }
 
 // TestChangesOfRulesAtOnceAreAllKept: each names one rule, and replaces none that another one made meanwhile.
 func TestChangesOfRulesAtOnceAreAllKept(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	deny, rate, sticky := []string{"192.0.2.0/24"}, "20/s", true
-	var all sync.WaitGroup
-	for _, in := range []api.ChangeTraffic{{Deny: &deny}, {Rate: &rate}, {Sticky: &sticky}} {
-		all.Go(func() {
-			if _, err := h.client.ChangeTraffic(t.Context(), "blog", in); err != nil {
-				t.Error(err)
-			}
-		})
-	}
-	all.Wait()
-	info, err := h.client.Traffic(t.Context(), "blog")
-	if err != nil || len(info.Deny) != 1 || info.Rate.Requests != 20 || !info.Sticky {
-		t.Errorf("rules are %+v, %v", info, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		deny, rate, sticky := []string{"192.0.2.0/24"}, "20/s", true
+		var all sync.WaitGroup
+		for _, in := range []api.ChangeTraffic{{Deny: &deny}, {Rate: &rate}, {Sticky: &sticky}} {
+			all.Go(func() {
+				if _, err := h.client.ChangeTraffic(t.Context(), "blog", in); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		all.Wait()
+		info, err := h.client.Traffic(t.Context(), "blog")
+		if err != nil || len(info.Deny) != 1 || info.Rate.Requests != 20 || !info.Sticky {
+			t.Errorf("rules are %+v, %v", info, err)
+		}
+	})
 }
 
 func TestCacheSetting(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	h.createApp("blog")
-	for _, c := range []struct {
-		change api.ChangeTraffic
-		want   cluster.TrafficRules
-	}{
-		{api.ChangeTraffic{Cache: new(true), CacheAll: new(true)}, cluster.TrafficRules{Cached: true}},
-		{api.ChangeTraffic{Cache: new(false)}, cluster.TrafficRules{Uncached: true}},
-		{api.ChangeTraffic{Cache: new(true)}, cluster.TrafficRules{}}, // "traffic unset cache" of released clients
-	} {
-		if got, err := h.client.ChangeTraffic(t.Context(), "blog", c.change); err != nil || !got.Equal(c.want) {
-			t.Errorf("got %+v, %v; want %+v", got, err, c.want)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		for _, c := range []struct {
+			change api.ChangeTraffic
+			want   cluster.TrafficRules
+		}{
+			{api.ChangeTraffic{Cache: new(true), CacheAll: new(true)}, cluster.TrafficRules{Cached: true}},
+			{api.ChangeTraffic{Cache: new(false)}, cluster.TrafficRules{Uncached: true}},
+			{api.ChangeTraffic{Cache: new(true)}, cluster.TrafficRules{}}, // "traffic unset cache" of released clients
+		} {
+			if got, err := h.client.ChangeTraffic(t.Context(), "blog", c.change); err != nil || !got.Equal(c.want) {
+				t.Errorf("got %+v, %v; want %+v", got, err, c.want)
+			}
 		}
-	}
-	_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(false), CacheAll: new(true)})
-	wantKind(t, err, cluster.KindInvalid, "cache")
+		_, err := h.client.ChangeTraffic(t.Context(), "blog", api.ChangeTraffic{Cache: new(false), CacheAll: new(true)})
+		wantKind(t, err, cluster.KindInvalid, "cache")
+	})
 }

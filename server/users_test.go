@@ -42,156 +42,160 @@ func (h *host) enter(name cluster.UserName) *api.Client {
 }
 
 func TestPasswordLogin(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	ctx := t.Context()
-	maria := h.invite(api.CreateUser{Name: "maria@example.com", Role: cluster.RoleDeveloper})
-	who, err := maria.Whoami(ctx)
-	if err != nil || who.Name != "maria@example.com" || !who.Invited || !who.Personal || who.Scope != cluster.ScopeDeploy || who.Held().Role != cluster.RoleDeveloper {
-		t.Fatalf("whoami: %+v %v", who, err)
-	}
-	const first, second cluster.Redacted = "correct horse battery", "another good password"
-	wantKind(t, maria.ChangePassword(ctx, api.ChangePassword{New: "short"}), cluster.KindInvalid, "password")
-	if err := maria.ChangePassword(ctx, api.ChangePassword{New: first}); err != nil {
-		t.Fatal(err)
-	}
-	wantKind(t, maria.ChangePassword(ctx, api.ChangePassword{New: second}), cluster.KindForbidden, api.CodeWrongPassword)
-
-	logIn := func(name cluster.UserName, password cluster.Redacted) (*api.Client, error) {
-		made, err := h.as("").CreateSession(ctx, api.CreateSession{User: name, Password: password, Name: "Safari"})
-		if err != nil {
-			return nil, err
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		ctx := t.Context()
+		maria := h.invite(api.CreateUser{Name: "maria@example.com", Role: cluster.RoleDeveloper})
+		who, err := maria.Whoami(ctx)
+		if err != nil || who.Name != "maria@example.com" || !who.Invited || !who.Personal || who.Scope != cluster.ScopeDeploy || who.Held().Role != cluster.RoleDeveloper {
+			t.Fatalf("whoami: %+v %v", who, err)
 		}
-		return h.as(made.Text), nil
-	}
-	other, err := logIn("Maria@Example.com", first)
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, wrong := logIn("maria@example.com", second)
-	_, unknown := logIn("sam@example.com", second)
-	wantKind(t, wrong, cluster.KindUnauthenticated, api.CodeWrongPassword)
-	if wrong.Error() != unknown.Error() {
-		t.Errorf("a wrong password is told as %q, an unknown name as %q", wrong, unknown)
-	}
-	if err := maria.ChangePassword(ctx, api.ChangePassword{Old: first, New: second}); err != nil {
-		t.Fatal(err)
-	}
-	_, err = other.Whoami(ctx) // logged out by the new password
-	wantKind(t, err, cluster.KindUnauthenticated, "")
-	if _, err := logIn("maria@example.com", second); err != nil {
-		t.Error(err)
-	}
-	if err := maria.Logout(ctx); err != nil {
-		t.Error(err)
-	}
-	_, err = maria.Whoami(ctx)
-	wantKind(t, err, cluster.KindUnauthenticated, "")
-	wantKind(t, h.client.ChangePassword(ctx, api.ChangePassword{New: first}), cluster.KindForbidden, "no_person")
-	if strings.Contains(h.log.String(), first.Reveal()) {
-		t.Error("the log holds a password")
-	}
+		const first, second cluster.Redacted = "correct horse battery", "another good password"
+		wantKind(t, maria.ChangePassword(ctx, api.ChangePassword{New: "short"}), cluster.KindInvalid, "password")
+		if err := maria.ChangePassword(ctx, api.ChangePassword{New: first}); err != nil {
+			t.Fatal(err)
+		}
+		wantKind(t, maria.ChangePassword(ctx, api.ChangePassword{New: second}), cluster.KindForbidden, api.CodeWrongPassword)
+
+		logIn := func(name cluster.UserName, password cluster.Redacted) (*api.Client, error) {
+			made, err := h.as("").CreateSession(ctx, api.CreateSession{User: name, Password: password, Name: "Safari"})
+			if err != nil {
+				return nil, err
+			}
+			return h.as(made.Text), nil
+		}
+		other, err := logIn("Maria@Example.com", first)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, wrong := logIn("maria@example.com", second)
+		_, unknown := logIn("sam@example.com", second)
+		wantKind(t, wrong, cluster.KindUnauthenticated, api.CodeWrongPassword)
+		if wrong.Error() != unknown.Error() {
+			t.Errorf("a wrong password is told as %q, an unknown name as %q", wrong, unknown)
+		}
+		if err := maria.ChangePassword(ctx, api.ChangePassword{Old: first, New: second}); err != nil {
+			t.Fatal(err)
+		}
+		_, err = other.Whoami(ctx) // logged out by the new password
+		wantKind(t, err, cluster.KindUnauthenticated, "")
+		if _, err := logIn("maria@example.com", second); err != nil {
+			t.Error(err)
+		}
+		if err := maria.Logout(ctx); err != nil {
+			t.Error(err)
+		}
+		_, err = maria.Whoami(ctx)
+		wantKind(t, err, cluster.KindUnauthenticated, "")
+		wantKind(t, h.client.ChangePassword(ctx, api.ChangePassword{New: first}), cluster.KindForbidden, "no_person")
+		if strings.Contains(h.log.String(), first.Reveal()) {
+			t.Error("the log holds a password")
+		}
+	})
 }
 
 // An event says who changed whom from what to what, from where and with which request.
 func TestEventsOfPeople(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
-	operator := cluster.RoleOperator
-	if _, err := h.client.UpdateUser(t.Context(), "maria", api.UpdateUser{Role: &operator}); err != nil {
-		t.Fatal(err)
-	}
-	last := func(c *api.Client) cluster.Event {
-		list, err := c.Events(t.Context(), "", 1)
-		if err != nil || len(list) != 1 {
-			t.Fatalf("events: %v %v", list, err)
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
+		operator := cluster.RoleOperator
+		if _, err := h.client.UpdateUser(t.Context(), "maria", api.UpdateUser{Role: &operator}); err != nil {
+			t.Fatal(err)
 		}
-		return list[0]
-	}
-	e := last(h.client)
-	if e.Actor != "tester" || e.Target != "maria" || e.Before != "viewer" || e.After != "operator" || e.Source != "127.0.0.1" || len(e.Request) != 16 {
-		t.Errorf("event is %+v", e)
-	}
-	viewer := cluster.RoleViewer
-	if _, err := h.client.UpdateUser(t.Context(), "maria", api.UpdateUser{Role: &viewer}); err != nil {
-		t.Fatal(err)
-	}
-	if e := last(maria); e.Source != "" || e.After != "viewer" {
-		t.Errorf("a viewer sees %+v", e)
-	}
+		last := func(c *api.Client) cluster.Event {
+			list, err := c.Events(t.Context(), "", 1)
+			if err != nil || len(list) != 1 {
+				t.Fatalf("events: %v %v", list, err)
+			}
+			return list[0]
+		}
+		e := last(h.client)
+		if e.Actor != "tester" || e.Target != "maria" || e.Before != "viewer" || e.After != "operator" || e.Source != "127.0.0.1" || len(e.Request) != 16 {
+			t.Errorf("event is %+v", e)
+		}
+		viewer := cluster.RoleViewer
+		if _, err := h.client.UpdateUser(t.Context(), "maria", api.UpdateUser{Role: &viewer}); err != nil {
+			t.Fatal(err)
+		}
+		if e := last(maria); e.Source != "" || e.After != "viewer" {
+			t.Errorf("a viewer sees %+v", e)
+		}
+	})
 }
 
 func TestPeopleHandleTheirOwnTokens(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	ctx := t.Context()
-	h.createApp("blog")
-	h.createApp("shop")
-	maria := h.invite(api.CreateUser{Name: "maria", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleDeveloper}})
-	for _, in := range []api.CreateToken{{Name: "x", Scope: cluster.ScopeRead}, {Name: "x", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"blog"}}, {Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"shop"}}} {
-		_, err := maria.CreateToken(ctx, in)
-		wantKind(t, err, cluster.KindForbidden, "scope")
-	}
-	made, err := maria.CreateToken(ctx, api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
-	if err != nil || made.User != "maria" {
-		t.Fatalf("%+v %v", made, err)
-	}
-	ci := h.as(made.Text)
-	if _, err := ci.App(ctx, "blog"); err != nil {
-		t.Error(err)
-	}
-	_, err = ci.Tokens(ctx) // it was made to deploy
-	wantKind(t, err, cluster.KindForbidden, "role")
-	if list, err := maria.Tokens(ctx); err != nil || len(list) != 2 || list[0].User != "maria" || list[1].User != "maria" {
-		t.Errorf("tokens of maria: %+v %v", list, err)
-	}
-	all, err := h.client.Tokens(ctx)
-	if err != nil || len(all) != 3 {
-		t.Fatalf("all tokens: %+v %v", all, err)
-	}
-	for _, tok := range all {
-		if tok.User == "" {
-			wantKind(t, maria.RevokeToken(ctx, tok.ID), cluster.KindNotFound, "token")
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		ctx := t.Context()
+		h.createApp("blog")
+		h.createApp("shop")
+		maria := h.invite(api.CreateUser{Name: "maria", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleDeveloper}})
+		for _, in := range []api.CreateToken{{Name: "x", Scope: cluster.ScopeRead}, {Name: "x", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"blog"}}, {Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"shop"}}} {
+			_, err := maria.CreateToken(ctx, in)
+			wantKind(t, err, cluster.KindForbidden, "scope")
 		}
-	}
-	if err := h.client.RemoveAccess(ctx, "blog", "maria"); err != nil {
-		t.Fatal(err)
-	}
-	_, err = ci.App(ctx, "blog")
-	wantKind(t, err, cluster.KindForbidden, "role")
-	if who, err := maria.Whoami(ctx); err != nil || who.Held().Highest() != cluster.RoleNone {
-		t.Errorf("a person without any role: %+v %v", who, err)
-	}
-	if err := maria.RevokeToken(ctx, made.ID); err != nil {
-		t.Error(err)
-	}
+		made, err := maria.CreateToken(ctx, api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
+		if err != nil || made.User != "maria" {
+			t.Fatalf("%+v %v", made, err)
+		}
+		ci := h.as(made.Text)
+		if _, err := ci.App(ctx, "blog"); err != nil {
+			t.Error(err)
+		}
+		_, err = ci.Tokens(ctx) // it was made to deploy
+		wantKind(t, err, cluster.KindForbidden, "role")
+		if list, err := maria.Tokens(ctx); err != nil || len(list) != 2 || list[0].User != "maria" || list[1].User != "maria" {
+			t.Errorf("tokens of maria: %+v %v", list, err)
+		}
+		all, err := h.client.Tokens(ctx)
+		if err != nil || len(all) != 3 {
+			t.Fatalf("all tokens: %+v %v", all, err)
+		}
+		for _, tok := range all {
+			if tok.User == "" {
+				wantKind(t, maria.RevokeToken(ctx, tok.ID), cluster.KindNotFound, "token")
+			}
+		}
+		if err := h.client.RemoveAccess(ctx, "blog", "maria"); err != nil {
+			t.Fatal(err)
+		}
+		_, err = ci.App(ctx, "blog")
+		wantKind(t, err, cluster.KindForbidden, "role")
+		if who, err := maria.Whoami(ctx); err != nil || who.Held().Highest() != cluster.RoleNone {
+			t.Errorf("a person without any role: %+v %v", who, err)
+		}
+		if err := maria.RevokeToken(ctx, made.ID); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 func TestAccess(t *testing.T) {
-	t.Parallel()
-	h := newHost(t)
-	ctx := t.Context()
-	h.createApp("blog")
-	h.createApp("shop")
-	boss := h.invite(api.CreateUser{Name: "boss", FullName: "The Boss", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}})
-	h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
-	if a, err := boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleOperator}); err != nil || a.Role != cluster.RoleOperator || a.Everywhere {
-		t.Errorf("%+v %v", a, err)
-	}
-	_, err := boss.SetAccess(ctx, "shop", "maria", api.SetAccess{Role: cluster.RoleOperator})
-	wantKind(t, err, cluster.KindForbidden, "role")
-	_, err = boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleViewer})
-	wantKind(t, err, cluster.KindConflict, "role_covered")
-	list, err := boss.Access(ctx, "blog")
-	want := []api.Access{{User: "boss", Name: "The Boss", Role: cluster.RoleOwner}, {User: "maria", Name: "maria", Role: cluster.RoleOperator}, {Name: "tester", Role: cluster.RoleOwner, Everywhere: true}}
-	if err != nil || !slices.Equal(list, want) {
-		t.Errorf("access: %+v %v, want %+v", list, err, want)
-	}
-	if err := boss.RemoveAccess(ctx, "blog", "maria"); err != nil {
-		t.Error(err)
-	}
-	wantKind(t, boss.RemoveAccess(ctx, "blog", "maria"), cluster.KindConflict, "role_covered")
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		ctx := t.Context()
+		h.createApp("blog")
+		h.createApp("shop")
+		boss := h.invite(api.CreateUser{Name: "boss", FullName: "The Boss", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}})
+		h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
+		if a, err := boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleOperator}); err != nil || a.Role != cluster.RoleOperator || a.Everywhere {
+			t.Errorf("%+v %v", a, err)
+		}
+		_, err := boss.SetAccess(ctx, "shop", "maria", api.SetAccess{Role: cluster.RoleOperator})
+		wantKind(t, err, cluster.KindForbidden, "role")
+		_, err = boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleViewer})
+		wantKind(t, err, cluster.KindConflict, "role_covered")
+		list, err := boss.Access(ctx, "blog")
+		want := []api.Access{{User: "boss", Name: "The Boss", Role: cluster.RoleOwner}, {User: "maria", Name: "maria", Role: cluster.RoleOperator}, {Name: "tester", Role: cluster.RoleOwner, Everywhere: true}}
+		if err != nil || !slices.Equal(list, want) {
+			t.Errorf("access: %+v %v, want %+v", list, err, want)
+		}
+		if err := boss.RemoveAccess(ctx, "blog", "maria"); err != nil {
+			t.Error(err)
+		}
+		wantKind(t, boss.RemoveAccess(ctx, "blog", "maria"), cluster.KindConflict, "role_covered")
+	})
 }
 
 // whoMay lists what every route demands: the least role, and where: in the app of its path, in
@@ -276,42 +280,44 @@ func (d demand) allowed(c *caller, app string) bool {
 // TestEveryRouteAsksForItsRole sends every route that the server has a request of everybody,
 // for blog and for another app. No request does anything: what passes the gate fails after it.
 func TestEveryRouteAsksForItsRole(t *testing.T) {
-	h := newHost(t)
-	h.createApp("blog")
-	h.createApp("shop")
-	routes, err := h.client.Routes(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	want, callers := demands(t), everybody(h)
-	web := &http.Client{Transport: h.transport(), Timeout: longEnough}
-	defer web.CloseIdleConnections()
-	sent := 0
-	for _, r := range routes {
-		d, known := want[r.Name]
-		if !known {
-			t.Errorf("%s %s (%s) is not in whoMay: say who may call it", r.Method, r.Path, r.Name)
-			continue
+	inBubble(t, func(t *testing.T) {
+		h := newHost(t)
+		h.createApp("blog")
+		h.createApp("shop")
+		routes, err := h.client.Routes(t.Context())
+		if err != nil {
+			t.Fatal(err)
 		}
-		delete(want, r.Name)
-		for _, c := range callers {
-			for _, app := range []string{"blog", "shop"} {
-				sent++
-				status, err := knock(t.Context(), web, "https://"+h.server.Addr().String(), &r, app, c.token)
-				if err != nil {
-					t.Fatalf("%s by %s: %v", r.Name, c.name, err)
-				}
-				denied := status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusTooManyRequests
-				if denied == d.allowed(c, app) {
-					t.Errorf("%s in %s by %s: status %d, want it allowed: %t", r.Name, app, c.name, status, !denied)
+		want, callers := demands(t), everybody(h)
+		web := &http.Client{Transport: h.transport(), Timeout: longEnough}
+		defer web.CloseIdleConnections()
+		sent := 0
+		for _, r := range routes {
+			d, known := want[r.Name]
+			if !known {
+				t.Errorf("%s %s (%s) is not in whoMay: say who may call it", r.Method, r.Path, r.Name)
+				continue
+			}
+			delete(want, r.Name)
+			for _, c := range callers {
+				for _, app := range []string{"blog", "shop"} {
+					sent++
+					status, err := knock(t.Context(), web, "https://"+h.server.Addr().String(), &r, app, c.token)
+					if err != nil {
+						t.Fatalf("%s by %s: %v", r.Name, c.name, err)
+					}
+					denied := status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusTooManyRequests
+					if denied == d.allowed(c, app) {
+						t.Errorf("%s in %s by %s: status %d, want it allowed: %t", r.Name, app, c.name, status, !denied)
+					}
 				}
 			}
 		}
-	}
-	for name := range want {
-		t.Errorf("whoMay: there is no route %s", name)
-	}
-	t.Logf("%d routes, %d requests", len(routes), sent)
+		for name := range want {
+			t.Errorf("whoMay: there is no route %s", name)
+		}
+		t.Logf("%d routes, %d requests", len(routes), sent)
+	})
 }
 
 // everybody is people and tokens of each role, in the cluster and in blog, and some who are

@@ -49,9 +49,9 @@ func startCopy(h, other *host, app cluster.AppName, request func(context.Context
 }
 
 // startVolumeCopy begins to copy the volume data of blog into the volume copy on another node.
-func startVolumeCopy(t *testing.T, action string, configure ...func(*host)) *pendingCopy {
+func startVolumeCopy(t *testing.T, action string) *pendingCopy {
 	t.Helper()
-	h, source, other := withTwoNodes(t, "web: ok\n", configure...)
+	h, source, other := withTwoNodes(t, "web: ok\n")
 	h.agent.disk.write(source.ID, "all files")
 	if action == api.CopyRestore {
 		if _, err := h.client.BackUp(t.Context(), "blog", "data", api.BackUp{Action: api.BackUpNow}, nil); err != nil {
@@ -128,10 +128,8 @@ func (p *pendingCopy) wantFiles(app cluster.AppName, name cluster.VolumeName) {
 }
 
 func TestANewLeaderFinishesACopy(t *testing.T) {
-	t.Parallel()
 	for _, action := range []string{api.CopyMove, api.CopyClone, api.CopyRestore} {
-		t.Run(action, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, action, func(t *testing.T) {
 			p := startVolumeCopy(t, action)
 			p.changeLeader()
 			filled, source, event := cluster.VolumeName("copy"), cluster.VolumeName("data"), "into copy is finished"
@@ -147,78 +145,82 @@ func TestANewLeaderFinishesACopy(t *testing.T) {
 }
 
 func TestANewCopyIsNotMissingFromAnOlderReport(t *testing.T) {
-	t.Parallel()
-	h, source, other := withTwoNodes(t, "web: ok\n")
-	h.agent.disk.write(source.ID, "all files")
-	node := other.agent.node.ID
-	clone := api.CopyVolume{Action: api.CopyClone, Name: "copy", Node: string(node)}
-	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", clone, nil); err != nil {
-		t.Fatal(err)
-	}
-	st := h.server.Store.State()
-	h.server.fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
-	if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().Missing(st, v) {
-		t.Errorf("the copy counts as missing; %v", err)
-	}
+	inBubble(t, func(t *testing.T) {
+		h, source, other := withTwoNodes(t, "web: ok\n")
+		h.agent.disk.write(source.ID, "all files")
+		node := other.agent.node.ID
+		clone := api.CopyVolume{Action: api.CopyClone, Name: "copy", Node: string(node)}
+		if _, err := h.client.CopyVolume(t.Context(), "blog", "data", clone, nil); err != nil {
+			t.Fatal(err)
+		}
+		st := h.server.Store.State()
+		h.server.fleet.NodeAlive(node, mesh.Heartbeat{Volumes: &mesh.VolumeReport{}})
+		if v, err := st.Volume("blog", "copy"); err != nil || h.server.fleet.Volumes().Missing(st, v) {
+			t.Errorf("the copy counts as missing; %v", err)
+		}
+	})
 }
 
 func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
-	t.Parallel()
-	p := startServiceRestore(t)
-	if err := p.h.client.DestroyApp(t.Context(), "db", "db"); err != nil {
-		t.Fatal(err)
-	}
-	p.h.createApp("db") // the backups now belong to an earlier app, and need a role in the cluster
-	p.changeLeader()
-	p.awaitEnd("the restore of service db2 is finished")
-	p.wantFiles("db2", p.target.Name)
-	if app, err := p.h.client.App(t.Context(), "db2"); err != nil || app.Healthy != 1 || !strings.HasPrefix(app.Release.Description, "Restore db as of") {
-		t.Errorf("the service is %+v, %v", app, err)
-	}
+	inBubble(t, func(t *testing.T) {
+		p := startServiceRestore(t)
+		if err := p.h.client.DestroyApp(t.Context(), "db", "db"); err != nil {
+			t.Fatal(err)
+		}
+		p.h.createApp("db") // the backups now belong to an earlier app, and need a role in the cluster
+		p.changeLeader()
+		p.awaitEnd("the restore of service db2 is finished")
+		p.wantFiles("db2", p.target.Name)
+		if app, err := p.h.client.App(t.Context(), "db2"); err != nil || app.Healthy != 1 || !strings.HasPrefix(app.Release.Description, "Restore db as of") {
+			t.Errorf("the service is %+v, %v", app, err)
+		}
+	})
 }
 
 func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
-	t.Parallel()
-	p := startServiceRestore(t)
-	p.other.agent.disk.write(p.target.ID, "all files")
-	if _, err := p.h.server.Store.Propose(t.Context(), command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
-		t.Fatal(err)
-	}
-	p.changeLeader()
-	p.h.await("the restore ends", func() bool { return p.h.server.Store.State().CopyTarget(p.target.Copy.ID) == nil })
-	p.wantFiles("db2", p.target.Name)
-	if a := p.h.server.Store.State().Member("db2", "valkey"); a == nil || !a.Holds(p.target.ID) {
-		t.Errorf("the database is %+v, want one on volume %s", a, p.target.ID)
-	}
+	inBubble(t, func(t *testing.T) {
+		p := startServiceRestore(t)
+		p.other.agent.disk.write(p.target.ID, "all files")
+		if _, err := p.h.server.Store.Propose(t.Context(), command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
+			t.Fatal(err)
+		}
+		p.changeLeader()
+		p.h.await("the restore ends", func() bool { return p.h.server.Store.State().CopyTarget(p.target.Copy.ID) == nil })
+		p.wantFiles("db2", p.target.Name)
+		if a := p.h.server.Store.State().Member("db2", "valkey"); a == nil || !a.Holds(p.target.ID) {
+			t.Errorf("the database is %+v, want one on volume %s", a, p.target.ID)
+		}
+	})
 }
 
 func TestACopyWithOlderServersIsCompleteOrGone(t *testing.T) {
-	t.Parallel()
-	h, source, other := withTwoNodes(t, "web: ok\n")
-	h.agent.disk.write(source.ID, "all files")
-	a := h.server.data.Backups()
-	clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
-		Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
-	for _, full := range []bool{true, false} {
-		other.agent.disk.with(func() { other.agent.disk.full = full })
-		_, err := a.CopyInRequest(t.Context(), control.NewReport(nil), clone, nil)
-		v, gone := h.server.Store.State().Volume("blog", "copy")
-		if (err != nil) != full || (gone != nil) != full || !full && (!v.Written || other.agent.disk.read(v.ID) != "all files") {
-			t.Errorf("disk full %t: %v, volume %+v", full, err, v)
+	inBubble(t, func(t *testing.T) {
+		h, source, other := withTwoNodes(t, "web: ok\n")
+		h.agent.disk.write(source.ID, "all files")
+		a := h.server.data.Backups()
+		clone := command.BeginCopy{App: "blog", Name: "copy", Node: other.agent.node.ID,
+			Copy: cluster.VolumeCopy{Kind: cluster.CopyClone, From: "data", Source: source.ID}}
+		for _, full := range []bool{true, false} {
+			other.agent.disk.with(func() { other.agent.disk.full = full })
+			_, err := a.CopyInRequest(t.Context(), control.NewReport(nil), clone, nil)
+			v, gone := h.server.Store.State().Volume("blog", "copy")
+			if (err != nil) != full || (gone != nil) != full || !full && (!v.Written || other.agent.disk.read(v.ID) != "all files") {
+				t.Errorf("disk full %t: %v, volume %+v", full, err, v)
+			}
 		}
-	}
+	})
 }
 
 func TestAnInterruptedClientRollsBackTheRestoreOfAService(t *testing.T) {
-	t.Parallel()
-	p := startServiceRestore(t)
-	p.interrupt()
-	p.awaitEnd("was rolled back: the command was interrupted")
-	p.h.await("the service is gone", func() bool { _, err := p.h.server.Store.State().App("db2"); return err != nil })
+	inBubble(t, func(t *testing.T) {
+		p := startServiceRestore(t)
+		p.interrupt()
+		p.awaitEnd("was rolled back: the command was interrupted")
+		p.h.await("the service is gone", func() bool { _, err := p.h.server.Store.State().App("db2"); return err != nil })
+	})
 }
 
 func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
-	t.Parallel()
 	for why, fault := range map[string]func(*pendingCopy){
 		"the command was interrupted": func(p *pendingCopy) { p.interrupt() },
 		"its target was destroyed": func(p *pendingCopy) {
@@ -235,6 +237,7 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 		},
 		"is not connected, after a wait": func(p *pendingCopy) {
 			p.other.stopAgent()
+			<-time.After(2 * time.Minute)
 			p.wantError("was rolled back")
 		},
 		"the disk is full": func(p *pendingCopy) {
@@ -245,13 +248,8 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 			p.wantError("the disk is full")
 		},
 	} {
-		t.Run(why, func(t *testing.T) {
-			t.Parallel()
-			p := startVolumeCopy(t, api.CopyMove, func(h *host) {
-				if strings.HasSuffix(why, "after a wait") {
-					h.copyPatience = 100 * time.Millisecond
-				}
-			})
+		runInBubble(t, why, func(t *testing.T) {
+			p := startVolumeCopy(t, api.CopyMove)
 			fault(p)
 			p.awaitEnd(why)
 			p.h.awaitVolume("data", "is used again", func(v *api.VolumeInfo) bool { return inUse(v) && v.ID == p.source.ID })
@@ -260,37 +258,40 @@ func TestAMoveThatCannotFinishIsRolledBack(t *testing.T) {
 }
 
 func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {
-	t.Parallel()
-	h, lost, other := withTwoNodes(t, "web: ok\n")
-	ctx := t.Context()
-	backUp := func(action string) {
-		t.Helper()
-		if _, err := h.client.BackUp(ctx, "blog", "data", api.BackUp{Action: action}, nil); err != nil {
+	inBubble(t, func(t *testing.T) {
+		h, lost, other := withTwoNodes(t, "web: ok\n")
+		ctx := t.Context()
+		backUp := func(action string) {
+			t.Helper()
+			<-time.After(time.Second)
+			if _, err := h.client.BackUp(ctx, "blog", "data", api.BackUp{Action: action}, nil); err != nil {
+				t.Fatal(err)
+			}
+			<-time.After(time.Second)
+		}
+		h.agent.disk.write(lost.ID, "all files")
+		backUp(api.BackUpOn)
+		backUp(api.BackUpNow)
+		if _, err := h.server.Store.Propose(ctx, command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
 			t.Fatal(err)
 		}
-	}
-	h.agent.disk.write(lost.ID, "all files")
-	backUp(api.BackUpOn)
-	backUp(api.BackUpNow)
-	if _, err := h.server.Store.Propose(ctx, command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
-		t.Fatal(err)
-	}
-	h.awaitVolume("data", "starts empty", inUse)
-	backUp(api.BackUpNow)
-	wish, advice := api.CopyVolume{Action: api.CopyRestore, Name: "empty", Node: string(other.agent.node.ID)}, ""
-	_, err := h.client.CopyVolume(ctx, "blog", "data", wish, func(p api.Progress) {
-		if p.Kind == api.ProgressWarning {
-			_, advice, _ = strings.Cut(p.Text, "--to ")
+		h.awaitVolume("data", "starts empty", inUse)
+		backUp(api.BackUpNow)
+		wish, advice := api.CopyVolume{Action: api.CopyRestore, Name: "empty", Node: string(other.agent.node.ID)}, ""
+		_, err := h.client.CopyVolume(ctx, "blog", "data", wish, func(p api.Progress) {
+			if p.Kind == api.ProgressWarning {
+				_, advice, _ = strings.Cut(p.Text, "--to ")
+			}
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		wish.Name = "before"
+		if wish.To, err = time.Parse(time.RFC3339Nano, advice); err == nil {
+			_, err = h.client.CopyVolume(ctx, "blog", "data", wish, nil)
+		}
+		if v, _ := h.client.Volume(ctx, "blog", "before"); err != nil || other.agent.disk.read(v.ID) != "all files" {
+			t.Errorf("a restore with --to %q: %+v, %v", advice, v, err)
 		}
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	wish.Name = "before"
-	if wish.To, err = time.Parse(time.RFC3339Nano, advice); err == nil {
-		_, err = h.client.CopyVolume(ctx, "blog", "data", wish, nil)
-	}
-	if v, _ := h.client.Volume(ctx, "blog", "before"); err != nil || other.agent.disk.read(v.ID) != "all files" {
-		t.Errorf("a restore with --to %q: %+v, %v", advice, v, err)
-	}
 }

@@ -152,71 +152,68 @@ func (h *host) awaitOrphans(want ...cluster.VolumeID) {
 }
 
 func TestARestoreReattachesVolumesAndListsOrphans(t *testing.T) {
-	t.Parallel()
-	h, ctx := newHost(t), t.Context()
-	h.createApp("blog")
-	h.mustDeploy("blog", procfile("web: ok\n"))
-	before := h.giveVolume("data")
-	backup, _ := h.backup(false)
-	later, junk := h.giveVolume("later"), h.giveVolume("junk")
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		before := h.giveVolume("data")
+		backup, _ := h.backup(false)
+		later, junk := h.giveVolume("later"), h.giveVolume("junk")
 
-	h.stop()
-	h.dir, h.listen = h.dir+"-restored", heldport.Address(t)
-	if _, err := Restore(ctx, h.dir, testPassphrase, bytes.NewReader(backup)); err != nil {
-		t.Fatal(err)
-	}
-	h.start()
-	if v := h.awaitVolume("data", "is used again", inUse); v.ID != before.ID || v.Node == before.Node {
-		t.Errorf("after the restore: %+v", v)
-	}
-	h.awaitOrphans(later.ID, junk.ID)
-	if v, err := h.client.AdoptVolume(ctx, later.ID, api.AdoptVolume{App: "blog"}); err != nil || v.Name != "later" || v.Missing {
-		t.Fatalf("adopt: %+v, %v", v, err)
-	}
-	wantKind(t, h.client.DestroyOrphanedVolume(ctx, later.ID, "", later.ID), cluster.KindNotFound, "volume")
-	wantKind(t, h.client.DestroyOrphanedVolume(ctx, junk.ID, "", later.ID), cluster.KindInvalid, "confirm")
-	if err := h.client.DestroyOrphanedVolume(ctx, junk.ID, "", junk.ID); err != nil {
-		t.Fatal(err)
-	}
-	h.awaitOrphans()
-	if held := h.agent.disk.heartbeat().Volumes.Held; len(held) != 2 {
-		t.Errorf("the node has %+v", held)
-	}
+		h.stop()
+		h.dir, h.listen = h.dir+"-restored", heldport.Address(t)
+		if _, err := Restore(ctx, h.dir, testPassphrase, bytes.NewReader(backup)); err != nil {
+			t.Fatal(err)
+		}
+		h.start()
+		if v := h.awaitVolume("data", "is used again", inUse); v.ID != before.ID || v.Node == before.Node {
+			t.Errorf("after the restore: %+v", v)
+		}
+		h.awaitOrphans(later.ID, junk.ID)
+		if v, err := h.client.AdoptVolume(ctx, later.ID, api.AdoptVolume{App: "blog"}); err != nil || v.Name != "later" || v.Missing {
+			t.Fatalf("adopt: %+v, %v", v, err)
+		}
+		wantKind(t, h.client.DestroyOrphanedVolume(ctx, later.ID, "", later.ID), cluster.KindNotFound, "volume")
+		wantKind(t, h.client.DestroyOrphanedVolume(ctx, junk.ID, "", later.ID), cluster.KindInvalid, "confirm")
+		if err := h.client.DestroyOrphanedVolume(ctx, junk.ID, "", junk.ID); err != nil {
+			t.Fatal(err)
+		}
+		h.awaitOrphans()
+		if held := h.agent.disk.heartbeat().Volumes.Held; len(held) != 2 {
+			t.Errorf("the node has %+v", held)
+		}
+	})
 }
 
 func TestOnlyAMissingVolumeIsReplaced(t *testing.T) {
-	t.Parallel()
-	h, ctx := newHost(t), t.Context()
-	h.createApp("blog")
-	h.mustDeploy("blog", procfile("web: ok\n"))
-	lost := h.giveVolume("data")
-	_, err := h.client.AcceptVolumeLoss(ctx, "blog", "data", api.AcceptVolumeLoss{Confirm: "data"})
-	wantKind(t, err, cluster.KindConflict, "volume_used")
+	inBubble(t, func(t *testing.T) {
+		h, ctx := newHost(t), t.Context()
+		h.createApp("blog")
+		h.mustDeploy("blog", procfile("web: ok\n"))
+		lost := h.giveVolume("data")
+		_, err := h.client.AcceptVolumeLoss(ctx, "blog", "data", api.AcceptVolumeLoss{Confirm: "data"})
+		wantKind(t, err, cluster.KindConflict, "volume_used")
 
-	h.agent.disk.with(func() { h.agent.disk.held[0].Content = cluster.ContentLost })
-	h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
-	want := cluster.Reading{Labels: []string{"app", "blog", "volume", "data"}}
-	want.Add(cluster.MetricVolumeMissing, 1)
-	if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
-		t.Errorf("readings: %+v", got)
-	}
-	id := cluster.VolumeName(lost.ID)
-	if _, err := h.client.AcceptVolumeLoss(ctx, "blog", id, api.AcceptVolumeLoss{Confirm: id}); err != nil {
-		t.Fatal(err)
-	}
-	h.awaitVolume("data", "starts empty", inUse)
-	h.awaitOrphans(lost.ID)
+		h.agent.disk.with(func() { h.agent.disk.held[0].Content = cluster.ContentLost })
+		h.awaitVolume("data", "is missing", func(v *api.VolumeInfo) bool { return v.Missing })
+		want := cluster.Reading{Labels: []string{"app", "blog", "volume", "data"}}
+		want.Add(cluster.MetricVolumeMissing, 1)
+		if got := h.server.fleet.Part().Metrics(h.server.Store.State()); !reflect.DeepEqual(got, []cluster.Reading{want}) {
+			t.Errorf("readings: %+v", got)
+		}
+		id := cluster.VolumeName(lost.ID)
+		if _, err := h.client.AcceptVolumeLoss(ctx, "blog", id, api.AcceptVolumeLoss{Confirm: id}); err != nil {
+			t.Fatal(err)
+		}
+		h.awaitVolume("data", "starts empty", inUse)
+		h.awaitOrphans(lost.ID)
+	})
 }
 
 // withTwoNodes returns a server whose node runs blog with the volume data, and another node.
-func withTwoNodes(t *testing.T, process string, configure ...func(*host)) (h *host, data *api.VolumeInfo, other *host) {
+func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, other *host) {
 	t.Helper()
-	h = makeHost(t, nil)
-	for _, c := range configure {
-		c(h)
-	}
-	h.start()
-	h.login()
+	h = newHost(t)
 	h.createApp("blog")
 	by := command.By{Actor: "ann", At: time.Now()}
 	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"}, command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
@@ -243,21 +240,21 @@ func withTwoNodes(t *testing.T, process string, configure ...func(*host)) (h *ho
 }
 
 func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
-	t.Parallel()
-	h, before, other := withTwoNodes(t, "web: ok\n")
-	wish := api.CopyVolume{Action: api.CopyMove, Name: "data-old", Node: string(other.agent.node.ID)}
-	if _, err := h.client.CopyVolume(t.Context(), "blog", "data", wish, func(api.Progress) {}); err != nil {
-		t.Fatal(err)
-	}
-	h.awaitVolume("data", "is used on the other node", func(v *api.VolumeInfo) bool { return inUse(v) && v.Node == other.agent.node.ID })
-	h.awaitVolume("data-old", "stays", func(v *api.VolumeInfo) bool { return v.ID == before.ID })
+	inBubble(t, func(t *testing.T) {
+		h, before, other := withTwoNodes(t, "web: ok\n")
+		wish := api.CopyVolume{Action: api.CopyMove, Name: "data-old", Node: string(other.agent.node.ID)}
+		if _, err := h.client.CopyVolume(t.Context(), "blog", "data", wish, func(api.Progress) {}); err != nil {
+			t.Fatal(err)
+		}
+		h.awaitVolume("data", "is used on the other node", func(v *api.VolumeInfo) bool { return inUse(v) && v.Node == other.agent.node.ID })
+		h.awaitVolume("data-old", "stays", func(v *api.VolumeInfo) bool { return v.ID == before.ID })
+	})
 }
 
 // The state does not describe the copies of older servers, nor those of a recovery from the bucket, which begin again.
 func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 	for phase, process := range map[string]string{"stopping": "web: linger gate\n", "copying": "web: ok\n", "cloning": "web: ok\n"} {
-		t.Run(phase, func(t *testing.T) {
-			t.Parallel()
+		runInBubble(t, phase, func(t *testing.T) {
 			h, before, other := withTwoNodes(t, process)
 			var begin command.Command = command.BeginMove{By: control.Platform(), App: "blog", Name: "data", To: "copy", Node: other.agent.node.ID}
 			if phase == "cloning" {

@@ -1,8 +1,6 @@
 package databases
 
 import (
-	"time"
-
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
@@ -22,8 +20,6 @@ type Config struct {
 	// Backups is the directory of this server's backups, and ServerName names that place for users.
 	Backups    archive.Folder
 	ServerName string
-	// CopyPatience is how long a copy waits for a node or a backup; 0 means 2 minutes.
-	CopyPatience time.Duration
 }
 
 // New returns a Manager. It starts nothing.
@@ -31,7 +27,7 @@ func New(p *control.Plane, c Config) *Manager {
 	run := scripts{Plane: p, sessions: c.Sessions, oneOffs: c.OneOffs}
 	return &Manager{Deployer: c.Deployer, scripts: run, creations: deploy.NewQueue(), archives: &Backups{
 		scripts: run, peers: c.Peers, local: c.Backups, serverName: c.ServerName, volumes: c.Volumes,
-		copies: copyTracker{patience: c.CopyPatience}, keepers: map[cluster.ArchiveID]*archiveKeeper{},
+		keepers: map[cluster.ArchiveID]*archiveKeeper{},
 	}}
 }
 

@@ -209,14 +209,14 @@ func (a *Backups) awaitCopyable(ctx context.Context, r *control.Report, v *clust
 		if err == nil {
 			return backup, nil
 		}
-		why, patience := copyFailure(err), a.copies.copyPatience()
-		if time.Since(began) > patience {
-			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, patience).
+		why := copyFailure(err)
+		if time.Since(began) > copyPatience {
+			return nil, cluster.Conflict("data_backup", "%s was rolled back", v.Operation()).Because("%s, after a wait of %s", why, copyPatience).
 				WithHint("start the nodes that are down, and run the command again; see: paas nodes")
 		}
 		if why != reported {
 			reported = why
-			r.Step("Waiting up to %s: %s", patience, why)
+			r.Step("Waiting up to %s: %s", copyPatience, why)
 		}
 		if err := wait.Sleep(ctx, delay); err != nil {
 			return nil, err

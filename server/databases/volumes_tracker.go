@@ -1,9 +1,7 @@
 package databases
 
 import (
-	"cmp"
 	"sync"
-	"time"
 
 	"paas/cluster"
 )
@@ -14,8 +12,7 @@ type copyTracker struct {
 	mu     sync.Mutex
 	copies map[copyTarget]int // how many requests of this server are filling a volume
 
-	followers sync.Map      // *copyFollower by cluster.CopyID, until the copy's worker takes it
-	patience  time.Duration // replaces copyPatience if it is not 0
+	followers sync.Map // *copyFollower by cluster.CopyID, until the copy's worker takes it
 }
 
 type copyTarget struct {
@@ -57,11 +54,6 @@ func (m *copyTracker) takeFollower(id cluster.CopyID) *copyFollower {
 	f, _ := m.followers.LoadAndDelete(id)
 	follower, _ := f.(*copyFollower)
 	return follower
-}
-
-// copyPatience returns how long a copy waits for a node or a backup.
-func (m *copyTracker) copyPatience() time.Duration {
-	return cmp.Or(m.patience, copyPatience)
 }
 
 // Filling keeps the leader from rolling back an incomplete volume that the caller fills, until done is called.
