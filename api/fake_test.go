@@ -9,10 +9,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"paas/api/mesh"
 	"paas/cluster"
@@ -379,41 +377,14 @@ type server struct {
 
 // lockedBuffer is a log that tests may read while the server writes.
 type lockedBuffer struct {
-	mu      sync.Mutex
-	buf     bytes.Buffer  // guarded by mu
-	changed chan struct{} // guarded by mu; closed and replaced by every write
+	mu  sync.Mutex
+	buf bytes.Buffer // guarded by mu
 }
 
 func (b *lockedBuffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.changed != nil {
-		close(b.changed)
-		b.changed = nil
-	}
 	return b.buf.Write(p)
-}
-
-// await waits until the log tells about what: it is written beside the answer.
-func (b *lockedBuffer) await(t testing.TB, what string) {
-	t.Helper()
-	deadline := time.After(10 * time.Second)
-	for !strings.Contains(b.String(), what) {
-		b.mu.Lock()
-		if b.changed == nil {
-			b.changed = make(chan struct{})
-		}
-		changed := b.changed
-		b.mu.Unlock()
-		if strings.Contains(b.String(), what) {
-			return
-		}
-		select {
-		case <-changed:
-		case <-deadline:
-			t.Fatalf("the log does not tell about %q: %s", what, b)
-		}
-	}
 }
 
 func (b *lockedBuffer) String() string {
@@ -459,18 +430,6 @@ func (s *server) client(t testing.TB, token string) *Client {
 	}
 	t.Cleanup(c.Close)
 	return c
-}
-
-// await fails the test when what never comes.
-func await[T any](t testing.TB, what string, ch <-chan T) T {
-	t.Helper()
-	select {
-	case v := <-ch:
-		return v
-	case <-time.After(10 * time.Second):
-		t.Fatalf("waited 10s for %s", what)
-		panic("unreachable")
-	}
 }
 
 func (f *fake) Autoscales(ctx context.Context, app cluster.AppName) ([]AutoscaleInfo, error) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"paas/api/mesh"
+	"paas/scripts/await"
 )
 
 // Whatever address a server was reached at, it is known by its certificate: what it is
@@ -24,11 +25,11 @@ func TestClientsThatKnowTheAuthorityNameNoAddress(t *testing.T) {
 	}
 	defer c.Close()
 	_, _ = c.Apps(t.Context()) // both are refused
-	if got := await(t, "a question", hosts); got != pinnedHost {
+	if got := await.Receive(t, "a question", hosts); got != pinnedHost {
 		t.Errorf("asked for %q", got)
 	}
 	_, _ = c.Exec(t.Context(), mesh.ExecRequest{App: "blog"}, nil)
-	if got := await(t, "a terminal", hosts); got != pinnedHost {
+	if got := await.Receive(t, "a terminal", hosts); got != pinnedHost {
 		t.Errorf("asked for %q", got)
 	}
 }

@@ -20,6 +20,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestDeployStreamsProgressWhileItHappens(t *testing.T) {
@@ -42,17 +43,17 @@ func TestDeployStreamsProgressWhileItHappens(t *testing.T) {
 			DeploySource{Archive: strings.NewReader("tar"), Commit: "4f2c9e1", Description: "zwölf\n% monkeys"}, func(p Progress) { seen <- p })
 		done <- err
 	}()
-	if p := await(t, "the step", seen); p.Kind != ProgressStep || p.At.IsZero() {
+	if p := await.Receive(t, "the step", seen); p.Kind != ProgressStep || p.At.IsZero() {
 		t.Errorf("got %+v", p)
 	}
-	if p := await(t, "the line", seen); p.Text != "tar 4f2c9e1 zwölf\n% monkeys" {
+	if p := await.Receive(t, "the line", seen); p.Text != "tar 4f2c9e1 zwölf\n% monkeys" {
 		t.Errorf("got %q", p.Text)
 	}
 	close(next)
-	if err := await(t, "the end", done); err != nil || got.Release != 4 {
+	if err := await.Receive(t, "the end", done); err != nil || got.Release != 4 {
 		t.Errorf("got %+v, %v", got, err)
 	}
-	last := await(t, "the last word", seen)
+	last := await.Receive(t, "the last word", seen)
 	if last.Kind != ProgressDone || last.Text != "Released v4" || last.Result.Release != 4 || last.Phase["build"] != 12 || len(seen) != 0 {
 		t.Errorf("last word: got %+v and %d more", last, len(seen))
 	}
@@ -113,7 +114,7 @@ func TestStreamsEndWithTheirError(t *testing.T) {
 	if cluster.KindOf(err) != cluster.KindInternal || lines != 1 || strings.Contains(fmt.Sprint(err), "secret-path") {
 		t.Errorf("got %d lines and %v, want one and an internal error", lines, err)
 	}
-	s.log.await(t, "secret-path")
+	await.Text(t, s.log, "secret-path")
 }
 
 // Bytes without a form of their own cannot carry an error: a broken connection
@@ -176,7 +177,7 @@ func TestDisconnectEndsTheWork(t *testing.T) {
 		if err := follow(ctx, cancel); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: the client got %v", name, err)
 		}
-		if err := await(t, name+" to end", ended); !errors.Is(err, context.Canceled) {
+		if err := await.Receive(t, name+" to end", ended); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: the service got %v", name, err)
 		}
 	}
@@ -191,7 +192,7 @@ func TestDisconnectEndsTheWork(t *testing.T) {
 	if err := s.client(t, "deploy").Logs(context.Background(), mesh.LogsRequest{App: "blog"}, func(mesh.LogLine) error { return sendErr }); err != sendErr {
 		t.Errorf("got %v, want the receiver's own error", err)
 	}
-	await(t, "the service to notice", ended)
+	await.Receive(t, "the service to notice", ended)
 }
 
 // events serves a history, cutting the connection after every few events.
@@ -381,5 +382,5 @@ func TestPanicsBecomeInternalErrors(t *testing.T) {
 	if cluster.KindOf(err) != cluster.KindInternal || strings.Contains(fmt.Sprint(err), "secret-path") {
 		t.Errorf("got %v", err)
 	}
-	s.log.await(t, "secret-path")
+	await.Text(t, s.log, "secret-path")
 }

@@ -12,6 +12,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 // console is a caller's terminal in memory: input from in, output to out.
@@ -136,7 +137,7 @@ func TestTerminalErrorsCrossTheWire(t *testing.T) {
 			t.Errorf("got %v, want %v", err, want)
 		}
 	}
-	s.log.await(t, "secret-path")
+	await.Text(t, s.log, "secret-path")
 }
 
 func TestLeavingEndsTheCommand(t *testing.T) {
@@ -159,12 +160,12 @@ func TestLeavingEndsTheCommand(t *testing.T) {
 			_, err := s.client(t, "deploy").Run(ctx, mesh.RunRequest{App: "blog"}, term)
 			done <- err
 		}()
-		await(t, name+": the command", running)
+		await.Receive(t, name+": the command", running)
 		leave(cancel, term)
-		if err := await(t, name+": the caller", done); !errors.Is(err, context.Canceled) && !errors.Is(err, io.EOF) {
+		if err := await.Receive(t, name+": the caller", done); !errors.Is(err, context.Canceled) && !errors.Is(err, io.EOF) {
 			t.Errorf("%s: the caller got %v", name, err)
 		}
-		if err := await(t, name+": the command's end", ended); !errors.Is(err, context.Canceled) {
+		if err := await.Receive(t, name+": the command's end", ended); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: the command got %v", name, err)
 		}
 		cancel()

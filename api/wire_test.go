@@ -17,6 +17,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scripts/await"
 )
 
 func TestEveryKindHasItsOwnStatus(t *testing.T) {
@@ -72,7 +73,7 @@ func TestInternalErrorsSayNothingButTheRequest(t *testing.T) {
 		}
 		_, id, _ := strings.Cut(got.Error(), "(request ")
 		id = strings.TrimSuffix(id, ")")
-		s.log.await(t, "request="+id)
+		await.Text(t, s.log, "request="+id)
 		if !strings.Contains(s.log.String(), "secret-path") {
 			t.Errorf("%s: the log does not tell what went wrong: %s", name, s.log)
 		}
@@ -300,7 +301,7 @@ func TestStaleIsForTheService(t *testing.T) {
 		c := s.client(t, "read")
 		c.config.Stale = want
 		_ = c.FollowEvents(context.Background(), "", 0, nil)
-		if got := await(t, "the call", stale); got != want {
+		if got := await.Receive(t, "the call", stale); got != want {
 			t.Errorf("got %v, want %v", got, want)
 		}
 	}

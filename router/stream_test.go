@@ -178,7 +178,7 @@ func TestBigBodiesPassWithoutBeingKept(t *testing.T) {
 		}
 		_ = resp.Body.Close()
 		runtime.ReadMemStats(&after)
-		if taken := after.TotalAlloc - before.TotalAlloc; taken > size/2 {
+		if taken := after.TotalAlloc - before.TotalAlloc; taken > size/2 && !raceDetector {
 			t.Errorf("%s: %d MiB were allocated for bodies of %d MiB", name, taken>>20, size>>20)
 		}
 	}

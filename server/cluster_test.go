@@ -18,6 +18,7 @@ import (
 	"paas/builder"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 	"paas/scripts/heldport"
 	"paas/server/deploy"
 	"paas/store"
@@ -72,13 +73,7 @@ func growGroup(t *testing.T, first *host, n int) group {
 // await waits until cond holds.
 func (g group) await(what string, cond func() bool) {
 	g[0].t.Helper()
-	deadline := time.Now().Add(longEnough)
-	for rest := 10 * time.Millisecond; !cond(); rest = min(2*rest, 160*time.Millisecond) { // a look may start git
-		if time.Now().After(deadline) {
-			g[0].t.Fatalf("waited in vain: %s", what)
-		}
-		<-time.After(rest)
-	}
+	await.True(g[0].t, what, cond)
 }
 
 // adopt starts a server that joined h's cluster.

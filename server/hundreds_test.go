@@ -15,6 +15,7 @@ import (
 	"paas/api"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 // BenchmarkHundredsOfHosts is what a server spends on many agents: PAAS_BENCH_HOSTS
@@ -115,14 +116,10 @@ func (h *host) allRun(app cluster.AppName, n int) {
 // eventually is await for what takes long and must not be disturbed by looking.
 func (h *host) eventually(what string, cond func() bool) {
 	h.t.Helper()
-	deadline := time.After(5 * time.Minute)
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !cond() {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			h.t.Fatalf("waited in vain: %s", what)
+	await.Within(h.t, what, 5*time.Minute, func() string {
+		if cond() {
+			return ""
 		}
-	}
+		return "the condition is still false"
+	})
 }

@@ -3,17 +3,16 @@ package server
 import (
 	"context"
 	"log/slog"
-	"strings"
 	"testing"
 	"time"
 
 	"paas/cluster"
+	"paas/scripts/await"
 	"paas/server/control"
 	"paas/server/control/controltest"
 	"paas/server/deploy"
 	"paas/server/fleet"
 	"paas/store"
-	"paas/wait"
 )
 
 // A leader whose first writes are not taken must not give up: nobody may ever
@@ -36,7 +35,7 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	served, stopped := make(chan error, 1), make(chan error, 1)
 	go func() { served <- l.serve(ctx) }()
-	awaitText(t, log, "has not begun yet") // nobody takes writes
+	await.Text(t, log, "has not begun yet") // nobody takes writes
 	go func() { stopped <- c.Store.Run(ctx) }()
 	select {
 	case <-ran:
@@ -49,16 +48,5 @@ func TestLeaderPreparesUntilItsWritesAreTaken(t *testing.T) {
 	}
 	if err := <-stopped; err != nil {
 		t.Error(err)
-	}
-}
-
-func awaitText(t *testing.T, b *syncBuffer, want string) {
-	t.Helper()
-	deadline := time.Now().Add(longEnough)
-	for !strings.Contains(b.String(), want) {
-		if time.Now().After(deadline) {
-			t.Fatalf("waited in vain for %q in:\n%s", want, b)
-		}
-		_ = wait.Sleep(t.Context(), 5*time.Millisecond)
 	}
 }

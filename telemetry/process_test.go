@@ -15,6 +15,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"paas/scripts/await"
 )
 
 // TestMain lets the test's own binary stand in for the stores.
@@ -65,17 +67,16 @@ func start(t *testing.T, dir string) (*Process, func()) {
 // awaitPID waits until the process responds with its ID.
 func awaitPID(t *testing.T, p *Process) int64 {
 	t.Helper()
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
-	for end := time.Now().Add(20 * time.Second); ; <-tick.C {
-		pid, err := p.Newest(t.Context())
-		if err == nil {
-			return pid
-		}
-		if !errors.Is(err, ErrDown) || time.Now().After(end) {
-			t.Fatal(err)
-		}
+	var pid int64
+	var err error
+	await.True(t, "the process responds", func() bool {
+		pid, err = p.Newest(t.Context())
+		return !errors.Is(err, ErrDown)
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
+	return pid
 }
 
 // TestProcessIsStartedAgain: in a directory whose path is longer than a socket's may be.

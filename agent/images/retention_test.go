@@ -127,6 +127,7 @@ func TestAgesThatWereNotSavedAreSavedLater(t *testing.T) {
 		}
 		full.Store(false)
 		time.Sleep(3 * time.Hour)
+		synctest.Wait()
 		if len(*saved) != 1 || len((*saved)[0].Since) != 1 {
 			t.Errorf("saved: %+v", *saved)
 		}

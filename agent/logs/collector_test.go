@@ -108,20 +108,14 @@ func (k *fakeServer) take(_ context.Context, lines []byte) error {
 // await waits until n lines were kept.
 func (k *fakeServer) await(t *testing.T, n int) []string {
 	t.Helper()
-	limit := time.After(20 * time.Second)
-	for {
+	var texts []string
+	await.True(t, fmt.Sprintf("%d lines are stored", n), func() bool {
 		k.mu.Lock()
-		texts := append([]string(nil), k.texts...)
-		k.mu.Unlock()
-		if len(texts) >= n {
-			return texts
-		}
-		select {
-		case <-k.news:
-		case <-limit:
-			t.Fatalf("%d of %d lines were kept", len(texts), n)
-		}
-	}
+		defer k.mu.Unlock()
+		texts = slices.Clone(k.texts)
+		return len(texts) >= n
+	})
+	return texts
 }
 
 func startCollector(t *testing.T, dir string, p *fakeLog, k *fakeServer) (*Collector, func()) {

@@ -204,7 +204,7 @@ func TestTunnelEndsAsTheAppDoes(t *testing.T) {
 			t.Fatal(err)
 		}
 		_ = conn.Close()
-		within(t, gone, "the app never learned that its client is gone")
+		await.Receive(t, "the app never learned that its client is gone", gone)
 	})
 }
 
@@ -219,17 +219,6 @@ func TestStoppedHostBreaksItsTunnels(t *testing.T) {
 	e.port.Close() // as the kernel does when the process exits
 	if _, err := conn.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("Read returned %v, want a reset", err)
-	}
-}
-
-func within[T any](t testing.TB, c <-chan T, what string) T {
-	t.Helper()
-	select {
-	case v := <-c:
-		return v
-	case <-time.After(20 * time.Second):
-		t.Fatal(what)
-		panic("unreachable")
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/await"
 )
 
 // certificates returns the identities of a server and a node of one cluster.
@@ -73,7 +74,7 @@ func sessionOverMutualTLS(t *testing.T) {
 	}
 	got, ran := make(chan Desired, 10), make(chan error, 1)
 	go func() { ran <- agent.Run(ctx, func(d Desired) { got <- d }) }()
-	if d := await(t, "the first set", got); d.Assignments == nil && d.Routes == nil {
+	if d := await.Receive(t, "the first set", got); d.Assignments == nil && d.Routes == nil {
 		t.Errorf("got %+v", d)
 	}
 	checkServerCalls(t, agent)
@@ -86,10 +87,10 @@ func sessionOverMutualTLS(t *testing.T) {
 		t.Error(err)
 	}
 	stop()
-	if err := await(t, "the agent", ran); !errors.Is(err, context.Canceled) {
+	if err := await.Receive(t, "the agent", ran); !errors.Is(err, context.Canceled) {
 		t.Errorf("run: got %v", err)
 	}
-	if err := await(t, "the server", served); !errors.Is(err, context.Canceled) {
+	if err := await.Receive(t, "the server", served); !errors.Is(err, context.Canceled) {
 		t.Errorf("serve: got %v", err)
 	}
 	_ = l.Close()

@@ -377,15 +377,3 @@ func checkNodeCalls(t *testing.T, node NodeCalls, calls *nodeCalls) {
 		t.Errorf("the node's exec ended with %v", err)
 	}
 }
-
-// await fails the test when what never comes.
-func await[T any](t testing.TB, what string, ch <-chan T) T {
-	t.Helper()
-	select {
-	case v := <-ch:
-		return v
-	case <-time.After(10 * time.Second):
-		t.Fatalf("waited 10s for %s", what)
-		panic("unreachable")
-	}
-}

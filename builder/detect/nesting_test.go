@@ -3,11 +3,11 @@ package detect
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/BurntSushi/toml"
 )
 
+// The parser would need an hour for each of these, so a regression ends in the timeout of go test.
 func TestManifestRefusesDepthAtOnce(t *testing.T) {
 	const n = 60_000
 	deep := strings.Repeat("a.", n) + "a"
@@ -18,12 +18,10 @@ func TestManifestRefusesDepthAtOnce(t *testing.T) {
 		"after two quotes": "x = \"\"\"a\"\"\"\"\"\n" + deep + " = 1\n", "after an escape": "x = \"\\\\\" # \"\n" + deep + " = 1\n",
 		"after a literal": `x = '\'` + "\n" + deep + " = 1\n", "after an open string": "x = \"\n" + deep + " = 1\n",
 	} {
-		began := time.Now()
-		_, err := ParseManifest([]byte(text))
-		refusal(t, err, "paas.toml line", "nested", "paas help paas.toml")
-		if took := time.Since(began); took > 20*time.Second { // it is a millisecond; the parser would need an hour
-			t.Errorf("%s: %v", name, took)
-		}
+		t.Run(name, func(t *testing.T) {
+			_, err := ParseManifest([]byte(text))
+			refusal(t, err, "paas.toml line", "nested", "paas help paas.toml")
+		})
 	}
 }
 
@@ -36,15 +34,11 @@ func TestManifestMayHoldManyDots(t *testing.T) {
 	}
 }
 
-// A list of long words is no list of keys.
+// A list of long words is no list of keys. Parsing it as one would not end before the timeout of go test.
 func TestLinesOfAListAreFoundAtOnce(t *testing.T) {
 	text := "[env]\nA = [\n\"" + strings.Repeat("a.", 100_000) + "=\",\n]\n"
-	began := time.Now()
 	_, err := ParseManifest([]byte(text))
 	refusal(t, err, "has to be a string")
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("it took %v", took)
-	}
 }
 
 // FuzzTooDeep demands that nothing deep gets to the parser.

@@ -1,6 +1,10 @@
 package await
 
-import "time"
+import (
+	"fmt"
+	"strings"
+	"time"
+)
 
 // TB is the part of testing.TB that this package uses.
 type TB interface {
@@ -39,4 +43,26 @@ func Within(t TB, what string, timeout time.Duration, problem func() string) {
 		}
 		time.Sleep(interval)
 	}
+}
+
+// Receive returns the next value of c, and fails the test if none comes within Timeout.
+func Receive[T any](t TB, what string, c <-chan T) (value T) {
+	t.Helper()
+	select {
+	case value = <-c:
+	case <-time.After(Timeout):
+		t.Fatalf("not within %v: %s", Timeout, what)
+	}
+	return value
+}
+
+// Text waits until a log contains want.
+func Text(t TB, log fmt.Stringer, want string) {
+	t.Helper()
+	Within(t, fmt.Sprintf("the log contains %q", want), Timeout, func() string {
+		if text := log.String(); !strings.Contains(text, want) {
+			return "it is:\n" + text
+		}
+		return ""
+	})
 }

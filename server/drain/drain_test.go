@@ -24,6 +24,7 @@ import (
 	"go.uber.org/goleak"
 
 	"paas/cluster"
+	"paas/scripts/await"
 	"paas/scripts/heldport"
 	"paas/server/outgoing"
 )
@@ -53,19 +54,6 @@ func pump(t *testing.T, target *cluster.DrainTarget) *Pump {
 	go func() { defer close(ended); p.Run(ctx) }()
 	t.Cleanup(func() { stop(); <-ended })
 	return p
-}
-
-func await(t *testing.T, what string, cond func() bool) {
-	t.Helper()
-	tick := time.NewTicker(5 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.After(20 * time.Second); !cond(); {
-		select {
-		case <-tick.C:
-		case <-deadline:
-			t.Fatalf("waited in vain: %s", what)
-		}
-	}
 }
 
 // receiver records the lines that a target received, in order.
@@ -141,13 +129,13 @@ func TestEachLineArrivesOnceWhenATargetComesBack(t *testing.T) {
 	defer srv.Close()
 	p := pump(t, &cluster.DrainTarget{URL: srv.URL})
 	p.Add(lines(0, 100))
-	await(t, "the drain says that it fails", func() bool { s := p.State(); return s.Failing && s.Waiting == 100 })
+	await.True(t, "the drain says that it fails", func() bool { s := p.State(); return s.Failing && s.Waiting == 100 })
 	if s := p.State(); s.Error != "HTTP 502 Bad Gateway" || s.Lost != 0 {
 		t.Errorf("state %+v", s)
 	}
 	down.Store(false)
 	p.Add(lines(100, 12_000))
-	await(t, "all lines arrive", func() bool { return p.State().Sent == 12_000 })
+	await.True(t, "all lines arrive", func() bool { return p.State().Sent == 12_000 })
 	got.check(t, 12_000)
 	if s := p.State(); s.Failing || s.Waiting != 0 || s.Lost != 0 || s.Error == "" {
 		t.Errorf("state %+v, want the last error of a drain that works again", s)
@@ -210,12 +198,12 @@ func TestRejectedBatchIsDropped(t *testing.T) {
 	defer srv.Close()
 	p := pump(t, &cluster.DrainTarget{URL: srv.URL})
 	p.Add(lines(7, 10))
-	await(t, "the refusal", func() bool { return p.State().Lost == 3 })
+	await.True(t, "the refusal", func() bool { return p.State().Lost == 3 })
 	if s := p.State(); s.Error != "HTTP 400 Bad Request: too old" || !s.Failing {
 		t.Errorf("state %+v", s)
 	}
 	p.Add(lines(0, 3))
-	await(t, "the next lines", func() bool { return p.State().Sent == 3 })
+	await.True(t, "the next lines", func() bool { return p.State().Sent == 3 })
 	got.check(t, 3)
 }
 
@@ -324,15 +312,15 @@ func TestSyslogOutlivesItsServer(t *testing.T) {
 	stop := got.serveSyslog(t, l)
 	p := pump(t, &cluster.DrainTarget{URL: "syslog://" + l.Addr().String()})
 	p.Add(lines(0, 6000))
-	await(t, "the first lines", func() bool { return got.len() == 6000 && p.State().Sent == 6000 })
+	await.True(t, "the first lines", func() bool { return got.len() == 6000 && p.State().Sent == 6000 })
 	stop()
 	p.Add(lines(6000, 6500))
-	await(t, "the drain notices", func() bool { return p.State().Failing })
+	await.True(t, "the drain notices", func() bool { return p.State().Failing })
 	if l, err = net.Listen("tcp", l.Addr().String()); err != nil {
 		t.Fatal(err)
 	}
 	defer got.serveSyslog(t, l)()
-	await(t, "the rest", func() bool { return got.len() >= 6500 })
+	await.True(t, "the rest", func() bool { return got.len() >= 6500 })
 	got.check(t, 6500)
 }
 
@@ -347,7 +335,7 @@ func TestSyslogOverTLS(t *testing.T) {
 	defer got.serveSyslog(t, l)()
 	p := pump(t, &cluster.DrainTarget{URL: "syslog+tls://" + l.Addr().String(), CA: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw}))})
 	p.Add(lines(0, 10))
-	await(t, "the lines", func() bool { return got.len() == 10 && p.State().Sent == 10 })
+	await.True(t, "the lines", func() bool { return got.len() == 10 && p.State().Sent == 10 })
 	got.check(t, 10)
 }
 
@@ -395,7 +383,7 @@ func TestOTLPAndLokiRequests(t *testing.T) {
 	} {
 		p := pump(t, &cluster.DrainTarget{URL: c.url})
 		p.Add(lines(0, 3))
-		await(t, c.url, func() bool { return p.State().Waiting == 0 })
+		await.True(t, c.url, func() bool { return p.State().Waiting == 0 })
 		if s, asked := p.State(), <-got; asked != c.want || s.Sent != c.sent || s.Lost != c.lost {
 			t.Errorf("%s: the target got %q, state %+v", c.url, asked, s)
 		}

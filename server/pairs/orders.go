@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/services/failover"
+	"paas/wait"
 )
 
 const (
@@ -44,7 +45,7 @@ func (s *shell) ask(p *cluster.Pair, line string) (string, error) {
 
 // connect runs talk with one shell after another until ctx ends.
 func (w *Watcher) connect(ctx context.Context, t cluster.ProcessType, command []string, talk func(context.Context, *shell)) {
-	for ok := true; ok; ok = sleep(ctx, quickOrderEvery) {
+	for ok := true; ok; ok = wait.Sleep(ctx, quickOrderEvery) == nil {
 		member := w.cfg.Store.State().Member(w.name, t)
 		if member == nil {
 			continue

@@ -12,6 +12,7 @@ import (
 	"paas/services"
 	"paas/services/failover"
 	"paas/store/command"
+	"paas/wait"
 )
 
 const (
@@ -75,7 +76,7 @@ func (w *Watcher) Run(ctx context.Context) {
 		loops.Go(func() { w.connect(ctx, t, command, w.giveOrders) })
 		loops.Go(func() { w.connect(ctx, t, command, w.renewLease) })
 	}
-	for failed := false; sleep(ctx, decideEvery); {
+	for failed := false; wait.Sleep(ctx, decideEvery) == nil; {
 		err := w.decide(ctx)
 		if err != nil && !failed && ctx.Err() == nil {
 			w.cfg.Log.Warn("the state of a standby was not recorded", "app", string(w.name), "err", err)
@@ -171,14 +172,4 @@ func (w *Watcher) Move(ctx context.Context, by command.By, from *cluster.Pair, s
 		w.cfg.Log.Info("standby changed", "app", string(w.name), "phase", string(step.Phase), "reason", step.Why)
 	}
 	return err
-}
-
-// sleep reports whether d passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

@@ -16,6 +16,7 @@ import (
 	"paas/cluster"
 	"paas/server/writecheck"
 	"paas/store/command"
+	"paas/wait"
 )
 
 // bench is the state and both members of a pair that is in step.
@@ -87,21 +88,21 @@ func (b *bench) Propose(_ context.Context, c command.Command) (command.Outcome, 
 func (b *bench) exec(ctx context.Context, member *cluster.Allocation, _ []string, t mesh.Terminal) (int, error) {
 	streams := t.(*mesh.Bytes)
 	for lines := bufio.NewScanner(streams.In); lines.Scan(); {
-		response, wait := "0 standby 10 no", time.Duration(0)
+		response, delay := "0 standby 10 no", time.Duration(0)
 		b.with(func() {
 			switch word, _, _ := strings.Cut(lines.Text(), " "); {
 			case member.ID == "a-2":
 			case b.silent:
-				wait = time.Hour
+				delay = time.Hour
 			case word == "order":
-				response, wait = "0 primary 10 yes", b.slow
+				response, delay = "0 primary 10 yes", b.slow
 			case word == "grant":
 				response, b.grants = "0", append(b.grants, time.Now())
 			default:
 				response = "0 1000"
 			}
 		})
-		if !sleep(ctx, wait) {
+		if wait.Sleep(ctx, delay) != nil {
 			break
 		}
 		fmt.Fprintln(streams.Out, response)
