@@ -57,8 +57,8 @@ func TestServerRefusesWhatItCannotDo(t *testing.T) {
 	}
 }
 
-// TestWhatNobodyReachesIsNotAdvertised, before a string is used up.
-func TestWhatNobodyReachesIsNotAdvertised(t *testing.T) {
+// TestUnreachableAddressesAreNotAdvertised, before a string is used up.
+func TestUnreachableAddressesAreNotAdvertised(t *testing.T) {
 	j := clitest.JoinString(clitest.Authority(t))
 	ports := []string{"--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--https", "127.0.0.1:0"}
 	for _, ip := range []string{"127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::", "224.0.0.1",
@@ -160,7 +160,7 @@ func TestTheNextCommandNamesTheDataDirectory(t *testing.T) {
 	}
 }
 
-func TestEngineErrorsSayWhatToDo(t *testing.T) {
+func TestEngineErrorsHaveHints(t *testing.T) {
 	dir := t.TempDir()
 	stopped := filepath.Join(dir, "stopped.sock")
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Name: stopped, Net: "unix"})

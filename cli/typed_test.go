@@ -159,7 +159,7 @@ func TestAnEmptyValueIsRefusedEverywhere(t *testing.T) {
 	})
 }
 
-func TestAllTimesAreAskedForInTheSameWords(t *testing.T) {
+func TestDurationFlagsShareTheirWording(t *testing.T) {
 	t.Setenv("HOME", t.TempDir())
 	found := 0
 	everyVerb(func(v *command.Verb) {

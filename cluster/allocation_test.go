@@ -49,7 +49,7 @@ func TestAheadNamesActorAndCancelCommand(t *testing.T) {
 	}
 }
 
-func TestAdviceForWhatListensElsewhere(t *testing.T) {
+func TestWrongPortAdvice(t *testing.T) {
 	for reason, want := range map[string]string{
 		NotListening(8080, time.Minute, []string{"localhost:8080"}):         "listen on 0.0.0.0:$PORT, not on localhost",
 		NotListening(8080, time.Minute, []string{"3000", "localhost:8080"}): "listen on 0.0.0.0:$PORT, not on localhost",

@@ -9,8 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Failing checks take at most half of an app's replicas, rounded down, out of
-// service; what never passed one was never in it.
+// Failing health checks remove at most half of an app's replicas from its route, rounded down. A replica that never
+// passed one is not routed to.
 func TestFailingChecksLeaveHalfInService(t *testing.T) {
 	for _, c := range []struct {
 		wanted   int
@@ -53,9 +53,8 @@ func TestFailingChecksLeaveHalfInService(t *testing.T) {
 	}
 }
 
-// Replicas of two releases are there at once during a deploy, and each is spoken to as its
-// own release says.
-func TestRoutesSayWhatReplicasSpeak(t *testing.T) {
+// During a deploy, each replica is routed to with the protocol of its own release.
+func TestRoutesHaveTheProtocolOfEachRelease(t *testing.T) {
 	d := (&State{}).Draft(7)
 	d.PutApp(App{Name: "blog", Formation: map[ProcessType]int{ProcessWeb: 2}})
 	for i, p := range []Protocol{ProtocolHTTP1, ProtocolH2C} {
@@ -73,8 +72,8 @@ func TestRoutesSayWhatReplicasSpeak(t *testing.T) {
 	}
 }
 
-// Routers are told where nothing is wanted: scaled to zero, or never deployed.
-func TestRoutesSayWhatIsIdle(t *testing.T) {
+// An app that is scaled to zero or was never deployed has an idle route.
+func TestIdleRoutes(t *testing.T) {
 	d := (&State{}).Draft(7)
 	d.PutApp(App{Name: "asleep", Current: 3, Formation: map[ProcessType]int{ProcessWeb: 0}})
 	d.PutApp(App{Name: "new"})
@@ -88,8 +87,8 @@ func TestRoutesSayWhatIsIdle(t *testing.T) {
 	}
 }
 
-// TestRoutesSayWhatGrows: only while more replicas are wanted than serve, and one of them may serve soon.
-func TestRoutesSayWhatGrows(t *testing.T) {
+// A route is growing only while fewer replicas serve than are wanted, and another one may serve soon.
+func TestGrowingRoutes(t *testing.T) {
 	serves, starts := Observation{State: AllocationHealthy, Address: "10.0.0.1:80"}, Observation{State: AllocationStarting}
 	d := (&State{}).Draft(7)
 	want := map[AppName]bool{}
@@ -127,9 +126,9 @@ func TestRoutesSayWhatGrows(t *testing.T) {
 	}
 }
 
-// TestRoutesSayWhatWakes: only what load put to sleep or what served before and starts, and
-// what a crash does not keep from serving.
-func TestRoutesSayWhatWakes(t *testing.T) {
+// Requests wait only for an app that was scaled to zero for lack of load, or that served before and is starting without
+// a crash.
+func TestRoutesThatHoldRequests(t *testing.T) {
 	sleeps := map[ProcessType]Autoscale{ProcessWeb: {Max: 9, CPUPercent: 70, Idle: DefaultIdle}}
 	d := (&State{}).Draft(7)
 	d.PutApp(App{Name: "asleep", Current: 3, Formation: map[ProcessType]int{ProcessWeb: 0}, Autoscale: sleeps})
@@ -165,8 +164,8 @@ func TestRoutesSayWhatWakes(t *testing.T) {
 	}
 }
 
-// TestRoutesSayWhichCertificatesEnd: one that the platform ordered needs the account at the DNS provider to be renewed.
-func TestRoutesSayWhichCertificatesEnd(t *testing.T) {
+// A wildcard certificate that paas ordered cannot be renewed without the DNS provider account.
+func TestRoutesMarkCertificatesThatCannotBeRenewed(t *testing.T) {
 	for name, c := range map[string]struct{ ordered, account, ends bool }{
 		"uploaded": {}, "renewed": {ordered: true, account: true}, "without an account": {ordered: true, ends: true},
 	} {

@@ -14,7 +14,7 @@ import (
 )
 
 // The successor of a killed router resets its connections immediately.
-func TestHTTP3ClientsHearOfACrash(t *testing.T) {
+func TestHTTP3ClientsAreResetAfterACrash(t *testing.T) {
 	r := start(t, certstest.NewStore(t), withHTTP3)
 	table := tableOf(1, routeTo("a.localhost", backend(t, "a-1", say("x"))))
 	r.SetTable(table)

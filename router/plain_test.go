@@ -83,7 +83,7 @@ func TestPrivateNamesOfOtherHostsAreSentToHTTPS(t *testing.T) {
 }
 
 // An app made for production insists on HTTPS, and knows port 443 only.
-func TestAppsThatInsistOnHTTPSLeadThere(t *testing.T) {
+func TestAppsThatRequireHTTPSRedirect(t *testing.T) {
 	app := func(w http.ResponseWriter, req *http.Request) {
 		w.Header().Set("Strict-Transport-Security", "max-age=31536000; includeSubDomains")
 		if to := req.URL.Query().Get("to"); to != "" {

@@ -197,7 +197,7 @@ func TestNewReplicaTakesQueuedRequests(t *testing.T) {
 }
 
 // While more replicas start, a replica without a queue gets all requests immediately.
-func TestGoodAppsDoNotWait(t *testing.T) {
+func TestFastAppsAreNotQueued(t *testing.T) {
 	var mu sync.Mutex
 	var dice *rand.Rand
 	draw := func(n int64) int64 {
@@ -250,8 +250,8 @@ func TestGoodAppsDoNotWait(t *testing.T) {
 	}
 }
 
-// TestASuddenLoadOnGoodAppsIsHardlyDelayed: how many requests a replica takes at once is found out while they come.
-func TestASuddenLoadOnGoodAppsIsHardlyDelayed(t *testing.T) {
+// TestBurstsOnFastAppsAreHardlyDelayed: how many requests a replica takes at once is found out while they come.
+func TestBurstsOnFastAppsAreHardlyDelayed(t *testing.T) {
 	for name, c := range map[string]struct{ takes, most time.Duration }{
 		"quick":     {20 * time.Millisecond, 40 * time.Millisecond},
 		"100 ms":    {100 * time.Millisecond, 200 * time.Millisecond},

@@ -18,10 +18,10 @@ import (
 	"paas/server/control/controltest"
 )
 
-// measuredNow answers queries as if one host were down, or not.
-type measuredNow struct{ down atomic.Bool }
+// fakeMetrics is an alerts.Querier that reports one node as down while down is set.
+type fakeMetrics struct{ down atomic.Bool }
 
-func (m *measuredNow) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
+func (m *fakeMetrics) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Series, error) {
 	s := api.Series{Labels: map[string]string{"__name__": "m", "node": "h4"}}
 	for at := q.Start; !at.After(q.End); at = at.Add(q.Step) {
 		s.Points = append(s.Points, api.Point{At: at})
@@ -35,15 +35,15 @@ func (m *measuredNow) Metrics(_ context.Context, q api.MetricsQuery) ([]api.Seri
 	return nil, nil
 }
 
-func (m *measuredNow) UnknownMetrics(_ context.Context, query string) ([]cluster.UnknownMetric, error) {
+func (m *fakeMetrics) UnknownMetrics(_ context.Context, query string) ([]cluster.UnknownMetric, error) {
 	if strings.Contains(query, "relase") {
 		return []cluster.UnknownMetric{{Name: "paas_app_relase", Near: []string{cluster.MetricAppRelease}}}, nil
 	}
 	return nil, nil
 }
 
-// hooked is a webhook of ours; it says "rule status" of each alert that it is told of.
-func hooked(t *testing.T) (url string, heard chan string) {
+// startWebhook starts a webhook receiver, which sends "rule status" to heard for each alert.
+func startWebhook(t *testing.T) (url string, heard chan string) {
 	t.Helper()
 	heard = make(chan string, 100)
 	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
@@ -65,16 +65,16 @@ func hooked(t *testing.T) (url string, heard chan string) {
 	return s.URL, heard
 }
 
-// watch is an alerter of h's server that a test drives by hand.
-func (h *host) watch(m alerts.Querier) *alerts.Alerter {
+// newAlerter returns an alerter for h's server that the test runs step by step.
+func (h *host) newAlerter(m alerts.Querier) *alerts.Alerter {
 	h.t.Helper()
 	a := alerts.New(h.server.Plane, m, h.server.peers)
 	controltest.Run(h.t, a.Part().Always...)
 	return a
 }
 
-// pass is what the leader does every 15 seconds.
-func (h *host) pass(a *alerts.Alerter, now time.Time) {
+// evaluate evaluates the rules once, as the leader does every 15 seconds.
+func (h *host) evaluate(a *alerts.Alerter, now time.Time) {
 	h.t.Helper()
 	if err := a.Evaluate(h.t.Context(), now); err != nil {
 		h.t.Fatal(err)
@@ -82,13 +82,13 @@ func (h *host) pass(a *alerts.Alerter, now time.Time) {
 	a.Notify(h.t.Context(), now)
 }
 
-// told waits until nothing is left to be told.
-func (h *host) told(now time.Time) {
+// awaitDelivery waits until all notifications are delivered.
+func (h *host) awaitDelivery(now time.Time) {
 	h.t.Helper()
 	h.await("targets were told", func() bool { return len(scheduler.AlertNews(h.server.Store.State(), now)) == 0 })
 }
 
-func hear(t *testing.T, heard <-chan string, want string) {
+func wantNotification(t *testing.T, heard <-chan string, want string) {
 	t.Helper()
 	select {
 	case got := <-heard:
@@ -100,20 +100,20 @@ func hear(t *testing.T, heard <-chan string, want string) {
 	}
 }
 
-// TestAlertsAreToldOnceOverARestart stops the server between the beginning and the end.
-func TestAlertsAreToldOnceOverARestart(t *testing.T) {
+// The server restarts while the alert fires.
+func TestAlertsNotifyOnceAcrossARestart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		h, m := newHost(t), &measuredNow{}
-		url, heard := hooked(t)
+		h, m := newHost(t), &fakeMetrics{}
+		url, heard := startWebhook(t)
 		if _, err := h.client.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
 			t.Fatal(err)
 		}
 		m.down.Store(true)
 		now := time.Now().UTC().Truncate(time.Second)
-		a := h.watch(m)
-		h.pass(a, now)
-		hear(t, heard, "node-down firing")
-		h.told(now)
+		a := h.newAlerter(m)
+		h.evaluate(a, now)
+		wantNotification(t, heard, "node-down firing")
+		h.awaitDelivery(now)
 		if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "host h4 is not heard" {
 			t.Errorf("%+v, %v", list, err)
 		}
@@ -122,39 +122,39 @@ func TestAlertsAreToldOnceOverARestart(t *testing.T) {
 		}
 
 		h.restart()
-		a = h.watch(m)
-		h.pass(a, now.Add(15*time.Second))
+		a = h.newAlerter(m)
+		h.evaluate(a, now.Add(15*time.Second))
 		m.down.Store(false)
-		h.pass(a, now.Add(30*time.Second))
-		hear(t, heard, "node-down ended")
-		h.told(now)
-		h.pass(a, now.Add(45*time.Second))
+		h.evaluate(a, now.Add(30*time.Second))
+		wantNotification(t, heard, "node-down ended")
+		h.awaitDelivery(now)
+		h.evaluate(a, now.Add(45*time.Second))
 		if len(heard) > 0 {
 			t.Errorf("the webhook was also told %q", <-heard)
 		}
 	})
 }
 
-// TestTheNextLeaderIsToldWhatWasSent: a message was on its way when the lead changed.
-func TestTheNextLeaderIsToldWhatWasSent(t *testing.T) {
+// The leader changes while a notification is being sent.
+func TestNewLeaderLearnsOfDeliveredNotifications(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3)
 	at, others := g.leader()
-	url, heard := hooked(t)
+	url, heard := startWebhook(t)
 	if _, err := g[at].client.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
 		t.Fatal(err)
 	}
-	m := &measuredNow{}
+	m := &fakeMetrics{}
 	m.down.Store(true)
 	now := time.Now().UTC().Truncate(time.Second)
-	if err := g[at].watch(m).Evaluate(t.Context(), now); err != nil {
+	if err := g[at].newAlerter(m).Evaluate(t.Context(), now); err != nil {
 		t.Fatal(err)
 	}
 	follower := g[others[0]]
 	follower.await("the alert is known here", func() bool { return len(scheduler.AlertNews(follower.server.Store.State(), now)) == 1 })
-	follower.watch(m).Notify(t.Context(), now)
-	hear(t, heard, "node-down firing")
-	g[at].told(now)
+	follower.newAlerter(m).Notify(t.Context(), now)
+	wantNotification(t, heard, "node-down firing")
+	g[at].awaitDelivery(now)
 }
 
 func TestAlertTargetsCanBeTested(t *testing.T) {
@@ -163,7 +163,7 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 		if _, err := h.client.TestAlertTargets(t.Context(), ""); cluster.KindOf(err) != cluster.KindNotFound {
 			t.Errorf("without a target: %v", err)
 		}
-		url, heard := hooked(t)
+		url, heard := startWebhook(t)
 		gone := "http://" + heldport.Address(t)
 		for name, to := range map[cluster.TargetName]string{"ops": url, "old": gone} {
 			if _, err := h.client.SetAlertTarget(t.Context(), name, api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
@@ -174,7 +174,7 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 		if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK || !strings.HasPrefix(got[1].Answer, "200") {
 			t.Errorf("%+v, %v", got, err)
 		}
-		hear(t, heard, "test")
+		wantNotification(t, heard, "test")
 		list, err := h.client.AlertTargets(t.Context())
 		if err != nil || len(list) != 2 || strings.Contains(list[0].Shown, "hunter2") {
 			t.Errorf("%+v, %v, want addresses without their secret", list, err)
@@ -188,18 +188,18 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 	})
 }
 
-func TestARuleWithoutAnAnswerSaysSo(t *testing.T) {
+func TestRuleReportsAFailedQuery(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
-		a := h.watch(&measuredNow{})
+		a := h.newAlerter(&fakeMetrics{})
 		in := api.SetAlertRule{Query: "nonsense(", Summary: "x"}
 		if _, err := a.SetAlertRule(t.Context(), "busy", in); cluster.KindOf(err) != cluster.KindInvalid {
 			t.Errorf("%v, want the query refused", err)
 		}
-		if _, err := h.client.SetAlertRule(t.Context(), "busy", in); err != nil { // its server can ask no stores
+		if _, err := h.client.SetAlertRule(t.Context(), "busy", in); err != nil { // the server has no metrics store
 			t.Fatal(err)
 		}
-		h.pass(a, time.Now().UTC())
+		h.evaluate(a, time.Now().UTC())
 		list, err := a.Alerts(t.Context())
 		if err != nil || list.Rules[2].Name != "busy" || !list.Rules[2].Own || list.Rules[2].Problem == "" || list.Rules[0].Problem != "" {
 			t.Errorf("%+v, %v", list, err)
@@ -212,9 +212,9 @@ func TestARuleWithoutAnAnswerSaysSo(t *testing.T) {
 
 func TestARuleCanBeCheckedBeforeItIsSaved(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
-		h, m := newHost(t), &measuredNow{}
+		h, m := newHost(t), &fakeMetrics{}
 		m.down.Store(true)
-		a := h.watch(m)
+		a := h.newAlerter(m)
 		in := api.SetAlertRule{Query: "paas_node_up == 0", Summary: "{{node}} is down: {{value}}"}
 		got, err := a.CheckAlertRule(t.Context(), "mine", in)
 		if err != nil || got.Total != 1 || len(got.Found) != 1 || got.Found[0].Summary != "h4 is down: 0" || got.Problem != "" {
@@ -228,7 +228,7 @@ func TestARuleCanBeCheckedBeforeItIsSaved(t *testing.T) {
 		if _, err := a.CheckAlertRule(t.Context(), "mine", in); cluster.KindOf(err) != cluster.KindInvalid {
 			t.Errorf("%v, want the query refused", err)
 		}
-		if got, err := h.client.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Problem == "" { // its server can ask no stores
+		if got, err := h.client.CheckAlertRule(t.Context(), "mine", in); err != nil || got.Problem == "" { // the server has no metrics store
 			t.Errorf("%+v, %v, want to hear why there is no answer", got, err)
 		}
 		if _, err := h.server.Store.State().AlertRule("mine"); err == nil {

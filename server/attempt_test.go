@@ -32,9 +32,9 @@ func deposedLeader(t *testing.T) *control.Plane {
 	return p
 }
 
-// A server may find out that it stopped leading when it has the request already. The next
-// leader gets all of it then, and the caller hears only from that one.
-func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
+// A server may lose the leadership after it has received a request. The next leader then gets the whole request, and
+// the client sees only its response.
+func TestRequestIsReplayedToTheNextLeader(t *testing.T) {
 	c := deposedLeader(t)
 	local := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
@@ -53,7 +53,7 @@ func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
 	if w.Code != http.StatusCreated || w.Body.String() != "took blog" || w.Header().Get("Paas-First") != "" {
 		t.Errorf("the caller got %d %q %v", w.Code, w.Body, w.Header())
 	}
-	// Another server that passed the request on is told to look for the next leader.
+	// A server that forwarded the request is told to find the next leader.
 	w = httptest.NewRecorder()
 	f.asLeader(w, httptest.NewRequestWithContext(t.Context(), http.MethodPost, "https://paas/v1/apps", strings.NewReader("blog")))
 	if w.Code != http.StatusServiceUnavailable || w.Header().Get(headerNotLeading) == "" || w.Body.Len() > 0 {
@@ -61,12 +61,12 @@ func TestARequestGoesToTheNextLeaderWhole(t *testing.T) {
 	}
 }
 
-func TestAnAttemptThatAnswersIsTheAnswer(t *testing.T) {
+func TestResponseOfAnAttemptIsNotRetried(t *testing.T) {
 	w := httptest.NewRecorder()
 	w.Header().Set("Paas-Before", "1")
 	if !try(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Paas-Own", "1")
-		w.WriteHeader(http.StatusServiceUnavailable) // for a reason of its own
+		w.WriteHeader(http.StatusServiceUnavailable) // not because of the leadership
 		_, _ = io.WriteString(w, "full")
 	}), w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "https://paas/", nil)) {
 		t.Fatal("the answer was held back")
@@ -76,11 +76,10 @@ func TestAnAttemptThatAnswersIsTheAnswer(t *testing.T) {
 	}
 }
 
-// TestWritesOutliveTheirLeader moves the lead again and again while apps are created
-// through every server: each is created, once.
+// Apps are created through every server while the leader changes repeatedly. Each is created exactly once.
 func TestWritesOutliveTheirLeader(t *testing.T) {
 	t.Parallel()
-	g := growGroup(t, makeHost(t, nil), 3) // with the product's timeouts: any election is welcome
+	g := growGroup(t, makeHost(t, nil), 3) // with the default timeouts, because elections are welcome
 	const each = 12
 	var writers sync.WaitGroup
 	var moves, made atomic.Int64
@@ -112,7 +111,7 @@ func TestWritesOutliveTheirLeader(t *testing.T) {
 		case <-time.After(50 * time.Millisecond):
 		}
 		for _, h := range g {
-			// Without a bound, the lead moves faster than a busy machine writes.
+			// Without a limit, the leader changes faster than a busy machine can write.
 			if moves.Load() < each && h.server.Store.Leading() && h.server.Store.Step(t.Context()) == nil {
 				moves.Add(1)
 			}

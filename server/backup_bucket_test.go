@@ -27,7 +27,7 @@ import (
 type fakeS3 struct {
 	mu      sync.Mutex
 	objects map[string][]byte
-	refuses string // to store keys that contain it
+	refuses string // writes of keys that contain it fail
 }
 
 func (s *fakeS3) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -90,7 +90,7 @@ func (h *host) useBucket(s3 *fakeS3) BucketSource {
 	return from
 }
 
-// wantLogin demands that a restored server offers a login until it is used.
+// wantLogin requires that a restored server offers a login until it is used.
 func (h *host) wantLogin() {
 	h.t.Helper()
 	var token string

@@ -18,7 +18,7 @@ import (
 
 const testPassphrase = "correct horse"
 
-// backup makes one, and reads it back.
+// backup creates a backup and verifies it.
 func (h *host) backup(images bool) ([]byte, *Verified) {
 	h.t.Helper()
 	var out bytes.Buffer
@@ -32,7 +32,7 @@ func (h *host) backup(images bool) ([]byte, *Verified) {
 	return out.Bytes(), v
 }
 
-// replace stops the host and makes it one that has nothing but a backup.
+// replace stops the server, and starts it again from a backup alone.
 func (h *host) replace(backup []byte) *Verified {
 	h.t.Helper()
 	h.stop()
@@ -46,7 +46,7 @@ func (h *host) replace(backup []byte) *Verified {
 	return v
 }
 
-// An app with two releases serves from a backup with images, and pushes go on.
+// An app with two releases serves after a restore with images, and accepts pushes.
 func TestABackupWithImagesRestoresApps(t *testing.T) {
 	h := newHostWith(t, realRegistry)
 	h.createApp("blog")
@@ -78,13 +78,12 @@ func TestABackupWithImagesRestoresApps(t *testing.T) {
 	if e := wantKind(t, err, cluster.KindConflict, "image_lost"); !strings.Contains(e.Hint, fmt.Sprintf("git push --force paas %.12s:main", first)) {
 		t.Errorf("the hint is %q", e.Hint)
 	}
-	c.must("push", "--force", "paas", first+":main") // as the hint says
+	c.must("push", "--force", "paas", first+":main") // the command from the hint
 	if h.imageOf("blog") == image {
 		t.Error("the old commit was not deployed")
 	}
 }
 
-// A backup of the state says which apps it does not bring back whole.
 func TestABackupWithoutImagesNamesTheAppsThatNeedAPush(t *testing.T) {
 	h := newHostWith(t, realRegistry)
 	h.createApp("blog")
@@ -129,8 +128,8 @@ func TestADamagedBackupChangesNothing(t *testing.T) {
 	}
 }
 
-// What a restore that was cut off left is no reason to refuse the next one.
-func TestARestoreBeginsAnew(t *testing.T) {
+// Files left by an interrupted restore do not block the next one.
+func TestRestoreIgnoresAnInterruptedOne(t *testing.T) {
 	h := newHostWith(t, realRegistry)
 	backup, _ := h.backup(true)
 	dir := t.TempDir()
@@ -145,7 +144,7 @@ func TestARestoreBeginsAnew(t *testing.T) {
 	}
 }
 
-// The server that makes a backup may have lost what others still have.
+// The server that creates a backup may have lost images that other servers still have.
 func TestABackupFetchesWhatItsServerLacks(t *testing.T) {
 	t.Parallel()
 	g := newGroupWith(t, 3, realRegistry)
@@ -157,7 +156,7 @@ func TestABackupFetchesWhatItsServerLacks(t *testing.T) {
 	if err := os.RemoveAll(filepath.Join(g[at].dir, "registry", "blobs", "docker", "registry", "v2", "blobs")); err != nil {
 		t.Fatal(err)
 	}
-	if _, v := g[others[0]].backup(true); v.Images != 1 || v.NeedPush != nil { // it passes the request on to the leader
+	if _, v := g[others[0]].backup(true); v.Images != 1 || v.NeedPush != nil { // it forwards the request to the leader
 		t.Errorf("the backup holds %+v", v)
 	}
 }

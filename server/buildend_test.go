@@ -10,8 +10,8 @@ import (
 	"paas/cluster"
 )
 
-// TestTheLogOfABuildSaysWhyItEnded: the list of builds does so, too.
-func TestTheLogOfABuildSaysWhyItEnded(t *testing.T) {
+// The build log and the list of builds both give the reason.
+func TestBuildLogEndsWithTheReason(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	h.images.building = make(chan string, 1)
@@ -41,7 +41,7 @@ func TestTheLogOfABuildSaysWhyItEnded(t *testing.T) {
 		deploys := map[cluster.AppName]func() (interrupt func()){
 			c.app: func() func() {
 				ctx, hangUp := context.WithCancel(t.Context())
-				go func() { _, _, _ = h.deployCtx(ctx, c.app, files) }() // how it ends is in the log
+				go func() { _, _, _ = h.deployCtx(ctx, c.app, files) }() // the log has the result
 				return hangUp
 			},
 			c.app + "-push": func() func() {
@@ -58,13 +58,13 @@ func TestTheLogOfABuildSaysWhyItEnded(t *testing.T) {
 		}
 		for app, deploy := range deploys {
 			if app != c.app && c.app == "cancelled" {
-				continue // the end is the same
+				continue // the result is the same
 			}
 			h.createApp(app)
 			interrupt := deploy()
 			<-h.images.building
 			c.end(interrupt)
-			interrupt() // who waits for a server that is gone would wait on
+			interrupt() // the client of a stopped server would keep waiting
 			h.await("the build ends", func() bool { return last(app).State.Ended() })
 			var log bytes.Buffer
 			if err := h.client.BuildLog(t.Context(), app, last(app).ID, &log); err != nil {

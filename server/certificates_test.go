@@ -17,8 +17,7 @@ import (
 	"paas/cluster"
 )
 
-// TestUploadedCertificates goes from the API to what a router is given, across a restart.
-// The key is in no answer, log or export.
+// An uploaded certificate reaches the routers and survives a restart. Its key appears in no response, log or export.
 func TestUploadedCertificates(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

@@ -8,7 +8,6 @@ import (
 	"paas/cluster"
 )
 
-// TestACommandLineLogsInWithABrowser lets a browser agree to a login that began elsewhere.
 func TestACommandLineLogsInWithABrowser(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

@@ -16,9 +16,9 @@ import (
 
 const tsigSecret = "c2VjcmV0IG9mIHRoZSB0ZXN0cw=="
 
-// zoneServer is the DNS server of example.com on loopback. It takes updates that are signed with the
-// key "paas", and says 127.0.0.1 of every name.
-type zoneServer struct {
+// dnsServer is a DNS server for example.com on loopback. It accepts updates signed with the key "paas", and resolves
+// every name to 127.0.0.1.
+type dnsServer struct {
 	address string
 
 	mu      sync.Mutex
@@ -26,13 +26,13 @@ type zoneServer struct {
 	updates int
 }
 
-func startZone(t *testing.T) *zoneServer {
+func startZone(t *testing.T) *dnsServer {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	z := &zoneServer{address: l.Addr().String()}
+	z := &dnsServer{address: l.Addr().String()}
 	s := &dns.Server{Listener: l, TsigSecret: map[string]string{"paas.": tsigSecret}, Handler: z,
 		MsgAcceptFunc: func(dns.Header) dns.MsgAcceptAction { return dns.MsgAccept }}
 	done := make(chan error, 1)
@@ -41,8 +41,7 @@ func startZone(t *testing.T) *zoneServer {
 	return z
 }
 
-// ServeDNS implements dns.Handler.
-func (z *zoneServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
+func (z *dnsServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	m := new(dns.Msg).SetReply(q)
@@ -71,7 +70,7 @@ func (z *zoneServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	_ = w.WriteMsg(m)
 }
 
-func (z *zoneServer) update(changes []dns.RR) {
+func (z *dnsServer) update(changes []dns.RR) {
 	z.updates++
 	for _, rr := range changes {
 		text := rr.(*dns.TXT).Txt[0]
@@ -88,13 +87,13 @@ func (z *zoneServer) update(changes []dns.RR) {
 	}
 }
 
-func (z *zoneServer) counts() (records, updates int) {
+func (z *dnsServer) counts() (records, updates int) {
 	z.mu.Lock()
 	defer z.mu.Unlock()
 	return len(z.records), z.updates
 }
 
-// newPublicHost is newHost for apps under apps.example.com, with an authority.
+// newPublicHost is like newHost, with the domain apps.example.com and an ACME server.
 func newPublicHost(t *testing.T, acme mesh.ACMESettings) *host {
 	t.Helper()
 	h := makeHost(t, nil)
@@ -104,9 +103,8 @@ func newPublicHost(t *testing.T, acme mesh.ACMESettings) *host {
 	return h
 }
 
-// TestDNSAccountsAreTried: the provider takes a record and removes it, or else nothing is kept. No
-// answer holds the secret.
-func TestDNSAccountsAreTried(t *testing.T) {
+// An account is saved only if paas can create and delete a record with it. No response contains its secret.
+func TestDNSAccountsAreVerified(t *testing.T) {
 	t.Parallel()
 	z := startZone(t)
 	h := newPublicHost(t, mesh.ACMESettings{Directory: "https://" + heldport.Address(t) + "/dir", Email: "ops@example.com"}) // nothing listens there

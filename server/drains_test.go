@@ -17,15 +17,15 @@ import (
 	"paas/cluster"
 )
 
-// logHost takes NDJSON and keeps the texts.
-type logHost struct {
+// drainTarget is an HTTP drain target that stores the messages of NDJSON lines.
+type drainTarget struct {
 	*httptest.Server
 	mu    sync.Mutex
 	texts []string
 }
 
-func newLogHost(t *testing.T) *logHost {
-	l := &logHost{}
+func newDrainTarget(t *testing.T) *drainTarget {
+	l := &drainTarget{}
 	l.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		z, err := gzip.NewReader(r.Body)
 		if err != nil {
@@ -47,20 +47,19 @@ func newLogHost(t *testing.T) *logHost {
 	return l
 }
 
-func (l *logHost) has(text string) bool {
+func (l *drainTarget) has(text string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return slices.Contains(l.texts, text)
 }
 
-// TestDrainsGetWhatTheyAreFor sends lines of two apps through drains of one app, of one
-// source, and of the whole cluster.
-func TestDrainsGetWhatTheyAreFor(t *testing.T) {
+// Logs of two apps pass through drains for one app, for one source, and for the whole cluster.
+func TestDrainsFilterLogs(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	h.createApp("blog")
 	h.createApp("shop")
-	one, requests, all := newLogHost(t), newLogHost(t), newLogHost(t)
+	one, requests, all := newDrainTarget(t), newDrainTarget(t), newDrainTarget(t)
 	made, err := h.client.AddDrain(t.Context(), api.AddDrain{App: "blog", URL: cluster.Redacted(one.URL + "/lines?token=hunter2")})
 	if err != nil || made.Name != "blog-https" || len(made.Key) != 64 || strings.Contains(made.Address, "hunter2") {
 		t.Fatalf("got %+v, %v", made, err)
@@ -114,13 +113,12 @@ func TestDrainsGetWhatTheyAreFor(t *testing.T) {
 	h.await("the pumps run again", func() bool { return len(h.server.observer.DrainStates()) == 2 })
 }
 
-// TestAnAppsTokenMakesDrainsOfThatApp asks with a token that is for one app.
 func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
 		h.createApp("shop")
-		target := newLogHost(t)
+		target := newDrainTarget(t)
 		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
 		if err != nil {
 			t.Fatal(err)
@@ -146,7 +144,7 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 		if list, err := c.Drains(t.Context()); err != nil || len(list) != 1 || list[0].Name != "own" {
 			t.Errorf("list: %+v, %v", list, err)
 		}
-		// The target is this host itself, which only an admin's drain may reach.
+		// The target is on this host, which only an admin's drain may reach.
 		if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict || !strings.Contains(err.Error(), "only the targets of admins") {
 			t.Errorf("test: %v", err)
 		}
@@ -156,11 +154,10 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 	})
 }
 
-// TestDrainsAddUpWhatAllServersSent gives lines to each of two servers.
-func TestDrainsAddUpWhatAllServersSent(t *testing.T) {
+func TestDrainCountersIncludeAllServers(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 2)
-	target := newLogHost(t)
+	target := newDrainTarget(t)
 	g[0].createApp("blog")
 	if _, err := g[0].client.AddDrain(t.Context(), api.AddDrain{App: "blog", Name: "logs", Sources: []cluster.OutputSource{cluster.OutputApp}, URL: cluster.Redacted(target.URL)}); err != nil {
 		t.Fatal(err)

@@ -12,8 +12,8 @@ import (
 	"paas/identity"
 )
 
-// TestExpositionOfOneHost: "self" is the host that was asked, and what is the cluster's own comes
-// with the leader's, so that nothing is told twice.
+// "self" selects the host that gets the request. Only the leader adds the cluster-wide metrics, so none is exported
+// twice.
 func TestExpositionOfOneHost(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

@@ -14,20 +14,20 @@ import (
 
 const goodPassword cluster.Redacted = "correct horse battery"
 
-// app makes the codes of a key, each period's once.
-type app struct {
+// authenticator is an authenticator app. It returns each period's TOTP code once.
+type authenticator struct {
 	key  identity.CodeKey
 	next int64
 }
 
-func (a *app) code() cluster.Redacted {
+func (a *authenticator) code() cluster.Redacted {
 	a.next = max(a.next, time.Now().Unix()/30)
 	a.next++
 	return cluster.Redacted(a.key.Code(a.next - 1))
 }
 
-// turnOn gives a person a second factor.
-func turnOn(t *testing.T, c *api.Client) (*app, *api.RecoveryCodes) {
+// enableTOTP enables a second factor for a user.
+func enableTOTP(t *testing.T, c *api.Client) (*authenticator, *api.RecoveryCodes) {
 	t.Helper()
 	started, err := c.StartCodes(t.Context())
 	if err != nil {
@@ -37,7 +37,7 @@ func turnOn(t *testing.T, c *api.Client) (*app, *api.RecoveryCodes) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &app{key: key}
+	a := &authenticator{key: key}
 	codes, err := c.TurnOnCodes(t.Context(), api.TurnOnCodes{Ticket: started.Ticket, Code: a.code()})
 	if err != nil || len(codes.Codes) != 10 {
 		t.Fatalf("%v %v", codes, err)
@@ -62,7 +62,7 @@ func TestLoginWithASecondFactor(t *testing.T) {
 		sam := h.invite(api.CreateUser{Name: "sam", Role: cluster.RoleViewer})
 		_, err = sam.TurnOnCodes(ctx, api.TurnOnCodes{Ticket: started.Ticket, Code: "123456"}) // the key is maria's
 		wantKind(t, err, cluster.KindForbidden, api.CodeWrongCode)
-		a, recovery := turnOn(t, maria)
+		a, recovery := enableTOTP(t, maria)
 
 		password := func() *api.SecondFactor {
 			t.Helper()
@@ -95,7 +95,7 @@ func TestLoginWithASecondFactor(t *testing.T) {
 		}
 		_, err = finish(&api.SecondFactor{User: "sam", Ticket: asked.Ticket}, recovery.Codes[4])
 		wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
-		_, err = finish(&api.SecondFactor{User: "maria", Ticket: started.Ticket}, recovery.Codes[4]) // it is for another step
+		_, err = finish(&api.SecondFactor{User: "maria", Ticket: started.Ticket}, recovery.Codes[4]) // the ticket is for another step
 		wantKind(t, err, cluster.KindUnauthenticated, api.CodeTicket)
 
 		next, err := maria.RenewRecoveryCodes(ctx, api.Code{Code: recovery.Codes[4]})
@@ -132,7 +132,7 @@ func TestLoginWithASecondFactor(t *testing.T) {
 	})
 }
 
-// Who lost everything begins again with an invitation.
+// A user who has lost all credentials gets a new invitation.
 func TestOwnersResetLogins(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
@@ -141,7 +141,7 @@ func TestOwnersResetLogins(t *testing.T) {
 		if err := maria.ChangePassword(ctx, api.ChangePassword{New: goodPassword}); err != nil {
 			t.Fatal(err)
 		}
-		turnOn(t, maria)
+		enableTOTP(t, maria)
 		_, err := maria.ResetLogin(ctx, "maria")
 		wantKind(t, err, cluster.KindForbidden, "role")
 		link, err := h.client.ResetLogin(ctx, "maria")

@@ -7,7 +7,7 @@ import (
 	"paas/cluster"
 )
 
-// TestAnAppIsBuiltFromItsFolder deploys one tree with a folder, as that folder, and as a whole.
+// One source tree is deployed with an app folder set, as that folder alone, and as a whole.
 func TestAnAppIsBuiltFromItsFolder(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)

@@ -8,9 +8,8 @@ import (
 	"paas/cluster"
 )
 
-// TestAFullHostTakesADeployWithAReleaseCommand fills a host of 1 GiB with 16 replicas of
-// 64 MiB, or with one of them and another app: there is no room for one more replica,
-// nor for the release command.
+// A host with 1 GiB is filled with 16 replicas of 64 MiB, or with one replica and another app. Neither another replica
+// nor the release command fits.
 func TestAFullHostTakesADeployWithAReleaseCommand(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		for _, c := range []struct {

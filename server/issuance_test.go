@@ -18,9 +18,8 @@ import (
 	"paas/issuance"
 )
 
-// TestDomainsSayWhatTheirCertificateWaitsFor: the record is missing, the authority said
-// no, its limit is used up, and at last the certificate is there.
-func TestDomainsSayWhatTheirCertificateWaitsFor(t *testing.T) {
+// The status goes through a missing DNS record, a refusal by the CA and a rate limit to an issued certificate.
+func TestDomainsReportPendingCertificates(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
@@ -94,8 +93,7 @@ func TestDomainsSayWhatTheirCertificateWaitsFor(t *testing.T) {
 	})
 }
 
-// TestDomainsShowWhatTheRouterServes: certificates of the cluster's own authority are known
-// to routers alone, so one is asked.
+// Only routers know the certificates of the internal CA, so the server connects to one.
 func TestDomainsShowWhatTheRouterServes(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
@@ -122,8 +120,8 @@ func TestDomainsShowWhatTheRouterServes(t *testing.T) {
 	}
 }
 
-// TestDomainsSayWhichRecordIsMissing: also where no public certificate waits for the name.
-func TestDomainsSayWhichRecordIsMissing(t *testing.T) {
+// The record is reported even if no public certificate is pending for the name.
+func TestDomainsReportMissingDNSRecords(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
@@ -141,7 +139,7 @@ func TestDomainsSayWhichRecordIsMissing(t *testing.T) {
 		for host, want := range map[cluster.Hostname]string{
 			"new.example.com":    "does not lead here, as DNS has no address for it: set " + record,
 			"mute.example.com":   "may not lead here, as DNS does not answer: it needs " + record,
-			"walled.example.com": "", // an address translation may stand between
+			"walled.example.com": "", // NAT may be in between
 		} {
 			if _, err := h.client.AddDomain(t.Context(), "blog", api.AddDomain{Host: host}); err != nil {
 				t.Fatal(err)

@@ -35,14 +35,13 @@ type lfsObject struct {
 	}
 }
 
-// largeFile is a file of Git LFS and what a commit has in its place.
-func largeFile(text string) (file git.Pointer, pointer string) {
+// lfsFile returns a Git LFS object and the pointer file that a commit has in its place.
+func lfsFile(text string) (file git.Pointer, pointer string) {
 	file = git.Pointer{ID: fmt.Sprintf("%x", sha256.Sum256([]byte(text))), Bytes: int64(len(text))}
 	return file, fmt.Sprintf("version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize %d\n", file.ID, file.Bytes)
 }
 
-// asLFS sends a request as git-lfs does; at is a path behind the repository's URL, or an
-// address that the server said.
+// asLFS sends a request as git-lfs does. at is a path below the repository's URL, or a URL from the server.
 func (h *host) asLFS(method, at, mediaType, body string) (status int, answer string) {
 	h.t.Helper()
 	if !strings.HasPrefix(at, "https://") {
@@ -68,7 +67,7 @@ func (h *host) asLFS(method, at, mediaType, body string) (status int, answer str
 	return res.StatusCode, string(text)
 }
 
-// batch asks what to do about a file.
+// batch sends a batch request for one object.
 func (h *host) batch(app cluster.AppName, operation string, file git.Pointer) lfsObject {
 	h.t.Helper()
 	body, err := json.Marshal(lfsRequest{Operation: operation, Objects: []git.Pointer{file}})
@@ -83,16 +82,15 @@ func (h *host) batch(app cluster.AppName, operation string, file git.Pointer) lf
 	return answer.Objects[0]
 }
 
-// TestLargeFilesAreBuiltAndOutliveTheServerThatTookThem: the Procfile is one, so that
-// nothing can be built without it.
-func TestLargeFilesAreBuiltAndOutliveTheServerThatTookThem(t *testing.T) {
+// The Procfile is an LFS object, so the app cannot be built without it.
+func TestLFSObjectsAreBuiltAndReplicated(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3)
 	first, others := g.leader()
 	g[first].createApp("blog")
 	via, next := g[others[0]], g[others[1]]
 	c := newClone(via, "blog")
-	file, pointer := largeFile("web: ok\n")
+	file, pointer := lfsFile("web: ok\n")
 	upload := via.batch("blog", "upload", file).Actions["upload"]
 	if status, said := via.asLFS("PUT", upload.Href, upload.Header["Content-Type"], "web: ok\n"); status != 200 {
 		t.Fatalf("upload: %d %s", status, said)
@@ -113,7 +111,7 @@ func TestLargeFilesAreBuiltAndOutliveTheServerThatTookThem(t *testing.T) {
 	})
 
 	g[first].stop()
-	if err := os.RemoveAll(filepath.Join(next.dir, "git", "blog.git", "lfs")); err != nil { // it may have come late
+	if err := os.RemoveAll(filepath.Join(next.dir, "git", "blog.git", "lfs")); err != nil { // a late copy may have arrived
 		t.Fatal(err)
 	}
 	c.retarget(next, "blog")
@@ -125,16 +123,16 @@ func TestLargeFilesAreBuiltAndOutliveTheServerThatTookThem(t *testing.T) {
 	}
 }
 
-// TestCopiesOfLargeFilesHeal: a server whose copy ended before the files came gets them
-// later, and one whose repository is damaged keeps those that it has.
-func TestCopiesOfLargeFilesHeal(t *testing.T) {
+// A server that copied the repository before the objects arrived fetches them later. A server with a damaged repository
+// keeps the objects that it has.
+func TestLFSCopiesAreRepaired(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3)
 	first, others := g.leader()
 	leader, follower := g[first], g[others[0]]
 	leader.createApp("blog")
 	c := newClone(leader, "blog")
-	file, pointer := largeFile("web: ok\n")
+	file, pointer := lfsFile("web: ok\n")
 	upload := leader.batch("blog", "upload", file).Actions["upload"]
 	if status, said := leader.asLFS("PUT", upload.Href, upload.Header["Content-Type"], "web: ok\n"); status != 200 {
 		t.Fatalf("upload: %d %s", status, said)
@@ -162,12 +160,11 @@ func TestCopiesOfLargeFilesHeal(t *testing.T) {
 	}
 }
 
-// TestLargeFilesAreRefusedInWordsThatGitLFSShows.
-func TestLargeFilesAreRefusedInWordsThatGitLFSShows(t *testing.T) {
+func TestLFSErrorsHaveTheClientsFormat(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	h.createApp("blog")
-	file, pointer := largeFile("a photo")
+	file, pointer := lfsFile("a photo")
 	at := "/git/blog.git/info/lfs/objects/"
 	huge := git.Pointer{ID: file.ID, Bytes: 3 << 30}
 	body, err := json.Marshal(lfsRequest{Operation: "upload", Objects: []git.Pointer{huge}})
@@ -198,5 +195,5 @@ func TestLargeFilesAreRefusedInWordsThatGitLFSShows(t *testing.T) {
 	}
 	c := newClone(h, "blog")
 	c.commit(map[string]string{".gitattributes": "*.jpg filter=lfs\n", "photo.jpg": pointer, "Procfile": "web: ok\n"})
-	contains(t, c.must("push", "paas", "main"), "v1 is live") // the builder tells of the pointer
+	contains(t, c.must("push", "paas", "main"), "v1 is live") // the builder warns about the pointer file
 }

@@ -17,13 +17,13 @@ func TestALinkTakesTheRoleOnBothApps(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, to := range []cluster.AppName{"shop", "missing"} { // the answer does not tell which apps exist
+		for _, to := range []cluster.AppName{"shop", "missing"} { // the response does not reveal which apps exist
 			if _, err := h.as(string(token.Text)).Link(t.Context(), "blog", api.CreateLink{To: to}); cluster.KindOf(err) != cluster.KindForbidden {
 				t.Errorf("a link to %s: %v", to, err)
 			}
 		}
 		h.mustDeploy("blog", procfile("web: ok\n"))
-		for _, want := range []cluster.ReleaseVersion{2, 0} { // the same link again releases nothing
+		for _, want := range []cluster.ReleaseVersion{2, 0} { // repeating the link creates no release
 			if res, err := h.client.Link(t.Context(), "blog", api.CreateLink{To: "shop"}); err != nil || res.Release != want {
 				t.Fatalf("got %+v, %v; want release %d", res, err, want)
 			}

@@ -21,7 +21,7 @@ func TestDrainFollowsARename(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	h.createApp("blog")
-	own, all := newLogHost(t), newLogHost(t)
+	own, all := newDrainTarget(t), newDrainTarget(t)
 	for _, in := range []api.AddDrain{{App: "blog", URL: cluster.Redacted(own.URL)}, {Name: "all", URL: cluster.Redacted(all.URL)}} {
 		if _, err := h.client.AddDrain(t.Context(), in); err != nil {
 			t.Fatal(err)
@@ -53,7 +53,7 @@ func TestDrainFollowsARename(t *testing.T) {
 	}
 }
 
-// A second "services create" with the same name that is given up leaves the first one alone.
+// Cancelling a second "services create" with the same name does not affect the first.
 func TestSecondCreationLeavesTheFirstAlone(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
@@ -160,7 +160,7 @@ func namesInMemory(s *Server, name cluster.AppName) (fields []string) {
 // TestServerForgetsOldNames searches the leader's memory, so that new caches are checked, too.
 func TestServerForgetsOldNames(t *testing.T) {
 	t.Parallel()
-	h, logs := newHost(t), newLogHost(t)
+	h, logs := newHost(t), newDrainTarget(t)
 	for _, app := range []cluster.AppName{"blog", "shop"} {
 		h.createApp(app)
 		h.mustDeploy(app, procfile("web: ok\n"))

@@ -9,7 +9,7 @@ import (
 	"paas/server/control"
 )
 
-func TestNestEndsInside(t *testing.T) {
+func TestNestStopsInnerLoopsFirst(t *testing.T) {
 	var order []string
 	part := func(name string) control.Loop {
 		return control.Loop{Name: name, Run: func(ctx context.Context) error {

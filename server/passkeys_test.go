@@ -7,9 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// What browsers answer is tested with a browser (scripts/e2e/factors_test.go). These are the
-// answers that no browser gives.
-func TestPasskeysThatNobodyHas(t *testing.T) {
+// scripts/e2e/factors_test.go tests passkeys with a browser. This test sends responses that no browser would.
+func TestInvalidPasskeysAreRefused(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		ctx := t.Context()
@@ -31,7 +30,7 @@ func TestPasskeysThatNobodyHas(t *testing.T) {
 			return err
 		}
 		wantKind(t, use(login), cluster.KindUnauthenticated, api.CodeWrongPasskey)
-		wantKind(t, use(first), cluster.KindUnauthenticated, api.CodeTicket) // it asked for another thing
+		wantKind(t, use(first), cluster.KindUnauthenticated, api.CodeTicket) // the ticket is for another operation
 		add := api.AddPasskey{PasskeyAnswer: api.PasskeyAnswer{Ticket: first.Ticket, Answer: "{}"}, Name: "laptop"}
 		wantKind(t, maria.AddPasskey(ctx, add), cluster.KindForbidden, api.CodeWrongPassword)
 		add.Password = goodPassword

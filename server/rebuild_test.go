@@ -10,7 +10,7 @@ import (
 	"paas/server/deploy"
 )
 
-// rebuild builds an app again and returns what was told meanwhile.
+// rebuild rebuilds an app, and returns its progress messages.
 func (h *host) rebuild(app cluster.AppName) (*api.DeployResult, *news, error) {
 	h.t.Helper()
 	n := &news{}
@@ -18,7 +18,7 @@ func (h *host) rebuild(app cluster.AppName) (*api.DeployResult, *news, error) {
 	return res, n, err
 }
 
-func TestRebuildReleasesWhatTheBaseImageGot(t *testing.T) {
+func TestRebuildUsesTheNewBaseImage(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	h.createApp("blog")
@@ -57,7 +57,7 @@ func TestRebuildReleasesWhatTheBaseImageGot(t *testing.T) {
 	}
 	contains(t, c.must("push", "paas", "main"), "up-to-date")
 
-	// A rollback serves a commit that the branch has left behind.
+	// After a rollback, the current release has an older commit than the branch.
 	c.must("commit", "--amend", "-q", "-m", "another")
 	c.commit(procfile("web: ok\nworker: ok\n"))
 	contains(t, c.must("push", "-f", "paas", "main"), "v4 is live")
@@ -98,7 +98,7 @@ func TestRebuildPullsAPrebuiltImageAgain(t *testing.T) {
 	})
 }
 
-func TestRebuildRefusesWhatItHasNoSourceOf(t *testing.T) {
+func TestRebuildNeedsTheSource(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")

@@ -26,13 +26,12 @@ import (
 	"paas/store"
 )
 
-// TestReleasedServerDataOpens reads a server's data directory as each release left
-// it: who the host is, what is sealed, repositories and logs.
+// The test reads each release's data directory: node identity, encrypted values, repositories and logs.
 func TestReleasedServerDataOpens(t *testing.T) { released.Each(t, checkReleasedServerDataOpens) }
 
 func checkReleasedServerDataOpens(t *testing.T, format int, dir string) {
 	l := layout{filepath.Join(dir, "data")}
-	// While its certificate was good; later it is renewed.
+	// The test's date is within the certificate's validity; after that it would be renewed.
 	made := time.Date(2026, 12, map[int]int{1: 18, 2: 26}[format], 0, 0, 0, 0, time.UTC)
 	identity, err := openTrust(l, "other.example.test", sans{ips: []net.IP{net.IPv4(172, 17, 0, 1)}}, made)
 	if err != nil {
@@ -143,7 +142,7 @@ func checkReleasedRepository(t *testing.T, l layout, st *cluster.State) {
 	}
 }
 
-// releasedState is what the store of l holds.
+// releasedState returns the state that is stored in l.
 func releasedState(t *testing.T, l layout, self cluster.NodeID) *cluster.State {
 	t.Helper()
 	s, err := store.Open(store.Config{Dir: l.raft(), Node: self})

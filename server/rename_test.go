@@ -10,8 +10,8 @@ import (
 	"paas/server/control"
 )
 
-// TestRenamedAppKeepsWhatItHas looks at all that lies under an app's name on disks and in seals.
-func TestRenamedAppKeepsWhatItHas(t *testing.T) {
+// The test checks all files and encrypted values that are keyed by the app's name.
+func TestRenamedAppKeepsItsData(t *testing.T) {
 	t.Parallel()
 	h := newHost(t)
 	ctx := t.Context()
@@ -72,7 +72,7 @@ func TestRenamedAppKeepsWhatItHas(t *testing.T) {
 		t.Errorf("back to a release of before: %v", err)
 	}
 
-	// The old name is free, and what is made under it is another app.
+	// The old name is free, and a new app with that name shares nothing with the renamed one.
 	h.createApp("blog")
 	if refs := strings.TrimSpace(newClone(h, "blog").refs()); refs != "" {
 		t.Errorf("the next app of the old name has %s", refs)
@@ -105,7 +105,7 @@ func TestRenameWaitsForNothing(t *testing.T) {
 	})
 }
 
-// A server that was away while an app was renamed, and another one got its name, mixes up neither.
+// A server was down while an app was renamed and a new app took its name. It must not mix up their repositories.
 func TestServerThatWasAwayFindsRenamedRepositories(t *testing.T) {
 	t.Parallel()
 	g := newGroup(t, 3)

@@ -8,8 +8,8 @@ import (
 	"paas/cluster"
 )
 
-// A command without a caller runs, is listed, and leaves a trace of how it ended.
-func TestDetachedCommandGoesOnAlone(t *testing.T) {
+// A detached command runs, is listed, and records its result.
+func TestDetachedCommandOutlivesItsClient(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
@@ -18,7 +18,7 @@ func TestDetachedCommandGoesOnAlone(t *testing.T) {
 		h.mustDeploy("blog", procfile("web: ok\n"))
 		told := func(what string) func() bool {
 			return func() bool {
-				list, _ := h.client.Events(t.Context(), "blog", 5) // an error is asked again
+				list, _ := h.client.Events(t.Context(), "blog", 5) // the poll retries after an error
 				for _, e := range list {
 					if e.Action == "run.ended" && strings.Contains(e.Text, what) {
 						return true

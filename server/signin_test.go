@@ -27,14 +27,14 @@ import (
 	"paas/scripts/heldport"
 )
 
-// testProvider is an identity provider on loopback, where one person is logged in.
+// testProvider is an OpenID Connect provider on loopback with one logged-in user.
 type testProvider struct {
 	*httptest.Server
-	t   *testing.T
-	key *ecdsa.PrivateKey
-	mu  sync.Mutex
-	who map[string]any        // what it says of them; guarded by mu
-	all map[string]url.Values // questions by their codes; likewise
+	t        *testing.T
+	key      *ecdsa.PrivateKey
+	mu       sync.Mutex
+	claims   map[string]any        // the user's claims; guarded by mu
+	requests map[string]url.Values // authorization requests by code; guarded by mu
 }
 
 const testClientID, testClientSecret = "paas", "a-secret-of-the-client"
@@ -45,7 +45,7 @@ func newTestProvider(t *testing.T) *testProvider {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &testProvider{t: t, key: key, all: map[string]url.Values{}}
+	p := &testProvider{t: t, key: key, requests: map[string]url.Values{}}
 	describes := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "1", Algorithm: "ES256"}}, Algorithms: []string{"ES256"}}
 	mux := http.NewServeMux()
 	mux.Handle("/", describes)
@@ -54,20 +54,20 @@ func newTestProvider(t *testing.T) *testProvider {
 	p.Server = heldport.Server(t, mux)
 	t.Cleanup(p.Close)
 	describes.SetIssuer(p.URL)
-	p.says(nil)
+	p.setClaims(nil)
 	return p
 }
 
-// says changes what it says of the person; a nil value leaves a claim out.
-func (p *testProvider) says(changes map[string]any) {
+// setClaims changes the user's claims. A nil value removes a claim.
+func (p *testProvider) setClaims(changes map[string]any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.who = map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva", "groups": []string{"devs", "all"}}
-	maps.Copy(p.who, changes)
-	maps.DeleteFunc(p.who, func(_ string, v any) bool { return v == nil })
+	p.claims = map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva", "groups": []string{"devs", "all"}}
+	maps.Copy(p.claims, changes)
+	maps.DeleteFunc(p.claims, func(_ string, v any) bool { return v == nil })
 }
 
-// login sends the browser back at once: the person is logged in.
+// login redirects immediately, because the user is logged in.
 func (p *testProvider) login(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	if q.Get("client_id") != testClientID || q.Get("code_challenge_method") != "S256" || q.Get("response_type") != "code" || !strings.HasPrefix(q.Get("scope"), "openid") {
@@ -75,18 +75,18 @@ func (p *testProvider) login(w http.ResponseWriter, r *http.Request) {
 	}
 	code := rand.Text()
 	p.mu.Lock()
-	p.all[code] = q
+	p.requests[code] = q
 	p.mu.Unlock()
 	http.Redirect(w, r, q.Get("redirect_uri")+"?"+url.Values{"code": {code}, "state": {q.Get("state")}}.Encode(), http.StatusFound)
 }
 
-// token gives the ID token for a code, once.
+// token exchanges a code for an ID token, once.
 func (p *testProvider) token(w http.ResponseWriter, r *http.Request) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	id, secret, _ := r.BasicAuth()
-	q, known := p.all[r.PostFormValue("code")]
-	delete(p.all, r.PostFormValue("code"))
+	q, known := p.requests[r.PostFormValue("code")]
+	delete(p.requests, r.PostFormValue("code"))
 	sum := sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
 	w.Header().Set("Content-Type", "application/json")
 	if !known || id != testClientID || secret != testClientSecret || base64.RawURLEncoding.EncodeToString(sum[:]) != q.Get("code_challenge") || r.PostFormValue("redirect_uri") != q.Get("redirect_uri") {
@@ -95,7 +95,7 @@ func (p *testProvider) token(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	claims := map[string]any{"iss": p.URL, "aud": testClientID, "nonce": q.Get("nonce"), "iat": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix()}
-	maps.Copy(claims, p.who)
+	maps.Copy(claims, p.claims)
 	text, err := json.Marshal(claims)
 	if err != nil {
 		p.t.Error(err)
@@ -103,7 +103,7 @@ func (p *testProvider) token(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "a", "token_type": "Bearer", "id_token": oidctest.SignIDToken(p.key, "1", "ES256", string(text))})
 }
 
-// browser has cookies, and trusts h's servers.
+// browser returns an HTTP client with a cookie jar that trusts h's CA.
 func (h *host) browser() *http.Client {
 	jar, err := cookiejar.New(nil)
 	if err != nil {
@@ -114,7 +114,7 @@ func (h *host) browser() *http.Client {
 	return &http.Client{Transport: transport, Jar: jar, Timeout: longEnough}
 }
 
-// visit opens a page as a browser does, and returns where that led to and what it shows.
+// visit gets a page and follows redirects. It returns the final URL, status and body.
 func (h *host) visit(b *http.Client, path string) (at *url.URL, status int, text string) {
 	h.t.Helper()
 	address := path
@@ -133,8 +133,8 @@ func (h *host) visit(b *http.Client, path string) (at *url.URL, status int, text
 	return resp.Request.URL, resp.StatusCode, regexp.MustCompile(`\s+`).ReplaceAllString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(string(body), " "), " ")
 }
 
-// use makes p the provider of h, and returns what is shown of it.
-func (h *host) use(p *testProvider, change func(*api.SetProvider)) *api.ProviderInfo {
+// useProvider configures p as h's SSO provider.
+func (h *host) useProvider(p *testProvider, change func(*api.SetProvider)) *api.ProviderInfo {
 	h.t.Helper()
 	in := api.SetProvider{Issuer: p.URL, Name: "Example ID", ClientID: testClientID, ClientSecret: testClientSecret, Groups: []cluster.GroupRole{{Group: "devs", Role: cluster.RoleDeveloper}, {Group: "ops", Role: cluster.RoleOperator}}}
 	if change != nil {
@@ -155,13 +155,13 @@ func (h *host) role(name cluster.UserName) string {
 	return u.Rights.String()
 }
 
-func TestPeopleSignInThroughTheProvider(t *testing.T) {
+func TestUsersSignInThroughTheProvider(t *testing.T) {
 	t.Parallel()
 	h, p := newHost(t), newTestProvider(t)
 	if at, _, text := h.visit(h.browser(), "/login"); at.Path != "/login" || strings.Contains(text, "Sign in with") {
 		t.Errorf("before there is a provider, %s shows %s", at, text)
 	}
-	info := h.use(p, nil)
+	info := h.useProvider(p, nil)
 	if !info.HasSecret || len(info.ClientSecret.Box) > 0 || !slices.Contains(info.Redirects, "https://"+h.server.Addr().String()+api.SignInPath) {
 		t.Errorf("provider is %+v", info)
 	}
@@ -186,11 +186,11 @@ func TestPeopleSignInThroughTheProvider(t *testing.T) {
 		t.Errorf("tokens: %+v, %v", tokens, err)
 	}
 
-	p.says(map[string]any{"groups": []string{"ops"}, "email": "new@example.com", "email_verified": false}) // the account counts now
+	p.setClaims(map[string]any{"groups": []string{"ops"}, "email": "new@example.com", "email_verified": false}) // the account is known by its subject now
 	if at, _, text := h.visit(h.browser(), "/login/provider"); at.Path != "/" || h.role("maria@example.com") != "operator" {
 		t.Errorf("with another group maria is %s, at %s: %s", h.role("maria@example.com"), at, text)
 	}
-	p.says(map[string]any{"groups": []string{"all", "guests"}})
+	p.setClaims(map[string]any{"groups": []string{"all", "guests"}})
 	_, status, text = h.visit(h.browser(), "/login/provider")
 	if h.role("maria@example.com") != "none" || status != http.StatusForbidden || !strings.Contains(text, "in the groups all, guests. Ask an owner of this cluster for a role") {
 		t.Errorf("without a group maria is %s: %d %s", h.role("maria@example.com"), status, text)
@@ -200,11 +200,11 @@ func TestPeopleSignInThroughTheProvider(t *testing.T) {
 	}
 }
 
-// TestAnswersThatLogNobodyIn changes one thing at a time.
-func TestAnswersThatLogNobodyIn(t *testing.T) {
+// Each case changes one claim of a valid response.
+func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 	t.Parallel()
 	h, p := newHost(t), newTestProvider(t)
-	h.use(p, func(in *api.SetProvider) { in.Default = cluster.RoleViewer })
+	h.useProvider(p, func(in *api.SetProvider) { in.Default = cluster.RoleViewer })
 	for name, c := range map[string]struct {
 		says map[string]any
 		want string
@@ -219,7 +219,7 @@ func TestAnswersThatLogNobodyIn(t *testing.T) {
 		"a name that is taken": {map[string]any{"email": "scheduler"}, "not valid"},
 		"nobody":               {map[string]any{"sub": ""}, "does not say who you are"},
 	} {
-		p.says(c.says)
+		p.setClaims(c.says)
 		if at, status, text := h.visit(h.browser(), "/login/provider"); !strings.Contains(text, c.want) || status/100 != 4 || !strings.Contains(text, "Password") {
 			t.Errorf("%s leads to %s, %d: %s", name, at, status, text)
 		}
@@ -227,17 +227,17 @@ func TestAnswersThatLogNobodyIn(t *testing.T) {
 	if people, err := h.client.Users(t.Context()); err != nil || len(people) != 0 {
 		t.Errorf("people: %+v, %v", people, err)
 	}
-	p.says(map[string]any{"email_verified": nil})
-	h.use(p, func(in *api.SetProvider) { in.TrustEmail, in.ClientSecret = true, "" }) // the secret stays
+	p.setClaims(map[string]any{"email_verified": nil})
+	h.useProvider(p, func(in *api.SetProvider) { in.TrustEmail, in.ClientSecret = true, "" }) // the secret stays
 	if at, _, text := h.visit(h.browser(), "/login/provider"); at.Path != "/" {
 		t.Errorf("with trusted addresses the login leads to %s: %s", at, text)
 	}
 }
 
-func TestAnswersWorkOnceAndForTheirBrowser(t *testing.T) {
+func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 	t.Parallel()
 	h, p := newHost(t), newTestProvider(t)
-	h.use(p, nil)
+	h.useProvider(p, nil)
 	b := h.browser()
 	var answer *url.URL
 	b.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
@@ -275,8 +275,7 @@ func TestAnswersWorkOnceAndForTheirBrowser(t *testing.T) {
 	}
 }
 
-// TestPasswordsWorkWithoutTheProvider has people who were there before it, and one who owns the
-// cluster.
+// Users from before SSO was configured, including an owner, keep their password logins.
 func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 	t.Parallel()
 	h, p := newHost(t), newTestProvider(t)
@@ -285,12 +284,12 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 	if err := maria.ChangePassword(ctx, api.ChangePassword{New: "correct horse battery"}); err != nil {
 		t.Fatal(err)
 	}
-	h.use(p, nil)
+	h.useProvider(p, nil)
 	if at, _, text := h.visit(h.browser(), "/login/provider"); at.Path != "/" || h.role("maria@example.com") != "owner" {
 		t.Errorf("the last owner is %s at %s: %s", h.role("maria@example.com"), at, text)
 	}
 
-	p.says(map[string]any{"sub": "43", "email": "sam@example.com"})
+	p.setClaims(map[string]any{"sub": "43", "email": "sam@example.com"})
 	b := h.browser()
 	h.visit(b, "/login/provider")
 	address, err := url.Parse("https://" + h.server.Addr().String())
@@ -308,7 +307,7 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 	}
 
 	p.Close()
-	h.restart() // it asks the provider anew
+	h.restart() // the server repeats the discovery
 	if _, status, text := h.visit(h.browser(), "/login/provider"); status != http.StatusServiceUnavailable || !strings.Contains(text, "Example ID does not answer") || !strings.Contains(text, "Password") {
 		t.Errorf("without the provider: %d %s", status, text)
 	}
@@ -326,11 +325,11 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 	wantKind(t, h.client.RemoveProvider(ctx), cluster.KindNotFound, "provider")
 }
 
-// TestCommandLinesLogInLikeTheirPerson lets a person of the provider agree to a device code.
-func TestCommandLinesLogInLikeTheirPerson(t *testing.T) {
+// An SSO user approves a device code.
+func TestSSOUsersLogInFromTheCLI(t *testing.T) {
 	t.Parallel()
 	h, p := newHost(t), newTestProvider(t)
-	h.use(p, func(in *api.SetProvider) { in.Session = time.Hour })
+	h.useProvider(p, func(in *api.SetProvider) { in.Session = time.Hour })
 	ctx := t.Context()
 	started, err := h.as("").StartDevice(ctx, api.StartDevice{Name: "laptop"})
 	if err != nil {

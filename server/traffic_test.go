@@ -9,8 +9,8 @@ import (
 	"paas/cluster"
 )
 
-// TestWhoChangesRulesHearsWhatFollows: a push names the rules that it changes, and a command what undoes it.
-func TestWhoChangesRulesHearsWhatFollows(t *testing.T) {
+// A push lists the rules that it changes, and a command warns that the next push will undo it.
+func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
@@ -51,8 +51,8 @@ func TestWhoChangesRulesHearsWhatFollows(t *testing.T) {
 	})
 }
 
-// TestChangesOfRulesAtOnceAreAllKept: each names one rule, and replaces none that another one made meanwhile.
-func TestChangesOfRulesAtOnceAreAllKept(t *testing.T) {
+// Concurrent changes of different rules do not overwrite each other.
+func TestConcurrentRuleChangesAreAllKept(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")

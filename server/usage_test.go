@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// TestUsageTellsNoNames: a token of one app does not learn which others there are.
-func TestUsageTellsNoNames(t *testing.T) {
+// A token for one app must not reveal the names of other apps.
+func TestUsageHidesOtherApps(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")

@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 )
 
-// invite lets a person in and returns their client, logged in with the invitation.
+// invite creates a user, and returns a client that is logged in with the invitation.
 func (h *host) invite(in api.CreateUser) *api.Client {
 	h.t.Helper()
 	if _, err := h.client.CreateUser(h.t.Context(), in); err != nil {
@@ -94,8 +94,8 @@ func TestPasswordLogin(t *testing.T) {
 	})
 }
 
-// An event says who changed whom from what to what, from where and with which request.
-func TestEventsOfPeople(t *testing.T) {
+// An event records the actor, the user, the old and new values, the source address and the request ID.
+func TestUserEvents(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		maria := h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
@@ -124,7 +124,7 @@ func TestEventsOfPeople(t *testing.T) {
 	})
 }
 
-func TestPeopleHandleTheirOwnTokens(t *testing.T) {
+func TestUsersManageTheirOwnTokens(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		ctx := t.Context()
@@ -143,7 +143,7 @@ func TestPeopleHandleTheirOwnTokens(t *testing.T) {
 		if _, err := ci.App(ctx, "blog"); err != nil {
 			t.Error(err)
 		}
-		_, err = ci.Tokens(ctx) // it was made to deploy
+		_, err = ci.Tokens(ctx) // it is a deploy token
 		wantKind(t, err, cluster.KindForbidden, "role")
 		if list, err := maria.Tokens(ctx); err != nil || len(list) != 2 || list[0].User != "maria" || list[1].User != "maria" {
 			t.Errorf("tokens of maria: %+v %v", list, err)
@@ -198,9 +198,8 @@ func TestAccess(t *testing.T) {
 	})
 }
 
-// whoMay lists what every route demands: the least role, and where: in the app of its path, in
-// the whole cluster, or in any app. "own" routes are also for people without it, for what is
-// theirs.
+// whoMay lists the minimum role of every route, and its scope: the app in the path, the cluster, or any app. Users
+// without the role may call "own" routes for their own records.
 const whoMay = `
 viewer cluster: list-alert-targets list-alerts list-certificates list-nodes show-node watch-drain
 viewer any: list-apps follow-changes status list-drains show-cache list-events follow-events metrics get-openapi list-routes get-metrics get-usage list-all-volumes
@@ -229,19 +228,19 @@ none public: healthz join create-session finish-session ask-passkey use-passkey 
 none once: login
 `
 
-// demand is one route's part of whoMay.
-type demand struct {
+// routeRule is one route's entry in whoMay.
+type routeRule struct {
 	role  cluster.Role
 	where string
 	own   bool
 }
 
-func demands(t *testing.T) map[string]demand {
-	all := map[string]demand{}
+func routeRules(t *testing.T) map[string]routeRule {
+	all := map[string]routeRule{}
 	for line := range strings.Lines(strings.TrimSpace(whoMay)) {
 		head, names, _ := strings.Cut(line, ":")
 		words := strings.Fields(head)
-		d := demand{where: words[1], own: len(words) > 2}
+		d := routeRule{where: words[1], own: len(words) > 2}
 		if err := d.role.UnmarshalText([]byte(words[0])); err != nil {
 			t.Fatal(err)
 		}
@@ -252,34 +251,34 @@ func demands(t *testing.T) map[string]demand {
 	return all
 }
 
-// caller is a person with a role: in the whole cluster, or in the app blog alone.
+// caller is a user with a role, either cluster-wide or for the app blog.
 type caller struct {
-	name   string
-	token  string
-	role   cluster.Role
-	only   bool // in blog
-	person bool
-	gone   bool // the token is good for nothing any more
+	name     string
+	token    string
+	role     cluster.Role
+	blogOnly bool // in blog
+	person   bool
+	revoked  bool // the token is revoked
 }
 
 // allowed reports whether whoMay lets c make a request for an app.
-func (d demand) allowed(c *caller, app string) bool {
+func (d routeRule) allowed(c *caller, app string) bool {
 	switch {
 	case d.where == "public":
 		return true
-	case c.gone || d.where == "once":
+	case c.revoked || d.where == "once":
 		return false
 	case d.own && c.person:
 		return true
-	case d.where == "cluster" && c.only, d.where == "app" && c.only && app != "blog":
+	case d.where == "cluster" && c.blogOnly, d.where == "app" && c.blogOnly && app != "blog":
 		return false
 	}
 	return c.role >= d.role
 }
 
-// TestEveryRouteAsksForItsRole sends every route that the server has a request of everybody,
-// for blog and for another app. No request does anything: what passes the gate fails after it.
-func TestEveryRouteAsksForItsRole(t *testing.T) {
+// Every caller sends a request to every route, for blog and for another app. Requests that pass authorization fail
+// validation, so none has an effect.
+func TestEveryRouteRequiresItsRole(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		h.createApp("blog")
@@ -288,7 +287,7 @@ func TestEveryRouteAsksForItsRole(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		want, callers := demands(t), everybody(h)
+		want, callers := routeRules(t), allCallers(h)
 		web := &http.Client{Transport: h.transport(), Timeout: longEnough}
 		defer web.CloseIdleConnections()
 		sent := 0
@@ -302,7 +301,7 @@ func TestEveryRouteAsksForItsRole(t *testing.T) {
 			for _, c := range callers {
 				for _, app := range []string{"blog", "shop"} {
 					sent++
-					status, err := knock(t.Context(), web, "https://"+h.server.Addr().String(), &r, app, c.token)
+					status, err := probeRoute(t.Context(), web, "https://"+h.server.Addr().String(), &r, app, c.token)
 					if err != nil {
 						t.Fatalf("%s by %s: %v", r.Name, c.name, err)
 					}
@@ -320,9 +319,8 @@ func TestEveryRouteAsksForItsRole(t *testing.T) {
 	})
 }
 
-// everybody is people and tokens of each role, in the cluster and in blog, and some who are
-// out again.
-func everybody(h *host) []*caller {
+// allCallers returns users and tokens of each role, cluster-wide and for blog, and some that were revoked.
+func allCallers(h *host) []*caller {
 	ctx, all := h.t.Context(), []*caller{}
 	must := func(err error) {
 		h.t.Helper()
@@ -333,7 +331,7 @@ func everybody(h *host) []*caller {
 	person := func(name string, role cluster.Role, apps map[cluster.AppName]cluster.Role) *caller {
 		c := &caller{name: name, role: role, person: true}
 		for _, c.role = range apps {
-			c.only = true
+			c.blogOnly = true
 		}
 		_, err := h.client.CreateUser(ctx, api.CreateUser{Name: cluster.UserName(name), Role: role, Apps: apps})
 		must(err)
@@ -354,18 +352,18 @@ func everybody(h *host) []*caller {
 		for _, apps := range [][]cluster.AppName{nil, {"blog"}} {
 			made, err := h.client.CreateToken(ctx, api.CreateToken{Name: "machine", Scope: scope, Apps: apps})
 			must(err)
-			all = append(all, &caller{name: "a token to " + scope.String(), token: made.Text, role: scope.Role(), only: len(apps) > 0})
+			all = append(all, &caller{name: "a token to " + scope.String(), token: made.Text, role: scope.Role(), blogOnly: len(apps) > 0})
 		}
 	}
 	removed, left := person("removed", cluster.RoleOwner, nil), person("left", cluster.RoleOwner, nil)
-	removed.gone, left.gone = true, true
+	removed.revoked, left.revoked = true, true
 	must(h.client.RemoveUser(ctx, "removed"))
 	must(h.as(left.token).Logout(ctx))
 	return all
 }
 
-// knock sends a request that fails right behind the gate, and returns its status.
-func knock(ctx context.Context, web *http.Client, server string, r *api.Route, app, token string) (int, error) {
+// probeRoute sends a request that fails immediately after authorization, and returns its status.
+func probeRoute(ctx context.Context, web *http.Client, server string, r *api.Route, app, token string) (int, error) {
 	path := strings.NewReplacer("{app}", app, "{version}", "1").Replace(r.Path)
 	path = strings.NewReplacer("{", "", "}", "").Replace(path) + "?no-such-parameter=1&" + r.Query
 	var body io.Reader

@@ -251,7 +251,7 @@ func TestAMoveRestartsTheAppOnTheOtherNode(t *testing.T) {
 	})
 }
 
-// The state does not describe the copies of older servers, nor those of a recovery from the bucket, which begin again.
+// The state has no record of a copy that an older server began, or of a recovery from the bucket, which restarts.
 func TestANewLeaderRollsBackAnUnrecordedCopy(t *testing.T) {
 	for phase, process := range map[string]string{"stopping": "web: linger gate\n", "copying": "web: ok\n", "cloning": "web: ok\n"} {
 		runInBubble(t, phase, func(t *testing.T) {

@@ -22,8 +22,7 @@ import (
 	"paas/scripts/heldport"
 )
 
-// startPebble runs an ACME server on loopback that asks a DNS server for proofs. It refuses some of
-// the nonces.
+// startPebble runs an ACME server on loopback that validates DNS-01 challenges at dnsServer. It rejects some nonces.
 func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer) {
 	t.Helper()
 	find := exec.Command("go", "tool", "-n", "pebble")
@@ -75,7 +74,7 @@ func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer
 	return mesh.ACMESettings{Directory: "https://" + address + "/dir", Email: "ops@example.com", CA: string(ca), Resolver: dnsServer}, said
 }
 
-// TestACMEWildcardByDNS: one order brings one certificate that routers serve for all apps.
+// One order yields one certificate, which routers serve for all apps.
 func TestACMEWildcardByDNS(t *testing.T) {
 	z := startZone(t)
 	acme, said := startPebble(t, z.address)

@@ -39,7 +39,7 @@ func TestEveryRecipeMakesAValidRelease(t *testing.T) {
 	}
 }
 
-func TestOtherNamesLeadToTheKind(t *testing.T) {
+func TestAliasesResolveToTheKind(t *testing.T) {
 	for name, want := range map[string]string{"Redis": "create valkey", "mysql": "create mariadb", "mongo": "mariadb, postgres, valkey"} {
 		_, err := Find(name)
 		if e, ok := errors.AsType[*cluster.Error](err); !ok || !strings.Contains(e.Hint, want) {

@@ -71,7 +71,7 @@ func TestDurationsAreShownAsTheyAreTyped(t *testing.T) {
 	}
 }
 
-func TestPagesSayWhichTargetsKnow(t *testing.T) {
+func TestPagesShowNotifiedTargets(t *testing.T) {
 	a := &cluster.Alert{Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}
 	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}},
 		api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "mail"}}
@@ -83,7 +83,7 @@ func TestPagesSayWhichTargetsKnow(t *testing.T) {
 	}
 }
 
-func TestDrainsSayWhatBecomesOfLines(t *testing.T) {
+func TestDrainsShowDeliveryCounters(t *testing.T) {
 	row := func(failing bool) drainRow {
 		return drainRow{DrainInfo: api.DrainInfo{DrainState: api.DrainState{Failing: failing}}}
 	}

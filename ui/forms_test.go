@@ -127,7 +127,7 @@ func TestRoomCountsWhereReplicasMayRun(t *testing.T) {
 	}
 }
 
-func TestRollbackSaysWhatGoes(t *testing.T) {
+func TestRollbackFormListsItsChanges(t *testing.T) {
 	sealed := func(s string) cluster.Secret { return cluster.Secret{Key: "k", Box: []byte(s)} }
 	old := &cluster.Release{Version: 1, State: cluster.ReleaseSucceeded, Commit: "aaaaaaaaaa",
 		Image: cluster.Image{Digest: "1"}, Config: map[string]cluster.Secret{"A": sealed("1"), "B": sealed("1")}}

@@ -10,7 +10,7 @@ import (
 	"paas/cluster"
 )
 
-func TestADatabaseThatRefusesWritesSaysWhy(t *testing.T) {
+func TestUnwritableDatabaseShowsTheReason(t *testing.T) {
 	got := healthOf(&api.AppInfo{App: cluster.App{Current: 1}, Wanted: 1, WriteError: "its disk is full"}, traffic{})
 	if got.Condition != broken || got.Note != "writes fail" || !strings.Contains(got.Sentence, "disk is full") {
 		t.Errorf("the verdict is %+v", got)
@@ -61,7 +61,7 @@ func TestJudgeNamesTheWorstFirst(t *testing.T) {
 	}
 }
 
-func TestOverviewSpeaksOfWhatNeedsPeople(t *testing.T) {
+func TestOverviewListsProblems(t *testing.T) {
 	well := api.AppInfo{App: cluster.App{Name: "blog", Current: 1}, Healthy: 1, Wanted: 1}
 	down := api.AppInfo{App: cluster.App{Name: "shop", Current: 1}, Wanted: 1}
 	idle := api.AppInfo{App: cluster.App{Name: "mail", Current: 1, Stopped: []cluster.ProcessType{"web"}}}
@@ -84,7 +84,7 @@ func TestOverviewSpeaksOfWhatNeedsPeople(t *testing.T) {
 	}
 }
 
-func TestLongListsBeginWithWhatNeedsALook(t *testing.T) {
+func TestLongListsShowProblemsFirst(t *testing.T) {
 	list := func(n int) *api.ProcessList {
 		l := &api.ProcessList{}
 		for i := range n {
@@ -117,7 +117,7 @@ func TestExitedReplicasAreRed(t *testing.T) {
 	}
 }
 
-func TestTextIsForPeople(t *testing.T) {
+func TestTextIsHumanReadable(t *testing.T) {
 	for want, got := range map[string]string{
 		"3 min": span(3*time.Minute + 50*time.Second), "1 day": span(30 * time.Hour),
 		"70 days": span(70 * 24 * time.Hour), "99 days": span(99 * 24 * time.Hour),

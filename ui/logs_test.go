@@ -12,7 +12,7 @@ import (
 )
 
 // At every speed, each line is either shown or counted, the rows stay few, and notices about lost lines are kept.
-func TestFeedCountsWhatItLeavesOut(t *testing.T) {
+func TestFeedCountsDroppedLines(t *testing.T) {
 	files, err := loadAssets()
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 )
 
 // A route name that the API does not have would hide a form from all users.
-func TestPagesAskForRoutesThatExist(t *testing.T) {
+func TestPagesUseExistingRoutes(t *testing.T) {
 	_, routes, err := api.NewHandler(api.HandlerConfig{Logger: slog.New(slog.DiscardHandler), Authenticate: func(context.Context, string) (api.Actor, error) { return api.Actor{}, nil }})
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-func TestAppStateSaysWhatIsStarting(t *testing.T) {
+func TestAppStateShowsStartingReplicas(t *testing.T) {
 	for want, a := range map[string]api.AppInfo{
 		"healthy":  {Healthy: 3, Wanted: 3},
 		"starting": {Healthy: 1, Starting: 2, Wanted: 3},

@@ -50,7 +50,7 @@ func TestDotenvInEveryFormThatEditorsSave(t *testing.T) {
 	}
 }
 
-func TestDotenvThatCannotBeReadNamesCauseAndWayOut(t *testing.T) {
+func TestUnreadableDotenvNamesCauseAndFix(t *testing.T) {
 	for form, c := range map[string]struct{ file, cause, do string }{
 		"legacy code page": {"A=1\nB=caf\xe9\n", "line 2 cannot be read: the line is not UTF-8",
 			"save the file as UTF-8"},
@@ -77,7 +77,7 @@ func TestDotenvThatCannotBeReadNamesCauseAndWayOut(t *testing.T) {
 	}
 }
 
-func TestDotenvLeavesOutWhatThePlatformSets(t *testing.T) {
+func TestDotenvSkipsPlatformVariables(t *testing.T) {
 	set, left, err := parseDotenv([]byte("PORT=3000\nPAAS_APP=x\nexport PORT=4000\nDATABASE_URL=postgres://db/shop\n"))
 	if err != nil || len(set) != 1 || set["DATABASE_URL"] != "postgres://db/shop" ||
 		!slices.Equal(left, []string{"PAAS_APP", "PORT"}) {

@@ -13,7 +13,7 @@ import (
 )
 
 // Status reports a failed release unless a newer one is serving or rolling out.
-func TestStatusSaysWhyTheNewestReleaseDoesNotServe(t *testing.T) {
+func TestStatusExplainsAFailedRelease(t *testing.T) {
 	relapsed := &cluster.Deployment{Release: 4, State: cluster.DeploymentFailed, FinishedAt: time.Now().Add(-time.Minute),
 		Failure: &cluster.Failure{Code: cluster.CodeRelapsed, Message: "web.1 on vm exited with code 3 after 3.0s"}}
 	for name, c := range map[string]struct {

@@ -9,7 +9,7 @@ import (
 )
 
 // What the engine's init says of a command that it cannot start is ours to say.
-func TestACommandThatIsNotThereIsToldInOurWords(t *testing.T) {
+func TestMissingCommandGetsAnExplanation(t *testing.T) {
 	for name, c := range map[string]struct{ said, missing, shown string }{
 		"a pipe":         {"[FATAL tini (7)] exec nonsense failed: No such file or directory\n", "No such file or directory", ""},
 		"a terminal":     {"[FATAL tini (7)] exec nonsense failed: Permission denied\r\n", "Permission denied", ""},

@@ -7,7 +7,7 @@ import (
 	"paas/cluster"
 )
 
-func TestBaseTextNamesWhatTheImageStandsOn(t *testing.T) {
+func TestBaseTextNamesTheBaseImages(t *testing.T) {
 	digest := "sha256:89bc66e0" + strings.Repeat("0", 56)
 	for want, bases := range map[string][]cluster.Base{
 		"-":                            nil,

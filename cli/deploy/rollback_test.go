@@ -7,7 +7,7 @@ import (
 	"paas/cluster"
 )
 
-func TestRollbackSaysWhatChanges(t *testing.T) {
+func TestRollbackListsItsChanges(t *testing.T) {
 	config := func(pairs ...string) map[string]cluster.Secret {
 		out := map[string]cluster.Secret{}
 		for i := 0; i < len(pairs); i += 2 {

@@ -8,7 +8,7 @@ import (
 )
 
 // A large backup says how far it is; a small one says nothing.
-func TestAGrowingBackupSaysItsSize(t *testing.T) {
+func TestBackupProgressShowsItsSize(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var said []string
 		g := &sizeReporter{interval: time.Second, report: func(text string) { said = append(said, text) }}

@@ -48,7 +48,7 @@ func TestServerStartsAgainWithoutItsEngine(t *testing.T) {
 	}
 }
 
-func TestDoctorTellsWhatIsWrongWithDocker(t *testing.T) {
+func TestDoctorDiagnosesDocker(t *testing.T) {
 	good := engineFacts{Socket: "/var/run/docker.sock", Version: "24.0.1", API: "1.43", LeastAPI: "1.12"}
 	for name, c := range map[string]struct {
 		change    func(*engineFacts)
@@ -90,9 +90,9 @@ func TestDoctorTellsWhatIsWrongWithDocker(t *testing.T) {
 	}
 }
 
-// TestDoctorAsksTheEngineItself: the facts come from a socket and HTTP, here of
+// TestDoctorQueriesTheEngineDirectly: the facts come from a socket and HTTP, here of
 // engines that are older than any.
-func TestDoctorAsksTheEngineItself(t *testing.T) {
+func TestDoctorQueriesTheEngineDirectly(t *testing.T) {
 	at := filepath.Join(t.TempDir(), "d.sock")
 	l, err := net.Listen("unix", at)
 	if err != nil {

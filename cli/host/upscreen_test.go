@@ -18,7 +18,7 @@ func screenOf(t *testing.T, r command.UpRecord) string {
 	return said.String()
 }
 
-func TestUpSaysThatHTTP3IsOn(t *testing.T) {
+func TestUpReportsHTTP3(t *testing.T) {
 	for _, on := range []bool{true, false} {
 		said := screenOf(t, command.UpRecord{HTTP: "127.0.0.1:8080", Domain: "localhost", HTTP3: on})
 		if got := strings.Contains(said, "HTTP/3, too, on UDP port 8443"); got != on {

@@ -8,7 +8,7 @@ import (
 	"paas/cluster"
 )
 
-func TestDomainsSayWhoSignsAndWhatFailed(t *testing.T) {
+func TestDomainsShowIssuerAndLastError(t *testing.T) {
 	now := time.Now()
 	d := api.DomainInfo{Domain: cluster.Domain{Host: "shop.example.com"}, TLS: "acme", Issuer: "Let's Encrypt R11",
 		LastError: "CAA forbids it", NextTry: now.Add(-time.Minute)}
@@ -29,7 +29,7 @@ func TestDomainsSayWhoSignsAndWhatFailed(t *testing.T) {
 	}
 }
 
-func TestNewDomainsSayWhetherTheyLeadHere(t *testing.T) {
+func TestNewDomainsReportTheirDNS(t *testing.T) {
 	for want, d := range map[string]api.DomainInfo{
 		"DNS          it does not lead here, as DNS has no address for it: set an A record to 192.0.2.10": {DNS: api.DNSNowhere,
 			Record: "an A record to 192.0.2.10"},

@@ -130,9 +130,9 @@ func TestThreeRoutersKeepTheWeeklyLimit(t *testing.T) {
 	})
 }
 
-// TestNamesThatLeadElsewhereAreNotOrdered: nothing is counted either, so that the first
+// TestNamesThatResolveElsewhereAreNotOrdered: nothing is counted either, so that the first
 // order goes out as soon as the record is right.
-func TestNamesThatLeadElsewhereAreNotOrdered(t *testing.T) {
+func TestNamesThatResolveElsewhereAreNotOrdered(t *testing.T) {
 	o := threeRouters(t)[0]
 	o.asker.Lookup = func(context.Context, string) ([]netip.Addr, error) {
 		return nil, &net.DNSError{Err: "no such host", IsNotFound: true}

@@ -32,7 +32,7 @@ type visitor struct {
 }
 
 // As a user of each role, the test follows every link and submits every form. None is forbidden.
-func TestPagesOfferOnlyWhatTheirReaderMayDo(t *testing.T) {
+func TestPagesOfferOnlyPermittedActions(t *testing.T) {
 	for _, name := range []cluster.UserName{"viewer", "developer", "operator", "owner", kim} {
 		t.Run(string(name), func(t *testing.T) {
 			l, err := net.Listen("tcp", "127.0.0.1:0")

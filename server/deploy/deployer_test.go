@@ -109,7 +109,7 @@ func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	}
 }
 
-// TestSourceOfReleasesOfEarlierVersions finds what they do not say themselves.
+// Releases of earlier versions do not record their source.
 func TestSourceOfReleasesOfEarlierVersions(t *testing.T) {
 	const commit = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 	st := (&cluster.Snapshot{
@@ -146,8 +146,7 @@ func TestCacheOptInWaitsForOlderServers(t *testing.T) {
 	}
 }
 
-// TestHintOfWhatListensElsewhere: who deployed it is told where to listen.
-func TestHintOfWhatListensElsewhere(t *testing.T) {
+func TestWrongPortHint(t *testing.T) {
 	f := &cluster.Failure{Code: "rollout.unhealthy", Message: "web.1 on vm " + cluster.NotListening(8080, time.Minute, []string{"localhost:8080"})}
 	if got := hint("blog", f); got != "listen on 0.0.0.0:$PORT, not on localhost, and deploy again: paas deploy -a blog" {
 		t.Errorf("got %q", got)
@@ -158,7 +157,7 @@ func TestHintOfWhatListensElsewhere(t *testing.T) {
 	}
 }
 
-// A pusher can hang up at any moment: no build may go on for ever in the list.
+// A client can disconnect at any moment. Its build must not stay listed as running.
 func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 	t.Parallel()
 	p := controltest.New(t)
@@ -167,13 +166,13 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 	for range 50 {
 		ctx, hangUp := context.WithCancel(t.Context())
 		began := p.Store.State().Index()
-		go func() { // while the record of the build is on its way
+		go func() { // while the build's record is being committed
 			<-p.Store.Changed(began)
 			hangUp()
 		}()
 		_, _, err := d.build(ctx, control.NewReport(func(api.Progress) {}), Job{App: "blog", Image: "blog:1"}, app, "")
 		hangUp()
-		_ = err // it may have been quick enough
+		_ = err // the build may have finished first
 	}
 	for b := range p.Store.State().Builds("blog") {
 		if !b.State.Ended() {

@@ -116,7 +116,7 @@ func TestDrainExplainsReplicaWithVolume(t *testing.T) {
 	}
 }
 
-func TestReplicasOfADrainingNodeSayWhyTheyStay(t *testing.T) {
+func TestDrainExplainsRemainingReplicas(t *testing.T) {
 	s := &nodeService{fleet: &Fleet{unplaced: newUnplaced()}}
 	s.fleet.unplaced.planned(&cluster.Plan{Index: 1, Unplaced: []cluster.Unplaced{
 		{App: "blog", Type: "web", Slot: 1, Reasons: []string{"no node has 2 GB left"}}, {App: "blog", Type: "web", Slot: 2, Reasons: []string{"no node is in zone b"}}}})

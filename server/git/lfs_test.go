@@ -21,8 +21,8 @@ func pointerOf(text string) (id, pointer string) {
 	return id, fmt.Sprintf("%s\noid sha256:%s\nsize %d\n", pointerVersion, id, len(text))
 }
 
-// TestLargeFilesAreKeptWholeOrNotAtAll, and come back in the places of their pointers.
-func TestLargeFilesAreKeptWholeOrNotAtAll(t *testing.T) {
+// TestLFSObjectsAreStoredAtomically, and come back in the places of their pointers.
+func TestLFSObjectsAreStoredAtomically(t *testing.T) {
 	repo, tmp, tree := t.TempDir(), t.TempDir(), t.TempDir()
 	id, pointer := pointerOf("a photo")
 	if err := StoreLFS(repo, tmp, id, strings.NewReader("half a ph")); !errors.Is(err, ErrHashMismatch) || HasLFS(repo, id) {

@@ -20,7 +20,7 @@ func TestKeepObjectsTakesObjectsOnly(t *testing.T) {
 	if err := os.Symlink("/etc/passwd", filepath.Join(from, "ab", "0123")); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // what is there already is no error
+	for range 2 { // existing objects cause no error
 		if err := KeepObjects(from, to); err != nil {
 			t.Fatal(err)
 		}

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestGitThatCrashesIsToldFromGitThatRefuses(t *testing.T) {
+func TestGitCrashDiffersFromRefusal(t *testing.T) {
 	for signal, want := range map[syscall.Signal]bool{syscall.SIGSEGV: true, syscall.SIGTERM: false} {
 		cmd := exec.Command("sleep", "60")
 		if err := cmd.Start(); err != nil {

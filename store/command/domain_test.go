@@ -7,8 +7,8 @@ import (
 	"paas/cluster"
 )
 
-// TestRedirectsLeadToTheAppItself: never in a circle, to another app, or to a host that is gone.
-func TestRedirectsLeadToTheAppItself(t *testing.T) {
+// TestRedirectsTargetTheSameApp: never in a circle, to another app, or to a host that is gone.
+func TestRedirectsTargetTheSameApp(t *testing.T) {
 	r := withApp(t)
 	r.must(CreateApp{By: by(2), Name: "shop"}, AddDomain{By: by(3), App: "blog", Host: "blog.example"}, AddDomain{By: by(3), App: "shop", Host: "shop.example"})
 	for to, why := range map[cluster.Hostname]string{"www.blog.example": "itself", "shop.example": "no host name of app blog", "other.example": "no host name", "bad host": "no host name"} {
