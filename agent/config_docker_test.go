@@ -17,7 +17,8 @@ import (
 // variant is busybox with lines of a Dockerfile on top; it goes with the test.
 func (h *host) variant(lines ...string) cluster.Image {
 	h.t.Helper()
-	made, err := h.client.ContainerCreate(h.t.Context(), &dockercontainer.Config{Image: h.image.Digest, Cmd: []string{"true"}}, nil, nil, nil, "")
+	made, err := h.client.ContainerCreate(h.t.Context(),
+		&dockercontainer.Config{Image: h.image.Digest, Cmd: []string{"true"}}, nil, nil, nil, "")
 	if err != nil {
 		h.t.Fatal(err)
 	}

@@ -95,7 +95,8 @@ func TestAgentServesMetrics(t *testing.T) {
 		return a.protocols(ctx, web)
 	})
 	trust := identity.PinnedConfig(ca.CertificatePEM())
-	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trust.RootCAs, ServerName: "metrics.paas"}, DisableKeepAlives: true}}
+	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trust.RootCAs,
+		ServerName: "metrics.paas"}, DisableKeepAlives: true}}
 	check := func(method, path, token string, status int, says string) {
 		t.Helper()
 		req, err := http.NewRequestWithContext(t.Context(), method, "https://"+at+path, nil)

@@ -29,7 +29,8 @@ func checkReleasedAgentMemoryOpens(t *testing.T, format int, dir string) {
 		if a.App != "blog" && format > 1 {
 			continue
 		}
-		if a.App != "blog" || a.Env["GREETING"].Reveal() != "again" || a.Process.CPUMilli != 100 || a.Process.MemoryBytes != 32<<20 || a.Process.Check.Kind != cluster.CheckHTTP {
+		if a.App != "blog" || a.Env["GREETING"].Reveal() != "again" || a.Process.CPUMilli != 100 ||
+			a.Process.MemoryBytes != 32<<20 || a.Process.Check.Kind != cluster.CheckHTTP {
 			t.Errorf("%s: %+v with GREETING=%s", a.Instance(), a, a.Env["GREETING"].Reveal())
 		}
 	}

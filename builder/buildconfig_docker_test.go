@@ -24,7 +24,8 @@ func TestDockerBuildsSeeTheConfig(t *testing.T) {
 			t.Fatal(err)
 		}
 		image := h.Endpoint().Address + "/" + res.Image.Repository + "@" + res.Image.Digest
-		if strings.Contains(log.String(), token) || strings.Contains(dockerCommand(t, "history", "--no-trunc", image)+dockerCommand(t, "inspect", image), token) {
+		if strings.Contains(log.String(), token) || strings.Contains(dockerCommand(t, "history", "--no-trunc",
+			image)+dockerCommand(t, "inspect", image), token) {
 			t.Error("the token is in the log or in the image")
 		}
 		return res
@@ -41,7 +42,8 @@ func TestDockerBuildsSeeTheConfig(t *testing.T) {
 		"Dockerfile": "FROM busybox AS build\nARG COLOR=none\nRUN --mount=type=secret,id=TOKEN mkdir /www && echo \"$COLOR $(wc -c </run/secrets/TOKEN)\" >/www/index.html && cat /run/secrets/TOKEN\n" +
 			"FROM busybox\nCOPY --from=build /www /www\nCMD [\"httpd\", \"-f\", \"-p\", \"8080\", \"-h\", \"/www\"]\n",
 	}, map[string]cluster.Redacted{"COLOR": "green", "TOKEN": token})
-	if !strings.Contains(dockerCommand(t, "run", "--rm", h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest, "cat", "/www/index.html"), "green 17") {
+	if !strings.Contains(dockerCommand(t, "run", "--rm",
+		h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest, "cat", "/www/index.html"), "green 17") {
 		t.Error("the Dockerfile did not get its argument and its secret")
 	}
 }

@@ -22,12 +22,14 @@ func TestDockerRenewedBaseReachesTheImage(t *testing.T) {
 				dockerCommand(t, "build", "-q", "-t", base, writeTree(t, map[string]string{"Dockerfile": "FROM busybox\nCOPY fix /fix\n", "fix": fix}))
 			}
 			renewBase("first")
-			dir := writeTree(t, map[string]string{"Dockerfile": "FROM " + base + "\nRUN mkdir -p /var/log && date > /var/log/built && cp /fix /copy && echo ran $((40+2))\nCMD [\"cat\", \"/copy\"]\n"})
+			dir := writeTree(t, map[string]string{"Dockerfile": "FROM " + base +
+				"\nRUN mkdir -p /var/log && date > /var/log/built && cp /fix /copy && echo ran $((40+2))\nCMD [\"cat\", \"/copy\"]\n"})
 			first, log, err := h.buildDir(t, dir)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if len(first.Bases) != 1 || first.Bases[0].Name != base || !strings.HasPrefix(first.Bases[0].Digest, "sha256:") || !strings.Contains(log, first.Bases[0].Digest) {
+			if len(first.Bases) != 1 || first.Bases[0].Name != base || !strings.HasPrefix(first.Bases[0].Digest, "sha256:") ||
+				!strings.Contains(log, first.Bases[0].Digest) {
 				t.Errorf("bases: %+v", first.Bases)
 			}
 			rebuild := func() *Result {

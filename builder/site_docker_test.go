@@ -27,7 +27,8 @@ func TestDockerSitesAreFinished(t *testing.T) {
 			}
 			h.serves(t, res, "/old", "all about it")
 			h.serves(t, res, "/users/1", "<p>hello</p>")
-			if user := dockerCommand(t, "inspect", "-f", "{{.Config.User}}", h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest); user != "65534:65534" {
+			if user := dockerCommand(t, "inspect", "-f", "{{.Config.User}}",
+				h.Endpoint().Address+"/"+res.Image.Repository+"@"+res.Image.Digest); user != "65534:65534" {
 				t.Errorf("the site is served by user %q", user)
 			}
 		})

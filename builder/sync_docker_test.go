@@ -28,7 +28,8 @@ func TestDockerIgnoredDockerfileStaysOut(t *testing.T) {
 				t.Fatal(err)
 			}
 			image := h.Endpoint().Address + "/" + res.Image.Repository + "@" + res.Image.Digest
-			got := dockerCommand(t, "run", "--rm", image, "sh", "-c", "cd /src && find . | sort && readlink absolute && readlink above && cat log/keep")
+			got := dockerCommand(t, "run", "--rm", image, "sh", "-c",
+				"cd /src && find . | sort && readlink absolute && readlink above && cat log/keep")
 			want := ".\n./above\n./absolute\n./index.html\n./log\n./log/keep\n./z.txt\n/etc/localtime\n../../../etc/passwd\nkept"
 			if got != want {
 				t.Errorf("the image holds\n%s\nwant\n%s", got, want)

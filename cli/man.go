@@ -19,7 +19,8 @@ func writeManual(in *command.Invocation, dir string) error {
 	addPages(pages, in.Root)
 	for name, text := range topics {
 		title, _, _ := strings.Cut(strings.TrimPrefix(text, "# "), "\n")
-		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(title)) + section("DESCRIPTION", literal(text))
+		pages["paas-"+name+".7"] = manHead("paas-"+name, 7) + section("NAME", "paas-"+name+" \\- "+roff(title)) +
+			section("DESCRIPTION", literal(text))
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return cluster.Invalid("man", "no manual pages were written").Because("%v", display.Innermost(err))

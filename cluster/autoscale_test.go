@@ -8,7 +8,8 @@ import (
 
 func TestScheduleSetsTheMinimum(t *testing.T) {
 	a := Autoscale{Min: 2, Max: 20, CPUPercent: 70, Schedule: []string{"0 8 * * mon-fri=10", "0 18 * * *=3", "0 18 * * sat=4"}}
-	for at, want := range map[string]int{"2026-12-18 07:59": 3, "2026-12-18 08:00": 10, "2026-12-18 18:00": 3, "2026-12-19 12:00": 3, "2026-12-19 18:30": 4,
+	for at, want := range map[string]int{"2026-12-18 07:59": 3, "2026-12-18 08:00": 10, "2026-12-18 18:00": 3,
+		"2026-12-19 12:00": 3, "2026-12-19 18:30": 4,
 		"2026-12-20 18:00": 3, "2026-12-21 08:01": 10} {
 		now, err := time.Parse("2006-01-02 15:04", at)
 		if err != nil {
@@ -29,9 +30,11 @@ func TestValidateScaleToZero(t *testing.T) {
 		policy Autoscale
 		ok     bool
 	}{
-		"web that sleeps":               {"web", Autoscale{Max: 2, CPUPercent: 70, Idle: time.Minute}, true},
-		"web that sleeps at night":      {"web", Autoscale{Min: 1, Max: 2, CPUPercent: 70, Idle: time.Minute, Schedule: []string{"0 8 * * *=1", "0 22 * * *=0"}}, true},
-		"the same without --idle":       {"web", Autoscale{Min: 1, Max: 2, CPUPercent: 70, Schedule: []string{"0 8 * * *=1", "0 22 * * *=0"}}, false},
+		"web that sleeps": {"web", Autoscale{Max: 2, CPUPercent: 70, Idle: time.Minute}, true},
+		"web that sleeps at night": {"web", Autoscale{Min: 1, Max: 2, CPUPercent: 70, Idle: time.Minute,
+			Schedule: []string{"0 8 * * *=1", "0 22 * * *=0"}}, true},
+		"the same without --idle": {"web", Autoscale{Min: 1, Max: 2, CPUPercent: 70,
+			Schedule: []string{"0 8 * * *=1", "0 22 * * *=0"}}, false},
 		"web without --idle":            {"web", Autoscale{Max: 2, CPUPercent: 70}, false},
 		"web with a moment of idleness": {"web", Autoscale{Max: 2, CPUPercent: 70, Idle: time.Second}, false},
 		"a worker by its queue":         {"worker", Autoscale{Max: 2, Query: "jobs", Target: 9}, true},

@@ -27,7 +27,8 @@ func ChangesBetween(old, now *State) Changes {
 	markChangedApps(old.allocations, now.allocations, apps, func(a *Allocation) AppName { return a.App })
 	markChangedApps(old.domains, now.domains, apps, func(d *Domain) AppName { return d.App })
 	markChangedApps(old.volumes, now.volumes, apps, func(v *Volume) AppName { return v.App })
-	c := Changes{Index: now.index, Cluster: old.settings.FeatureLevel != now.settings.FeatureLevel || !old.settings.BackedUpAt.Equal(now.settings.BackedUpAt) ||
+	c := Changes{Index: now.index, Cluster: old.settings.FeatureLevel != now.settings.FeatureLevel ||
+		!old.settings.BackedUpAt.Equal(now.settings.BackedUpAt) ||
 		old.nodes != now.nodes || old.tokens != now.tokens || old.users != now.users || old.provider != now.provider ||
 		old.joins != now.joins || old.certificates != now.certificates ||
 		old.archives != now.archives || old.drains != now.drains || old.alertRules != now.alertRules ||

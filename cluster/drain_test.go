@@ -10,11 +10,13 @@ func TestDrainTargetsAreParsed(t *testing.T) {
 		{"syslog://logs.example.com", "syslog", "tcp://logs.example.com:514", "syslog://logs.example.com"},
 		{"syslog+tls://10.0.0.1:7000/", "syslog", "tls://10.0.0.1:7000/", "syslog+tls://10.0.0.1:7000"},
 		{"https://logs.example.com", "https", "https://logs.example.com:443", "https://logs.example.com"},
-		{"https://me:secret@logs.example.com/in/secret?token=secret", "https", "https://me:secret@logs.example.com:443/in/secret?token=secret", "https://logs.example.com/…"},
+		{"https://me:secret@logs.example.com/in/secret?token=secret", "https",
+			"https://me:secret@logs.example.com:443/in/secret?token=secret", "https://logs.example.com/…"},
 		{"http://[2001:db8::1]:8080/a", "https", "http://[2001:db8::1]:8080/a", "http://[2001:db8::1]:8080/…"},
 		{"otlp+http://collector:4318", "otlp", "http://collector:4318/v1/logs", "otlp+http://collector:4318"},
 		{"otlp+https://otel.example.com/otlp/", "otlp", "https://otel.example.com:443/otlp/v1/logs", "otlp+https://otel.example.com/…"},
-		{"loki+https://loki.example.com/loki/api/v1/push", "loki", "https://loki.example.com:443/loki/api/v1/push", "loki+https://loki.example.com/…"},
+		{"loki+https://loki.example.com/loki/api/v1/push", "loki", "https://loki.example.com:443/loki/api/v1/push",
+			"loki+https://loki.example.com/…"},
 		{"loki+http://loki:3100?a=b", "loki", "http://loki:3100/loki/api/v1/push?a=b", "loki+http://loki:3100/…"},
 	} {
 		target := DrainTarget{URL: c.url}
@@ -57,7 +59,8 @@ func TestInvalidDrainTargetsAreRejected(t *testing.T) {
 
 // FuzzDrainTarget looks for a URL that is accepted but cannot be dialed, or whose Address reveals a secret.
 func FuzzDrainTarget(f *testing.F) {
-	for _, url := range []string{"syslog://logs.example.com", "https://me:hidden@logs.example.com:443/hidden?hidden#", "otlp+https://[::1]/", "loki+http://a%2eb/%2e%2e/", "https://a:/"} {
+	for _, url := range []string{"syslog://logs.example.com", "https://me:hidden@logs.example.com:443/hidden?hidden#",
+		"otlp+https://[::1]/", "loki+http://a%2eb/%2e%2e/", "https://a:/"} {
 		f.Add(url)
 	}
 	f.Fuzz(func(t *testing.T, url string) {

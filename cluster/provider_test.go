@@ -11,25 +11,34 @@ import (
 
 func TestGroupsGiveRoles(t *testing.T) {
 	inApp := func(role Role, app AppName, more Role) Rights { return Rights{Role: role}.With(app, more) }
-	ops, devs, blog := GroupRole{Group: "ops", Role: RoleOperator}, GroupRole{Group: "devs", Role: RoleDeveloper}, GroupRole{Group: "blog-team", Role: RoleDeveloper, App: "blog"}
+	ops, devs, blog := GroupRole{Group: "ops", Role: RoleOperator}, GroupRole{Group: "devs",
+		Role: RoleDeveloper}, GroupRole{Group: "blog-team", Role: RoleDeveloper, App: "blog"}
 	for name, c := range map[string]struct {
 		provider Provider
 		had      Rights
 		groups   []string
 		want     Rights
 	}{
-		"nobody gets anything by itself":      {Provider{}, Rights{}, []string{"ops"}, Rights{}},
-		"a group's role":                      {Provider{Groups: []GroupRole{ops, devs}}, Rights{}, []string{"devs", "x"}, Rights{Role: RoleDeveloper}},
-		"the highest of two":                  {Provider{Groups: []GroupRole{devs, ops}}, Rights{}, []string{"ops", "devs"}, Rights{Role: RoleOperator}},
-		"a group with its path":               {Provider{Groups: []GroupRole{ops}}, Rights{}, []string{"/ops"}, Rights{Role: RoleOperator}},
-		"in one app":                          {Provider{Groups: []GroupRole{blog}}, Rights{}, []string{"blog-team"}, inApp(RoleNone, "blog", RoleDeveloper)},
-		"the default beside it":               {Provider{Groups: []GroupRole{blog}, Default: RoleViewer}, Rights{}, []string{"blog-team"}, inApp(RoleViewer, "blog", RoleDeveloper)},
-		"a group left":                        {Provider{Groups: []GroupRole{ops}, Default: RoleViewer}, Rights{Role: RoleOperator}, nil, Rights{Role: RoleViewer}},
-		"a group of an app left":              {Provider{Groups: []GroupRole{blog}}, inApp(RoleViewer, "blog", RoleDeveloper), nil, Rights{Role: RoleViewer}},
-		"given by hand in an app":             {Provider{Groups: []GroupRole{ops, blog}}, inApp(RoleNone, "shop", RoleOwner), []string{"ops"}, inApp(RoleOperator, "shop", RoleOwner)},
-		"given by hand, no group decides":     {Provider{Default: RoleViewer}, Rights{Role: RoleOwner}, []string{"ops"}, Rights{Role: RoleOwner}},
-		"the default is for another domain":   {Provider{Default: RoleViewer, Domains: []string{"example.org"}}, Rights{}, nil, Rights{}},
-		"the default is for the email domain": {Provider{Default: RoleViewer, Domains: []string{"example.org", "Example.com"}}, Rights{}, nil, Rights{Role: RoleViewer}},
+		"nobody gets anything by itself": {Provider{}, Rights{}, []string{"ops"}, Rights{}},
+		"a group's role": {Provider{Groups: []GroupRole{ops, devs}}, Rights{}, []string{"devs", "x"},
+			Rights{Role: RoleDeveloper}},
+		"the highest of two": {Provider{Groups: []GroupRole{devs, ops}}, Rights{}, []string{"ops", "devs"},
+			Rights{Role: RoleOperator}},
+		"a group with its path": {Provider{Groups: []GroupRole{ops}}, Rights{}, []string{"/ops"}, Rights{Role: RoleOperator}},
+		"in one app": {Provider{Groups: []GroupRole{blog}}, Rights{}, []string{"blog-team"},
+			inApp(RoleNone, "blog", RoleDeveloper)},
+		"the default beside it": {Provider{Groups: []GroupRole{blog}, Default: RoleViewer}, Rights{},
+			[]string{"blog-team"}, inApp(RoleViewer, "blog", RoleDeveloper)},
+		"a group left": {Provider{Groups: []GroupRole{ops}, Default: RoleViewer},
+			Rights{Role: RoleOperator}, nil, Rights{Role: RoleViewer}},
+		"a group of an app left": {Provider{Groups: []GroupRole{blog}}, inApp(RoleViewer, "blog", RoleDeveloper),
+			nil, Rights{Role: RoleViewer}},
+		"given by hand in an app": {Provider{Groups: []GroupRole{ops, blog}}, inApp(RoleNone, "shop", RoleOwner),
+			[]string{"ops"}, inApp(RoleOperator, "shop", RoleOwner)},
+		"given by hand, no group decides":   {Provider{Default: RoleViewer}, Rights{Role: RoleOwner}, []string{"ops"}, Rights{Role: RoleOwner}},
+		"the default is for another domain": {Provider{Default: RoleViewer, Domains: []string{"example.org"}}, Rights{}, nil, Rights{}},
+		"the default is for the email domain": {Provider{Default: RoleViewer,
+			Domains: []string{"example.org", "Example.com"}}, Rights{}, nil, Rights{Role: RoleViewer}},
 	} {
 		if got := c.provider.RightsOf(c.had, c.groups, "maria@example.com"); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %s, want %s", name, got, c.want)
@@ -43,7 +52,8 @@ func TestGroupsDecideWhereTheyHaveRoles(t *testing.T) {
 		role := rapid.Custom(func(t *rapid.T) Role { return Role(rapid.IntRange(1, int(RoleOwner)).Draw(t, "role")) })
 		group := rapid.SampledFrom([]string{"a", "b", "c"})
 		p := Provider{Default: Role(rapid.IntRange(0, 2).Draw(rt, "default")), Groups: rapid.SliceOfN(rapid.Custom(func(t *rapid.T) GroupRole {
-			return GroupRole{Group: group.Draw(t, "group"), Role: role.Draw(t, "given"), App: rapid.SampledFrom([]AppName{"", "blog", "shop"}).Draw(t, "app")}
+			return GroupRole{Group: group.Draw(t, "group"), Role: role.Draw(t, "given"),
+				App: rapid.SampledFrom([]AppName{"", "blog", "shop"}).Draw(t, "app")}
 		}), 0, 5).Draw(rt, "groups")}
 		had, in := drawRights(rt, "had"), rapid.SliceOfN(group, 0, 3).Draw(rt, "in")
 		got := p.RightsOf(had, in, "maria@example.com")
@@ -88,7 +98,8 @@ func TestParseGroupRole(t *testing.T) {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
 	}
-	for _, bad := range []string{"", "ops", "=owner", "ops=", "ops=boss", "ops=none", "ops=owner@", "ops=owner@No App", "a\nb=owner", strings.Repeat("a", 600) + "=owner"} {
+	for _, bad := range []string{"", "ops", "=owner", "ops=", "ops=boss", "ops=none", "ops=owner@", "ops=owner@No App",
+		"a\nb=owner", strings.Repeat("a", 600) + "=owner"} {
 		if got, err := ParseGroupRole(bad); KindOf(err) != KindInvalid {
 			t.Errorf("%.40q: %+v, %v", bad, got, err)
 		}
@@ -111,15 +122,19 @@ func FuzzParseGroupRole(f *testing.F) {
 
 func TestProvidersAreChecked(t *testing.T) {
 	good := func() *Provider {
-		return &Provider{Issuer: "https://id.example.com/realms/main", Name: "Example", ClientID: "paas", GroupsClaim: "groups", Session: time.Hour}
+		return &Provider{Issuer: "https://id.example.com/realms/main", Name: "Example", ClientID: "paas",
+			GroupsClaim: "groups", Session: time.Hour}
 	}
-	for _, issuer := range []string{"https://id.example.com", "https://id.example.com:8443/a/", "http://127.0.0.1:1", "http://localhost:8080/realms/main", "http://[::1]:80"} {
+	for _, issuer := range []string{"https://id.example.com", "https://id.example.com:8443/a/", "http://127.0.0.1:1",
+		"http://localhost:8080/realms/main", "http://[::1]:80"} {
 		p := good()
 		if p.Issuer = issuer; p.Validate() != nil {
 			t.Errorf("%s: %v", issuer, p.Validate())
 		}
 	}
-	for _, issuer := range []string{"", "id.example.com", "http://id.example.com", "https://", "https://a b", "https://u:p@id.example.com", "https://id.example.com?x=1", "https://id.example.com#x", "ftp://id.example.com", "file:///etc", "https://" + strings.Repeat("a", 600)} {
+	for _, issuer := range []string{"", "id.example.com", "http://id.example.com", "https://", "https://a b",
+		"https://u:p@id.example.com", "https://id.example.com?x=1", "https://id.example.com#x", "ftp://id.example.com",
+		"file:///etc", "https://" + strings.Repeat("a", 600)} {
 		if err := ValidateIssuer(issuer); KindOf(err) != KindInvalid {
 			t.Errorf("%.40q: %v", issuer, err)
 		}

@@ -33,7 +33,8 @@ func TestQueriesMatchFormerNames(t *testing.T) {
 	if got := s.WithFormer([]AppName{"shop", "weblog"}); !slices.Equal(got, []AppName{"shop", "weblog", "blog", "journal"}) {
 		t.Errorf("the names are %v", got)
 	}
-	for name, want := range map[AppName]AppName{"blog": "weblog", "journal": "weblog", "weblog": "weblog", "shop": "shop", "none": "none", "": ""} {
+	for name, want := range map[AppName]AppName{"blog": "weblog", "journal": "weblog", "weblog": "weblog", "shop": "shop",
+		"none": "none", "": ""} {
 		if got := s.Called(name); got != want {
 			t.Errorf("%q is called %q", name, got)
 		}

@@ -6,7 +6,8 @@ import (
 )
 
 func TestParseFolder(t *testing.T) {
-	for text, want := range map[string]string{"": "", ".": "", "./": "", "apps/api": "apps/api", "./apps//api/": "apps/api", "my app": "my app", ".hidden": ".hidden", "..x/y": "..x/y", "caf\u00e9": "caf\u00e9"} {
+	for text, want := range map[string]string{"": "", ".": "", "./": "", "apps/api": "apps/api",
+		"./apps//api/": "apps/api", "my app": "my app", ".hidden": ".hidden", "..x/y": "..x/y", "caf\u00e9": "caf\u00e9"} {
 		if got, err := ParseFolder(text); err != nil || got != want {
 			t.Errorf("%q: %q, %v, want %q", text, got, err, want)
 		}

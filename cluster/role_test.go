@@ -10,12 +10,14 @@ import (
 
 // For a token without a user, the scope determines the role.
 func TestScopesAndRoles(t *testing.T) {
-	for scope, role := range map[Scope]Role{ScopeNone: RoleNone, ScopeRead: RoleViewer, ScopeDeploy: RoleDeveloper, ScopeAdmin: RoleOwner, 9: RoleNone} {
+	for scope, role := range map[Scope]Role{ScopeNone: RoleNone, ScopeRead: RoleViewer, ScopeDeploy: RoleDeveloper,
+		ScopeAdmin: RoleOwner, 9: RoleNone} {
 		if got := scope.Role(); got != role {
 			t.Errorf("scope %s is role %s, want %s", scope, got, role)
 		}
 	}
-	for role, scope := range map[Role]Scope{RoleNone: ScopeNone, RoleViewer: ScopeRead, RoleDeveloper: ScopeDeploy, RoleOperator: ScopeDeploy, RoleOwner: ScopeAdmin} {
+	for role, scope := range map[Role]Scope{RoleNone: ScopeNone, RoleViewer: ScopeRead, RoleDeveloper: ScopeDeploy,
+		RoleOperator: ScopeDeploy, RoleOwner: ScopeAdmin} {
 		if got := role.Scope(); got != scope {
 			t.Errorf("role %s is scope %s, want %s", role, got, scope)
 		}
@@ -38,14 +40,17 @@ func TestRights(t *testing.T) {
 		{Rights{}, "none", RoleNone, RoleNone, RoleNone, nil, false, ScopeNone, nil},
 		{Rights{Role: RoleOperator}, "operator", RoleOperator, RoleOperator, RoleOperator, nil, true, ScopeDeploy, nil},
 		{mixed, "viewer; owner in blog; developer in shop", RoleOwner, RoleViewer, RoleOwner, []AppName{"blog", "shop"}, false, ScopeRead, nil},
-		{apps, "operator in blog; viewer in shop", RoleOperator, RoleNone, RoleOperator, []AppName{"blog"}, false, ScopeRead, []AppName{"blog", "shop"}},
-		{ScopeRights(ScopeDeploy, []AppName{"blog"}), "developer in blog", RoleDeveloper, RoleNone, RoleDeveloper, []AppName{"blog"}, false, ScopeDeploy, []AppName{"blog"}},
+		{apps, "operator in blog; viewer in shop", RoleOperator, RoleNone, RoleOperator, []AppName{"blog"}, false, ScopeRead,
+			[]AppName{"blog", "shop"}},
+		{ScopeRights(ScopeDeploy, []AppName{"blog"}), "developer in blog", RoleDeveloper, RoleNone, RoleDeveloper,
+			[]AppName{"blog"}, false, ScopeDeploy, []AppName{"blog"}},
 		{ScopeRights(ScopeAdmin, nil), "owner", RoleOwner, RoleOwner, RoleOwner, nil, true, ScopeAdmin, nil},
 	} {
 		if got := c.rights.String(); got != c.text {
 			t.Errorf("%+v is told as %q, want %q", c.rights, got, c.text)
 		}
-		if c.rights.In("blog") != c.blog || c.rights.In("other") != c.other || c.rights.In("") != c.rights.Role || c.rights.Highest() != c.highest {
+		if c.rights.In("blog") != c.blog || c.rights.In("other") != c.other || c.rights.In("") != c.rights.Role ||
+			c.rights.Highest() != c.highest {
 			t.Errorf("%s: %s in blog, %s in other apps, %s at most", c.text, c.rights.In("blog"), c.rights.In("other"), c.rights.Highest())
 		}
 		if where, everywhere := c.rights.Where(RoleDeveloper); !slices.Equal(where, c.developer) || everywhere != c.everywhere {

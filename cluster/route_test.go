@@ -35,7 +35,8 @@ func TestFailingChecksLeaveHalfInService(t *testing.T) {
 		d.PutApp(App{Name: "blog", Formation: map[ProcessType]int{ProcessWeb: c.wanted}})
 		for i, r := range c.replicas {
 			a := Allocation{ID: AllocationID(fmt.Sprintf("a-%d", i+1)), App: "blog", Type: ProcessWeb, Slot: i + 1, Desired: DesiredRun}
-			a.Observed = map[rune]Observation{'h': {State: AllocationHealthy, Address: "10.0.0.1:80"}, 'u': {State: AllocationUnhealthy, Address: "10.0.0.1:80"},
+			a.Observed = map[rune]Observation{'h': {State: AllocationHealthy, Address: "10.0.0.1:80"},
+				'u': {State: AllocationUnhealthy, Address: "10.0.0.1:80"},
 				'n': {State: AllocationUnhealthy}, 'b': {State: AllocationBackoff}, 'l': {State: AllocationUnhealthy, Address: "10.0.0.1:80"}}[r]
 			if r == 'l' {
 				a.Desired = DesiredDrain
@@ -60,7 +61,8 @@ func TestRoutesHaveTheProtocolOfEachRelease(t *testing.T) {
 	for i, p := range []Protocol{ProtocolHTTP1, ProtocolH2C} {
 		v := ReleaseVersion(i + 1)
 		d.PutRelease(Release{App: "blog", Version: v, Processes: map[ProcessType]Process{ProcessWeb: {Protocol: p}}})
-		d.PutAllocation(Allocation{ID: AllocationID(fmt.Sprintf("a-%d", v)), App: "blog", Release: v, Type: ProcessWeb, Slot: i + 1, Desired: DesiredRun,
+		d.PutAllocation(Allocation{ID: AllocationID(fmt.Sprintf("a-%d", v)), App: "blog", Release: v, Type: ProcessWeb,
+			Slot: i + 1, Desired: DesiredRun,
 			Observed: Observation{State: AllocationHealthy, Address: "10.0.0.1:80"}})
 	}
 	got := map[string]Protocol{}
@@ -134,7 +136,8 @@ func TestRoutesThatHoldRequests(t *testing.T) {
 	d.PutApp(App{Name: "asleep", Current: 3, Formation: map[ProcessType]int{ProcessWeb: 0}, Autoscale: sleeps})
 	d.PutApp(App{Name: "by-hand", Current: 3, Formation: map[ProcessType]int{ProcessWeb: 0}})
 	d.PutApp(App{Name: "crashes", Current: 3, Autoscale: sleeps})
-	d.PutAllocation(Allocation{ID: "a-1", App: "crashes", Type: ProcessWeb, Slot: 1, Desired: DesiredRun, Observed: Observation{State: AllocationBackoff}})
+	d.PutAllocation(Allocation{ID: "a-1", App: "crashes", Type: ProcessWeb, Slot: 1, Desired: DesiredRun,
+		Observed: Observation{State: AllocationBackoff}})
 	d.PutApp(App{Name: "new", Autoscale: sleeps})
 	d.PutApp(App{Name: "starts", Current: 1, Autoscale: sleeps})
 	for i, x := range []struct {
@@ -152,7 +155,8 @@ func TestRoutesThatHoldRequests(t *testing.T) {
 		{"tries-another", 2, Observation{State: AllocationStarting}},
 	} {
 		d.PutApp(App{Name: x.app, Current: 1, Formation: map[ProcessType]int{ProcessWeb: 1}})
-		d.PutAllocation(Allocation{ID: AllocationID(fmt.Sprintf("a-%d", i+2)), App: x.app, Release: x.release, Type: ProcessWeb, Slot: i + 1, Desired: DesiredRun, Observed: x.observed})
+		d.PutAllocation(Allocation{ID: AllocationID(fmt.Sprintf("a-%d", i+2)), App: x.app, Release: x.release,
+			Type: ProcessWeb, Slot: i + 1, Desired: DesiredRun, Observed: x.observed})
 	}
 	wakes := map[AppName]bool{}
 	for _, r := range d.State().Routes().Routes {
@@ -232,7 +236,8 @@ func TestAddressesOpenWithoutAWarningWhereTheyCan(t *testing.T) {
 }
 
 func TestPagesAreHTML(t *testing.T) {
-	for text, good := range map[string]bool{"<h1>Zurück um 8</h1>": true, "": false, "Back soon": false, "\x89PNG<\xff": false, "<p>\x00": false,
+	for text, good := range map[string]bool{"<h1>Zurück um 8</h1>": true, "": false, "Back soon": false,
+		"\x89PNG<\xff": false, "<p>\x00": false,
 		"<p>" + strings.Repeat("a", MaxPageBytes-3): true, "<p>" + strings.Repeat("a", MaxPageBytes-2): false} {
 		if err := ValidatePage(text); (err == nil) != good {
 			t.Errorf("%.20q of %d bytes: %v", text, len(text), err)

@@ -13,7 +13,8 @@ func TestUserNames(t *testing.T) {
 			t.Errorf("%s: %v", good, err)
 		}
 	}
-	for _, bad := range []UserName{"", "Maria", "maria@", "@example.com", "a b", "a/b", "..", ".a", "a.", "a@b@c", "a@-b", "maria@example..com", "mаria", "paas", "scheduler",
+	for _, bad := range []UserName{"", "Maria", "maria@", "@example.com", "a b", "a/b", "..", ".a", "a.", "a@b@c", "a@-b",
+		"maria@example..com", "mаria", "paas", "scheduler",
 		"agent one", "a\n", UserName(strings.Repeat("a", 65)), UserName("a@" + strings.Repeat("a.", 80) + "com")} {
 		if err := bad.Validate(); KindOf(err) != KindInvalid {
 			t.Errorf("%q: %v", bad, err)
@@ -31,7 +32,8 @@ func TestPasswords(t *testing.T) {
 			t.Errorf("%s: %v", good.Reveal(), err)
 		}
 	}
-	for _, bad := range []Redacted{"", "short", "aaaaaaaaaaaaaaaa", "abababababab", "maria@example.com", "Maria@Example.com", "tab\tin the middle", "bad\xff utf-8 text", Redacted(strings.Repeat("abcde", 41))} {
+	for _, bad := range []Redacted{"", "short", "aaaaaaaaaaaaaaaa", "abababababab", "maria@example.com",
+		"Maria@Example.com", "tab\tin the middle", "bad\xff utf-8 text", Redacted(strings.Repeat("abcde", 41))} {
 		err := ValidatePassword("maria@example.com", bad)
 		if KindOf(err) != KindInvalid {
 			t.Errorf("%q: %v", bad.Reveal(), err)

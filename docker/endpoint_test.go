@@ -57,9 +57,11 @@ func TestFindMatchesDockerCommand(t *testing.T) {
 		"a config without contexts": {config: `{"auths":{}}`, want: Endpoint{Host: client.DefaultDockerHost}},
 		"a broken config":           {config: `{"currentContext":`, want: Endpoint{Host: client.DefaultDockerHost}},
 		"docker context use":        {config: `{"currentContext":"desktop"}`, want: Endpoint{Host: desktop, Context: "desktop"}},
-		"DOCKER_CONTEXT wins":       {context: "remote", config: `{"currentContext":"desktop"}`, want: Endpoint{Host: "tcp://10.0.0.7:2376", Context: "remote"}},
-		"back to the default":       {context: "default", config: `{"currentContext":"desktop"}`, want: Endpoint{Host: client.DefaultDockerHost}},
-		"DOCKER_HOST wins":          {host: "unix:///x.sock", context: "remote", config: `{"currentContext":"desktop"}`, want: Endpoint{Host: "unix:///x.sock"}},
+		"DOCKER_CONTEXT wins": {context: "remote", config: `{"currentContext":"desktop"}`,
+			want: Endpoint{Host: "tcp://10.0.0.7:2376", Context: "remote"}},
+		"back to the default": {context: "default", config: `{"currentContext":"desktop"}`, want: Endpoint{Host: client.DefaultDockerHost}},
+		"DOCKER_HOST wins": {host: "unix:///x.sock", context: "remote", config: `{"currentContext":"desktop"}`,
+			want: Endpoint{Host: "unix:///x.sock"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			settings(t, c.config, contexts)
@@ -82,7 +84,8 @@ func TestFindMatchesDockerCommand(t *testing.T) {
 }
 
 func TestUnusableContextIsNamed(t *testing.T) {
-	for name, why := range map[string]string{"ssh": "SSH", "open": "certificate", "empty": "no Docker Engine", "broken": "not valid", "gone": "no context of that name"} {
+	for name, why := range map[string]string{"ssh": "SSH", "open": "certificate", "empty": "no Docker Engine",
+		"broken": "not valid", "gone": "no context of that name"} {
 		settings(t, `{"currentContext":"`+name+`"}`, contexts)
 		_, err := Connect()
 		if cluster.KindOf(err) != cluster.KindUnavailable || !strings.Contains(err.Error(), `"`+name+`"`) || !strings.Contains(err.Error(), why) {

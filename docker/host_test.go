@@ -7,7 +7,8 @@ import (
 )
 
 func TestHostAddressIsTheGateway(t *testing.T) {
-	bridge := network.Inspect{IPAM: network.IPAM{Config: []network.IPAMConfig{{Subnet: "fd00::/64"}, {Subnet: "172.17.0.0/16", Gateway: "172.17.0.1"}}}}
+	bridge := network.Inspect{IPAM: network.IPAM{Config: []network.IPAMConfig{{Subnet: "fd00::/64"},
+		{Subnet: "172.17.0.0/16", Gateway: "172.17.0.1"}}}}
 	if got := HostAddress(&bridge); got != "172.17.0.1" {
 		t.Errorf("got %s", got)
 	}

@@ -83,7 +83,9 @@ func encodeHash(salt, key []byte) string {
 }
 
 // derive computes the key once the semaphore has a free slot.
-func (p *Passwords) derive(ctx context.Context, password cluster.Redacted, salt []byte, memory, passes uint32, lanes uint8) ([]byte, error) {
+func (p *Passwords) derive(
+	ctx context.Context, password cluster.Redacted, salt []byte, memory, passes uint32, lanes uint8,
+) ([]byte, error) {
 	select {
 	case p.slots <- struct{}{}:
 	case <-ctx.Done():

@@ -17,19 +17,22 @@ func TestPasswordHashes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again, err := p.Hash(ctx, "correct horse battery"); err != nil || again == hash || !strings.HasPrefix(hash, "$argon2id$v=19$m=19456,t=2,p=1$") {
+	if again, err := p.Hash(ctx, "correct horse battery"); err != nil || again == hash ||
+		!strings.HasPrefix(hash, "$argon2id$v=19$m=19456,t=2,p=1$") {
 		t.Errorf("hashes %s and %s, %v", hash, again, err)
 	}
 	for _, c := range []struct {
 		hash     string
 		password cluster.Redacted
 		want     bool
-	}{{hash, "correct horse battery", true}, {hash, "correct horse batterz", false}, {hash, "", false}, {"", "correct horse battery", false}, {"", "", false}} {
+	}{{hash, "correct horse battery", true}, {hash, "correct horse batterz", false}, {hash, "", false}, {"",
+		"correct horse battery", false}, {"", "", false}} {
 		if got, err := p.Matches(ctx, c.hash, c.password); err != nil || got != c.want {
 			t.Errorf("%q for %q: %t %v", c.password.Reveal(), c.hash, got, err)
 		}
 	}
-	for _, bad := range []string{"x", "$argon2i$v=19$m=19456,t=2,p=1$YWJj$YWJj", strings.Replace(hash, "v=19", "v=16", 1), hash[:len(hash)-4]} {
+	for _, bad := range []string{"x", "$argon2i$v=19$m=19456,t=2,p=1$YWJj$YWJj", strings.Replace(hash, "v=19", "v=16", 1),
+		hash[:len(hash)-4]} {
 		if got, err := p.Matches(ctx, bad, "correct horse battery"); got || err == nil {
 			t.Errorf("hash %q: %t %v", bad, got, err)
 		}

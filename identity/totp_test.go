@@ -11,8 +11,10 @@ import (
 // The test vectors are from RFC 6238, appendix B. Authenticator apps show their last six digits.
 func TestCodesMatchRFC6238(t *testing.T) {
 	key := CodeKey("12345678901234567890")
-	for at, code := range map[int64]string{59: "287082", 1111111109: "081804", 1111111111: "050471", 1234567890: "005924", 2000000000: "279037", 20000000000: "353130"} {
-		for off, good := range map[time.Duration]bool{0: true, -codePeriod: true, codePeriod: true, -2 * codePeriod: false, 2 * codePeriod: false} {
+	for at, code := range map[int64]string{59: "287082", 1111111109: "081804", 1111111111: "050471", 1234567890: "005924",
+		2000000000: "279037", 20000000000: "353130"} {
+		for off, good := range map[time.Duration]bool{0: true, -codePeriod: true, codePeriod: true, -2 * codePeriod: false,
+			2 * codePeriod: false} {
 			if at+int64(off/time.Second) < 0 {
 				continue
 			}

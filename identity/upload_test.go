@@ -41,7 +41,8 @@ func block(t testing.TB, kind string, der []byte, err error) []byte {
 func sign(t testing.TB, issuer made, key crypto.Signer, change func(*x509.Certificate)) made {
 	t.Helper()
 	now := time.Now()
-	template := &x509.Certificate{SerialNumber: big.NewInt(now.UnixNano()), Subject: pkix.Name{CommonName: "ours"}, NotBefore: now.Add(-time.Hour), NotAfter: now.Add(90 * 24 * time.Hour)}
+	template := &x509.Certificate{SerialNumber: big.NewInt(now.UnixNano()), Subject: pkix.Name{CommonName: "ours"},
+		NotBefore: now.Add(-time.Hour), NotAfter: now.Add(90 * 24 * time.Hour)}
 	change(template)
 	if issuer.cert == nil {
 		issuer = made{template, key}
@@ -88,15 +89,16 @@ func TestParseUpload(t *testing.T) {
 	join := func(parts ...[]byte) []byte { return bytes.Join(parts, []byte("\n")) }
 	crlf := func(b []byte) []byte { return bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n")) }
 	for name, files := range map[string][][]byte{
-		"chain and key":        {join(leaf.pem(), middle.pem()), key8},
-		"wrong order":          {join(root.pem(), middle.pem(), leaf.pem()), keyEC},
-		"all in one":           {join(key8, leaf.pem(), middle.pem())},
-		"the same file twice":  {join(key8, leaf.pem(), middle.pem()), join(key8, leaf.pem(), middle.pem())},
-		"files swapped":        {key8, join(leaf.pem(), middle.pem())},
-		"Windows' line ends":   {crlf(join(leaf.pem(), middle.pem())), crlf(keyEC)},
-		"a byte order mark":    {append([]byte("\ufeff"), join(leaf.pem(), middle.pem())...), append([]byte("\ufeff"), key8...)},
-		"text between":         {join([]byte("subject=shop\n"), leaf.pem(), []byte("issuer=Middle\n"), middle.pem()), key8},
-		"parameters of the EC": {join(leaf.pem(), middle.pem()), join(pem.EncodeToMemory(&pem.Block{Type: "EC PARAMETERS", Bytes: []byte{6, 8}}), keyEC)},
+		"chain and key":       {join(leaf.pem(), middle.pem()), key8},
+		"wrong order":         {join(root.pem(), middle.pem(), leaf.pem()), keyEC},
+		"all in one":          {join(key8, leaf.pem(), middle.pem())},
+		"the same file twice": {join(key8, leaf.pem(), middle.pem()), join(key8, leaf.pem(), middle.pem())},
+		"files swapped":       {key8, join(leaf.pem(), middle.pem())},
+		"Windows' line ends":  {crlf(join(leaf.pem(), middle.pem())), crlf(keyEC)},
+		"a byte order mark":   {append([]byte("\ufeff"), join(leaf.pem(), middle.pem())...), append([]byte("\ufeff"), key8...)},
+		"text between":        {join([]byte("subject=shop\n"), leaf.pem(), []byte("issuer=Middle\n"), middle.pem()), key8},
+		"parameters of the EC": {join(leaf.pem(), middle.pem()),
+			join(pem.EncodeToMemory(&pem.Block{Type: "EC PARAMETERS", Bytes: []byte{6, 8}}), keyEC)},
 	} {
 		up, err := ParseUpload(time.Now(), files...)
 		if err != nil {

@@ -85,7 +85,8 @@ func TestRetryAfterIsHeeded(t *testing.T) {
 }
 
 func TestRegisteredDomain(t *testing.T) {
-	for host, want := range map[string]string{"shop.example.com": "example.com", "a.b.example.co.uk": "example.co.uk", "example.com": "example.com", "com": "com"} {
+	for host, want := range map[string]string{"shop.example.com": "example.com", "a.b.example.co.uk": "example.co.uk",
+		"example.com": "example.com", "com": "com"} {
 		if got := Registered(host); got != want {
 			t.Errorf("Registered(%s) = %s, want %s", host, got, want)
 		}

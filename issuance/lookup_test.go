@@ -50,7 +50,8 @@ func resolver(t *testing.T, records ...string) string {
 func TestNamesAreLookedUpAtTheResolver(t *testing.T) {
 	a := Asker{Cluster: ours, Resolver: resolver(t, "shop.example.com. 60 IN A 203.0.113.3", "shop.example.com. 60 IN AAAA 2001:db8::3",
 		"www.example.com. 60 IN CNAME host.example.net.", "host.example.net. 60 IN A 203.0.113.4")}
-	for host, want := range map[string][]string{"shop.example.com": {"203.0.113.3", "2001:db8::3"}, "www.example.com": {"203.0.113.4"}, "none.example.com": nil} {
+	for host, want := range map[string][]string{"shop.example.com": {"203.0.113.3", "2001:db8::3"},
+		"www.example.com": {"203.0.113.4"}, "none.example.com": nil} {
 		got, err := lookUp(t.Context(), a.Resolver, host)
 		var texts []string
 		for _, ip := range got {

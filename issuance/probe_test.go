@@ -82,11 +82,12 @@ func TestProbeVerdicts(t *testing.T) {
 		https     bool
 		says      string
 	}{
-		"a router":                     {"203.0.113.1", Here, false, ""},
-		"HTTPS alone":                  {"203.0.113.2", Here, true, ""},
-		"a proxy that redirects":       {"203.0.113.5", Here, false, ""},
-		"both families":                {"203.0.113.1 2001:db8::1", Here, false, ""},
-		"another server":               {"203.0.113.3", Elsewhere, false, "leads to 203.0.113.3, which is not this cluster: set an A record to 198.51.100.7"},
+		"a router":               {"203.0.113.1", Here, false, ""},
+		"HTTPS alone":            {"203.0.113.2", Here, true, ""},
+		"a proxy that redirects": {"203.0.113.5", Here, false, ""},
+		"both families":          {"203.0.113.1 2001:db8::1", Here, false, ""},
+		"another server": {"203.0.113.3", Elsewhere, false,
+			"leads to 203.0.113.3, which is not this cluster: set an A record to 198.51.100.7"},
 		"another cluster":              {"203.0.113.4", Elsewhere, false, "not this cluster"},
 		"a parking page":               {"203.0.113.6", Elsewhere, false, "not this cluster"},
 		"cloud metadata":               {"169.254.169.254", Elsewhere, false, "not this cluster"},

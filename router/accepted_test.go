@@ -55,7 +55,9 @@ var accepted = []struct{ name, request, want string }{
 	{"DELETE with a body", "DELETE / HTTP/1.1\r\nHost: HHH\r\nContent-Length: 5\r\n\r\nhello", "DELETE / HHH hello"},
 	{"chunks", "POST / HTTP/1.1\r\nHost: HHH\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nhel\r\n2\r\nlo\r\n0\r\n\r\n", "POST / HHH hello"},
 	{"chunked in capital letters", "POST / HTTP/1.1\r\nHost: HHH\r\nTransfer-Encoding: CHUNKED\r\n\r\n5\r\nhello\r\n0\r\n\r\n", "POST / HHH hello"},
-	{"sizes with zeros first and in capital letters", "POST / HTTP/1.1\r\nHost: HHH\r\nTransfer-Encoding: chunked\r\n\r\n000A\r\nhellohello\r\n000\r\n\r\n", "POST / HHH hellohello"},
+	{"sizes with zeros first and in capital letters",
+		"POST / HTTP/1.1\r\nHost: HHH\r\nTransfer-Encoding: chunked\r\n\r\n000A\r\nhellohello\r\n000\r\n\r\n",
+		"POST / HHH hellohello"},
 	{"extensions of chunks", "POST / HTTP/1.1\r\nHost: HHH\r\nTransfer-Encoding: chunked\r\n\r\n5;a=b;c=\"d e\"\r\nhello\r\n0;x\r\n\r\n", "POST / HHH hello"},
 	{"trailers", "POST / HTTP/1.1\r\nHost: HHH\r\nTrailer: X-Sum\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\nX-Sum: 1\r\n\r\n", "POST / HHH hello"},
 	{"chunks without data", "POST / HTTP/1.1\r\nHost: HHH\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n", "POST / HHH "},
@@ -78,11 +80,13 @@ func TestOddRequestsAreServed(t *testing.T) {
 	replica.Config.DisableGeneralOptionsHandler = true // otherwise net/http would handle "OPTIONS *"
 	replica.Start()
 	defer replica.Close()
-	r.SetTable(tableOf(1, routeTo(host, cluster.Upstream{Allocation: "a-1", Node: "n1", Zone: "a", Address: replica.Listener.Addr().String()})))
+	r.SetTable(tableOf(1, routeTo(host, cluster.Upstream{Allocation: "a-1", Node: "n1", Zone: "a",
+		Address: replica.Listener.Addr().String()})))
 	for _, tt := range accepted {
 		c := r.raw(t, host)
 		br := bufio.NewReader(c)
-		for _, ask := range []struct{ request, want string }{{tt.request, tt.want}, {"GET /next HTTP/1.1\r\nHost: HHH\r\n\r\n", "GET /next HHH "}} {
+		for _, ask := range []struct{ request, want string }{{tt.request, tt.want},
+			{"GET /next HTTP/1.1\r\nHost: HHH\r\n\r\n", "GET /next HHH "}} {
 			fmt.Fprint(c, strings.ReplaceAll(ask.request, "HHH", host))
 			resp, err := http.ReadResponse(br, nil)
 			if err == nil && resp.StatusCode == http.StatusContinue {

@@ -127,7 +127,8 @@ func TestCacheStoresOnlySharedResponses(t *testing.T) {
 			_, first := a.ask(t, c, path, tt.request)
 			resp, second := a.ask(t, c, path, tt.request)
 			if shared := second == first; shared != tt.shared || first != "1" {
-				t.Errorf("%s: %q, asked with %q: first %s, then %s (%s); shared must be %v", proto, tt.answer, tt.request, first, second, resp.Header.Get("Cache-Status"), tt.shared)
+				t.Errorf("%s: %q, asked with %q: first %s, then %s (%s); shared must be %v", proto, tt.answer, tt.request, first,
+					second, resp.Header.Get("Cache-Status"), tt.shared)
 			}
 			if resp.Header.Get("Paas-Cache-Control") != "" && tt.shared {
 				t.Errorf("%s: %q: clients see the field for the router", proto, tt.answer)
@@ -198,7 +199,8 @@ func TestCacheReportsItsStatus(t *testing.T) {
 		t.Errorf("first: %q", got)
 	}
 	resp, _ = a.ask(t, c, "/")
-	if got := resp.Header.Get("Cache-Status"); !strings.HasPrefix(got, "paas; hit; ttl=") || resp.Header.Get("Age") == "" || resp.Header.Get("Date") == "" {
+	if got := resp.Header.Get("Cache-Status"); !strings.HasPrefix(got, "paas; hit; ttl=") ||
+		resp.Header.Get("Age") == "" || resp.Header.Get("Date") == "" {
 		t.Errorf("second: %q, %v", got, resp.Header)
 	}
 	resp, _ = a.ask(t, c, "/", "Cache-Control: no-cache")
@@ -562,7 +564,8 @@ func TestCacheSurvivesRestarts(t *testing.T) {
 	await.True(t, "the files to be found", func() bool {
 		return next.cache.disk.Files() == 1 && next.table.Load().route("a.localhost").load.cached.shares.Load()
 	})
-	if resp, body := next.ask(t, next.client(t), "/"); body != "1" || !strings.Contains(resp.Header.Get("Cache-Status"), "hit") || a.asked.Load() != 1 {
+	if resp, body := next.ask(t, next.client(t), "/"); body != "1" ||
+		!strings.Contains(resp.Header.Get("Cache-Status"), "hit") || a.asked.Load() != 1 {
 		t.Errorf("after a restart: %s %v, asked %d times", body, resp.Header, a.asked.Load())
 	}
 }
@@ -577,7 +580,8 @@ func BenchmarkCached(b *testing.B) {
 			r.SetTable(tableOf(1, cachedRoute("a.localhost", replica)))
 			head := "GET / HTTP/1.1\r\nHost: a.localhost\r\n\r\n"
 			asked := cache.ReadRequest([]byte(head))
-			e := cache.NewEntry(&wire.Head{Status: 200, Line: []byte("200 OK"), Fields: []wire.Field{{Name: []byte("Cache-Control"), Value: []byte("s-maxage=3600")}}},
+			e := cache.NewEntry(&wire.Head{Status: 200, Line: []byte("200 OK"),
+				Fields: []wire.Field{{Name: []byte("Cache-Control"), Value: []byte("s-maxage=3600")}}},
 				&asked, cache.Terms{Born: time.Now(), Fresh: time.Hour}, "Fri, 02 Jan 2026 03:04:05 GMT")
 			e.Complete(make([]byte, 1000))
 			r.cache.store.Put(cache.Scope{App: "app", Edition: 1, Policy: cache.Shared}, "https://a.localhost/", e)

@@ -53,7 +53,8 @@ func TestACanaryGetsItsShareOfTheRequests(t *testing.T) {
 	if len(seen) != 1 || seen[0].App != "app" || seen[0].Release != 2 {
 		t.Fatalf("the router tells of %+v", seen)
 	}
-	if n, o := seen[0].New, seen[0].Old; n.Requests+o.Requests != 800 || n.Failed != n.Requests || n.Requests < 76 || n.Requests > 84 || o.Failed != 0 {
+	if n, o := seen[0].New, seen[0].Old; n.Requests+o.Requests != 800 || n.Failed != n.Requests || n.Requests < 76 ||
+		n.Requests > 84 || o.Failed != 0 {
 		t.Errorf("it counted %d of %d failed, and %d of %d", n.Failed, n.Requests, o.Failed, o.Requests)
 	}
 	r.SetTable(tableOf(3, withCanary(0, old, fresh)))
@@ -86,7 +87,8 @@ func TestNoRequestIsLostToACanary(t *testing.T) {
 		}
 	}
 	await.True(t, "all answers to be counted", func() bool { return r.Canaries()[0].Old.Requests == 50 })
-	if seen := r.Canaries()[0]; seen.New.Failed == 0 || seen.New.Failed != seen.New.Requests || seen.Old.Requests != 50 || seen.Old.Failed != 0 {
+	if seen := r.Canaries()[0]; seen.New.Failed == 0 || seen.New.Failed != seen.New.Requests || seen.Old.Requests != 50 ||
+		seen.Old.Failed != 0 {
 		t.Errorf("it counted %+v", seen)
 	}
 	r.SetTable(tableOf(2, withCanary(10, deaf, backend(t, "new", say("new")))))

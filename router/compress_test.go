@@ -52,7 +52,8 @@ func TestTextIsCompressed(t *testing.T) {
 				if body, err = gzip.NewReader(resp.Body); err != nil {
 					t.Fatal(err)
 				}
-				if h := resp.Header; h.Get("Vary") != "Accept-Encoding" || h.Get("Accept-Ranges") != "" || h.Get("Etag") != "" && h.Get("Etag") != `W/"x"` || resp.ContentLength >= 0 {
+				if h := resp.Header; h.Get("Vary") != "Accept-Encoding" || h.Get("Accept-Ranges") != "" ||
+					h.Get("Etag") != "" && h.Get("Etag") != `W/"x"` || resp.ContentLength >= 0 {
 					t.Errorf("%s, %s: %v", name, tt.answer, h)
 				}
 			}

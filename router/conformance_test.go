@@ -27,7 +27,8 @@ func TestHTTP2Conformance(t *testing.T) {
 	get(t, r.client(t), "https://localhost/") // its certificate is there
 	_, port, _ := net.SplitHostPort(r.HTTPSAddr().String())
 	n, _ := strconv.Atoi(port)
-	c := &config.Config{Host: "localhost", Port: n, Path: "/", Timeout: 20 * time.Second, MaxHeaderLen: 4000, TLS: true, Insecure: true, Strict: true}
+	c := &config.Config{Host: "localhost", Port: n, Path: "/", Timeout: 20 * time.Second, MaxHeaderLen: 4000, TLS: true,
+		Insecure: true, Strict: true}
 	passed := 0
 	for _, group := range []*spec.TestGroup{generic.Spec(), http2.Spec(), hpack.Spec()} {
 		group.Test(c)

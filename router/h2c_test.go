@@ -25,7 +25,8 @@ func h2cBackend(t *testing.T, id cluster.AllocationID, both bool, h http.Handler
 	s.Config.Protocols.SetHTTP1(both)
 	s.Start()
 	t.Cleanup(func() { s.CloseClientConnections(); s.Close() })
-	return cluster.Upstream{Allocation: id, Instance: "web.1", Node: "n1", Zone: "a", Address: s.Listener.Addr().String(), Protocol: cluster.ProtocolH2C}
+	return cluster.Upstream{Allocation: id, Instance: "web.1", Node: "n1", Zone: "a", Address: s.Listener.Addr().String(),
+		Protocol: cluster.ProtocolH2C}
 }
 
 // sayProtocol responds with the protocol, the host and the size of the request.
@@ -81,7 +82,8 @@ func TestH2CReplicasHaveTheSameTime(t *testing.T) {
 		up.Protocol = cluster.ProtocolH2C
 		b.r.SetTable(tableOf(1, routeTo("a.localhost", up.Upstream)))
 		began := time.Now()
-		if status, body := get(t, b.client(t, "h2"), "https://a.localhost/"); status != http.StatusGatewayTimeout || !strings.Contains(body, "H-timeout") {
+		if status, body := get(t, b.client(t, "h2"), "https://a.localhost/"); status != http.StatusGatewayTimeout ||
+			!strings.Contains(body, "H-timeout") {
 			t.Errorf("%d %s", status, body)
 		}
 		between(t, "504", time.Since(began), b.r.limits.FirstByte, b.r.limits.FirstByte+time.Second)

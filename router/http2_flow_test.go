@@ -102,8 +102,10 @@ type step struct {
 }
 
 func drawStep(t *rapid.T) step {
-	return step{rapid.SampledFrom([]string{"open", "open", "body", "body", "body", "end", "allow", "allow all", "initial", "leave"}).Draw(t, "what"),
-		rapid.IntRange(0, 100).Draw(t, "on"), rapid.Int64Range(0, 1<<17).Draw(t, "n"), rapid.Int64Range(0, 100).Draw(t, "less"), rapid.Bool().Draw(t, "flag")}
+	return step{rapid.SampledFrom([]string{"open", "open", "body", "body", "body", "end", "allow", "allow all", "initial",
+		"leave"}).Draw(t, "what"),
+		rapid.IntRange(0, 100).Draw(t, "on"), rapid.Int64Range(0, 1<<17).Draw(t, "n"), rapid.Int64Range(0, 100).Draw(t,
+			"less"), rapid.Bool().Draw(t, "flag")}
 }
 
 func (w *window) act(x step) {

@@ -60,7 +60,8 @@ func (f *frames) ask(method, path string, ends bool, fields ...string) uint32 {
 	f.t.Helper()
 	id := f.next
 	f.next += 2
-	f.must(f.WriteHeaders(http2.HeadersFrameParam{StreamID: id, EndStream: ends, EndHeaders: true, BlockFragment: blockOf(method, path, fields...)}))
+	f.must(f.WriteHeaders(http2.HeadersFrameParam{StreamID: id, EndStream: ends, EndHeaders: true,
+		BlockFragment: blockOf(method, path, fields...)}))
 	return id
 }
 

@@ -33,9 +33,10 @@ func withHTTP3(c *Config) { c.HTTP3, c.HTTPS = true, ownAddress() }
 
 // transport3 finds every host at address.
 func transport3(address string, config *tls.Config) *http3.Transport {
-	return &http3.Transport{TLSClientConfig: config, Dial: func(ctx context.Context, _ string, t *tls.Config, c *quic.Config) (*quic.Conn, error) {
-		return quic.DialAddr(ctx, address, t, c)
-	}}
+	return &http3.Transport{TLSClientConfig: config,
+		Dial: func(ctx context.Context, _ string, t *tls.Config, c *quic.Config) (*quic.Conn, error) {
+			return quic.DialAddr(ctx, address, t, c)
+		}}
 }
 
 // client3 speaks HTTP/3 only.
@@ -68,7 +69,8 @@ func TestHTTP3ForwardsLikeHTTP2(t *testing.T) {
 		if body != "" {
 			req, _ = http.NewRequest(method, url, strings.NewReader(body))
 		}
-		req.Header = http.Header{"Cookie": {"c=3", "d=4"}, "X-Forwarded-For": {"203.0.113.9"}, "X-App": {"x", "y"}, "User-Agent": {"test"}, "Accept-Encoding": {"identity"}}
+		req.Header = http.Header{"Cookie": {"c=3", "d=4"}, "X-Forwarded-For": {"203.0.113.9"}, "X-App": {"x", "y"},
+			"User-Agent": {"test"}, "Accept-Encoding": {"identity"}}
 		resp, err := c.Do(req)
 		if err != nil {
 			t.Fatalf("%s %s: %v", method, url, err)
@@ -82,7 +84,8 @@ func TestHTTP3ForwardsLikeHTTP2(t *testing.T) {
 		return fmt.Sprintln(resp.StatusCode, resp.ContentLength, resp.Header) + answer
 	}
 	h2, h3 := r.client(t), r.client3(t)
-	for _, tt := range [][3]string{{"GET", "/a%2Fb/?x=1&y=%20"}, {"HEAD", "/"}, {"DELETE", "/x"}, {"POST", "/"}, {"POST", "/", "body"}, {"PUT", "//x", "body"}} {
+	for _, tt := range [][3]string{{"GET", "/a%2Fb/?x=1&y=%20"}, {"HEAD", "/"}, {"DELETE", "/x"}, {"POST", "/"},
+		{"POST", "/", "body"}, {"PUT", "//x", "body"}} {
 		two, three := ask(h2, tt[0], "https://a.localhost"+tt[1], tt[2]), ask(h3, tt[0], "https://a.localhost"+tt[1], tt[2])
 		if two != three {
 			t.Errorf("%s %s over HTTP/2:\n%s\nand over HTTP/3:\n%s", tt[0], tt[1], two, three)
@@ -226,7 +229,8 @@ func TestHTTP3Refuses(t *testing.T) {
 			t.Errorf("%s: %v", tt.code, err)
 			continue
 		}
-		if body := readAll(t, resp); resp.StatusCode != tt.status || resp.Header.Get("X-Router-Error") != tt.code || !strings.Contains(body, tt.code) {
+		if body := readAll(t, resp); resp.StatusCode != tt.status || resp.Header.Get("X-Router-Error") != tt.code ||
+			!strings.Contains(body, tt.code) {
 			t.Errorf("%s: %d %v", tt.code, resp.StatusCode, resp.Header)
 		}
 	}
@@ -357,7 +361,8 @@ func TestHTTP3CallsOfGRPC(t *testing.T) {
 	up, _, _ := grpcBackend(t, "a-1")
 	r.SetTable(tableOf(1, routeTo("a.localhost", up), routeTo("b.localhost")))
 	for host, want := range map[string]string{"a.localhost": "0", "b.localhost": "14"} {
-		resp, err := r.client3(t).Post("https://"+host+"/grpc.testing.TestService/UnaryCall", "application/grpc", bytes.NewReader(make([]byte, 5)))
+		resp, err := r.client3(t).Post("https://"+host+"/grpc.testing.TestService/UnaryCall", "application/grpc",
+			bytes.NewReader(make([]byte, 5)))
 		if err != nil {
 			t.Fatal(err)
 		}

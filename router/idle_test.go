@@ -136,7 +136,8 @@ func (b *bubble) connect2(ctx context.Context) (*tls.Conn, error) {
 			b.r.serveHTTP2(server, "a.localhost")
 		}
 	}()
-	client := tls.Client(near, &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP256}, ServerName: "a.localhost", NextProtos: []string{"h2"}})
+	client := tls.Client(near, &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP256},
+		ServerName: "a.localhost", NextProtos: []string{"h2"}})
 	return client, client.HandshakeContext(ctx)
 }
 

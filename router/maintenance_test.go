@@ -55,7 +55,8 @@ func TestMaintenanceShowsAPage(t *testing.T) {
 			t.Fatal(err)
 		}
 		body := readAll(t, resp)
-		if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "300" || resp.Header.Get("Content-Type") != tt.contentType || !strings.Contains(body, tt.want) {
+		if resp.StatusCode != 503 || resp.Header.Get("Retry-After") != "300" ||
+			resp.Header.Get("Content-Type") != tt.contentType || !strings.Contains(body, tt.want) {
 			t.Errorf("%q %q: %d %v\n%s", tt.page, tt.accept, resp.StatusCode, resp.Header, body)
 		}
 	}

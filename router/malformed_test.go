@@ -47,9 +47,12 @@ func TestHTTP2NoiseHurtsNothing(t *testing.T) {
 		stream      uint32
 		payload     []byte
 	}
-	heads := [][]byte{blockOf("GET", "/"), blockOf("POST", "/", "content-length", "5"), blockOf("POST", "/", "te", "trailers"), blockOf("HEAD", "/x", "cookie", "a=b", "cookie", "c=d"), {0x82}, {0, 1, 'x', 1, 'y'}}
+	heads := [][]byte{blockOf("GET", "/"), blockOf("POST", "/", "content-length", "5"),
+		blockOf("POST", "/", "te", "trailers"), blockOf("HEAD", "/x", "cookie", "a=b", "cookie", "c=d"), {0x82}, {0, 1, 'x', 1, 'y'}}
 	frames := rapid.SliceOfN(rapid.Custom(func(d *rapid.T) frame {
-		f := frame{byte(rapid.IntRange(0, 10).Draw(d, "kind")), byte(rapid.SampledFrom([]int{0, 1, 4, 5, 5, 8, 13, 0x20, 0xff}).Draw(d, "flags")), uint32(rapid.IntRange(0, 9).Draw(d, "stream")), nil}
+		f := frame{byte(rapid.IntRange(0, 10).Draw(d, "kind")),
+			byte(rapid.SampledFrom([]int{0, 1, 4, 5, 5, 8, 13, 0x20, 0xff}).Draw(d, "flags")),
+			uint32(rapid.IntRange(0, 9).Draw(d, "stream")), nil}
 		switch rapid.IntRange(0, 3).Draw(d, "payload") {
 		case 0:
 			f.payload = rapid.SliceOfN(rapid.Byte(), 0, 40).Draw(d, "bytes")
@@ -134,7 +137,8 @@ func TestRequestsOnOneConnection(t *testing.T) {
 		}
 	})
 	requests := rapid.SliceOfN(rapid.Custom(func(d *rapid.T) sentence {
-		return sentence{rapid.SampledFrom([]string{"GET", "POST", "HEAD", "PUT"}).Draw(d, "method"), rapid.SampledFrom([]string{"/plain", "/plain", "/chunks", "/early", "/break"}).Draw(d, "path"),
+		return sentence{rapid.SampledFrom([]string{"GET", "POST", "HEAD", "PUT"}).Draw(d, "method"),
+			rapid.SampledFrom([]string{"/plain", "/plain", "/chunks", "/early", "/break"}).Draw(d, "path"),
 			rapid.SampledFrom([]int{0, 0, 1, 100, 5000, 50000}).Draw(d, "body"), rapid.Bool().Draw(d, "chunked")}
 	}), 1, 12)
 	rapid.Check(t, func(drawn *rapid.T) {
@@ -156,7 +160,8 @@ func TestRequestsOnOneConnection(t *testing.T) {
 					}
 					body, err := io.ReadAll(resp.Body)
 					want := fmt.Sprint(q.path, "/", i)
-					if got := resp.Header.Get("X-Path"); err != nil || resp.StatusCode == 200 && got != want || (resp.StatusCode == 502) != (q.path == "/break") {
+					if got := resp.Header.Get("X-Path"); err != nil || resp.StatusCode == 200 && got != want ||
+						(resp.StatusCode == 502) != (q.path == "/break") {
 						drawn.Errorf("request %d, %s: %s, answer to %q, %q, %v", i, want, resp.Status, got, body, err)
 						return
 					}

@@ -29,7 +29,8 @@ func keepPublic(t *testing.T, s *certstest.Store, directory, host string, serial
 		t.Fatal(err)
 	}
 	const day = 24 * time.Hour
-	template := &x509.Certificate{SerialNumber: big.NewInt(serial), DNSNames: []string{host}, NotBefore: time.Now().Add(-88 * day), NotAfter: time.Now().Add(2 * day)}
+	template := &x509.Certificate{SerialNumber: big.NewInt(serial), DNSNames: []string{host},
+		NotBefore: time.Now().Add(-88 * day), NotAfter: time.Now().Add(2 * day)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +65,8 @@ func TestOldCertificatesServeWhileTheCAIsDown(t *testing.T) {
 	dirs := []string{certstest.TempDir(t), certstest.TempDir(t), certstest.TempDir(t)}
 	begin := func(i int) *running {
 		return start(t, s, func(c *Config) {
-			c.Dir, c.Node, c.ACME = dirs[i], cluster.NodeID(fmt.Sprintf("%d123456789abcdef", i)), certs.ACMEConfig{Directory: directory, Email: "ops@example.com"}
+			c.Dir, c.Node, c.ACME = dirs[i], cluster.NodeID(fmt.Sprintf("%d123456789abcdef",
+				i)), certs.ACMEConfig{Directory: directory, Email: "ops@example.com"}
 		})
 	}
 	old := func(r *running) bool {

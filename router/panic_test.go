@@ -21,7 +21,8 @@ func TestAFaultEndsOneConnection(t *testing.T) {
 			return new(net.Dialer).DialContext(ctx, "tcp", u.Address)
 		}
 	})
-	r.SetTable(tableOf(1, routeTo("a.localhost", cluster.Upstream{Allocation: "fault"}), routeTo("b.localhost", backend(t, "b-1", say("good")))))
+	r.SetTable(tableOf(1, routeTo("a.localhost", cluster.Upstream{Allocation: "fault"}),
+		routeTo("b.localhost", backend(t, "b-1", say("good")))))
 	for _, c := range []*http.Client{r.client(t), r.client1(t)} {
 		if resp, err := c.Get("https://a.localhost/"); err == nil {
 			t.Errorf("answer = %d", resp.StatusCode)

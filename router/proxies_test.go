@@ -108,7 +108,8 @@ func TestPROXYProtocol(t *testing.T) {
 				_, err = io.WriteString(c, "GET / HTTP/1.1\r\nHost: a.localhost\r\nConnection: close\r\n\r\n")
 				answer, _ := io.ReadAll(bufio.NewReader(c))
 				_ = c.Close()
-				good := name == "https" && strings.Contains(string(answer), `"X-Forwarded-For":["`+want+`"]`) || name == "http" && strings.Contains(string(answer), " 308 ")
+				good := name == "https" && strings.Contains(string(answer), `"X-Forwarded-For":["`+want+`"]`) ||
+					name == "http" && strings.Contains(string(answer), " 308 ")
 				if allowed := version == 0 || trusted == "127.0.0.1"; good != allowed {
 					t.Errorf("version %d on %s, trusted %s: %v %q", version, name, trusted, err, answer)
 				}

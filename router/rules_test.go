@@ -79,7 +79,8 @@ func TestPasswordOpensTheApp(t *testing.T) {
 			}
 		}
 		for header, good := range map[string]bool{"": false, "Basic c3RhZ2luZzpjb3JyZWN0IGhvcnNl": true} {
-			ws, resp, err := websocket.Dial(t.Context(), "wss://a.localhost/", &websocket.DialOptions{HTTPClient: r.client1(t), HTTPHeader: http.Header{"Authorization": {header}}})
+			ws, resp, err := websocket.Dial(t.Context(), "wss://a.localhost/",
+				&websocket.DialOptions{HTTPClient: r.client1(t), HTTPHeader: http.Header{"Authorization": {header}}})
 			if (err == nil) != good {
 				t.Errorf("%s: WebSocket with %q: %v, %v", name, header, resp, err)
 			}
@@ -190,7 +191,8 @@ func TestAddressesAndRates(t *testing.T) {
 	r.rest(t)
 	_ = r.Readings() // reports new counters as zero
 	text := fmt.Sprint(r.Readings(), r.Requests())
-	for _, want := range []string{`paas_router_errors_total{code="H-rate"}`, `paas_router_errors_total{code="H-address"}`, "403 ", "level warn", "H-address 198.51.100.1 ", "client 198.51.100.1", "client 2001:db8:1::3"} {
+	for _, want := range []string{`paas_router_errors_total{code="H-rate"}`, `paas_router_errors_total{code="H-address"}`,
+		"403 ", "level warn", "H-address 198.51.100.1 ", "client 198.51.100.1", "client 2001:db8:1::3"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("%q is nowhere in %.3000s", want, text)
 		}
@@ -204,7 +206,8 @@ func TestAddressesAndRates(t *testing.T) {
 }
 
 func TestRatesAreFormattedInWords(t *testing.T) {
-	for text, want := range map[string]string{"1/h": "1 request in an hour", "20/s": "20 requests in a second", "100/m": "100 requests in a minute"} {
+	for text, want := range map[string]string{"1/h": "1 request in an hour", "20/s": "20 requests in a second",
+		"100/m": "100 requests in a minute"} {
 		rate, err := cluster.ParseRate(text)
 		if got := formatRate(rate); err != nil || got != want {
 			t.Errorf("%s: %q, %v", text, got, err)

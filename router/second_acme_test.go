@@ -24,7 +24,8 @@ func TestACMESecondAuthority(t *testing.T) {
 		t.Errorf("the second authority's certificate lives from %v to %v", leaf.NotBefore, leaf.NotAfter)
 	}
 	first := startPebbleWith(t, portOf(r.HTTPAddr()), portOf(r.HTTPSAddr()), map[string]any{"profiles": map[string]any{
-		"default": map[string]any{"description": "default", "validityPeriod": 7776000}, "brief": map[string]any{"description": "short-lived", "validityPeriod": 576000}}})
+		"default": map[string]any{"description": "default",
+			"validityPeriod": 7776000}, "brief": map[string]any{"description": "short-lived", "validityPeriod": 576000}}})
 	set.Directory, set.CA = first.acme.Directory, first.acme.CA+second.acme.CA
 	r.SetACME(set)
 	r.SetTable(tableOf(2, publicRoute("shop.example.com", up), publicRoute("blog.example.com", up)))

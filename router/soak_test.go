@@ -50,7 +50,8 @@ func TestFaultSoak(t *testing.T) {
 		time.AfterFunc(6*time.Second, func() { wait.Notify(s.rested) })
 		<-s.rested // connections to replicas end
 		heap, goroutines = append(heap, inUse()>>10), append(goroutines, runtime.NumGoroutine())
-		t.Logf("%v: %d requests, %d table changes, %d goroutines, %d KB", time.Since(began).Round(time.Second), s.requests.Load(), s.changes.Load(), goroutines[len(goroutines)-1], heap[len(heap)-1])
+		t.Logf("%v: %d requests, %d table changes, %d goroutines, %d KB", time.Since(began).Round(time.Second),
+			s.requests.Load(), s.changes.Load(), goroutines[len(goroutines)-1], heap[len(heap)-1])
 	}
 	first, last := 1, len(heap)-1 // the first round fills pools
 	if goroutines[last] > goroutines[first]+20 || heap[last] > heap[first]*5/4+2<<10 {

@@ -59,7 +59,9 @@ func TestBrowsersStayWithTheirReplica(t *testing.T) {
 				t.Fatalf("%s: %s answered after %s, with cookie %q", name, id, first, again)
 			}
 		}
-		ws, _, err := websocket.Dial(t.Context(), "wss://a.localhost/", &websocket.DialOptions{HTTPClient: r.client1(t), HTTPHeader: http.Header{"Cookie": {"x=1; " + strings.Split(set[0], ";")[0]}}})
+		ws, _, err := websocket.Dial(t.Context(), "wss://a.localhost/",
+			&websocket.DialOptions{HTTPClient: r.client1(t),
+				HTTPHeader: http.Header{"Cookie": {"x=1; " + strings.Split(set[0], ";")[0]}}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -93,7 +95,8 @@ func TestBrowsersStayWithTheirReplica(t *testing.T) {
 
 // TestSharedReadsAllFields: an app and its framework may each send a Cache-Control.
 func TestSharedReadsAllFields(t *testing.T) {
-	for text, want := range map[string]bool{"Cache-Control: no-transform\r\nCache-Control: Public\r\n": true, "Cache-Control: private\r\n": false, "": false} {
+	for text, want := range map[string]bool{"Cache-Control: no-transform\r\nCache-Control: Public\r\n": true,
+		"Cache-Control: private\r\n": false, "": false} {
 		var h wire.Head
 		if err := h.ParseResponse([]byte("HTTP/1.1 200 OK\r\n" + text + "\r\n")); err != nil {
 			t.Fatal(err)

@@ -13,7 +13,8 @@ import (
 func manyHosts(n int, replica cluster.Upstream) *cluster.RouteTable {
 	t := tableOf(1, routeTo("a.localhost", replica))
 	for i := range n {
-		t.Routes = append(t.Routes, cluster.Route{Host: cluster.Hostname(fmt.Sprintf("app-%d.localhost", i)), App: cluster.AppName(fmt.Sprintf("app-%d", i)), Internal: true,
+		t.Routes = append(t.Routes, cluster.Route{Host: cluster.Hostname(fmt.Sprintf("app-%d.localhost", i)),
+			App: cluster.AppName(fmt.Sprintf("app-%d", i)), Internal: true,
 			Upstreams: []cluster.Upstream{{Allocation: cluster.AllocationID(fmt.Sprintf("a-%d", i)), Zone: "a", Address: "127.0.0.1:9"}}})
 	}
 	return t
@@ -22,7 +23,8 @@ func manyHosts(n int, replica cluster.Upstream) *cluster.RouteTable {
 // withHosts returns a router that does not run, and its table.
 func withHosts(b *testing.B, n int) (*Router, *cluster.RouteTable) {
 	b.Helper()
-	r, err := New(Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: "0123456789abcdef", Zone: "a", Dir: b.TempDir(), Certificates: certstest.NewStore(b)})
+	r, err := New(Config{HTTP: "127.0.0.1:0", HTTPS: "127.0.0.1:0", Node: "0123456789abcdef", Zone: "a", Dir: b.TempDir(),
+		Certificates: certstest.NewStore(b)})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -41,7 +43,8 @@ func BenchmarkChange(b *testing.B) {
 			for i := range b.N {
 				next := *table
 				next.Index, next.Routes = uint64(i+2), slices.Clone(table.Routes)
-				next.Routes[1].Upstreams = []cluster.Upstream{{Allocation: cluster.AllocationID(fmt.Sprint("new-", i)), Zone: "a", Address: "127.0.0.1:9"}}
+				next.Routes[1].Upstreams = []cluster.Upstream{{Allocation: cluster.AllocationID(fmt.Sprint("new-", i)), Zone: "a",
+					Address: "127.0.0.1:9"}}
 				r.SetTable(&next)
 			}
 			b.ReportMetric(float64((cpuTime()-before).Microseconds())/float64(b.N), "cpu-µs/change")

@@ -32,10 +32,13 @@ func TestWebSocketsOverHTTP2(t *testing.T) {
 		}
 	})))))
 	a := r.abuser(t)
-	head := slices.Concat(h2Field(":method", "CONNECT"), h2Field(":protocol", "websocket"), h2Field(":scheme", "https"), h2Field(":authority", "a.localhost"),
-		h2Field(":path", "/chat"), h2Field("sec-websocket-version", "13"), h2Field("sec-websocket-protocol", "echo"), h2Field("origin", "https://a.localhost"))
+	head := slices.Concat(h2Field(":method", "CONNECT"), h2Field(":protocol", "websocket"), h2Field(":scheme", "https"),
+		h2Field(":authority", "a.localhost"),
+		h2Field(":path", "/chat"), h2Field("sec-websocket-version", "13"), h2Field("sec-websocket-protocol",
+			"echo"), h2Field("origin", "https://a.localhost"))
 	_, _ = a.conn.Write(h2Frame(h2Headers, h2EndHeaders, 1, head))
-	if kind, block := a.next(); kind != h2Headers || bytes.IndexByte(block[:2], 0x88) < 0 || !bytes.Contains(block, []byte("echo")) || bytes.Contains(block, []byte("sec-websocket-accept")) {
+	if kind, block := a.next(); kind != h2Headers || bytes.IndexByte(block[:2], 0x88) < 0 ||
+		!bytes.Contains(block, []byte("echo")) || bytes.Contains(block, []byte("sec-websocket-accept")) {
 		t.Fatalf("answered by frame %d, %q", kind, block)
 	}
 	await.True(t, "the socket to count", func() bool { return r.load("a-1") == 1 })

@@ -28,7 +28,8 @@ func uploadedPEM(t *testing.T, names ...string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: names, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+	template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: names, NotBefore: time.Now().Add(-time.Hour),
+		NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +38,8 @@ func uploadedPEM(t *testing.T, names ...string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})...)
+	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}),
+		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER})...)
 }
 
 func covered(rt cluster.Route, id cluster.CertificateID) cluster.Route {
@@ -81,7 +83,8 @@ func TestUploadedCertificatesAreServed(t *testing.T) {
 	in := func(c *Config) { c.Dir = dir }
 	r := start(t, s, in)
 	all, eu := backend(t, "a-1", say("all")), backend(t, "a-2", say("eu"))
-	r.SetTable(tableOf(1, covered(publicRoute("*.shop.example.com", all), "00000000000a"), covered(publicRoute("eu.shop.example.com", eu), "00000000000a")))
+	r.SetTable(tableOf(1, covered(publicRoute("*.shop.example.com", all), "00000000000a"),
+		covered(publicRoute("eu.shop.example.com", eu), "00000000000a")))
 	serves := func(r *running) {
 		t.Helper()
 		for host, want := range map[string]string{"fr.shop.example.com": "all", "eu.shop.example.com": "eu"} {

@@ -50,7 +50,9 @@ func AlertSpan(r *cluster.AlertRule) (back, step time.Duration) {
 
 // Alerts returns the alerts that start, and the firing alerts that resolve. rules lists all rules; findings covers the
 // rules whose query succeeded.
-func Alerts(fire []*cluster.Alert, rules []cluster.AlertRule, findings []Finding, now time.Time) (begun []cluster.Alert, ended []cluster.AlertID) {
+func Alerts(
+	fire []*cluster.Alert, rules []cluster.AlertRule, findings []Finding, now time.Time,
+) (begun []cluster.Alert, ended []cluster.AlertID) {
 	on := map[cluster.AlertName]bool{}
 	for _, r := range rules {
 		on[r.Name] = !r.Off

@@ -117,12 +117,14 @@ func TestCanaryOutcomes(t *testing.T) {
 		{"the app restarts", fine, func(s *sim) { s.count(good, most); s.restart("blog", "web") }, "v2", "0.25 %", 7 * time.Minute},
 		{"it is promoted by hand", fine, func(s *sim) {
 			s.change(func(d *cluster.Draft) {
-				s.commitDeployment(d, cluster.DeploymentUpdate{ID: s.state.ActiveDeployment("blog").ID, Canary: cluster.CanaryEnds, Verdict: "promoted by ada"})
+				s.commitDeployment(d, cluster.DeploymentUpdate{ID: s.state.ActiveDeployment("blog").ID, Canary: cluster.CanaryEnds,
+					Verdict: "promoted by ada"})
 			})
 		}, "v2", "promoted by ada", 5 * time.Second},
 		{"it is cancelled", fine, func(s *sim) {
 			s.change(func(d *cluster.Draft) {
-				s.commitDeployment(d, cluster.DeploymentUpdate{ID: s.state.ActiveDeployment("blog").ID, State: cluster.DeploymentCancelled, Failure: &cluster.Failure{Message: "cancelled by ada"}})
+				s.commitDeployment(d, cluster.DeploymentUpdate{ID: s.state.ActiveDeployment("blog").ID,
+					State: cluster.DeploymentCancelled, Failure: &cluster.Failure{Message: "cancelled by ada"}})
 			})
 		}, "v1", "cancelled by ada", time.Second},
 	} {
@@ -207,7 +209,8 @@ func TestCanariesEnd(t *testing.T) {
 				}
 			},
 			"count": func(t *rapid.T) {
-				s.count(responses(400, uint64(rapid.SampledFrom([]int{1, 40}).Draw(t, "failed")), time.Millisecond), responses(3600, 4, time.Millisecond))
+				s.count(responses(400, uint64(rapid.SampledFrom([]int{1, 40}).Draw(t, "failed")), time.Millisecond),
+					responses(3600, 4, time.Millisecond))
 			},
 			"scale":   func(t *rapid.T) { s.scale("blog", "web", rapid.IntRange(0, 3).Draw(t, "to")) },
 			"restart": func(*rapid.T) { s.restart("blog", "web") },

@@ -140,7 +140,8 @@ func TestUpdatesAlwaysFinish(t *testing.T) {
 			sizes[name] = int64(rapid.IntRange(1, 3).Draw(t, "size")) * 50
 			update(name)
 			s.settle()
-			for n := 2; s.state.ActiveDeployment(name) == nil && n <= rapid.IntRange(1, 8).Draw(t, "replicas") && len(Fit(s.state, name, formation{"web": n})) == 0; n++ {
+			for n := 2; s.state.ActiveDeployment(name) == nil && n <= rapid.IntRange(1, 8).Draw(t, "replicas") &&
+				len(Fit(s.state, name, formation{"web": n})) == 0; n++ {
 				s.scale(name, "web", n)
 				s.settle()
 			}
@@ -169,8 +170,10 @@ func TestUpdatesAlwaysFinish(t *testing.T) {
 			if running[a.Name] == 0 {
 				continue
 			}
-			if r, err := s.state.Release(a.Name, a.Latest); err != nil || r.State != cluster.ReleaseSucceeded || len(s.run(a.Name)) != running[a.Name] {
-				t.Fatalf("the update of %s did not end well: %+v, runs %v of %d\n%s", a.Name, s.state.ActiveDeployment(a.Name), s.run(a.Name), running[a.Name], s.dump())
+			if r, err := s.state.Release(a.Name, a.Latest); err != nil || r.State != cluster.ReleaseSucceeded ||
+				len(s.run(a.Name)) != running[a.Name] {
+				t.Fatalf("the update of %s did not end well: %+v, runs %v of %d\n%s", a.Name, s.state.ActiveDeployment(a.Name),
+					s.run(a.Name), running[a.Name], s.dump())
 			}
 		}
 		yielded += s.yielded

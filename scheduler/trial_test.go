@@ -38,8 +38,10 @@ func (s *sim) commitRelapse(d *cluster.Draft, u cluster.DeploymentUpdate) {
 		s.t.Fatal(err)
 	}
 	id := release{x.App, x.Release}
-	if slices.Contains(s.relapsed, id) || slices.Contains(s.relapsed, release{x.App, x.From}) || back.State != cluster.ReleaseSucceeded || app.Current != x.Release || x.From >= x.Release {
-		s.t.Fatalf("%s goes back from %s to %s, which has %s; taken back before: %v\n%s", x.App, x.Release, x.From, back.State, s.relapsed, s.dump())
+	if slices.Contains(s.relapsed, id) || slices.Contains(s.relapsed, release{x.App, x.From}) ||
+		back.State != cluster.ReleaseSucceeded || app.Current != x.Release || x.From >= x.Release {
+		s.t.Fatalf("%s goes back from %s to %s, which has %s; taken back before: %v\n%s", x.App, x.Release, x.From,
+			back.State, s.relapsed, s.dump())
 	}
 	s.relapsed = append(s.relapsed, id)
 	x.State, x.Failure, x.FinishedAt = u.State, u.Failure, s.now

@@ -105,7 +105,8 @@ func TestAlertsNotifyOnceAcrossARestart(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h, m := newHost(t), &fakeMetrics{}
 		url, heard := startWebhook(t)
-		if _, err := h.client.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
+		if _, err := h.client.SetAlertTarget(t.Context(), "ops",
+			api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
 			t.Fatal(err)
 		}
 		m.down.Store(true)
@@ -141,7 +142,8 @@ func TestNewLeaderLearnsOfDeliveredNotifications(t *testing.T) {
 	g := newGroup(t, 3)
 	at, others := g.leader()
 	url, heard := startWebhook(t)
-	if _, err := g[at].client.SetAlertTarget(t.Context(), "ops", api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
+	if _, err := g[at].client.SetAlertTarget(t.Context(), "ops",
+		api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
 		t.Fatal(err)
 	}
 	m := &fakeMetrics{}
@@ -166,12 +168,14 @@ func TestAlertTargetsCanBeTested(t *testing.T) {
 		url, heard := startWebhook(t)
 		gone := "http://" + heldport.Address(t)
 		for name, to := range map[cluster.TargetName]string{"ops": url, "old": gone} {
-			if _, err := h.client.SetAlertTarget(t.Context(), name, api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
+			if _, err := h.client.SetAlertTarget(t.Context(), name,
+				api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
 				t.Fatal(err)
 			}
 		}
 		got, err := h.client.TestAlertTargets(t.Context(), "")
-		if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK || !strings.HasPrefix(got[1].Answer, "200") {
+		if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK ||
+			!strings.HasPrefix(got[1].Answer, "200") {
 			t.Errorf("%+v, %v", got, err)
 		}
 		wantNotification(t, heard, "test")

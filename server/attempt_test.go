@@ -45,7 +45,8 @@ func TestRequestIsReplayedToTheNextLeader(t *testing.T) {
 	})
 	next := roundTripper(func(r *http.Request) (*http.Response, error) {
 		body, err := io.ReadAll(r.Body)
-		return &http.Response{StatusCode: http.StatusCreated, Header: http.Header{}, Body: io.NopCloser(strings.NewReader("took " + string(body)))}, err
+		return &http.Response{StatusCode: http.StatusCreated, Header: http.Header{},
+			Body: io.NopCloser(strings.NewReader("took " + string(body)))}, err
 	})
 	f := &forwarder{Plane: c, local: local, proxy: &httputil.ReverseProxy{Rewrite: func(*httputil.ProxyRequest) {}, Transport: next}}
 	w := httptest.NewRecorder()
@@ -71,7 +72,8 @@ func TestResponseOfAnAttemptIsNotRetried(t *testing.T) {
 	}), w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "https://paas/", nil)) {
 		t.Fatal("the answer was held back")
 	}
-	if w.Code != http.StatusServiceUnavailable || w.Body.String() != "full" || w.Header().Get("Paas-Own") == "" || w.Header().Get("Paas-Before") == "" {
+	if w.Code != http.StatusServiceUnavailable || w.Body.String() != "full" || w.Header().Get("Paas-Own") == "" ||
+		w.Header().Get("Paas-Before") == "" {
 		t.Errorf("got %d %q %v", w.Code, w.Body, w.Header())
 	}
 }

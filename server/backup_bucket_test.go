@@ -180,7 +180,8 @@ func TestOnlyChangesThatARestoreNeedsMakeABackupDue(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		before := fingerprint(h.server.Store.State())
-		if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil || fingerprint(h.server.Store.State()) != before {
+		if _, err := h.server.Store.Propose(t.Context(), command.NoteBackup{By: control.Platform()}); err != nil ||
+			fingerprint(h.server.Store.State()) != before {
 			t.Errorf("a backup makes the next one due: %v", err)
 		}
 		if h.createApp("blog"); fingerprint(h.server.Store.State()) == before {

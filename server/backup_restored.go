@@ -34,7 +34,9 @@ func RestoreFile(ctx context.Context, dir string, passphrase cluster.Redacted, r
 type backupTaker func(passphrase cluster.Redacted, r io.Reader) (*Verified, error)
 
 // asBackupFile streams a backup file to take. rest writes the parts that follow the state.
-func asBackupFile(ctx context.Context, h backupHead, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker) (v *Verified, err error) {
+func asBackupFile(
+	ctx context.Context, h backupHead, st *cluster.State, rest func(context.Context, io.Writer) error, take backupTaker,
+) (v *Verified, err error) {
 	passphrase := identity.NewSecret()
 	state := func(w io.Writer) error { return store.WriteBackup(w, st) }
 	err = databases.Piped(ctx, func(ctx context.Context, w io.Writer) error {

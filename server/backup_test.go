@@ -75,7 +75,8 @@ func TestABackupWithImagesRestoresApps(t *testing.T) {
 	}
 
 	_, err := h.client.Rollback(t.Context(), "blog", api.Rollback{})
-	if e := wantKind(t, err, cluster.KindConflict, "image_lost"); !strings.Contains(e.Hint, fmt.Sprintf("git push --force paas %.12s:main", first)) {
+	if e := wantKind(t, err, cluster.KindConflict, "image_lost"); !strings.Contains(e.Hint,
+		fmt.Sprintf("git push --force paas %.12s:main", first)) {
 		t.Errorf("the hint is %q", e.Hint)
 	}
 	c.must("push", "--force", "paas", first+":main") // the command from the hint

@@ -71,7 +71,8 @@ func TestBuildLogEndsWithTheReason(t *testing.T) {
 				t.Fatal(err)
 			}
 			lines := strings.Split(strings.TrimSpace(log.String()), "\n")
-			if end, b := lines[len(lines)-1], last(app); !strings.Contains(end, c.says) || b.State != c.state || strings.Contains(log.String(), "internal error") {
+			if end, b := lines[len(lines)-1], last(app); !strings.Contains(end, c.says) || b.State != c.state ||
+				strings.Contains(log.String(), "internal error") {
 				t.Errorf("%s: the log ends with %q, want %q; the build is %s: %s", app, end, c.says, b.State, b.Failure)
 			}
 		}

@@ -26,7 +26,8 @@ func TestUploadedCertificates(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{"*.xn--bcher-kva.example.com"}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
+		template := &x509.Certificate{SerialNumber: big.NewInt(7), DNSNames: []string{"*.xn--bcher-kva.example.com"},
+			NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour)}
 		der, err := x509.CreateCertificate(rand.Reader, template, template, &key.PublicKey, key)
 		if err != nil {
 			t.Fatal(err)
@@ -38,7 +39,8 @@ func TestUploadedCertificates(t *testing.T) {
 		keyPEM := string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: keyDER}))
 		secret := strings.Split(keyPEM, "\n")[1]
 		wild := api.AddDomain{Host: "*.Bücher.example.com."}
-		if _, err := h.client.AddDomain(t.Context(), "blog", wild); err == nil || !strings.Contains(err.Error(), "no uploaded certificate covers it") {
+		if _, err := h.client.AddDomain(t.Context(), "blog", wild); err == nil ||
+			!strings.Contains(err.Error(), "no uploaded certificate covers it") {
 			t.Errorf("a wildcard without a certificate: %v", err)
 		}
 		added, err := h.client.AddCertificate(t.Context(), api.AddCertificate{Key: cluster.Redacted(keyPEM),

@@ -57,9 +57,11 @@ func (z *dnsServer) ServeDNS(w dns.ResponseWriter, q *dns.Msg) {
 	case q.Opcode == dns.OpcodeUpdate:
 		z.update(q.Ns)
 	case asked.Qtype == dns.TypeSOA && asked.Name == "example.com.":
-		m.Answer = append(m.Answer, &dns.SOA{Hdr: dns.RR_Header{Name: asked.Name, Rrtype: dns.TypeSOA, Class: dns.ClassINET}, Ns: "ns.example.com.", Mbox: "ops.example.com."})
+		m.Answer = append(m.Answer, &dns.SOA{Hdr: dns.RR_Header{Name: asked.Name, Rrtype: dns.TypeSOA, Class: dns.ClassINET},
+			Ns: "ns.example.com.", Mbox: "ops.example.com."})
 	case asked.Qtype == dns.TypeA:
-		m.Answer = append(m.Answer, &dns.A{Hdr: dns.RR_Header{Name: asked.Name, Rrtype: dns.TypeA, Class: dns.ClassINET}, A: net.IPv4(127, 0, 0, 1)})
+		m.Answer = append(m.Answer, &dns.A{Hdr: dns.RR_Header{Name: asked.Name, Rrtype: dns.TypeA, Class: dns.ClassINET},
+			A: net.IPv4(127, 0, 0, 1)})
 	case asked.Qtype == dns.TypeTXT:
 		for _, rr := range z.records {
 			if rr.Header().Name == asked.Name {
@@ -141,7 +143,8 @@ func TestDNSAccountNeedsAPublicDomain(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
 		_, err := h.client.SetDNSAccount(t.Context(), api.SetDNSAccount{Provider: cluster.DNSCloudflare, Secret: "s"})
-		if e := wantKind(t, err, cluster.KindConflict, "dns_account"); !strings.Contains(e.Reason, "no public authority signs names under localhost") {
+		if e := wantKind(t, err, cluster.KindConflict, "dns_account"); !strings.Contains(e.Reason,
+			"no public authority signs names under localhost") {
 			t.Errorf("%v", e)
 		}
 	})

@@ -64,7 +64,8 @@ func TestDrainsFilterLogs(t *testing.T) {
 	if err != nil || made.Name != "blog-https" || len(made.Key) != 64 || strings.Contains(made.Address, "hunter2") {
 		t.Fatalf("got %+v, %v", made, err)
 	}
-	for _, in := range []api.AddDrain{{URL: cluster.Redacted(requests.URL), Sources: []cluster.OutputSource{cluster.OutputRouter}}, {Name: "all", URL: cluster.Redacted(all.URL)}} {
+	for _, in := range []api.AddDrain{{URL: cluster.Redacted(requests.URL),
+		Sources: []cluster.OutputSource{cluster.OutputRouter}}, {Name: "all", URL: cluster.Redacted(all.URL)}} {
 		if _, err := h.client.AddDrain(t.Context(), in); err != nil {
 			t.Fatal(err)
 		}
@@ -102,7 +103,8 @@ func TestDrainsFilterLogs(t *testing.T) {
 		return s["blog-https"].Sent >= 1 && s["https"].Sent == 1 && s["all"].Sent >= 2
 	})
 
-	if got, err := h.client.TestDrain(t.Context(), "blog-https"); err != nil || got.Answer != "HTTP 200 OK" || !one.has("platform blog drain blog-https was tested by tester") {
+	if got, err := h.client.TestDrain(t.Context(), "blog-https"); err != nil || got.Answer != "HTTP 200 OK" ||
+		!one.has("platform blog drain blog-https was tested by tester") {
 		t.Errorf("test: %+v, %v, %v", got, err, one.texts)
 	}
 	if err := h.client.RemoveDrain(t.Context(), "blog-https"); err != nil {
@@ -124,11 +126,13 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 			t.Fatal(err)
 		}
 		c := h.as(token.Text)
-		if _, err := h.client.AddDrain(t.Context(), api.AddDrain{Name: "all", URL: cluster.Redacted(target.URL), Sources: []cluster.OutputSource{cluster.OutputApp}}); err != nil {
+		if _, err := h.client.AddDrain(t.Context(), api.AddDrain{Name: "all", URL: cluster.Redacted(target.URL),
+			Sources: []cluster.OutputSource{cluster.OutputApp}}); err != nil {
 			t.Fatal(err)
 		}
 		for _, app := range []cluster.AppName{"", "shop"} {
-			if _, err := c.AddDrain(t.Context(), api.AddDrain{App: app, URL: cluster.Redacted(target.URL)}); cluster.KindOf(err) != cluster.KindForbidden {
+			if _, err := c.AddDrain(t.Context(), api.AddDrain{App: app,
+				URL: cluster.Redacted(target.URL)}); cluster.KindOf(err) != cluster.KindForbidden {
 				t.Errorf("drain of %q: %v", app, err)
 			}
 		}
@@ -145,7 +149,8 @@ func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
 			t.Errorf("list: %+v, %v", list, err)
 		}
 		// The target is on this host, which only an admin's drain may reach.
-		if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict || !strings.Contains(err.Error(), "only the targets of admins") {
+		if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict ||
+			!strings.Contains(err.Error(), "only the targets of admins") {
 			t.Errorf("test: %v", err)
 		}
 		if len(target.texts) > 0 {
@@ -159,14 +164,17 @@ func TestDrainCountersIncludeAllServers(t *testing.T) {
 	g := newGroup(t, 2)
 	target := newDrainTarget(t)
 	g[0].createApp("blog")
-	if _, err := g[0].client.AddDrain(t.Context(), api.AddDrain{App: "blog", Name: "logs", Sources: []cluster.OutputSource{cluster.OutputApp}, URL: cluster.Redacted(target.URL)}); err != nil {
+	if _, err := g[0].client.AddDrain(t.Context(),
+		api.AddDrain{App: "blog", Name: "logs", Sources: []cluster.OutputSource{cluster.OutputApp},
+			URL: cluster.Redacted(target.URL)}); err != nil {
 		t.Fatal(err)
 	}
 	g.await("both servers have the drain", func() bool {
 		return len(g[0].server.observer.DrainStates()) == 1 && len(g[1].server.observer.DrainStates()) == 1
 	})
 	for i, h := range g {
-		text, err := cbor.Marshal([]cluster.OutputStream{{Labels: []string{"app", "blog", "source", "app"}, Lines: []cluster.OutputLine{{At: 1, Text: h.name}}}})
+		text, err := cbor.Marshal([]cluster.OutputStream{{Labels: []string{"app", "blog", "source", "app"},
+			Lines: []cluster.OutputLine{{At: 1, Text: h.name}}}})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -24,7 +24,8 @@ func TestExpositionOfOneHost(t *testing.T) {
 		ask := func(query string) (int, string) {
 			req := h.get("/metrics" + query)
 			req.Header.Set("Authorization", "Bearer "+h.token)
-			res, err := (&http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}).RoundTrip(req)
+			res, err := (&http.Transport{DialContext: dial, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+				DisableKeepAlives: true}).RoundTrip(req)
 			if err != nil {
 				t.Fatal(err)
 			}

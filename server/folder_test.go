@@ -27,7 +27,8 @@ func TestAnAppIsBuiltFromItsFolder(t *testing.T) {
 			t.Errorf("a tree without the folder: %v", err)
 		}
 		n := &news{}
-		if _, err := h.client.DeploySource(t.Context(), "blog", api.DeploySource{Archive: sourceArchive(t, own), AppFolder: true}, n.add); err != nil {
+		if _, err := h.client.DeploySource(t.Context(), "blog",
+			api.DeploySource{Archive: sourceArchive(t, own), AppFolder: true}, n.add); err != nil {
 			t.Errorf("the folder itself: %v", err)
 		}
 		if a, err := update(""); err != nil || a.Folder != "" {

@@ -70,7 +70,8 @@ func TestDomainsReportPendingCertificates(t *testing.T) {
 		if d := domain(); !strings.Contains(d.Missing, "50 new names of example.com in 7 days") || !d.NextTry.Equal(now.Add(7*24*time.Hour)) {
 			t.Errorf("without room in the week: %+v", d)
 		}
-		keep(issuance.HostKey(authority, "new.example.com"), issuance.HostOrders{Until: now.Add(time.Hour), Problem: "the certificate authority says: CAA forbids it"})
+		keep(issuance.HostKey(authority, "new.example.com"),
+			issuance.HostOrders{Until: now.Add(time.Hour), Problem: "the certificate authority says: CAA forbids it"})
 		if d := domain(); !strings.Contains(d.Missing, "CAA forbids it") || !d.NextTry.Equal(now.Add(time.Hour)) {
 			t.Errorf("after a refusal: %+v", d)
 		}

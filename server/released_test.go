@@ -107,8 +107,9 @@ func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.S
 	}
 	want := map[cluster.AppName]string{"kv": "a-value-in-valkey", "shop": "a-line-on-the-volume"}
 	for a := range st.Archives() {
-		shelf, err := archive.NewShelf(archive.Config{ID: a.ID, Key: cluster.Redacted(key), Folder: archive.Folder{Dir: l.backups(), Temp: l.tmp()},
-			Name: "one", Others: func() map[string]archive.Place { return nil }})
+		shelf, err := archive.NewShelf(archive.Config{ID: a.ID, Key: cluster.Redacted(key),
+			Folder: archive.Folder{Dir: l.backups(), Temp: l.tmp()},
+			Name:   "one", Others: func() map[string]archive.Place { return nil }})
 		if err == nil {
 			err = shelf.Refresh(t.Context())
 		}
@@ -117,7 +118,8 @@ func checkReleasedDataBackups(t *testing.T, host *trust, l layout, st *cluster.S
 		}
 		var data strings.Builder
 		pieces := shelf.Pieces()
-		if err := errors.Join(shelf.Verify(t.Context(), pieces), shelf.Read(t.Context(), pieces, &data)); err != nil || !strings.Contains(data.String(), want[a.App]) {
+		if err := errors.Join(shelf.Verify(t.Context(), pieces), shelf.Read(t.Context(), pieces, &data)); err != nil ||
+			!strings.Contains(data.String(), want[a.App]) {
 			t.Errorf("the backups of %s hold %.200q, %v", a.App, data.String(), err)
 		}
 		delete(want, a.App)
@@ -135,7 +137,8 @@ func checkReleasedRepository(t *testing.T, l layout, st *cluster.State) {
 		t.Fatal("no branch of blog is known")
 	}
 	for _, ref := range record.Refs {
-		out, err := exec.Command("git", "-c", "safe.directory=*", "--git-dir", filepath.Join(l.git(), "blog.git"), "cat-file", "-t", ref.Hash).CombinedOutput()
+		out, err := exec.Command("git", "-c", "safe.directory=*", "--git-dir", filepath.Join(l.git(), "blog.git"), "cat-file",
+			"-t", ref.Hash).CombinedOutput()
 		if err != nil || strings.TrimSpace(string(out)) != "commit" {
 			t.Errorf("%s %s: %s %v", ref.Name, ref.Hash, out, err)
 		}

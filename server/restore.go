@@ -54,7 +54,8 @@ func broken(err error) error {
 	if !errors.Is(err, io.ErrUnexpectedEOF) {
 		return err
 	}
-	return damagedBackup("it is damaged or cut off").WithHint("copy it again, or take another one; see whether that is whole: paas backup verify FILE").Wrap(err)
+	return damagedBackup("it is damaged or cut off").
+		WithHint("copy it again, or take another one; see whether that is whole: paas backup verify FILE").Wrap(err)
 }
 
 // restoring is the subdirectory of a data directory that a restore fills first.
@@ -211,7 +212,8 @@ func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error)
 			}
 			return builder.Put(l.dir, p)
 		}
-		return damagedBackup("it holds something that this version does not know").WithHint("restore it with the version that made it, or a newer one")
+		return damagedBackup("it holds something that this version does not know").
+			WithHint("restore it with the version that made it, or a newer one")
 	})
 }
 
@@ -233,7 +235,8 @@ func (b *openedBackup) restoreRepository(ctx context.Context, repos *git.Reposit
 	var stderr bytes.Buffer
 	cmd.Dir, cmd.Stdin, cmd.Stderr = repo, pack, &stderr
 	if err := git.Run(ctx, cmd); err != nil {
-		return errors.Join(fmt.Errorf("restore the repository of %s: git index-pack: %w: %.300s", h.App, err, control.PlainLine(stderr.String())), context.Cause(ctx))
+		return errors.Join(fmt.Errorf("restore the repository of %s: git index-pack: %w: %.300s", h.App, err,
+			control.PlainLine(stderr.String())), context.Cause(ctx))
 	}
 	if err := git.SetShallow(repo, h.Shallow); err != nil {
 		return err

@@ -46,7 +46,8 @@ func newTestProvider(t *testing.T) *testProvider {
 		t.Fatal(err)
 	}
 	p := &testProvider{t: t, key: key, requests: map[string]url.Values{}}
-	describes := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "1", Algorithm: "ES256"}}, Algorithms: []string{"ES256"}}
+	describes := &oidctest.Server{PublicKeys: []oidctest.PublicKey{{PublicKey: key.Public(), KeyID: "1",
+		Algorithm: "ES256"}}, Algorithms: []string{"ES256"}}
 	mux := http.NewServeMux()
 	mux.Handle("/", describes)
 	mux.HandleFunc("GET /auth", p.login)
@@ -62,7 +63,8 @@ func newTestProvider(t *testing.T) *testProvider {
 func (p *testProvider) setClaims(changes map[string]any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.claims = map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva", "groups": []string{"devs", "all"}}
+	p.claims = map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva",
+		"groups": []string{"devs", "all"}}
 	maps.Copy(p.claims, changes)
 	maps.DeleteFunc(p.claims, func(_ string, v any) bool { return v == nil })
 }
@@ -70,7 +72,8 @@ func (p *testProvider) setClaims(changes map[string]any) {
 // login redirects immediately, because the user is logged in.
 func (p *testProvider) login(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	if q.Get("client_id") != testClientID || q.Get("code_challenge_method") != "S256" || q.Get("response_type") != "code" || !strings.HasPrefix(q.Get("scope"), "openid") {
+	if q.Get("client_id") != testClientID || q.Get("code_challenge_method") != "S256" ||
+		q.Get("response_type") != "code" || !strings.HasPrefix(q.Get("scope"), "openid") {
 		p.t.Errorf("the provider was asked %v", q)
 	}
 	code := rand.Text()
@@ -89,18 +92,22 @@ func (p *testProvider) token(w http.ResponseWriter, r *http.Request) {
 	delete(p.requests, r.PostFormValue("code"))
 	sum := sha256.Sum256([]byte(r.PostFormValue("code_verifier")))
 	w.Header().Set("Content-Type", "application/json")
-	if !known || id != testClientID || secret != testClientSecret || base64.RawURLEncoding.EncodeToString(sum[:]) != q.Get("code_challenge") || r.PostFormValue("redirect_uri") != q.Get("redirect_uri") {
+	if !known || id != testClientID || secret != testClientSecret ||
+		base64.RawURLEncoding.EncodeToString(sum[:]) != q.Get("code_challenge") ||
+		r.PostFormValue("redirect_uri") != q.Get("redirect_uri") {
 		w.WriteHeader(http.StatusBadRequest)
 		_, _ = io.WriteString(w, `{"error":"invalid_grant"}`)
 		return
 	}
-	claims := map[string]any{"iss": p.URL, "aud": testClientID, "nonce": q.Get("nonce"), "iat": time.Now().Unix(), "exp": time.Now().Add(time.Minute).Unix()}
+	claims := map[string]any{"iss": p.URL, "aud": testClientID, "nonce": q.Get("nonce"), "iat": time.Now().Unix(),
+		"exp": time.Now().Add(time.Minute).Unix()}
 	maps.Copy(claims, p.claims)
 	text, err := json.Marshal(claims)
 	if err != nil {
 		p.t.Error(err)
 	}
-	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "a", "token_type": "Bearer", "id_token": oidctest.SignIDToken(p.key, "1", "ES256", string(text))})
+	_ = json.NewEncoder(w).Encode(map[string]any{"access_token": "a", "token_type": "Bearer",
+		"id_token": oidctest.SignIDToken(p.key, "1", "ES256", string(text))})
 }
 
 // browser returns an HTTP client with a cookie jar that trusts h's CA.
@@ -136,7 +143,8 @@ func (h *host) visit(b *http.Client, path string) (at *url.URL, status int, text
 // useProvider configures p as h's SSO provider.
 func (h *host) useProvider(p *testProvider, change func(*api.SetProvider)) *api.ProviderInfo {
 	h.t.Helper()
-	in := api.SetProvider{Issuer: p.URL, Name: "Example ID", ClientID: testClientID, ClientSecret: testClientSecret, Groups: []cluster.GroupRole{{Group: "devs", Role: cluster.RoleDeveloper}, {Group: "ops", Role: cluster.RoleOperator}}}
+	in := api.SetProvider{Issuer: p.URL, Name: "Example ID", ClientID: testClientID, ClientSecret: testClientSecret,
+		Groups: []cluster.GroupRole{{Group: "devs", Role: cluster.RoleDeveloper}, {Group: "ops", Role: cluster.RoleOperator}}}
 	if change != nil {
 		change(&in)
 	}
@@ -162,7 +170,8 @@ func TestUsersSignInThroughTheProvider(t *testing.T) {
 		t.Errorf("before there is a provider, %s shows %s", at, text)
 	}
 	info := h.useProvider(p, nil)
-	if !info.HasSecret || len(info.ClientSecret.Box) > 0 || !slices.Contains(info.Redirects, "https://"+h.server.Addr().String()+api.SignInPath) {
+	if !info.HasSecret || len(info.ClientSecret.Box) > 0 ||
+		!slices.Contains(info.Redirects, "https://"+h.server.Addr().String()+api.SignInPath) {
 		t.Errorf("provider is %+v", info)
 	}
 	b := h.browser()
@@ -192,7 +201,8 @@ func TestUsersSignInThroughTheProvider(t *testing.T) {
 	}
 	p.setClaims(map[string]any{"groups": []string{"all", "guests"}})
 	_, status, text = h.visit(h.browser(), "/login/provider")
-	if h.role("maria@example.com") != "none" || status != http.StatusForbidden || !strings.Contains(text, "in the groups all, guests. Ask an owner of this cluster for a role") {
+	if h.role("maria@example.com") != "none" || status != http.StatusForbidden ||
+		!strings.Contains(text, "in the groups all, guests. Ask an owner of this cluster for a role") {
 		t.Errorf("without a group maria is %s: %d %s", h.role("maria@example.com"), status, text)
 	}
 	if log := h.log.String(); strings.Contains(log, testClientSecret) {
@@ -220,7 +230,8 @@ func TestInvalidProviderResponsesAreRefused(t *testing.T) {
 		"nobody":               {map[string]any{"sub": ""}, "does not say who you are"},
 	} {
 		p.setClaims(c.says)
-		if at, status, text := h.visit(h.browser(), "/login/provider"); !strings.Contains(text, c.want) || status/100 != 4 || !strings.Contains(text, "Password") {
+		if at, status, text := h.visit(h.browser(), "/login/provider"); !strings.Contains(text, c.want) || status/100 != 4 ||
+			!strings.Contains(text, "Password") {
 			t.Errorf("%s leads to %s, %d: %s", name, at, status, text)
 		}
 	}
@@ -252,7 +263,8 @@ func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 		t.Fatal("the provider did not answer")
 	}
 	own := b.Jar.Cookies(answer)
-	if _, status, text := h.visit(h.browser(), answer.String()); status != http.StatusUnauthorized || !strings.Contains(text, "not begun here") {
+	if _, status, text := h.visit(h.browser(), answer.String()); status != http.StatusUnauthorized ||
+		!strings.Contains(text, "not begun here") {
 		t.Errorf("another browser: %d %s", status, text)
 	}
 	b.CheckRedirect = nil
@@ -261,13 +273,15 @@ func TestProviderResponsesWorkOnceAndInOneBrowser(t *testing.T) {
 	}
 	again := h.browser()
 	again.Jar.SetCookies(answer, own)
-	if _, status, text := h.visit(again, answer.String()); status != http.StatusUnauthorized || !strings.Contains(text, "Example ID says invalid_grant") {
+	if _, status, text := h.visit(again, answer.String()); status != http.StatusUnauthorized ||
+		!strings.Contains(text, "Example ID says invalid_grant") {
 		t.Errorf("the answer comes again: %d %s", status, text)
 	}
 	other := *answer
 	other.RawQuery = url.Values{"code": {"x"}, "state": {"x"}}.Encode()
 	again.Jar.SetCookies(answer, own)
-	if _, status, text := h.visit(again, other.String()); status != http.StatusUnauthorized || !strings.Contains(text, "belongs to another login") {
+	if _, status, text := h.visit(again, other.String()); status != http.StatusUnauthorized ||
+		!strings.Contains(text, "belongs to another login") {
 		t.Errorf("an answer to another question: %d %s", status, text)
 	}
 	if _, status, text := h.visit(b, api.SignInPath+"?error=access_denied&error_description=call+me"); status != http.StatusUnauthorized || !strings.Contains(text, "says access denied") || strings.Contains(text, "call me") {
@@ -308,10 +322,12 @@ func TestPasswordsWorkWithoutTheProvider(t *testing.T) {
 
 	p.Close()
 	h.restart() // the server repeats the discovery
-	if _, status, text := h.visit(h.browser(), "/login/provider"); status != http.StatusServiceUnavailable || !strings.Contains(text, "Example ID does not answer") || !strings.Contains(text, "Password") {
+	if _, status, text := h.visit(h.browser(), "/login/provider"); status != http.StatusServiceUnavailable ||
+		!strings.Contains(text, "Example ID does not answer") || !strings.Contains(text, "Password") {
 		t.Errorf("without the provider: %d %s", status, text)
 	}
-	if _, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria@example.com", Password: "correct horse battery", Name: "Firefox"}); err != nil {
+	if _, err := h.as("").CreateSession(ctx, api.CreateSession{User: "maria@example.com",
+		Password: "correct horse battery", Name: "Firefox"}); err != nil {
 		t.Error(err)
 	}
 	_, err = h.client.SetProvider(ctx, api.SetProvider{Issuer: p.URL, ClientID: "x"})

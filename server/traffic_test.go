@@ -44,7 +44,8 @@ func TestRuleChangesWarnOfOverwrites(t *testing.T) {
 				t.Errorf("a push with %q: %v, want %q in\n%s", step.allow, err, step.says, n)
 			}
 			sticky := step.says == ""
-			if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes, "paas.toml will replace this at the next deploy") != sticky {
+			if notes := change(api.ChangeTraffic{Sticky: &sticky}); strings.Contains(notes,
+				"paas.toml will replace this at the next deploy") != sticky {
 				t.Errorf("a command after a push with %q: %q", step.allow, notes)
 			}
 		}

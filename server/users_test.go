@@ -47,7 +47,8 @@ func TestPasswordLogin(t *testing.T) {
 		ctx := t.Context()
 		maria := h.invite(api.CreateUser{Name: "maria@example.com", Role: cluster.RoleDeveloper})
 		who, err := maria.Whoami(ctx)
-		if err != nil || who.Name != "maria@example.com" || !who.Invited || !who.Personal || who.Scope != cluster.ScopeDeploy || who.Held().Role != cluster.RoleDeveloper {
+		if err != nil || who.Name != "maria@example.com" || !who.Invited || !who.Personal ||
+			who.Scope != cluster.ScopeDeploy || who.Held().Role != cluster.RoleDeveloper {
 			t.Fatalf("whoami: %+v %v", who, err)
 		}
 		const first, second cluster.Redacted = "correct horse battery", "another good password"
@@ -111,7 +112,8 @@ func TestUserEvents(t *testing.T) {
 			return list[0]
 		}
 		e := last(h.client)
-		if e.Actor != "tester" || e.Target != "maria" || e.Before != "viewer" || e.After != "operator" || e.Source != "127.0.0.1" || len(e.Request) != 16 {
+		if e.Actor != "tester" || e.Target != "maria" || e.Before != "viewer" || e.After != "operator" ||
+			e.Source != "127.0.0.1" || len(e.Request) != 16 {
 			t.Errorf("event is %+v", e)
 		}
 		viewer := cluster.RoleViewer
@@ -131,7 +133,9 @@ func TestUsersManageTheirOwnTokens(t *testing.T) {
 		h.createApp("blog")
 		h.createApp("shop")
 		maria := h.invite(api.CreateUser{Name: "maria", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleDeveloper}})
-		for _, in := range []api.CreateToken{{Name: "x", Scope: cluster.ScopeRead}, {Name: "x", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"blog"}}, {Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"shop"}}} {
+		for _, in := range []api.CreateToken{{Name: "x", Scope: cluster.ScopeRead},
+			{Name: "x", Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"blog"}},
+			{Name: "x", Scope: cluster.ScopeRead, Apps: []cluster.AppName{"shop"}}} {
 			_, err := maria.CreateToken(ctx, in)
 			wantKind(t, err, cluster.KindForbidden, "scope")
 		}
@@ -179,7 +183,8 @@ func TestAccess(t *testing.T) {
 		h.createApp("shop")
 		boss := h.invite(api.CreateUser{Name: "boss", FullName: "The Boss", Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOwner}})
 		h.invite(api.CreateUser{Name: "maria", Role: cluster.RoleViewer})
-		if a, err := boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleOperator}); err != nil || a.Role != cluster.RoleOperator || a.Everywhere {
+		if a, err := boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleOperator}); err != nil ||
+			a.Role != cluster.RoleOperator || a.Everywhere {
 			t.Errorf("%+v %v", a, err)
 		}
 		_, err := boss.SetAccess(ctx, "shop", "maria", api.SetAccess{Role: cluster.RoleOperator})
@@ -187,7 +192,8 @@ func TestAccess(t *testing.T) {
 		_, err = boss.SetAccess(ctx, "blog", "maria", api.SetAccess{Role: cluster.RoleViewer})
 		wantKind(t, err, cluster.KindConflict, "role_covered")
 		list, err := boss.Access(ctx, "blog")
-		want := []api.Access{{User: "boss", Name: "The Boss", Role: cluster.RoleOwner}, {User: "maria", Name: "maria", Role: cluster.RoleOperator}, {Name: "tester", Role: cluster.RoleOwner, Everywhere: true}}
+		want := []api.Access{{User: "boss", Name: "The Boss", Role: cluster.RoleOwner},
+			{User: "maria", Name: "maria", Role: cluster.RoleOperator}, {Name: "tester", Role: cluster.RoleOwner, Everywhere: true}}
 		if err != nil || !slices.Equal(list, want) {
 			t.Errorf("access: %+v %v, want %+v", list, err, want)
 		}

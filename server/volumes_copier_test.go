@@ -171,7 +171,8 @@ func TestANewLeaderFinishesTheRestoreOfAService(t *testing.T) {
 		p.changeLeader()
 		p.awaitEnd("the restore of service db2 is finished")
 		p.wantFiles("db2", p.target.Name)
-		if app, err := p.h.client.App(t.Context(), "db2"); err != nil || app.Healthy != 1 || !strings.HasPrefix(app.Release.Description, "Restore db as of") {
+		if app, err := p.h.client.App(t.Context(), "db2"); err != nil || app.Healthy != 1 ||
+			!strings.HasPrefix(app.Release.Description, "Restore db as of") {
 			t.Errorf("the service is %+v, %v", app, err)
 		}
 	})
@@ -181,7 +182,8 @@ func TestANewLeaderStartsARestoredServiceWhoseDataIsComplete(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		p := startServiceRestore(t)
 		p.other.agent.disk.write(p.target.ID, "all files")
-		if _, err := p.h.server.Store.Propose(t.Context(), command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
+		if _, err := p.h.server.Store.Propose(t.Context(),
+			command.FinishCopy{By: control.Platform(), ID: p.target.Copy.ID, Volume: p.target.ID}); err != nil {
 			t.Fatal(err)
 		}
 		p.changeLeader()
@@ -272,7 +274,8 @@ func TestARestoreAfterALossNamesTheLastBackupBeforeIt(t *testing.T) {
 		h.agent.disk.write(lost.ID, "all files")
 		backUp(api.BackUpOn)
 		backUp(api.BackUpNow)
-		if _, err := h.server.Store.Propose(ctx, command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID, Archive: "0123456789abcdef"}); err != nil {
+		if _, err := h.server.Store.Propose(ctx, command.AcceptVolumeLoss{By: control.Platform(), App: "blog", ID: lost.ID,
+			Archive: "0123456789abcdef"}); err != nil {
 			t.Fatal(err)
 		}
 		h.awaitVolume("data", "starts empty", inUse)

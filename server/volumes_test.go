@@ -216,14 +216,16 @@ func withTwoNodes(t *testing.T, process string) (h *host, data *api.VolumeInfo, 
 	h = newHost(t)
 	h.createApp("blog")
 	by := command.By{Actor: "ann", At: time.Now()}
-	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"}, command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
+	for _, c := range []command.Command{command.CreateVolume{By: by, App: "blog", Name: "data"},
+		command.AttachVolume{By: by, App: "blog", Name: "data", Process: "web", Path: "/data"}} {
 		if _, err := h.server.Store.Propose(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}
 	h.mustDeploy("blog", procfile(process))
-	node, _, err := api.Enter(t.Context(), dial, h.joinString(identity.RoleAgent), newKey(t), api.JoinRequest{Role: identity.RoleAgent, Name: "other", Zone: "a",
-		Address: "10.9.8.7:7443", Apps: true, IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}})
+	node, _, err := api.Enter(t.Context(), dial, h.joinString(identity.RoleAgent), newKey(t),
+		api.JoinRequest{Role: identity.RoleAgent, Name: "other", Zone: "a",
+			Address: "10.9.8.7:7443", Apps: true, IPs: []netip.Addr{netip.MustParseAddr("10.9.8.7")}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,8 @@ func startPebble(t *testing.T, dnsServer string) (mesh.ACMESettings, *syncBuffer
 	settings, _ := json.Marshal(map[string]any{"pebble": map[string]any{"listenAddress": address, "managementListenAddress": "",
 		"certificate": filepath.Join(dir, "cert.pem"), "privateKey": filepath.Join(dir, "key.pem"), "httpPort": 1, "tlsPort": 1,
 		"retryAfter": map[string]int{"authz": 1, "order": 1}, "profiles": map[string]any{"default": map[string]any{"description": "default", "validityPeriod": 7776000}}}})
-	for name, text := range map[string][]byte{"cert.pem": ca, "key.pem": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), "config.json": settings} {
+	for name, text := range map[string][]byte{"cert.pem": ca,
+		"key.pem": pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}), "config.json": settings} {
 		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -81,7 +82,8 @@ func TestACMEWildcardByDNS(t *testing.T) {
 	h := newPublicHost(t, acme)
 	h.createApp("blog")
 	h.createApp("shop")
-	if _, err := h.client.SetDNSAccount(t.Context(), api.SetDNSAccount{Provider: cluster.DNSUpdates, KeyID: "paas", Server: z.address, Secret: tsigSecret}); err != nil {
+	if _, err := h.client.SetDNSAccount(t.Context(),
+		api.SetDNSAccount{Provider: cluster.DNSUpdates, KeyID: "paas", Server: z.address, Secret: tsigSecret}); err != nil {
 		t.Fatal(err)
 	}
 	var a *api.DNSAccountInfo
@@ -99,7 +101,8 @@ func TestACMEWildcardByDNS(t *testing.T) {
 		}
 	}
 	list, err := h.client.Domains(t.Context(), "shop")
-	if err != nil || len(list) != 1 || list[0].TLS != "acme" || !strings.Contains(list[0].Issuer, "Pebble") || list[0].Pending || !list[0].Expires.Equal(a.Expires) {
+	if err != nil || len(list) != 1 || list[0].TLS != "acme" || !strings.Contains(list[0].Issuer, "Pebble") ||
+		list[0].Pending || !list[0].Expires.Equal(a.Expires) {
 		t.Errorf("Domains = %+v, %v", list, err)
 	}
 	if orders := strings.Count(said.String(), "Added order "); orders != 1 {

@@ -20,7 +20,8 @@ func TestEveryRecipeMakesAValidRelease(t *testing.T) {
 		for _, version := range r.Versions {
 			s, err := r.Service(version)
 			processes, rollout := r.Release(s, plans[0])
-			if err := errors.Join(err, cluster.ValidateProcesses(processes), rollout.Validate(), s.Volume().Validate(), cluster.ValidateImageRef(r.ImageOf(version)),
+			if err := errors.Join(err, cluster.ValidateProcesses(processes), rollout.Validate(), s.Volume().Validate(),
+				cluster.ValidateImageRef(r.ImageOf(version)),
 				cluster.ValidateMountPath(r.Path), cluster.ValidateConfigKey(r.Variable)); err != nil {
 				t.Errorf("%s: %v", s, err)
 			}
@@ -28,11 +29,13 @@ func TestEveryRecipeMakesAValidRelease(t *testing.T) {
 				t.Errorf("%s has plan %s", s, got)
 			}
 		}
-		if u, err := url.Parse(r.URLAt("db.internal", r.UserAfter(""), "secret").Reveal()); err != nil || u.Host != "db.internal:"+strconv.Itoa(r.Port) || !strings.HasSuffix(u.User.String(), ":secret") {
+		if u, err := url.Parse(r.URLAt("db.internal", r.UserAfter(""), "secret").Reveal()); err != nil ||
+			u.Host != "db.internal:"+strconv.Itoa(r.Port) || !strings.HasSuffix(u.User.String(), ":secret") {
 			t.Errorf("%s: URL %v, %v", kind, u, err)
 		}
 		for script := range r.Scripts {
-			if said, err := exec.Command("bash", "-nc", r.Command(cluster.Service{}, script)[2]+"\n"+supervise+obey+probe).CombinedOutput(); err != nil {
+			if said, err := exec.Command("bash", "-nc", r.Command(cluster.Service{},
+				script)[2]+"\n"+supervise+obey+probe).CombinedOutput(); err != nil {
 				t.Errorf("%s: %s", kind, said)
 			}
 		}

@@ -32,7 +32,8 @@ func TestUnknownEntryStopsTheServerWithAClearMessage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, data := range map[string][]byte{"unknown type": unknown, "newer version": newer, "new field": newField, "garbage": []byte("garbage")} {
+	for name, data := range map[string][]byte{"unknown type": unknown, "newer version": newer, "new field": newField,
+		"garbage": []byte("garbage")} {
 		t.Run(name, func(t *testing.T) {
 			f := &fsm{view: newView(quiet())}
 			defer func() {

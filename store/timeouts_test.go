@@ -19,10 +19,12 @@ func TestTimeoutsGrowWithFalseAlarmsAndDecay(t *testing.T) {
 		want    time.Duration
 	}
 	for name, steps := range map[string][]step{
-		"one alarm an hour":     {{at: 0, alarm: true, want: base}, {at: time.Hour, alarm: true, want: base}, {at: 2 * time.Hour, alarm: true, want: base}},
+		"one alarm an hour": {{at: 0, alarm: true, want: base}, {at: time.Hour, alarm: true, want: base},
+			{at: 2 * time.Hour, alarm: true, want: base}},
 		"pauses of half second": {{at: 0, alarm: true, want: base}, {at: 3 * time.Second, alarm: true, want: 3 * base}},
 		"pauses of two seconds": {{at: 0, alarm: true, want: base}, {at: 3 * time.Second, alarm: true, want: 3 * base},
-			{at: 6 * time.Second, alarm: true, want: 3 * base}, {at: 9 * time.Second, alarm: true, want: 10 * base}, {at: 12 * time.Second, alarm: true, want: 10 * base}},
+			{at: 6 * time.Second, alarm: true, want: 3 * base}, {at: 9 * time.Second, alarm: true,
+				want: 10 * base}, {at: 12 * time.Second, alarm: true, want: 10 * base}},
 		"calm again": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
 			{at: decayAfter, want: 3 * base}, {at: decayAfter + time.Second, want: base}},
 		"pauses go on": {{at: 0, alarm: true, want: base}, {at: time.Second, alarm: true, want: 3 * base},
@@ -85,7 +87,8 @@ func TestOnlyLiveLeaderRefutesSuspicion(t *testing.T) {
 		want bool
 	}
 	for name, events := range map[string][]event{
-		"it leads on":          {{what: leads("a"), term: 1}, {what: leads(""), term: 1}, {what: leads("a"), term: 1, at: time.Second, want: true}},
+		"it leads on": {{what: leads("a"), term: 1}, {what: leads(""), term: 1},
+			{what: leads("a"), term: 1, at: time.Second, want: true}},
 		"another one leads":    {{what: leads("a"), term: 1}, {what: leads(""), term: 1}, {what: leads("b"), term: 2, at: time.Second}},
 		"it was elected again": {{what: leads("a"), term: 1}, {what: leads(""), term: 1}, {what: leads("a"), term: 2, at: time.Second}},
 		"a broken network":     {{what: leads("a"), term: 1}, {what: leads(""), term: 1}, {what: leads("a"), term: 1, at: time.Minute}},

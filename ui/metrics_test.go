@@ -31,7 +31,8 @@ func TestPagesShareQueryResults(t *testing.T) {
 		after   time.Duration
 		query   string
 		asked   int64
-	}{{"a", 0, "up", 1}, {"a", time.Second, "up", 1}, {"b", time.Second, "up", 2}, {"a", time.Second, "down", 3}, {"a", queryTTL + time.Minute, "up", 4}} {
+	}{{"a", 0, "up", 1}, {"a", time.Second, "up", 1}, {"b", time.Second, "up", 2}, {"a", time.Second, "down", 3}, {"a",
+		queryTTL + time.Minute, "up", 4}} {
 		v := &visit{api: client, session: c.session, now: now.Add(c.after), queries: shared}
 		gone, leave := context.WithCancel(t.Context())
 		leave() // a browser that leaves does not cancel the query for others

@@ -48,7 +48,8 @@ func span(d time.Duration) string {
 	for _, u := range []struct {
 		one       time.Duration
 		name, all string
-	}{{365 * day, "year", "years"}, {30 * day, "month", "months"}, {day, "day", "days"}, {time.Hour, "h", "h"}, {time.Minute, "min", "min"}, {time.Second, "s", "s"}} {
+	}{{365 * day, "year", "years"}, {30 * day, "month", "months"}, {day, "day", "days"}, {time.Hour, "h",
+		"h"}, {time.Minute, "min", "min"}, {time.Second, "s", "s"}} {
 		if u.name == "month" && d < 100*day {
 			continue // "2 months" would cover both 60 and 89 days
 		}

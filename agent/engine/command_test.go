@@ -107,7 +107,8 @@ func TestExitCodesOfLinesStay(t *testing.T) {
 		if _, err := exec.LookPath(shell[0]); err != nil {
 			continue
 		}
-		for line, want := range map[string]int{"true && exit 3": 3, "false || true": 0, "true; false": 1, "sh -c 'exit 7' && true": 7, "nosuch && true": 127} {
+		for line, want := range map[string]int{"true && exit 3": 3, "false || true": 0, "true; false": 1,
+			"sh -c 'exit 7' && true": 7, "nosuch && true": 127} {
 			command, _ := stoppable([]string{"/bin/sh", "-c", line}, nil)
 			cmd := exec.Command(shell[0], append(slices.Clone(shell[1:]), command[1:]...)...)
 			_ = cmd.Run() // only the exit code matters
@@ -119,7 +120,8 @@ func TestExitCodesOfLinesStay(t *testing.T) {
 }
 
 func TestOnlyShellLinesOfProcessesAreMadeStoppable(t *testing.T) {
-	for _, command := range [][]string{nil, {"node", "a && b"}, {"sh", "-c", "a && b"}, {"/bin/sh", "-c", "exec gunicorn -w $N"}, {"/bin/sh", "-c", "A=1 B=2 exec x"}, {"/bin/sh", "-c", "a", "b"}} {
+	for _, command := range [][]string{nil, {"node", "a && b"}, {"sh", "-c", "a && b"},
+		{"/bin/sh", "-c", "exec gunicorn -w $N"}, {"/bin/sh", "-c", "A=1 B=2 exec x"}, {"/bin/sh", "-c", "a", "b"}} {
 		if got, env := stoppable(command, nil); !slices.Equal(got, command) || env != nil {
 			t.Errorf("%q became %q, %q", command, got, env)
 		}

@@ -94,7 +94,8 @@ func TestOnlyLinkedAppsReachReplicasThatServe(t *testing.T) {
 	} {
 		g := New(Config{
 			Assignments: func() []mesh.Assignment {
-				return []mesh.Assignment{{App: "db", Desired: c.desired, Callers: []cluster.AppName{"blog"}}, {App: "blog", Desired: cluster.DesiredRun}}
+				return []mesh.Assignment{{App: "db", Desired: c.desired, Callers: []cluster.AppName{"blog"}},
+					{App: "blog", Desired: cluster.DesiredRun}}
 			},
 			Healthy: func(context.Context, cluster.AllocationID) (netip.AddrPort, bool) {
 				return l.Addr().(*net.TCPAddr).AddrPort(), !c.ill
@@ -179,7 +180,8 @@ func TestFailoverCutsTheOldRouteOfALinkedDatabase(t *testing.T) {
 
 func TestNearestHostIsTriedFirst(t *testing.T) {
 	here, zone, far := mesh.LinkHost{Node: "1", Zone: "a"}, mesh.LinkHost{Node: "2", Zone: "a"}, mesh.LinkHost{Node: "3", Zone: "b"}
-	if got := New(Config{Node: "1", Zone: "a"}).nearestFirst([]mesh.LinkHost{far, zone, here}); !slices.Equal(got, []mesh.LinkHost{here, zone, far}) {
+	if got := New(Config{Node: "1", Zone: "a"}).nearestFirst([]mesh.LinkHost{far, zone, here}); !slices.Equal(got,
+		[]mesh.LinkHost{here, zone, far}) {
 		t.Errorf("got %v", got)
 	}
 }
@@ -197,7 +199,8 @@ func TestAShortcutDoesNotPassToTheNextContainer(t *testing.T) {
 			return netip.MustParseAddrPort("192.0.2.2:5432"), true
 		},
 		Assignments: func() []mesh.Assignment {
-			return []mesh.Assignment{{ID: "db", App: "db", Desired: cluster.DesiredRun, Callers: []cluster.AppName{"blog"}}, {ID: "shop", App: "shop"},
+			return []mesh.Assignment{{ID: "db", App: "db", Desired: cluster.DesiredRun, Callers: []cluster.AppName{"blog"}},
+				{ID: "shop", App: "shop"},
 				{ID: "blog", App: "blog", Links: []mesh.Link{{Link: cluster.Link{To: "db"}, Service: true, Hosts: []mesh.LinkHost{{Node: "n"}}}}}}
 		}})
 	for _, container := range []string{"blog", "shop"} {

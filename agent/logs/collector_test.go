@@ -295,7 +295,8 @@ func TestOneOffOutputIsCollected(t *testing.T) {
 		o, stop := startCollector(t, t.TempDir(), newFakeLog(), k)
 		defer stop()
 		r := o.Capture(silentTerminal{}, &mesh.Assignment{App: "blog", Type: "run", Slot: 4711, Release: 3}, []string{"bin/task", "now"})
-		for _, f := range []mesh.Frame{{Kind: mesh.FrameStdout, Data: []byte("one\ntw")}, {Kind: mesh.FrameStderr, Data: []byte("ERROR three\n")}, {Kind: mesh.FrameStdout, Data: []byte("o")}} {
+		for _, f := range []mesh.Frame{{Kind: mesh.FrameStdout, Data: []byte("one\ntw")},
+			{Kind: mesh.FrameStderr, Data: []byte("ERROR three\n")}, {Kind: mesh.FrameStdout, Data: []byte("o")}} {
 			if err := r.Send(t.Context(), f); err != nil {
 				t.Fatal(err)
 			}

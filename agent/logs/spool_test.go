@@ -117,7 +117,8 @@ func TestDamageCostsOneFile(t *testing.T) {
 		want += int(x.bytes) / (recordHead + fileBytes/10)
 	}
 	damaged := bytes.Repeat([]byte{255}, fileBytes)
-	err := errors.Join(os.Remove(s.path(g[1].first)), os.WriteFile(s.path(g[2].first), damaged, 0o600), os.WriteFile(s.path(g[len(g)-1].first), damaged, 0o600))
+	err := errors.Join(os.Remove(s.path(g[1].first)), os.WriteFile(s.path(g[2].first), damaged, 0o600),
+		os.WriteFile(s.path(g[len(g)-1].first), damaged, 0o600))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,12 +82,14 @@ func TestMeterMeasuresTraffic(t *testing.T) {
 		want   []cluster.Traffic
 	}{
 		{[]cluster.Traffic{{App: "a", Requests: 10}}, []cluster.Traffic{{App: "a", Requests: 10}}},
-		{[]cluster.Traffic{{App: "a", Requests: 15, InFlight: 2, Latencies: slow}}, []cluster.Traffic{{App: "a", Requests: 5, InFlight: 2, Latencies: slow}}},
+		{[]cluster.Traffic{{App: "a", Requests: 15, InFlight: 2, Latencies: slow}},
+			[]cluster.Traffic{{App: "a", Requests: 5, InFlight: 2, Latencies: slow}}},
 		{[]cluster.Traffic{{App: "a", Requests: 15, Latencies: slow}}, nil},
 		{[]cluster.Traffic{{App: "a", Requests: 4}}, []cluster.Traffic{{App: "a", Requests: 4}}},
 		{[]cluster.Traffic{{App: "a", Requests: 7, Latencies: slow}}, []cluster.Traffic{{App: "a", Requests: 3, Latencies: slow}}},
 		// Reset, with more requests than before.
-		{[]cluster.Traffic{{App: "a", Requests: 9, Latencies: cluster.Latencies{2: 9}}}, []cluster.Traffic{{App: "a", Requests: 9, Latencies: cluster.Latencies{2: 9}}}},
+		{[]cluster.Traffic{{App: "a", Requests: 9, Latencies: cluster.Latencies{2: 9}}},
+			[]cluster.Traffic{{App: "a", Requests: 9, Latencies: cluster.Latencies{2: 9}}}},
 	}
 	for i, s := range steps {
 		got := m.trafficDelta(s.counts)

@@ -25,17 +25,18 @@ func TestAgentForgetsOldNames(t *testing.T) {
 	inBubble(t, func(n *node) {
 		var sent []cluster.OutputStream
 		reachable := make(chan struct{})
-		out, err := logs.New(logs.Config{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler), Send: func(ctx context.Context, lines []byte) error {
-			select {
-			case <-reachable:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-			var streams []cluster.OutputStream
-			err := cbor.Unmarshal(lines, &streams)
-			sent = append(sent, streams...)
-			return err
-		}})
+		out, err := logs.New(logs.Config{Dir: n.t.TempDir(), Source: n.fake, Logger: slog.New(slog.DiscardHandler),
+			Send: func(ctx context.Context, lines []byte) error {
+				select {
+				case <-reachable:
+				case <-ctx.Done():
+					return ctx.Err()
+				}
+				var streams []cluster.OutputStream
+				err := cbor.Unmarshal(lines, &streams)
+				sent = append(sent, streams...)
+				return err
+			}})
 		if err != nil {
 			n.t.Fatal(err)
 		}

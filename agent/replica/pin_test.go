@@ -15,7 +15,8 @@ import (
 // The image of a replica that is about to start is kept, even if it is not listed as assigned.
 func TestImageOfAReplicaThatStartsStays(t *testing.T) {
 	inBubble(t, func(n *node) {
-		image := engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"}, Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:1"}}
+		image := engine.ImageRef{Registry: cluster.RegistryEndpoint{Address: "reg"},
+			Image: cluster.Image{Repository: "apps/blog", Digest: "sha256:1"}}
 		n.fake.Images[image.String()] = true
 		a := enginetest.Assignment("a-1", enginetest.Sleep()...)
 		a.Image = image.Image

@@ -13,7 +13,8 @@ import (
 // quietReconciler has neither an engine nor assignments.
 func quietReconciler() *Reconciler {
 	b := NewBoard(nil, func(mesh.Observed) {}, func(cluster.AllocationID) {})
-	return newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, board: b, archive: logs.NewArchive(), log: slog.New(slog.DiscardHandler)}, nil)
+	return newReconciler(&shared{trackProcess: func(cluster.AllocationID, int) {}, board: b, archive: logs.NewArchive(),
+		log: slog.New(slog.DiscardHandler)}, nil)
 }
 
 // A replica may end between the diff and the action that results from it.

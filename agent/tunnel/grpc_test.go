@@ -98,7 +98,8 @@ func TestTunnelCarriesGRPC(t *testing.T) {
 		}
 	}
 	_ = stream.CloseSend()
-	if _, err := stream.Recv(); !errors.Is(err, io.EOF) || len(stream.Trailer()["x-messages"]) != 1 || stream.Trailer()["x-messages"][0] != "3" {
+	if _, err := stream.Recv(); !errors.Is(err, io.EOF) || len(stream.Trailer()["x-messages"]) != 1 ||
+		stream.Trailer()["x-messages"][0] != "3" {
 		t.Errorf("the stream's end: %v, trailer %v", err, stream.Trailer())
 	}
 

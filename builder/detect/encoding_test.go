@@ -16,7 +16,8 @@ func encodings(text string) map[string]string {
 		wide.Write([]byte{c, 0})
 	}
 	return map[string]string{
-		"as it is": text, "mark": "\ufeff" + text, "CRLF": windows, "CR": strings.ReplaceAll(text, "\n", "\r"), "UTF-16": "\xff\xfe" + wide.String(),
+		"as it is": text, "mark": "\ufeff" + text, "CRLF": windows, "CR": strings.ReplaceAll(text, "\n",
+			"\r"), "UTF-16": "\xff\xfe" + wide.String(),
 		"UTF-16 without mark": wide.String(), "no final newline": strings.TrimRight(text, "\n"), "NUL at the end": text + "\x00",
 		"empty lines": "\n\n" + strings.ReplaceAll(text, "\n", "\n\n"), "blanks": strings.ReplaceAll(text, "\n", " \t\n"),
 	}
@@ -43,7 +44,8 @@ func TestSettingsEncodings(t *testing.T) {
 }
 
 func TestUnreadableSettingsErrors(t *testing.T) {
-	for name, text := range map[string]string{ManifestFile: "app = \"blog\"\n[env]\nA = \"caf\xe9\"\n", ProcFile: "web: x\n\nworker: caf\xe9\n", AppJSONFile: "{\"env\":\n{\n\"A\": \"caf\xe9\"}}"} {
+	for name, text := range map[string]string{ManifestFile: "app = \"blog\"\n[env]\nA = \"caf\xe9\"\n",
+		ProcFile: "web: x\n\nworker: caf\xe9\n", AppJSONFile: "{\"env\":\n{\n\"A\": \"caf\xe9\"}}"} {
 		_, err := Read(fstest.MapFS{name: {Data: []byte(text)}})
 		if err == nil {
 			t.Errorf("%s was read", name)
@@ -55,8 +57,10 @@ func TestUnreadableSettingsErrors(t *testing.T) {
 
 func TestFilesInEverySpellingOfTheirName(t *testing.T) {
 	for name, fsys := range map[string]fstest.MapFS{
-		"lower": {"procfile": {Data: []byte("web: x\n")}, "dockerfile": {Data: []byte("FROM x\n")}, "PAAS.toml": {Data: []byte("app = \"blog\"\n")}},
-		"txt":   {"Procfile.txt": {Data: []byte("web: x\n")}, "Dockerfile.txt": {Data: []byte("FROM x\n")}, "paas.toml.txt": {Data: []byte("app = \"blog\"\n")}},
+		"lower": {"procfile": {Data: []byte("web: x\n")}, "dockerfile": {Data: []byte("FROM x\n")},
+			"PAAS.toml": {Data: []byte("app = \"blog\"\n")}},
+		"txt": {"Procfile.txt": {Data: []byte("web: x\n")}, "Dockerfile.txt": {Data: []byte("FROM x\n")},
+			"paas.toml.txt": {Data: []byte("app = \"blog\"\n")}},
 	} {
 		s, err := Read(fsys)
 		if err != nil || s.procfile["web"] != "x" || s.Manifest.App != "blog" {
@@ -137,7 +141,8 @@ func TestTypographicPunctuation(t *testing.T) {
 		}
 		refusal(t, err, name+" line", "plain quotes")
 	}
-	for text, hint := range map[string]string{"{\n// why\n}": "JSON has no comments", "{\"env\": {\n\"A\": \"1\",\n}}": "remove the comma before it"} {
+	for text, hint := range map[string]string{"{\n// why\n}": "JSON has no comments",
+		"{\"env\": {\n\"A\": \"1\",\n}}": "remove the comma before it"} {
 		if _, err := ParseAppJSON([]byte(text)); err != nil {
 			refusal(t, err, "line", hint)
 		} else {

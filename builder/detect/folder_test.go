@@ -44,14 +44,18 @@ func TestFolder(t *testing.T) {
 		chosen string
 		want   []string
 	}{
-		"absent":              {tree, "apps/apo", []string{"no folder apps/apo", "setting", "apps/api (Dockerfile), apps/site (public/index.html)", "paas apps update --folder apps/api"}},
-		"a file":              {tree, "README", []string{"README is a file"}},
-		"absent by paas.toml": {in("[build]\nfolder = \"api\"\n"), "", []string{"no folder api", "paas.toml asks", `[build] folder = "apps/api"`}},
-		"no app anywhere":     {map[string]string{"a/b": ""}, "x", []string{"no other folder looks like an app", `paas apps update --folder ""`}},
-		"leaves the tree":     {in("[build]\nfolder = \"../x\"\n"), "", []string{"paas.toml line 2", "leads out"}},
-		"absolute":            {in("[build]\nfolder = \"/srv\"\n"), "", []string{"paas.toml line 2", "absolute"}},
-		"more beside it":      {in("[build]\nfolder = \"apps/api\"\n[env]\nA = \"b\"\n"), "", []string{"line 3", "env does not count", "apps/api/paas.toml"}},
-		"a method beside it":  {in("[build]\nfolder = \"apps/api\"\nmethod = \"go\"\n"), "", []string{"line 3", "build.method", "apps/api/paas.toml"}},
+		"absent": {tree, "apps/apo", []string{"no folder apps/apo", "setting",
+			"apps/api (Dockerfile), apps/site (public/index.html)", "paas apps update --folder apps/api"}},
+		"a file": {tree, "README", []string{"README is a file"}},
+		"absent by paas.toml": {in("[build]\nfolder = \"api\"\n"), "",
+			[]string{"no folder api", "paas.toml asks", `[build] folder = "apps/api"`}},
+		"no app anywhere": {map[string]string{"a/b": ""}, "x", []string{"no other folder looks like an app", `paas apps update --folder ""`}},
+		"leaves the tree": {in("[build]\nfolder = \"../x\"\n"), "", []string{"paas.toml line 2", "leads out"}},
+		"absolute":        {in("[build]\nfolder = \"/srv\"\n"), "", []string{"paas.toml line 2", "absolute"}},
+		"more beside it": {in("[build]\nfolder = \"apps/api\"\n[env]\nA = \"b\"\n"), "",
+			[]string{"line 3", "env does not count", "apps/api/paas.toml"}},
+		"a method beside it": {in("[build]\nfolder = \"apps/api\"\nmethod = \"go\"\n"), "",
+			[]string{"line 3", "build.method", "apps/api/paas.toml"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Folder(mapFS(c.files), c.chosen)
@@ -72,7 +76,8 @@ func TestMonorepoErrorListsApps(t *testing.T) {
 	}))
 	refusal(t, err, "its root has no Dockerfile", "look like apps: apps/api (Dockerfile), apps/my site (index.html)",
 		"paas apps update --folder apps/api\n", `[build] folder = "apps/api"`, "paas deploy apps/api")
-	if strings.Contains(err.Error(), "node_modules") || strings.Contains(err.Error(), ".hidden") || strings.Contains(err.Error(), "apps/api/web") {
+	if strings.Contains(err.Error(), "node_modules") || strings.Contains(err.Error(), ".hidden") ||
+		strings.Contains(err.Error(), "apps/api/web") {
 		t.Errorf("%v", err)
 	}
 	_, err = Detect(mapFS(map[string]string{"my site/index.html": ""}))
@@ -120,9 +125,11 @@ services:
 			`paas apps create my-worker --no-remote && paas deploy jobs -a my-worker  # jobs/paas.toml needs: [build] dockerfile = "Dockerfile.prod"`,
 			"paas apps create odd --no-remote && paas deploy --image IMAGE -a odd",
 		}},
-		"root":           {"compose.yaml", "services: {web: {build: .}}", []string{"paas apps create web --no-remote && paas deploy . -a web"}},
-		"outside":        {"compose.yaml", "services: {web: {build: ../../x}}", []string{"paas apps create web --no-remote && paas deploy FOLDER -a web"}},
-		"cannot be read": {"compose.yml", "services: [", []string{"for each service: paas apps create NAME --no-remote && paas deploy FOLDER -a NAME"}},
+		"root": {"compose.yaml", "services: {web: {build: .}}", []string{"paas apps create web --no-remote && paas deploy . -a web"}},
+		"outside": {"compose.yaml", "services: {web: {build: ../../x}}",
+			[]string{"paas apps create web --no-remote && paas deploy FOLDER -a web"}},
+		"cannot be read": {"compose.yml", "services: [",
+			[]string{"for each service: paas apps create NAME --no-remote && paas deploy FOLDER -a NAME"}},
 		"a bomb": {"compose.yml", "a: &a [x,x,x,x,x,x,x,x,x]\nb: &b [*a,*a,*a,*a,*a,*a,*a,*a,*a]\nc: &c [*b,*b,*b,*b,*b,*b,*b,*b,*b]\nd: &d [*c,*c,*c,*c,*c,*c,*c,*c,*c]\ne: &e [*d,*d,*d,*d,*d,*d,*d,*d,*d]\nf: &f [*e,*e,*e,*e,*e,*e,*e,*e,*e]\nservices: {web: {build: {args: [*f,*f,*f,*f,*f,*f,*f,*f,*f]}}}",
 			nil},
 	} {

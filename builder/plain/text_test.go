@@ -27,7 +27,8 @@ func TestTextEncodings(t *testing.T) {
 		"CRCRLF": strings.ReplaceAll(text, "\n", "\r\r\n"), "mixed line ends": "web: caf\u00e9 \u20ac \U0001f680\r\nworker: b\n",
 		"UTF-16LE": "\xff\xfe" + in16(little, windows), "UTF-16BE": "\xfe\xff" + in16(big, windows),
 		"UTF-16LE without mark": in16(little, windows), "UTF-16BE without mark": in16(big, windows),
-		"NUL at the end": text + "\x00\x00", "Ctrl-Z at the end": text + "\x1a", "joined files": "web: caf\u00e9 \u20ac \U0001f680\n\ufeffworker: b\n",
+		"NUL at the end": text + "\x00\x00", "Ctrl-Z at the end": text +
+			"\x1a", "joined files": "web: caf\u00e9 \u20ac \U0001f680\n\ufeffworker: b\n",
 	} {
 		if got, err := Text([]byte(file)); err != nil || got != text {
 			t.Errorf("%s: %q, %v", form, got, err)

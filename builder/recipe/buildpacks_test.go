@@ -10,7 +10,8 @@ import (
 func TestReadBuilder(t *testing.T) {
 	const apis = `"lifecycle": {"apis": {"platform": {"supported": ["0.11", "0.12", "0.13", "0.99"]}}}`
 	for _, run := range []string{`"images": [{"image": "run:1"}]`, `"stack": {"runImage": {"image": "run:1"}}`} {
-		if b, err := ReadBuilder("b:1", map[string]string{builderLabel: "{" + run + "," + apis + "}"}); err != nil || b != (Buildpacks{"b:1", "run:1", "0.13"}) {
+		if b, err := ReadBuilder("b:1", map[string]string{builderLabel: "{" + run + "," + apis + "}"}); err != nil ||
+			b != (Buildpacks{"b:1", "run:1", "0.13"}) {
 			t.Errorf("%s: %+v, %v", run, b, err)
 		}
 	}
@@ -43,7 +44,8 @@ func TestBuildpacksProcessesStartThroughTheLauncher(t *testing.T) {
 	}
 	image := detect.ImageFacts{Entrypoint: []string{"launcher", "--"}, Command: []string{"/cnb/process/web"}}
 	table, err := s.Processes(detect.MethodBuildpacks, image)
-	if web := table["web"]; err != nil || web.KeepEntrypoint || strings.Join(web.Command, " ") != "/cnb/process/web" || !table["worker"].KeepEntrypoint {
+	if web := table["web"]; err != nil || web.KeepEntrypoint || strings.Join(web.Command, " ") != "/cnb/process/web" ||
+		!table["worker"].KeepEntrypoint {
 		t.Errorf("%+v, %v", table, err)
 	}
 	image.Command = nil

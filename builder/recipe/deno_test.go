@@ -11,5 +11,6 @@ func TestDenoDockerfiles(t *testing.T) {
 }
 
 func TestDenoRefusals(t *testing.T) {
-	refusals(t, map[string]refused{"deno without start": {map[string]string{"deno.json": "{}"}, []string{"how the app is started", "deno run -A main.ts"}}})
+	refusals(t, map[string]refused{"deno without start": {map[string]string{"deno.json": "{}"},
+		[]string{"how the app is started", "deno run -A main.ts"}}})
 }

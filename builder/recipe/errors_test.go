@@ -16,9 +16,12 @@ func TestTwoKindsOfAppBuildWithAWarning(t *testing.T) {
 		want    detect.Method
 		warning string
 	}{
-		"go and node":             {tree{"go.mod": "module a", "a.go": program, "package.json": starts}, detect.MethodGo, `go.mod counts: to choose, write method = "go" or "node"`},
-		"chosen":                  {tree{"go.mod": "module a", "package.json": starts, "paas.toml": "[build]\nmethod = \"node\""}, detect.MethodNode, ""},
-		"rails with assets":       {tree{"Gemfile": `gem "rails"`, "config.ru": "", "Procfile": "web: bundle exec puma", "package.json": `{"scripts": {"build": "x"}}`}, detect.MethodRuby, ""},
+		"go and node": {tree{"go.mod": "module a", "a.go": program, "package.json": starts}, detect.MethodGo,
+			`go.mod counts: to choose, write method = "go" or "node"`},
+		"chosen": {tree{"go.mod": "module a", "package.json": starts,
+			"paas.toml": "[build]\nmethod = \"node\""}, detect.MethodNode, ""},
+		"rails with assets": {tree{"Gemfile": `gem "rails"`, "config.ru": "", "Procfile": "web: bundle exec puma",
+			"package.json": `{"scripts": {"build": "x"}}`}, detect.MethodRuby, ""},
 		"ruby with a page":        {tree{"Gemfile": "", "config.ru": "", "public/index.html": ""}, detect.MethodRuby, ""},
 		"node with gems as tools": {tree{"Gemfile": "", "package.json": starts}, detect.MethodNode, "package.json and Gemfile"},
 		"node in the Procfile":    {tree{"Gemfile": "", "package.json": "{}", "Procfile": "web: node a.js"}, detect.MethodNode, "Gemfile"},
@@ -68,7 +71,8 @@ func TestOutdatedLocks(t *testing.T) {
 	delete(files, "api/package.json")
 	refusal(t, OutdatedLock(mapFS(files), "ERR_PNPM_OUTDATED_LOCKFILE"), "package.json line 2: the dependencies differ")
 
-	r := plan(t, tree{"app.py": "", "Pipfile": "[packages]\nFlask_Login = \"*\"\nredis = \"*\"\n", "Pipfile.lock": `{"default": {"flask-login": {}}}`})
+	r := plan(t, tree{"app.py": "", "Pipfile": "[packages]\nFlask_Login = \"*\"\nredis = \"*\"\n",
+		"Pipfile.lock": `{"default": {"flask-login": {}}}`})
 	if got := strings.Join(r.Warnings, "\n"); got != "Pipfile line 3: redis is not installed, because Pipfile.lock lacks it: run pipenv lock, and commit Pipfile.lock" {
 		t.Errorf("Pipenv: %q", got)
 	}
@@ -80,7 +84,8 @@ func FuzzUnlockedNamesALineOfTheFile(f *testing.F) {
 	f.Add("require a\xff v1\ngem 'b'", "")
 	f.Fuzz(func(t *testing.T, manifest, lock string) {
 		for _, k := range lockKinds {
-			if _, line, name := k.unlocked(source{FS: mapFS(tree{k.manifest: manifest, k.lock: lock})}); name != "" && (line < 1 || line > len(manifest)) {
+			if _, line, name := k.unlocked(source{FS: mapFS(tree{k.manifest: manifest, k.lock: lock})}); name != "" &&
+				(line < 1 || line > len(manifest)) {
 				t.Errorf("%s: %s in line %d", k.manifest, name, line)
 			}
 		}
@@ -88,8 +93,10 @@ func FuzzUnlockedNamesALineOfTheFile(f *testing.F) {
 }
 
 func TestPackageManagerWithoutLockIsSkipped(t *testing.T) {
-	r := plan(t, tree{"index.js": "", "package-lock.json": "{}", "package.json": `{"packageManager": "yarn@1.22.22", "dependencies": {"ms": "2"}}`})
-	if !strings.Contains(r.Dockerfile(Options{}), "npm ci") || len(r.Warnings) != 1 || !strings.Contains(r.Warnings[0], "line 1: npm installs") {
+	r := plan(t, tree{"index.js": "", "package-lock.json": "{}",
+		"package.json": `{"packageManager": "yarn@1.22.22", "dependencies": {"ms": "2"}}`})
+	if !strings.Contains(r.Dockerfile(Options{}), "npm ci") || len(r.Warnings) != 1 ||
+		!strings.Contains(r.Warnings[0], "line 1: npm installs") {
 		t.Errorf("%q\n%s", r.Warnings, r.Dockerfile(Options{}))
 	}
 }

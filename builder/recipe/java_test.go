@@ -15,9 +15,12 @@ func TestJavaDockerfiles(t *testing.T) {
 		"java-spring": {"pom.xml": springPom, "mvnw": "", ".mvn/wrapper/maven-wrapper.properties": ""},
 		"java-spring-gradle": {"build.gradle": "plugins {\n\tid 'java'\n\tid 'org.springframework.boot' version '3.2.1'\n}\njava { toolchain { languageVersion = JavaLanguageVersion.of(17) } }\n",
 			"settings.gradle": "", "gradlew": "", "gradle/wrapper/gradle-wrapper.properties": ""},
-		"java-shade":         {"pom.xml": "<project><build><plugin>maven-shade-plugin</plugin></build></project>", "system.properties": "java.runtime.version=1.8\n"},
-		"java-quarkus":       {"pom.xml": "<project><groupId>io.quarkus</groupId><maven.compiler.release>25</maven.compiler.release></project>"},
-		"java-gradle-init":   {"settings.gradle.kts": "include(\"app\")\n", "app/build.gradle.kts": "plugins {\n    application\n}\n", "gradlew": "", "gradle/wrapper/gradle-wrapper.properties": "distributionUrl=https\\://services.gradle.org/distributions/gradle-8.14-bin.zip\n"},
+		"java-shade": {"pom.xml": "<project><build><plugin>maven-shade-plugin</plugin></build></project>",
+			"system.properties": "java.runtime.version=1.8\n"},
+		"java-quarkus": {"pom.xml": "<project><groupId>io.quarkus</groupId><maven.compiler.release>25</maven.compiler.release></project>"},
+		"java-gradle-init": {"settings.gradle.kts": "include(\"app\")\n",
+			"app/build.gradle.kts": "plugins {\n    application\n}\n", "gradlew": "",
+			"gradle/wrapper/gradle-wrapper.properties": "distributionUrl=https\\://services.gradle.org/distributions/gradle-8.14-bin.zip\n"},
 		"java-ktor":          {"build.gradle.kts": "plugins {\n    id(\"io.ktor.plugin\") version \"3.0.0\"\n}\nkotlin { jvmToolchain(21) }\n"},
 		"java-maven-modules": {"pom.xml": "<project><packaging>pom</packaging></project>", "web/pom.xml": springPom},
 		"java-procfile":      {"pom.xml": springPom, "Procfile": "web: java -jar target/shop-1.0.jar --server.port=$PORT\n"},
@@ -26,8 +29,9 @@ func TestJavaDockerfiles(t *testing.T) {
 
 func TestJavaRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"maven library":  {map[string]string{"pom.xml": "<project></project>"}, []string{"no program", "maven-shade-plugin"}},
-		"maven war":      {map[string]string{"pom.xml": "<project><packaging>war</packaging></project>"}, []string{"no program", ".war file", "Tomcat"}},
+		"maven library": {map[string]string{"pom.xml": "<project></project>"}, []string{"no program", "maven-shade-plugin"}},
+		"maven war": {map[string]string{"pom.xml": "<project><packaging>war</packaging></project>"},
+			[]string{"no program", ".war file", "Tomcat"}},
 		"gradle library": {map[string]string{"build.gradle": "plugins { id 'java-library' }"}, []string{"no program", "application"}},
 	})
 }

@@ -18,19 +18,24 @@ func TestNodeFrameworks(t *testing.T) {
 		files files
 		want  string
 	}{
-		"named folder":                 {files{"paas.toml": named, "package.json": `{"scripts": {"build": "x"}}`}, "--from=build /app/web/dist/ /site/"},
-		"committed folder, built anew": {files{"paas.toml": named + `method = "node"`, "web/dist/a": "", "package.json": `{"scripts": {"build": "x"}}`}, "--from=build /app/web/dist/ /site/"},
-		"standalone":                   {files{"package.json": next, "next.config.js": "output: 'standalone'", "Procfile": "web: node .next/standalone/server.js"}, nextFiles},
-		"setting in a comment":         {files{"package.json": next, "next.config.js": "  // output: 'export'"}, `CMD ["next", "start"]`},
-		"astro's address":              {with(`"start": "node x"`, `"@astrojs/node": "9"`), "ENV HOST=0.0.0.0"},
-		"yarn of the lock":             {files{"package.json": next, "yarn.lock": "__metadata:\n  version: 8\n"}, "cli-dist@4.13"},
-		"no build script":              {with("", `"vite": "7"`), ".bin:$PATH vite build"},
-		"manuals beside the app":       {with(`"build": "vite build"`, `"vite": "7", "storybook": "9", "vitepress": "1"`), "/app/dist/"},
-		"storybook itself":             {with(`"build": "storybook build"`, `"vite": "7", "storybook": "9"`), "/app/storybook-static/"},
-		"svelte's start script":        {with(`"build": "vite build", "start": "node build"`, `"@sveltejs/kit": "^2", "@sveltejs/adapter-auto": "6"`), "adapter-node@5"},
-		"compilers only":               {with(`"build": "tsc -b && vite build", "start": "node x"`, `"x": "1"`), "--from=modules /modules"},
-		"build writes packages":        {with(`"build": "tsc && prisma generate", "start": "node x"`, `"x": "1"`), "--from=build /modules"},
-		"workspace with a blank":       {files{"package.json": `{"workspaces": ["*"]}`, "index.js": "", "a b/package.json": "{}"}, "WORKDIR /app\nCOPY . .\n"},
+		"named folder": {files{"paas.toml": named, "package.json": `{"scripts": {"build": "x"}}`},
+			"--from=build /app/web/dist/ /site/"},
+		"committed folder, built anew": {files{"paas.toml": named + `method = "node"`, "web/dist/a": "",
+			"package.json": `{"scripts": {"build": "x"}}`}, "--from=build /app/web/dist/ /site/"},
+		"standalone": {files{"package.json": next, "next.config.js": "output: 'standalone'",
+			"Procfile": "web: node .next/standalone/server.js"}, nextFiles},
+		"setting in a comment":   {files{"package.json": next, "next.config.js": "  // output: 'export'"}, `CMD ["next", "start"]`},
+		"astro's address":        {with(`"start": "node x"`, `"@astrojs/node": "9"`), "ENV HOST=0.0.0.0"},
+		"yarn of the lock":       {files{"package.json": next, "yarn.lock": "__metadata:\n  version: 8\n"}, "cli-dist@4.13"},
+		"no build script":        {with("", `"vite": "7"`), ".bin:$PATH vite build"},
+		"manuals beside the app": {with(`"build": "vite build"`, `"vite": "7", "storybook": "9", "vitepress": "1"`), "/app/dist/"},
+		"storybook itself":       {with(`"build": "storybook build"`, `"vite": "7", "storybook": "9"`), "/app/storybook-static/"},
+		"svelte's start script": {with(`"build": "vite build", "start": "node build"`,
+			`"@sveltejs/kit": "^2", "@sveltejs/adapter-auto": "6"`), "adapter-node@5"},
+		"compilers only":        {with(`"build": "tsc -b && vite build", "start": "node x"`, `"x": "1"`), "--from=modules /modules"},
+		"build writes packages": {with(`"build": "tsc && prisma generate", "start": "node x"`, `"x": "1"`), "--from=build /modules"},
+		"workspace with a blank": {files{"package.json": `{"workspaces": ["*"]}`, "index.js": "",
+			"a b/package.json": "{}"}, "WORKDIR /app\nCOPY . .\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := plan(t, c.files)
@@ -41,7 +46,8 @@ func TestNodeFrameworks(t *testing.T) {
 	}
 	refusals(t, map[string]refused{
 		"nothing makes the folder": {files{"paas.toml": named, "package.json": "{}"}, []string{"no folder web/dist", "no build script"}},
-		"folder of two lines":      {files{"package.json": `{"devDependencies": {"vite": "7"}}`, "vite.config.js": "outDir: 'a\nb'"}, []string{"cannot serve"}},
-		"no start":                 {files{"package.json": "{\n\"scripts\": {}}"}, []string{"package.json line 2", `add "start"`}},
+		"folder of two lines": {files{"package.json": `{"devDependencies": {"vite": "7"}}`,
+			"vite.config.js": "outDir: 'a\nb'"}, []string{"cannot serve"}},
+		"no start": {files{"package.json": "{\n\"scripts\": {}}"}, []string{"package.json line 2", `add "start"`}},
 	})
 }

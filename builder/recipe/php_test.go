@@ -14,7 +14,8 @@ const laravelLock = `{"packages": [
 func TestPHPDockerfiles(t *testing.T) {
 	dockerfiles(t, map[string]map[string]string{
 		"php": {"index.php": "<?php echo 1;"},
-		"php-laravel": {"composer.json": `{"require": {"php": "^8.2", "laravel/framework": "^12.0"}}`, "composer.lock": laravelLock, "artisan": "", "public/index.php": "",
+		"php-laravel": {"composer.json": `{"require": {"php": "^8.2", "laravel/framework": "^12.0"}}`,
+			"composer.lock": laravelLock, "artisan": "", "public/index.php": "",
 			"package.json": `{"scripts": {"build": "vite build"}, "devDependencies": {"vite": "7"}}`, "package-lock.json": "{}"},
 		"php-symfony": {"composer.json": `{"require": {"php": ">=8.4", "ext-iconv": "*", "symfony/asset-mapper": "8.0.*", "doctrine/orm": "^3"}, "scripts": {"post-install-cmd": ["@auto-scripts"]}}`, "symfony.lock": "{}", "bin/console": "", "public/index.php": "",
 			"composer.lock": `{"packages": [], "platform": []}`},
@@ -25,12 +26,18 @@ func TestPHPDockerfiles(t *testing.T) {
 
 func TestPHPRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"php without a page":       {map[string]string{"composer.json": "{}"}, []string{"no index.php", "public/index.php"}},
-		"php with a bad file":      {map[string]string{"composer.json": "{\n\"require\": [,]}", "index.php": ""}, []string{"composer.json line 2", "composer validate"}},
-		"php 5":                    {map[string]string{"composer.json": "{\n\"require\": {\n\"php\": \"^5.6\"}}", "index.php": ""}, []string{"composer.json line 3", "^5.6", "8.5"}},
-		"php, old package":         {map[string]string{"composer.json": `{"require": {"php": "^8.4", "a/b": "1"}}`, "composer.lock": `{"packages": [{"name": "a/b", "require": {"php": "<8.2"}}]}`, "index.php": ""}, []string{"composer.lock, package a/b"}},
-		"php, unknown extension":   {map[string]string{"composer.json": `{"name": "me/shop", "require": {"ext-oci8": "*"}}`, "index.php": ""}, []string{"oci8", "me/shop", "Dockerfile"}},
-		"php, assets without lock": {map[string]string{"index.php": "", "package.json": `{"packageManager": "pnpm@10.0.0"}`}, []string{"no lock file of pnpm"}},
+		"php without a page": {map[string]string{"composer.json": "{}"}, []string{"no index.php", "public/index.php"}},
+		"php with a bad file": {map[string]string{"composer.json": "{\n\"require\": [,]}", "index.php": ""},
+			[]string{"composer.json line 2", "composer validate"}},
+		"php 5": {map[string]string{"composer.json": "{\n\"require\": {\n\"php\": \"^5.6\"}}",
+			"index.php": ""}, []string{"composer.json line 3", "^5.6", "8.5"}},
+		"php, old package": {map[string]string{"composer.json": `{"require": {"php": "^8.4", "a/b": "1"}}`,
+			"composer.lock": `{"packages": [{"name": "a/b", "require": {"php": "<8.2"}}]}`, "index.php": ""},
+			[]string{"composer.lock, package a/b"}},
+		"php, unknown extension": {map[string]string{"composer.json": `{"name": "me/shop", "require": {"ext-oci8": "*"}}`,
+			"index.php": ""}, []string{"oci8", "me/shop", "Dockerfile"}},
+		"php, assets without lock": {map[string]string{"index.php": "", "package.json": `{"packageManager": "pnpm@10.0.0"}`},
+			[]string{"no lock file of pnpm"}},
 	})
 }
 

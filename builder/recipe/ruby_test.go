@@ -40,23 +40,29 @@ PLATFORMS
 
 func TestRubyDockerfiles(t *testing.T) {
 	dockerfiles(t, map[string]map[string]string{
-		"ruby-sinatra": {"Gemfile": "source 'https://rubygems.org'\ngem 'sinatra'\ngem 'puma'\n", "Gemfile.lock": sinatraLock, "config.ru": "run Sinatra::Application\n"},
-		"ruby-single":  {"Gemfile": "gem \"sinatra\"\n", "app.rb": "require 'sinatra'\nget('/') { 'hi' }\n"},
-		"ruby-rails": {"Gemfile": "gem \"rails\"\n", "Gemfile.lock": railsLock, ".ruby-version": "ruby-3.4.2\n", "config/application.rb": "", "config.ru": "",
+		"ruby-sinatra": {"Gemfile": "source 'https://rubygems.org'\ngem 'sinatra'\ngem 'puma'\n", "Gemfile.lock": sinatraLock,
+			"config.ru": "run Sinatra::Application\n"},
+		"ruby-single": {"Gemfile": "gem \"sinatra\"\n", "app.rb": "require 'sinatra'\nget('/') { 'hi' }\n"},
+		"ruby-rails": {"Gemfile": "gem \"rails\"\n", "Gemfile.lock": railsLock, ".ruby-version": "ruby-3.4.2\n",
+			"config/application.rb": "", "config.ru": "",
 			"config/database.yml": "production:\n"},
-		"ruby-rails-node": {"Gemfile": "ruby \"3.3.6\"\ngem \"rails\"\n", "Gemfile.lock": railsLock + "\n", "config/application.rb": "", "config.ru": "", "yarn.lock": "",
+		"ruby-rails-node": {"Gemfile": "ruby \"3.3.6\"\ngem \"rails\"\n", "Gemfile.lock": railsLock + "\n",
+			"config/application.rb": "", "config.ru": "", "yarn.lock": "",
 			"package.json": `{"scripts": {"build": "esbuild app/javascript/*.*"}, "dependencies": {"esbuild": "0.25"}}`},
 		"ruby-jekyll": {"Gemfile": "gem \"jekyll\"\n", "_config.yml": "title: x\ndestination: ./public\n", "index.md": ""},
-		"ruby-execjs": {"Gemfile": "gem 'rails'\ngem 'sprockets-rails'\ngem 'execjs'\n", "config/application.rb": "", "package.json": `{"engines": {"node": "24"}, "scripts": {"lint": "eslint"}}`},
-		"ruby-hanami": {"Gemfile": "gem 'hanami'\ngem 'hanami-assets'\ngem 'puma'\n", "config.ru": "", "package.json": `{"dependencies": {"hanami-assets": "2"}}`, "package-lock.json": "{}"},
-		"ruby-path":   {"Gemfile": "gem 'shop', path: 'lib/shop'\ngem 'rackup'\n", "config.ru": ""},
+		"ruby-execjs": {"Gemfile": "gem 'rails'\ngem 'sprockets-rails'\ngem 'execjs'\n", "config/application.rb": "",
+			"package.json": `{"engines": {"node": "24"}, "scripts": {"lint": "eslint"}}`},
+		"ruby-hanami": {"Gemfile": "gem 'hanami'\ngem 'hanami-assets'\ngem 'puma'\n", "config.ru": "",
+			"package.json": `{"dependencies": {"hanami-assets": "2"}}`, "package-lock.json": "{}"},
+		"ruby-path": {"Gemfile": "gem 'shop', path: 'lib/shop'\ngem 'rackup'\n", "config.ru": ""},
 	})
 }
 
 func TestRubyRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
 		"ruby without start": {map[string]string{"Gemfile": ""}, []string{"how the app is started", "config.ru", "Procfile"}},
-		"ruby for a Mac alone": {map[string]string{"Gemfile": "", "config.ru": "", "Gemfile.lock": "GEM\n  specs:\n    rack (3.1)\n\nPLATFORMS\n  arm64-darwin-24\n\nDEPENDENCIES\n"},
+		"ruby for a Mac alone": {map[string]string{"Gemfile": "", "config.ru": "",
+			"Gemfile.lock": "GEM\n  specs:\n    rack (3.1)\n\nPLATFORMS\n  arm64-darwin-24\n\nDEPENDENCIES\n"},
 			[]string{"Gemfile.lock line 5", "arm64-darwin-24", "bundle lock --add-platform x86_64-linux"}},
 		"ruby 1": {map[string]string{"Gemfile": "source 'x'\nruby '~> 1.9'\n", "config.ru": ""}, []string{"Gemfile line 2", "~> 1.9", "3.4"}},
 	})

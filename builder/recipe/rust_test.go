@@ -7,18 +7,24 @@ const cargoLock = "version = 4\n\n[[package]]\nname = \"openssl-sys\"\nversion =
 func TestRustDockerfiles(t *testing.T) {
 	dockerfiles(t, map[string]map[string]string{
 		"rust": {"Cargo.toml": "[package]\nname = \"hello\"\n", "Cargo.lock": "version = 4\n", "src/main.rs": ""},
-		"rust-axum": {"Cargo.toml": "[package]\nname = \"shop\"\n\n[[bin]]\nname = \"shop-web\"\npath = \"src/main.rs\"\n", "Cargo.lock": cargoLock, "src/main.rs": "", "src/bin/shop.rs": "",
+		"rust-axum": {"Cargo.toml": "[package]\nname = \"shop\"\n\n[[bin]]\nname = \"shop-web\"\npath = \"src/main.rs\"\n",
+			"Cargo.lock": cargoLock, "src/main.rs": "", "src/bin/shop.rs": "",
 			"templates/index.html": "", "rust-toolchain.toml": "[toolchain]\nchannel = \"nightly\"\n", ".sqlx/query.json": "{}"},
-		"rust-rocket":    {"Cargo.toml": "[package]\nname = \"hello\"\n", "Cargo.lock": "[[package]]\nname = \"rocket\"\n", "src/main.rs": ""},
-		"rust-workspace": {"Cargo.toml": "[workspace]\nmembers = [\"crates/*\"]\n", "crates/web/Cargo.toml": "[package]\nname = \"web\"\n", "crates/web/src/main.rs": "", "crates/lib/Cargo.toml": "[package]\nname = \"lib\"\n", "crates/lib/src/lib.rs": ""},
-		"rust-procfile":  {"Cargo.toml": "[package]\nname = \"hello\"\n", "src/main.rs": "", "Procfile": "web: ./target/release/hello --port $PORT\n"},
+		"rust-rocket": {"Cargo.toml": "[package]\nname = \"hello\"\n", "Cargo.lock": "[[package]]\nname = \"rocket\"\n", "src/main.rs": ""},
+		"rust-workspace": {"Cargo.toml": "[workspace]\nmembers = [\"crates/*\"]\n",
+			"crates/web/Cargo.toml": "[package]\nname = \"web\"\n", "crates/web/src/main.rs": "",
+			"crates/lib/Cargo.toml": "[package]\nname = \"lib\"\n", "crates/lib/src/lib.rs": ""},
+		"rust-procfile": {"Cargo.toml": "[package]\nname = \"hello\"\n", "src/main.rs": "",
+			"Procfile": "web: ./target/release/hello --port $PORT\n"},
 	})
 }
 
 func TestRustRefusals(t *testing.T) {
 	refusals(t, map[string]refused{
-		"rust library":       {map[string]string{"Cargo.toml": "[package]\nname = \"x\"\n", "src/lib.rs": ""}, []string{"no program", "src/main.rs"}},
+		"rust library": {map[string]string{"Cargo.toml": "[package]\nname = \"x\"\n", "src/lib.rs": ""},
+			[]string{"no program", "src/main.rs"}},
 		"rust, bad manifest": {map[string]string{"Cargo.toml": "[package]\nname = \n", "src/main.rs": ""}, []string{"Cargo.toml line 2"}},
-		"rust ambiguous":     {map[string]string{"Cargo.toml": "[package]\nname = \"x\"\n", "src/bin/a.rs": "", "src/bin/b/main.rs": ""}, []string{"a, b", "web: a"}},
+		"rust ambiguous": {map[string]string{"Cargo.toml": "[package]\nname = \"x\"\n", "src/bin/a.rs": "",
+			"src/bin/b/main.rs": ""}, []string{"a, b", "web: a"}},
 	})
 }

@@ -26,7 +26,8 @@ func TestPagesKeepTheirOwnCharset(t *testing.T) {
 }
 
 func TestUTF8IsValidatedAcrossWrites(t *testing.T) {
-	for text, want := range map[string]bool{"": true, "caf\u00e9 \u20ac \U0001f680": true, "caf\xe9": false, "caf\xe9 x": false, "\xf0\x9f\x9a": false, "\x80": false, "\xff\xfea": false} {
+	for text, want := range map[string]bool{"": true, "caf\u00e9 \u20ac \U0001f680": true, "caf\xe9": false,
+		"caf\xe9 x": false, "\xf0\x9f\x9a": false, "\x80": false, "\xff\xfea": false} {
 		j := &utf8Validator{}
 		if _, err := io.Copy(j, iotest.OneByteReader(strings.NewReader(text))); err != nil || j.ok() != want {
 			t.Errorf("%q: %v, %v", text, j.ok(), err)

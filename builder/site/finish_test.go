@@ -53,7 +53,8 @@ func TestFinishCompressesFiles(t *testing.T) {
 	if diff := cmp.Diff(want, forms); diff != "" {
 		t.Error(diff)
 	}
-	if text := said.String(); !strings.Contains(text, "_redirects, line 1 has no effect: status 410") || !strings.Contains(text, "13 KiB of text compressed to 1 KiB") {
+	if text := said.String(); !strings.Contains(text, "_redirects, line 1 has no effect: status 410") ||
+		!strings.Contains(text, "13 KiB of text compressed to 1 KiB") {
 		t.Errorf("it says:\n%s", text)
 	}
 	h := newStaticHandler(root.FS(), slog.New(slog.DiscardHandler))
@@ -71,7 +72,9 @@ func TestFinishCompressesFiles(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text, err := io.ReadAll(plain); err != nil || string(text) != long || resp.Header.Get("Vary") != "Accept-Encoding" || resp.Header.Get("Last-Modified") != when.UTC().Format("Mon, 02 Jan 2006 15:04:05 GMT") {
+		if text, err := io.ReadAll(plain); err != nil || string(text) != long ||
+			resp.Header.Get("Vary") != "Accept-Encoding" ||
+			resp.Header.Get("Last-Modified") != when.UTC().Format("Mon, 02 Jan 2006 15:04:05 GMT") {
 			t.Errorf("%s: %d bytes, %v, %v", accept, len(text), err, resp.Header)
 		}
 		tags[resp.Header.Get("ETag")] = true
@@ -79,7 +82,8 @@ func TestFinishCompressesFiles(t *testing.T) {
 	if len(tags) != 3 {
 		t.Errorf("forms share their ETags: %v", tags)
 	}
-	if resp := get(h, "/index.html", "Accept-Encoding", "br", "Range", "bytes=3-5"); resp.Header.Get("Content-Encoding") != "" || resp.Header.Get("Content-Range") != "bytes 3-5/3200" {
+	if resp := get(h, "/index.html", "Accept-Encoding", "br", "Range",
+		"bytes=3-5"); resp.Header.Get("Content-Encoding") != "" || resp.Header.Get("Content-Range") != "bytes 3-5/3200" {
 		t.Errorf("a range is of the plain file: %v", resp.Header)
 	}
 }

@@ -55,7 +55,8 @@ func TestRedirects(t *testing.T) {
 			"/a": "404 none", "/c": "404 none", "/d": "404 none", "/e": "200 news", "/f": "404 none",
 		}},
 	} {
-		h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects", c.rules, ".env", "secret", "paas.toml", "x", "secret/x", "secret")).FS(), slog.New(slog.DiscardHandler))
+		h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects", c.rules, ".env", "secret", "paas.toml", "x",
+			"secret/x", "secret")).FS(), slog.New(slog.DiscardHandler))
 		for target, want := range c.want {
 			if got := shown(request(h, http.MethodGet, target)); got != want {
 				t.Errorf("%s: %s, want %s", target, got, want)
@@ -65,8 +66,10 @@ func TestRedirects(t *testing.T) {
 }
 
 func TestRedirectsApplyToEveryMethod(t *testing.T) {
-	h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects", "/api/* https://api.example/:splat 307\n/* /index.html 200")).FS(), slog.New(slog.DiscardHandler))
-	for target, want := range map[string]string{"/api/x": "307 https://api.example/x", "/about": "405 method not allowed", "/x": "405 method not allowed"} {
+	h := newStaticHandler(folder(t, withFiles(exampleSite, "_redirects",
+		"/api/* https://api.example/:splat 307\n/* /index.html 200")).FS(), slog.New(slog.DiscardHandler))
+	for target, want := range map[string]string{"/api/x": "307 https://api.example/x", "/about": "405 method not allowed",
+		"/x": "405 method not allowed"} {
 		if got := shown(request(h, http.MethodPost, target)); got != want {
 			t.Errorf("%s: %s, want %s", target, got, want)
 		}
@@ -95,8 +98,10 @@ Cache-Control: max-age=31536000
 		path, name string
 		want       []string
 	}{
-		{"/", "X-A", []string{"1"}}, {"/", "Cache-Control", []string{"no-store"}}, {"/", "Link", []string{"<a>, <b>"}}, {"/", "Set-Cookie", []string{"a=1", "b=2"}},
-		{"/assets/x.js", "Cache-Control", []string{"max-age=31536000"}}, {"/assets/x.js", "X-A", nil}, {"/assets/x.js", "Vary", []string{"Accept-Encoding", "Accept-Language"}},
+		{"/", "X-A", []string{"1"}}, {"/", "Cache-Control", []string{"no-store"}}, {"/", "Link", []string{"<a>, <b>"}}, {"/",
+			"Set-Cookie", []string{"a=1", "b=2"}},
+		{"/assets/x.js", "Cache-Control", []string{"max-age=31536000"}}, {"/assets/x.js", "X-A", nil}, {"/assets/x.js",
+			"Vary", []string{"Accept-Encoding", "Accept-Language"}},
 		{"/assets/gone.js", "Cache-Control", []string{"no-cache"}}, {"/gone", "X-A", []string{"1"}}, {"/_headers", "X-A", []string{"1"}},
 		{"/de/x", "Content-Language", []string{"de"}}, {"/de/x", "Content-Security-Policy", []string{"default-src 'self'; img-src https: data:"}},
 	} {
@@ -112,14 +117,19 @@ Cache-Control: max-age=31536000
 func TestLinesWithoutEffectAreNamed(t *testing.T) {
 	for file, lines := range map[string][][2]string{
 		redirectsFile: {
-			{"/a /b", ""}, {"a /b", "begin with a path"}, {"https://old.example/* /b", "every domain"}, {"/a", "where the path leads"}, {"/a b", `"b" is neither`}, {"/a 302", "where the path leads"},
-			{"/a*b /c", "end of a path"}, {"/*/a /c", "end of a path"}, {"/a /b 410", "status 410"}, {"/a /b x", `"x" is no status`}, {"/a /b 302 Country=de", "conditions"},
-			{"/a /b/:splat", "there is none"}, {"/a https://x.example 200", "another address"}, {"/:a/* https://:a/x", "no address"}, {"/a https:///x", "no address"},
+			{"/a /b", ""}, {"a /b", "begin with a path"}, {"https://old.example/* /b", "every domain"}, {"/a",
+				"where the path leads"}, {"/a b", `"b" is neither`}, {"/a 302", "where the path leads"},
+			{"/a*b /c", "end of a path"}, {"/*/a /c", "end of a path"}, {"/a /b 410", "status 410"}, {"/a /b x",
+				`"x" is no status`}, {"/a /b 302 Country=de", "conditions"},
+			{"/a /b/:splat", "there is none"}, {"/a https://x.example 200", "another address"}, {"/:a/* https://:a/x",
+				"no address"}, {"/a https:///x", "no address"},
 			{"/x/* 200", ""}, {"/a x=1 /b 302!", ""}, {"/" + strings.Repeat("a", 2000) + " /b", "2,000"},
 		},
 		headersFile: {
-			{"X-A: 1", "a path such as"}, {"https://x.example/*", "every domain"}, {"X-A: 1", ""}, {"/*", ""}, {"X-A: 1", ""}, {"X-A", "neither a path"}, {"X A: 1", "neither a path"}, {"X-A:", "no value"},
-			{"Location: /", "sets Location itself"}, {"Basic-Auth: a:b", "paas traffic set --basic-auth"}, {"X-A: a\x01b", "cannot be sent"}, {"! X-B", ""}, {"!", "neither a path"}, {"/a*", "end of a path"},
+			{"X-A: 1", "a path such as"}, {"https://x.example/*", "every domain"}, {"X-A: 1", ""}, {"/*", ""}, {"X-A: 1",
+				""}, {"X-A", "neither a path"}, {"X A: 1", "neither a path"}, {"X-A:", "no value"},
+			{"Location: /", "sets Location itself"}, {"Basic-Auth: a:b", "paas traffic set --basic-auth"}, {"X-A: a\x01b",
+				"cannot be sent"}, {"! X-B", ""}, {"!", "neither a path"}, {"/a*", "end of a path"},
 		},
 	} {
 		text, want := "\ufeff# lines\r\n", map[int]string{}
@@ -144,7 +154,8 @@ func TestLinesWithoutEffectAreNamed(t *testing.T) {
 
 func TestLargeRulesAreBounded(t *testing.T) {
 	line := "/a/0123456789 /b/0123456789 302\n"
-	r, unused := readRules(folder(t, map[string]string{redirectsFile: strings.Repeat(line, 20_000), headersFile: strings.Repeat("x\n", 1000)}).FS())
+	r, unused := readRules(folder(t, map[string]string{redirectsFile: strings.Repeat(line, 20_000),
+		headersFile: strings.Repeat("x\n", 1000)}).FS())
 	if n := maxRulesBytes / len(line); len(r.redirects) != n || unused[0].Line != n+1 || !strings.Contains(unused[0].Reason, "256 KiB") {
 		t.Errorf("%d rules, %+v", len(r.redirects), unused[0])
 	}

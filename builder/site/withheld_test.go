@@ -42,7 +42,8 @@ func TestVisitorsNeverGetProgramsAndSettings(t *testing.T) {
 }
 
 func TestIndexInEverySpelling(t *testing.T) {
-	h := newStaticHandler(folder(t, map[string]string{"Index.HTML": "x", "old/INDEX.HTM": "x", "both/index.html": "x", "both/index.htm": "y", "none/a.html": "x"}).FS(), slog.New(slog.DiscardHandler))
+	h := newStaticHandler(folder(t, map[string]string{"Index.HTML": "x", "old/INDEX.HTM": "x", "both/index.html": "x",
+		"both/index.htm": "y", "none/a.html": "x"}).FS(), slog.New(slog.DiscardHandler))
 	for path, want := range map[string]int{"/": 200, "/old/": 200, "/both/": 200, "/none/": 404} {
 		if resp := get(h, path); resp.StatusCode != want || want == 200 && !strings.HasPrefix(resp.Header.Get("Content-Type"), "text/html") {
 			t.Errorf("%s: %s, %s", path, resp.Status, resp.Header.Get("Content-Type"))

@@ -18,7 +18,8 @@ func ignoreForms() map[string]string {
 	for _, c := range []byte(text) {
 		wide.Write([]byte{c, 0})
 	}
-	return map[string]string{"LF": "secret.txt\n", "CRLF": text, "CR": "# why\rsecret.txt\r", "mark": "\ufeff" + text, "UTF-16": "\xff\xfe" + wide.String(), "UTF-16 without mark": wide.String(),
+	return map[string]string{"LF": "secret.txt\n", "CRLF": text, "CR": "# why\rsecret.txt\r", "mark": "\ufeff" + text,
+		"UTF-16": "\xff\xfe" + wide.String(), "UTF-16 without mark": wide.String(),
 		"no final newline": "secret.txt", "blanks": "\n  \nsecret.txt  \n", "comment of a legacy code page": "# d\xe9j\xe0\n" + text, "NUL at the end": "secret.txt\x00"}
 }
 

@@ -28,7 +28,8 @@ func synchronised(t *testing.T, files map[string]string) (syncedFiles, *int) {
 
 // The order is checked with BuildKit's own validator.
 func TestSyncedFilesComeInOrderAfterTheirFolders(t *testing.T) {
-	s, sent := synchronised(t, map[string]string{"Dockerfile": "", "a/b": "1", "a-b": "2", "a.b/c": "3", "x/y/keep": "4", "x/y/z": "", "x/w": "", ".dockerignore": "Dockerfile\n.dockerignore\nx\n!x/y/keep\n"})
+	s, sent := synchronised(t, map[string]string{"Dockerfile": "", "a/b": "1", "a-b": "2", "a.b/c": "3", "x/y/keep": "4",
+		"x/y/z": "", "x/w": "", ".dockerignore": "Dockerfile\n.dockerignore\nx\n!x/y/keep\n"})
 	var rules fsutil.Validator
 	var got []string
 	err := s.Walk(t.Context(), "/", func(name string, d fs.DirEntry, err error) error {
@@ -71,7 +72,8 @@ func sortedByPath(names []string) []string {
 }
 
 func TestSyncedFilesWalk(t *testing.T) {
-	s, _ := synchronised(t, map[string]string{"Dockerfile": "", ".dockerignore": "Dockerfile\n.dockerignore", "a/b": "", "a/c/d": "", "a/e": "", "f": ""})
+	s, _ := synchronised(t, map[string]string{"Dockerfile": "", ".dockerignore": "Dockerfile\n.dockerignore", "a/b": "",
+		"a/c/d": "", "a/e": "", "f": ""})
 	for name, c := range map[string]struct {
 		target, at string
 		skip       error

@@ -38,12 +38,8 @@ func LogsVerb() *command.Verb {
 
 // Logs runs "paas logs".
 func Logs(ctx context.Context, in *command.Invocation) error {
-	if n := in.Int("lines"); n < 0 || n > 10000 {
-		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it is 0 to 10000")
-	}
-	if in.Int("lines") == 0 && !in.Bool("follow") {
-		return cluster.Invalid("lines", "--lines 0 shows nothing").
-			WithHint("for what comes from now on add -f: paas logs -f -n 0")
+	if err := checkLinesFlag(in); err != nil {
+		return err
 	}
 	preferType(ctx, in)
 	process, instance, err := logSubject(in)
@@ -87,7 +83,8 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 	}
 	err = in.Client.Logs(ctx, req, show)
 	if err == nil && lines == 0 {
-		q := cluster.OutputSearch{Apps: []cluster.AppName{in.App}, Sources: []cluster.OutputSource{cluster.OutputApp}, Process: process, Instance: instance, Last: req.Lines}
+		q := cluster.OutputSearch{Apps: []cluster.AppName{in.App}, Sources: []cluster.OutputSource{cluster.OutputApp},
+			Process: process, Instance: instance, Last: req.Lines}
 		if in.Client.SearchOutput(ctx, q, show) != nil {
 			lines = 0 // nothing is kept, or an older server does not know how to search
 		}
@@ -96,6 +93,17 @@ func Logs(ctx context.Context, in *command.Invocation) error {
 		hintUnknownType(ctx, in, process, instance)
 	}
 	return endOfLogs(ctx, in, err, lines)
+}
+
+func checkLinesFlag(in *command.Invocation) error {
+	if n := in.Int("lines"); n < 0 || n > 10000 {
+		return cluster.Invalid("lines", "--lines %d is out of range", n).Because("it is 0 to 10000")
+	}
+	if in.Int("lines") == 0 && !in.Bool("follow") {
+		return cluster.Invalid("lines", "--lines 0 shows nothing").
+			WithHint("for what comes from now on add -f: paas logs -f -n 0")
+	}
+	return nil
 }
 
 // noteSilence says why a follower may see nothing for long.

@@ -37,7 +37,8 @@ func startRun(ctx context.Context, in *command.Invocation, env map[string]cluste
 	return in.Print(run, func(o *display.Output) {
 		o.Done("%s runs on %s", run.Instance, run.NodeName)
 		app := " -a " + string(in.App)
-		o.Notef("  Output: paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Its end is listed by: paas events%s\n", app, run.Instance, app, app)
+		o.Notef("  Output: paas logs run --follow%s\n  Stop:   paas runs stop %s%s\n  Its end is listed by: paas events%s\n",
+			app, run.Instance, app, app)
 	})
 }
 

@@ -59,7 +59,8 @@ func TestParseErrors(t *testing.T) {
 // The last time is the newest minute whose fields are all in the sets.
 func TestLastMatchesLinearSearch(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		c := Schedule{minutes: rapid.Uint64Range(1, 1<<60-1).Draw(t, "minutes"), hours: rapid.Uint64Range(1, 1<<24-1).Draw(t, "hours"), days: 1<<32 - 2,
+		c := Schedule{minutes: rapid.Uint64Range(1, 1<<60-1).Draw(t, "minutes"),
+			hours: rapid.Uint64Range(1, 1<<24-1).Draw(t, "hours"), days: 1<<32 - 2,
 			months: 1<<13 - 2, weekdays: rapid.Uint64Range(1, 1<<7-1).Draw(t, "weekdays")}
 		at := time.Unix(rapid.Int64Range(0, 4e9).Draw(t, "at"), 0).UTC()
 		want := at.Truncate(time.Minute)

@@ -22,7 +22,8 @@ func addr(n uint32) netip.Addr {
 // returned time is admitted.
 func TestRateHolds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		rate := cluster.Rate{Requests: rapid.IntRange(1, 200).Draw(t, "requests"), Per: rapid.SampledFrom([]time.Duration{time.Second, time.Minute, time.Hour}).Draw(t, "per")}
+		rate := cluster.Rate{Requests: rapid.IntRange(1, 200).Draw(t, "requests"),
+			Per: rapid.SampledFrom([]time.Duration{time.Second, time.Minute, time.Hour}).Draw(t, "per")}
 		l := newLimiter(rate)
 		now := l.epoch
 		taken := 0

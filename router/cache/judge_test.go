@@ -75,7 +75,8 @@ func TestJudgeReadsTimes(t *testing.T) {
 			t.Errorf("%q: %v, fresh for %s, stale for %s, %s after errors", tt.fields, ok, left, terms.Stale, terms.IfError)
 		}
 	}
-	for _, status := range []string{"206 Partial Content", "304 Not Modified", "500 Internal Server Error", "503 Service Unavailable", "201 Created"} {
+	for _, status := range []string{"206 Partial Content", "304 Not Modified", "500 Internal Server Error",
+		"503 Service Unavailable", "201 Created"} {
 		if _, ok := Judge(responseHead(t, status, "Cache-Control: s-maxage=60"), request(), Shared, now); ok {
 			t.Errorf("%s is kept", status)
 		}
@@ -85,7 +86,8 @@ func TestJudgeReadsTimes(t *testing.T) {
 // A response is shared only if it opts in, and never if another directive forbids that.
 func TestJudgeRequiresOptIn(t *testing.T) {
 	now := time.Date(2026, 5, 1, 12, 0, 0, 0, time.UTC)
-	words := []string{"public", "private", "no-store", "no-cache", "max-age=60", "s-maxage=60", "must-revalidate", "stale-while-revalidate=9", "immutable", "x=\"public\""}
+	words := []string{"public", "private", "no-store", "no-cache", "max-age=60", "s-maxage=60", "must-revalidate",
+		"stale-while-revalidate=9", "immutable", "x=\"public\""}
 	rapid.Check(t, func(t *rapid.T) {
 		said := rapid.SliceOfNDistinct(rapid.SampledFrom(words), 0, 5, rapid.ID[string]).Draw(t, "said")
 		cookie, authorized := rapid.Bool().Draw(t, "cookie"), rapid.Bool().Draw(t, "authorized")
@@ -117,16 +119,19 @@ func TestJudgeRequiresOptIn(t *testing.T) {
 
 func TestRenewalKeepsTheHeadersOfTheBody(t *testing.T) {
 	now := time.Now()
-	old := NewEntry(responseHead(t, "200 OK", "Cache-Control: public, max-age=2", "Content-Type: text/css", "Content-Encoding: gzip", "X-Hop: stored"), request(), Terms{}, "")
+	old := NewEntry(responseHead(t, "200 OK", "Cache-Control: public, max-age=2", "Content-Type: text/css",
+		"Content-Encoding: gzip", "X-Hop: stored"), request(), Terms{}, "")
 	old.Complete([]byte("body"))
-	update := responseHead(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html", "Content-Encoding: gzip", "Content-Length: 0",
+	update := responseHead(t, "304 Not Modified", "cache-control: public, max-age=9", "Content-Type: text/html",
+		"Content-Encoding: gzip", "Content-Length: 0",
 		"Connection: X-Hop", "X-Hop: 304", "Vary: Origin")
 	e, ok := old.Renewed(update, request("Origin: a"), Shared, now, "")
 	if !ok || e.Fresh != 9*time.Second || e.matches(request("Origin: b")) {
 		t.Errorf("renewed: %v, fresh for %s, varies by %v", ok, e.Fresh, e.vary)
 	}
 	got := wire.Head{Fields: e.Fields}
-	for name, want := range map[string]string{"content-type": "text/css", "content-encoding": "gzip", "content-length": "4", "cache-control": "public, max-age=9", "x-hop": "stored"} {
+	for name, want := range map[string]string{"content-type": "text/css", "content-encoding": "gzip",
+		"content-length": "4", "cache-control": "public, max-age=9", "x-hop": "stored"} {
 		if string(got.Get(name)) != want {
 			t.Errorf("%s is %q, want %q", name, got.Get(name), want)
 		}
@@ -141,7 +146,8 @@ func TestEntryAt(t *testing.T) {
 		field string
 		want  Use
 	}{
-		{0, "", Usable}, {9 * time.Second, "", Usable}, {10 * time.Second, "", StaleWhileRevalidate}, {20 * time.Second, "", StaleIfError}, {70 * time.Second, "", MustRevalidate},
+		{0, "", Usable}, {9 * time.Second, "", Usable}, {10 * time.Second, "", StaleWhileRevalidate}, {20 * time.Second, "",
+			StaleIfError}, {70 * time.Second, "", MustRevalidate},
 		{0, "Cache-Control: no-cache", StaleIfError}, {0, "Pragma: no-cache", StaleIfError}, {0, "Cache-Control: max-age=0", StaleIfError},
 		{5 * time.Second, "Cache-Control: max-age=5", Usable}, {6 * time.Second, "Cache-Control: max-age=5", StaleIfError},
 		{6 * time.Second, "Cache-Control: min-fresh=4", Usable}, {7 * time.Second, "Cache-Control: min-fresh=4", StaleIfError},

@@ -29,7 +29,8 @@ func TestStoreKeepsItsLimit(t *testing.T) {
 		s := NewStore(64<<10, nil)
 		reserved := []int64{}
 		for i := range rapid.IntRange(1, 200).Draw(rt, "steps") {
-			scope := Scope{cluster.AppName(rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "app")), int64(rapid.IntRange(1, 2).Draw(rt, "edition")), Shared}
+			scope := Scope{cluster.AppName(rapid.SampledFrom([]string{"a", "b"}).Draw(rt, "app")),
+				int64(rapid.IntRange(1, 2).Draw(rt, "edition")), Shared}
 			key := fmt.Sprintf("https://x/%d", rapid.IntRange(0, 9).Draw(rt, "key"))
 			switch rapid.IntRange(0, 9).Draw(rt, "step") {
 			default:
@@ -117,7 +118,8 @@ func TestDiskServesNothingDamaged(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d.save(scope, key, entryOf(t, "the whole body", "ETag: \"x\""))
 		await.True(t, "the file", func() bool { return d.Files() == 1 })
-		if e := d.read(scope, []byte(key), request()); e == nil || string(e.Body) != "the whole body" || string(e.tag) != `"x"` || e.Fresh != time.Hour {
+		if e := d.read(scope, []byte(key), request()); e == nil || string(e.Body) != "the whole body" ||
+			string(e.tag) != `"x"` || e.Fresh != time.Hour {
 			rt.Fatalf("the file is not whole: %+v", e)
 		}
 		b, err := os.ReadFile(path)
@@ -142,7 +144,8 @@ func TestDiskServesNothingDamaged(t *testing.T) {
 
 func TestDiskDropsEntriesOfEarlierRules(t *testing.T) {
 	old := filepath.Join(t.TempDir(), "a.1")
-	if err := errors.Join(os.Mkdir(old, 0o700), os.WriteFile(filepath.Join(old, fileName("https://a/", "")), []byte("entry"), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(old, 0o700), os.WriteFile(filepath.Join(old, fileName("https://a/", "")),
+		[]byte("entry"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	d, _ := startDisk(t, filepath.Dir(old), 1<<20, func(Scope) bool { return true })

@@ -36,8 +36,9 @@ func threeRouters(t *testing.T) []*orders {
 	s := certstest.NewStore(t)
 	var out []*orders
 	for _, node := range []cluster.NodeID{"n1", "n2", "n3"} {
-		out = append(out, &orders{storage: newTestStorage(t, s, node), authority: issuance.Authority(letsEncrypt), limits: issuance.LimitsOf(letsEncrypt),
-			asker: issuance.Asker{Cluster: "0123456789abcdef", Lookup: certstest.LookupLoopback, Dial: certstest.DialRefused}})
+		out = append(out, &orders{storage: newTestStorage(t, s, node), authority: issuance.Authority(letsEncrypt),
+			limits: issuance.LimitsOf(letsEncrypt),
+			asker:  issuance.Asker{Cluster: "0123456789abcdef", Lookup: certstest.LookupLoopback, Dial: certstest.DialRefused}})
 	}
 	return out
 }
@@ -66,7 +67,8 @@ func TestThreeRoutersKeepTheLimitOfFailures(t *testing.T) {
 			failed = append(failed, time.Now())
 			mu.Unlock()
 			time.Sleep(3 * time.Second) // a validation
-			return o.end(t.Context(), order, acme.Problem{Type: acme.ProblemTypeConnection, Detail: "timeout", Resource: acme.Authorization{}}, time.Time{})
+			return o.end(t.Context(), order, acme.Problem{Type: acme.ProblemTypeConnection, Detail: "timeout",
+				Resource: acme.Authorization{}}, time.Time{})
 		}
 		var wg sync.WaitGroup
 		for _, o := range routers {
@@ -150,7 +152,8 @@ func TestNamesThatResolveElsewhereAreNotOrdered(t *testing.T) {
 
 // TestKeysAreThoseOfTheLibrary: servers find certificates that certmagic stored.
 func TestKeysAreThoseOfTheLibrary(t *testing.T) {
-	for _, directory := range []string{letsEncrypt, "https://127.0.0.1:14000/dir", "https://acme.zerossl.com/v2/DV90", "https://ca.example.com"} {
+	for _, directory := range []string{letsEncrypt, "https://127.0.0.1:14000/dir", "https://acme.zerossl.com/v2/DV90",
+		"https://ca.example.com"} {
 		cache := certmagic.NewCache(certmagic.CacheOptions{GetConfigForCert: func(certmagic.Certificate) (*certmagic.Config, error) { return nil, certstest.ErrDown }})
 		t.Cleanup(cache.Stop)
 		cfg := certmagic.New(cache, certmagic.Config{Storage: newLocalStorage(statedir.New(t.TempDir()))})
@@ -171,7 +174,8 @@ func refusing(t *testing.T) ACMEConfig {
 		w.Header().Set("Content-Type", "application/json")
 		switch r.URL.Path {
 		case "/dir":
-			_ = json.NewEncoder(w).Encode(map[string]string{"newNonce": s.URL + "/nonce", "newAccount": s.URL + "/account", "newOrder": s.URL + "/order"})
+			_ = json.NewEncoder(w).Encode(map[string]string{"newNonce": s.URL + "/nonce", "newAccount": s.URL + "/account",
+				"newOrder": s.URL + "/order"})
 		case "/account":
 			w.Header().Set("Location", s.URL+"/account/1")
 			w.WriteHeader(http.StatusCreated)

@@ -14,14 +14,17 @@ import (
 
 // Requests are assembled from these lines: mostly valid ones, and some that attackers use to make two parsers disagree.
 var (
-	firstLines = []string{"GET / HTTP/1.1\r\n", "GET / HTTP/1.1\r\n", "POST /a%2Fb?x=|{ HTTP/1.1\r\n", "POST /p HTTP/1.1\r\n", "PUT /p HTTP/1.1\r\n", "GET http://a.example/x HTTP/1.1\r\n",
+	firstLines = []string{"GET / HTTP/1.1\r\n", "GET / HTTP/1.1\r\n", "POST /a%2Fb?x=|{ HTTP/1.1\r\n",
+		"POST /p HTTP/1.1\r\n", "PUT /p HTTP/1.1\r\n", "GET http://a.example/x HTTP/1.1\r\n",
 		"GET https://a.example?q HTTP/1.1\r\n", "OPTIONS * HTTP/1.1\r\n", "GET /\xc3\xa4 HTTP/1.1\r\n", "GET  / HTTP/1.1\r\n", "GET / HTTP/1.2\r\n", "GET / HTTP/1.0\r\n", "GET / http/1.1\r\n",
 		"G@T / HTTP/1.1\r\n", "GET /\t HTTP/1.1\r\n", "GET /%zz HTTP/1.1\r\n", "GET / HTTP/1.1\n"}
-	fieldLines = []string{"Host: a.example\r\n", "Host: a.example\r\n", "Host: a.example\r\n", "host:b.example:8443\r\n", "Content-Length: 5\r\n", "Content-Length: +5\r\n", "Content-Length: 5, 5\r\n", "Content-Length: 05\r\n",
+	fieldLines = []string{"Host: a.example\r\n", "Host: a.example\r\n", "Host: a.example\r\n", "host:b.example:8443\r\n",
+		"Content-Length: 5\r\n", "Content-Length: +5\r\n", "Content-Length: 5, 5\r\n", "Content-Length: 05\r\n",
 		"Transfer-Encoding: chunked\r\n", "Transfer-Encoding: chunked\r\n", "Transfer-Encoding: xchunked\r\n", "Transfer-Encoding: gzip, chunked\r\n", "Transfer-Encoding:\tCHUNKED \r\n", "Transfer-Encoding : chunked\r\n",
 		"Connection: close\r\n", "Connection: keep-alive, X-Secret\r\n", "Connection: Content-Length\r\n", "X-Secret: 1\r\n", "X-Forwarded-For: 1.2.3.4\r\n", "X_Forwarded_For: 1.2.3.4\r\n", "Accept: */*\r\n", "Cookie: a=b; c=d\r\n",
 		" folded\r\n", "\tfolded: x\r\n", "NoColon\r\n", ": no name\r\n", "X: a\x00b\r\n", "X: a\rb\r\n", "X: a\n", "X: \xc3\xa4\r\n", "X:\r\n", "Trailer: X-T\r\n", "TE: trailers\r\n", "Expect: 100-continue\r\n"}
-	bodies = []string{"", "hello", "5\r\nhello\r\n0\r\n\r\n", "5;x=y\r\nhello\r\n0\r\nX-T: 1\r\n\r\n", "05 \r\nhello\r\n0\r\n\r\n", "+5\r\nhello\r\n0\r\n\r\n", "5\nhello\r\n0\r\n\r\n", "5\r\nhelloX\r\n0\r\n\r\n",
+	bodies = []string{"", "hello", "5\r\nhello\r\n0\r\n\r\n", "5;x=y\r\nhello\r\n0\r\nX-T: 1\r\n\r\n",
+		"05 \r\nhello\r\n0\r\n\r\n", "+5\r\nhello\r\n0\r\n\r\n", "5\nhello\r\n0\r\n\r\n", "5\r\nhelloX\r\n0\r\n\r\n",
 		"0x5\r\nhello\r\n0\r\n\r\n", "5\r\nhello\r\n0\r\nHost: x\r\n\r\n"}
 )
 
@@ -79,12 +82,14 @@ var refusals = []struct {
 	{"a folded line is part of the one before for some parsers only", regexp.MustCompile(`\r\n[ \t]`)},
 	{"a blank before a colon is part of the name for some parsers only", regexp.MustCompile(`\n[^\r\n:]*[ \t][^\r\n:]*:`)},
 	{"a control character ends a string for some parsers", regexp.MustCompile("[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")},
-	{"two lengths, or a length beside chunks, end the body in two places", regexp.MustCompile(`(?is)(content-length|transfer-encoding):.*(content-length|transfer-encoding):`)},
+	{"two lengths, or a length beside chunks, end the body in two places",
+		regexp.MustCompile(`(?is)(content-length|transfer-encoding):.*(content-length|transfer-encoding):`)},
 	{"a target that is neither a path nor a web address names no page", regexp.MustCompile(`^\S+ [^/]`)},
 	{"HTTP/1.0 knows no chunks", regexp.MustCompile(`(?is)HTTP/1\.0\r.*transfer-encoding`)},
 	{"versions after HTTP/1.1 may mean anything", regexp.MustCompile(`^\S+ \S+ HTTP/([02-9]\.[0-9]|1\.[2-9])`)},
 	{"HTTP/1.1 requires a host, which net/http's server checks later", regexp.MustCompile(`(?s)^[^\n]*HTTP/1\.1\r\n`)},
-	{"a trailer must not change the framing or the host", regexp.MustCompile(`(?i)\r\n0+\r\n(.*\r\n)*(host|content-length|transfer-encoding):`)},
+	{"a trailer must not change the framing or the host",
+		regexp.MustCompile(`(?i)\r\n0+\r\n(.*\r\n)*(host|content-length|transfer-encoding):`)},
 }
 
 // checkRequest checks a property of every input: net/http accepts each accepted request with the same meaning, body and
@@ -118,8 +123,10 @@ func checkRequest(t *testing.T, p []byte) (accepted bool) {
 	if theirErr != nil {
 		t.Fatalf("accepted, but net/http says %v: %q", theirErr, p)
 	}
-	if string(h.Method) != r.Method || !strings.EqualFold(string(h.Host), r.Host) || !bytes.Equal(body, theirBody) || !bytes.Equal(rest, left) {
-		t.Fatalf("not the same request: %q\nours %s %s %s %q, then %q\ntheirs %s %s %s %q, then %q", p, h.Method, h.Target, h.Host, body, rest, r.Method, r.RequestURI, r.Host, theirBody, left)
+	if string(h.Method) != r.Method || !strings.EqualFold(string(h.Host), r.Host) || !bytes.Equal(body, theirBody) ||
+		!bytes.Equal(rest, left) {
+		t.Fatalf("not the same request: %q\nours %s %s %s %q, then %q\ntheirs %s %s %s %q, then %q", p, h.Method, h.Target,
+			h.Host, body, rest, r.Method, r.RequestURI, r.Host, theirBody, left)
 	}
 	checkForwarded(t, p, h, body)
 	return true

@@ -11,8 +11,12 @@ import (
 )
 
 var (
-	statusLines = []string{"HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200\r\n", "HTTP/1.0 200 OK\r\n", "HTTP/1.1 404 Not Found\n", "HTTP/1.1 299 Fine By Me\r\n", "HTTP/1.1 2000 OK\r\n", "HTTP/1.1 20 OK\r\n", "HTTP/2 200\r\n", "200 OK\r\n"}
-	answerLines = []string{"Content-Length: 5\r\n", "Content-Length: 5\r\n", "Content-Length: 6\r\n", "Transfer-Encoding: chunked\r\n", "Transfer-Encoding: identity\r\n", "Content-Type: text/plain\n", "Set-Cookie: a=b\r\n", "Set-Cookie: a=\r\n b\r\n",
+	statusLines = []string{"HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200\r\n", "HTTP/1.0 200 OK\r\n",
+		"HTTP/1.1 404 Not Found\n", "HTTP/1.1 299 Fine By Me\r\n", "HTTP/1.1 2000 OK\r\n", "HTTP/1.1 20 OK\r\n",
+		"HTTP/2 200\r\n", "200 OK\r\n"}
+	answerLines = []string{"Content-Length: 5\r\n", "Content-Length: 5\r\n", "Content-Length: 6\r\n",
+		"Transfer-Encoding: chunked\r\n", "Transfer-Encoding: identity\r\n", "Content-Type: text/plain\n",
+		"Set-Cookie: a=b\r\n", "Set-Cookie: a=\r\n b\r\n",
 		"Server : x\r\n", "X: a\x01b\r\n", "NoColon\r\n", "Connection: close\r\n", "Connection: X\r\n", "X: y\r\n", "Date: Thu, 01 Jan 1970 00:00:00 GMT\r\n"}
 )
 
@@ -37,8 +41,10 @@ func TestResponsesMeanTheSameToNetHTTP(t *testing.T) {
 			continue
 		}
 		accepted++
-		if h.Status != theirs.StatusCode || h.Chunked != (len(theirs.TransferEncoding) > 0) || !h.Chunked && h.Length != theirs.ContentLength && theirs.ContentLength >= 0 {
-			t.Fatalf("%q\nours %d, chunked %t, length %d\ntheirs %d %v %d", whole, h.Status, h.Chunked, h.Length, theirs.StatusCode, theirs.TransferEncoding, theirs.ContentLength)
+		if h.Status != theirs.StatusCode || h.Chunked != (len(theirs.TransferEncoding) > 0) ||
+			!h.Chunked && h.Length != theirs.ContentLength && theirs.ContentLength >= 0 {
+			t.Fatalf("%q\nours %d, chunked %t, length %d\ntheirs %d %v %d", whole, h.Status, h.Chunked, h.Length,
+				theirs.StatusCode, theirs.TransferEncoding, theirs.ContentLength)
 		}
 		for _, f := range h.Fields {
 			name := string(f.Name)

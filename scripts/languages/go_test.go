@@ -17,7 +17,8 @@ import (
 // goServer returns a program that responds with the value of an expression.
 func goServer(imports, expression string) string {
 	return "package main\n\nimport (\n\t\"fmt\"\n\t\"net/http\"\n\t\"os\"\n" + imports + ")\n\n" +
-		"func main() {\n\thttp.HandleFunc(\"/\", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, \"hello \", " + expression + ") })\n" +
+		"func main() {\n\thttp.HandleFunc(\"/\", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, \"hello \", " +
+		expression + ") })\n" +
 		"\tif err := http.ListenAndServe(\":\"+os.Getenv(\"PORT\"), nil); err != nil {\n\t\tpanic(err)\n\t}\n}\n"
 }
 

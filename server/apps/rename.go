@@ -20,7 +20,8 @@ func (s *appService) RenameApp(ctx context.Context, name cluster.AppName, in api
 	}
 	if leftData(s.Store.State(), in.Name) && !api.ActorFrom(ctx).May(cluster.RoleDeveloper, "") {
 		return nil, cluster.Errorf(cluster.KindForbidden, "volume_exists", "app %s was not renamed", name).
-			Because("it would get the volumes or backups that an earlier app %s left", in.Name).WithHint("choose another name, or ask a developer of the whole cluster")
+			Because("it would get the volumes or backups that an earlier app %s left", in.Name).
+			WithHint("choose another name, or ask a developer of the whole cluster")
 	}
 	busy := cluster.Conflict("app_busy", "app %s cannot be renamed now", name)
 	leave, err := s.deployer.TryTurn(name, "a rename by "+s.By(ctx).Actor, busy)

@@ -43,5 +43,6 @@ func restartable(st *cluster.State, app *cluster.App, types []cluster.ProcessTyp
 	if !stopped {
 		return nil
 	}
-	return cluster.Conflict("stopped", "app %s was not restarted", app.Name).Because("it is stopped").WithHint("start it with: paas ps start -a " + string(app.Name))
+	return cluster.Conflict("stopped", "app %s was not restarted", app.Name).Because("it is stopped").
+		WithHint("start it with: paas ps start -a " + string(app.Name))
 }

@@ -88,7 +88,8 @@ func (s *trafficService) changeTraffic(ctx context.Context, name cluster.AppName
 
 // notesOn returns warnings about surprising effects of changed rules.
 func notesOn(ctx context.Context, st *cluster.State, app *cluster.App, info *api.TrafficInfo, was cluster.TrafficRules) (notes []string) {
-	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil && !info.With(was, was).Equal(was.With(was, was)) {
+	if r, err := st.Release(app.Name, app.Current); err == nil && r.Processes[cluster.ProcessWeb].Traffic != nil &&
+		!info.With(was, was).Equal(was.With(was, was)) {
 		notes = append(notes, "paas.toml will replace this at the next deploy: it has rules in [process.web.traffic]")
 	}
 	if was.PasswordHash != "" && info.User != "" && info.PasswordHash != was.PasswordHash {
@@ -135,19 +136,23 @@ func changeRules(rules *cluster.TrafficRules, in *api.ChangeTraffic) (err error)
 }
 
 // protect sets the password hash for basic auth. It returns the password if it generated one.
-func (s *trafficService) protect(ctx context.Context, rules *cluster.TrafficRules, given cluster.Redacted) (made cluster.Redacted, err error) {
+func (s *trafficService) protect(
+	ctx context.Context, rules *cluster.TrafficRules, given cluster.Redacted,
+) (made cluster.Redacted, err error) {
 	rules.PasswordHash = ""
 	n := utf8.RuneCountInString(given.Reveal())
 	switch {
 	case rules.User == "" && given == "":
 		return "", nil
 	case rules.User == "":
-		return "", cluster.Invalid("user", "the password was not set").Because("it has no name to go with it").WithHint("for example: paas traffic set --basic-auth staging")
+		return "", cluster.Invalid("user", "the password was not set").Because("it has no name to go with it").
+			WithHint("for example: paas traffic set --basic-auth staging")
 	case given == "":
 		made = cluster.Redacted(rand.Text())
 		given = made
 	case n < 8 || n > cluster.MaxPassword || !utf8.ValidString(given.Reveal()):
-		return "", cluster.Invalid("password", "the password was not set").Because("it has %d characters; 8 to %d are possible", n, cluster.MaxPassword).
+		return "", cluster.Invalid("password", "the password was not set").
+			Because("it has %d characters; 8 to %d are possible", n, cluster.MaxPassword).
 			WithHint("leave it out, and one is made: paas traffic set --basic-auth " + rules.User)
 	}
 	rules.PasswordHash, err = s.passwords.Hash(ctx, given)

@@ -18,7 +18,8 @@ func TestRestoresNeverCrossAGap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		all, logs := Pieces{{Kind: Log, Until: 2}}, []int64{2}
 		for until := int64(4); until < 40; until += 2 {
-			p := Piece{Kind: rapid.SampledFrom([]Kind{Log, Log, Full}).Draw(t, "kind"), Until: until, After: logs[max(0, len(logs)-rapid.IntRange(1, 2).Draw(t, "back"))]}
+			p := Piece{Kind: rapid.SampledFrom([]Kind{Log, Log, Full}).Draw(t, "kind"), Until: until,
+				After: logs[max(0, len(logs)-rapid.IntRange(1, 2).Draw(t, "back"))]}
 			if p.Kind == Log {
 				logs = append(logs, until)
 			}
@@ -50,7 +51,8 @@ func TestRestoresNeverCrossAGap(t *testing.T) {
 }
 
 func TestOnlyWhatAProvenBackupReplacesExpires(t *testing.T) {
-	all := Pieces{{Kind: Log, Until: 1}, {Kind: Full, Until: 2, After: 1}, {Kind: Log, Until: 3, After: 1}, {Kind: Full, Until: 4, After: 3}, {Kind: Log, Until: 5, After: 3}}
+	all := Pieces{{Kind: Log, Until: 1}, {Kind: Full, Until: 2, After: 1}, {Kind: Log, Until: 3, After: 1},
+		{Kind: Full, Until: 4, After: 3}, {Kind: Log, Until: 5, After: 3}}
 	for _, c := range []struct{ horizon, proven, expired int64 }{{9, 0, 0}, {9, 2, 0}, {3, 4, 0}, {9, 4, 2}} {
 		if got := all.Expired(time.UnixMilli(c.horizon), time.UnixMilli(c.proven)); !slices.Equal(got, all[:c.expired]) {
 			t.Errorf("%+v: %v", c, got)
@@ -93,7 +95,8 @@ func TestADamagedCopyIsReportedAndReplaced(t *testing.T) {
 		t.Errorf("verify: %v", err)
 	}
 	var got strings.Builder
-	if err := errors.Join(s.Spread(t.Context(), Full), os.RemoveAll(other.Dir), s.Read(t.Context(), s.Pieces(), &got)); err != nil || got.String() != "secret rows" {
+	if err := errors.Join(s.Spread(t.Context(), Full), os.RemoveAll(other.Dir),
+		s.Read(t.Context(), s.Pieces(), &got)); err != nil || got.String() != "secret rows" {
 		t.Errorf("read %q, %v", &got, err)
 	}
 }

@@ -88,7 +88,8 @@ func (b *Bucket) Open(ctx context.Context, id cluster.ArchiveID, p Piece) (io.Re
 // Put uploads a piece, and reads it back to verify it.
 func (b *Bucket) Put(ctx context.Context, id cluster.ArchiveID, p Piece, from io.Reader, size int64) error {
 	// Buckets with object lock demand the MD5.
-	if _, err := b.client.PutObject(ctx, b.name, b.key(id, p), from, size, minio.PutObjectOptions{SendContentMd5: true, NumThreads: 1}); err != nil {
+	if _, err := b.client.PutObject(ctx, b.name, b.key(id, p), from, size,
+		minio.PutObjectOptions{SendContentMd5: true, NumThreads: 1}); err != nil {
 		return fmt.Errorf("write an object: %w", outgoing.Explain(err))
 	}
 	if _, err := check(ctx, b, id, p); err != nil {

@@ -18,7 +18,8 @@ func TestTheIndexAgreesWithOneSetForEachPlace(t *testing.T) {
 		var x index
 		model := map[placeSet]map[Piece]int64{1: {}, 2: {}, 4: {}}
 		piece := rapid.Custom(func(t *rapid.T) Piece {
-			return Piece{Kind: rapid.SampledFrom([]Kind{Full, Log}).Draw(t, "kind"), Until: rapid.Int64Range(1, 6).Draw(t, "until"), Sum: "0123456789abcdef"}
+			return Piece{Kind: rapid.SampledFrom([]Kind{Full, Log}).Draw(t, "kind"),
+				Until: rapid.Int64Range(1, 6).Draw(t, "until"), Sum: "0123456789abcdef"}
 		})
 		for range 30 {
 			shared := x.all()
@@ -61,7 +62,8 @@ type weekOfLog struct{ Place }
 
 func weekPiece(n int64) Piece {
 	at := 1e12 + n*10_000
-	return Piece{Kind: Log, Until: at, After: at - 10_000, Cursor: fmt.Sprintf("0000000100000000000000AA.%d.%[1]d", n), Sum: "0123456789abcdef"}
+	return Piece{Kind: Log, Until: at, After: at - 10_000, Cursor: fmt.Sprintf("0000000100000000000000AA.%d.%[1]d", n),
+		Sum: "0123456789abcdef"}
 }
 
 func (weekOfLog) List(context.Context, cluster.ArchiveID) (map[string]int64, error) {

@@ -30,7 +30,8 @@ func seal(key *age.X25519Identity, to io.Writer, fill func(io.Writer) error) err
 		return err
 	}
 	// These settings need a few MB, which a small server can spare for each of many databases.
-	compressed, err := zstd.NewWriter(encrypted, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithEncoderLevel(zstd.SpeedFastest))
+	compressed, err := zstd.NewWriter(encrypted, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20),
+		zstd.WithEncoderLevel(zstd.SpeedFastest))
 	if err != nil {
 		return err
 	}

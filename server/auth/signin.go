@@ -91,7 +91,9 @@ func (s *userService) FinishSignIn(ctx context.Context, in api.FinishSignIn) (*a
 }
 
 // admit logs a user in with the rights of their current groups.
-func (s *userService) admit(ctx context.Context, st *cluster.State, p *cluster.Provider, who *signin.User, browser string) (*api.NewToken, error) {
+func (s *userService) admit(
+	ctx context.Context, st *cluster.State, p *cluster.Provider, who *signin.User, browser string,
+) (*api.NewToken, error) {
 	account := cluster.ProviderAccount{Issuer: p.Issuer, Subject: who.Subject}
 	name, had, err := matchUser(st, p, account, who)
 	if err != nil {
@@ -123,7 +125,9 @@ func (s *userService) admit(ctx context.Context, st *cluster.State, p *cluster.P
 
 // matchUser returns the name and previous rights of the user of a provider account. It matches by account, then by
 // email address, which the provider must have verified.
-func matchUser(st *cluster.State, p *cluster.Provider, account cluster.ProviderAccount, who *signin.User) (cluster.UserName, cluster.Rights, error) {
+func matchUser(
+	st *cluster.State, p *cluster.Provider, account cluster.ProviderAccount, who *signin.User,
+) (cluster.UserName, cluster.Rights, error) {
 	if u := st.UserAt(account); u != nil {
 		return u.Name, u.Rights, nil
 	}

@@ -138,7 +138,9 @@ func (s *userService) CreateSession(ctx context.Context, in api.CreateSession) (
 }
 
 // startSession creates a session token for a user and stores it with the command that logIn returns.
-func (s *userService) startSession(ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command) (*api.NewToken, error) {
+func (s *userService) startSession(
+	ctx context.Context, user cluster.UserName, name string, logIn func(command.By, cluster.Token) command.Command,
+) (*api.NewToken, error) {
 	ctx = api.WithActor(ctx, api.Actor{Name: string(user), User: user})
 	text, id, hash := identity.NewToken()
 	now := time.Now().UTC()

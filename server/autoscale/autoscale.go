@@ -119,7 +119,9 @@ func (a *Autoscaler) decide(st *cluster.State, now time.Time) (changes []command
 }
 
 // desiredCount returns the replica count that a process type should have, and the reason.
-func (a *Autoscaler) desiredCount(st *cluster.State, key scaledType, process *cluster.Process, w *history, routers bool, now time.Time) (int, string) {
+func (a *Autoscaler) desiredCount(
+	st *cluster.State, key scaledType, process *cluster.Process, w *history, routers bool, now time.Time,
+) (int, string) {
 	policy := w.policy.At(now)
 	if key.of == cluster.ProcessWeb {
 		calls := a.loads.Calls(key.app, now)
@@ -172,7 +174,9 @@ func (a *Autoscaler) info(st *cluster.State, app *cluster.App, t cluster.Process
 	return api.AutoscaleInfo{Type: t, Autoscale: app.Autoscale[t], Replicas: app.Quantity(t), Why: why}
 }
 
-func (a *Autoscaler) SetAutoscale(ctx context.Context, name cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale) (*api.AutoscaleInfo, error) {
+func (a *Autoscaler) SetAutoscale(
+	ctx context.Context, name cluster.AppName, t cluster.ProcessType, policy cluster.Autoscale,
+) (*api.AutoscaleInfo, error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}

@@ -18,7 +18,8 @@ func TestUnusedCertificatesAreDeleted(t *testing.T) {
 	for _, host := range []cluster.Hostname{"shop.example.com", "brief.example.com"} {
 		d.PutDomain(cluster.Domain{Host: host, App: "shop"})
 	}
-	for _, key := range []string{"certificates/ca/shop.example.com/shop.example.com.crt", "certificates/ca/gone.example.com/gone.example.com.crt", "certificates/ca/gone.example.com/gone.example.com.key",
+	for _, key := range []string{"certificates/ca/shop.example.com/shop.example.com.crt",
+		"certificates/ca/gone.example.com/gone.example.com.crt", "certificates/ca/gone.example.com/gone.example.com.key",
 		"certificates/ca/brief.example.com/brief.example.com.crt", "orders/ca/hosts/gone.example.com", "orders/ca/domains/example.com", "acme/ca/users/ops@example.com/ops.key"} {
 		d.PutFile(cluster.File{Key: key})
 	}
@@ -32,7 +33,8 @@ func TestUnusedCertificatesAreDeleted(t *testing.T) {
 		after time.Duration
 		st    *cluster.State
 		want  []string
-	}{{0, without, nil}, {23 * time.Hour, with, nil}, {24 * time.Hour, without, gone}, {47 * time.Hour, without, gone}, {48 * time.Hour, without, append([]string{"certificates/ca/brief.example.com"}, gone...)}} {
+	}{{0, without, nil}, {23 * time.Hour, with, nil}, {24 * time.Hour, without, gone}, {47 * time.Hour, without,
+		gone}, {48 * time.Hour, without, append([]string{"certificates/ca/brief.example.com"}, gone...)}} {
 		if got := u.find(look.st, now.Add(look.after)); !slices.Equal(got, look.want) {
 			t.Errorf("after %v: %q, want %q", look.after, got, look.want)
 		}

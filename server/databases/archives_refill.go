@@ -25,16 +25,6 @@ import (
 // refillRetry is the delay between attempts to refill a volume.
 const refillRetry = 10 * time.Second
 
-// InheritedBy returns the archives that a volume had at restores from the bucket, the newest first.
-func InheritedBy(st *cluster.State, v *cluster.Volume) []*cluster.Archive {
-	app, err := st.App(v.App)
-	all := slices.DeleteFunc(ArchivesOf(st, v.App), func(x *cluster.Archive) bool {
-		return err != nil || x.Inherited == nil || x.Inherited.Volume == "" || x.Volume != v.Name || x.CreatedAt.Before(app.CreatedAt)
-	})
-	slices.Reverse(all)
-	return all
-}
-
 // pendingArchive returns the newest inherited archive of a volume that is pending; else nil.
 func pendingArchive(st *cluster.State, v *cluster.Volume) *cluster.Archive {
 	if all := InheritedBy(st, v); len(all) > 0 && st.ArchiveOf(v.App, v.Name) == nil {
@@ -224,7 +214,8 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 	if err := a.giveUp(ctx, lost); err != nil {
 		return err
 	}
-	if _, err := a.Store.Propose(ctx, command.FinishVolume{By: control.Platform(), App: app.Name, Name: name, Replaces: lost.Name}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.FinishVolume{By: control.Platform(), App: app.Name, Name: name,
+		Replaces: lost.Name}); err != nil {
 		return err
 	}
 	a.Log.Info("volume restored from its backup", "app", string(app.Name), "volume", string(lost.Name))
@@ -234,7 +225,9 @@ func (a *Backups) refillVolume(ctx context.Context, lost *cluster.Volume, name c
 }
 
 // fillReplacement makes the incomplete volume name, and writes a backup into it.
-func (a *Backups) fillReplacement(ctx context.Context, app *cluster.App, lost *cluster.Volume, name cluster.VolumeName, backup *restoration) error {
+func (a *Backups) fillReplacement(
+	ctx context.Context, app *cluster.App, lost *cluster.Volume, name cluster.VolumeName, backup *restoration,
+) error {
 	st, version := a.Store.State(), app.Current
 	if d := st.ActiveDeployment(app.Name); version == 0 && d != nil {
 		version = d.Release
@@ -313,86 +306,10 @@ func (a *Backups) giveUp(ctx context.Context, lost *cluster.Volume) error {
 	return err
 }
 
-// keepInherited maintains an inherited archive until ctx ends. The original cluster may still use its files, so nothing
-// is ever written to it or deleted from it.
-func (k *archiveKeeper) keepInherited(ctx context.Context) {
-	k.Repeat(ctx, time.Minute, k.record().App, "inherited backups were not listed", func(ctx context.Context) error {
-		x := k.record()
-		if !inheritanceOver(k.Store.State(), x, time.Now()) {
-			return k.shelf.Refresh(ctx)
-		}
-		k.Audit(ctx, "backup.released", "", x.Volume, "this cluster no longer needs the folder %s in the bucket, from before its restore", x.ID)
-		_, err := k.Store.Propose(ctx, command.RemoveArchive{By: control.Platform(), ID: k.id})
-		return err
-	})
-}
-
-// inheritanceOver reports whether an inherited archive is old, and its volume is gone or has a verified backup of its own.
-func inheritanceOver(st *cluster.State, x *cluster.Archive, now time.Time) bool {
-	if x.Inherited == nil || now.Sub(x.EndedAt) < cluster.BackupsKept {
-		return false
-	}
-	v, err := st.Volume(x.App, x.Volume)
-	if err != nil || !slices.Contains(InheritedBy(st, v), x) {
-		return true
-	}
-	own := st.ArchiveOf(x.App, x.Volume)
-	return own != nil && !own.Proven.IsZero()
-}
-
 // AdviceWithoutBackup returns the options for a volume that has no backup.
 func AdviceWithoutBackup(app *cluster.App, v *cluster.Volume) string {
 	if app.Service != nil && app.Service.Cache {
 		return "it is a cache, and starts empty"
 	}
 	return "it stays unavailable until its host joins again; to start empty instead: " + cluster.AcceptLossAdvice(v.App, string(v.Name))
-}
-
-// WithInheritedArchives makes all archives read-only, marks their volumes to be refilled, and lets caches start empty.
-func WithInheritedArchives(st *cluster.State, now time.Time, wait time.Duration) *cluster.State {
-	d := st.Draft(st.Index())
-	for found := range st.Archives() {
-		x, inherited := *found, cluster.Inheritance{}
-		if x.Inherited != nil { // from an earlier restore, which may not have ended
-			inherited = *x.Inherited
-		}
-		if v, err := st.Volume(x.App, x.Volume); err == nil && (x.EndedAt.IsZero() || inherited.Volume != "") {
-			inherited.Volume = v.ID
-		}
-		if x.EndedAt.IsZero() {
-			inherited.Scheduled, x.EndedAt, x.Scheduled = x.Scheduled, now, false
-		}
-		inherited.Wait = wait
-		x.Inherited = &inherited
-		d.PutArchive(x)
-	}
-	for app := range st.Apps() {
-		if app.Service == nil || !app.Service.Cache {
-			continue
-		}
-		if v, err := st.Volume(app.Name, app.Service.Volume()); err == nil && len(InheritedBy(d.State(), v)) == 0 {
-			emptyCache(d, *app, *v, now)
-		}
-	}
-	return d.State()
-}
-
-// emptyCache lets a cache start on any node, without a standby. It gets a new volume: the old one may survive on a
-// host, with an order that makes it wait for its standby.
-func emptyCache(d *cluster.Draft, app cluster.App, v cluster.Volume, now time.Time) {
-	for _, a := range slices.Collect(d.State().AllocationsOf(app.Name)) {
-		d.RemoveAllocation(a)
-	}
-	if standby, err := d.State().Volume(app.Name, app.Service.StandbyVolume()); err == nil {
-		d.RemoveVolume(standby)
-	}
-	app.Pair, app.Formation = nil, cluster.CloneConfig(app.Formation)
-	delete(app.Formation, app.Service.Standby())
-	d.PutApp(app)
-	d.RemoveVolume(&v)
-	const unused = 1_000_000_000 // IDs that neither the original cluster nor another restore has reached
-	d.SkipSequence(d.State().Sequence() + unused + uint64(now.UnixMilli())%unused)
-	v.ID, v.CreatedAt = cluster.VolumeID(fmt.Sprintf("vol-%d", d.NextSequence())), now
-	v.Node, v.Written = "", false
-	d.PutVolume(v)
 }

@@ -110,7 +110,8 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	all := k.shelf.Pieces()
 	spans, refused := all.Summary().Spans, cluster.NotFound("data_backup", "nothing was restored")
 	if len(spans) == 0 {
-		return nil, refused.Because("no backup of %s is complete", k.record().App).WithHint("see why: paas volumes backups -a " + string(k.record().App))
+		return nil, refused.Because("no backup of %s is complete", k.record().App).
+			WithHint("see why: paas volumes backups -a " + string(k.record().App))
 	}
 	newest := spans[len(spans)-1].To
 	if moment.IsZero() {
@@ -118,7 +119,8 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 	}
 	pieces := all.For(moment)
 	if pieces == nil {
-		return nil, refused.Because("no backup holds %s; the first is of %s, the last of %s", FormatUTC(moment), FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
+		return nil, refused.Because("no backup holds %s; the first is of %s, the last of %s", FormatUTC(moment),
+			FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
 			WithHint("choose a time that this lists: paas volumes backups -a " + string(k.record().App))
 	}
 	return &restoration{k, pieces, control.Earlier(moment, pieces[len(pieces)-1].Time())}, nil

@@ -54,7 +54,9 @@ func (k *archiveKeeper) describe(info *api.ArchiveInfo) {
 	info.Failure = control.FailureText(cmp.Or(k.failures[archive.Full], k.failures[archive.Log]))
 }
 
-func (a *Backups) BackUp(ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress)) (*api.DeployResult, error) {
+func (a *Backups) BackUp(
+	ctx context.Context, app cluster.AppName, volume cluster.VolumeName, in api.BackUp, send func(api.Progress),
+) (*api.DeployResult, error) {
 	return a.RunTask(ctx, app, send, "no backup was made", func(r *control.Report) (string, error) {
 		k, err := a.keeperFor(ctx, app, volume, in.Action)
 		if err != nil {
@@ -98,16 +100,19 @@ func (a *Backups) keeperFor(ctx context.Context, app cluster.AppName, volume clu
 			WithHint("follow that: paas events -a " + string(app))
 	}
 	if action == api.BackUpNow && !v.Written {
-		return nil, cluster.Conflict("data_backup", "no backup was made").Because("volume %s has no data yet", volume).WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
+		return nil, cluster.Conflict("data_backup", "no backup was made").Because("volume %s has no data yet", volume).
+			WithHint("attach it first: paas volumes attach " + string(volume) + " /data")
 	}
 	if action == api.BackUpOn || action == api.BackUpOff || action == api.BackUpNow && a.Store.State().ArchiveOf(app, volume) == nil {
-		if _, err := a.Store.Propose(ctx, command.KeepArchive{By: a.By(ctx), ID: cluster.ArchiveID(identity.NewID()), App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
+		if _, err := a.Store.Propose(ctx, command.KeepArchive{By: a.By(ctx), ID: cluster.ArchiveID(identity.NewID()),
+			App: app, Volume: volume, Scheduled: action == api.BackUpOn}); err != nil {
 			return nil, err
 		}
 	}
 	x := a.Store.State().ArchiveOf(app, volume)
 	if x == nil {
-		return nil, cluster.NotFound("data_backup", "volume %s has no backups", volume).WithHint(fmt.Sprintf("make one: paas volumes backup %s -a %s", volume, app))
+		return nil, cluster.NotFound("data_backup", "volume %s has no backups", volume).
+			WithHint(fmt.Sprintf("make one: paas volumes backup %s -a %s", volume, app))
 	}
 	return a.keeper(ctx, x.ID)
 }
@@ -146,7 +151,8 @@ func (a *Backups) SetBackupStorage(ctx context.Context, in api.BackupStorage) er
 }
 
 func (a *Backups) BackupKey(ctx context.Context) (*api.BackupKey, error) {
-	if _, err := a.Store.Propose(ctx, command.Audit{By: a.By(ctx), Action: "backup.revealed", Text: "the key of backups was read"}); err != nil {
+	if _, err := a.Store.Propose(ctx, command.Audit{By: a.By(ctx), Action: "backup.revealed",
+		Text: "the key of backups was read"}); err != nil {
 		return nil, err
 	}
 	key, err := a.Key(ctx)

@@ -76,7 +76,9 @@ func (s *Manager) creationTurn(ctx context.Context, r *control.Report, name clus
 }
 
 // describeService checks a new service, and returns the command that records it and the job that starts it.
-func (s *Manager) describeService(ctx context.Context, in api.CreateService, twin *cluster.App) (create command.CreateService, j deploy.Job, err error) {
+func (s *Manager) describeService(
+	ctx context.Context, in api.CreateService, twin *cluster.App,
+) (create command.CreateService, j deploy.Job, err error) {
 	recipe, err := services.Find(in.Kind)
 	if err != nil {
 		return create, j, err
@@ -88,7 +90,8 @@ func (s *Manager) describeService(ctx context.Context, in api.CreateService, twi
 	if create, err = createCommand(s.Store.State(), in, recipe, plan); err != nil {
 		return create, j, err
 	}
-	j = deploy.Job{App: in.Name, Image: recipe.ImageOf(create.Service.Version), Plan: &plan, Description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
+	j = deploy.Job{App: in.Name, Image: recipe.ImageOf(create.Service.Version), Plan: &plan,
+		Description: fmt.Sprintf("Create %s, plan %s", create.Service, plan.Name)}
 	if create.By = s.By(ctx); twin == nil {
 		create.Login, err = newLogin(s.Deployer.Plane, recipe, "")
 	} else {
@@ -105,7 +108,8 @@ func (s *Manager) recordService(ctx context.Context, r *control.Report, in api.C
 	if err != nil {
 		return deploy.Job{}, err
 	}
-	if _, err = s.Store.Propose(ctx, create); err != nil && (create.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, create.Service)) {
+	if _, err = s.Store.Propose(ctx, create); err != nil &&
+		(create.Restore || twin != nil || !unfinished(s.Store.State(), in.Name, create.Service)) {
 		return deploy.Job{}, err
 	}
 	j.Live = func() error { return s.openService(ctx, r, in.Name, standbyOf(in)) }
@@ -137,7 +141,9 @@ func standbyOf(in api.CreateService) string {
 }
 
 // createCommand checks a new service, and returns its command without actor and login.
-func createCommand(st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan) (c command.CreateService, err error) {
+func createCommand(
+	st *cluster.State, in api.CreateService, recipe *services.Recipe, plan services.Plan,
+) (c command.CreateService, err error) {
 	c = command.CreateService{Name: in.Name, Path: recipe.Path, Reuse: in.Reuse, Restore: in.From != ""}
 	if c.Service, err = recipe.Service(in.Version); err != nil {
 		return c, err

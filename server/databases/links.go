@@ -20,7 +20,8 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 		return nil, err
 	}
 	if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, in.To) { // a link opens all its ports, and shows a service's password
-		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).Because("that takes the role developer on both").
+		return nil, cluster.Errorf(cluster.KindForbidden, "link", "%s was not linked to %s", name, in.To).
+			Because("that takes the role developer on both").
 			WithHint(fmt.Sprintf("ask an owner of %s for it: paas access add YOU -a %[1]s", in.To))
 	}
 	return s.Change(ctx, name, "a link", func(st *cluster.State, app *cluster.App) (command.Command, error) {
@@ -39,7 +40,8 @@ func (s linkService) Link(ctx context.Context, name cluster.AppName, in api.Crea
 			return nil, err
 		}
 		sealed, err := s.Seal(app.Key(), map[string]cluster.Redacted{variable: url})
-		return command.LinkApp{By: s.By(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable], Replace: in.Replace || config[variable] == url}, err
+		return command.LinkApp{By: s.By(ctx), App: name, To: in.To, Variable: variable, URL: sealed[variable],
+			Replace: in.Replace || config[variable] == url}, err
 	})
 }
 
@@ -53,7 +55,8 @@ func (s linkService) urlOf(st *cluster.State, to *cluster.App, host cluster.Host
 		return cluster.URLVariable(to.Name), cluster.Redacted("http://" + host), nil
 	}
 	if to.Current == 0 {
-		return "", "", cluster.Conflict("link", "nothing can be linked to %s yet", to.Name).Because("it has not started").WithHint("see how far it is: paas status -a " + string(to.Name))
+		return "", "", cluster.Conflict("link", "nothing can be linked to %s yet", to.Name).Because("it has not started").
+			WithHint("see how far it is: paas status -a " + string(to.Name))
 	}
 	recipe, err := services.Find(to.Service.Kind)
 	if err != nil {

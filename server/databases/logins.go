@@ -34,7 +34,8 @@ func serviceURL(c *control.Plane, app *cluster.App, recipe *services.Recipe, hos
 func (s *Manager) ServiceURL(ctx context.Context, name cluster.AppName) (*api.ServiceURL, error) {
 	app, recipe, err := serviceIn(s.Store.State(), name)
 	if err == nil {
-		_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "service.revealed", App: name, Text: "the URL with the password was read"})
+		_, err = s.Store.Propose(ctx, command.Audit{By: s.By(ctx), Action: "service.revealed", App: name,
+			Text: "the URL with the password was read"})
 	}
 	if err != nil {
 		return nil, err
@@ -96,7 +97,8 @@ func (s *Manager) applyLoginsWhenUp(ctx context.Context, name cluster.AppName) e
 func mayDevelop(ctx context.Context, refusal string, apps ...cluster.AppName) error {
 	for _, app := range apps {
 		if !api.ActorFrom(ctx).May(cluster.RoleDeveloper, app) {
-			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).Because("that takes the role developer on %.60q, too", app).WithHint("ask one of its owners: paas access add YOU")
+			return cluster.Errorf(cluster.KindForbidden, "link", "%s", refusal).
+				Because("that takes the role developer on %.60q, too", app).WithHint("ask one of its owners: paas access add YOU")
 		}
 	}
 	return nil

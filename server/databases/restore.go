@@ -22,7 +22,8 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 		return nil, err
 	}
 	if _, err := s.Store.State().App(in.Name); err == nil {
-		return nil, cluster.Conflict("service", "nothing was restored").Because("%s exists, and a restore overwrites nothing", in.Name).WithHint("choose a new name")
+		return nil, cluster.Conflict("service", "nothing was restored").
+			Because("%s exists, and a restore overwrites nothing", in.Name).WithHint("choose a new name")
 	}
 	k, err := s.archives.archiveAt(ctx, in.From, "", in.To)
 	if err != nil {
@@ -61,7 +62,9 @@ func (s *Manager) restore(ctx context.Context, r *control.Report, in api.CreateS
 }
 
 // beginRestore records the new service with the copy that fills it, and follows that.
-func (s *Manager) beginRestore(ctx context.Context, r *control.Report, in api.CreateService, backup *restoration) (*api.DeployResult, error) {
+func (s *Manager) beginRestore(
+	ctx context.Context, r *control.Report, in api.CreateService, backup *restoration,
+) (*api.DeployResult, error) {
 	leave, err := s.creationTurn(ctx, r, in.Name)
 	if err != nil {
 		return nil, err
@@ -75,8 +78,9 @@ func (s *Manager) beginRestore(ctx context.Context, r *control.Report, in api.Cr
 	if err != nil {
 		return nil, err
 	}
-	begin := command.BeginCopy{App: in.Name, Service: &create, Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
-		Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.Plan.Name, Standby: standbyOf(in)}}
+	begin := command.BeginCopy{App: in.Name, Service: &create,
+		Copy: cluster.VolumeCopy{Kind: cluster.CopyService, From: create.Service.Volume(),
+			Archive: backup.id, Moment: backup.moment, Latest: in.To.IsZero(), Plan: j.Plan.Name, Standby: standbyOf(in)}}
 	res, err := s.archives.followCopy(ctx, r, begin, leave)
 	if err == nil {
 		return res, nil
@@ -119,7 +123,9 @@ func (s *Manager) restoreService(ctx context.Context, r *control.Report, v *clus
 }
 
 // fillAndRelease fills v unless it is complete, and rolls out the first release of its service.
-func (s *Manager) fillAndRelease(ctx context.Context, r *control.Report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe) (*api.DeployResult, error) {
+func (s *Manager) fillAndRelease(
+	ctx context.Context, r *control.Report, v *cluster.Volume, app *cluster.App, recipe *services.Recipe,
+) (*api.DeployResult, error) {
 	plan, err := services.FindPlan(v.Copy.Plan)
 	if err != nil {
 		return nil, err

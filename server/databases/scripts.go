@@ -114,7 +114,8 @@ func (s scripts) readVolume(ctx context.Context, v *cluster.Volume, to io.Writer
 	if !v.Written {
 		return fmt.Errorf("volume %s has no data yet", v.Name)
 	}
-	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.Store.State().RefOf(v).Mount}, &mesh.Bytes{In: strings.NewReader(""), Out: to})
+	return s.sessions.Volume(ctx, v.Node, mesh.VolumeRequest{App: v.App, Volume: s.Store.State().RefOf(v).Mount},
+		&mesh.Bytes{In: strings.NewReader(""), Out: to})
 }
 
 // Piped connects the output of produce to the input of consume. It returns the first error.

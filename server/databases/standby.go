@@ -18,7 +18,9 @@ import (
 	"paas/store/command"
 )
 
-func (s *Manager) ChangeStandby(ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *Manager) ChangeStandby(
+	ctx context.Context, name cluster.AppName, in api.ChangeStandby, send func(api.Progress),
+) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the standby was not changed", func(r *control.Report) (string, error) {
 		app, _, err := serviceIn(s.Store.State(), name)
 		switch {
@@ -85,7 +87,8 @@ func awaitApp(ctx context.Context, c *control.Plane, name cluster.AppName, done 
 func standbyKnown(recipe *services.Recipe, action string) error {
 	switch {
 	case !recipe.Has(services.Follow):
-		return cluster.Invalid("standby", "paas runs no standby of %s", recipe.Kind).WithHint("after the loss of its host: paas services restore NAME NEW")
+		return cluster.Invalid("standby", "paas runs no standby of %s", recipe.Kind).
+			WithHint("after the loss of its host: paas services restore NAME NEW")
 	case action == api.StandbySync && !recipe.Sync:
 		return cluster.Invalid("standby", "%s cannot wait for a standby", recipe.Kind).WithHint("leave out --sync")
 	}
@@ -105,7 +108,8 @@ func (s *Manager) addStandby(ctx context.Context, r *control.Report, name cluste
 	if err != nil {
 		return err
 	}
-	if _, err := s.Store.Propose(ctx, command.SetStandby{By: s.By(ctx), App: name, Node: node, Sync: in.Action == api.StandbySync}); err != nil {
+	if _, err := s.Store.Propose(ctx, command.SetStandby{By: s.By(ctx), App: name, Node: node,
+		Sync: in.Action == api.StandbySync}); err != nil {
 		return err
 	}
 	if servers := slices.DeleteFunc(slices.Collect(st.Nodes()), func(n *cluster.Node) bool { return !n.Server }); len(servers) < 3 {
@@ -152,7 +156,8 @@ func standbyNodeOf(st *cluster.State, app *cluster.App, asked string) (node clus
 	}
 	if left, err := st.Volume(app.Name, app.Service.StandbyVolume()); err == nil {
 		if n, err := st.Node(left.Node); err != nil || n.State != cluster.NodeUp || node != "" && node != n.ID {
-			return "", cluster.Conflict("standby", "the standby was not changed").Because("its data is on %s, which is down or not the node that you named", control.NodeName(st, left.Node)).
+			return "", cluster.Conflict("standby", "the standby was not changed").
+				Because("its data is on %s, which is down or not the node that you named", control.NodeName(st, left.Node)).
 				WithHint(fmt.Sprintf("give that up first: paas services standby %s off; paas volumes destroy %s -a %[1]s", app.Name, left.Name))
 		}
 		node = left.Node
@@ -175,7 +180,8 @@ func nodeForStandby(st *cluster.State, primary cluster.NodeID, plan services.Pla
 	}
 	node, reasons := scheduler.StandbyNode(st, cluster.Process{MemoryBytes: plan.MemoryBytes}, arch, n)
 	if node == "" {
-		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for a standby; nothing was changed").Because("%s", strings.Join(reasons, "; ")).
+		return "", cluster.Errorf(cluster.KindUnplaceable, "unplaceable",
+			"there is no room for a standby; nothing was changed").Because("%s", strings.Join(reasons, "; ")).
 			WithHint("add a host: paas join create")
 	}
 	return node, nil

@@ -15,7 +15,9 @@ import (
 	"paas/store/command"
 )
 
-func (s *Manager) UpgradeService(ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *Manager) UpgradeService(
+	ctx context.Context, name cluster.AppName, in api.UpgradeService, send func(api.Progress),
+) (*api.DeployResult, error) {
 	return s.RunTask(ctx, name, send, "the upgrade did not go on; the same service serves as before", func(r *control.Report) (string, error) {
 		app, recipe, err := serviceIn(s.Store.State(), name)
 		switch {
@@ -24,7 +26,8 @@ func (s *Manager) UpgradeService(ctx context.Context, name cluster.AppName, in a
 		case in.Action == api.UpgradeBegin:
 			return s.beginUpgrade(ctx, r, app, recipe, in)
 		case app.Upgrade == nil:
-			return "", cluster.Conflict("service", "%s takes part in no upgrade", name).WithHint(fmt.Sprintf("begin one: paas services upgrade %s --version VERSION", name))
+			return "", cluster.Conflict("service", "%s takes part in no upgrade", name).
+				WithHint(fmt.Sprintf("begin one: paas services upgrade %s --version VERSION", name))
 		}
 		serving, following := name, app.Upgrade.Other
 		if err := mayDevelop(ctx, "the upgrade did not go on", following); err != nil {
@@ -75,18 +78,25 @@ func successorOf(ctx context.Context, app *cluster.App, recipe *services.Recipe,
 		Name: cmp.Or(in.Name, cluster.AppName(strings.TrimSuffix(string(app.Name), "-"+app.Service.Version)+"-"+in.Version))}
 	switch {
 	case !api.ActorFrom(ctx).May(cluster.RoleDeveloper, ""):
-		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).Because("it creates a service, which takes the role developer on the cluster").WithHint("ask an admin")
+		return wish, cluster.Errorf(cluster.KindForbidden, "link", refusal).
+			Because("it creates a service, which takes the role developer on the cluster").WithHint("ask an admin")
 	case !recipe.Has(services.Publish):
-		return wish, cluster.Invalid("service_version", refusal).Because("paas cannot replicate %s to another major version", recipe.Kind).WithHint("create a new service, and move the data yourself: paas services export")
+		return wish, cluster.Invalid("service_version", refusal).
+			Because("paas cannot replicate %s to another major version", recipe.Kind).
+			WithHint("create a new service, and move the data yourself: paas services export")
 	case slices.Index(recipe.Versions, in.Version) <= slices.Index(recipe.Versions, app.Service.Version):
-		return wish, cluster.Invalid("service_version", refusal).Because("%s runs %s", app.Name, app.Service).WithHint("choose a later version of these: " + strings.Join(recipe.Versions, ", "))
+		return wish, cluster.Invalid("service_version", refusal).Because("%s runs %s", app.Name, app.Service).
+			WithHint("choose a later version of these: " + strings.Join(recipe.Versions, ", "))
 	case len(app.Logins) > 1:
-		return wish, cluster.Conflict("service", refusal).Because("%s has two passwords", app.Name).WithHint("finish that first: paas services rotate " + string(app.Name))
+		return wish, cluster.Conflict("service", refusal).Because("%s has two passwords", app.Name).
+			WithHint("finish that first: paas services rotate " + string(app.Name))
 	}
 	return wish, app.NoUpgrade(refusal)
 }
 
-func (s *Manager) beginUpgrade(ctx context.Context, r *control.Report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService) (string, error) {
+func (s *Manager) beginUpgrade(
+	ctx context.Context, r *control.Report, app *cluster.App, recipe *services.Recipe, in api.UpgradeService,
+) (string, error) {
 	wish, err := successorOf(ctx, app, recipe, in)
 	if err == nil {
 		err = s.scripts.call(ctx, app.Name, services.Upgradable)
@@ -110,11 +120,13 @@ func (s *Manager) beginUpgrade(ctx context.Context, r *control.Report, app *clus
 		return "", err
 	}
 	r.Step("Copying %s to %s", old, next)
-	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""}, {next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
+	if err := s.take(ctx, []upgradeStep{{next, services.Close, ""}, {old, services.Publish, ""},
+		{next, services.Subscribe, "copy"}, {old, services.Subscribe, "follow"}}); err != nil {
 		r.Warn(fmt.Sprintf("%s stays with its log; before the next attempt: paas services destroy %[1]s", next))
 		return "", err
 	}
-	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas services upgrade %[2]s --switch", next, old), s.moveUpgrade(ctx, old, cluster.UpgradeCopying, cluster.UpgradeFollowing)
+	return fmt.Sprintf("%s follows %s; to let it serve the apps: paas services upgrade %[2]s --switch", next, old),
+		s.moveUpgrade(ctx, old, cluster.UpgradeCopying, cluster.UpgradeFollowing)
 }
 
 // switchTime limits the downtime of a switch that fails.
@@ -135,10 +147,12 @@ func (s *Manager) switchUpgrade(ctx context.Context, r *control.Report, from, to
 	if err := s.moveUpgrade(ctx, from, cluster.UpgradeFollowing, cluster.UpgradeSwitching); err != nil {
 		return "", err
 	}
-	if err := s.take(ctx, []upgradeStep{{from, services.Close, ""}, {from, services.Upgradable, ""}, {from, services.Drain, "3"}, {to, services.Takeover, ""}}); err != nil {
+	if err := s.take(ctx, []upgradeStep{{from, services.Close, ""}, {from, services.Upgradable, ""},
+		{from, services.Drain, "3"}, {to, services.Takeover, ""}}); err != nil {
 		return "", err
 	}
-	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: from, From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true})
+	_, err := s.Store.Propose(ctx, command.MoveUpgrade{By: s.By(ctx), App: from, From: cluster.UpgradeSwitching,
+		To: cluster.UpgradeFollowing, Switch: true})
 	return fmt.Sprintf("%s serves the apps after a pause of %.1f s; --switch goes back, and --finish allows changes of the schema again", to, time.Since(began).Seconds()), err
 }
 

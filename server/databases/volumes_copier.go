@@ -165,7 +165,9 @@ func (c *Backups) writeCopy(ctx context.Context, v *cluster.Volume, backup *rest
 }
 
 // transfer writes the files of backup into target, or those of the copy's source if backup is nil.
-func (a *Backups) transfer(ctx context.Context, r *control.Report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration) error {
+func (a *Backups) transfer(
+	ctx context.Context, r *control.Report, target *cluster.Volume, c cluster.VolumeCopy, backup *restoration,
+) error {
 	st := a.Store.State()
 	r.Step("Copying %s to %s", c.From, control.NodeName(st, target.Node))
 	read := func(ctx context.Context, w io.Writer) error {

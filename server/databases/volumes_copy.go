@@ -15,7 +15,9 @@ import (
 )
 
 // CopyVolume records a move, a clone or a restore, and follows it.
-func (a *Backups) CopyVolume(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress)) (*api.DeployResult, error) {
+func (a *Backups) CopyVolume(
+	ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume, send func(api.Progress),
+) (*api.DeployResult, error) {
 	st, _, err := a.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
@@ -32,7 +34,9 @@ func (a *Backups) CopyVolume(ctx context.Context, app cluster.AppName, name clus
 }
 
 // planCopy checks a copy, and returns the command that begins it. backup is nil unless it is a restore.
-func (a *Backups) planCopy(ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume) (begin command.BeginCopy, backup *restoration, err error) {
+func (a *Backups) planCopy(
+	ctx context.Context, r *control.Report, app cluster.AppName, name cluster.VolumeName, in api.CopyVolume,
+) (begin command.BeginCopy, backup *restoration, err error) {
 	st := a.Store.State()
 	begin = command.BeginCopy{App: app, Name: in.Name, Copy: cluster.VolumeCopy{Kind: cluster.CopyKind(in.Action), From: name}}
 	source, err := copyable(st, app, name, in.Action)
@@ -102,7 +106,8 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 	case !v.Written:
 		return nil, fmt.Errorf("volume %s has no data yet", volume)
 	case action == api.CopyMove && v.Attached() && len(st.AttachedTo(name, v.Process)) > 1:
-		return nil, cluster.Conflict("volume_used", "volume %s was not moved", volume).Because("%s has other volumes, and runs on one node", v.Process).
+		return nil, cluster.Conflict("volume_used", "volume %s was not moved", volume).
+			Because("%s has other volumes, and runs on one node", v.Process).
 			WithHint("detach them, move each one, and attach them again")
 	}
 	return v, nil

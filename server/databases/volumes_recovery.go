@@ -102,7 +102,8 @@ func (s *volumeService) AdoptVolume(ctx context.Context, id cluster.VolumeID, in
 		return s.change(ctx, in.App, name, command.AdoptVolume{By: s.By(ctx), App: in.App, Name: name, Node: o.Node, Held: o.HeldVolume})
 	}
 	if in.App != v.App || cmp.Or(in.Name, v.Name) != v.Name {
-		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).Because("it is a copy of volume %s of app %s", v.Name, v.App).
+		return nil, cluster.Conflict("volume_exists", "volume %s was not adopted", id).
+			Because("it is a copy of volume %s of app %s", v.Name, v.App).
 			WithHint(fmt.Sprintf("let that volume use this copy: paas volumes adopt %s -a %s --node %s", id, v.App, o.Node))
 	}
 	return s.change(ctx, v.App, v.Name, command.ReattachVolume{By: s.By(ctx), App: v.App, ID: id, From: v.Node, To: o.Node, Written: true})
@@ -130,7 +131,9 @@ func (s *volumeService) DestroyOrphanedVolume(ctx context.Context, id cluster.Vo
 }
 
 // AcceptVolumeLoss replaces a volume with an empty one, if its node lacks the data or was removed.
-func (s *volumeService) AcceptVolumeLoss(ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AcceptVolumeLoss) (*api.VolumeInfo, error) {
+func (s *volumeService) AcceptVolumeLoss(
+	ctx context.Context, app cluster.AppName, name cluster.VolumeName, in api.AcceptVolumeLoss,
+) (*api.VolumeInfo, error) {
 	st, record, err := s.FindApp(ctx, app)
 	if err != nil {
 		return nil, err
@@ -158,5 +161,6 @@ func (s *volumeService) AcceptVolumeLoss(ctx context.Context, app cluster.AppNam
 		return nil, refused.Because("no node reports that its data is missing").
 			WithHint(fmt.Sprintf("see: paas volumes info %s -a %s", v.Name, app))
 	}
-	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.By(ctx), App: app, ID: v.ID, Archive: cluster.ArchiveID(identity.NewID())})
+	return s.change(ctx, app, v.Name, command.AcceptVolumeLoss{By: s.By(ctx), App: app, ID: v.ID,
+		Archive: cluster.ArchiveID(identity.NewID())})
 }

@@ -89,7 +89,8 @@ func (w *watcher) tellCanary(st *cluster.State, x *cluster.Deployment) (serves b
 		w.r.Line("promote it now: paas deployments promote " + string(x.ID) + " -a " + string(x.App))
 	}
 	seen := w.canaries.Totals(st)[x.App]
-	w.r.Send(api.Progress{Kind: api.ProgressWaiting, Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
+	w.r.Send(api.Progress{Kind: api.ProgressWaiting,
+		Text: fmt.Sprintf("%s left; so far %s", people.Duration(left), scheduler.Compared(&seen.New, &seen.Old, x.From))})
 	w.again = time.After(canaryReportInterval)
 	return true
 }

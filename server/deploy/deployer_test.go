@@ -75,7 +75,8 @@ func TestLogOfAnUnreachableServerIsFetchedWithBackoff(t *testing.T) {
 func TestTrimKeepsTheNewestLogsAndSourcesInUse(t *testing.T) {
 	p := controltest.New(t)
 	controltest.CreateApp(t, p, "blog")
-	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
+	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(),
+		Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
 	d := newTestDeployer(t, p, nil)
 	var logs []string
 	for range keptLogs + 2 {
@@ -114,11 +115,16 @@ func TestSourceOfReleasesOfEarlierVersions(t *testing.T) {
 	const commit = "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 	st := (&cluster.Snapshot{
 		Apps: []cluster.App{{Name: "blog"}},
-		Releases: []cluster.Release{{App: "blog", Version: 1, Build: "b-1", Commit: commit}, {App: "blog", Version: 2, Build: "b-1", Commit: commit},
-			{App: "blog", Version: 3, Build: "b-2", Commit: commit}, {App: "blog", Version: 4, Build: "b-3"}, {App: "blog", Version: 5, Build: "b-4"}},
-		Builds: []cluster.Build{{ID: "b-1", App: "blog", Method: "go", Reason: "go.mod"}, {ID: "b-2", App: "blog", Method: "go", Reason: "go.mod"},
-			{ID: "b-3", App: "blog", Method: "image", Reason: "nginx:1"}, {ID: "b-4", App: "blog", Method: "image", Reason: "paas.toml names nginx:1"}},
-		Deployments: []cluster.Deployment{{ID: "d-1", App: "blog", Release: 1, Push: &cluster.RefMove{Name: "refs/heads/main", New: commit}}, {ID: "d-2", App: "blog", Release: 2}},
+		Releases: []cluster.Release{{App: "blog", Version: 1, Build: "b-1", Commit: commit},
+			{App: "blog", Version: 2, Build: "b-1", Commit: commit},
+			{App: "blog", Version: 3, Build: "b-2", Commit: commit}, {App: "blog", Version: 4, Build: "b-3"}, {App: "blog",
+				Version: 5, Build: "b-4"}},
+		Builds: []cluster.Build{{ID: "b-1", App: "blog", Method: "go", Reason: "go.mod"},
+			{ID: "b-2", App: "blog", Method: "go", Reason: "go.mod"},
+			{ID: "b-3", App: "blog", Method: "image", Reason: "nginx:1"}, {ID: "b-4", App: "blog", Method: "image",
+				Reason: "paas.toml names nginx:1"}},
+		Deployments: []cluster.Deployment{{ID: "d-1", App: "blog", Release: 1,
+			Push: &cluster.RefMove{Name: "refs/heads/main", New: commit}}, {ID: "d-2", App: "blog", Release: 2}},
 	}).State()
 	for version, want := range map[cluster.ReleaseVersion]struct {
 		pushed   bool
@@ -147,7 +153,8 @@ func TestCacheOptInWaitsForOlderServers(t *testing.T) {
 }
 
 func TestWrongPortHint(t *testing.T) {
-	f := &cluster.Failure{Code: "rollout.unhealthy", Message: "web.1 on vm " + cluster.NotListening(8080, time.Minute, []string{"localhost:8080"})}
+	f := &cluster.Failure{Code: "rollout.unhealthy",
+		Message: "web.1 on vm " + cluster.NotListening(8080, time.Minute, []string{"localhost:8080"})}
 	if got := hint("blog", f); got != "listen on 0.0.0.0:$PORT, not on localhost, and deploy again: paas deploy -a blog" {
 		t.Errorf("got %q", got)
 	}
@@ -162,7 +169,8 @@ func TestHangUpAtTheStartOfABuildLeavesNoneBehind(t *testing.T) {
 	t.Parallel()
 	p := controltest.New(t)
 	app, d := controltest.CreateApp(t, p, "blog"), newTestDeployer(t, p, nil)
-	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(), Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
+	controltest.Propose(t, p, command.RegisterNode{By: control.Platform(),
+		Node: cluster.Node{ID: p.Self, Name: "h1", Zone: "a", Server: true}})
 	for range 50 {
 		ctx, hangUp := context.WithCancel(t.Context())
 		began := p.Store.State().Index()
@@ -188,7 +196,8 @@ func TestWishOf(t *testing.T) {
 		written *cluster.Canary
 		want    *cluster.Canary
 	}{
-		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written, &cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
+		{"", nil, nil}, {"", written, written}, {"0", written, nil}, {"25%", written,
+			&cluster.Canary{Percent: 25, Time: 60e9}}, {"25", nil, &cluster.Canary{Percent: 25}},
 	} {
 		got, err := CanaryRequest(c.asked, c.written)
 		if err != nil || (got == nil) != (c.want == nil) || got != nil && *got != *c.want {

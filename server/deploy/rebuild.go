@@ -11,7 +11,9 @@ import (
 	"paas/services"
 )
 
-func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api.Rebuild, send func(api.Progress)) (*api.DeployResult, error) {
+func (s *buildService) Rebuild(
+	ctx context.Context, name cluster.AppName, in api.Rebuild, send func(api.Progress),
+) (*api.DeployResult, error) {
 	since := in.Since
 	if now := time.Now(); since.IsZero() || since.After(now) {
 		since = now
@@ -31,7 +33,8 @@ func (s *buildService) Rebuild(ctx context.Context, name cluster.AppName, in api
 func (s *buildService) rebuildJob(app *cluster.App, since time.Time) (Job, error) {
 	st := s.Store.State()
 	if app.Current == 0 {
-		return Job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
+		return Job{}, cluster.Conflict("no_release", "app %s cannot be rebuilt", app.Name).
+			Because("nothing of it was deployed yet").WithHint("deploy it: git push paas main")
 	}
 	rel, err := st.Release(app.Name, app.Current)
 	if err != nil {

@@ -33,7 +33,8 @@ func RoomOn(st *cluster.State, name cluster.AppName, plan services.Plan, node cl
 	if reasons == nil {
 		return nil
 	}
-	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for plan %s; nothing was changed", plan).Because("%s", strings.Join(reasons, "; ")).
+	return cluster.Errorf(cluster.KindUnplaceable, "unplaceable", "there is no room for plan %s; nothing was changed",
+		plan).Because("%s", strings.Join(reasons, "; ")).
 		WithHint("choose a smaller one with --plan: " + services.Plans())
 }
 
@@ -49,13 +50,16 @@ func roomForRollback(st *cluster.State, c command.Rollback) error {
 
 // AsService gives a release the recipe of its service. The first release stores the replication password; "" generates
 // one.
-func AsService(c *control.Plane, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted) error {
+func AsService(
+	c *control.Plane, release *command.CreateRelease, app *cluster.App, plan services.Plan, peerPassword cluster.Redacted,
+) error {
 	recipe, err := services.Find(app.Service.Kind)
 	if err != nil {
 		return err
 	}
 	release.Processes, release.Rollout = recipe.Release(*app.Service, plan)
-	release.DefaultConfig, err = c.Seal(app.Key(), map[string]cluster.Redacted{services.PeerPassword: cmp.Or(peerPassword, identity.NewSecret())})
+	release.DefaultConfig, err = c.Seal(app.Key(),
+		map[string]cluster.Redacted{services.PeerPassword: cmp.Or(peerPassword, identity.NewSecret())})
 	return err
 }
 

@@ -41,7 +41,9 @@ func (d *Deployer) Turn(ctx context.Context, r *control.Report, app cluster.AppN
 
 // Change waits for the app's turn, calls decide with the app's newest record, and proposes the resulting command. A nil
 // command changes nothing.
-func (d *Deployer) Change(ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error)) (*api.DeployResult, error) {
+func (d *Deployer) Change(
+	ctx context.Context, name cluster.AppName, what string, decide func(*cluster.State, *cluster.App) (command.Command, error),
+) (*api.DeployResult, error) {
 	if _, _, err := d.FindApp(ctx, name); err != nil {
 		return nil, err
 	}

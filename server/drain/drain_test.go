@@ -227,7 +227,8 @@ func TestRequestsAreSigned(t *testing.T) {
 		seen <- err
 	}))
 	defer srv.Close()
-	to, err := New(&cluster.DrainTarget{URL: strings.Replace(srv.URL, "://", "://me:secret@", 1) + "/lines?token=t", Key: "key", Headers: map[string]string{"X-Team": "a"}}, outgoing.Guard{Inside: true})
+	to, err := New(&cluster.DrainTarget{URL: strings.Replace(srv.URL, "://", "://me:secret@", 1) + "/lines?token=t",
+		Key: "key", Headers: map[string]string{"X-Team": "a"}}, outgoing.Guard{Inside: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -240,7 +241,8 @@ func TestRequestsAreSigned(t *testing.T) {
 		t.Error(err)
 	}
 	srv.Close()
-	if _, err := to.Send(t.Context(), to.Pack(lines(0, 1))); err == nil || strings.Contains(err.Error(), "token") || strings.Contains(err.Error(), "secret") {
+	if _, err := to.Send(t.Context(), to.Pack(lines(0, 1))); err == nil || strings.Contains(err.Error(), "token") ||
+		strings.Contains(err.Error(), "secret") {
 		t.Errorf("a server that is gone: %v", err)
 	}
 }
@@ -259,7 +261,8 @@ func TestOnlyTheGivenCAIsTrusted(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := to.Send(t.Context(), to.Pack(lines(0, 1))); (err == nil) != c.ok || err != nil && !strings.Contains(err.Error(), "--ca FILE") {
+		if _, err := to.Send(t.Context(), to.Pack(lines(0, 1))); (err == nil) != c.ok ||
+			err != nil && !strings.Contains(err.Error(), "--ca FILE") {
 			t.Errorf("with authority %t: %v", c.ca != "", err)
 		}
 		to.Close()
@@ -333,7 +336,8 @@ func TestSyslogOverTLS(t *testing.T) {
 	}
 	var got receiver
 	defer got.serveSyslog(t, l)()
-	p := pump(t, &cluster.DrainTarget{URL: "syslog+tls://" + l.Addr().String(), CA: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw}))})
+	p := pump(t, &cluster.DrainTarget{URL: "syslog+tls://" + l.Addr().String(),
+		CA: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: srv.Certificate().Raw}))})
 	p.Add(lines(0, 10))
 	await.True(t, "the lines", func() bool { return got.len() == 10 && p.State().Sent == 10 })
 	got.check(t, 10)

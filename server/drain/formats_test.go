@@ -15,10 +15,12 @@ import (
 func samples() []Line {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 123456789, time.UTC).UnixNano()
 	return []Line{
-		{Labels: []string{"app", "blog", "process", "web", "instance", "web.1", "release", "v7", "source", "app", "container", "4f2c9e1", "node", "h1"},
+		{Labels: []string{"app", "blog", "process", "web", "instance", "web.1", "release", "v7", "source", "app", "container",
+			"4f2c9e1", "node", "h1"},
 			OutputLine: cluster.OutputLine{At: at, Text: "no \"luck\"\nat all", Fields: []string{"level", "error", "stream", "stderr"}}},
 		{Labels: []string{"app", "blog", "source", "router", "node", "h1"},
-			OutputLine: cluster.OutputLine{At: at + 1000, Text: "GET / 200 1.2 ms", Fields: []string{"level", "info", "path", `/"]\`, "status", "200"}}},
+			OutputLine: cluster.OutputLine{At: at + 1000, Text: "GET / 200 1.2 ms",
+				Fields: []string{"level", "info", "path", `/"]\`, "status", "200"}}},
 		{Labels: []string{"source", "platform"}, OutputLine: cluster.OutputLine{At: at + 2000, Text: "drained"}},
 	}
 }

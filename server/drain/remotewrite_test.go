@@ -55,7 +55,8 @@ func TestRemoteWrite(t *testing.T) {
 	if strings.Join(all, "\n") != want {
 		t.Errorf("got:\n%s\nwant:\n%s", strings.Join(all, "\n"), want)
 	}
-	if head.Get("Content-Encoding") != "snappy" || head.Get("X-Prometheus-Remote-Write-Version") != "0.1.0" || head.Get("Content-Type") != "application/x-protobuf" {
+	if head.Get("Content-Encoding") != "snappy" || head.Get("X-Prometheus-Remote-Write-Version") != "0.1.0" ||
+		head.Get("Content-Type") != "application/x-protobuf" {
 		t.Errorf("headers: %v", head)
 	}
 }

@@ -12,12 +12,14 @@ func TestCanariesSumAllRouters(t *testing.T) {
 	st := d.State()
 	c := newCanaries()
 	says := func(node cluster.NodeID, v cluster.ReleaseVersion, fresh, failed, old uint64) {
-		c.record(node, []cluster.Comparison{{App: "blog", Release: v, New: cluster.Answers{Requests: fresh, Failed: failed}, Old: cluster.Answers{Requests: old}}})
+		c.record(node, []cluster.Comparison{{App: "blog", Release: v, New: cluster.Answers{Requests: fresh, Failed: failed},
+			Old: cluster.Answers{Requests: old}}})
 	}
 	want := func(what string, fresh, failed, old uint64) {
 		t.Helper()
 		if got := c.Totals(st)["blog"]; got.New.Requests != fresh || got.New.Failed != failed || got.Old.Requests != old {
-			t.Errorf("%s: %d new ones of which %d failed, and %d old ones; want %d, %d, %d", what, got.New.Requests, got.New.Failed, got.Old.Requests, fresh, failed, old)
+			t.Errorf("%s: %d new ones of which %d failed, and %d old ones; want %d, %d, %d", what, got.New.Requests,
+				got.New.Failed, got.Old.Requests, fresh, failed, old)
 		}
 	}
 	says("a", 2, 5, 1, 50)

@@ -157,7 +157,9 @@ func drop[K comparable, T any](all map[K][]sample[T], now time.Time) {
 
 // ProcessLoad returns the load of a process type: the mean over stableWindow, or over burstWindow for values that rise
 // steeply. Traffic includes only the routers that have reported.
-func (l *Loads) ProcessLoad(st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
+func (l *Loads) ProcessLoad(
+	st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time,
+) scheduler.Load {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	calm, quick := l.meanLoad(stableWindow, st, app, t, p, now), l.meanLoad(burstWindow, st, app, t, p, now)
@@ -177,7 +179,9 @@ func (l *Loads) ProcessLoad(st *cluster.State, app cluster.AppName, t cluster.Pr
 }
 
 // meanLoad returns the mean load over the last d.
-func (l *Loads) meanLoad(d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time) scheduler.Load {
+func (l *Loads) meanLoad(
+	d time.Duration, st *cluster.State, app cluster.AppName, t cluster.ProcessType, p *cluster.Process, now time.Time,
+) scheduler.Load {
 	d = min(d, now.Sub(l.since)+time.Second) // a new leader has a shorter history
 	out := scheduler.Load{}
 	each := float64(1000) // one core

@@ -26,7 +26,8 @@ func TestLoadsAreMeansOfAllHosts(t *testing.T) {
 		l.Record("h2", controltest.Usage("a-2", 200, 10), at)
 	}
 	got := l.ProcessLoad(st, "blog", "web", &process, at)
-	if got.Serving != 2 || math.Abs(got.CPU-60) > 1 || math.Abs(got.Requests-30) > 1 || math.Abs(got.Memory-50) > 1 || got.HostCPU != 50 || got.P95 != cluster.LatencyBound(10) {
+	if got.Serving != 2 || math.Abs(got.CPU-60) > 1 || math.Abs(got.Requests-30) > 1 || math.Abs(got.Memory-50) > 1 ||
+		got.HostCPU != 50 || got.P95 != cluster.LatencyBound(10) {
 		t.Errorf("load = %+v, want 60 %% of a processor, 30 requests/s, 50 %% of a limit, hosts at 50 %%", got)
 	}
 	for range 3 { // a sudden tenfold load

@@ -93,7 +93,8 @@ func TestEveryRouteFieldIsCompared(t *testing.T) {
 // A replica with a volume cannot move, however much capacity becomes free.
 func TestDrainExplainsReplicaWithVolume(t *testing.T) {
 	replica := func(name cluster.AppName, mounts ...cluster.Mount) api.NodeReplica {
-		return api.NodeReplica{AllocationInfo: api.AllocationInfo{Allocation: cluster.Allocation{App: name, Type: "web", Slot: 1, Mounts: mounts}, Instance: "web.1"},
+		return api.NodeReplica{AllocationInfo: api.AllocationInfo{Allocation: cluster.Allocation{App: name, Type: "web",
+			Slot: 1, Mounts: mounts}, Instance: "web.1"},
 			Stays: []string{"it stays"}}
 	}
 	own, blog := replica("own", cluster.Mount{Name: "data"}), replica("blog")
@@ -110,7 +111,8 @@ func TestDrainExplainsReplicaWithVolume(t *testing.T) {
 		if !errors.As(unmoved(&cluster.State{}, d), &e) {
 			t.Fatal("no error")
 		}
-		if room, detach := strings.Contains(e.Hint, "room"), strings.Contains(e.Hint, "paas volumes detach data -a own"); room != c.room || detach != c.detach {
+		if room, detach := strings.Contains(e.Hint, "room"), strings.Contains(e.Hint,
+			"paas volumes detach data -a own"); room != c.room || detach != c.detach {
 			t.Errorf("%d replicas: %s", len(c.on), e.Hint)
 		}
 	}
@@ -119,7 +121,8 @@ func TestDrainExplainsReplicaWithVolume(t *testing.T) {
 func TestDrainExplainsRemainingReplicas(t *testing.T) {
 	s := &nodeService{fleet: &Fleet{unplaced: newUnplaced()}}
 	s.fleet.unplaced.planned(&cluster.Plan{Index: 1, Unplaced: []cluster.Unplaced{
-		{App: "blog", Type: "web", Slot: 1, Reasons: []string{"no node has 2 GB left"}}, {App: "blog", Type: "web", Slot: 2, Reasons: []string{"no node is in zone b"}}}})
+		{App: "blog", Type: "web", Slot: 1, Reasons: []string{"no node has 2 GB left"}}, {App: "blog", Type: "web", Slot: 2,
+			Reasons: []string{"no node is in zone b"}}}})
 	replica := func(app cluster.AppName, slot int, change func(*cluster.Allocation)) *cluster.Allocation {
 		a := &cluster.Allocation{App: app, Type: "web", Slot: slot, Desired: cluster.DesiredRun}
 		if change != nil {

@@ -9,7 +9,8 @@ import (
 
 func TestKeepObjectsTakesObjectsOnly(t *testing.T) {
 	from, to := t.TempDir(), t.TempDir()
-	for _, name := range []string{"pack/pack-0a.pack", "pack/pack-0a.idx", "pack/pack-0a.keep", "pack/tmp_pack_x", "ab/cdef", "ab/tmp_obj_x", "info/alternates"} {
+	for _, name := range []string{"pack/pack-0a.pack", "pack/pack-0a.idx", "pack/pack-0a.keep", "pack/tmp_pack_x",
+		"ab/cdef", "ab/tmp_obj_x", "info/alternates"} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(from, name)), 0o700); err != nil {
 			t.Fatal(err)
 		}

@@ -105,7 +105,8 @@ func (r *Repositories) Archive(ctx context.Context, repo, commit string, env []s
 			return context.Cause(ctx)
 		}
 		if crashed(cmd) { // git recurses into directories until its stack overflows
-			return cluster.Errorf(cluster.KindBuildFailed, "source.tree", "the source was refused").Because("git cannot read its folders, they are nested too deeply").
+			return cluster.Errorf(cluster.KindBuildFailed, "source.tree", "the source was refused").
+				Because("git cannot read its folders, they are nested too deeply").
 				WithHint("look for folders in folders thousands of levels deep, remove them, commit and push again")
 		}
 		return fmt.Errorf("read commit %s: %w: %s", commit, err, api.PlainText(stderr.String()))
@@ -123,7 +124,8 @@ func crashed(cmd *exec.Cmd) bool {
 func Check(ctx context.Context) (version string, err error) {
 	said, err := exec.CommandContext(ctx, "git", "version").Output()
 	if errors.Is(err, exec.ErrNotFound) {
-		return "", cluster.Invalid("git", "git is not installed").Because("apps are pushed to this host with it").WithHint("install it: sudo apt-get install git")
+		return "", cluster.Invalid("git", "git is not installed").Because("apps are pushed to this host with it").
+			WithHint("install it: sudo apt-get install git")
 	}
 	if err != nil {
 		return "", cluster.Errorf(cluster.KindUnavailable, "git", "git does not say its version").Because("%v", err).

@@ -128,11 +128,13 @@ func (g *Host) batch(w http.ResponseWriter, r *http.Request, app *cluster.App, r
 				return cluster.Invalid("size", "the files were not taken").Because("a push may bring %d GiB at once", git.MaxLFSBytes>>30).
 					WithHint("push them in several steps, or keep them in a volume")
 			}
-			object.Actions = map[string]lfsAction{"upload": {Href: lfsHref(r, app.Name, file.ID), Header: map[string]string{"Content-Type": "application/octet-stream"}}}
+			object.Actions = map[string]lfsAction{"upload": {Href: lfsHref(r, app.Name, file.ID),
+				Header: map[string]string{"Content-Type": "application/octet-stream"}}}
 		case has:
 			object.Actions = map[string]lfsAction{"download": {Href: lfsHref(r, app.Name, file.ID)}}
 		default:
-			object.Error = &lfsError{Code: http.StatusNotFound, Message: "the server does not have it; send it from a work tree that has it: git lfs push --all paas"}
+			object.Error = &lfsError{Code: http.StatusNotFound,
+				Message: "the server does not have it; send it from a work tree that has it: git lfs push --all paas"}
 		}
 		out.Objects = append(out.Objects, object)
 	}

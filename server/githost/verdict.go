@@ -64,14 +64,16 @@ func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, op
 		switch {
 		case u.deletes():
 		case isTag:
-			store(sourceOf(tag, u.New)+"^{}", "Tag %s is stored, not deployed: %s deploys from %s", control.PlainLine(tag), app.Name, deployBranches(app))
+			store(sourceOf(tag, u.New)+"^{}", "Tag %s is stored, not deployed: %s deploys from %s", control.PlainLine(tag),
+				app.Name, deployBranches(app))
 		case !isBranch:
 		case app.Deploys(branch) && v.deploy == nil:
 			v.deploy = &updates[i]
 		case app.Deploys(branch):
 			store("", "Branch %s is stored, not deployed: one push makes one deploy", control.PlainLine(branch))
 		default:
-			store(sourceOf(branch, u.New), "Branch %s is stored, not deployed: %s deploys from %s", control.PlainLine(branch), app.Name, deployBranches(app))
+			store(sourceOf(branch, u.New), "Branch %s is stored, not deployed: %s deploys from %s", control.PlainLine(branch),
+				app.Name, deployBranches(app))
 		}
 	}
 	if v.deploy != nil {
@@ -79,7 +81,9 @@ func judge(app *cluster.App, record *cluster.Repository, updates []refUpdate, op
 	}
 	if u := strayTag(app, record, updates); u != nil {
 		branch := strings.TrimPrefix(u.Name, "refs/tags/")
-		return verdict{refusal: tagForBranch(*u, branch).Because("the app has no branch %s yet, so git would make another tag of the one that you pushed, and call it %s", branch, branch)}
+		return verdict{refusal: tagForBranch(*u, branch).
+			Because("the app has no branch %s yet, so git would make another tag of the one that you pushed, and call it %s",
+				branch, branch)}
 	}
 	if next != "" {
 		v.notes = append(v.notes, "hint: deploy it with: "+pushCommand(next, firstBranch(app)))

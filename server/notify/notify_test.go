@@ -25,8 +25,10 @@ import (
 func notification() Notification {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	return Notification{Cluster: "feedfeedfeedfeed", Domain: "apps.example.com", At: at,
-		Begun: []*cluster.Alert{{ID: "1", Rule: "node-down", Severity: cluster.SeverityCritical, Summary: "host <h4> is not heard", Labels: map[string]string{"node": "h4"}, Since: at.Add(-time.Minute)}},
-		Ended: []*cluster.Alert{{ID: "2", Rule: "disk-full", Severity: cluster.SeverityWarning, Summary: "/data is full", Since: at.Add(-time.Hour), Ended: at}}}
+		Begun: []*cluster.Alert{{ID: "1", Rule: "node-down", Severity: cluster.SeverityCritical,
+			Summary: "host <h4> is not heard", Labels: map[string]string{"node": "h4"}, Since: at.Add(-time.Minute)}},
+		Ended: []*cluster.Alert{{ID: "2", Rule: "disk-full", Severity: cluster.SeverityWarning, Summary: "/data is full",
+			Since: at.Add(-time.Hour), Ended: at}}}
 }
 
 // listener is a test server that records the last request.
@@ -52,12 +54,14 @@ func listen(t *testing.T, status int) *listener {
 
 func TestWebhooksGetSignedJSON(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	answer, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetWebhook, Access{URL: l.URL + "/hook", Key: "key"}, notification())
+	answer, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetWebhook,
+		Access{URL: l.URL + "/hook", Key: "key"}, notification())
 	if err != nil || answer != "200 OK thanks" {
 		t.Fatalf("%q, %v", answer, err)
 	}
 	var got webhookBody
-	if err := json.Unmarshal(l.body, &got); err != nil || len(got.Alerts) != 2 || got.Alerts[0].Status != "firing" || got.Alerts[1].Status != "ended" || got.Alerts[1].Ended == nil {
+	if err := json.Unmarshal(l.body, &got); err != nil || len(got.Alerts) != 2 || got.Alerts[0].Status != "firing" ||
+		got.Alerts[1].Status != "ended" || got.Alerts[1].Ended == nil {
 		t.Errorf("got %s, %v", l.body, err)
 	}
 	want := http.Header{}
@@ -69,7 +73,8 @@ func TestWebhooksGetSignedJSON(t *testing.T) {
 
 func TestChatsGetText(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: l.URL}, notification()); err != nil {
+	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: l.URL},
+		notification()); err != nil {
 		t.Fatal(err)
 	}
 	var got map[string]string
@@ -81,14 +86,16 @@ func TestChatsGetText(t *testing.T) {
 
 func TestAlertmanagersGetTheirOwnAPI(t *testing.T) {
 	l := listen(t, http.StatusOK)
-	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetAlertmanager, Access{URL: l.URL + "/am/"}, notification()); err != nil {
+	if _, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetAlertmanager,
+		Access{URL: l.URL + "/am/"}, notification()); err != nil {
 		t.Fatal(err)
 	}
 	var got []alertmanagerAlert
 	if err := json.Unmarshal(l.body, &got); err != nil || l.path != "/am/api/v2/alerts" || len(got) != 2 {
 		t.Fatalf("%s got %s: %v", l.path, l.body, err)
 	}
-	if got[0].Labels["alertname"] != "node-down" || got[0].Labels["node"] != "h4" || !got[0].EndsAt.After(notification().At) || !got[1].EndsAt.Equal(notification().At) {
+	if got[0].Labels["alertname"] != "node-down" || got[0].Labels["node"] != "h4" ||
+		!got[0].EndsAt.After(notification().At) || !got[1].EndsAt.Equal(notification().At) {
 		t.Errorf("got %s", l.body)
 	}
 }
@@ -99,7 +106,8 @@ func TestFailuresNameNoSecret(t *testing.T) {
 	gone.Close()
 	moved, broken := listen(t, http.StatusFound), listen(t, http.StatusInternalServerError)
 	for name, url := range map[string]string{"gone": gone.URL, "moved": moved.URL, "broken": broken.URL} {
-		_, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack, Access{URL: url + "/hunter2"}, notification())
+		_, err := NewSender(nil, outgoing.Guard{Inside: true}).Send(t.Context(), cluster.TargetSlack,
+			Access{URL: url + "/hunter2"}, notification())
 		if err == nil || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -175,7 +183,8 @@ func TestMailIsEncryptedAndWhole(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
 	a := Access{To: "ops@example.com", From: "paas@example.com", SMTP: address, User: "paas", Password: "secret"}
-	if answer, err := NewSender(roots, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, a, notification()); err != nil || !strings.Contains(answer, a.To) {
+	if answer, err := NewSender(roots, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, a,
+		notification()); err != nil || !strings.Contains(answer, a.To) {
 		t.Fatalf("%q, %v", answer, err)
 	}
 	mail := <-said
@@ -185,7 +194,9 @@ func TestMailIsEncryptedAndWhole(t *testing.T) {
 	if err != nil || !strings.Contains(string(text), "CRITICAL: host <h4> is not heard\nover after") {
 		t.Errorf("%q: %v", text, err)
 	}
-	for _, want := range []string{"STARTTLS\r\n", "AUTH PLAIN " + base64.StdEncoding.EncodeToString([]byte("\x00paas\x00secret")), "MAIL FROM:<paas@example.com>", "RCPT TO:<ops@example.com>"} {
+	for _, want := range []string{"STARTTLS\r\n", "AUTH PLAIN " +
+		base64.StdEncoding.EncodeToString([]byte("\x00paas\x00secret")), "MAIL FROM:<paas@example.com>",
+		"RCPT TO:<ops@example.com>"} {
 		if !strings.Contains(mail, want) {
 			t.Errorf("the mail server was not told %q: %s", want, mail)
 		}
@@ -200,7 +211,8 @@ func TestMailServerCertificateIsVerified(t *testing.T) {
 	address, _, _ := mailServer(t, true)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 	defer cancel()
-	_, err := NewSender(&tls.Config{RootCAs: x509.NewCertPool()}, outgoing.Guard{Inside: true}).Send(ctx, cluster.TargetEmail, Access{To: "a@b", From: "a@b", SMTP: address, User: "u", Password: "p"}, notification())
+	_, err := NewSender(&tls.Config{RootCAs: x509.NewCertPool()}, outgoing.Guard{Inside: true}).Send(ctx,
+		cluster.TargetEmail, Access{To: "a@b", From: "a@b", SMTP: address, User: "u", Password: "p"}, notification())
 	if err == nil || !strings.Contains(err.Error(), "certificate") {
 		t.Errorf("%v, want its certificate refused", err)
 	}
@@ -248,7 +260,8 @@ func TestClusterIsNoTarget(t *testing.T) {
 		cluster.TargetWebhook: {URL: l.URL},
 		cluster.TargetEmail:   {To: "a@b", From: "a@b", SMTP: at.String()},
 	} {
-		if _, err := s.Send(t.Context(), kind, a, notification()); err == nil || !strings.Contains(err.Error(), "hosts of the cluster talk to each other there") {
+		if _, err := s.Send(t.Context(), kind, a, notification()); err == nil ||
+			!strings.Contains(err.Error(), "hosts of the cluster talk to each other there") {
 			t.Errorf("%v: %v", kind, err)
 		}
 	}

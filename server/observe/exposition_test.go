@@ -51,7 +51,8 @@ func TestQueriesHaveOneNumber(t *testing.T) {
 		"something by nothing": {"vector", `[{"value":[1,"+Inf"]}]`, 0, cluster.KindNotFound},
 		"a range":              {"matrix", `[]`, 0, cluster.KindInvalid},
 	} {
-		if got, err := oneNumber(c.kind, []byte(c.result)); got != c.want || err != nil && cluster.KindOf(err) != c.err || (err == nil) != (c.err == cluster.KindInternal) {
+		if got, err := oneNumber(c.kind, []byte(c.result)); got != c.want || err != nil && cluster.KindOf(err) != c.err ||
+			(err == nil) != (c.err == cluster.KindInternal) {
 			t.Errorf("%s: %v, %v", name, got, err)
 		}
 	}

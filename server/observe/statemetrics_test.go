@@ -11,14 +11,16 @@ import (
 // Events are counted by app and action, from the start of the leader term.
 func TestEventsAreCounted(t *testing.T) {
 	m := newCollector(t, &control.Plane{}, Config{})
-	m.countEvents([]*cluster.Event{{App: "blog", Action: "deployment.failed"}, {App: "blog", Action: "deployment.failed"}, {Action: "node.joined"}})
+	m.countEvents([]*cluster.Event{{App: "blog", Action: "deployment.failed"}, {App: "blog", Action: "deployment.failed"},
+		{Action: "node.joined"}})
 	got := map[string]float64{}
 	for _, r := range m.eventSamples() {
 		for i, name := range r.Names {
 			got[labelOf(r.Labels, "app")+" "+name] = r.Values[i]
 		}
 	}
-	if len(got) != 2 || got[`blog paas_events_total{action="deployment.failed"}`] != 2 || got[` paas_events_total{action="node.joined"}`] != 1 {
+	if len(got) != 2 || got[`blog paas_events_total{action="deployment.failed"}`] != 2 ||
+		got[` paas_events_total{action="node.joined"}`] != 1 {
 		t.Errorf("got %v", got)
 	}
 }
@@ -42,7 +44,8 @@ func TestNewestDeploymentsTime(t *testing.T) {
 func TestRollbackMetricLastsUntilNextDeployment(t *testing.T) {
 	at := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	d := new(cluster.State).Draft(1)
-	d.PutDeployment(cluster.Deployment{ID: "d-1", App: "blog", CreatedAt: at, FinishedAt: at.Add(7 * time.Second), Failure: &cluster.Failure{Code: cluster.CodeRelapsed}})
+	d.PutDeployment(cluster.Deployment{ID: "d-1", App: "blog", CreatedAt: at, FinishedAt: at.Add(7 * time.Second),
+		Failure: &cluster.Failure{Code: cluster.CodeRelapsed}})
 	relapse := func() (found float64) {
 		var r cluster.Reading
 		addTimes(&r, d.State(), "blog")

@@ -8,7 +8,8 @@ import (
 // The test only checks addresses and opens no connection.
 func TestTargets(t *testing.T) {
 	own := []netip.Addr{netip.MustParseAddr("10.0.0.1"), netip.MustParseAddr("2001:db8::1")}
-	ports := []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:7443"), netip.MustParseAddrPort("10.0.0.2:7443"), netip.MustParseAddrPort("[2001:db8::3]:7000")}
+	ports := []netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:7443"), netip.MustParseAddrPort("10.0.0.2:7443"),
+		netip.MustParseAddrPort("[2001:db8::3]:7000")}
 	for address, want := range map[string]struct{ app, admin bool }{
 		"192.0.2.7:443":          {true, true},
 		"10.0.0.3:7443":          {true, true},
@@ -39,7 +40,8 @@ func TestTargets(t *testing.T) {
 		"[fd00:a9fe:a9fe::1]:80": {false, false},
 	} {
 		to := netip.MustParseAddrPort(address)
-		if app, admin := checkAddress(to, false, own, ports) == nil, checkAddress(to, true, own, ports) == nil; app != want.app || admin != want.admin {
+		if app, admin := checkAddress(to, false, own, ports) == nil, checkAddress(to, true, own,
+			ports) == nil; app != want.app || admin != want.admin {
 			t.Errorf("%s: an app's target may be there: %t, an admin's: %t; want %t, %t", address, app, admin, want.app, want.admin)
 		}
 	}

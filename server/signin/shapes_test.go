@@ -48,7 +48,8 @@ func (s shape) serve(t *testing.T) (p *cluster.Provider, secret string) {
 	t.Cleanup(server.Close)
 	issuer := server.URL + s.path
 	mux.HandleFunc("GET "+strings.TrimSuffix(s.path, "/")+wellKnown, func(w http.ResponseWriter, _ *http.Request) {
-		all := map[string]any{"issuer": issuer, "authorization_endpoint": server.URL + "/auth", "token_endpoint": server.URL + "/token", "jwks_uri": server.URL + "/keys",
+		all := map[string]any{"issuer": issuer, "authorization_endpoint": server.URL + "/auth",
+			"token_endpoint": server.URL + "/token", "jwks_uri": server.URL + "/keys",
 			"id_token_signing_alg_values_supported": []string{"ES256"}}
 		if s.more != nil {
 			all["userinfo_endpoint"] = server.URL + "/me"
@@ -60,23 +61,28 @@ func (s shape) serve(t *testing.T) (p *cluster.Provider, secret string) {
 	mux.HandleFunc("POST /token", func(w http.ResponseWriter, r *http.Request) {
 		id, inHeader, basic := r.BasicAuth()
 		inBody := r.PostFormValue("client_secret")
-		if known := map[string]bool{"header": id == "paas" && inHeader == url.QueryEscape("s:/+") && inBody == "", "body": !basic && inBody == "s:/+", "": !basic && r.PostFormValue("client_id") == "paas" && inBody == ""}; !known[s.takes] {
+		if known := map[string]bool{"header": id == "paas" && inHeader == url.QueryEscape("s:/+") &&
+			inBody == "", "body": !basic && inBody == "s:/+", "": !basic && r.PostFormValue("client_id") == "paas" &&
+			inBody == ""}; !known[s.takes] {
 			answer(w, http.StatusUnauthorized, map[string]any{"error": "invalid_client"})
 			return
 		}
-		says := map[string]any{"iss": issuer, "sub": "42", "aud": "paas", "nonce": "n", "iat": time.Now().Unix(), "exp": time.Now().Add(time.Hour).Unix()}
+		says := map[string]any{"iss": issuer, "sub": "42", "aud": "paas", "nonce": "n", "iat": time.Now().Unix(),
+			"exp": time.Now().Add(time.Hour).Unix()}
 		maps.Copy(says, s.says)
 		text, err := json.Marshal(says)
 		if err != nil {
 			t.Error(err)
 		}
-		answer(w, http.StatusOK, map[string]any{"access_token": "a", "token_type": "Bearer", "expires_in": 3600, "id_token": oidctest.SignIDToken(key, "1", "ES256", string(text))})
+		answer(w, http.StatusOK, map[string]any{"access_token": "a", "token_type": "Bearer", "expires_in": 3600,
+			"id_token": oidctest.SignIDToken(key, "1", "ES256", string(text))})
 	})
 	mux.HandleFunc("GET /me", func(w http.ResponseWriter, _ *http.Request) { answer(w, http.StatusOK, s.more) })
 	if s.takes != "" {
 		secret = "s:/+"
 	}
-	return &cluster.Provider{Issuer: issuer, Name: "Example ID", ClientID: "paas", GroupsClaim: "groups", Groups: []cluster.GroupRole{{Group: "ops", Role: cluster.RoleOperator}}, TrustEmail: s.trust}, secret
+	return &cluster.Provider{Issuer: issuer, Name: "Example ID", ClientID: "paas", GroupsClaim: "groups",
+		Groups: []cluster.GroupRole{{Group: "ops", Role: cluster.RoleOperator}}, TrustEmail: s.trust}, secret
 }
 
 // signIn performs a full login, except for the provider's own pages.
@@ -99,20 +105,31 @@ func (s shape) signIn(t *testing.T) (*User, error) {
 var bothWays = map[string]any{"token_endpoint_auth_methods_supported": []string{"client_secret_basic", "client_secret_post", "none"}}
 
 func TestUsersOfManyProvidersSignIn(t *testing.T) {
-	maria := map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva", "groups": []string{"ops", "all"}}
+	maria := map[string]any{"sub": "42", "email": "Maria@example.com", "email_verified": true, "name": "Maria Silva",
+		"groups": []string{"ops", "all"}}
 	for name, s := range map[string]shape{
 		"oidc-provider says all in userinfo": {takes: "header", describes: bothWays, more: maria},
 		"a client without a secret":          {describes: bothWays, more: maria},
 		"only the body for this client":      {takes: "body", describes: bothWays, more: maria},
-		"only the body for all clients":      {takes: "body", describes: map[string]any{"token_endpoint_auth_methods_supported": []string{"client_secret_post"}}, more: maria},
-		"nothing said about clients":         {takes: "header", more: maria},
-		"zitadel has a list of audiences":    {takes: "header", describes: bothWays, says: map[string]any{"aud": []string{"paas"}, "azp": "paas", "amr": []string{"pwd"}}, more: maria},
-		"Keycloak has a realm":               {path: "/realms/main", takes: "header", says: map[string]any{"email": "maria@example.com", "email_verified": true, "name": "Maria Silva", "groups": []string{"ops", "all"}}},
-		"Authentik verifies no address":      {path: "/application/o/paas/", takes: "header", trust: true, says: map[string]any{"email": "maria@example.com", "email_verified": false, "name": "Maria Silva", "groups": []string{"all", "ops"}}},
-		"GitLab has groups in userinfo":      {takes: "header", says: map[string]any{"email": "maria@example.com", "email_verified": true, "groups_direct": []string{"ops"}}, more: maria},
-		"Microsoft knows the domain":         {path: "/tenant/v2.0", takes: "header", says: map[string]any{"email": "maria@example.com", "xms_edov": true, "name": "Maria Silva", "groups": []string{"all", "ops"}}},
+		"only the body for all clients": {takes: "body",
+			describes: map[string]any{"token_endpoint_auth_methods_supported": []string{"client_secret_post"}}, more: maria},
+		"nothing said about clients": {takes: "header", more: maria},
+		"zitadel has a list of audiences": {takes: "header", describes: bothWays,
+			says: map[string]any{"aud": []string{"paas"}, "azp": "paas", "amr": []string{"pwd"}}, more: maria},
+		"Keycloak has a realm": {path: "/realms/main", takes: "header",
+			says: map[string]any{"email": "maria@example.com", "email_verified": true, "name": "Maria Silva",
+				"groups": []string{"ops", "all"}}},
+		"Authentik verifies no address": {path: "/application/o/paas/", takes: "header", trust: true,
+			says: map[string]any{"email": "maria@example.com", "email_verified": false, "name": "Maria Silva",
+				"groups": []string{"all", "ops"}}},
+		"GitLab has groups in userinfo": {takes: "header",
+			says: map[string]any{"email": "maria@example.com", "email_verified": true, "groups_direct": []string{"ops"}}, more: maria},
+		"Microsoft knows the domain": {path: "/tenant/v2.0", takes: "header",
+			says: map[string]any{"email": "maria@example.com", "xms_edov": true, "name": "Maria Silva",
+				"groups": []string{"all", "ops"}}},
 	} {
-		want := &User{Subject: "42", Email: "maria@example.com", Claimed: "maria@example.com", Name: "Maria Silva", Groups: []string{"all", "ops"}}
+		want := &User{Subject: "42", Email: "maria@example.com", Claimed: "maria@example.com", Name: "Maria Silva",
+			Groups: []string{"all", "ops"}}
 		if got, err := s.signIn(t); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
@@ -121,9 +138,11 @@ func TestUsersOfManyProvidersSignIn(t *testing.T) {
 
 // The test uses Microsoft's response for a user in more than 200 groups.
 func TestTooManyGroupsChangeNoRole(t *testing.T) {
-	said := map[string]any{"email": "maria@example.com", "_claim_names": map[string]any{"groups": "src1"}, "_claim_sources": map[string]any{"src1": map[string]any{"endpoint": "https://graph.example.com/getMemberObjects"}}}
+	said := map[string]any{"email": "maria@example.com", "_claim_names": map[string]any{"groups": "src1"},
+		"_claim_sources": map[string]any{"src1": map[string]any{"endpoint": "https://graph.example.com/getMemberObjects"}}}
 	s := shape{takes: "header", says: said, more: map[string]any{"sub": "42"}}
-	if who, err := s.signIn(t); cluster.KindOf(err) != cluster.KindUnauthenticated || !strings.Contains(err.Error(), "does not name your groups") {
+	if who, err := s.signIn(t); cluster.KindOf(err) != cluster.KindUnauthenticated ||
+		!strings.Contains(err.Error(), "does not name your groups") {
 		t.Errorf("%+v, %v", who, err)
 	}
 	s.more["groups"] = []string{"ops"}
@@ -139,7 +158,8 @@ func TestWrongAddressesAreExplained(t *testing.T) {
 		"https://id.example.com":                            "calls itself https://id.example.com",
 	} {
 		p, _ := shape{describes: map[string]any{"issuer": calls}}.serve(t)
-		if _, err := New(outgoing.Guard{Inside: true}).Discover(t.Context(), p.Issuer, ""); cluster.KindOf(err) != cluster.KindInvalid || !strings.Contains(err.Error(), want) {
+		if _, err := New(outgoing.Guard{Inside: true}).Discover(t.Context(), p.Issuer,
+			""); cluster.KindOf(err) != cluster.KindInvalid || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", calls, err)
 		}
 	}

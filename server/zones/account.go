@@ -42,10 +42,11 @@ func Open(a *cluster.DNSAccount, secret cluster.Redacted, c Config) (Account, er
 			api = c.API
 		}
 		bearer := "Bearer " + secret.Reveal()
-		return apiClient{base: api, client: &http.Client{Transport: c.HTTP, Timeout: requestTimeout}, sign: func(r *http.Request, _ []byte) error {
-			r.Header.Set("Authorization", bearer)
-			return nil
-		}}
+		return apiClient{base: api, client: &http.Client{Transport: c.HTTP, Timeout: requestTimeout},
+			sign: func(r *http.Request, _ []byte) error {
+				r.Header.Set("Authorization", bearer)
+				return nil
+			}}
 	}
 	switch a.Provider {
 	case cluster.DNSCloudflare:

@@ -24,7 +24,8 @@ func (p *provider) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.asked = append(p.asked, strings.TrimSpace(question+" "+string(body)))
 	answer, ok := p.answers[question]
 	switch {
-	case !strings.Contains(r.Header.Get("Authorization"), "token") && !strings.HasPrefix(r.Header.Get("Authorization"), "AWS4-HMAC-SHA256 Credential=AKIA/"):
+	case !strings.Contains(r.Header.Get("Authorization"), "token") &&
+		!strings.HasPrefix(r.Header.Get("Authorization"), "AWS4-HMAC-SHA256 Credential=AKIA/"):
 		w.WriteHeader(http.StatusForbidden)
 		_, _ = io.WriteString(w, `{"errors":[{"code":9109,"message":"Invalid access token"}]}`)
 	case !ok:
@@ -50,8 +51,9 @@ func TestProvidersTakeRecords(t *testing.T) {
 		}, []string{`POST /zones/z1/dns_records {"content":"\"proof\"","name":"_acme-challenge.apps.example.com","ttl":60,"type":"TXT"}`, "DELETE /zones/z1/dns_records/r1"}},
 		cluster.DNSDigitalOcean: {map[string]string{
 			"GET /domains/example.com": `{}`, "POST /domains/example.com/records": `{}`,
-			"GET /domains/example.com/records?per_page=200&type=TXT&name=" + name: `{"domain_records":[{"id":6,"data":"other"},{"id":7,"data":"proof"}]}`,
-			"DELETE /domains/example.com/records/7":                               "",
+			"GET /domains/example.com/records?per_page=200&type=TXT&name=" +
+				name: `{"domain_records":[{"id":6,"data":"other"},{"id":7,"data":"proof"}]}`,
+			"DELETE /domains/example.com/records/7": "",
 		}, []string{`POST /domains/example.com/records {"data":"proof","name":"_acme-challenge.apps","ttl":60,"type":"TXT"}`, "DELETE /domains/example.com/records/7"}},
 		cluster.DNSHetzner: {map[string]string{
 			"GET /zones/example.com": `{}`,
@@ -93,10 +95,12 @@ func TestProvidersTakeRecords(t *testing.T) {
 					t.Errorf("asked %q, want %s", p.asked, c.wrote[i])
 				}
 			}
-			if zone, err := a.Zone(t.Context(), "_acme-challenge.example.org"); err == nil || !strings.Contains(err.Error(), "no zone for example.org") {
+			if zone, err := a.Zone(t.Context(), "_acme-challenge.example.org"); err == nil ||
+				!strings.Contains(err.Error(), "no zone for example.org") {
 				t.Errorf("a domain of others: %q, %v", zone, err)
 			}
-			if _, err := open("wrong").Zone(t.Context(), name); err == nil || !strings.Contains(err.Error(), "the provider says: Invalid access token (HTTP 403)") {
+			if _, err := open("wrong").Zone(t.Context(), name); err == nil ||
+				!strings.Contains(err.Error(), "the provider says: Invalid access token (HTTP 403)") {
 				t.Errorf("with a wrong secret: %v", err)
 			}
 		})

@@ -30,7 +30,8 @@ func (d digitalOcean) Remove(ctx context.Context, zone string, r Record) error {
 			Data string `json:"data"`
 		} `json:"domain_records"`
 	}
-	if err := d.call(ctx, http.MethodGet, "/domains/"+zone+"/records?per_page=200&type=TXT&name="+url.QueryEscape(r.Name), nil, &found); err != nil {
+	if err := d.call(ctx, http.MethodGet, "/domains/"+zone+"/records?per_page=200&type=TXT&name="+url.QueryEscape(r.Name),
+		nil, &found); err != nil {
 		return err
 	}
 	for _, x := range found.Records {

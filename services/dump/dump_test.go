@@ -164,7 +164,8 @@ func TestEncodingsGiveTheSameSQL(t *testing.T) {
 	want, _, _ := filter("postgres", strings.NewReader(postgresDump))
 	for i, text := range []string{"\ufeff" + postgresDump, gzipped(postgresDump), inUTF16(binary.BigEndian, "\ufeff"+postgresDump),
 		inUTF16(binary.LittleEndian, postgresDump), gzipped(inUTF16(binary.LittleEndian, "\ufeff"+postgresDump))} {
-		if got, _, err := filter("postgres", iotest.OneByteReader(strings.NewReader(text))); err != nil || got != want || !strings.Contains(got, "café 🍵") {
+		if got, _, err := filter("postgres", iotest.OneByteReader(strings.NewReader(text))); err != nil || got != want ||
+			!strings.Contains(got, "café 🍵") {
 			t.Errorf("%d: %q, %v", i, got, err)
 		}
 	}
@@ -210,7 +211,8 @@ func TestReadErrorsAreReported(t *testing.T) {
 
 // FuzzCopy checks that any input at most loses bytes and keeps its lines, and that it passes unchanged as data.
 func FuzzCopy(f *testing.F) {
-	for _, text := range slices.Concat(kept["postgres"], kept["mariadb"], []string{postgresDump, mysqlDump, "CREATE DEFINER=a@;", "\\", "DELIMITER ''\n"}) {
+	for _, text := range slices.Concat(kept["postgres"], kept["mariadb"],
+		[]string{postgresDump, mysqlDump, "CREATE DEFINER=a@;", "\\", "DELIMITER ''\n"}) {
 		f.Add(text[:min(len(text), 500)])
 	}
 	f.Fuzz(func(t *testing.T, text string) {

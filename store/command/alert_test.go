@@ -18,7 +18,8 @@ func alertTarget(name cluster.TargetName) cluster.AlertTarget {
 }
 
 func alert(id cluster.AlertID, rule cluster.AlertName, node string) cluster.Alert {
-	return cluster.Alert{ID: id, Rule: rule, Labels: map[string]string{"node": node}, Severity: cluster.SeverityWarning, Summary: node + " is busy", Since: epoch}
+	return cluster.Alert{ID: id, Rule: rule, Labels: map[string]string{"node": node}, Severity: cluster.SeverityWarning,
+		Summary: node + " is busy", Since: epoch}
 }
 
 func (g *commands) drawAlert() Command {
@@ -41,9 +42,11 @@ func (g *commands) drawAlert() Command {
 	case 6:
 		return NoteBackup{By: g.by()}
 	case 7:
-		return NoteAlertsTold{By: g.by(), Target: target, Begun: []cluster.AlertID{id}, Ended: []cluster.AlertID{pick[cluster.AlertID](g.t, "ended", "1", "2", "3")}}
+		return NoteAlertsTold{By: g.by(), Target: target, Begun: []cluster.AlertID{id},
+			Ended: []cluster.AlertID{pick[cluster.AlertID](g.t, "ended", "1", "2", "3")}}
 	}
-	return ChangeAlerts{By: g.by(), Begun: []cluster.Alert{alert(id, rule, "h1")}, Ended: []cluster.AlertID{pick[cluster.AlertID](g.t, "ended", "1", "2", "3")}}
+	return ChangeAlerts{By: g.by(), Begun: []cluster.Alert{alert(id, rule, "h1")},
+		Ended: []cluster.AlertID{pick[cluster.AlertID](g.t, "ended", "1", "2", "3")}}
 }
 
 func count(s *cluster.State) (firing, ended int) {

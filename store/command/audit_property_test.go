@@ -24,7 +24,8 @@ func TestEveryUserChangeIsAudited(t *testing.T) {
 		for range rapid.IntRange(1, 60).Draw(rt, "commands") {
 			c := g.draw()
 			before, last := r.state, r.lastEvent()
-			if _, err := r.try(c); err != nil || r.state == before || platform[reflect.TypeOf(c)] || keepsScale(before, c) || keepsRefs(before, r.state, c) {
+			if _, err := r.try(c); err != nil || r.state == before || platform[reflect.TypeOf(c)] || keepsScale(before, c) ||
+				keepsRefs(before, r.state, c) {
 				continue
 			}
 			if e := r.lastEvent(); e.Index == last.Index || e.Actor != c.by().Actor {

@@ -54,12 +54,15 @@ func TestFailedCanaryLeavesTheRoutesImmediately(t *testing.T) {
 	r.deploy(1, cluster.DeploymentSucceeded)
 	out := r.must(tenth(2))
 	r.must(ApplyPlan{By: by(3), Plan: cluster.Plan{Place: []cluster.Placement{
-		{App: "blog", Type: "web", Slot: 1, Attempt: 1, Release: 1, Node: nodeA}, {App: "blog", Type: "web", Slot: 1, Attempt: 2, Release: 2, Node: nodeA}}}})
+		{App: "blog", Type: "web", Slot: 1, Attempt: 1, Release: 1, Node: nodeA}, {App: "blog", Type: "web", Slot: 1,
+			Attempt: 2, Release: 2, Node: nodeA}}}})
 	for a := range r.state.AllocationsOf("blog") {
-		r.must(Observe{By: by(4), Node: nodeA, Observations: []AllocationObservation{{ID: a.ID, Observation: cluster.Observation{State: cluster.AllocationHealthy, Address: "10.0.0.1:8080"}}}})
+		r.must(Observe{By: by(4), Node: nodeA, Observations: []AllocationObservation{{ID: a.ID,
+			Observation: cluster.Observation{State: cluster.AllocationHealthy, Address: "10.0.0.1:8080"}}}})
 	}
 	r.must(stepped(5, out.Deployment, cluster.CanaryServes, ""))
-	if rt := r.state.Routes().Routes[0]; len(rt.Upstreams) != 2 || rt.Canary == nil || rt.Canary.Percent != 10 || len(rt.Canary.Allocations) != 1 {
+	if rt := r.state.Routes().Routes[0]; len(rt.Upstreams) != 2 || rt.Canary == nil || rt.Canary.Percent != 10 ||
+		len(rt.Canary.Allocations) != 1 {
 		t.Fatalf("while it lasts routers are told %+v", rt)
 	}
 	r.end(6, out.Deployment, cluster.DeploymentFailed)

@@ -10,7 +10,8 @@ import (
 
 // uploaded is a certificate as servers propose it.
 func uploaded(id cluster.CertificateID, names ...cluster.Hostname) cluster.Certificate {
-	return cluster.Certificate{ID: id, Names: names, Issuer: "ours", NotAfter: epoch.Add(90 * 24 * time.Hour), Chain: "PEM", Key: sealed("key")}
+	return cluster.Certificate{ID: id, Names: names, Issuer: "ours", NotAfter: epoch.Add(90 * 24 * time.Hour),
+		Chain: "PEM", Key: sealed("key")}
 }
 
 func TestUploadedCertificatesAndWildcards(t *testing.T) {

@@ -31,7 +31,8 @@ func TestDNSAccounts(t *testing.T) {
 		a.Secret, a.OrderKey = sealed("s"), sealed("k")
 		r.refuse(SetDNSAccount{By: by(2), Account: a}, cluster.KindInvalid, code)
 	}
-	r.must(SetDNSAccount{By: by(3), Account: cluster.DNSAccount{Provider: cluster.DNSUpdates, KeyID: "hmac-sha512:paas", Server: "192.0.2.53:53", Secret: sealed("s"), OrderKey: sealed("k")}}, RemoveDNSAccount{By: by(4)})
+	r.must(SetDNSAccount{By: by(3), Account: cluster.DNSAccount{Provider: cluster.DNSUpdates, KeyID: "hmac-sha512:paas",
+		Server: "192.0.2.53:53", Secret: sealed("s"), OrderKey: sealed("k")}}, RemoveDNSAccount{By: by(4)})
 	if r.state.DNSAccount() != nil {
 		t.Error("the account stayed")
 	}

@@ -10,15 +10,19 @@ import (
 // TestRedirectsTargetTheSameApp: never in a circle, to another app, or to a host that is gone.
 func TestRedirectsTargetTheSameApp(t *testing.T) {
 	r := withApp(t)
-	r.must(CreateApp{By: by(2), Name: "shop"}, AddDomain{By: by(3), App: "blog", Host: "blog.example"}, AddDomain{By: by(3), App: "shop", Host: "shop.example"})
-	for to, why := range map[cluster.Hostname]string{"www.blog.example": "itself", "shop.example": "no host name of app blog", "other.example": "no host name", "bad host": "no host name"} {
+	r.must(CreateApp{By: by(2), Name: "shop"}, AddDomain{By: by(3), App: "blog", Host: "blog.example"},
+		AddDomain{By: by(3), App: "shop", Host: "shop.example"})
+	for to, why := range map[cluster.Hostname]string{"www.blog.example": "itself",
+		"shop.example": "no host name of app blog", "other.example": "no host name", "bad host": "no host name"} {
 		e := r.refuse(AddDomain{By: by(4), App: "blog", Host: "www.blog.example", Redirect: to}, cluster.KindInvalid, "redirect")
 		if !strings.Contains(e.Reason, why) {
 			t.Errorf("to %s: %q, want %q", to, e.Reason, why)
 		}
 	}
-	r.must(AddDomain{By: by(5), App: "blog", Host: "www.blog.example", Redirect: "blog.example"}, AddDomain{By: by(5), App: "blog", Host: "old.example", Redirect: "blog.apps.example.com"})
-	if e := r.refuse(AddDomain{By: by(6), App: "blog", Host: "web.blog.example", Redirect: "www.blog.example"}, cluster.KindInvalid, "redirect"); !strings.Contains(e.Hint, "--redirect blog.example") {
+	r.must(AddDomain{By: by(5), App: "blog", Host: "www.blog.example", Redirect: "blog.example"},
+		AddDomain{By: by(5), App: "blog", Host: "old.example", Redirect: "blog.apps.example.com"})
+	if e := r.refuse(AddDomain{By: by(6), App: "blog", Host: "web.blog.example", Redirect: "www.blog.example"},
+		cluster.KindInvalid, "redirect"); !strings.Contains(e.Hint, "--redirect blog.example") {
 		t.Errorf("to a redirect: %+v", e)
 	}
 	r.refuse(RemoveDomain{By: by(7), App: "blog", Host: "blog.example"}, cluster.KindConflict, "domain_in_use")

@@ -8,12 +8,14 @@ import (
 )
 
 func drain(name cluster.DrainName, app cluster.AppName) cluster.Drain {
-	return cluster.Drain{Name: name, App: app, Sources: []cluster.OutputSource{cluster.OutputApp}, Address: "https://logs.example.com", Target: sealed("target")}
+	return cluster.Drain{Name: name, App: app, Sources: []cluster.OutputSource{cluster.OutputApp},
+		Address: "https://logs.example.com", Target: sealed("target")}
 }
 
 func TestDrainsAreMadeOnceAndGoWithTheirApp(t *testing.T) {
 	r := newReplica(t)
-	r.must(bootstrapCommand(), CreateApp{By: by(0), Name: "blog"}, AddDrain{By: by(1), Drain: drain("all", "")}, AddDrain{By: by(1), Drain: drain("blog", "blog")})
+	r.must(bootstrapCommand(), CreateApp{By: by(0), Name: "blog"}, AddDrain{By: by(1), Drain: drain("all", "")},
+		AddDrain{By: by(1), Drain: drain("blog", "blog")})
 	r.refuse(AddDrain{By: by(2), Drain: drain("blog", "")}, cluster.KindConflict, "drain_name")
 	r.refuse(AddDrain{By: by(2), Drain: drain("shop", "shop")}, cluster.KindNotFound, "app")
 	r.refuse(AddDrain{By: by(2), Drain: drain("No", "")}, cluster.KindInvalid, "drain_name")

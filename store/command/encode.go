@@ -66,10 +66,12 @@ func EncodeChecked(c Command) ([]byte, error) {
 		return nil, err
 	}
 	if len(data) > maxCommandBytes {
-		return nil, cluster.Invalid("too_large", "the change is too large").Because("it has %d bytes; the limit is %d", len(data), maxCommandBytes)
+		return nil, cluster.Invalid("too_large", "the change is too large").
+			Because("it has %d bytes; the limit is %d", len(data), maxCommandBytes)
 	}
 	if _, err := Decode(data); err != nil {
-		return nil, cluster.Invalid("text", "the change cannot be kept").Because("it holds text that is not UTF-8, or that is nested too deeply").Wrap(err)
+		return nil, cluster.Invalid("text", "the change cannot be kept").
+			Because("it holds text that is not UTF-8, or that is nested too deeply").Wrap(err)
 	}
 	return data, nil
 }

@@ -65,7 +65,9 @@ func TestServersOfTheFirstVersionAgreeOnPlans(t *testing.T) {
 		r := newReplica(t)
 		first := bootstrapCommand()
 		first.Settings.FeatureLevel = level
-		r.must(first, CreateApp{By: by(0), Name: "blog"}, RegisterNode{By: by(1), Node: cluster.Node{ID: nodeA, Name: "a", Zone: "a", Apps: true, MemoryBytes: 1 << 40, CPUMilli: 400}},
+		r.must(first, CreateApp{By: by(0), Name: "blog"},
+			RegisterNode{By: by(1), Node: cluster.Node{ID: nodeA, Name: "a", Zone: "a", Apps: true, MemoryBytes: 1 << 40,
+				CPUMilli: 400}},
 			SetNodeState{By: by(1), ID: nodeA, State: cluster.NodeUp})
 		c := release(1)
 		c.Processes = map[cluster.ProcessType]cluster.Process{"web": {MemoryBytes: 10 << 20, CPUMilli: cluster.DefaultCPUMilli}}

@@ -15,7 +15,8 @@ var postgres = cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
 func (g *commands) drawLink() Command {
 	switch rapid.IntRange(0, 4).Draw(g.t, "link") {
 	case 4:
-		return pick[Command](g.t, "data", SetBackupKey{By: g.by(), Key: sealed("key")}, KeepArchive{By: g.by(), ID: archiveID, App: g.app(), Volume: postgres.Volume(), Scheduled: true},
+		return pick[Command](g.t, "data", SetBackupKey{By: g.by(), Key: sealed("key")},
+			KeepArchive{By: g.by(), ID: archiveID, App: g.app(), Volume: postgres.Volume(), Scheduled: true},
 			NoteRehearsal{By: g.by(), ID: archiveID}, RemoveArchive{By: g.by(), ID: archiveID}, BeginUpgrade{By: g.by(), App: g.app(), New: g.app()},
 			PauseFailover{By: g.by(), App: g.app(), Paused: true}, SetLease{By: g.by(), App: g.app()}, CountLoss{By: g.by(), App: g.app()})
 	case 0:
@@ -67,7 +68,8 @@ func TestLinksOverwriteNothing(t *testing.T) {
 	r.refuse(link("missing", "A"), cluster.KindNotFound, "app")
 	r.refuse(UnlinkApp{By: by(6), App: "blog", To: "shop"}, cluster.KindNotFound, "link")
 	r.must(link("shop", "SHOP_URL"), link("db", "OLD_URL"))
-	want := []cluster.Link{{To: "shop", Host: "shop.internal", Variable: "SHOP_URL", Number: 1}, {To: "db", Host: "db.internal", Variable: "OLD_URL"}}
+	want := []cluster.Link{{To: "shop", Host: "shop.internal", Variable: "SHOP_URL", Number: 1},
+		{To: "db", Host: "db.internal", Variable: "OLD_URL"}}
 	if app := r.app("blog"); !slices.Equal(app.Links, want) || app.Config["DATABASE_URL"].Box != nil {
 		t.Errorf("after another variable was chosen: %+v", app)
 	}

@@ -39,7 +39,8 @@ func TestSecondFactor(t *testing.T) {
 	r.must(logIn(3, "000000000001", cluster.Proof{Step: 8}))
 	r.refuse(logIn(3, "000000000002", cluster.Proof{Step: 8}), cluster.KindConflict, "code_used")
 	r.must(logIn(3, "000000000002", cluster.Proof{Recovery: []byte("two")}))
-	if e := r.lastEvent(); e.Action != "user.login" || !strings.Contains(e.Text, "with a password and a recovery code") || strings.Contains(e.Text, "two") {
+	if e := r.lastEvent(); e.Action != "user.login" || !strings.Contains(e.Text, "with a password and a recovery code") ||
+		strings.Contains(e.Text, "two") {
 		t.Errorf("event is %+v", e)
 	}
 	r.refuse(logIn(3, "000000000003", cluster.Proof{Recovery: []byte("two")}), cluster.KindConflict, "code_used")
@@ -84,8 +85,10 @@ func TestPasskeys(t *testing.T) {
 
 func TestResetLogin(t *testing.T) {
 	r := withApp(t)
-	r.must(with("ann", cluster.RoleOwner), SetPassword{By: by(2), Name: "ann", Hash: "hash"}, SetCodes{By: by(2), Name: "ann", Codes: codes(1)},
-		logIn(3, "000000000001", cluster.Proof{Step: 2}), logIn(3, "000000000002", cluster.Proof{Step: 3}), CreateToken{By: by(3), Token: of("ann", "000000000003")},
+	r.must(with("ann", cluster.RoleOwner), SetPassword{By: by(2), Name: "ann", Hash: "hash"},
+		SetCodes{By: by(2), Name: "ann", Codes: codes(1)},
+		logIn(3, "000000000001", cluster.Proof{Step: 2}), logIn(3, "000000000002",
+			cluster.Proof{Step: 3}), CreateToken{By: by(3), Token: of("ann", "000000000003")},
 		ResetLogin{By: by(4), Name: "ann", Keep: "000000000002"})
 	left := slices.Collect(r.state.Tokens())
 	if u, err := r.state.User("ann"); err != nil || u.Password != "" || u.Codes != nil || len(left) != 2 || left[0].ID != "000000000002" {

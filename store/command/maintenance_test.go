@@ -10,7 +10,8 @@ import (
 )
 
 func (g *commands) drawMaintenance() Command {
-	return SetMaintenance{By: g.by(), App: g.app(), On: rapid.Bool().Draw(g.t, "on"), Page: pick(g.t, "page", "", "<h1>Back soon</h1>", "no page")}
+	return SetMaintenance{By: g.by(), App: g.app(), On: rapid.Bool().Draw(g.t, "on"),
+		Page: pick(g.t, "page", "", "<h1>Back soon</h1>", "no page")}
 }
 
 func TestMaintenance(t *testing.T) {

@@ -222,7 +222,8 @@ func TestLeftoversOfOlderServersGrantNothing(t *testing.T) {
 
 func TestNamedAt(t *testing.T) {
 	r := withApp(t)
-	r.must(CreateApp{By: by(2), Name: "shop"}, RenameApp{By: by(3), Name: "blog", To: "journal"}, RenameApp{By: by(4), Name: "shop", To: "blog"})
+	r.must(CreateApp{By: by(2), Name: "shop"}, RenameApp{By: by(3), Name: "blog", To: "journal"},
+		RenameApp{By: by(4), Name: "shop", To: "blog"})
 	got := r.state.NamedAt([]cluster.AppName{"blog", "shop", "journal", "none"})
 	if len(got) != 3 || !got["blog"].Equal(by(4).At) || !got["shop"].Equal(by(2).At) || !got["journal"].Equal(by(3).At) {
 		t.Errorf("got %v", got)

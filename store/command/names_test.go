@@ -80,7 +80,8 @@ func TestLeftoversStayWithTheName(t *testing.T) {
 	expect("blog", "backup* data* more* own")
 	r.must(KeepArchive{By: by(6), ID: "0123456789abcde0", App: "blog", Volume: "more"})
 	expect("blog", "backup* backup* data* more* own")
-	r.must(AttachVolume{By: by(7), App: "blog", Name: "more", Process: "web", Path: "/data"}, RenameApp{By: by(8), Name: "blog", To: "journal"},
+	r.must(AttachVolume{By: by(7), App: "blog", Name: "more", Process: "web", Path: "/data"},
+		RenameApp{By: by(8), Name: "blog", To: "journal"},
 		DetachVolume{By: by(9), App: "journal", Name: "more"})
 	expect("journal", "backup more own")
 	expect("blog", "backup data")

@@ -16,7 +16,8 @@ func withPair(t *testing.T) *replica {
 	r.withNode(firstHost)
 	r.withNode(secondHost)
 	r.must(CreateService{By: by(2), Name: "db", Service: postgres, Path: "/data", Node: firstHost})
-	release := r.must(CreateRelease{By: by(2), App: "db", Description: "Deploy", Image: testImage, Processes: processes(postgres.Process(), postgres.Standby())})
+	release := r.must(CreateRelease{By: by(2), App: "db", Description: "Deploy", Image: testImage,
+		Processes: processes(postgres.Process(), postgres.Standby())})
 	r.end(2, release.Deployment, cluster.DeploymentSucceeded)
 	r.refuse(SetStandby{By: by(3), App: "db", Node: firstHost}, cluster.KindConflict, "standby")
 	r.must(SetStandby{By: by(3), App: "db", Node: secondHost})
@@ -42,7 +43,8 @@ func TestAFailoverSwapsRolesOnlyAfterAFence(t *testing.T) {
 	db := r.app("db")
 	data, _ := r.state.Volume("db", postgres.Volume())
 	left, _ := r.state.Volume("db", postgres.StandbyVolume())
-	if data.Node != secondHost || data.Process != db.Service.Process() || left.Attached() || db.Pair != nil || db.Quantity(db.Service.Standby()) != 0 {
+	if data.Node != secondHost || data.Process != db.Service.Process() || left.Attached() || db.Pair != nil ||
+		db.Quantity(db.Service.Standby()) != 0 {
 		t.Errorf("service %+v has the volumes %+v and %+v", db, data, left)
 	}
 }

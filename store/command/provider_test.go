@@ -13,7 +13,8 @@ import (
 const testIssuer = "https://id.example.com"
 
 func provider(groups ...cluster.GroupRole) SetProvider {
-	return SetProvider{By: by(1), Provider: cluster.Provider{Issuer: testIssuer, Name: "Example", ClientID: "paas", ClientSecret: sealed("s"), GroupsClaim: "groups",
+	return SetProvider{By: by(1), Provider: cluster.Provider{Issuer: testIssuer, Name: "Example", ClientID: "paas",
+		ClientSecret: sealed("s"), GroupsClaim: "groups",
 		Groups: groups, Session: cluster.DefaultProviderSession}}
 }
 
@@ -23,7 +24,8 @@ func sessionID(n int) cluster.TokenID { return cluster.TokenID(fmt.Sprintf("%012
 func signIn(n int, name cluster.UserName, subject string, r cluster.Rights) SignIn {
 	t := of(name, sessionID(n))
 	t.Session, t.ExpiresAt = true, by(n+100).At
-	return SignIn{By: by(n), Name: name, FullName: "Maria Silva", Account: cluster.ProviderAccount{Issuer: testIssuer, Subject: subject}, Rights: r, Groups: []string{"devs"}, Token: t}
+	return SignIn{By: by(n), Name: name, FullName: "Maria Silva",
+		Account: cluster.ProviderAccount{Issuer: testIssuer, Subject: subject}, Rights: r, Groups: []string{"devs"}, Token: t}
 }
 
 func TestProviderCommands(t *testing.T) {
@@ -59,7 +61,9 @@ func TestSignInCreatesUsers(t *testing.T) {
 	}
 	r.refuse(signIn(3, "maria@example.com", "2", developer), cluster.KindConflict, "account")
 	r.refuse(signIn(3, "other@example.com", "1", developer), cluster.KindConflict, "account")
-	r.must(UpdateUser{By: by(4), Name: "maria@example.com", Unlink: true}, signIn(5, "maria@example.com", "2", cluster.Rights{Role: cluster.RoleViewer}.With("gone", cluster.RoleOwner).With("blog", cluster.RoleOperator)))
+	r.must(UpdateUser{By: by(4), Name: "maria@example.com", Unlink: true},
+		signIn(5, "maria@example.com", "2", cluster.Rights{Role: cluster.RoleViewer}.With("gone",
+			cluster.RoleOwner).With("blog", cluster.RoleOperator)))
 	if u, err := r.state.User("maria@example.com"); err != nil || u.Rights.String() != "viewer; operator in blog" {
 		t.Errorf("maria is %+v, %v", u, err)
 	}
@@ -69,7 +73,8 @@ func TestSignInCreatesUsers(t *testing.T) {
 			told += e.Text + "\n"
 		}
 	}
-	for _, want := range []string{"created: developer by Example, groups devs", "developer → viewer by Example, groups devs", "logged in through Example", "linked to an account at Example"} {
+	for _, want := range []string{"created: developer by Example, groups devs",
+		"developer → viewer by Example, groups devs", "logged in through Example", "linked to an account at Example"} {
 		if !strings.Contains(told, want) {
 			t.Errorf("no event says %q:\n%s", want, told)
 		}
@@ -103,7 +108,8 @@ func (g *commands) drawProvider() Command {
 		return RemoveProvider{By: g.by()}
 	}
 	role := cluster.Role(rapid.IntRange(0, 4).Draw(g.t, "role"))
-	c := signIn(g.now, pick[cluster.UserName](g.t, "who", "ann", "maria", "sam"), pick(g.t, "subject", "1", "2"), cluster.Rights{Role: role}.With(g.app(), cluster.RoleOwner))
+	c := signIn(g.now, pick[cluster.UserName](g.t, "who", "ann", "maria", "sam"), pick(g.t, "subject", "1", "2"),
+		cluster.Rights{Role: role}.With(g.app(), cluster.RoleOwner))
 	c.By = g.by()
 	return c
 }

@@ -11,7 +11,8 @@ import (
 // relapse takes a deployment back.
 func relapse(n int, id cluster.DeploymentID) ApplyPlan {
 	return ApplyPlan{By: by(n), Plan: cluster.Plan{Relapses: []cluster.DeploymentUpdate{
-		{ID: id, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: cluster.CodeRelapsed, Message: "web.1 on h1 exited with code 3"}}}}}
+		{ID: id, State: cluster.DeploymentFailed, Failure: &cluster.Failure{Code: cluster.CodeRelapsed,
+			Message: "web.1 on h1 exited with code 3"}}}}}
 }
 
 // changed is an app whose second release, a change of its config, went live at 100 s.
@@ -35,7 +36,8 @@ func TestARelapseBringsBackTheReleaseBefore(t *testing.T) {
 	if rel, err := r.state.Release("blog", 2); err != nil || rel.State != cluster.ReleaseFailed {
 		t.Errorf("v2 is %+v, %v", rel, err)
 	}
-	if x, err := r.state.Deployment(id); err != nil || x.State != cluster.DeploymentFailed || x.Failure == nil || !x.FinishedAt.Equal(by(103).At) {
+	if x, err := r.state.Deployment(id); err != nil || x.State != cluster.DeploymentFailed || x.Failure == nil ||
+		!x.FinishedAt.Equal(by(103).At) {
 		t.Errorf("its deployment is %+v, %v", x, err)
 	}
 	if got := r.actions(before); !slices.Equal(got, []string{"deployment.failed"}) {

@@ -13,11 +13,13 @@ import (
 func withAllOf(t *testing.T) *replica {
 	t.Helper()
 	r := withVolume(t)
-	r.must(attach(4), CreateVolume{By: by(4), App: "blog", Name: "spare"}, DestroyVolume{By: by(4), App: "blog", Name: "spare"}, putWeb(5, 1, nodeA), seen(6, nodeA, "a-5", cluster.AllocationHealthy),
+	r.must(attach(4), CreateVolume{By: by(4), App: "blog", Name: "spare"},
+		DestroyVolume{By: by(4), App: "blog", Name: "spare"}, putWeb(5, 1, nodeA), seen(6, nodeA, "a-5", cluster.AllocationHealthy),
 		AddDomain{By: by(7), App: "blog", Host: "www.example.org", Redirect: "blog.apps.example.com"},
 		AddDrain{By: by(7), Drain: drain("logs", "blog")},
 		MoveRefs{By: by(7), App: "blog", Born: by(1).At, Moves: []cluster.RefMove{{Name: "refs/heads/main", New: testHash(1)}}},
-		CreateUser{By: by(8), User: cluster.User{Name: "maria", Rights: cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOperator}}}},
+		CreateUser{By: by(8), User: cluster.User{Name: "maria",
+			Rights: cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"blog": cluster.RoleOperator}}}},
 		provider(cluster.GroupRole{Group: "team", Role: cluster.RoleDeveloper, App: "blog"}),
 		SetAutoscale{By: by(9), App: "blog", Of: "worker", Policy: &cluster.Autoscale{Min: 1, Max: 2, Query: `sum(jobs{app="blog"})`, Target: 5}},
 		SilenceAlerts{By: by(9), Silence: cluster.Silence{Rule: "error-rate", Labels: map[string]string{"app": "blog"}, Until: by(100).At}})
@@ -73,13 +75,15 @@ func TestRenameMovesEverythingOfAnApp(t *testing.T) {
 	if was = append(was, ".Events.App"); !slices.Equal(slices.Sorted(slices.Values(is)), slices.Sorted(slices.Values(was))) { // the rename adds an event
 		t.Errorf("the new name is in %v\nthe old one was in %v", is, was)
 	}
-	for _, table := range []string{".Apps.", ".Releases.", ".Builds.", ".Deployments.", ".Allocations.", ".Domains.", ".Volumes.", ".Tokens.", ".Events.", ".Repositories.", ".Users.", ".Drains.", ".Provider."} {
+	for _, table := range []string{".Apps.", ".Releases.", ".Builds.", ".Deployments.", ".Allocations.", ".Domains.",
+		".Volumes.", ".Tokens.", ".Events.", ".Repositories.", ".Users.", ".Drains.", ".Provider."} {
 		if !slices.ContainsFunc(was, func(at string) bool { return strings.HasPrefix(at, table) }) {
 			t.Errorf("nothing of the app was in %s", table)
 		}
 	}
 	now := r.app("weblog")
-	if now.Key() != old.Key() || now.Current != old.Current || !now.CreatedAt.Equal(old.CreatedAt) || now.Autoscale["worker"].Query != `sum(jobs{app="weblog"})` {
+	if now.Key() != old.Key() || now.Current != old.Current || !now.CreatedAt.Equal(old.CreatedAt) ||
+		now.Autoscale["worker"].Query != `sum(jobs{app="weblog"})` {
 		t.Errorf("the app is %+v", now)
 	}
 	if d, err := r.state.Domain("www.example.org"); err != nil || d.Redirect != "weblog.apps.example.com" {
@@ -105,8 +109,11 @@ func TestRenameMovesEverythingOfAnApp(t *testing.T) {
 
 func TestRenameIsRefused(t *testing.T) {
 	r := withVolume(t)
-	r.must(attach(4), putWeb(4, 1, nodeA), CreateApp{By: by(4), Name: "shop"}, CreateVolume{By: by(4), App: "shop", Name: "data"}, CreateApp{By: by(4), Name: "going"}, AddDomain{By: by(4), App: "shop", Host: "a.b.example.com"},
-		DestroyApp{By: by(5), Name: "going"}, DestroyApp{By: by(5), Name: "shop"}, ApplyPlan{By: by(6), Plan: cluster.Plan{RemoveApps: []cluster.AppName{"shop"}}}, CreateApp{By: by(7), Name: "taken"})
+	r.must(attach(4), putWeb(4, 1, nodeA), CreateApp{By: by(4), Name: "shop"},
+		CreateVolume{By: by(4), App: "shop", Name: "data"}, CreateApp{By: by(4), Name: "going"},
+		AddDomain{By: by(4), App: "shop", Host: "a.b.example.com"},
+		DestroyApp{By: by(5), Name: "going"}, DestroyApp{By: by(5), Name: "shop"}, ApplyPlan{By: by(6),
+			Plan: cluster.Plan{RemoveApps: []cluster.AppName{"shop"}}}, CreateApp{By: by(7), Name: "taken"})
 	for _, c := range []struct {
 		from, to cluster.AppName
 		kind     cluster.Kind
@@ -153,7 +160,8 @@ func TestOldNameIsFreeAgain(t *testing.T) {
 	}
 	r.must(CreateApp{By: by(3), Name: "blog"})
 	blog, weblog := r.app("blog"), r.app("weblog")
-	if weblog.Key() != "blog" || blog.Key() == "blog" || blog.Key().Validate() != nil || len(weblog.FormerNames) > 0 || r.state.Called("blog") != "blog" {
+	if weblog.Key() != "blog" || blog.Key() == "blog" || blog.Key().Validate() != nil || len(weblog.FormerNames) > 0 ||
+		r.state.Called("blog") != "blog" {
 		t.Errorf("the apps are %+v and %+v", blog, weblog)
 	}
 	r.must(RenameApp{By: by(4), Name: "blog", To: "journal"}, RenameApp{By: by(5), Name: "weblog", To: "blog"})

@@ -16,7 +16,8 @@ func withService(t *testing.T) *replica {
 
 func TestAnArchiveFollowsItsServiceAndOutlivesIt(t *testing.T) {
 	r := withService(t)
-	r.must(NoteRehearsal{By: by(3), ID: archiveID, Backup: by(2).At}, NoteRehearsal{By: by(4), ID: archiveID, Rehearsal: cluster.Rehearsal{Failed: true}},
+	r.must(NoteRehearsal{By: by(3), ID: archiveID, Backup: by(2).At},
+		NoteRehearsal{By: by(4), ID: archiveID, Rehearsal: cluster.Rehearsal{Failed: true}},
 		RenameApp{By: by(5), Name: "db", To: "main"}, DestroyApp{By: by(6), Name: "main"})
 	if a := r.state.Archive(archiveID); a.App != "main" || !a.Proven.Equal(by(2).At) || !a.EndedAt.Equal(by(6).At) || a.Scheduled {
 		t.Errorf("got %+v", a)
@@ -25,7 +26,8 @@ func TestAnArchiveFollowsItsServiceAndOutlivesIt(t *testing.T) {
 
 func TestASwitchMovesLinksAndKeepsTheirNames(t *testing.T) {
 	r := withService(t)
-	r.must(CreateService{By: by(2), Name: "next", Service: postgres, Path: "/data"}, link("db", "DATABASE_URL"), BeginUpgrade{By: by(6), App: "db", New: "next"})
+	r.must(CreateService{By: by(2), Name: "next", Service: postgres, Path: "/data"}, link("db", "DATABASE_URL"),
+		BeginUpgrade{By: by(6), App: "db", New: "next"})
 	r.refuse(link("next", "OTHER_URL"), cluster.KindConflict, "link")
 	r.refuse(DestroyApp{By: by(6), Name: "next"}, cluster.KindConflict, "service")
 	change := MoveUpgrade{By: by(7), App: "db", From: cluster.UpgradeSwitching, To: cluster.UpgradeFollowing, Switch: true}
@@ -38,7 +40,8 @@ func TestASwitchMovesLinksAndKeepsTheirNames(t *testing.T) {
 
 func TestOnlyACompleteCopyIsAttached(t *testing.T) {
 	r := withApp(t)
-	begin, attach := BeginVolume{By: by(2), App: "blog", Name: "copy"}, AttachVolume{By: by(3), App: "blog", Name: "copy", Process: "web", Path: "/data"}
+	begin, attach := BeginVolume{By: by(2), App: "blog", Name: "copy"}, AttachVolume{By: by(3), App: "blog", Name: "copy",
+		Process: "web", Path: "/data"}
 	r.must(begin)
 	r.refuse(begin, cluster.KindConflict, "volume_exists")
 	r.refuse(attach, cluster.KindConflict, "volume_attach")
@@ -52,7 +55,8 @@ func TestARollbackHasTheRotatedPassword(t *testing.T) {
 	}
 	set("old")
 	r.deploy(3, cluster.DeploymentSucceeded)
-	retire := SetLogins{By: by(5), App: "db", Logins: []cluster.Login{{User: "app2"}}, Renewed: []RenewedValue{{App: "blog", Key: "URL", Old: sealed("old"), New: sealed("new")}}}
+	retire := SetLogins{By: by(5), App: "db", Logins: []cluster.Login{{User: "app2"}},
+		Renewed: []RenewedValue{{App: "blog", Key: "URL", Old: sealed("old"), New: sealed("new")}}}
 	r.refuse(retire, cluster.KindConflict, "service")
 	r.end(4, set("new").Deployment, cluster.DeploymentSucceeded)
 	r.must(retire, Rollback{By: by(6), App: "blog", To: 1})

@@ -67,7 +67,8 @@ func TestStoppedTypesKeepTheirNumbers(t *testing.T) {
 func TestLoadStartsNothingThatIsStopped(t *testing.T) {
 	r := withApp(t)
 	r.deploy(1, cluster.DeploymentSucceeded)
-	r.must(SetAutoscale{By: by(2), App: "blog", Of: "web", Policy: &cluster.Autoscale{Min: 0, Max: 5, CPUPercent: 70, Idle: cluster.DefaultIdle}}, Stop{By: by(3), App: "blog"})
+	r.must(SetAutoscale{By: by(2), App: "blog", Of: "web",
+		Policy: &cluster.Autoscale{Min: 0, Max: 5, CPUPercent: 70, Idle: cluster.DefaultIdle}}, Stop{By: by(3), App: "blog"})
 	r.same(Rescale{By: by(4), App: "blog", Of: "web", Quantity: 3})
 	if a := r.app("blog"); a.Asleep() || a.Quantity("web") != 0 {
 		t.Errorf("asleep %t, %d replicas", a.Asleep(), a.Quantity("web"))

@@ -48,7 +48,8 @@ func TestTrafficRules(t *testing.T) {
 		t.Errorf("routers get %+v", route)
 	}
 
-	r.refuse(SetTraffic{By: by(9), App: "blog", Rules: &cluster.TrafficRules{Sticky: true}, Instead: &cluster.TrafficRules{}}, cluster.KindConflict, "traffic_changed")
+	r.refuse(SetTraffic{By: by(9), App: "blog", Rules: &cluster.TrafficRules{Sticky: true},
+		Instead: &cluster.TrafficRules{}}, cluster.KindConflict, "traffic_changed")
 
 	r.must(SetTraffic{By: by(9), App: "blog"})
 	if !rules().Empty() {
@@ -81,13 +82,18 @@ func TestRulesOfAReleaseGoWithIt(t *testing.T) {
 		want string
 		says string // "": nothing
 	}{
-		{"a release with rules", deploy(with), "only from 10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32; no longer: not from 203.0.113.66/32"},
+		{"a release with rules", deploy(with), "only from 10.9.9.9/32",
+			"rules of paas.toml: only from 10.9.9.9/32; no longer: not from 203.0.113.66/32"},
 		{"the same again", deploy(with), "only from 10.9.9.9/32", ""},
-		{"one without", deploy(release(5)), "not from 203.0.113.66/32", "v4 has no rules in paas.toml: not from 203.0.113.66/32; no longer: only from 10.9.9.9/32"},
-		{"back to one with rules", deploy(Rollback{By: by(9), App: "blog", To: 2}), "only from 10.9.9.9/32", "rules of paas.toml: only from 10.9.9.9/32; no longer: not from 203.0.113.66/32"},
-		{"a command meanwhile", set(nil, true), "only from 10.9.9.9/32; sticky sessions", "requests: password for staging; only from 10.9.9.9/32; sticky sessions"},
+		{"one without", deploy(release(5)), "not from 203.0.113.66/32",
+			"v4 has no rules in paas.toml: not from 203.0.113.66/32; no longer: only from 10.9.9.9/32"},
+		{"back to one with rules", deploy(Rollback{By: by(9), App: "blog", To: 2}), "only from 10.9.9.9/32",
+			"rules of paas.toml: only from 10.9.9.9/32; no longer: not from 203.0.113.66/32"},
+		{"a command meanwhile", set(nil, true), "only from 10.9.9.9/32; sticky sessions",
+			"requests: password for staging; only from 10.9.9.9/32; sticky sessions"},
 		{"a deploy after it", deploy(with), "only from 10.9.9.9/32", "rules of paas.toml; no longer: sticky sessions"},
-		{"back to one without", deploy(Rollback{By: by(9), App: "blog", To: 1}), "not from 203.0.113.66/32; sticky sessions", "v7 has no rules in paas.toml: not from 203.0.113.66/32; sticky sessions; no longer: only from 10.9.9.9/32"},
+		{"back to one without", deploy(Rollback{By: by(9), App: "blog", To: 1}), "not from 203.0.113.66/32; sticky sessions",
+			"v7 has no rules in paas.toml: not from 203.0.113.66/32; sticky sessions; no longer: only from 10.9.9.9/32"},
 		{"a command", set(nil, false), "", "requests: password for staging"},
 		{"no rules after it", deploy(release(5)), "", ""},
 	} {

@@ -45,7 +45,8 @@ func TestUsers(t *testing.T) {
 	r.same(setRole(2, "maria", cluster.RoleViewer))
 
 	r.must(inApp(3, "maria", "blog", cluster.RoleDeveloper))
-	if e := r.lastEvent(); e.App != "blog" || e.Action != "user.role" || e.Target != "maria" || e.Before != "viewer" || e.After != "developer" || e.Actor != "ann" {
+	if e := r.lastEvent(); e.App != "blog" || e.Action != "user.role" || e.Target != "maria" || e.Before != "viewer" ||
+		e.After != "developer" || e.Actor != "ann" {
 		t.Errorf("event is %+v", e)
 	}
 	r.must(setRole(4, "maria", cluster.RoleOperator)) // which includes developer
@@ -114,7 +115,8 @@ func TestInvitationsAndPasswords(t *testing.T) {
 	}
 	r.must(invite(1, "000000000001"), invite(2, "000000000002"))
 	r.refuse(enter(3, "000000000001", "00000000000a", true), cluster.KindUnauthenticated, "token")
-	r.must(enter(3, "000000000002", "00000000000a", true), invite(4, "000000000003"), enter(5, "000000000003", "00000000000b", false), invite(6, "000000000004"), enter(7, "000000000004", "00000000000c", true))
+	r.must(enter(3, "000000000002", "00000000000a", true), invite(4, "000000000003"),
+		enter(5, "000000000003", "00000000000b", false), invite(6, "000000000004"), enter(7, "000000000004", "00000000000c", true))
 	got := map[cluster.TokenID]bool{}
 	for x := range r.state.Tokens() {
 		if x.User != "ann" || x.Scope != cluster.ScopeAdmin || x.Once {
@@ -128,7 +130,8 @@ func TestInvitationsAndPasswords(t *testing.T) {
 	r.refuse(SetPassword{By: by(8), Name: "ann"}, cluster.KindInvalid, "password")
 	r.must(SetPassword{By: by(8), Name: "ann", Hash: "$argon2id$x", Keep: "00000000000c"})
 	left := slices.Collect(r.state.Tokens())
-	if len(left) != 2 || left[0].ID != "00000000000b" || left[1].ID != "00000000000c" || left[1].Invited || r.state.PasswordOf("ann") != "$argon2id$x" {
+	if len(left) != 2 || left[0].ID != "00000000000b" || left[1].ID != "00000000000c" || left[1].Invited ||
+		r.state.PasswordOf("ann") != "$argon2id$x" {
 		t.Errorf("tokens: %+v %+v", left[0], left[len(left)-1])
 	}
 	if e := r.lastEvent(); e.Action != "user.password" || strings.Contains(e.Text+e.After, "$") {
@@ -180,7 +183,8 @@ func (g *commands) drawUser() Command {
 	role := func() cluster.Role { return cluster.Role(rapid.IntRange(0, 5).Draw(g.t, "role")) }
 	switch rapid.IntRange(0, 9).Draw(g.t, "user command") {
 	case 0, 1:
-		return CreateUser{By: g.by(), User: cluster.User{Name: name, Rights: cluster.Rights{Role: role(), Apps: map[cluster.AppName]cluster.Role{g.app(): role()}}}}
+		return CreateUser{By: g.by(), User: cluster.User{Name: name,
+			Rights: cluster.Rights{Role: role(), Apps: map[cluster.AppName]cluster.Role{g.app(): role()}}}}
 	case 2:
 		r := role()
 		return UpdateUser{By: g.by(), Name: name, Role: &r}

@@ -10,7 +10,8 @@ import (
 func withMove(t *testing.T) (*replica, *cluster.Volume) {
 	t.Helper()
 	r, source := withUsedVolume(t)
-	r.must(BeginCopy{By: by(8), App: "blog", Name: "data-old", Node: nodeB, Copy: cluster.VolumeCopy{ID: "c", Kind: cluster.CopyMove, From: "data"}},
+	r.must(BeginCopy{By: by(8), App: "blog", Name: "data-old", Node: nodeB,
+		Copy: cluster.VolumeCopy{ID: "c", Kind: cluster.CopyMove, From: "data"}},
 		seen(9, nodeA, onlyAllocation(t, r).ID, cluster.AllocationStopped))
 	return r, source
 }
@@ -19,7 +20,8 @@ func TestEachAttemptOfACopyHasAnEmptyTarget(t *testing.T) {
 	r, source := withMove(t)
 	first := r.volume("data-old").ID
 	r.refuse(FinishCopy{By: by(10), ID: "c", Volume: first}, cluster.KindConflict, "volume_used")
-	r.refuse(BeginCopy{By: by(10), App: "blog", Name: "x", Node: nodeB, Copy: cluster.VolumeCopy{ID: "d", Kind: cluster.CopyMove, From: "data"}},
+	r.refuse(BeginCopy{By: by(10), App: "blog", Name: "x", Node: nodeB,
+		Copy: cluster.VolumeCopy{ID: "d", Kind: cluster.CopyMove, From: "data"}},
 		cluster.KindConflict, "volume_used")
 	r.must(AttemptCopy{By: by(10), ID: "c"}, AttemptCopy{By: by(11), ID: "c"})
 	second := r.volume("data-old").ID
@@ -29,7 +31,8 @@ func TestEachAttemptOfACopyHasAnEmptyTarget(t *testing.T) {
 	r.refuse(FinishCopy{By: by(12), ID: "c", Volume: first}, cluster.KindConflict, "volume_used")
 	r.must(FinishCopy{By: by(12), ID: "c", Volume: second})
 	r.same(EndCopy{By: by(13), ID: "c", Why: "too late"})
-	if v := r.volume("data"); v.ID != second || !v.Written || !v.Attached() || v.Copy != nil || r.volume("data-old").ID != source.ID || r.app("blog").Stops("web") {
+	if v := r.volume("data"); v.ID != second || !v.Written || !v.Attached() || v.Copy != nil ||
+		r.volume("data-old").ID != source.ID || r.app("blog").Stops("web") {
 		t.Errorf("after the move: %+v, stopped: %v", v, r.app("blog").Stopped)
 	}
 }
@@ -77,7 +80,8 @@ func TestTheRollbackOfARestoredServiceKeepsOnlyCompleteData(t *testing.T) {
 			}
 		}
 		r.must(EndCopy{By: by(9), ID: "c", Why: "why"})
-		if _, err := r.state.Volume("db", postgres.Volume()); (err == nil) != complete || !r.app("db").Destroying || r.state.CopyTarget("c") != nil {
+		if _, err := r.state.Volume("db", postgres.Volume()); (err == nil) != complete || !r.app("db").Destroying ||
+			r.state.CopyTarget("c") != nil {
 			t.Errorf("complete %t: the volume: %v", complete, err)
 		}
 	}

@@ -57,7 +57,8 @@ func TestAdoptingAnOrphan(t *testing.T) {
 	held := cluster.HeldVolume{ID: "vol-900", App: "old", Name: "files", Born: 77}
 	r.refuse(AdoptVolume{By: by(4), App: "blog", Name: "data", Node: nodeA, Held: held}, cluster.KindConflict, "volume_exists")
 	r.refuse(AdoptVolume{By: by(4), App: "Blog", Name: "more", Node: nodeA, Held: held}, cluster.KindInvalid, "app_name")
-	r.refuse(AdoptVolume{By: by(4), App: "shop", Name: "more", Node: nodeA, Held: cluster.HeldVolume{ID: r.volume("data").ID}}, cluster.KindConflict, "volume_exists")
+	r.refuse(AdoptVolume{By: by(4), App: "shop", Name: "more", Node: nodeA,
+		Held: cluster.HeldVolume{ID: r.volume("data").ID}}, cluster.KindConflict, "volume_exists")
 	r.must(AdoptVolume{By: by(4), App: "blog", Name: "more", Node: nodeA, Held: held}, CreateVolume{By: by(5), App: "blog", Name: "next"})
 	if v := r.volume("more"); !v.Written || v.Node != nodeA || r.state.RefOf(v).Find([]cluster.HeldVolume{held}) != 0 {
 		t.Errorf("adopted: %+v", v)
@@ -82,7 +83,8 @@ func TestAcceptingALossDeletesNothing(t *testing.T) {
 	if a := onlyAllocation(t, r); v.ID == lost.ID || !a.Holds(v.ID) || !a.Mounts[0].Fresh || len(r.state.DestroyedOn(nodeA)) > 0 {
 		t.Errorf("volume %+v, allocation %+v", v, a)
 	}
-	if now := r.state.ArchiveOf("blog", "data"); now.ID != accept.Archive || !now.Scheduled || r.state.Archive("00000000000000a1").EndedAt.IsZero() {
+	if now := r.state.ArchiveOf("blog", "data"); now.ID != accept.Archive || !now.Scheduled ||
+		r.state.Archive("00000000000000a1").EndedAt.IsZero() {
 		t.Errorf("backups continue in %+v", now)
 	}
 	r.refuse(accept, cluster.KindConflict, "volume_used") // a repeated request must not empty the new one
@@ -99,11 +101,13 @@ func TestThePrimaryOfAPairIsNeverEmptied(t *testing.T) {
 	r.must(SetStandby{By: by(5), App: "db", Node: nodeB})
 	primary, _ := r.state.Volume("db", postgres.Volume())
 	standby, _ := r.state.Volume("db", postgres.StandbyVolume())
-	if e := r.refuse(AcceptVolumeLoss{By: by(6), App: "db", ID: primary.ID}, cluster.KindConflict, "standby"); !strings.Contains(e.Hint, "paas services fail-over db") {
+	if e := r.refuse(AcceptVolumeLoss{By: by(6), App: "db", ID: primary.ID}, cluster.KindConflict,
+		"standby"); !strings.Contains(e.Hint, "paas services fail-over db") {
 		t.Errorf("hint: %s", e.Hint)
 	}
 	r.must(AcceptVolumeLoss{By: by(6), App: "db", ID: standby.ID})
-	if v, err := r.state.Volume("db", postgres.StandbyVolume()); err != nil || v.ID == standby.ID || v.Node != nodeB || v.Process != postgres.Standby() {
+	if v, err := r.state.Volume("db", postgres.StandbyVolume()); err != nil || v.ID == standby.ID || v.Node != nodeB ||
+		v.Process != postgres.Standby() {
 		t.Errorf("the standby's volume: %+v, %v", v, err)
 	}
 }

@@ -42,7 +42,8 @@ func BenchmarkHundredNodes(b *testing.B) {
 		batch := telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli()}}}
 		for node := range 100 {
 			for slot := range 20 {
-				r := cluster.Reading{Labels: []string{"app", fmt.Sprint("app-", slot), "process", "web", "instance", fmt.Sprint("web.", node), "release", "v1", "node", fmt.Sprint("n", node), "zone", "a"}}
+				r := cluster.Reading{Labels: []string{"app", fmt.Sprint("app-", slot), "process", "web", "instance",
+					fmt.Sprint("web.", node), "release", "v1", "node", fmt.Sprint("n", node), "zone", "a"}}
 				for v := range 15 {
 					r.Add(fmt.Sprint("paas_instance_value_", v), float64(i*v)+rand.Float64())
 				}
@@ -63,14 +64,16 @@ func million(b *testing.B, s *Stores) {
 	for part := range 100 {
 		var streams []cluster.OutputStream
 		for replica := range 50 {
-			st := cluster.OutputStream{Labels: []string{"app", fmt.Sprint("app-", replica%10), "process", "web", "instance", fmt.Sprint("web.", replica), "source", "app", "release", "v1"}}
+			st := cluster.OutputStream{Labels: []string{"app", fmt.Sprint("app-", replica%10), "process", "web", "instance",
+				fmt.Sprint("web.", replica), "source", "app", "release", "v1"}}
 			for i := range 200 {
 				n := part*200 + i
 				text := fmt.Sprintf("GET /articles/%d 200 in %d ms for customer %d", rand.IntN(10_000), rand.IntN(300), rand.IntN(1_000_000))
 				if n%5_000 == 0 {
 					text = "needle in the haystack"
 				}
-				st.Lines = append(st.Lines, cluster.OutputLine{At: start.Add(time.Duration(n) * 150 * time.Millisecond).UnixNano(), Text: text, Fields: []string{"level", "info"}})
+				st.Lines = append(st.Lines, cluster.OutputLine{At: start.Add(time.Duration(n) * 150 * time.Millisecond).UnixNano(),
+					Text: text, Fields: []string{"level", "info"}})
 			}
 			streams = append(streams, st)
 		}

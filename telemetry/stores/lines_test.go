@@ -58,7 +58,8 @@ func texts(t *testing.T, s *Stores, q cluster.OutputSearch) []string {
 
 func stream(app, instance string, lines ...cluster.OutputLine) cluster.OutputStream {
 	process, _, _ := strings.Cut(instance, ".")
-	return cluster.OutputStream{Labels: []string{"app", app, "process", process, "instance", instance, "release", "v3", "source", "app"}, Lines: lines}
+	return cluster.OutputStream{Labels: []string{"app", app, "process", process, "instance", instance, "release", "v3",
+		"source", "app"}, Lines: lines}
 }
 
 func TestSearchFindsLines(t *testing.T) {
@@ -67,8 +68,11 @@ func TestSearchFindsLines(t *testing.T) {
 	start := time.Now().Add(-time.Hour).Truncate(time.Second).UTC()
 	at := func(i int) time.Time { return start.Add(time.Duration(i) * time.Second) }
 	wrote(t, s,
-		stream("blog", "web.1", cluster.OutputLine{At: at(0).UnixNano(), Text: "begun"}, cluster.OutputLine{At: at(2).UnixNano(), Text: `GET "/" 200`}, cluster.OutputLine{At: at(4).UnixNano(), Text: "it broke: é", Fields: []string{"level", "error"}}),
-		stream("blog", "worker.1", cluster.OutputLine{At: at(1).UnixNano(), Text: "job 17", Fields: []string{"level", "info"}}, cluster.OutputLine{At: at(3).UnixNano(), Text: "job 18"}),
+		stream("blog", "web.1", cluster.OutputLine{At: at(0).UnixNano(), Text: "begun"},
+			cluster.OutputLine{At: at(2).UnixNano(), Text: `GET "/" 200`},
+			cluster.OutputLine{At: at(4).UnixNano(), Text: "it broke: é", Fields: []string{"level", "error"}}),
+		stream("blog", "worker.1", cluster.OutputLine{At: at(1).UnixNano(), Text: "job 17",
+			Fields: []string{"level", "info"}}, cluster.OutputLine{At: at(3).UnixNano(), Text: "job 18"}),
 		stream("shop", "web.1", cluster.OutputLine{At: at(2).UnixNano(), Text: "a sale"}),
 		cluster.OutputStream{Labels: []string{"source", "audit"}, Lines: []cluster.OutputLine{{At: at(2).UnixNano(), Text: "ann scaled blog"}}})
 	wrote(t, s, stream("blog", "worker.1", cluster.OutputLine{At: at(3).UnixNano(), Text: "job 18"})) // sent again
@@ -77,10 +81,13 @@ func TestSearchFindsLines(t *testing.T) {
 		q    cluster.OutputSearch
 		want []string
 	}{
-		"an app, in order":     {cluster.OutputSearch{Apps: blog}, []string{"web.1: begun", "worker.1: job 17", `web.1: GET "/" 200`, "worker.1: job 18", "web.1: it broke: é"}},
-		"the newest":           {cluster.OutputSearch{Apps: blog, Last: 2}, []string{"worker.1: job 18", "web.1: it broke: é"}},
-		"a time":               {cluster.OutputSearch{Apps: blog, Since: at(1), Until: at(3)}, []string{"worker.1: job 17", `web.1: GET "/" 200`}},
-		"several apps":         {cluster.OutputSearch{Apps: []cluster.AppName{"blog", "shop"}, Since: at(2), Until: at(3)}, []string{`web.1: GET "/" 200`, "web.1: a sale"}},
+		"an app, in order": {cluster.OutputSearch{Apps: blog},
+			[]string{"web.1: begun", "worker.1: job 17", `web.1: GET "/" 200`, "worker.1: job 18", "web.1: it broke: é"}},
+		"the newest": {cluster.OutputSearch{Apps: blog, Last: 2}, []string{"worker.1: job 18", "web.1: it broke: é"}},
+		"a time": {cluster.OutputSearch{Apps: blog, Since: at(1), Until: at(3)},
+			[]string{"worker.1: job 17", `web.1: GET "/" 200`}},
+		"several apps": {cluster.OutputSearch{Apps: []cluster.AppName{"blog", "shop"}, Since: at(2), Until: at(3)},
+			[]string{`web.1: GET "/" 200`, "web.1: a sale"}},
 		"a process type":       {cluster.OutputSearch{Process: "worker"}, []string{"worker.1: job 17", "worker.1: job 18"}},
 		"a regular expression": {cluster.OutputSearch{Grep: `^job \d+$`}, []string{"worker.1: job 17", "worker.1: job 18"}},
 		"quotes":               {cluster.OutputSearch{Grep: `"/" 2`}, []string{`web.1: GET "/" 200`}},
@@ -91,12 +98,14 @@ func TestSearchFindsLines(t *testing.T) {
 		"a query":              {cluster.OutputSearch{Query: `sale or 17`}, []string{"worker.1: job 17", "web.1: a sale"}},
 		"a query of one app":   {cluster.OutputSearch{Apps: blog, Query: `sale or 17`}, []string{"worker.1: job 17"}},
 		"a count of one app":   {cluster.OutputSearch{Apps: []cluster.AppName{"shop"}, Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
-		"an app that took a name": {cluster.OutputSearch{Apps: []cluster.AppName{"blog", "shop"}, AppsSince: map[cluster.AppName]time.Time{"blog": at(3)}},
+		"an app that took a name": {cluster.OutputSearch{Apps: []cluster.AppName{"blog", "shop"},
+			AppsSince: map[cluster.AppName]time.Time{"blog": at(3)}},
 			[]string{"web.1: a sale", "worker.1: job 18", "web.1: it broke: é"}},
-		"a count of such an app": {cluster.OutputSearch{Apps: blog, AppsSince: map[cluster.AppName]time.Time{"blog": at(4)}, Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
-		"a bad query":            {cluster.OutputSearch{Query: `sale |`}, nil},
-		"a bad expression":       {cluster.OutputSearch{Grep: `(`}, nil},
-		"an app with a pattern":  {cluster.OutputSearch{Apps: []cluster.AppName{".*"}}, []string{}},
+		"a count of such an app": {cluster.OutputSearch{Apps: blog, AppsSince: map[cluster.AppName]time.Time{"blog": at(4)},
+			Query: `* | stats count() n`}, []string{`{"n":"1"}`}},
+		"a bad query":           {cluster.OutputSearch{Query: `sale |`}, nil},
+		"a bad expression":      {cluster.OutputSearch{Grep: `(`}, nil},
+		"an app with a pattern": {cluster.OutputSearch{Apps: []cluster.AppName{".*"}}, []string{}},
 	} {
 		got := texts(t, s, c.q)
 		if c.want == nil {
@@ -119,7 +128,8 @@ func TestSearchReadsPages(t *testing.T) {
 	start := time.Now().Add(-time.Hour)
 	var lines []cluster.OutputLine
 	for i := range all {
-		lines = append(lines, cluster.OutputLine{At: start.Add(time.Duration(i/3) * time.Millisecond).UnixNano(), Text: fmt.Sprintf("line %06d", i)})
+		lines = append(lines, cluster.OutputLine{At: start.Add(time.Duration(i/3) * time.Millisecond).UnixNano(),
+			Text: fmt.Sprintf("line %06d", i)})
 	}
 	wrote(t, s, stream("blog", "web.1", lines...))
 	got := texts(t, s, cluster.OutputSearch{Apps: []cluster.AppName{"blog"}})
@@ -153,7 +163,8 @@ func TestLinesAreCopied(t *testing.T) {
 	other.output.storage.DebugFlush()
 	other.audit.storage.DebugFlush()
 	for want, q := range map[string]cluster.OutputSearch{
-		"[web.1: a <line> & é]": {Level: "error", Process: "web", Release: 3}, "[: ann scaled blog]": {Sources: []cluster.OutputSource{cluster.OutputAudit}},
+		"[web.1: a <line> & é]": {Level: "error", Process: "web",
+			Release: 3}, "[: ann scaled blog]": {Sources: []cluster.OutputSource{cluster.OutputAudit}},
 	} {
 		if got := fmt.Sprint(texts(t, other, q)); got != want {
 			t.Errorf("found %s, want %s", got, want)

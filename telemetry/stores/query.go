@@ -258,7 +258,9 @@ func (s *Stores) labelValues(ctx context.Context, name string, form url.Values, 
 }
 
 // collectLabels calls list for each selector, and returns the results sorted and without duplicates.
-func (s *Stores) collectLabels(form url.Values, sc scope, list func(storage.LabelQuerier, []*labels.Matcher) ([]string, error)) (any, error) {
+func (s *Stores) collectLabels(
+	form url.Values, sc scope, list func(storage.LabelQuerier, []*labels.Matcher) ([]string, error),
+) (any, error) {
 	selectors, err := s.selectors(form, sc.apps, false)
 	if err != nil {
 		return nil, err

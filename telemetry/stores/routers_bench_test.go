@@ -21,7 +21,8 @@ func routed(node, app int) cluster.Reading {
 	r.Add(cluster.MetricRouterRequests+`{code_class="2xx"}`, 100)
 	r.Add(cluster.MetricRouterRequests+`{code_class="5xx"}`, 0)
 	for i := 0; cluster.LatencyBound(i) < time.Minute; i += 2 {
-		r.Add(cluster.MetricRouterDurations+`_bucket{le="`+strconv.FormatFloat(cluster.LatencyBound(i).Seconds(), 'g', 6, 64)+`"}`, float64(100*min(i, 8)))
+		r.Add(cluster.MetricRouterDurations+`_bucket{le="`+strconv.FormatFloat(cluster.LatencyBound(i).Seconds(), 'g', 6,
+			64)+`"}`, float64(100*min(i, 8)))
 	}
 	r.Add(cluster.MetricRouterDurations+`_bucket{le="+Inf"}`, 800)
 	r.Add(cluster.MetricRouterDurations+"_sum", 80)

@@ -71,12 +71,16 @@ func (q *clippedQuerier) Select(ctx context.Context, sorted bool, hints *storage
 }
 
 // LabelNames reads the series, because the index does not know which of them are hidden.
-func (q *clippedQuerier) LabelNames(ctx context.Context, _ *storage.LabelHints, m ...*labels.Matcher) ([]string, annotations.Annotations, error) {
+func (q *clippedQuerier) LabelNames(
+	ctx context.Context, _ *storage.LabelHints, m ...*labels.Matcher,
+) ([]string, annotations.Annotations, error) {
 	return q.collect(ctx, m, func(l labels.Label) string { return l.Name })
 }
 
 // LabelValues is like LabelNames.
-func (q *clippedQuerier) LabelValues(ctx context.Context, name string, _ *storage.LabelHints, m ...*labels.Matcher) ([]string, annotations.Annotations, error) {
+func (q *clippedQuerier) LabelValues(
+	ctx context.Context, name string, _ *storage.LabelHints, m ...*labels.Matcher,
+) ([]string, annotations.Annotations, error) {
 	return q.collect(ctx, m, func(l labels.Label) string {
 		if l.Name != name {
 			return ""
@@ -86,7 +90,9 @@ func (q *clippedQuerier) LabelValues(ctx context.Context, name string, _ *storag
 }
 
 // collect returns the words other than "" that pick finds in the labels of visible series.
-func (q *clippedQuerier) collect(ctx context.Context, m []*labels.Matcher, pick func(labels.Label) string) ([]string, annotations.Annotations, error) {
+func (q *clippedQuerier) collect(
+	ctx context.Context, m []*labels.Matcher, pick func(labels.Label) string,
+) ([]string, annotations.Annotations, error) {
 	if len(m) == 0 {
 		m = []*labels.Matcher{labels.MustNewMatcher(labels.MatchNotEqual, "__name__", "")}
 	}

@@ -34,7 +34,8 @@ func TestSamplesOfAnEarlierAppAreHidden(t *testing.T) {
 		{61, "label/app/values", "", `["shop"]`},
 		{61, "labels", "", `["__name__","app","code_class","node"]`},
 	} {
-		form := url.Values{"query": {c.query}, "time": {at(60)}, "start": {at(0)}, "end": {at(60)}, "step": {"1m"}, "match[]": {`{code_class="2xx"}`},
+		form := url.Values{"query": {c.query}, "time": {at(60)}, "start": {at(0)}, "end": {at(60)}, "step": {"1m"},
+			"match[]":           {`{code_class="2xx"}`},
 			telemetry.AppsSince: {telemetry.AppSince("blog", w.at(c.since))}}
 		if got := ask(t, s, c.path, form, "blog", "shop"); !strings.Contains(got, c.want) {
 			t.Errorf("%s %s since %d: got %s, want %s", c.path, c.query, c.since, got, c.want)

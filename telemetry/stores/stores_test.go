@@ -25,7 +25,8 @@ func quiet() *slog.Logger { return slog.New(slog.DiscardHandler) }
 
 func open(t *testing.T, dir string) *Stores {
 	t.Helper()
-	s, err := Open(Config{Dir: dir, MemoryBytes: 100 << 20, MetricsBytes: 100 << 20, Keep: 24 * time.Hour, KeepAudit: 365 * 24 * time.Hour, Logger: quiet()})
+	s, err := Open(Config{Dir: dir, MemoryBytes: 100 << 20, MetricsBytes: 100 << 20, Keep: 24 * time.Hour,
+		KeepAudit: 365 * 24 * time.Hour, Logger: quiet()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,23 +115,27 @@ func TestQueriesMatchPrometheus(t *testing.T) {
 		want string
 	}{
 		"a rate": {"query", url.Values{"query": {`sum by (app) (rate(paas_router_requests_total{code_class="2xx"}[1m]))`}, "time": {now}}, nil,
-			`{"result":[{"metric":{"app":"blog"},"value":[` + now + `,"10"]},{"metric":{"app":"shop"},"value":[` + now + `,"20"]}],"resultType":"vector"}`},
+			`{"result":[{"metric":{"app":"blog"},"value":[` + now + `,"10"]},{"metric":{"app":"shop"},"value":[` + now +
+				`,"20"]}],"resultType":"vector"}`},
 		"one app only": {"query", url.Values{"query": {`sum(rate(paas_router_requests_total{code_class="2xx"}[1m])) + sum(rate(paas_router_requests_total{code_class="5xx"}[1m]))`}, "time": {now}}, []string{"blog"},
 			`{"result":[{"metric":{},"value":[` + now + `,"11"]}],"resultType":"vector"}`},
 		"hosts are for those who see everything": {"query", url.Values{"query": {`paas_node_cpus`}, "time": {now}}, []string{"blog"},
 			`{"result":[],"resultType":"vector"}`},
 		"Grafana's test": {"query", url.Values{"query": {"1+1"}, "time": {now}}, nil, `{"result":[` + now + `,"2"],"resultType":"scalar"}`},
-		"a range": {"query_range", url.Values{"query": {"paas_node_cpus"}, "start": {fmt.Sprint(w.at(0).Unix())}, "end": {fmt.Sprint(w.at(12).Unix())}, "step": {"30s"}}, nil,
+		"a range": {"query_range", url.Values{"query": {"paas_node_cpus"}, "start": {fmt.Sprint(w.at(0).Unix())},
+			"end": {fmt.Sprint(w.at(12).Unix())}, "step": {"30s"}}, nil,
 			fmt.Sprintf(`{"result":[{"metric":{"__name__":"paas_node_cpus","node":"one","zone":"a"},"values":[[%d,"2"],[%d,"2"],[%d,"2"]]}],"resultType":"matrix"}`,
 				w.at(0).Unix(), w.at(6).Unix(), w.at(12).Unix())},
-		"series":            {"series", url.Values{"match[]": {`{app="blog",code_class="5xx"}`}}, nil, `[{"__name__":"paas_router_requests_total","app":"blog","code_class":"5xx","node":"one"}]`},
+		"series": {"series", url.Values{"match[]": {`{app="blog",code_class="5xx"}`}}, nil,
+			`[{"__name__":"paas_router_requests_total","app":"blog","code_class":"5xx","node":"one"}]`},
 		"labels":            {"labels", nil, nil, `["__name__","app","code_class","node","zone"]`},
 		"labels of an app":  {"labels", nil, []string{"shop"}, `["__name__","app","code_class","node"]`},
 		"values":            {"label/app/values", nil, nil, `["blog","shop"]`},
 		"values of one app": {"label/app/values", nil, []string{"shop"}, `["shop"]`},
 		"names of nothing": {"unmeasured", url.Values{"query": {`paas_node_cpuss > 1 or sum(rate({__name__="paas_events_total"}[1m])) + paas_router_request_duration_seconds_bucket + orders`}}, nil,
 			`[{"name":"orders"},{"name":"paas_node_cpuss","near":["paas_node_cpus"]}]`},
-		"metadata": {"metadata", url.Values{"metric": {"paas_node_up"}}, nil, `{"paas_node_up":[{"type":"gauge","help":"1 while the host's agent is heard, else 0","unit":""}]}`},
+		"metadata": {"metadata", url.Values{"metric": {"paas_node_up"}}, nil,
+			`{"paas_node_up":[{"type":"gauge","help":"1 while the host's agent is heard, else 0","unit":""}]}`},
 	} {
 		if got := ask(t, s, c.path, c.form, c.apps...); got != c.want {
 			t.Errorf("%s:\n got %s\nwant %s", name, got, c.want)
@@ -168,7 +173,8 @@ func measure(t *testing.T, s *Stores, at time.Time, names ...string) {
 	for _, n := range names {
 		r.Add(n, 1)
 	}
-	if err := write(t, s, &telemetry.Batch{At: at.UnixMilli(), Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: []cluster.Reading{r}}}}); err != nil {
+	if err := write(t, s, &telemetry.Batch{At: at.UnixMilli(),
+		Moments: []telemetry.Moment{{At: at.UnixMilli(), Readings: []cluster.Reading{r}}}}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.sweep(t.Context()); err != nil {
@@ -324,7 +330,8 @@ func TestDataSurvives(t *testing.T) {
 	if got := s.newest(); got != newest {
 		t.Errorf("newest is %d, was %d", got, newest)
 	}
-	if got := ask(t, s, "query", url.Values{"query": {"paas_node_cpus"}, "time": {fmt.Sprint(w.at(4*720 - 1).Unix())}}); !strings.Contains(got, `"2"`) {
+	if got := ask(t, s, "query", url.Values{"query": {"paas_node_cpus"},
+		"time": {fmt.Sprint(w.at(4*720 - 1).Unix())}}); !strings.Contains(got, `"2"`) {
 		t.Errorf("the newest measurement: %s", got)
 	}
 	aside, err := filepath.Glob(filepath.Join(dir, "metrics", "damaged-*"))
@@ -374,7 +381,8 @@ func TestDamagedDataIsDeleted(t *testing.T) {
 		"damaged-audit-2026":    {200, time.Hour},
 	} {
 		folder := filepath.Join(dir, name)
-		if err := errors.Join(os.MkdirAll(filepath.Join(folder, "part"), 0o700), os.WriteFile(filepath.Join(folder, "part", "file"), make([]byte, f.size), 0o600),
+		if err := errors.Join(os.MkdirAll(filepath.Join(folder, "part"), 0o700),
+			os.WriteFile(filepath.Join(folder, "part", "file"), make([]byte, f.size), 0o600),
 			os.Chtimes(folder, now, now.Add(-f.age))); err != nil {
 			t.Fatal(err)
 		}
