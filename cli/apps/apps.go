@@ -299,8 +299,12 @@ func adviceOnKeptData(ctx context.Context, in *command.Invocation, app *api.AppI
 	if err != nil {
 		return []string{"Its volumes and backups stay, if it had any. List them with: paas volumes -a " + string(app.Name)}
 	}
-	backups, _ := in.Client.Archives(ctx, app.Name) // without them, the advice leaves restores out
-	return keptDataAdvice(app, volumes, backups)
+	backups, err := in.Client.Archives(ctx, app.Name)
+	lines = keptDataAdvice(app, volumes, backups)
+	if err != nil && len(volumes) > 0 {
+		lines = append(lines, "Its backups stay for 7 days, if it had any. They could not be listed: "+err.Error())
+	}
+	return lines
 }
 
 func keptDataAdvice(app *api.AppInfo, volumes []api.VolumeInfo, backups []api.ArchiveInfo) (lines []string) {
