@@ -212,7 +212,7 @@ func TestIdleIsQuiet(t *testing.T) {
 		if err := h.client.Settle(t.Context(), "blog", nil, func(api.Progress) {}); err != nil {
 			t.Fatal(err)
 		}
-		time.Sleep(10 * time.Second) // for the last effects of the deploy
+		time.Sleep(time.Minute) // for the last effects of the deploy, and the first evaluation of alerts
 		synctest.Wait()
 		index, logged := h.server.Store.State().Index(), len(h.log.String())
 		time.Sleep(2 * time.Minute)
