@@ -102,38 +102,37 @@ func wantNotification(t *testing.T, heard <-chan string, want string) {
 
 // The server restarts while the alert fires.
 func TestAlertsNotifyOnceAcrossARestart(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h, m := newHost(t), &fakeMetrics{}
-		url, heard := startWebhook(t)
-		if _, err := h.client.SetAlertTarget(t.Context(), "ops",
-			api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
-			t.Fatal(err)
-		}
-		m.down.Store(true)
-		now := time.Now().UTC().Truncate(time.Second)
-		a := h.newAlerter(m)
-		h.evaluate(a, now)
-		wantNotification(t, heard, "node-down firing")
-		h.awaitDelivery(now)
-		if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "host h4 is not heard" {
-			t.Errorf("%+v, %v", list, err)
-		}
-		if s, err := h.client.Status(t.Context()); err != nil || len(s.Alerts) != 1 {
-			t.Errorf("%+v, %v, want it to show the alert", s, err)
-		}
+	t.Parallel()
+	h, m := newHost(t), &fakeMetrics{}
+	url, heard := startWebhook(t)
+	if _, err := h.client.SetAlertTarget(t.Context(), "ops",
+		api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(url)}); err != nil {
+		t.Fatal(err)
+	}
+	m.down.Store(true)
+	now := time.Now().UTC().Truncate(time.Second)
+	a := h.newAlerter(m)
+	h.evaluate(a, now)
+	wantNotification(t, heard, "node-down firing")
+	h.awaitDelivery(now)
+	if list, err := h.client.Alerts(t.Context()); err != nil || len(list.Alerts) != 1 || list.Alerts[0].Summary != "host h4 is not heard" {
+		t.Errorf("%+v, %v", list, err)
+	}
+	if s, err := h.client.Status(t.Context()); err != nil || len(s.Alerts) != 1 {
+		t.Errorf("%+v, %v, want it to show the alert", s, err)
+	}
 
-		h.restart()
-		a = h.newAlerter(m)
-		h.evaluate(a, now.Add(15*time.Second))
-		m.down.Store(false)
-		h.evaluate(a, now.Add(30*time.Second))
-		wantNotification(t, heard, "node-down ended")
-		h.awaitDelivery(now)
-		h.evaluate(a, now.Add(45*time.Second))
-		if len(heard) > 0 {
-			t.Errorf("the webhook was also told %q", <-heard)
-		}
-	})
+	h.restart()
+	a = h.newAlerter(m)
+	h.evaluate(a, now.Add(15*time.Second))
+	m.down.Store(false)
+	h.evaluate(a, now.Add(30*time.Second))
+	wantNotification(t, heard, "node-down ended")
+	h.awaitDelivery(now)
+	h.evaluate(a, now.Add(45*time.Second))
+	if len(heard) > 0 {
+		t.Errorf("the webhook was also told %q", <-heard)
+	}
 }
 
 // The leader changes while a notification is being sent.
@@ -160,36 +159,35 @@ func TestNewLeaderLearnsOfDeliveredNotifications(t *testing.T) {
 }
 
 func TestAlertTargetsCanBeTested(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		if _, err := h.client.TestAlertTargets(t.Context(), ""); cluster.KindOf(err) != cluster.KindNotFound {
-			t.Errorf("without a target: %v", err)
+	t.Parallel()
+	h := newHost(t)
+	if _, err := h.client.TestAlertTargets(t.Context(), ""); cluster.KindOf(err) != cluster.KindNotFound {
+		t.Errorf("without a target: %v", err)
+	}
+	url, heard := startWebhook(t)
+	gone := "http://" + heldport.Address(t)
+	for name, to := range map[cluster.TargetName]string{"ops": url, "old": gone} {
+		if _, err := h.client.SetAlertTarget(t.Context(), name,
+			api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
+			t.Fatal(err)
 		}
-		url, heard := startWebhook(t)
-		gone := "http://" + heldport.Address(t)
-		for name, to := range map[cluster.TargetName]string{"ops": url, "old": gone} {
-			if _, err := h.client.SetAlertTarget(t.Context(), name,
-				api.SetAlertTarget{Kind: cluster.TargetWebhook, URL: cluster.Redacted(to + "/hunter2")}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		got, err := h.client.TestAlertTargets(t.Context(), "")
-		if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK ||
-			!strings.HasPrefix(got[1].Answer, "200") {
-			t.Errorf("%+v, %v", got, err)
-		}
-		wantNotification(t, heard, "test")
-		list, err := h.client.AlertTargets(t.Context())
-		if err != nil || len(list) != 2 || strings.Contains(list[0].Shown, "hunter2") {
-			t.Errorf("%+v, %v, want addresses without their secret", list, err)
-		}
-		if err := h.client.RemoveAlertTarget(t.Context(), "old"); err != nil {
-			t.Error(err)
-		}
-		if got, err := h.client.TestAlertTargets(t.Context(), "old"); cluster.KindOf(err) != cluster.KindNotFound {
-			t.Errorf("%+v, %v", got, err)
-		}
-	})
+	}
+	got, err := h.client.TestAlertTargets(t.Context(), "")
+	if err != nil || len(got) != 2 || got[0].OK || !strings.Contains(got[0].Answer, "refused") || !got[1].OK ||
+		!strings.HasPrefix(got[1].Answer, "200") {
+		t.Errorf("%+v, %v", got, err)
+	}
+	wantNotification(t, heard, "test")
+	list, err := h.client.AlertTargets(t.Context())
+	if err != nil || len(list) != 2 || strings.Contains(list[0].Shown, "hunter2") {
+		t.Errorf("%+v, %v, want addresses without their secret", list, err)
+	}
+	if err := h.client.RemoveAlertTarget(t.Context(), "old"); err != nil {
+		t.Error(err)
+	}
+	if got, err := h.client.TestAlertTargets(t.Context(), "old"); cluster.KindOf(err) != cluster.KindNotFound {
+		t.Errorf("%+v, %v", got, err)
+	}
 }
 
 func TestRuleReportsAFailedQuery(t *testing.T) {

@@ -15,8 +15,8 @@ import (
 // memory is the network of the running bubble, or nil outside one.
 var memory atomic.Pointer[memnet.Network]
 
-// inBubble runs a test with fake time, in which hosts and their clients use an in-memory network. Tests that run git
-// against a server, or that are about sockets, cannot use it.
+// inBubble runs a test with fake time, in which hosts and their clients use an in-memory network. Time stands still
+// while a goroutine waits on a real socket, so tests with a git client, a registry or an httptest.Server cannot use it.
 //
 // The test must not be parallel: yamux keeps timers in a global pool, and a timer must not enter or leave a bubble.
 func inBubble(t *testing.T, test func(*testing.T)) {

@@ -116,47 +116,46 @@ func TestDrainsFilterLogs(t *testing.T) {
 }
 
 func TestAnAppsTokenMakesDrainsOfThatApp(t *testing.T) {
-	inBubble(t, func(t *testing.T) {
-		h := newHost(t)
-		h.createApp("blog")
-		h.createApp("shop")
-		target := newDrainTarget(t)
-		token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	h := newHost(t)
+	h.createApp("blog")
+	h.createApp("shop")
+	target := newDrainTarget(t)
+	token, err := h.client.CreateToken(t.Context(), api.CreateToken{Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"blog"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := h.as(token.Text)
+	if _, err := h.client.AddDrain(t.Context(), api.AddDrain{Name: "all", URL: cluster.Redacted(target.URL),
+		Sources: []cluster.OutputSource{cluster.OutputApp}}); err != nil {
+		t.Fatal(err)
+	}
+	for _, app := range []cluster.AppName{"", "shop"} {
+		if _, err := c.AddDrain(t.Context(), api.AddDrain{App: app,
+			URL: cluster.Redacted(target.URL)}); cluster.KindOf(err) != cluster.KindForbidden {
+			t.Errorf("drain of %q: %v", app, err)
 		}
-		c := h.as(token.Text)
-		if _, err := h.client.AddDrain(t.Context(), api.AddDrain{Name: "all", URL: cluster.Redacted(target.URL),
-			Sources: []cluster.OutputSource{cluster.OutputApp}}); err != nil {
-			t.Fatal(err)
-		}
-		for _, app := range []cluster.AppName{"", "shop"} {
-			if _, err := c.AddDrain(t.Context(), api.AddDrain{App: app,
-				URL: cluster.Redacted(target.URL)}); cluster.KindOf(err) != cluster.KindForbidden {
-				t.Errorf("drain of %q: %v", app, err)
-			}
-		}
-		if err := c.RemoveDrain(t.Context(), "all"); cluster.KindOf(err) != cluster.KindForbidden {
-			t.Errorf("remove the cluster's drain: %v", err)
-		}
-		if _, err := c.TestDrain(t.Context(), "all"); cluster.KindOf(err) != cluster.KindForbidden {
-			t.Errorf("test the cluster's drain: %v", err)
-		}
-		if _, err := c.AddDrain(t.Context(), api.AddDrain{Name: "own", App: "blog", URL: cluster.Redacted(target.URL)}); err != nil {
-			t.Fatal(err)
-		}
-		if list, err := c.Drains(t.Context()); err != nil || len(list) != 1 || list[0].Name != "own" {
-			t.Errorf("list: %+v, %v", list, err)
-		}
-		// The target is on this host, which only an admin's drain may reach.
-		if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict ||
-			!strings.Contains(err.Error(), "only the targets of admins") {
-			t.Errorf("test: %v", err)
-		}
-		if len(target.texts) > 0 {
-			t.Errorf("the target got %v", target.texts)
-		}
-	})
+	}
+	if err := c.RemoveDrain(t.Context(), "all"); cluster.KindOf(err) != cluster.KindForbidden {
+		t.Errorf("remove the cluster's drain: %v", err)
+	}
+	if _, err := c.TestDrain(t.Context(), "all"); cluster.KindOf(err) != cluster.KindForbidden {
+		t.Errorf("test the cluster's drain: %v", err)
+	}
+	if _, err := c.AddDrain(t.Context(), api.AddDrain{Name: "own", App: "blog", URL: cluster.Redacted(target.URL)}); err != nil {
+		t.Fatal(err)
+	}
+	if list, err := c.Drains(t.Context()); err != nil || len(list) != 1 || list[0].Name != "own" {
+		t.Errorf("list: %+v, %v", list, err)
+	}
+	// The target is on this host, which only an admin's drain may reach.
+	if _, err := c.TestDrain(t.Context(), "own"); cluster.KindOf(err) != cluster.KindConflict ||
+		!strings.Contains(err.Error(), "only the targets of admins") {
+		t.Errorf("test: %v", err)
+	}
+	if len(target.texts) > 0 {
+		t.Errorf("the target got %v", target.texts)
+	}
 }
 
 func TestDrainCountersIncludeAllServers(t *testing.T) {

@@ -126,18 +126,20 @@ func TestNobodyGetsInWithABadCertificate(t *testing.T) {
 func TestNoCertificateIsAToken(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		h := newHost(t)
+		responses := 0
 		for _, x := range h.intruders() {
 			for _, alpn := range []string{"h2", "http/1.1"} {
 				cfg := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{alpn}, MinVersion: tls.VersionTLS12}
 				if x.node != nil {
 					cfg.Certificates = x.node.ServerConfig().Certificates
 				}
-				tr := &http.Transport{TLSClientConfig: cfg, DisableKeepAlives: true, ForceAttemptHTTP2: alpn == "h2"}
+				tr := &http.Transport{DialContext: dial, TLSClientConfig: cfg, DisableKeepAlives: true, ForceAttemptHTTP2: alpn == "h2"}
 				for _, path := range []string{"/v1/nodes", "/v1/joins", "/v1/export", "/trust", "/position"} {
 					res, err := tr.RoundTrip(h.get(path))
 					if err != nil {
-						continue // refused before
+						continue // the handshake was refused
 					}
+					responses++
 					if res.StatusCode < 400 && !strings.HasPrefix(res.Header.Get("Location"), "/login") {
 						t.Errorf("%s as %s with %s: got %d", path, x.name, alpn, res.StatusCode)
 					}
@@ -146,6 +148,9 @@ func TestNoCertificateIsAToken(t *testing.T) {
 				}
 				tr.CloseIdleConnections()
 			}
+		}
+		if responses == 0 {
+			t.Error("no request reached the API")
 		}
 	})
 }

@@ -249,6 +249,7 @@ func reset(conn net.Conn) {
 
 // resetOnClose sets whether closing conn sends RST instead of FIN, also when this process is killed. crypto/tls reports
 // a FIN between records as io.EOF, so the router would blame the replica for it and not retry the request.
+// The price is that a kill also discards the unsent end of a response.
 func resetOnClose(conn net.Conn, on bool) {
 	linger := -1
 	if on {
