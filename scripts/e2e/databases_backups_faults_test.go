@@ -90,7 +90,7 @@ func TestFaultRestoreFromS3(t *testing.T) {
 	contains(t, "the slowest queries", h.told("services", "queries", "db"), "UPDATE pgbench_accounts")
 	h.measured(`paas_service_size_bytes > 1e6`, "db")
 
-	h.shell(bucket, `truncate -s -1 "$(ls */*_full_* | tail -1)"`)
+	h.shell(bucket, `truncate -s -1 "$(ls */*_full_* | grep -v ^cluster- | tail -1)"`) // not a backup of the state
 	h.fails("checksum is wrong", "services", "backup", "db", "--verify")
 	h.prints("failed its rehearsal", "alerts")
 	h.prints("can be restored", "services", "backup", "db", "--verify", "--json") // the copy was replaced
