@@ -59,7 +59,9 @@ type Store struct {
 	mu       sync.Mutex
 	started  bool           // Run or Close was called
 	closing  bool           // no proposal is taken any more
-	inFlight sync.WaitGroup // proposals; Add only under mu while not closing
+	inFlight sync.WaitGroup // calls of await; Add only under mu while not closing
+	pending  int            // operations that Raft has not answered, with or without a caller; guarded by mu
+	drained  chan struct{}  // made by stop, and closed when pending is 0; guarded by mu
 	gone     chan struct{}  // closed when Raft has stopped
 }
 
@@ -160,16 +162,15 @@ func (s *Store) Close() error {
 	return errors.Join(s.stores.hangUp(), s.stores.close())
 }
 
-// stop ends Raft after the proposals under way, or after drainTime.
+// stop shuts Raft down after its pending operations, or after drainTime. It also waits for those whose callers have
+// left, because Raft never answers what is queued at its shutdown, and their goroutines would leak.
 func (s *Store) stop(r *raft.Raft) error {
 	s.mu.Lock()
-	s.closing = true
-	s.mu.Unlock()
 	drained := make(chan struct{})
-	go func() {
-		s.inFlight.Wait()
+	if s.closing, s.drained = true, drained; s.pending == 0 {
 		close(drained)
-	}()
+	}
+	s.mu.Unlock()
 	select {
 	case <-drained:
 	case <-time.After(drainTime):
@@ -177,7 +178,7 @@ func (s *Store) stop(r *raft.Raft) error {
 	err := r.Shutdown().Error()
 	s.setLeading(false)
 	close(s.gone) // proposals that Raft forgot are answered by this
-	<-drained
+	s.inFlight.Wait()
 	if err := errors.Join(err, s.stores.hangUp(), s.stores.close()); err != nil {
 		return fmt.Errorf("stop store: %w", err)
 	}
