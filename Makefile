@@ -4,15 +4,17 @@
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 export CGO_ENABLED = 0
 # Tests and checks are compiled as the binary is, so that they take its packages from the build cache.
-# "make check" vets all of them.
-export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off)
+# "make check" vets all of them. The linker would discard the debug information, which takes a sixth of a compile.
+export GOFLAGS := $(strip $(shell go env GOFLAGS 2>/dev/null) -trimpath -vet=off -gcflags=all=-dwarf=false)
+# Go's tools trade memory for CPU time, up to a limit for each process.
+FEWER_GCS = env GOGC=400 GOMEMLIMIT=1GiB
 # Tests wait much of the time, so one more than there are processors runs at once.
 AT_ONCE := $(shell expr $$(nproc) + 1)
 
 build: ## bin/paas
 	@scripts/host need go
-	@go build -trimpath -ldflags '-s -w' -o bin/site-server ./builder/site/program && gzip -9nc bin/site-server >builder/siteprogram/server.gz
-	go build -trimpath -ldflags '-s -w -X paas/cli.version=$(VERSION)' -o bin/paas .
+	@$(FEWER_GCS) go build -ldflags '-s -w' -o bin/site-server ./builder/site/program && gzip -9nc bin/site-server >builder/siteprogram/server.gz
+	$(FEWER_GCS) go build -ldflags '-s -w -X paas/cli.version=$(VERSION)' -o bin/paas .
 
 man: build ## manual pages, in bin/man
 	bin/paas help --man bin/man
@@ -102,11 +104,11 @@ vm: build ## paas as systemd's service in a virtual machine: limits of builds, k
 	scripts/vm
 
 TSC = scripts/dashboard/node_modules/.bin/tsc
-STATICCHECK = $$(nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
+STATICCHECK = $$($(FEWER_GCS) nice -n 19 go -C scripts/staticcheck tool -n staticcheck)
 check: ## formatting, vet and staticcheck; the architecture's rules are tests of the root package
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { echo 'not formatted:'; gofmt -l $$(git ls-files '*.go'); exit 1; }
-	GOGC=400 nice -n 19 go vet -tags docker,e2e,acme,faults ./... && nice -n 19 go vet -tags e2e ./scripts/e2e
-	GOGC=200 nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench ./...
+	$(FEWER_GCS) nice -n 19 go vet -tags docker,e2e,acme,faults,bench ./...
+	GOGC=off GOMEMLIMIT=3GiB nice -n 19 $(STATICCHECK) -tags docker,e2e,acme,faults,bench ./...
 	@if [ -x $(TSC) ]; then $(TSC) -p scripts/dashboard; else echo 'types in the dashboard'"'"'s scripts are not checked: make test installs what that needs'; fi
 
 FUZZTIME ?= 20s
