@@ -4,10 +4,8 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
-	"runtime"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 
 	"paas/scripts/memnet"
 )
@@ -17,27 +15,18 @@ var memory atomic.Pointer[memnet.Network]
 
 // inBubble runs a test with fake time, in which hosts and their clients use an in-memory network. Time stands still
 // while a goroutine waits on a real socket, so tests with a git client, a registry or an httptest.Server cannot use it.
-//
-// The test must not be parallel: yamux keeps timers in a global pool, and a timer must not enter or leave a bubble.
+// The test must not be parallel; see memnet.Test.
 func inBubble(t *testing.T, test func(*testing.T)) {
 	t.Helper()
-	emptyPools()
-	defer emptyPools()
 	memory.Store(new(memnet.Network))
 	defer memory.Store(nil)
-	synctest.Test(t, test)
+	memnet.Test(t, test)
 }
 
 // runInBubble is t.Run with inBubble.
 func runInBubble(t *testing.T, name string, test func(*testing.T)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) { inBubble(t, test) })
-}
-
-// emptyPools empties every sync.Pool, which takes two collections.
-func emptyPools() {
-	runtime.GC()
-	runtime.GC()
 }
 
 // inMemory returns c with the network of the running bubble, if there is one.

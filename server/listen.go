@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -120,13 +119,13 @@ func (f *front) serveHTTP(ctx context.Context, l *mesh.Handover) error {
 	base, end := context.WithCancelCause(context.WithoutCancel(ctx))
 	cut := func() { end(deploy.ErrStopping) }
 	defer cut()
-	var requests activeRequests
+	var requests wait.Counter // unlike http.Server's count, it includes WebSockets
 	srv := &http.Server{
 		Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if !requests.begin() {
+			if !requests.Begin() {
 				panic(http.ErrAbortHandler) // the server has stopped
 			}
-			defer requests.end()
+			defer requests.End()
 			f.handler.ServeHTTP(w, fromRouter(r))
 		}),
 		BaseContext:       func(net.Listener) context.Context { return base },
@@ -151,7 +150,7 @@ func (f *front) serveHTTP(ctx context.Context, l *mesh.Handover) error {
 	defer time.AfterFunc(finishTime, cut).Stop()
 	ending, stop := context.WithTimeout(context.WithoutCancel(ctx), finishTime+drainTime)
 	defer stop()
-	drained := requests.drain()
+	drained := requests.Drain()
 	go func() { // HTTP/2 connections would keep Shutdown for a second after their last request
 		<-drained
 		stop()
@@ -164,41 +163,4 @@ func (f *front) serveHTTP(ctx context.Context, l *mesh.Handover) error {
 		return err
 	}
 	return nil
-}
-
-// activeRequests counts running handlers. Unlike http.Server's count, it includes WebSockets.
-type activeRequests struct {
-	mu      sync.Mutex
-	count   int
-	drained chan struct{} // nil until drain is called; closed when count is 0 after that
-}
-
-// begin counts a request. It reports false once the requests have drained.
-func (a *activeRequests) begin() bool {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.drained != nil && a.count == 0 {
-		return false
-	}
-	a.count++
-	return true
-}
-
-func (a *activeRequests) end() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if a.count--; a.count == 0 && a.drained != nil {
-		close(a.drained)
-	}
-}
-
-// drain returns a channel that is closed when no request runs. It must be called only once.
-func (a *activeRequests) drain() <-chan struct{} {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.drained = make(chan struct{})
-	if a.count == 0 {
-		close(a.drained)
-	}
-	return a.drained
 }

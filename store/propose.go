@@ -62,17 +62,13 @@ func (s *Store) await(ctx context.Context, op func() error) error {
 		return s.unavailable(raft.ErrRaftShutdown)
 	}
 	s.inFlight.Add(1)
-	s.pending++
+	s.pending.Begin() // it drains only after closing is set
 	s.mu.Unlock()
 	defer s.inFlight.Done()
 	done := make(chan error, 1)
 	go func() {
+		defer s.pending.End()
 		done <- op()
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		if s.pending--; s.pending == 0 && s.drained != nil {
-			close(s.drained)
-		}
 	}()
 	select {
 	case err := <-done:

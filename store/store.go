@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Config describes one server's store.
@@ -60,8 +61,7 @@ type Store struct {
 	started  bool           // Run or Close was called
 	closing  bool           // no proposal is taken any more
 	inFlight sync.WaitGroup // calls of await; Add only under mu while not closing
-	pending  int            // operations that Raft has not answered, with or without a caller; guarded by mu
-	drained  chan struct{}  // made by stop, and closed when pending is 0; guarded by mu
+	pending  wait.Counter   // operations that Raft has not finished, with or without a caller
 	gone     chan struct{}  // closed when Raft has stopped
 }
 
@@ -166,13 +166,10 @@ func (s *Store) Close() error {
 // left, because Raft never answers what is queued at its shutdown, and their goroutines would leak.
 func (s *Store) stop(r *raft.Raft) error {
 	s.mu.Lock()
-	drained := make(chan struct{})
-	if s.closing, s.drained = true, drained; s.pending == 0 {
-		close(drained)
-	}
+	s.closing = true
 	s.mu.Unlock()
 	select {
-	case <-drained:
+	case <-s.pending.Drain():
 	case <-time.After(drainTime):
 	}
 	err := r.Shutdown().Error()

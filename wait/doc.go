@@ -1,2 +1,3 @@
-// Package wait has the small tools of level-triggered loops: sleeping, backing off and waking another goroutine.
+// Package wait has the small tools of level-triggered loops: sleeping, backing off, waking another goroutine and
+// draining operations.
 package wait

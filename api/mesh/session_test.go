@@ -6,7 +6,6 @@ import (
 	"io"
 	"log/slog"
 	"net"
-	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -15,21 +14,11 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/scripts/memnet"
 )
 
-// bubble runs f under fake time. yamux keeps timers in a package-wide pool, and a
-// timer must not move between bubbles: two collections empty the pool.
-func bubble(t *testing.T, f func(t *testing.T)) {
-	t.Helper()
-	runtime.GC()
-	runtime.GC()
-	synctest.Test(t, f)
-	runtime.GC()
-	runtime.GC()
-}
-
 func TestSessionCarriesFullSetsAndNews(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.want(3, 4)
 		l := connect(t, newSessionServer(w))
@@ -111,7 +100,7 @@ func merge(ch chan Desired) Desired {
 }
 
 func TestSilenceEndsBothSidesWithinTheLease(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.want(1, 1)
 		s := newSessionServer(w)
@@ -146,7 +135,7 @@ func TestSilenceEndsBothSidesWithinTheLease(t *testing.T) {
 }
 
 func TestNewSessionReplacesTheOld(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()
 		s := newSessionServer(w)
 		first := connect(t, s)
@@ -172,7 +161,7 @@ func TestNewSessionReplacesTheOld(t *testing.T) {
 }
 
 func TestSlowWorkDoesNotSilenceANode(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()
 		w.want(1, 1)
 		busy := make(chan struct{})
@@ -210,7 +199,7 @@ func TestSlowWorkDoesNotSilenceANode(t *testing.T) {
 }
 
 func TestCallsGoBothWays(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()
 		s := newSessionServer(w)
 		l := connect(t, s)
@@ -232,7 +221,7 @@ func TestCallsGoBothWays(t *testing.T) {
 }
 
 func TestServerRefusesStrangers(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		w := newWorld()
 		s := newSessionServer(w)
 		open := func(id cluster.NodeID) (error, error) {
@@ -267,7 +256,7 @@ func TestServerRefusesStrangers(t *testing.T) {
 
 // A server that takes the connection and says nothing holds up no agent's end.
 func TestGreetingEndsWithItsContext(t *testing.T) {
-	bubble(t, func(t *testing.T) {
+	memnet.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		go io.Copy(io.Discard, theirs)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

@@ -15,6 +15,7 @@ import (
 	"paas/cluster"
 	"paas/identity"
 	"paas/scripts/await"
+	"paas/scripts/memnet"
 )
 
 // certificates returns the identities of a server and a node of one cluster.
@@ -43,7 +44,7 @@ func certificates(t *testing.T) (server, node *identity.Node) {
 // middle of a later test's bubble, and the runtime ends a process for that. The
 // bubble's clock stands still while sockets are open, so no timeout can expire.
 func TestSessionOverMutualTLSLeavesNothing(t *testing.T) {
-	bubble(t, sessionOverMutualTLS)
+	memnet.Test(t, sessionOverMutualTLS)
 }
 
 func sessionOverMutualTLS(t *testing.T) {
