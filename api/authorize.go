@@ -10,30 +10,29 @@ import (
 	"paas/cluster"
 )
 
-// Actor is who makes a request: a verified token. The zero Actor may nothing.
+// Actor is the authenticated caller of a request. The zero Actor has no rights.
 type Actor struct {
 	Token cluster.TokenID `json:"token"`
-	// Name is the person's, or the token's if it belongs to none.
+	// Name is the user's name, or the token's if it has no user.
 	Name string `json:"name"`
-	// Scope and Apps are what a token without a person may do. For one with a person they
-	// say Rights in the words of clients that know no people, and never more than that.
+	// Scope and Apps are the rights of a token without a user. For a user's token they approximate Rights for older
+	// clients, and never exceed them.
 	Scope cluster.Scope     `json:"scope"`
 	Apps  []cluster.AppName `json:"apps,omitempty"` // empty means all
-	// Once is a one-time token: it may do nothing but log in.
+	// Once marks a one-time token, which can only log in.
 	Once bool `json:"once,omitempty"`
 
-	// User is the person whose token it is, and Rights what they may do with it now; "" and
-	// nil for other tokens. See Held.
+	// User owns the token, and Rights are its current rights; "" and nil for tokens without a user. See Held.
 	User   cluster.UserName `json:"user,omitempty"`
 	Rights *cluster.Rights  `json:"rights,omitempty"`
-	// Personal is a login of the person's: it may do all that they may, and handle what is
-	// theirs alone, such as their other tokens.
+	// Personal marks a user's own login. It has all of the user's rights, and may manage their account and other
+	// tokens.
 	Personal bool `json:"personal,omitempty"`
-	// Invited says that the person may choose a password without knowing the last one.
+	// Invited allows the user to set a password without the old one.
 	Invited bool `json:"invited,omitempty"`
 }
 
-// Held are the rights that a has now.
+// Held returns a's effective rights.
 func (a Actor) Held() cluster.Rights {
 	switch {
 	case a.Once:
@@ -51,12 +50,12 @@ func (a Actor) May(role cluster.Role, app cluster.AppName) bool { return a.Held(
 
 type actorKey struct{}
 
-// WithActor returns ctx on behalf of a.
+// WithActor returns a context that carries a.
 func WithActor(ctx context.Context, a Actor) context.Context {
 	return context.WithValue(ctx, actorKey{}, a)
 }
 
-// ActorFrom returns who ctx acts for; the zero Actor if nobody.
+// ActorFrom returns the actor of ctx, or the zero Actor.
 func ActorFrom(ctx context.Context) Actor {
 	a, _ := ctx.Value(actorKey{}).(Actor)
 	return a
@@ -121,12 +120,11 @@ func (a Actor) tokenNeeds(role cluster.Role, app cluster.AppName) error {
 		WithHint("ask an admin for one of this app: paas token create NAME --app " + string(app))
 }
 
-// recheckEvery is how often the token of a request under way is looked at again.
+// recheckEvery is the interval at which the token of a request in flight is verified again.
 const recheckEvery = 5 * time.Second
 
-// recheck ends the request's context when its token is revoked or expires, or may not do
-// this any more, so that streams, terminals and pushes outlive that by no more than
-// recheckEvery. stop must be called when the request is over.
+// recheck cancels the request's context within recheckEvery after its token is revoked, expires or loses the required
+// right. The caller must call stop when the request is done.
 func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 	if e.Public || e.Once {
 		return func() {}
@@ -162,12 +160,12 @@ func (g *gate) recheck(c echo.Context, e *entry) (stop func()) {
 	}()
 	return func() {
 		cancel(nil)
-		c.SetRequest(r) // whoever writes the end down must not take it for a caller who left
+		c.SetRequest(r) // the request log must not record this as a client disconnect
 	}
 }
 
-// stillAllow checks the rule again. What a filtered route shows was chosen when the request
-// began: it ends when the caller has lost any right since then.
+// stillAllow checks the rule again. A filtered route chose its content when the request began, so it fails if the
+// caller has lost any right since.
 func (e *entry) stillAllow(began, now Actor, app cluster.AppName) error {
 	if err := e.Allow(now, app); err != nil || !e.Filtered || now.Held().Covers(began.Held()) {
 		return err

@@ -13,24 +13,22 @@ import (
 	"paas/cluster"
 )
 
-// headerServers names all servers of a cluster that has several: host:port each. Any
-// of them takes any request.
+// headerServers lists the host:port of each server of a multi-server cluster. Every server accepts every request.
 const headerServers = "Paas-Servers"
 
-// otherAfter is how long a server may take to accept a connection before another one
-// is asked as well: a host that is off says nothing.
+// otherAfter is the delay before the next server is dialed in parallel. A host that is down does not refuse
+// connections.
 const otherAfter = 300 * time.Millisecond
 
-// dialed is what became of one address.
+// dialed is the result of dialing one address.
 type dialed struct {
 	conn net.Conn
 	at   string
 	err  error
 }
 
-// dialAny connects to the first of several addresses that accepts, at: they are asked in
-// their order, each one otherAfter the one before, or at once if that refused. The
-// error is that of who refused first.
+// dialAny returns the first connection to succeed, and its address. It starts the dials in order, otherAfter apart, or
+// immediately after a failure. If all fail, it returns the first error.
 func dialAny(ctx context.Context, dial func(ctx context.Context, address string) (net.Conn, error),
 	addresses []string) (conn net.Conn, at string, err error) {
 	ctx, cancel := context.WithCancel(ctx)
@@ -67,19 +65,19 @@ func dialAny(ctx context.Context, dial func(ctx context.Context, address string)
 	return nil, "", refused
 }
 
-// closeLate gives back what n addresses answer when it is not needed any more.
+// closeLate closes the connections of the n dials that are still pending.
 func closeLate(results <-chan dialed, n int) {
 	for range n {
 		if r := <-results; r.conn != nil {
-			_ = r.conn.Close() // nothing was said on it
+			_ = r.conn.Close() // it was never used
 		}
 	}
 }
 
-// way is whom a client asks before the server that it was made for.
+// way tracks the server that a client tries before its configured one.
 type way struct {
 	mu    sync.Mutex
-	first string // host:port; "" is nobody
+	first string // host:port; "" if there is none
 	used  string // host:port that was connected to last
 }
 
@@ -101,7 +99,7 @@ func (w *way) lead(to string) {
 	w.first = to
 }
 
-// through is addresses, in the order in which to ask.
+// through returns the addresses in dial order.
 func (w *way) through(base string, others []string) []string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -133,7 +131,7 @@ func (cfg ClientConfig) dialer(base string, w *way) func(ctx context.Context, ne
 	}
 }
 
-// learn tells the client's owner which servers there are, if the answer says so.
+// learn passes the server list in a response to the client's owner.
 func (c *Client) learn(h http.Header) {
 	text := h.Get(headerServers)
 	if text == "" || c.config.Learned == nil {
@@ -143,7 +141,7 @@ func (c *Client) learn(h http.Header) {
 	for part := range strings.SplitSeq(text, ",") {
 		host, port, err := net.SplitHostPort(strings.TrimSpace(part))
 		if err != nil || net.ParseIP(host) == nil || len(servers) == maxServers {
-			return // nothing that our servers say
+			return // our servers never send this
 		}
 		servers = append(servers, net.JoinHostPort(host, port))
 	}
@@ -153,8 +151,7 @@ func (c *Client) learn(h http.Header) {
 // maxServers bounds how many servers a client remembers.
 const maxServers = 32
 
-// tellServers lets clients that have shown who they are remember the other servers:
-// where those are is nothing for strangers.
+// tellServers sends the list of servers to authenticated clients only.
 func (g *gate) tellServers(h http.Header) {
 	if g.servers == nil {
 		return
@@ -164,21 +161,20 @@ func (g *gate) tellServers(h http.Header) {
 	}
 }
 
-// CodeNoLeader is the code of the error of a server that knows nobody who leads. It
-// did not look at the request.
+// CodeNoLeader is the error code of a server that knows no leader. It has not processed the request.
 const CodeNoLeader = "no_leader"
 
 // findTime bounds the search for a server that knows a leader.
 const findTime = 2 * time.Second
 
-// HeaderPatience says how long a question may wait for a leader: its caller takes an old
-// answer then, or none. It is a duration like "3s".
+// HeaderPatience limits how long a read waits for a leader, as a duration like "3s". After that the caller uses stale
+// data or gives up.
 const HeaderPatience = "Paas-Patience"
 
-// briefly is what a client says there: an election takes less than a second.
+// briefly is the client's value for HeaderPatience. An election takes less than a second.
 const briefly = 3 * time.Second
 
-// Patience is how long r may wait for a leader, most at most.
+// Patience returns how long r may wait for a leader, capped at most.
 func Patience(r *http.Request, most time.Duration) time.Duration {
 	d, err := time.ParseDuration(r.Header.Get(HeaderPatience))
 	if err != nil || d < 0 || d > most || !safeMethod(r.Method) {
@@ -187,18 +183,16 @@ func Patience(r *http.Request, most time.Duration) time.Duration {
 	return d
 }
 
-// codeNotLeader is that of a server which found that it leads no more while it looked at
-// a request, and changed nothing.
+// codeNotLeader is the error code of a server that lost leadership during a request and changed nothing.
 const codeNotLeader = "not_leader"
 
-// again reports whether q, a question, is asked once more after err: the server waits for
-// another leader then.
+// again reports whether the read q is retried after err. The server then waits for the next leader.
 func again(q request, err error) bool {
 	var e *cluster.Error
 	return !q.changes() && errors.As(err, &e) && e.Code == codeNotLeader
 }
 
-// changes reports whether q is more than a question.
+// changes reports whether q is a write.
 func (q request) changes() bool { return q.method != "" && q.method != http.MethodGet }
 
 func leaderless(err error) bool {
@@ -206,9 +200,8 @@ func leaderless(err error) bool {
 	return errors.As(err, &e) && e.Code == CodeNoLeader
 }
 
-// ledElsewhere reports whether err says that the server that was asked knows no leader,
-// and another one does: the first may be cut off from the others, or removed. From now
-// on that one is asked first.
+// ledElsewhere reports whether err means that the server knows no leader while another server does, as after a
+// partition or removal. Later requests try that other server first.
 func (c *Client) ledElsewhere(ctx context.Context, err error) bool {
 	if !leaderless(err) || len(c.config.Others) == 0 {
 		return false
@@ -227,7 +220,7 @@ func (c *Client) ledElsewhere(ctx context.Context, err error) bool {
 	for range c.config.Others {
 		if address := <-found; address != "" {
 			c.way.lead(address)
-			c.Close() // what is idle leads to the one that was asked
+			c.Close() // idle connections go to the previous server
 			return true
 		}
 	}
@@ -240,7 +233,7 @@ func (c *Client) led(ctx context.Context, address string) bool {
 	return err == nil && st.Leader != ""
 }
 
-// StatusOf is what the server at address, host:port, knows by itself, whoever leads.
+// StatusOf returns the local status of the server at address (host:port), without forwarding to the leader.
 func (c *Client) StatusOf(ctx context.Context, address string) (*ClusterStatus, error) {
 	cfg := c.config
 	cfg.URL, cfg.Others, cfg.Learned, cfg.LastKnown, cfg.Stale = "https://"+address, nil, nil, nil, true
@@ -252,13 +245,13 @@ func (c *Client) StatusOf(ctx context.Context, address string) (*ClusterStatus, 
 	return other.Status(ctx)
 }
 
-// outage remembers that no server led when a visit asked for the first time.
+// outage records that a dashboard request has already found no leader.
 type outage struct {
 	mu  sync.Mutex
 	why error // guarded by mu
 }
 
-// reason explains why no server leads; nil if one may.
+// reason returns why there is no leader, or nil if there may be one.
 func (o *outage) reason() error {
 	if o == nil {
 		return nil
@@ -277,7 +270,7 @@ func (o *outage) note(err error) {
 	o.why = err
 }
 
-// answer makes a request. If no server leads, a question gets what one server knew last.
+// answer sends a request. Without a leader, a read falls back to one server's stale state.
 func (c *Client) answer(ctx context.Context, q request) (*http.Response, error) {
 	if why := c.outage.reason(); why != nil && !q.changes() {
 		return c.lastKnown(ctx, q, why)
@@ -302,8 +295,7 @@ func (c *Client) stream(ctx context.Context, q request) (*http.Response, error) 
 	return res, err
 }
 
-// lastKnown asks again what met err, of one server alone, if its caller takes what that
-// knew last.
+// lastKnown repeats a request that failed with err as a stale read, if the caller accepts stale data.
 func (c *Client) lastKnown(ctx context.Context, q request, err error) (*http.Response, error) {
 	if c.config.LastKnown == nil || !leaderless(err) || q.changes() {
 		return nil, err

@@ -18,13 +18,13 @@ import (
 	"paas/identity"
 )
 
-// errSilent ends a stream that does not even beat any more.
+// errSilent ends a stream whose heartbeats have stopped.
 var errSilent = errors.New("no heartbeat")
 
 // maxLine bounds one line of a stream: a log line is at most 16 KiB of text.
 const maxLine = 1 << 20
 
-// alive is a stream's body that ends its context when nothing comes.
+// alive wraps a stream's body, and cancels its context when no data arrives.
 type alive struct {
 	r     io.Reader
 	timer *time.Timer
@@ -36,8 +36,7 @@ func (a *alive) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// lines makes a request and calls each for every line of its answer until each
-// returns an error.
+// lines sends a request and calls each for every line of the response, until each returns an error.
 func (c *Client) lines(ctx context.Context, q request, each func([]byte) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -91,11 +90,11 @@ func ndjson[T any](ctx context.Context, c *Client, q request, each func(T) error
 	})
 }
 
-// watchAgain limits how long watch asks for a broken stream again without hearing any news.
+// watchAgain limits how long watch reconnects without receiving an event.
 const watchAgain = 15 * time.Second
 
-// watch is progress for work that goes on by itself. When the stream breaks, because another
-// server leads now for example, it is asked for again.
+// watch is like progress for work that continues without the client. It reconnects if the stream breaks, as after a
+// leader election.
 func (c *Client) watch(ctx context.Context, q request, report func(Progress)) error {
 	var heard time.Time
 	var failed bool
@@ -116,8 +115,7 @@ func (c *Client) watch(ctx context.Context, q request, report func(Progress)) er
 	}
 }
 
-// progress follows long work: every piece of news goes to report, the last one
-// too, and becomes the result.
+// progress passes every event of a long operation to report, and returns the last one as the result.
 func (c *Client) progress(ctx context.Context, q request, report func(Progress)) (*DeployResult, error) {
 	var last *Progress
 	err := c.lines(ctx, q, func(line []byte) error {
@@ -149,8 +147,7 @@ func (c *Client) progress(ctx context.Context, q request, report func(Progress))
 	return last.Result, nil
 }
 
-// unreachable turns a transport's error into one for people. A cancelled ctx is
-// the caller's own doing and stays what it is.
+// unreachable converts a transport error into an error for users. It leaves the error of a cancelled ctx unchanged.
 func (c *Client) unreachable(ctx context.Context, err error) error {
 	if e := (*cluster.Error)(nil); errors.As(err, &e) {
 		return err
@@ -193,7 +190,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 		WithHint(c.startHint())
 }
 
-// notTheAPI reports whether the other side speaks TLS, and for other purposes alone.
+// notTheAPI reports whether the peer speaks TLS but does not offer the API's protocols.
 func notTheAPI(err error) bool {
 	var verify *tls.CertificateVerificationError
 	if errors.As(err, &verify) && len(verify.UnverifiedCertificates) > 0 &&
@@ -204,8 +201,7 @@ func notTheAPI(err error) bool {
 	return errors.As(err, &op) && op.Op == "remote error" && op.Err.Error() == "tls: no application protocol"
 }
 
-// startHint is what to do about a server that nobody reaches: only one of this host is
-// started here.
+// startHint returns the hint for an unreachable server. It suggests starting the server only if that is local.
 func (c *Client) startHint() string {
 	if ip, err := netip.ParseAddr(c.base.Hostname()); c.base.Hostname() == "localhost" || err == nil && ip.Unmap().IsLoopback() {
 		return "is the server running? start it with: paas up"
@@ -215,7 +211,7 @@ func (c *Client) startHint() string {
 
 func minute(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 
-// broken is unreachable for answers that had begun.
+// broken is like unreachable for a response that has begun.
 func (c *Client) broken(ctx context.Context, err error) error {
 	err = c.unreachable(ctx, err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Code == "unreachable" {

@@ -42,8 +42,8 @@ func withAddress(ctx context.Context, hostport string) context.Context {
 	return context.WithValue(ctx, addressKey{}, host)
 }
 
-// newRequestID is 16 random hex digits. A caller's own X-Request-ID is not
-// taken over: the log must not hold what strangers wrote.
+// newRequestID returns 16 random hex digits. The caller's X-Request-ID is ignored, to keep untrusted text out of the
+// log.
 func newRequestID() string {
 	var b [8]byte
 	_, _ = rand.Read(b[:]) // never fails
@@ -52,18 +52,17 @@ func newRequestID() string {
 
 type staleKey struct{}
 
-// Stale reports whether the caller is content with this server's own, possibly
-// old copy of the state (?stale=true).
+// Stale reports whether the caller accepts this server's possibly stale state (?stale=true).
 func Stale(ctx context.Context) bool {
 	stale, _ := ctx.Value(staleKey{}).(bool)
 	return stale
 }
 
-// HeaderSource tells the address that a request came from, when a server or its dashboard
-// passes it on. The server ignores it from all others.
+// HeaderSource carries the client's address when a server or its dashboard forwards a request. It is ignored from all
+// other senders.
 const HeaderSource = "Paas-Source"
 
-// Beside serves the dashboard's pages beside the API's paths.
+// Beside routes the API's paths to the API, and all others to the dashboard.
 func Beside(pages, paths http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if isPath(r.URL.Path) {
@@ -84,8 +83,7 @@ func isPath(path string) bool {
 	return false
 }
 
-// IsLocal reports whether the server that a request came to answers it also when another
-// server leads: whether its process serves, and reads that may be old.
+// IsLocal reports whether a follower serves the request itself instead of forwarding it: health checks and stale reads.
 func IsLocal(r *http.Request) bool {
 	return r.URL.Path == "/healthz" || safeMethod(r.Method) && r.URL.Query().Get("stale") == "true"
 }
@@ -93,13 +91,12 @@ func IsLocal(r *http.Request) bool {
 func safeMethod(m string) bool { return m == http.MethodGet || m == http.MethodHead }
 
 const (
-	// maxPublicBody bounds what strangers may send, in bytes, and publicBodyTime how long they may take.
+	// maxPublicBody limits the body of an unauthenticated request in bytes, and publicBodyTime the time to send it.
 	maxPublicBody  = 64 << 10
 	publicBodyTime = 5 * time.Second
 )
 
-// open prepares a request that needs no token. Only those that post something
-// have a body, and a secret of their own in it.
+// open prepares a request that needs no token. Only a POST has a body, which carries its own credential.
 func (e *entry) open(c echo.Context) error {
 	r := c.Request()
 	limit := int64(0)

@@ -254,17 +254,14 @@ func (c *Client) DeviceToken(ctx context.Context, in DeviceSecret) (*DeviceToken
 }
 
 const (
-	// enterRounds is how often all servers of a join string are asked: one that has
-	// just started, or that looks for a leader, answers a second later.
+	// enterRounds is the number of attempts with all servers of a join token. A server that is starting or has no
+	// leader may respond a second later.
 	enterRounds = 3
 	enterPause  = time.Second
 )
 
-// Enter asks the servers that j names, one after the other, to let the host with
-// key in, and returns who it is now. It may be repeated with the same key: whoever
-// joined already gets the same identity. Errors are *cluster.Error for people.
-//
-// dial opens the connections; nil means TCP.
+// Enter joins the host with key to the cluster through the servers in j, in order, and returns its identity. It is
+// idempotent for the same key. Errors are *cluster.Error. dial opens the connections; nil means TCP.
 func Enter(
 	ctx context.Context, dial mesh.DialFunc, j identity.JoinString, key *identity.Key, in JoinRequest,
 ) (*identity.Node, *Joined, error) {
@@ -290,7 +287,7 @@ func Enter(
 	}
 }
 
-// enterAny returns the first answer of a server of the cluster, or why there is none.
+// enterAny returns the first response from a server of the cluster.
 func enterAny(ctx context.Context, dial mesh.DialFunc, j identity.JoinString, in JoinRequest) (*Joined, error) {
 	var last error
 	for _, address := range j.Addresses {
@@ -305,7 +302,7 @@ func enterAny(ctx context.Context, dial mesh.DialFunc, j identity.JoinString, in
 	return nil, last
 }
 
-// elsewhere reports whether another server may say something else.
+// elsewhere reports whether another server may give a different result.
 func elsewhere(err error) bool {
 	var e *cluster.Error
 	return errors.As(err, &e) && (e.Kind == cluster.KindUnavailable || e.Code == identity.CodeStranger)
@@ -344,8 +341,8 @@ func enterAt(ctx context.Context, dial mesh.DialFunc, address string, j identity
 	return nil, e
 }
 
-// entered checks the answer against what was asked for. The connection was the
-// cluster's: what does not fit is a defect of the server, and nothing to go on with.
+// entered verifies the response against the request. The connection was authenticated, so a mismatch is a bug in the
+// server and is not retried.
 func entered(j identity.JoinString, key *identity.Key, in JoinRequest, joined *Joined) (*identity.Node, error) {
 	n, err := key.Node([]byte(joined.Chain))
 	if err != nil {

@@ -210,11 +210,10 @@ func (c *Client) RemoveAccess(ctx context.Context, app cluster.AppName, name clu
 	return c.send(ctx, request{method: http.MethodDelete, path: appPath(app, "access", string(name))})
 }
 
-// TokenService makes and revokes API tokens. People who own the cluster have to do with all
-// of them, others with their own.
+// TokenService creates and revokes API tokens. Cluster owners manage all tokens, other users their own.
 type TokenService interface {
-	// CreateToken returns the token's text, which is never shown again. A caller can
-	// give no more than it has itself. What a person makes belongs to that person.
+	// CreateToken returns the token's text, which is never shown again. The token cannot exceed the caller's rights,
+	// and belongs to the caller's user.
 	CreateToken(ctx context.Context, in CreateToken) (*NewToken, error)
 	Tokens(ctx context.Context) ([]cluster.Token, error)
 	RevokeToken(ctx context.Context, id cluster.TokenID) error
@@ -224,8 +223,8 @@ type TokenService interface {
 type CreateToken struct {
 	Name  string        `json:"name"`
 	Scope cluster.Scope `json:"scope"`
-	// Apps are the only ones that it is for; nil means all. An empty list is refused:
-	// whoever sends one does not mean all.
+	// Apps restricts the token to these apps; nil means all. An empty list is refused, so that it is not mistaken for
+	// all.
 	Apps []cluster.AppName `json:"apps,omitempty" minItems:"1"`
 	// TTL 0 means 90 days; at most 366 days.
 	TTL time.Duration `json:"ttl_ns,omitempty"`
@@ -256,17 +255,14 @@ func addTokenRoutes(t *table, s TokenService) {
 		rule: own(onCluster(cluster.RoleOwner))}, func(ctx context.Context, in *tokenInput) error { return s.RevokeToken(ctx, in.ID) })
 }
 
-// CreateToken implements TokenService.
 func (c *Client) CreateToken(ctx context.Context, in CreateToken) (*NewToken, error) {
 	return call[*NewToken](ctx, c, request{method: http.MethodPost, path: "/v1/tokens", in: in})
 }
 
-// Tokens implements TokenService.
 func (c *Client) Tokens(ctx context.Context) ([]cluster.Token, error) {
 	return call[[]cluster.Token](ctx, c, request{path: "/v1/tokens"})
 }
 
-// RevokeToken implements TokenService.
 func (c *Client) RevokeToken(ctx context.Context, id cluster.TokenID) error {
 	return c.send(ctx, request{method: http.MethodDelete, path: escapedPath("/v1/tokens", string(id))})
 }

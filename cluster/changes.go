@@ -54,9 +54,8 @@ func markChangedApps[K ~string, V any](old, now table[K, V], apps map[AppName]bo
 	}
 }
 
-// Mark stands for a part of a State as it is. Two that are equal say that nothing was
-// written to that part between their states; comparing them costs nothing, however
-// large it is. That they differ says nothing: a write may have changed nothing.
+// Mark identifies the version of a part of a State, and is compared in constant time. Equal marks mean that the part
+// was not written in between. Different marks do not imply different content.
 type Mark struct{ of <-chan struct{} }
 
 // Marks are the marks of whole tables.
@@ -65,7 +64,7 @@ type Marks struct {
 	DNSAccount                                                                  *DNSAccount
 }
 
-// Marks returns what s has.
+// Marks returns the marks of s's tables.
 func (s *State) Marks() Marks {
 	return Marks{Apps: s.apps.mark(""), Releases: s.releases.mark(""), Allocations: s.allocations.mark(""),
 		Nodes: s.nodes.mark(""), Removed: s.removed.mark(""), Domains: s.domains.mark(""), Volumes: s.volumes.mark(""),
@@ -75,9 +74,8 @@ func (s *State) Marks() Marks {
 // MarkOf is the mark of an app's allocations.
 func (s *State) MarkOf(app AppName) Mark { return s.allocations.mark(string(app) + "/") }
 
-// mark is the mark of the values whose keys start with p. A tree never changes a node,
-// but replaces it and all that lead to it; each has a channel of its own, of which only
-// the identity counts here.
+// mark returns the mark of the values whose keys start with p. The tree replaces a changed node and its ancestors, so
+// the identity of a node's watch channel identifies its version.
 func (t table[K, V]) mark(p string) Mark {
 	if t.tree == nil {
 		return Mark{}

@@ -30,7 +30,7 @@ const MaxOutputText = 16 << 10
 
 // OutputStream holds log lines from one source.
 type OutputStream struct {
-	// Labels name the source: name, value, name, value… See OutputLabels.
+	// Labels name the source: name, value, name, value…
 	Labels []string     `json:"l"`
 	Lines  []OutputLine `json:"m"`
 	// Born is App.Born of the app in Labels; 0 if the node does not know it. It is not stored.

@@ -7,23 +7,21 @@ import (
 	"strings"
 )
 
-// Keys that every node has, beside its labels. No label may be named like one.
+// Built-in keys of every node. Labels may not use these names.
 const (
 	keyZone = "zone"
 	keyName = "name"
 	keyArch = "arch"
 )
 
-// MaxConstraints bounds the constraints of one process type, each of which is
-// asked about every node.
+// MaxConstraints limits the constraints of one process type, because each is evaluated for every node.
 const MaxConstraints = 16
 
-// Constraint is what has to be true of a node before replicas of a process type
-// may go to it. As text: "disk=ssd", "zone!=c".
+// Constraint restricts the nodes on which a process type may run. As text: "disk=ssd", "zone!=c".
 type Constraint struct {
 	// Key is a label's, or zone, name or arch.
 	Key string `json:"key"`
-	// Not turns it round: a node that has the value, and no other, is refused.
+	// Not negates the constraint: only nodes with the value are refused.
 	Not   bool   `json:"not,omitempty"`
 	Value string `json:"value"`
 }
@@ -41,7 +39,7 @@ func ParseConstraint(s string) (Constraint, error) {
 	return c, c.Validate()
 }
 
-// Validate reports why c says nothing about nodes.
+// Validate checks c's key and value.
 func (c Constraint) Validate() error {
 	if err := ValidateLabel("label", c.Key); err != nil {
 		return err
@@ -52,7 +50,7 @@ func (c Constraint) Validate() error {
 	return ValidateLabel("label value", c.Value)
 }
 
-// Admits reports whether n is such a node. A node without the label has no value.
+// Admits reports whether n satisfies c. A node without the label has no value.
 func (c Constraint) Admits(n *Node) bool {
 	v, ok := n.Label(c.Key)
 	return (ok && v == c.Value) != c.Not
@@ -72,7 +70,7 @@ func (c *Constraint) UnmarshalText(b []byte) (err error) {
 	return err
 }
 
-// Explain says how n differs from what c asks for.
+// Explain describes why n does not satisfy c.
 func (c Constraint) Explain(n *Node) string {
 	v, ok := n.Label(c.Key)
 	if !ok {
@@ -81,11 +79,11 @@ func (c Constraint) Explain(n *Node) string {
 	return fmt.Sprintf("is %s=%s, needs %s", c.Key, v, c)
 }
 
-// MaxLabels bounds what operators set on one node.
+// MaxLabels limits the labels that operators set on one node.
 const MaxLabels = 64
 
-// Label returns a node's value for key: zone, name and arch of every node, else
-// what an operator set, else what the agent reports.
+// Label returns a node's value for key. Built-in keys take precedence over operators' labels, and these over the
+// agent's.
 func (n *Node) Label(key string) (value string, ok bool) {
 	switch key {
 	case keyZone:

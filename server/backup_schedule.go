@@ -213,7 +213,7 @@ func (s *stateBackups) addRepositories(ctx context.Context, w *statebackup.Write
 	return first
 }
 
-// addImages adds all images that it can, and returns the first failure. One that no server has cannot serve, either.
+// addImages adds all images that it can, and returns the first failure. An image that no server has cannot run, either.
 func (s *stateBackups) addImages(ctx context.Context, w *statebackup.Writer, st *cluster.State) (first error) {
 	for _, image := range servingImages(st) {
 		err := s.images.Read(ctx, image, func(p registry.Piece) error {

@@ -23,7 +23,6 @@ type wires struct {
 	conns []net.Conn // guarded by mu
 }
 
-// Dial implements Peers.
 func (w *wires) Dial(_ context.Context, id cluster.NodeID) (net.Conn, error) {
 	ours, theirs := net.Pipe()
 	w.mu.Lock()

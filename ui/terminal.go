@@ -148,7 +148,7 @@ func (s *shell) readEmulator() error {
 	for {
 		n, err := s.screen.Read(buf)
 		if err != nil {
-			return nil //nolint:nilerr // the shell has ended, which its own goroutine tells
+			return nil //nolint:nilerr // the shell has exited; its own goroutine reports that
 		}
 		s.inputs.Lock()
 		if len(s.typed) < maxTyped {

@@ -22,7 +22,7 @@ type Order struct {
 	// App opened the connection. The connection is reset if App already has Most connections open.
 	App  string
 	Most int
-	// Secret encrypts the second socket; nil if both lead to containers of this host.
+	// Secret encrypts the second socket; nil if both connect to containers on this host.
 	Secret []byte
 	// Answers is set on the host that accepted the call.
 	Answers bool

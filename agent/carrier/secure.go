@@ -47,7 +47,7 @@ func secure(conn net.Conn, o Order) (*tls.Conn, error) {
 	return secured, secured.HandshakeContext(ctx)
 }
 
-// tunnel is the side of a connection that leads to another host.
+// tunnel is the side of a connection to another host.
 type tunnel struct {
 	*tls.Conn
 	socket *net.TCPConn

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Handover is a net.Listener for connections that a Port has accepted, for servers of the standard library. The router
-// has its own copy, so that the data plane need not import this package. It is safe for concurrent use.
+// Handover is a net.Listener for connections that a Port has accepted, for servers of the standard library. It is safe
+// for concurrent use.
 type Handover struct {
 	addr  net.Addr
 	conns chan net.Conn

@@ -197,7 +197,7 @@ func createApp(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// withLink tells somebody whose app is there already how to push to it.
+// withLink adds a hint on how to push to an app that already exists.
 func withLink(err error, name cluster.AppName, root string) error {
 	e := display.AsError(err)
 	if e.Kind != cluster.KindConflict || root == "" || name == "" {
@@ -207,7 +207,7 @@ func withLink(err error, name cluster.AppName, root string) error {
 		"\nelse choose another name: paas apps create NAME")
 }
 
-// whyNot says why the app does not get the folder's name.
+// whyNot explains why the app is not named after the directory.
 func whyNot(dir, root string) string {
 	folder := deploy.FolderName(dir, root)
 	name := command.Sanitised(folder)

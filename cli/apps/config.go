@@ -113,7 +113,7 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 				return nil, cluster.Invalid("config", "stdin cannot be read").Because("%v", err)
 			}
 			if value, err = plain.Decoded(data); err != nil {
-				value = string(data) // the judge of values says what to do
+				value = string(data) // validation reports the error with a hint
 			}
 			value = strings.TrimSuffix(strings.TrimSuffix(value, "\n"), "\r")
 		}
@@ -203,8 +203,8 @@ type configChange struct {
 	Change string `json:"change"` // "added", "changed", "same", "kept"
 }
 
-// diffConfig compares a file with what is set. It has to read the values, which
-// the events show; they stay in memory.
+// diffConfig compares a file with the app's config. It reads the values, which is audited, and keeps them in memory
+// only.
 func diffConfig(ctx context.Context, in *command.Invocation, set map[string]cluster.Redacted) error {
 	list, err := in.Client.Config(ctx, in.App)
 	if err != nil {

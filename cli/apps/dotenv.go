@@ -33,7 +33,7 @@ func readDotenv(name string, stdin io.Reader) (set map[string]cluster.Redacted, 
 	return parseDotenv(data)
 }
 
-// parseDotenv reads what a .env file holds, in whichever form it was saved.
+// parseDotenv parses a .env file in any supported encoding.
 func parseDotenv(data []byte) (set map[string]cluster.Redacted, left []string, err error) {
 	text, err := plain.Commented(data)
 	if err != nil {
@@ -70,8 +70,7 @@ func notText(code string, err error) error {
 	return cluster.Invalid(code, "line %d cannot be read", e.Line).Because("%s", e.Why).WithHint(e.Do)
 }
 
-// notSet names the file, and that nothing of it was set, not even what comes before
-// the mistake.
+// notSet adds the file's name to an error, and notes that none of its values was set.
 func notSet(file string, e *cluster.Error) error {
 	why := e.Message
 	if file != "-" && !strings.Contains(why, file) {
@@ -107,8 +106,8 @@ func exportConfig(ctx context.Context, in *command.Invocation) error {
 	return err
 }
 
-// exported quotes a value so that POSIX shells and dotenv.Parse read the same: a single quote has no place between
-// single ones in a .env file, and between double ones both give these backslashes one meaning.
+// exported quotes a value so that POSIX shells and dotenv.Parse read it alike. A .env file cannot escape a single quote
+// within single quotes, so such values get double quotes.
 func exported(value string) string {
 	if !strings.Contains(value, "'") {
 		return "'" + value + "'"

@@ -119,7 +119,7 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 	return rows
 }
 
-// crashTold is how long a crash is told after the replica runs again.
+// crashTold is how long a crash is shown after the replica has recovered.
 const crashTold = time.Hour
 
 // LastEnd describes the last crash of a running replica, if it was recent.
@@ -134,7 +134,7 @@ func LastEnd(o *cluster.Observation, now time.Time) string {
 	return fmt.Sprintf("%s, started again %s ago", how, display.Age(now.Sub(o.StartedAt)))
 }
 
-// allocationState is a replica's state, and what routers know of it beyond that.
+// allocationState returns a replica's state, with the routers' view of it.
 func allocationState(a *api.AllocationInfo, now time.Time) (display.Glyph, string) {
 	g, word := display.ReplicaState(a.Desired, a.Observed.State)
 	if a.SilentSince.IsZero() {

@@ -48,7 +48,7 @@ func parseScale(words []string) (api.Scale, error) {
 	return s, nil
 }
 
-// noQuantity is for a word that is not TYPE=N; rest is what stands behind it.
+// noQuantity returns the error for an argument that is not TYPE=N. rest holds the following arguments.
 func noQuantity(word string, rest []string) error {
 	isNumber := func(w string) bool { return w != "" && len(w) < 10 && strings.Trim(w, "0123456789") == "" }
 	hint := "write TYPE=N, TYPE+N or TYPE-N: paas scale web=3 worker+1"

@@ -44,7 +44,7 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 	return in.Print(s, func(o *display.Output) {
 		nodes, leader := o.State(display.Good, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes)), s.Leader
 		switch {
-		case s.Leader == "": // it is the leader who hears them
+		case s.Leader == "": // only the leader receives heartbeats
 			nodes, leader = o.State(display.Idle, fmt.Sprintf("%d; which of them are up is not known", s.Nodes)), "none"
 		case s.NodesUp < s.Nodes:
 			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
@@ -97,7 +97,7 @@ func appStatus(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// tellLoad says what the app does at the moment, if that is known.
+// tellLoad prints the app's current load, if it is known.
 func tellLoad(ctx context.Context, in *command.Invocation) {
 	u, err := in.Client.Usage(ctx, in.App)
 	if err != nil || len(u.Apps) == 0 {
@@ -108,8 +108,7 @@ func tellLoad(ctx context.Context, in *command.Invocation) {
 		a.Requests, observe.Latency(a.P95), observe.CPUs(a.CPUMilli), plain.Bytes(a.MemoryBytes))))
 }
 
-// tellDeployment says how long the app's deployment goes on, what it waits for, and how to
-// see more of it or to end it.
+// tellDeployment prints the active deployment's age, its blocker, and the commands to watch or cancel it.
 func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessList) {
 	x := app.Deployment
 	if x == nil {
@@ -121,7 +120,7 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 		for i := range list.Allocations {
 			all = append(all, &list.Allocations[i].Allocation)
 		}
-		waits = cluster.Waits(all, x.Release, nil) // what has no place is told below
+		waits = cluster.Waits(all, x.Release, nil) // unplaced replicas are printed below
 	}
 	if deploy.PrintCanary(in, app) {
 		return
@@ -134,7 +133,7 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
 }
 
-// tellFailed says why the newest release does not serve, and how it may after all.
+// tellFailed prints why the newest release does not serve, and how to retry it.
 func tellFailed(in *command.Invocation, app *api.AppInfo) {
 	x := app.Last
 	if app.Deployment != nil || x == nil || x.State != cluster.DeploymentFailed || x.Release < app.Current {
@@ -149,7 +148,7 @@ func tellFailed(in *command.Invocation, app *api.AppInfo) {
 		fmt.Sprintf("paas rollback %s --again -a %s", x.Release, app.Name))
 }
 
-// releaseText is the current release: what, who, when.
+// releaseText describes the current release, with its author and age.
 func releaseText(app *api.AppInfo) string {
 	if app.Release == nil {
 		return "no release yet"

@@ -28,7 +28,7 @@ func giveUpAdvice(v *api.VolumeInfo) string {
 	return cluster.DetachAdvice(v.App, v.Name)
 }
 
-// lostVolumes are the commands that let go of volumes which nobody reaches any more.
+// lostVolumes returns the commands that give up unreachable volumes.
 func lostVolumes(all []api.VolumeInfo) (commands []string) {
 	for _, v := range all {
 		if v.NodeGone && v.Attached() && !v.Restoring {
@@ -38,7 +38,7 @@ func lostVolumes(all []api.VolumeInfo) (commands []string) {
 	return commands
 }
 
-// JudgeVolumes names the apps whose volume is out of reach, or has lost its data.
+// JudgeVolumes returns findings for volumes that are unreachable or have lost their data.
 func JudgeVolumes(all []api.VolumeInfo) (out []display.Finding) {
 	for _, v := range all {
 		if v.Restoring && (v.NodeGone || v.Missing) {

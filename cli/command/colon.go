@@ -2,7 +2,7 @@ package command
 
 import "strings"
 
-// colonNames are Heroku's spellings whose place in the tree is another one.
+// colonNames maps Heroku commands to commands that have a different path here.
 var colonNames = map[string]string{
 	"ps:scale": "scale", "ps:restart": "restart", "ps:exec": "exec", "dyno:restart": "restart", "dyno:scale": "scale",
 	"releases:rollback": "rollback", "config:add": "config set", "config:remove": "config unset",
@@ -11,8 +11,8 @@ var colonNames = map[string]string{
 	"auth:login": "login", "git:from-image": "deploy",
 }
 
-// OtherNames lead from commands of other tools to ours, some with the flag that does it. They are hints only: a
-// name that works is a name that scripts depend on.
+// OtherNames maps commands of other tools to ours, some with a flag. They are only hints, because scripts would come to
+// depend on working aliases.
 var OtherNames = map[string]string{
 	"create": "apps create", "init": "apps create", "launch": "apps create", "destroy": "apps destroy", "delete": "apps destroy",
 	"info": "apps info", "list": "apps", "env": "config", "vars": "config", "secrets": "config", "set": "config set",
@@ -33,12 +33,12 @@ var OtherNames = map[string]string{
 	"deny": "traffic set --deny 192.0.2.0/24", "sticky": "traffic set --sticky",
 }
 
-// numbered are commands that take what a list of ours calls its rows, by the list's command: "releases v7".
+// numbered maps a list command to the command that takes one of its IDs: "releases v7".
 var numbered = map[string]struct{ first, command string }{
 	"releases": {"v", "releases info"}, "builds": {"b-", "builds log"}, "deployments": {"d-", "deployments watch"},
 }
 
-// otherCommand is the command of ours that a line of another tool's means, "" if none is known.
+// otherCommand returns our equivalent of another tool's command line, or "".
 func (p *Program) otherCommand(a ParsedLine) string {
 	if a.Verb != p.Root {
 		row := numbered[a.Verb.Path()]
@@ -62,7 +62,7 @@ func (p *Program) otherCommand(a ParsedLine) string {
 	return p.withSub(ours, sub)
 }
 
-// next is the word behind the one that is no command, "" if there is none.
+// next returns the word after the unknown command, or "".
 func (a ParsedLine) next() string {
 	if len(a.Args) < 2 {
 		return ""
@@ -82,7 +82,7 @@ func (p *Program) withSub(command, word string) string {
 // SecondNames maps words of OtherNames to a second command that the user may have meant.
 var SecondNames = map[string]string{"purge": "down --purge", "auth": "login", "password": "users"}
 
-// OtherFlags lead from flags of other tools to ours, by the path of our command.
+// OtherFlags maps flags of other tools to ours, by command path.
 var OtherFlags = map[string]map[string]string{
 	"traffic set": {"--password": "--basic-auth", "--auth": "--basic-auth", "--user": "--basic-auth",
 		"--ratelimit": "--rate", "--rate-limit": "--rate", "--limit": "--rate",

@@ -30,7 +30,7 @@ func (in *Invocation) DataDir() (string, error) {
 	return in.usualData()
 }
 
-// usualData is the data directory of who names none.
+// usualData returns the default data directory.
 func (in *Invocation) usualData() (string, error) {
 	base := in.Env("XDG_DATA_HOME")
 	if !filepath.IsAbs(base) {

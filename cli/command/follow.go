@@ -13,12 +13,10 @@ import (
 	"paas/cluster"
 )
 
-// renderer shows news of long work. The last word, good or bad, is the
-// command's own: renderers leave it out.
+// renderer displays the progress events of a long operation. The command prints the final result itself.
 type renderer interface {
 	show(api.Progress)
-	// close ends the showing; nothing may be shown after it. glyph is how the step
-	// that was under way went: good, bad, or busy if it goes on.
+	// close ends the display. glyph is the outcome of the current step: good, bad, or busy if it continues.
 	close(display.Glyph)
 }
 
@@ -28,8 +26,8 @@ type DetachNotice struct {
 	Hint    string // how to see it again
 }
 
-// Follow runs work and shows its news until it ends, Ctrl-C detaches from it, or
-// --timeout is over. work gets a context that ends with the wait.
+// Follow runs work and displays its progress until it returns, Ctrl-C detaches, or --timeout expires. work's context
+// ends with the wait.
 func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice,
 	work func(context.Context, func(api.Progress)) error) error {
 	r := in.renderer()
@@ -62,7 +60,7 @@ func (in *Invocation) Follow(ctx context.Context, leave func() DetachNotice,
 	return err
 }
 
-// stepEnd is how the step went that was under way when the wait was over.
+// stepEnd returns the glyph for the step that was running when the wait ended.
 func stepEnd(waiting context.Context, err error) display.Glyph {
 	switch {
 	case err == nil:
@@ -73,7 +71,7 @@ func stepEnd(waiting context.Context, err error) display.Glyph {
 	return display.Bad
 }
 
-// CheckWait refuses flags of waiting before anything is done that could be waited for.
+// CheckWait validates the wait flags before the operation starts.
 func (in *Invocation) CheckWait() error {
 	if t := in.Duration("timeout"); t < 0 {
 		return cluster.Invalid("timeout", "--timeout %s is out of range", t).
@@ -117,8 +115,7 @@ func (in *Invocation) renderer() renderer {
 	return plainNews{api.NewPlainNews(o.Err)}
 }
 
-// JSONStream reports whether stdout is a stream of news, so that no object may
-// follow it.
+// JSONStream reports whether stdout carries progress events, so that no result object may follow.
 func (in *Invocation) JSONStream() bool {
 	return in.String("progress") == "json" || in.String("progress") == "auto" && in.Env("PAAS_PROGRESS") == "json"
 }
@@ -128,7 +125,7 @@ type silent struct{}
 func (silent) show(api.Progress)   {}
 func (silent) close(display.Glyph) {}
 
-// jsonNews is NDJSON on stdout, the last word included.
+// jsonNews prints events as NDJSON on stdout, including the final one.
 type jsonNews struct{ out *display.Output }
 
 func (j jsonNews) show(p api.Progress) {
@@ -174,7 +171,7 @@ func (in *Invocation) Finish(ctx context.Context, res *api.DeployResult) error {
 	return in.Report(res, time.Since(began))
 }
 
-// Report is the last word of a change that worked.
+// Report prints the result of a successful change.
 func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 	switch {
 	case in.JSONStream() || res == nil:
@@ -192,7 +189,7 @@ func (in *Invocation) Report(res *api.DeployResult, took time.Duration) error {
 	return nil
 }
 
-// ErrWaited ends a wait that has seen enough.
+// ErrWaited ends a wait early without a failure.
 var ErrWaited = errors.New("seen enough")
 
 // TaskFlags returns WaitFlags without --detach, for work that stops when the client disconnects.

@@ -28,9 +28,9 @@ type Invocation struct {
 	Target *Target     // set when the verb needs a server
 	Client *api.Client // likewise
 	App    cluster.AppName
-	Others []cluster.AppName // named beside app, if the verb takes several
-	Source string            // where app comes from: "--app", "git remote \"paas\""
-	Old    error             // why what was shown is what one server knew last; nil: it is not
+	Others []cluster.AppName // further apps, if the verb takes several
+	Source string            // where App comes from: "--app", "git remote \"paas\""
+	Old    error             // why the result is stale; nil if it is current
 }
 
 // Arg returns an argument, "" if it was not given.
@@ -50,7 +50,7 @@ func (in *Invocation) prepare(ctx context.Context) error {
 	if in.Target, err = in.FindTarget(); err != nil {
 		return err
 	}
-	if !in.Verb.Changes && !in.Out.JSON { // scripts and changes go by what is so
+	if !in.Verb.Changes && !in.Out.JSON { // scripts and writes need current data
 		in.Target.lastKnown = func(why error) { in.Old = why }
 	}
 	if in.Client, err = in.Target.Client(in.Version); err != nil {
@@ -125,7 +125,7 @@ func (t *Target) Client(version string) (*api.Client, error) {
 		TLS:   identity.PinnedConfig(t.CA), Version: version})
 }
 
-// aged is the error of a command that showed what one server knew last.
+// aged returns the error of a command that printed stale data.
 func (in *Invocation) aged() error {
 	if in.Old == nil {
 		return nil
@@ -155,7 +155,7 @@ func (in *Invocation) Explain(t *Target, err error) error {
 	return err
 }
 
-// loginHint is how to get a token that t takes.
+// loginHint returns the hint on how to log in to t.
 func (in *Invocation) loginHint(t *Target) string {
 	switch {
 	case in.Env("PAAS_TOKEN") != "":
@@ -173,7 +173,7 @@ func (in *Invocation) loginHint(t *Target) string {
 	return "log in with a new token: " + line + " --token TOKEN\nan admin makes one: paas token create NAME"
 }
 
-// otherContexts lists the contexts beside name, "" if there are none.
+// otherContexts lists the contexts other than name, or returns "".
 func (in *Invocation) otherContexts(name string) string {
 	files, err := OpenSettings(in.Env)
 	if err != nil {

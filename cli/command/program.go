@@ -15,7 +15,7 @@ import (
 	"paas/cluster"
 )
 
-// Program is the world that one invocation runs in.
+// Program holds the streams, environment and command tree of one process.
 type Program struct {
 	Stdin io.Reader
 	Out   *display.Output
@@ -29,7 +29,7 @@ type Program struct {
 
 // Run finds the command in words and runs it.
 func (p *Program) Run(ctx context.Context, words []string) error {
-	// What goes wrong before the flags are read is told as the flags ask for.
+	// Errors before flag parsing still honour the output flags.
 	head := words
 	if i := slices.Index(words, "--"); i >= 0 {
 		head = words[:i]
@@ -92,7 +92,7 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	o.JSON = o.JSON || c.Bool("json")
 	o.Quiet = c.Bool("quiet")
 	o.Paint(p.Env, c.String("color"))
-	p.Out = &o // errors are told in the same way
+	p.Out = &o // errors use the same output settings
 	if !v.OwnSignals {
 		var stop func()
 		ctx, stop = p.interruptible(ctx)
@@ -118,7 +118,7 @@ func (p *Program) invoke(ctx context.Context, a ParsedLine, c *cli.Context) erro
 	return err
 }
 
-// unanswered is Ctrl-C before a server said what became of a request.
+// unanswered returns the error for Ctrl-C while the outcome of a request is unknown.
 func (in *Invocation) unanswered() error {
 	hint := ""
 	if in.App != "" {
@@ -157,7 +157,7 @@ func CheckArity(a ParsedLine) error {
 	return nil
 }
 
-// switchBefore is the last flag of a line that is on or off, if word says which: "--sticky no".
+// switchBefore returns the line's last flag if it is boolean and word looks like its value: "--sticky no".
 func (a ParsedLine) switchBefore(word string) string {
 	if !slices.Contains([]string{"yes", "no", "on", "off", "true", "false"}, strings.ToLower(word)) {
 		return ""
@@ -170,7 +170,7 @@ func (a ParsedLine) switchBefore(word string) string {
 	return ""
 }
 
-// appFlagHint is for those who give the app as an argument, as other tools want it.
+// appFlagHint returns the hint for an app that was passed as an argument, as in other tools.
 func appFlagHint(a ParsedLine) string {
 	if a.Verb.Needs < NeedsApp || a.Verb.Takes.Max == 0 || cluster.AppName(a.Args[0]).Validate() != nil {
 		return ""
@@ -181,7 +181,7 @@ func appFlagHint(a ParsedLine) string {
 	return "\nan app is named by a flag: " + appLine(a.Verb, a.Args)
 }
 
-// notACommand says what the first word that is no command may have meant.
+// notACommand returns the error for an unknown command, with suggestions.
 func (p *Program) notACommand(a ParsedLine) error {
 	word, prefix := a.Stray, "paas"
 	if a.Verb != p.Root {
@@ -206,7 +206,7 @@ func IsDone(ctx context.Context, err error) bool {
 	return ctx.Err() != nil && (err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded))
 }
 
-// InvocationOf is an invocation of another line, as far as it is typed.
+// InvocationOf returns the invocation for a partially typed command line.
 func (p *Program) InvocationOf(a ParsedLine) (*Invocation, error) {
 	set := flag.NewFlagSet("paas", flag.ContinueOnError)
 	for _, f := range a.Verb.AllFlags() {

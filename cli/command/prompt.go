@@ -75,7 +75,7 @@ func (in *Invocation) readLine(ctx context.Context) (string, error) {
 	select {
 	case a := <-got:
 		if a.err == io.EOF {
-			_, _ = io.WriteString(in.Out.Err, "\n") // nobody typed the end of the line
+			_, _ = io.WriteString(in.Out.Err, "\n") // the user typed no newline
 			a.err = nil
 		}
 		return a.line, a.err

@@ -19,7 +19,7 @@ type ParsedLine struct {
 	Args  []string
 	// Stray is the word where a sub-command was expected and none has that name.
 	Stray string
-	// bare says that another program's command line began without a "--" before it.
+	// bare is set if another program's command line began without "--".
 	bare bool
 	// appArg is the argument that was taken as the app.
 	appArg string
@@ -172,7 +172,7 @@ func TakesValue(f cli.Flag) bool {
 	return ok && d.TakesValue()
 }
 
-// unknownFlag says which flags v has that look like it.
+// unknownFlag returns the error for an unknown flag, and suggests similar flags of v.
 func unknownFlag(v *Verb, word string) error {
 	var names []string
 	for _, f := range v.AllFlags() {
@@ -206,7 +206,7 @@ func unknownFlag(v *Verb, word string) error {
 // DurationHint is the hint for every invalid duration.
 const DurationHint = "write it as 5m or 300s"
 
-// badFlag is for values that urfave/cli could not read.
+// badFlag returns the error for a value that urfave/cli could not parse.
 func badFlag(v *Verb, err error) error {
 	e := cluster.Invalid("flag", "paas %s: a flag has a value that cannot be read", v.Path())
 	_, rest, _ := strings.Cut(err.Error(), " for flag -")

@@ -28,20 +28,20 @@ type Terminal struct {
 	frames  chan mesh.Frame // sent by read, which closes it after the last
 	signals chan os.Signal  // sent by package signal
 	passed  chan os.Signal  // sent by heed: those for the command
-	over    chan struct{}   // closed by close
+	over    chan struct{}   // closed by Close
 	restore func()
 	fd      int         // of the terminal, when tty
 	heard   bool        // the command has printed something
-	begun   []byte      // what may become the init's words; nothing was shown of it
+	begun   []byte      // output held back because it may be an error of the container's init
 	Missing string      // why the command could not be started: "No such file or directory"
-	joined  atomic.Bool // the command gets what is typed, Ctrl-C included
+	joined  atomic.Bool // input, including Ctrl-C, goes to the command
 	// interrupt ends the wait for a command that has not begun.
 	interrupt func()
 	note      func(format string, args ...any)
 }
 
-// OpenTerminal takes the terminal over, if stdin and stdout are one, so that
-// every key reaches the command. Before there is one, Ctrl-C calls interrupt.
+// OpenTerminal puts the terminal into raw mode if stdin and stdout are one, so that every key reaches the command.
+// Until the command starts, Ctrl-C calls interrupt.
 func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
 	t := &Terminal{out: in.Out.Out, err: in.Out.Err, frames: make(chan mesh.Frame), signals: make(chan os.Signal, 8),
 		passed: make(chan os.Signal, 8), over: make(chan struct{}), restore: func() {}, interrupt: interrupt, note: in.Out.Notef}
@@ -52,7 +52,7 @@ func OpenTerminal(in *Invocation, interrupt func()) (*Terminal, error) {
 		if err != nil {
 			return nil, fmt.Errorf("take the terminal over: %w", err)
 		}
-		t.restore = func() { _ = term.Restore(t.fd, before) } // there is nobody to tell
+		t.restore = func() { _ = term.Restore(t.fd, before) } // the error cannot be reported
 		t.Rows, t.Cols = t.size()
 	}
 	signal.Notify(t.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGWINCH)
@@ -70,9 +70,8 @@ func (t *Terminal) Close() {
 	t.restore()
 }
 
-// heed passes signals on to the command. One that has not begun is not waited for
-// after SIGINT or SIGTERM, and one that goes on after SIGINT not after another:
-// it may be deaf, and the server gone. Keys of a terminal are none of these.
+// heed forwards signals to the command. It stops waiting on SIGINT or SIGTERM before the command has started, and on a
+// second SIGINT, because the command may ignore it or the server may be gone. Keys in raw mode are not signals.
 func (t *Terminal) heed() {
 	asked := false
 	for {
@@ -96,7 +95,7 @@ func (t *Terminal) heed() {
 		}
 		select {
 		case t.passed <- s:
-		default: // nobody takes them
+		default: // the queue is full
 		}
 	}
 }
@@ -109,11 +108,10 @@ func (t *Terminal) size() (rows, cols uint16) {
 	return uint16(h), uint16(w)
 }
 
-// keyCtrlC is what a raw terminal sends instead of a signal.
+// keyCtrlC is the byte that a raw terminal sends instead of SIGINT.
 const keyCtrlC = 3
 
-// read sends what is typed until its end. A read of a terminal cannot be
-// cancelled: the goroutine ends with the program.
+// read sends stdin until EOF. A terminal read cannot be cancelled, so the goroutine ends with the program.
 func (t *Terminal) read(stdin io.Reader) {
 	defer close(t.frames)
 	for {
@@ -136,7 +134,7 @@ func (t *Terminal) read(stdin io.Reader) {
 var signalNames = map[os.Signal]string{syscall.SIGINT: "INT", syscall.SIGTERM: "TERM", syscall.SIGHUP: "HUP",
 	syscall.SIGQUIT: "QUIT"}
 
-// Recv implements mesh.Terminal: the next thing that happened here.
+// Recv returns the next input, resize or signal frame.
 func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
 	t.joined.Store(true)
 	frames := t.frames
@@ -160,8 +158,8 @@ func (t *Terminal) Recv(ctx context.Context) (mesh.Frame, error) {
 	}
 }
 
-// initRE is what the engine's init says of a command that it cannot start: its
-// name and number mean nothing to who typed the command.
+// initRE matches the error of Docker's init for a command that it cannot start. The init's name and PID mean nothing to
+// the user.
 var initRE = cluster.Pattern(`^\[FATAL tini \(\d+\)\] exec .* failed: ([A-Z][A-Za-z ]*)\r?\n$`)
 
 // refusedRE matches the agent's message about a command that a running replica does not have.
@@ -197,10 +195,10 @@ func (t *Terminal) Send(_ context.Context, f mesh.Frame) error {
 	return nil
 }
 
-// mostBegun bounds what is held back: the init repeats the command.
+// mostBegun limits the held-back output, in bytes. The init's error repeats the command.
 const mostBegun = 4096
 
-// whyMissing reads why a command could not be started; "" if said is the command's own.
+// whyMissing extracts why a command could not start. It returns "" if said is the command's own output.
 func whyMissing(said []byte) string {
 	if m := initRE().FindSubmatch(said); m != nil {
 		return string(m[1])

@@ -11,8 +11,7 @@ import (
 )
 
 const (
-	// turnFirst is how long a change may wait for its turn unexplained, turnAgain
-	// how often it is looked for another reason then.
+	// turnFirst is the delay before a queued change reports its blocker, and turnAgain the interval of later checks.
 	turnFirst = 500 * time.Millisecond
 	turnAgain = 2 * time.Second
 )
@@ -36,12 +35,11 @@ func (in *Invocation) InTurn(ctx context.Context,
 	return res, err
 }
 
-// tellTurn says what a change waits for, until ctx ends; giveUp is called when
-// --timeout is over meanwhile.
+// tellTurn prints the work ahead of a change until ctx ends. It calls giveUp if --timeout expires first.
 func (in *Invocation) tellTurn(ctx context.Context, giveUp func()) {
 	limit := time.NewTimer(in.Duration("timeout"))
 	defer limit.Stop()
-	var over <-chan time.Time // limit's, once somebody is known to be ahead
+	var over <-chan time.Time // the timeout; set once other work is known to be ahead
 	told := ""
 	for pause := turnFirst; ; pause = turnAgain {
 		select {

@@ -17,7 +17,7 @@ type Verb struct {
 	Group   string // heading in the root help; "" is listed nowhere
 	Args    string // "[NAME]", for the usage line
 	Summary string // one line
-	About   string // what a person must know before using it
+	About   string // details for the help page
 	// Examples are whole command lines.
 	Examples []string
 	Flags    []cli.Flag
@@ -32,9 +32,9 @@ type Verb struct {
 	AllApps bool
 	// NumberFirst means that the first argument begins with a digit, so a name before it is the app.
 	NumberFirst bool
-	// OwnSignals leaves Ctrl-C to run.
+	// OwnSignals leaves Ctrl-C to Run.
 	OwnSignals bool
-	// Changes prints which app and context were chosen before run begins.
+	// Changes prints the selected app and context before Run begins.
 	Changes bool
 	Run     func(ctx context.Context, in *Invocation) error
 	Verbs   []*Verb // sub-commands
@@ -51,7 +51,7 @@ var (
 	ZeroOrMore = Arity{Min: 0, Max: -1}
 )
 
-// handover says where another program's command line begins in a verb's own.
+// handover is the position at which another program's command line begins.
 type handover uint8
 
 const (
@@ -64,7 +64,7 @@ const (
 // other program's.
 func (h handover) begins(n int) bool { return h != NoHandover && n >= int(h-AfterNone) }
 
-// needs says what a verb must know before it runs.
+// needs lists the prerequisites of a verb.
 type needs uint8
 
 const (

@@ -55,8 +55,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// baseText names the last of the images that a build began with, which its own image stands on,
-// and counts the others: "debian:bookworm-slim@89bc66e +1".
+// baseText names a build's final base image and counts the others: "debian:bookworm-slim@89bc66e +1".
 func baseText(bases []cluster.Base) string {
 	if len(bases) == 0 {
 		return "-"

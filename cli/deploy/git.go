@@ -24,10 +24,8 @@ func gitHead(ctx context.Context, dir string) (hash string, dirty bool) {
 	return hash, err != nil || changes != ""
 }
 
-// connectGit makes the work tree at dir push to an app: a remote, the authority
-// that its server is known by, and this program as the only credential helper
-// for that server. Everything is the repository's own configuration. If the remote
-// leads elsewhere nothing is changed, and the answer is its URL.
+// connectGit configures the repository at dir to push to an app: the remote, the server's CA, and this program as the
+// only credential helper for that server. If the remote points elsewhere, it changes nothing and returns that URL.
 func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at string) (string, error) {
 	if other := otherRemote(in, command.GitRemotes(ctx, dir)[remote], at); other != "" { // the repository stays as it is
 		return other, nil
@@ -44,7 +42,7 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 		return []string{"config", "--local", "--replace-all", key, value}
 	}
 	steps := [][]string{
-		set("credential."+base+".helper", ""), // other helpers neither answer nor store the token
+		set("credential."+base+".helper", ""), // keeps other helpers from supplying or storing the token
 		{"config", "--local", "--add", "credential." + base + ".helper", helper},
 		set("credential."+base+".useHttpPath", "false"),
 		// Over HTTP/2 a push sometimes hung for ever: libcurl 7.88 asks git for more
@@ -68,8 +66,8 @@ func connectGit(ctx context.Context, in *command.Invocation, dir, remote, at str
 	return "", SetRemote(ctx, dir, remote, at)
 }
 
-// otherRemote returns a remote's URL if it leads neither to at nor to where the server of at was before: to another app,
-// another git host, or the cluster of another context. "" is a remote that is not there.
+// otherRemote returns a remote's URL if it points to another app, git host or cluster than at, allowing for a former
+// address of at's server. It returns "" if the remote does not exist.
 func otherRemote(in *command.Invocation, old, at string) string {
 	if old == "" || old == at {
 		return ""
@@ -82,7 +80,7 @@ func otherRemote(in *command.Invocation, old, at string) string {
 	return ""
 }
 
-// otherCluster reports whether a URL leads to the server of a context that is not the one in use.
+// otherCluster reports whether a URL points to the server of another context.
 func otherCluster(in *command.Invocation, at string) bool {
 	files, err := command.OpenSettings(in.Env)
 	if err != nil {
@@ -101,7 +99,7 @@ func otherCluster(in *command.Invocation, at string) bool {
 	return false
 }
 
-// SetRemote makes a remote lead to at.
+// SetRemote points a remote to at.
 func SetRemote(ctx context.Context, dir, remote, at string) error {
 	change := []string{"remote", "add", "--", remote, at}
 	if old, ok := command.GitRemotes(ctx, dir)[remote]; ok && old == at {
@@ -113,8 +111,7 @@ func SetRemote(ctx context.Context, dir, remote, at string) error {
 	return err
 }
 
-// helperCommand is what git runs for credentials: this very program, quoted for
-// the shell that git hands it to.
+// helperCommand returns this program as a git credential helper, quoted for the shell.
 func helperCommand(in *command.Invocation) (string, error) {
 	exe, err := os.Executable()
 	if err != nil {
@@ -136,7 +133,7 @@ func helperCommand(in *command.Invocation) (string, error) {
 func GitURL(in *command.Invocation, at string) string {
 	u, err := url.Parse(at)
 	base, baseErr := baseURL(in.Target.Server)
-	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // what is not TLS is for this program alone
+	if err != nil || baseErr != nil || !strings.HasPrefix(base, "https://") { // git cannot use an address without TLS
 		return at
 	}
 	return base + u.Path

@@ -33,8 +33,7 @@ func GitVerb() *command.Verb {
 			gitCloneVerb()}}
 }
 
-// remoteNameRE is what a remote may be called: git takes more, but the name is
-// shown in commands that people copy into a shell.
+// remoteNameRE is stricter than git, because the name appears in commands that users paste into a shell.
 var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 
 // RemoteName is --remote, checked before anything is made.
@@ -113,8 +112,7 @@ func LinkRemote(ctx context.Context, in *command.Invocation, root, remote string
 	return nil
 }
 
-// UnlinkRemote removes the remotes of the work tree here that lead to app, which is gone,
-// and to nothing else.
+// UnlinkRemote removes the work tree's remotes that point only to the destroyed app.
 func UnlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo) (removed []string) {
 	dir, err := os.Getwd()
 	if err != nil {
@@ -141,8 +139,7 @@ func UnlinkRemote(ctx context.Context, in *command.Invocation, app *api.AppInfo)
 	return removed
 }
 
-// currentBranch is what a first push should name: the work tree's branch if it
-// deploys, else main.
+// currentBranch returns the branch for a first push: the work tree's branch if it deploys, else main.
 func currentBranch(ctx context.Context, root string) string {
 	branch, err := command.Git(ctx, root, "symbolic-ref", "--short", "HEAD")
 	switch {

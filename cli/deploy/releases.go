@@ -14,7 +14,7 @@ import (
 	"paas/cluster"
 )
 
-// ReleasesVerb returns the command "paas num".
+// ReleasesVerb returns the command "paas releases".
 func ReleasesVerb() *command.Verb {
 	limit := &cli.IntFlag{Name: "num", Aliases: []string{"n"}, Usage: "`N` newest", Value: 15}
 	return &command.Verb{Name: "releases", Group: command.GroupLook,
@@ -58,7 +58,7 @@ func listReleases(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// releaseState is what became of a release, in one word.
+// releaseState returns a release's status in one word.
 func releaseState(r *cluster.Release, app *cluster.App) (display.Glyph, string) {
 	switch {
 	case r.Version == app.Current:

@@ -61,7 +61,7 @@ func rollback(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// showRollback says which release the app returns to, and what that changes.
+// showRollback prints the target release and the changes that the rollback makes.
 func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Release) error {
 	app, err := in.Client.App(ctx, in.App)
 	if err != nil {
@@ -73,8 +73,8 @@ func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Relea
 	return nil
 }
 
-// rollbackLines say what changes when to replaces now, which is nil if nothing serves.
-// Of config they say the keys: values are secrets.
+// rollbackLines describes the changes from release now, which may be nil, to release to. It names config keys but not
+// their secret values.
 func rollbackLines(now, to *cluster.Release) []string {
 	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, display.OneLine(to.Description), to.CreatedBy,
 		display.Ago(to.CreatedAt))}
@@ -152,7 +152,7 @@ func RollbackTarget(ctx context.Context, in *command.Invocation, to cluster.Rele
 	return nil, nothing.Because("no release before %s succeeded", app.Current)
 }
 
-// refuseFailed spares people the question about a release that the server would refuse after it.
+// refuseFailed rejects, before the confirmation prompt, a release that the server would refuse.
 func refuseFailed(app cluster.AppName, r *cluster.Release) error {
 	if r.State != cluster.ReleaseFailed {
 		return nil

@@ -117,7 +117,7 @@ func (o *Output) Show(err error) {
 	}
 	e := shortened(AsError(err))
 	if o.JSON && !o.Told {
-		_ = o.Object(Problem(e)) // the exit code says it as well
+		_ = o.Object(Problem(e)) // the exit code also reports the failure
 	}
 	var b strings.Builder
 	st := o.ErrStyle
@@ -135,7 +135,7 @@ func (o *Output) Show(err error) {
 	if e.Hint != "" {
 		b.WriteString("  Do      " + strings.ReplaceAll(PlainText(e.Hint), "\n", indent) + "\n")
 	}
-	_, _ = fmt.Fprint(o.Err, st.Text(b.String())) // nobody is left to tell
+	_, _ = fmt.Fprint(o.Err, st.Text(b.String())) // the error cannot be reported
 }
 
 const (
@@ -143,8 +143,7 @@ const (
 	longestPart = 1500 // bytes that each part of an error may have
 )
 
-// shortened is e without what nobody reads: somebody's 10 kB come back as a few
-// words of it.
+// shortened returns e with overlong words and parts truncated, such as echoed input.
 func shortened(e *cluster.Error) *cluster.Error {
 	s := *e
 	s.Message, s.Reason, s.Hint = shortText(e.Message), shortText(e.Reason), shortText(e.Hint)
@@ -172,8 +171,7 @@ func shortText(s string) string {
 // wordRE has no lower bound, because the matcher takes a step for each of its repetitions.
 var wordRE = cluster.Pattern(`\S+`)
 
-// headline begins with a capital letter, as sentences on their own do; names
-// that begin with a small one stay.
+// headline capitalizes a message, unless it begins with a lower-case name.
 func headline(s string) string {
 	s = PlainText(s)
 	for _, word := range []string{"no ", "app ", "the ", "this ", "there ", "cannot ", "flag ", "host ", "release ",
@@ -198,7 +196,7 @@ func AsError(err error) *cluster.Error {
 	return cluster.Errorf(cluster.KindInternal, "failed", "%s", err)
 }
 
-// Problem is e as the API would have answered it.
+// Problem returns e as the API's problem object.
 func Problem(e *cluster.Error) *api.Problem {
 	p := &api.Problem{Type: "about:blank", Status: api.StatusOf(e.Kind), Kind: e.Kind.String(), Code: e.Code,
 		Message: e.Message, Reason: e.Reason, Hint: e.Hint}

@@ -2,7 +2,7 @@ package display
 
 import "fmt"
 
-// Finding is one line of the doctor's.
+// Finding is the result of one check of paas doctor.
 type Finding struct {
 	Check string `json:"check"`
 	State string `json:"state"` // "ok", "warning", "broken"

@@ -13,13 +13,13 @@ import (
 	"paas/cluster"
 )
 
-// Output is where an invocation speaks: data to out, everything else to err.
+// Output writes an invocation's data to Out, and everything else to Err.
 type Output struct {
 	Out, Err           io.Writer
 	OutTTY, ErrTTY     bool
 	OutStyle, ErrStyle Style
 	JSON, Quiet        bool
-	Told               bool // a stream of news on stdout ended with the error already
+	Told               bool // the error was already printed in a JSON stream on stdout
 }
 
 // NewOutput returns an Output whose colours follow the terminals and the environment.
@@ -130,8 +130,8 @@ func (o *Output) Table(head []string, rows [][]string) {
 	o.Printf("%s", align(append([][]string{head}, rows...), o.OutStyle, o.Columns()))
 }
 
-// align pads cells to columns that fit width; the first row is the head. What a column has no room
-// for goes on below it. A width of 0 is no limit.
+// align pads cells to columns that fit width; the first row is the header. Long cells wrap within their column. A width
+// of 0 means no limit.
 func align(rows [][]string, s Style, width int) string {
 	var widths, words []int
 	for _, r := range rows {

@@ -97,8 +97,8 @@ func examine(ctx context.Context, in *command.Invocation) ([]display.Finding, er
 	return append(all, judgeCertificates(certs, clock.Now)...), nil
 }
 
-// stateDir is --data, or that of the context's cluster if it is of this host, or the
-// default one; or an operator's, if that alone holds a state.
+// stateDir returns --data, else the data directory of the context's cluster if it is local, else the default. It
+// returns serverDir if only that holds a state.
 func stateDir(in *command.Invocation) (string, error) {
 	if !in.IsSet("data") {
 		if t, err := in.FindTarget(); err == nil && t.Data != "" && command.IsDataDir(t.Data) {
@@ -123,7 +123,7 @@ func checkDocker(ctx context.Context) display.Finding {
 	return display.Fine("docker", "Docker Engine %s", v)
 }
 
-// checkBuildLimits says whether a build could take the whole host.
+// checkBuildLimits checks whether a build could exhaust the host's resources.
 func checkBuildLimits(ctx context.Context) display.Finding {
 	err := builder.CheckLimits(ctx)
 	if err == nil {
@@ -154,8 +154,8 @@ func checkContext(in *command.Invocation) (*command.Target, display.Finding) {
 	return t, display.Fine("context", "context %s is %s", t.Label(), t.Server)
 }
 
-// checkServer asks the chosen server who it is, and whether an app of it answers.
-// What it shows of its clock and of certificates is left to the judges of those.
+// checkServer checks the selected server's status, and whether one of its apps responds. Its clock and certificates
+// have their own checks.
 func checkServer(ctx context.Context, in *command.Invocation, t *command.Target, clock *clockFacts,
 	certs *[]routing.CertFacts) (out []display.Finding, reached bool) {
 	c, err := t.Client(in.Version)
@@ -205,7 +205,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	return out, true
 }
 
-// checkLowSpace tells of a file system that the cluster found to be tight or full.
+// checkLowSpace reports file systems that are low on space or full.
 func checkLowSpace(low api.NodeSpace) display.Finding {
 	const do = "see what is large: docker system df; drop build caches: docker builder prune"
 	text := fmt.Sprintf("the disk of node %s at %s is %s", low.Node, low.Path, low.Space)

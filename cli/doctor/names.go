@@ -25,12 +25,12 @@ const (
 // servedHost is a host name that routers should have a certificate for.
 type servedHost struct {
 	cluster.Hostname
-	tls     string // who signs: "acme", "internal"
+	tls     string // the issuer: "acme", "internal"
 	routers []netip.Addr
 }
 
-// checkDomains looks whether the apps' host names lead to a router, and returns
-// those that routers serve. server is the URL at which c reaches the cluster.
+// checkDomains checks that the apps' domains resolve to a router, and returns the served domains. server is the URL at
+// which c reaches the cluster.
 func checkDomains(ctx context.Context, c *api.Client, s *api.ClusterStatus,
 	server string) (hosts []servedHost, out []display.Finding) {
 	nodes, err := c.Nodes(ctx)
@@ -97,9 +97,8 @@ func reachedAt(ctx context.Context, server string) []netip.Addr {
 	return found
 }
 
-// entriesOf chooses the addresses that belong into the DNS: those of routers that the whole world reaches.
-// Where routers know only the ones of their own network, the address at which people reach the cluster
-// is likely theirs.
+// entriesOf returns the addresses for DNS records: the routers' public addresses or, if they have only private ones,
+// the address at which clients reach the cluster.
 func entriesOf(routers, reached []netip.Addr) []netip.Addr {
 	local := func(a netip.Addr) bool { return !a.IsGlobalUnicast() }
 	inside := func(a netip.Addr) bool { return local(a) || a.IsPrivate() }
@@ -118,9 +117,8 @@ func lookUp(ctx context.Context, host string) ([]netip.Addr, error) {
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host+".")
 }
 
-// judgeDomain compares where a host name leads with where the routers are. They
-// may stand behind a balancer or an address translation, so another address is
-// worth knowing and no more. record is what has to stand in the DNS for host, with entries.
+// judgeDomain compares a domain's addresses with the routers'. A mismatch is not an error, because routers may be
+// behind a load balancer or NAT. record is the DNS name that should point to entries.
 func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err error, routers,
 	entries []netip.Addr) display.Finding {
 	at, it := "the address of this cluster's router", "it"

@@ -18,11 +18,10 @@ import (
 type portFacts struct {
 	Flag, Addr string
 	Owner      string // "" if it may not be known
-	Fixed      bool   // paas does not choose another one by itself
+	Fixed      bool   // paas does not fall back to another port
 }
 
-// checkPorts says whether paas would get its ports: those that the state in dir
-// had before, else the default ones of "up".
+// checkPorts checks that the ports recorded in dir, or else the defaults of "up", are free.
 func checkPorts(dir string) []display.Finding {
 	r, err := command.ReadRecord(dir)
 	if err != nil {
@@ -37,10 +36,10 @@ func checkPorts(dir string) []display.Finding {
 		{"listen", r.Listen, "127.0.0.1:7443"}} {
 		addr := cmp.Or(p[1], p[2])
 		_, port, _ := net.SplitHostPort(addr)
-		n, _ := strconv.Atoi(port) // 0 is nobody's
+		n, _ := strconv.Atoi(port) // port 0 has no owner
 		if err := host.CheckFree(p[0], addr); errors.Is(err, syscall.EADDRINUSE) {
 			out = append(out, judgePort(portFacts{p[0], addr, host.PortOwner("/", n), r.Context == ""}))
-		} else if err != nil && !errors.Is(err, os.ErrPermission) { // who may not listen there need not be who will
+		} else if err != nil && !errors.Is(err, os.ErrPermission) { // the server may run as another user
 			out = append(out, display.Broken("ports", err))
 		}
 		ports = append(ports, port)
@@ -51,7 +50,7 @@ func checkPorts(dir string) []display.Finding {
 	return out
 }
 
-// judgePort says who has a port, and what to do about it.
+// judgePort returns the finding for a port in use, with its owner and a hint.
 func judgePort(f portFacts) display.Finding {
 	do := "paas up takes the next free one; or choose: paas up --" + f.Flag + " ADDRESS"
 	if f.Fixed {

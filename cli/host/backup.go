@@ -91,7 +91,7 @@ func createBackup(ctx context.Context, in *command.Invocation) error {
 	return nil
 }
 
-// withImages says what a backup holds beside the state.
+// withImages describes a backup's content in addition to the state.
 func withImages(v *server.Verified) string {
 	if v.Images+v.Repositories == 0 {
 		return ""
@@ -103,7 +103,7 @@ func withImages(v *server.Verified) string {
 	return text + strconv.Itoa(v.Repositories) + " git repositories"
 }
 
-// printNotInBackup lists what has to be brought by other ways after a restore.
+// printNotInBackup lists the data that must be restored separately.
 func printNotInBackup(in *command.Invocation, v *server.Verified, ask api.MakeBackup) {
 	o := in.Out
 	switch {
@@ -210,8 +210,8 @@ func printRestoredHint(o *display.Output, dir string) {
 	o.Notef("The server prints a login for its address when it starts.\n")
 }
 
-// backupPassphrase comes from a file, the environment or the terminal, never from an
-// argument: those are seen by everybody on the host.
+// backupPassphrase reads the passphrase from a file, the environment or the terminal. An argument would be visible to
+// all users of the host.
 func backupPassphrase(in *command.Invocation) (cluster.Redacted, error) {
 	pass, err := readPassphrase(in)
 	if err != nil {

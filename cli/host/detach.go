@@ -29,8 +29,7 @@ const (
 	readyFD = 3
 )
 
-// upDetached starts this program again in the background and waits until it is
-// ready. One that runs already is fine.
+// upDetached starts this program in the background, unless it is running, and waits until it is ready.
 func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
 	if r, err := command.ReadRecord(dir); err == nil && r.Alive() {
 		return alreadyUp(ctx, in, dir, r)
@@ -55,7 +54,7 @@ func upDetached(ctx context.Context, in *command.Invocation, dir string) error {
 		return err
 	}
 	cmd := exec.Command(exe, backgroundArgs(in, dir)...)
-	cmd.Args[0] = "paas" // as people know it in their process lists
+	cmd.Args[0] = "paas" // the name in process lists
 	cmd.Stdout, cmd.Stderr, cmd.ExtraFiles = log, log, []*os.File{w}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C and the end of the session are not its business
 	if err := cmd.Start(); err != nil {
@@ -125,8 +124,7 @@ func commandLine(pid int) []string {
 	return strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
 }
 
-// again is the command that starts a host in the background as it was started with the command
-// line running. data names its directory.
+// again returns the command that restarts a background host with the flags in running. data names its directory.
 func again(data string, running []string) string {
 	out := "paas up --detach" + data
 	rest := running[slices.Index(running, "up")+1:]
@@ -150,7 +148,7 @@ func again(data string, running []string) string {
 	return out
 }
 
-// awaitChild reads the background process's one line of news.
+// awaitChild reads the background process's status line.
 func awaitChild(ctx context.Context, r *os.File, logFile string) (*upNews, error) {
 	type answer struct {
 		news upNews
@@ -181,7 +179,7 @@ func notReady(logFile string) error {
 	return cluster.Errorf(cluster.KindUnavailable, "up", "paas is not ready after %s", upTime).WithHint("see why: " + logFile)
 }
 
-// tellParent writes the one line of news and closes the descriptor.
+// tellParent writes the status line and closes the descriptor.
 func tellParent(fd int, r *command.UpRecord, err error) {
 	news := upNews{Ready: r}
 	if err != nil {

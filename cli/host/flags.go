@@ -44,7 +44,7 @@ func trustedProxies(in *command.Invocation) (router.Proxies, error) {
 	return router.ParseProxies(in.StringSlice("trust-proxy"))
 }
 
-// buildFlags are those of commands that run a builder.
+// buildFlags returns the flags of commands that run a builder.
 func buildFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "build-network", Usage: "`NETWORK` of builds, instead of the engine's bridge"},
@@ -62,7 +62,7 @@ const (
 	mostBuildTime    = 24 * time.Hour
 )
 
-// buildLimits reads what buildFlags say about one build.
+// buildLimits parses the per-build limits from buildFlags.
 func buildLimits(in *command.Invocation) (builder.Limits, error) {
 	s, err := hostShare(in)
 	if err != nil {

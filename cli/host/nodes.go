@@ -248,7 +248,7 @@ func uncordonNode(ctx context.Context, in *command.Invocation) error {
 
 func replicaCount(n int) string { return display.Counted(n, "replica") }
 
-// setNodeSchedule changes what may run on a node and says what then is.
+// setNodeSchedule changes a node's scheduling mode and prints the result.
 func setNodeSchedule(ctx context.Context, in *command.Invocation, s cluster.NodeSchedule,
 	say func(*display.Output, *api.NodeDetail)) error {
 	n, err := in.Client.UpdateNode(ctx, in.Arg(0), api.UpdateNode{Schedule: s})

@@ -42,7 +42,7 @@ func choosePort(c *cli.Context, flag, kept string) (addr string, moved bool, err
 		return addr, false, CheckFree(flag, addr)
 	}
 	if kept != "" && CheckFree(flag, kept) == nil {
-		return kept, kept != addr && errors.Is(CheckFree(flag, addr), syscall.EADDRINUSE), nil // what git remotes and bookmarks know already
+		return kept, kept != addr && errors.Is(CheckFree(flag, addr), syscall.EADDRINUSE), nil // git remotes and bookmarks use this address
 	}
 	host, first, err := net.SplitHostPort(addr)
 	if err != nil {

@@ -23,8 +23,7 @@ import (
 	"paas/server"
 )
 
-// letsEncrypt is where certificates come from when an operator gave an address
-// for its mail and no other directory.
+// letsEncrypt is the default ACME directory, used if an email address is configured.
 const letsEncrypt = "https://acme-v02.api.letsencrypt.org/directory"
 
 // ServerVerb returns the command "paas server".
@@ -135,7 +134,7 @@ func runServer(ctx context.Context, in *command.Invocation) error {
 	return err
 }
 
-// joinServer lets this host into a cluster, if --join says so and it is in none.
+// joinServer joins this host to a cluster if --join is set and it belongs to none.
 func joinServer(ctx context.Context, in *command.Invocation, cfg server.Config, j *identity.JoinString) error {
 	joins, err := needsJoin(in, j, cfg.Dir, identity.RoleServer)
 	if err != nil || !joins {
@@ -162,8 +161,8 @@ func joinServer(ctx context.Context, in *command.Invocation, cfg server.Config, 
 	return warnNamesake(in, r, cfg.Dir)
 }
 
-// checkAdvertised refuses an --advertise that is good for nothing. A server that is the
-// only one may be on loopback, as that of "paas up" is.
+// checkAdvertised rejects an --advertise address that other hosts cannot reach. A single server may use loopback, as
+// "paas up" does.
 func checkAdvertised(text string, j *identity.JoinString) error {
 	ip, err := netip.ParseAddr(text)
 	if text == "" || err != nil || j == nil && ip.IsLoopback() {
@@ -172,8 +171,8 @@ func checkAdvertised(text string, j *identity.JoinString) error {
 	return checkReachable(ip)
 }
 
-// alone reports whether the server was told to be where no other host reaches it. That
-// is an error where there are others.
+// alone reports whether the server advertises an address that no other host can reach. That is an error if the cluster
+// has other hosts.
 func alone(cfg server.Config) (bool, error) {
 	listen, err := cluster.ParseAddress("listen", cfg.Listen)
 	if err != nil {
@@ -197,7 +196,7 @@ func alone(cfg server.Config) (bool, error) {
 	return true, err
 }
 
-// serverConfig turns flags into what server and router are made of.
+// serverConfig builds the configuration of server and router from the flags.
 func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *agent.RouterConfig, error) {
 	fail := func(err error) (server.Config, *agent.RouterConfig, error) { return server.Config{}, nil, err }
 	if in.String("data") == "" {
@@ -258,7 +257,7 @@ func serverConfig(in *command.Invocation, logger *slog.Logger) (server.Config, *
 		Listen: kept.listen}, nil
 }
 
-// lowered is names as certificates have them.
+// lowered returns names in lower case, as in certificates.
 func lowered(names []string) (out []string) {
 	for _, n := range names {
 		out = append(out, strings.ToLower(n))
@@ -304,8 +303,7 @@ func acmeSettings(in *command.Invocation) (mesh.ACMESettings, error) {
 	return a, err
 }
 
-// boundAccount reads the key of an account at an authority that knows its customers, from the flags
-// that begin with name.
+// boundAccount reads the ACME external account binding from the flags that begin with name.
 func boundAccount(in *command.Invocation, name, variable string) (id string, key cluster.Redacted, _ error) {
 	if id = in.String(name + "-kid"); id != "" {
 		key = cluster.Redacted(in.Env(variable))

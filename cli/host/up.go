@@ -142,7 +142,7 @@ func upHere(ctx context.Context, in *command.Invocation, dir string, news *telle
 		return nil
 	})
 	if ctx.Err() == nil {
-		return err // not asked for: replicas go on serving, and the next start adopts them
+		return err // no stop was requested: replicas keep serving, and the next start adopts them
 	}
 	in.Out.Notef("Stopping …\n")
 	return errors.Join(err, stopContainers(in, dir, r))
@@ -224,21 +224,19 @@ func upConfig(in *command.Invocation, dir string, r *command.UpRecord, logger *s
 	return cfg, nil
 }
 
-// upNews is what a background process tells the one that started it.
+// upNews is the status that a background process reports to its parent.
 type upNews struct {
 	Ready *command.UpRecord `json:"ready,omitempty"`
 	Error *api.Problem      `json:"error,omitempty"`
 }
 
-// teller has one piece of news for who started us, and tells it once: with it the
-// parent's descriptor is closed, and its number may be another file's from then on.
+// teller reports the status only once, because that closes the parent's descriptor, whose number may then be reused.
 type teller struct {
 	*command.Invocation
 	once sync.Once
 }
 
-// tell says that the host is ready, or why it is not, to a person or to the
-// parent of a background process.
+// tell reports readiness or the failure to the user, or to the parent of a background process.
 func (t *teller) tell(r *command.UpRecord, err error) {
 	t.once.Do(func() {
 		if fd := t.Int("ready-fd"); fd > 2 {
@@ -249,7 +247,7 @@ func (t *teller) tell(r *command.UpRecord, err error) {
 	})
 }
 
-// upScreen is what a person sees when everything runs.
+// upScreen prints the summary of a running host.
 func upScreen(in *command.Invocation, r *command.UpRecord, stop string) {
 	o := in.Out
 	if o.JSON {

@@ -106,7 +106,7 @@ func checkLinesFlag(in *command.Invocation) error {
 	return nil
 }
 
-// noteSilence says why a follower may see nothing for long.
+// noteSilence explains why --follow may show nothing for a while.
 func noteSilence(ctx context.Context, in *command.Invocation) {
 	list, err := in.Client.Processes(ctx, in.App)
 	if err == nil && len(list.Allocations) == 0 {
@@ -115,7 +115,7 @@ func noteSilence(ctx context.Context, in *command.Invocation) {
 	}
 }
 
-// endOfLogs says why nothing more comes.
+// endOfLogs explains why the stream has ended.
 func endOfLogs(ctx context.Context, in *command.Invocation, err error, lines int) error {
 	if ctx.Err() != nil && command.IsDone(ctx, err) {
 		who := string(in.App) + " runs"
@@ -135,7 +135,7 @@ func endOfLogs(ctx context.Context, in *command.Invocation, err error, lines int
 	return err
 }
 
-// logSubject output is meant: the argument's, which is a type or a replica, or the flags'.
+// logSubject returns the process type or replica whose logs are wanted, from the argument or the flags.
 func logSubject(in *command.Invocation) (cluster.ProcessType, string, error) {
 	process, instance, arg := cluster.ProcessType(in.String("process")), in.String("instance"), in.Arg(0)
 	if arg == "" {
@@ -171,8 +171,8 @@ func preferType(ctx context.Context, in *command.Invocation) {
 	}
 }
 
-// printLogLine prints short local times for people, Heroku's form for programs. Only
-// on a terminal is an app's text cleaned: there it could do harm.
+// printLogLine prints short local times on a terminal, and Heroku's format elsewhere. It strips control characters only
+// on a terminal.
 func printLogLine(o *display.Output, l mesh.LogLine) error {
 	if l.At.IsZero() { // a row that a query computed
 		var parts []string

@@ -144,8 +144,8 @@ func AttachTerminal(ctx context.Context, in *command.Invocation, argv []string,
 	return nil
 }
 
-// notStarted explains a command that the image does not have. Small images have no shell either: one is
-// named only to those who typed what a shell has to read.
+// notStarted explains that the image lacks a command. Small images have no shell either, so it suggests one only for
+// shell syntax.
 func notStarted(in *command.Invocation, command []string, why string) *cluster.Error {
 	e := cluster.Invalid("command", "%s was not run", display.OneLine(command[0])).
 		Because("the app's image has no such program (%s)", why)

@@ -128,14 +128,14 @@ type CertFacts struct {
 	Of                  string // "the API at 127.0.0.1:7443", "shop.example.com"
 	NotBefore, NotAfter time.Time
 	Err                 error  // why there is none
-	Do                  string // what renews it, or says why it is not renewed
+	Do                  string // the command that renews it, or that shows why renewal fails
 }
 
 // RenewsUploaded is the advice for an uploaded certificate that expires.
 const RenewsUploaded = "upload the next one: paas certs add cert.pem key.pem"
 
-// JudgeCertificate warns when half of the time that a renewal has is over:
-// certificates are renewed at two thirds of their life.
+// JudgeCertificate warns when half of the renewal window has passed. Certificates are renewed after 2/3 of their
+// lifetime.
 func JudgeCertificate(c CertFacts, now time.Time) display.Finding {
 	bad := func(why, do string, args ...any) display.Finding {
 		return display.Broken("certificates",

@@ -72,7 +72,7 @@ func listDomains(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// certificateText says who signs for the host.
+// certificateText describes the host's certificate and its issuer.
 func certificateText(d api.DomainInfo) string {
 	signer := ""
 	if d.Issuer != "" {
@@ -109,7 +109,7 @@ func WaitsFor(d api.DomainInfo, now time.Time) string {
 	return text + nextTry(d.NextTry, now)
 }
 
-// lastError says why the last order failed of a host whose next one waits for nothing else.
+// lastError returns the last order's error, if nothing else delays the next order.
 func lastError(d api.DomainInfo, now time.Time) string {
 	text := string(d.Host) + ": the last order failed: " + d.LastError
 	if !d.NextTry.After(now) {
@@ -155,8 +155,8 @@ func addDomain(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// afterAdd is what a new host name still needs: a DNS record, unless every resolver
-// knows the name, and a certificate.
+// afterAdd covers the remaining steps for a new domain: a DNS record, unless the name always resolves, and a
+// certificate.
 func afterAdd(d *api.DomainInfo, server string) []string {
 	var lines []string
 	if astray := d.Astray(); astray != "" {

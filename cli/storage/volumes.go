@@ -189,7 +189,7 @@ func detachVolume(ctx context.Context, in *command.Invocation) error {
 	})
 }
 
-// remounted waits until the process type runs with what it has now.
+// remounted waits until the process type runs with its current volumes.
 func remounted(ctx context.Context, in *command.Invocation, t cluster.ProcessType, name cluster.VolumeName,
 	say func(*display.Output)) error {
 	if !in.Bool("detach") && t != "" {

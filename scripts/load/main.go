@@ -22,7 +22,7 @@ const (
 	window = time.Minute
 )
 
-// scenario offers the load of one replica, then that of ten, then that of one again.
+// scenario offers the load for 1 replica, then for 10, then for 1 again.
 var scenario = steps{{30 * time.Second, little}, {120 * time.Second, perReplica * most}, {240 * time.Second, little}}
 
 func main() {

@@ -118,7 +118,7 @@ func (a *Alerter) SilenceAlerts(ctx context.Context, name cluster.AlertName, in 
 	return &x, nil
 }
 
-// alertTargets implements api.AlertTargetService.
+// alertTargets manages the notification targets of alerts.
 type alertTargets struct{ *notifier }
 
 func (s alertTargets) AlertTargets(ctx context.Context) ([]api.AlertTargetInfo, error) {

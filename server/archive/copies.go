@@ -45,7 +45,7 @@ func forSize(ctx context.Context, size int64) (context.Context, context.CancelFu
 	return context.WithTimeout(ctx, time.Minute+time.Duration(size/100_000)*time.Second)
 }
 
-// verify checks a copy and returns its size. One that is damaged or gone is treated as missing, so Spread replaces it.
+// verify checks a copy and returns its size. A damaged or deleted copy is treated as missing, so Spread replaces it.
 func (s *Shelf) verify(ctx context.Context, name string, place Place, p Piece, size int64) (int64, error) {
 	ctx, cancel := forSize(ctx, size)
 	defer cancel()

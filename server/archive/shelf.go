@@ -81,7 +81,7 @@ func (s *Shelf) places() map[string]Place {
 	return places
 }
 
-// at reads or changes the stock of a place.
+// at reads or changes the state of a place.
 func (s *Shelf) at(place string, use func(*placeState)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -29,7 +29,7 @@ const (
 	purgeBatch = 1000
 )
 
-// tokenService implements api.TokenService and the methods of api.SessionService that need no password.
+// tokenService manages API tokens, and the sessions that need no password.
 type tokenService struct{ *control.Plane }
 
 func (s *tokenService) CreateToken(ctx context.Context, in api.CreateToken) (*api.NewToken, error) {

@@ -10,7 +10,7 @@ import (
 	"paas/store/command"
 )
 
-// certificateService implements api.CertificateService.
+// certificateService manages uploaded certificates and the DNS account.
 type certificateService struct{ *Manager }
 
 // CertificatePurpose returns the encryption purpose that binds a private key to its certificate.

@@ -23,11 +23,11 @@ type AddressBook struct {
 	self cluster.NodeID
 	log  *slog.Logger
 
-	unsaved bool // what is at path is older than roster; for Update alone
+	unsaved bool // the file is older than the roster; used only by Update
 
 	mu      sync.Mutex
 	current *cluster.Roster           // guarded by mu, as is the rest
-	met     map[cluster.NodeID]string // where a node answered that was listed elsewhere
+	met     map[cluster.NodeID]string // addresses at which nodes responded, if they differ from the roster
 }
 
 // OpenAddressBook loads the address book at path. A missing file yields an empty book.
@@ -56,16 +56,15 @@ func (b *AddressBook) Update(r *cluster.Roster) (saved bool) {
 	if err == nil {
 		err = identity.WriteFile(b.path, data)
 	}
-	if err != nil && !b.unsaved { // said once: it is repeated until it succeeds
+	if err != nil && !b.unsaved { // logged once, although it is retried until it succeeds
 		b.log.Warn("list of hosts was not saved; after a restart hosts that moved meanwhile are searched at their old addresses", "err", err)
 	}
 	b.unsaved = err != nil
 	return !b.unsaved
 }
 
-// take reports whether r is news. A server that has just started has the state of its
-// last snapshot until somebody leads, and that may know nobody who joined since: what
-// is older than the list is not news, or nobody would find anybody, and lead.
+// take adopts r and reports true if it is newer than the current roster. Until a leader is elected, a restarted server
+// has only its last snapshot, which may lack newer nodes. Adopting that older roster would prevent the election.
 func (b *AddressBook) take(r *cluster.Roster) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -75,7 +74,7 @@ func (b *AddressBook) take(r *cluster.Roster) bool {
 	for id := range b.met {
 		old, _ := b.current.Member(id)
 		if m, ok := r.Member(id); !ok || old.Address != m.Address {
-			delete(b.met, id) // it is gone, or said itself where it is after it was met elsewhere
+			delete(b.met, id) // the node was removed, or has registered a newer address
 		}
 	}
 	b.current = r
@@ -145,7 +144,7 @@ func (b *AddressBook) servers() []cluster.NodeID {
 	return all
 }
 
-// serverAddresses are where all servers are, this one too.
+// serverAddresses returns the addresses of all servers, including this one.
 func (b *AddressBook) serverAddresses() []string {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -10,12 +10,12 @@ import (
 type leaderTerm struct {
 	mu      sync.Mutex
 	ctx     context.Context // ends with the term; nil: this server does not lead; guarded by mu
-	changed chan struct{}   // closed when ctx is another; guarded by mu
+	changed chan struct{}   // closed when ctx is replaced; guarded by mu
 }
 
 func newLeaderTerm() *leaderTerm { return &leaderTerm{changed: make(chan struct{})} }
 
-// begin opens the doors until ctx ends; end must be called then.
+// begin starts a term that lasts until ctx ends. The caller must then call end.
 func (t *leaderTerm) begin(ctx context.Context) (end func()) {
 	t.change(func() { t.ctx = ctx })
 	return func() { t.change(func() { t.ctx = nil }) }

@@ -23,7 +23,7 @@ type Manager struct {
 	scripts     scripts
 	archives    *Backups
 	writeChecks writecheck.Results // while this server leads
-	memories    sync.Map           // *serviceCare by the service's name
+	memories    sync.Map           // *serviceMemory by the service's name
 	// creations lets one request at a time create a service of a name, so that none undoes the work of another.
 	creations *deploy.Queue
 	watchers  sync.Map // *pairs.Watcher by the service's name

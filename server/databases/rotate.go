@@ -94,7 +94,8 @@ func (s *Manager) replaceLogin(ctx context.Context, r *control.Report, name clus
 	return s.Watch(ctx, r, name, res.Deployment)
 }
 
-// renewedValues finds the old login in the kept releases of apps. Equal values share a box, because a rollback compares boxes.
+// renewedValues finds the old login in the kept releases of apps. Equal values share one ciphertext, because a rollback
+// compares ciphertexts.
 func renewedValues(c *control.Plane, st *cluster.State, apps []cluster.AppName, change loginChange) ([]command.RenewedValue, error) {
 	var all []command.RenewedValue
 	for _, name := range apps {

@@ -87,7 +87,7 @@ func (a *Backups) CopyInRequest(ctx context.Context, r *control.Report, c comman
 	return copiedText(a.Store.State(), target, c.Copy, backup), err
 }
 
-// copyable returns the volume that is copied; nil for one that is gone and is restored.
+// copyable returns the source volume, or nil when a deleted volume is restored.
 func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName, action string) (*cluster.Volume, error) {
 	app, err := st.App(name)
 	if err != nil {
@@ -113,7 +113,7 @@ func copyable(st *cluster.State, name cluster.AppName, volume cluster.VolumeName
 	return v, nil
 }
 
-// nodeForCopy returns the node that was asked for, else that of the volume if it is up, else the freest one.
+// nodeForCopy returns the requested node, else the volume's node if it is up, else the node with the most room.
 func nodeForCopy(st *cluster.State, v *cluster.Volume, in api.CopyVolume) (node cluster.NodeID, err error) {
 	if in.Node != "" {
 		if node, err = control.NodeNamed(st, in.Node); err != nil {

@@ -66,7 +66,7 @@ type Job struct {
 	renew time.Time
 	// serves is the current image. A build that produces it again makes no release. The zero value releases any image.
 	serves cluster.Image
-	// resolve completes the job when its turn has come; nil for one that is complete.
+	// resolve fills in the job when its turn comes; nil if the job is already complete.
 	resolve func(*cluster.App) (Job, error)
 	// Keep is called before the release is created, and may refuse it. It may be nil.
 	Keep func() error

@@ -33,7 +33,7 @@ type Loads struct {
 	replicas map[cluster.AllocationID][]sample[cluster.ReplicaUsage]
 	traffic  map[cluster.AppName][]sample[traffic]
 	waiting  map[cluster.NodeID]waiting
-	// held has capacity 1: a router holds requests. Sent by recordWaiting, received by the autoscaler.
+	// held has capacity 1: a router holds requests. Sent by RecordWaiting, received by the autoscaler.
 	held chan struct{}
 }
 

@@ -14,7 +14,7 @@ import (
 // usageWindow is the period over which the usage API averages.
 const usageWindow = 5 * time.Second
 
-// usageService implements api.UsageService.
+// usageService reports the current load of nodes, apps and replicas.
 type usageService struct {
 	*control.Plane
 	loads *Loads

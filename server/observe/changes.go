@@ -15,7 +15,7 @@ import (
 // and each message makes clients reload.
 const changesInterval = 200 * time.Millisecond
 
-// changeService implements api.ChangeService.
+// changeService streams which apps have changed.
 type changeService struct{ *control.Plane }
 
 func (s *changeService) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {

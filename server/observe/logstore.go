@@ -266,7 +266,7 @@ func storesUnavailable(errs []error) error {
 		WithHint("try again in a few seconds").Wrap(err)
 }
 
-// outputService implements api.OutputService.
+// outputService searches the stored logs.
 type outputService struct{ *collector }
 
 func (s *outputService) SearchOutput(ctx context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {

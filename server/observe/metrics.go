@@ -23,7 +23,7 @@ import (
 // noApp is an invalid app name, which matches no series.
 const noApp = "-"
 
-// Metrics implements api.MetricsService, and http.Handler for Prometheus' HTTP API.
+// Metrics runs PromQL queries for the API, and serves Prometheus' HTTP API.
 type Metrics struct{ *collector }
 
 func (s *Metrics) Metrics(ctx context.Context, q api.MetricsQuery) ([]api.Series, error) {

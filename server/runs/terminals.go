@@ -19,7 +19,7 @@ import (
 // processRun is the process type in the names of one-off commands, as in "run.4711".
 const processRun cluster.ProcessType = "run"
 
-// terminalService implements api.TerminalService.
+// terminalService runs attached commands, file copies and port forwards in containers.
 type terminalService struct {
 	*control.Plane
 	oneOffs   *fleet.OneOffs

@@ -61,7 +61,7 @@ func compare(a, b row) int {
 		cmp.Compare(a.logRow["instance"], b.logRow["instance"]), cmp.Compare(a.logRow["_msg"], b.logRow["_msg"]))
 }
 
-// rows implements heap.Interface.
+// rows is a heap of log lines.
 type rows struct {
 	all    []row
 	newest bool
