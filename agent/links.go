@@ -15,7 +15,7 @@ import (
 
 // newGateway returns the gateway, wired to the agent. The gateway calls none of the functions before Run.
 func (a *Agent) newGateway() *gateway.Gateway {
-	a.carrier = &carrier.Client{Command: a.config.Carrier}
+	a.carrier = carrier.NewClient(a.config.Carrier)
 	return gateway.New(gateway.Config{
 		Node: a.config.Node().ID, Zone: a.config.Zone, Network: a.docker, Healthy: a.healthy,
 		Call: func(ctx context.Context, id cluster.NodeID, call gateway.Call) (*tls.Conn, error) {

@@ -16,6 +16,7 @@ import (
 
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 // errSilent ends a stream whose heartbeats have stopped.
@@ -105,13 +106,11 @@ func (c *Client) watch(ctx context.Context, q request, report func(Progress)) er
 				report(p)
 			}
 		})
-		if failed || cluster.KindOf(err) != cluster.KindUnavailable || ctx.Err() != nil || time.Since(heard) > watchAgain { // which is so, too, if there never was any news
+		silent := time.Since(heard) > watchAgain // also true if no event ever arrived
+		if failed || silent || cluster.KindOf(err) != cluster.KindUnavailable || ctx.Err() != nil {
 			return err
 		}
-		select {
-		case <-time.After(watchAgain / 50):
-		case <-ctx.Done():
-		}
+		_ = wait.Sleep(ctx, watchAgain/50) // the loop checks ctx
 	}
 }
 
@@ -186,7 +185,7 @@ func (c *Client) unreachable(ctx context.Context, err error) error {
 	case errors.As(err, &record), errors.Is(err, http.ErrSchemeMismatch):
 		return unavailable("tls", "the server at %s does not speak TLS", c.base.Host).WithHint("check the address and its port")
 	}
-	return unavailable("unreachable", "cannot reach the server at %s", c.base.Host).Because("%s", rootCause(err)).
+	return unavailable("unreachable", "cannot reach the server at %s", c.base.Host).Because("%s", RootCause(err)).
 		WithHint(c.startHint())
 }
 
@@ -216,18 +215,17 @@ func (c *Client) broken(ctx context.Context, err error) error {
 	err = c.unreachable(ctx, err)
 	if e := (*cluster.Error)(nil); errors.As(err, &e) && e.Code == "unreachable" {
 		return cluster.Errorf(cluster.KindUnavailable, "broken", "the connection to the server at %s broke", c.base.Host).
-			Because("%s", rootCause(e.Err)).WithHint("see what became of it with: paas status").Wrap(e.Err)
+			Because("%s", RootCause(e.Err)).WithHint("see what became of it with: paas status").Wrap(e.Err)
 	}
 	return err
 }
 
-// rootCause is the innermost error's text: "connection refused", without the
-// layers of addresses and verbs around it.
-func rootCause(err error) string {
+// RootCause returns the innermost error, such as "connection refused" without the operations and addresses around it.
+func RootCause(err error) error {
 	for {
 		inner := errors.Unwrap(err)
 		if inner == nil {
-			return err.Error()
+			return err
 		}
 		err = inner
 	}

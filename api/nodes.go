@@ -2,13 +2,18 @@ package api
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
 	"time"
 
+	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/wait"
 )
 
 // NodeService shows hosts and takes them in and out of service. A node is named by
@@ -234,4 +239,109 @@ func (c *Client) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
 // address it was reached at.
 func (c *Client) Join(ctx context.Context, in JoinRequest) (*Joined, error) {
 	return call[*Joined](ctx, c, request{method: http.MethodPost, path: "/v1/join", in: in})
+}
+
+const (
+	// enterRounds is the number of attempts with all servers of a join token. A server that is starting or has no
+	// leader may respond a second later.
+	enterRounds = 3
+	enterPause  = time.Second
+)
+
+// Enter joins the host with key to the cluster through the servers in j, in order, and returns its identity. It is
+// idempotent for the same key. Errors are *cluster.Error. dial opens the connections; nil means TCP.
+func Enter(
+	ctx context.Context, dial mesh.DialFunc, j identity.JoinString, key *identity.Key, in JoinRequest,
+) (*identity.Node, *Joined, error) {
+	csr, err := key.Request()
+	if err != nil {
+		return nil, nil, err
+	}
+	in.ID, in.Secret, in.CSR = j.ID, j.Secret, csr
+	for round := 1; ; round++ {
+		joined, err := enterAny(ctx, dial, j, in)
+		if err == nil {
+			n, err := entered(j, key, in, joined)
+			return n, joined, err
+		}
+		if cluster.KindOf(err) != cluster.KindUnavailable || round == enterRounds {
+			return nil, nil, err
+		}
+		if wait.Sleep(ctx, enterPause) != nil {
+			return nil, nil, err
+		}
+	}
+}
+
+// enterAny returns the first response from a server of the cluster.
+func enterAny(ctx context.Context, dial mesh.DialFunc, j identity.JoinString, in JoinRequest) (*Joined, error) {
+	var last error
+	for _, address := range j.Addresses {
+		joined, err := enterAt(ctx, dial, address, j, in)
+		if err == nil {
+			return joined, nil
+		}
+		if last = err; !elsewhere(err) {
+			return nil, err
+		}
+	}
+	return nil, last
+}
+
+// elsewhere reports whether another server may give a different result.
+func elsewhere(err error) bool {
+	var e *cluster.Error
+	return errors.As(err, &e) && (e.Kind == cluster.KindUnavailable || e.Code == identity.CodeStranger)
+}
+
+func enterAt(ctx context.Context, dial mesh.DialFunc, address string, j identity.JoinString, in JoinRequest) (*Joined, error) {
+	config := ClientConfig{URL: "https://" + address, TLS: j.ClientConfig()}
+	if dial != nil {
+		config.Dial = func(ctx context.Context) (net.Conn, error) { return dial(ctx, "tcp", address) }
+	}
+	c, err := NewClient(config)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	joined, err := c.Join(ctx, in)
+	var e *cluster.Error
+	if !errors.As(err, &e) {
+		return joined, err
+	}
+	var op *net.OpError
+	if errors.As(e.Err, &op) && op.Op == "remote error" { // TLS, but none that knows us
+		e.Code = "tls"
+	}
+	switch e.Code {
+	case "unreachable", "no_answer":
+		return nil, cluster.Errorf(e.Kind, e.Code, "cannot reach the server at %s", address).Because("%s", e.Reason).Wrap(e.Err).
+			WithHint("see whether it runs, and whether this host may connect to that port: a firewall may be between them\nif its address has changed, make another string on it: paas join create")
+	case "tls":
+		return nil, cluster.Errorf(e.Kind, e.Code, "no server of the cluster answers at %s", address).
+			Because("what answers there is something else").Wrap(e.Err).
+			WithHint("the address in the join string leads to something else than paas; make another string on a server: paas join create")
+	case identity.CodeStranger:
+		return nil, e.Because("at %s: %s", address, e.Reason)
+	}
+	return nil, e
+}
+
+// entered verifies the response against the request. The connection was authenticated, so a mismatch is a bug in the
+// server and is not retried.
+func entered(j identity.JoinString, key *identity.Key, in JoinRequest, joined *Joined) (*identity.Node, error) {
+	n, err := key.Node([]byte(joined.Chain))
+	if err != nil {
+		return nil, err
+	}
+	if n.ID != joined.Node || n.Role != in.Role || n.AuthorityFingerprint() != j.Fingerprint {
+		return nil, fmt.Errorf("join the cluster: asked to be a node of role %s, and became %s of authority %s", in.Role,
+			n, n.AuthorityFingerprint())
+	}
+	if now := time.Now(); now.After(n.NotAfter()) {
+		return nil, cluster.Errorf(cluster.KindUnavailable, "clock", "the certificate of this host is not good now").
+			Because("it ends at %s, and the clock of this host says %s", minute(n.NotAfter()), minute(now)).
+			WithHint("set this host's clock: sudo timedatectl set-ntp true")
+	}
+	return n, joined.Cluster.Validate()
 }

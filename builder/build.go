@@ -15,6 +15,7 @@ import (
 	"paas/builder/recipe"
 	"paas/builder/source"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 )
 
@@ -251,7 +252,7 @@ func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) 
 	s.tag = j.b.Endpoint().Address + "/" + repositoryOf(j.req.Key) + passingTag + identity.NewID()
 	s.stages = stagesRepository(j.b.config.Cluster) + ":" + string(j.req.Key) + "."
 	s.anew = !j.req.Renew.IsZero()
-	j.step("Building (%s in %s)", plain.Bytes(s.context.Bytes()), count(s.context.Len(), "file"))
+	j.step("Building (%s in %s)", plain.Bytes(s.context.Bytes()), format.Count(s.context.Len(), "file"))
 	defer j.untag(ctx, s.tag)
 	id, err := j.build(ctx, began, s)
 	if err != nil {
@@ -265,14 +266,6 @@ func (j *job) buildAndFinish(ctx context.Context, began time.Time, s buildSpec) 
 		return nil, fmt.Errorf("image %s is gone right after its build", id)
 	}
 	return j.finish(ctx, facts)
-}
-
-// count writes a number of things for people.
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // untag takes the build's own name away, also after a cancel: with it goes an

@@ -8,8 +8,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -57,7 +57,7 @@ func showHelp(_ context.Context, in *command.Invocation) error {
 func showCode(in *command.Invocation, code string) error {
 	page := codePage(code)
 	if page == "" {
-		e := cluster.Invalid("topic", "no error has the code %q", display.OneLine(code)).WithHint("list them: paas help codes")
+		e := cluster.Invalid("topic", "no error has the code %q", api.OneLine(code)).WithHint("list them: paas help codes")
 		if near := cluster.Nearest(code, codeNames()); len(near) > 0 {
 			e = e.Because("nearest: %s", near[0])
 		}

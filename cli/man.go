@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // writeManual writes a man page for each visible command and each topic, from the same data as the help.
@@ -23,15 +25,15 @@ func writeManual(in *command.Invocation, dir string) error {
 			section("DESCRIPTION", literal(text))
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return cluster.Invalid("man", "no manual pages were written").Because("%v", display.Innermost(err))
+		return cluster.Invalid("man", "no manual pages were written").Because("%v", api.RootCause(err))
 	}
 	for _, name := range slices.Sorted(maps.Keys(pages)) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(pages[name]), 0o644); err != nil {
-			return cluster.Invalid("man", "not all manual pages were written").Because("%v", display.Innermost(err))
+			return cluster.Invalid("man", "not all manual pages were written").Because("%v", api.RootCause(err))
 		}
 	}
 	return in.Print(map[string]any{"dir": dir, "pages": len(pages)}, func(o *display.Output) {
-		o.Done("%s are in %s", display.Counted(len(pages), "manual page"), dir)
+		o.Done("%s are in %s", format.Count(len(pages), "manual page"), dir)
 		o.Next("man -l " + display.ShellWord(filepath.Join(dir, "paas.1")))
 	})
 }

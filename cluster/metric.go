@@ -224,3 +224,11 @@ func (r *Reading) Add(name string, value float64) {
 	r.Names = append(r.Names, name)
 	r.Values = append(r.Values, value)
 }
+
+// BoolValue returns 1 for true and 0 for false, as the value of a metric.
+func BoolValue(is bool) float64 {
+	if is {
+		return 1
+	}
+	return 0
+}

@@ -100,7 +100,7 @@ func (p *pass) evaluateCanary(v *appView) (ended bool) {
 		p.stepCanary(v, cluster.CanaryEnds, Compared(&seen.New, &seen.Old, v.app.Current))
 		return true
 	}
-	p.wake(earlier(end, p.now.Add(canaryInterval)))
+	p.wake(Earlier(end, p.now.Add(canaryInterval)))
 	return false
 }
 

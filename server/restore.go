@@ -200,7 +200,7 @@ func (b *openedBackup) restore(ctx context.Context, l layout) (*Verified, error)
 	if err := l.adopt(b.backupHead, b.state, b.body); err != nil {
 		return nil, err
 	}
-	repos := &git.Repositories{Dir: l.git(), Hooks: l.hooks(), Log: slog.New(slog.DiscardHandler)}
+	repos := git.New(l.git(), l.hooks(), slog.New(slog.DiscardHandler))
 	return b.each(func(h partHead, body io.Reader) error {
 		switch h.Kind {
 		case partGit:

@@ -15,6 +15,8 @@ import (
 	"strconv"
 	"sync/atomic"
 	"time"
+
+	"paas/wait"
 )
 
 const (
@@ -92,7 +94,7 @@ func (p *Process) Close() error {
 // Run keeps the process running until ctx ends.
 func (p *Process) Run(ctx context.Context) error {
 	defer p.Close()
-	wait, deaths := restartFirst, 0
+	delay, deaths := restartFirst, 0
 	for ctx.Err() == nil {
 		began := time.Now()
 		err := p.runOnce(ctx)
@@ -100,21 +102,18 @@ func (p *Process) Run(ctx context.Context) error {
 			return nil
 		}
 		if time.Since(began) > stableTime {
-			wait, deaths = restartFirst, 0
+			delay, deaths = restartFirst, 0
 		}
 		deaths++
-		p.log.Warn("the process that keeps measurements ended and is started again", "err", err, "wait", wait, "said",
+		p.log.Warn("the process that keeps measurements ended and is started again", "err", err, "wait", delay, "said",
 			p.stderr.last())
 		if deaths >= crashesBeforeQuarantine {
 			if p.quarantineLogs() {
 				deaths = 0
 			}
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
-		}
-		wait = min(2*wait, restartLimit)
+		_ = wait.Sleep(ctx, delay) // the loop checks ctx
+		delay = min(2*delay, restartLimit)
 	}
 	return nil
 }

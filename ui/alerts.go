@@ -11,6 +11,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 const (
@@ -131,7 +132,7 @@ func showRule(ctx context.Context, v *visit) (*view, error) {
 		return nil, cluster.NotFound("alert", "there is no alert rule %s", name).WithHint("the page Alerts lists them")
 	}
 	r := all.Rules[i]
-	p := &rulePage{Heading: string(name), Rule: r, For: shortDuration(r.For), Severities: cluster.Severities(),
+	p := &rulePage{Heading: string(name), Rule: r, For: format.Duration(r.For), Severities: cluster.Severities(),
 		Fixed: name == cluster.AlertUnmeasured, Silences: silencesOf(all.Silences, name),
 		Labels: v.request.URL.Query().Get("labels")}
 	if !p.Fixed {
@@ -195,7 +196,7 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 	}
 	c := &confirmation{Question: "Save the rule " + string(name) + "?", Action: "/alerts/rules", Button: "Save",
 		Keep: "Save nothing", Back: "/alerts", Again: "/alerts/new",
-		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": shortDuration(r.For),
+		Fields: map[string]string{"rule": string(name), "query": r.Query, "for": format.Duration(r.For),
 			"severity": string(r.Severity), "summary": r.Summary}, Warning: unmeasuredText(found.Unmeasured)}
 	switch {
 	case found.Problem != "":
@@ -214,8 +215,8 @@ func checkRule(ctx context.Context, v *visit) (*view, error) {
 			afterText(r.For) + "."}, []changes{lines}
 	}
 	return confirm(v.clusterView("", "Alerts", "/alerts"), c,
-		fmt.Sprintf("paas alerts add %s --query %s --for %s --severity %s --summary %s", name, shellQuote(r.Query),
-			shortDuration(r.For), r.Severity, shellQuote(r.Summary))), nil
+		fmt.Sprintf("paas alerts add %s --query %s --for %s --severity %s --summary %s", name, format.ShellQuote(r.Query),
+			format.Duration(r.For), r.Severity, format.ShellQuote(r.Summary))), nil
 }
 
 func afterText(d time.Duration) string {
@@ -307,15 +308,4 @@ func addLabels(all map[string]string, text string) error {
 		}
 	}
 	return nil
-}
-
-// shortDuration formats d as users type it: "5m", not "5m0s".
-func shortDuration(d time.Duration) string {
-	text := d.String()
-	for _, end := range []struct{ long, short string }{{"m0s", "m"}, {"h0m", "h"}} {
-		if cut, ok := strings.CutSuffix(text, end.long); ok {
-			text = cut + end.short
-		}
-	}
-	return text
 }

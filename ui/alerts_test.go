@@ -62,15 +62,6 @@ func TestRuleFormsAreRead(t *testing.T) {
 	}
 }
 
-func TestDurationsAreShownAsTheyAreTyped(t *testing.T) {
-	for _, text := range []string{"30s", "5m", "10m", "1h", "10h", "1h30m", "1m30s", "24h", "0s"} {
-		d, err := time.ParseDuration(text)
-		if got := shortDuration(d); err != nil || got != text {
-			t.Errorf("%s is shown as %s (%v)", text, got, err)
-		}
-	}
-}
-
 func TestPagesShowNotifiedTargets(t *testing.T) {
 	a := &cluster.Alert{Told: map[cluster.TargetName]cluster.AlertNews{"ops": cluster.NewsBegun}}
 	ops, mail := api.AlertTargetInfo{AlertTarget: cluster.AlertTarget{Name: "ops"}},

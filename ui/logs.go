@@ -17,6 +17,7 @@ import (
 	"paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/wait"
 )
 
@@ -155,17 +156,14 @@ func showLogs(ctx context.Context, v *visit) (*view, error) {
 	page := v.appView(a, "logs", "Logs", "/logs")
 	page.Command = fmt.Sprintf("paas logs -a %s --since %s", a.Name, s.Since)
 	if s.Words != "" {
-		page.Command += " --query " + shellQuote(s.Words)
+		page.Command += " --query " + format.ShellQuote(s.Words)
 	}
 	if s.Level != "" {
-		page.Command += " --level " + shellQuote(s.Level)
+		page.Command += " --level " + format.ShellQuote(s.Level)
 	}
 	page.Request, page.Body = "/v1/apps/"+string(a.Name)+"/logs", p
 	return page, nil
 }
-
-// shellQuote quotes s as one shell word.
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 
 // isNotFound reports whether err has KindNotFound.
 func isNotFound(err error) bool { return cluster.KindOf(err) == cluster.KindNotFound }

@@ -278,9 +278,7 @@ func (s *shell) draw(ctx context.Context) error {
 		if err := s.sendUpdate(ctx, p); err != nil {
 			return err
 		}
-		select {
-		case <-time.After(frameEvery):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, frameEvery) != nil {
 			return ctx.Err()
 		}
 	}

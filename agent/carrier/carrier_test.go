@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 }
 
 func newClient(t *testing.T) *Client {
-	c := &Client{Command: []string{os.Args[0], "carry"}}
+	c := NewClient([]string{os.Args[0], "carry"})
 	t.Cleanup(c.Close)
 	return c
 }

@@ -37,12 +37,14 @@ type Order struct {
 
 // Client starts a carrier when one is needed, and passes connections to it. It is safe for concurrent use.
 type Client struct {
-	// Command runs Serve on its standard input.
-	Command []string
+	command []string
 
 	mu     sync.Mutex
 	orders *net.UnixConn // nil while there is no carrier; guarded by mu
 }
+
+// NewClient returns a Client that starts carriers with command, which must run Serve on its standard input.
+func NewClient(command []string) *Client { return &Client{command: command} }
 
 // orderTime limits the wait for an unresponsive carrier, which is then replaced.
 const orderTime = 5 * time.Second
@@ -100,7 +102,7 @@ func (c *Client) send(message, rights []byte) error {
 }
 
 func (c *Client) start() error {
-	if len(c.Command) == 0 {
+	if len(c.command) == 0 {
 		return errors.New("no command is known for it")
 	}
 	pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_SEQPACKET|unix.SOCK_CLOEXEC, 0)
@@ -110,7 +112,7 @@ func (c *Client) start() error {
 	ours, theirs := os.NewFile(uintptr(pair[0]), "carrier"), os.NewFile(uintptr(pair[1]), "agent")
 	defer ours.Close()
 	defer theirs.Close()
-	cmd := exec.Command(c.Command[0], c.Command[1:]...)
+	cmd := exec.Command(c.command[0], c.command[1:]...)
 	cmd.Args[0] = "paas" // shown in process lists
 	cmd.Stdin, cmd.Dir, cmd.Env = theirs, "/", []string{}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // Ctrl-C and signals to the agent's group do not reach it

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -74,9 +75,7 @@ func New(c Config) *Checker {
 func (c *Checker) Run(ctx context.Context) error {
 	for {
 		c.startTests(ctx)
-		select {
-		case <-time.After(interval):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, interval) != nil {
 			return nil
 		}
 	}

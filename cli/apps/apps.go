@@ -216,7 +216,7 @@ func whyNot(dir, root string) string {
 	if name == "" {
 		why = "an app's name begins with a letter from a to z"
 	}
-	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", display.OneLine(folder), why)
+	return fmt.Sprintf("The app cannot be named after the folder %s: %s. Another name is made up.", api.OneLine(folder), why)
 }
 
 func updateApp(ctx context.Context, in *command.Invocation) error {

@@ -99,7 +99,7 @@ func explainAutoscale(ctx context.Context, in *command.Invocation) error {
 		}
 		for _, a := range list {
 			o.Printf("%s has %d of %d to %d replicas: %s\n", a.Type, a.Replicas, a.At(time.Now()).Min, a.Max,
-				display.OneLine(a.Why))
+				api.OneLine(a.Why))
 		}
 	})
 }

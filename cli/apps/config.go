@@ -83,8 +83,8 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if i > 0 && strings.Contains(words[i-1], "=") {
 				before, _, _ := strings.Cut(words[i-1], "=")
 				return nil, cluster.Invalid("config", "nothing was set").
-					Because("the word after %s=… is no KEY=VALUE", display.OneLine(before)).
-					WithHint("put a value with blanks in quotes: paas config set " + display.OneLine(before) + "='…'")
+					Because("the word after %s=… is no KEY=VALUE", api.OneLine(before)).
+					WithHint("put a value with blanks in quotes: paas config set " + api.OneLine(before) + "='…'")
 			}
 			if err := cluster.ValidateConfigKey(key); err != nil {
 				return nil, err // no value would mend it
@@ -93,7 +93,7 @@ func parseAssignments(words []string, stdin io.Reader) (map[string]cluster.Redac
 			if len(words) > 1 && cluster.AppName(key).Validate() == nil {
 				hint += "\nor, if it is an app: paas config set KEY=VALUE -a " + key
 			}
-			return nil, cluster.Invalid("config", "%s is invalid", display.OneLine(key)).
+			return nil, cluster.Invalid("config", "%s is invalid", api.OneLine(key)).
 				Because("a variable has the form KEY=VALUE").WithHint(hint)
 		}
 		if err := cluster.ValidateConfigKey(key); err != nil {

@@ -114,7 +114,7 @@ func replicaRows(o *display.Output, list *api.ProcessList, now time.Time) [][]st
 		}
 		rows = append(rows, []string{a.Instance, a.Release.String(), a.NodeName, a.Zone,
 			o.State(allocationState(&a, now)), up, fmt.Sprint(a.Observed.Restarts),
-			display.OneLine(cmp.Or(a.Observed.Reason, LastEnd(&a.Observed, now)))})
+			api.OneLine(cmp.Or(a.Observed.Reason, LastEnd(&a.Observed, now)))})
 	}
 	return rows
 }

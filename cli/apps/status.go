@@ -15,6 +15,7 @@ import (
 	"paas/cli/observe"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // StatusVerb returns the command "paas status".
@@ -50,7 +51,7 @@ func showStatus(ctx context.Context, in *command.Invocation) error {
 			nodes = o.State(display.Bad, fmt.Sprintf("%d of %d up", s.NodesUp, s.Nodes))
 		}
 		fields := [][2]string{{"Cluster", string(s.ID)}, {"Server", in.Target.Server + "  " + s.Version}, {"Nodes", nodes},
-			{"Leader", fmt.Sprintf("%s  (%s, index %d)", leader, display.Counted(s.Servers, "server"), s.Index)},
+			{"Leader", fmt.Sprintf("%s  (%s, index %d)", leader, format.Count(s.Servers, "server"), s.Index)},
 			{"Apps", fmt.Sprintf("%d  at %s", s.Apps, s.Ports().URL("APP."+s.Domain))}}
 		for _, low := range s.LowSpace {
 			g := display.Warn
@@ -127,7 +128,7 @@ func tellDeployment(in *command.Invocation, app *api.AppInfo, list *api.ProcessL
 	}
 	in.Out.Warnf("%s is being deployed for %s", x.Release, display.Age(time.Since(x.CreatedAt)))
 	for _, w := range waits {
-		in.Out.Notef("    %s\n", display.OneLine(w))
+		in.Out.Notef("    %s\n", api.OneLine(w))
 	}
 	in.Out.Next("paas deployments watch "+string(x.ID)+" -a "+string(app.Name),
 		"paas deployments cancel "+string(x.ID)+" -a "+string(app.Name))
@@ -141,7 +142,7 @@ func tellFailed(in *command.Invocation, app *api.AppInfo) {
 	}
 	why := ""
 	if x.Failure != nil {
-		why = ": " + display.OneLine(x.Failure.Message)
+		why = ": " + api.OneLine(x.Failure.Message)
 	}
 	in.Out.Warnf("%s %s%s (%s)", x.Release, x.Fate(), why, display.Ago(x.FinishedAt))
 	in.Out.Next(fmt.Sprintf("paas logs --release %s -a %s", x.Release, app.Name),
@@ -154,6 +155,6 @@ func releaseText(app *api.AppInfo) string {
 		return "no release yet"
 	}
 	r := app.Release
-	what := display.OneLine(r.Description)
+	what := api.OneLine(r.Description)
 	return fmt.Sprintf("%s (%s, %s, %s)", r.Version, what, r.CreatedBy, display.Ago(r.CreatedAt))
 }

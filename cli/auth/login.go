@@ -198,7 +198,7 @@ func chainOf(ctx context.Context, at *url.URL) ([]*x509.Certificate, error) {
 	conn, err := d.DialContext(ctx, "tcp", at.Host)
 	if err != nil {
 		return nil, cluster.Errorf(cluster.KindUnavailable, "unreachable", "cannot reach the server at %s", at.Host).
-			Because("%v", display.Innermost(err)).WithHint("check the address and the firewall").Wrap(err)
+			Because("%v", api.RootCause(err)).WithHint("check the address and the firewall").Wrap(err)
 	}
 	defer conn.Close()
 	chain := conn.(*tls.Conn).ConnectionState().PeerCertificates

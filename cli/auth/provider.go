@@ -3,7 +3,6 @@ package auth
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -11,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 func providerVerb() *command.Verb {
@@ -57,7 +57,7 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 		}
 		o.Notef("The cluster has no identity provider. Make a client for paas at one, and allow there\nthe redirect addresses that you use:\n")
 		for _, address := range p.Redirects {
-			o.Printf("%s\n", display.OneLine(address))
+			o.Printf("%s\n", api.OneLine(address))
 		}
 		o.Next("paas users provider set URL --client-id ID --client-secret - --default viewer")
 	})
@@ -65,10 +65,10 @@ func showProvider(ctx context.Context, in *command.Invocation) error {
 
 // printProvider prints p and the values to enter at the provider.
 func printProvider(o *display.Output, p *api.ProviderInfo) {
-	rows := [][]string{{"name", display.OneLine(p.Name)}, {"address", display.OneLine(p.Issuer)},
-		{"client ID", display.OneLine(p.ClientID)}}
+	rows := [][]string{{"name", api.OneLine(p.Name)}, {"address", api.OneLine(p.Issuer)},
+		{"client ID", api.OneLine(p.ClientID)}}
 	for _, g := range p.Groups {
-		rows = append(rows, []string{"group " + display.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
+		rows = append(rows, []string{"group " + api.OneLine(g.Group), strings.TrimPrefix(g.String(), g.Group+"=")})
 	}
 	others := "not let in, unless invited"
 	if p.Default > cluster.RoleNone {
@@ -77,20 +77,11 @@ func printProvider(o *display.Output, p *api.ProviderInfo) {
 	if len(p.Domains) > 0 {
 		others += " with an email address of " + strings.Join(p.Domains, ", ")
 	}
-	rows = append(rows, []string{"others", others}, []string{"logged in for", shortSpan(p.Session)})
+	rows = append(rows, []string{"others", others}, []string{"logged in for", format.Duration(p.Session)})
 	for _, address := range p.Redirects {
-		rows = append(rows, []string{"redirect address", display.OneLine(address)})
+		rows = append(rows, []string{"redirect address", api.OneLine(address)})
 	}
 	o.Table([]string{"PROVIDER", ""}, rows)
-}
-
-// shortSpan formats d without trailing zero units: 24h.
-func shortSpan(d time.Duration) string {
-	text := strings.TrimSuffix(d.String(), "0s")
-	if trimmed, ok := strings.CutSuffix(text, "h0m"); ok {
-		return trimmed + "h"
-	}
-	return text
 }
 
 func setProvider(ctx context.Context, in *command.Invocation) error {
@@ -125,7 +116,7 @@ func setProvider(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(p, func(o *display.Output) {
-		o.Done("people can sign in through %s; allow there the redirect addresses that they use", display.OneLine(p.Name))
+		o.Done("people can sign in through %s; allow there the redirect addresses that they use", api.OneLine(p.Name))
 		printProvider(o, p)
 	})
 }

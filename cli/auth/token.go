@@ -47,7 +47,7 @@ func createToken(ctx context.Context, in *command.Invocation) error {
 	t := api.CreateToken{Name: cmp.Or(in.Arg(0), in.String("name")), TTL: ttl}
 	if flag := in.String("name"); flag != "" && flag != t.Name {
 		return cluster.Invalid("token_name", "no token is made").
-			Because("two names are given: %s and %s", display.OneLine(t.Name), display.OneLine(flag)).
+			Because("two names are given: %s and %s", api.OneLine(t.Name), api.OneLine(flag)).
 			WithHint("give one of them: paas token create NAME")
 	}
 	if err := t.Scope.UnmarshalText([]byte(in.String("scope"))); err != nil || t.Scope == cluster.ScopeNone {

@@ -78,7 +78,7 @@ func listUsers(ctx context.Context, in *command.Invocation) error {
 
 // loginText describes how a user can log in.
 func loginText(u *api.UserInfo) string {
-	with := display.OneLine(u.LogsInWith())
+	with := api.OneLine(u.LogsInWith())
 	switch {
 	case with != "":
 		return with

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/api"
 	"paas/builder/detect"
 	"paas/cli/display"
 	"paas/cluster"
@@ -121,7 +122,7 @@ func AppOfManifest(dir string) (cluster.AppName, string, error) {
 			}
 		} else if err != nil {
 			return "", "", unreadManifest(cluster.Invalid("paas.toml", "paas.toml cannot be read").
-				Because("%v", display.Innermost(err)))
+				Because("%v", api.RootCause(err)))
 		}
 		if top == "" || dir == top || dir == filepath.Dir(dir) {
 			return "", "", nil
@@ -251,7 +252,7 @@ func (in *Invocation) ChooseApp(ctx context.Context) error {
 	}
 	if in.String("remote") != "" {
 		return cluster.Invalid("app", "an app and a git remote are named: %s and %s", name,
-			display.OneLine(in.String("remote"))).WithHint("name one of them")
+			api.OneLine(in.String("remote"))).WithHint("name one of them")
 	}
 	in.App, in.Source = cluster.AppName(name), "argument"
 	return in.App.Validate()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -73,8 +74,8 @@ func onlyApp(a ParsedLine) (ParsedLine, error) {
 		case at < 0:
 			continue
 		case len(values) > 1 && (name == "remote" || !a.Verb.SeveralApps):
-			return a, cluster.Invalid("app", "two apps are named: %s and %s", display.OneLine(values[0]),
-				display.OneLine(values[1])).
+			return a, cluster.Invalid("app", "two apps are named: %s and %s", api.OneLine(values[0]),
+				api.OneLine(values[1])).
 				Because("paas %s is about one", a.Verb.Path()).
 				WithHint("name one of them: --" + name + " " + display.ShellWord(values[0]))
 		}

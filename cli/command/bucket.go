@@ -5,7 +5,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/cli/display"
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -26,8 +26,8 @@ func (in *Invocation) BucketAt(url string) (*cluster.Bucket, cluster.Redacted, e
 	if name := in.String("ca"); name != "" {
 		pem, err := os.ReadFile(name)
 		if err != nil {
-			return nil, "", cluster.Invalid("ca", "%s cannot be read", display.OneLine(name)).
-				Because("%v", display.Innermost(err)).WithHint("name a PEM file")
+			return nil, "", cluster.Invalid("ca", "%s cannot be read", api.OneLine(name)).
+				Because("%v", api.RootCause(err)).WithHint("name a PEM file")
 		}
 		bucket.CA = string(pem)
 	}

@@ -4,6 +4,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -14,7 +15,7 @@ const DevContext = "dev"
 // ValidatePath rejects a path with a NUL byte, before Docker does so with a less clear error.
 func ValidatePath(flag, path string) error {
 	if strings.ContainsRune(path, 0) {
-		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", display.OneLine(path))
+		return cluster.Invalid(flag, "--%s names no file", flag).Because("%q holds a NUL byte", api.OneLine(path))
 	}
 	return nil
 }

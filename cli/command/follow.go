@@ -81,7 +81,7 @@ func (in *Invocation) CheckWait() error {
 	case "", "auto", "tty", "plain", "json":
 		return nil
 	default:
-		return cluster.Invalid("progress", "--progress %s is not known", display.OneLine(form)).
+		return cluster.Invalid("progress", "--progress %s is not known", api.OneLine(form)).
 			WithHint("use: auto, tty, plain or json")
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"paas/api"
 	"paas/builder/plain"
-	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -20,7 +20,7 @@ func OpenInput(name string, stdin io.Reader) (io.ReadCloser, error) {
 	}
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, cluster.NotFound("file", "%s cannot be read", display.OneLine(name)).Because("%v", display.Innermost(err))
+		return nil, cluster.NotFound("file", "%s cannot be read", api.OneLine(name)).Because("%v", api.RootCause(err))
 	}
 	return f, nil
 }
@@ -87,15 +87,15 @@ const maxCertificateFile = 256 << 10
 
 // ReadCertificateFile reads a certificate or key file of at most 256 KiB.
 func ReadCertificateFile(name string) ([]byte, error) {
-	bad := cluster.Invalid("certificate_file", "%s cannot be read", display.OneLine(name))
+	bad := cluster.Invalid("certificate_file", "%s cannot be read", api.OneLine(name))
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, bad.Because("%v", display.Innermost(err))
+		return nil, bad.Because("%v", api.RootCause(err))
 	}
 	defer func() { _ = f.Close() }()
 	text, err := io.ReadAll(io.LimitReader(f, maxCertificateFile+1))
 	if err != nil {
-		return nil, bad.Because("%v", display.Innermost(err))
+		return nil, bad.Because("%v", api.RootCause(err))
 	}
 	if len(text) > maxCertificateFile {
 		return nil, bad.Because("it is larger than any certificate")
@@ -115,7 +115,7 @@ func ParseDays(s string) (time.Duration, error) {
 		d, err = time.ParseDuration(rest)
 	}
 	if err != nil || d < 0 || n == 0 && d == 0 {
-		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", display.OneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
+		return 0, cluster.Invalid("ttl", "--ttl %s is not a time", api.OneLine(s)).WithHint("write it as 90d, 36h or 1d12h")
 	}
 	return time.Duration(n)*24*time.Hour + d, nil
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"paas/api"
 	"paas/cli/display"
 	"paas/cluster"
 )
@@ -64,8 +65,8 @@ func (in *Invocation) checkHandover(ctx context.Context) error {
 		}
 		return out
 	}
-	return cluster.Invalid("arguments", "%s stands after the command: nothing was run", display.OneLine(given)).
-		Because("everything from %s on belongs to the command", display.OneLine(command[0])).
+	return cluster.Invalid("arguments", "%s stands after the command: nothing was run", api.OneLine(given)).
+		Because("everything from %s on belongs to the command", api.OneLine(command[0])).
 		WithHint("if it is meant for paas: " + line(" "+m.flag+" "+display.ShellWord(m.value), rest) +
 			"\nif it is the command's own: " + line("", command))
 }

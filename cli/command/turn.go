@@ -57,7 +57,7 @@ func (in *Invocation) tellTurn(ctx context.Context, giveUp func()) {
 		if told = id; in.Duration("timeout") > 0 {
 			over = limit.C
 		}
-		in.Out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", display.OneLine(ahead.What),
+		in.Out.Notef("Another deploy is in progress; waiting for %s …\n  to end it: %s\n", api.OneLine(ahead.What),
 			ahead.Cancel)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -45,7 +46,7 @@ func listBuilds(ctx context.Context, in *command.Invocation) error {
 				note = b.Failure
 			}
 			rows = append(rows, []string{string(b.ID), o.State(buildState(b.State)), b.Method, shortHash(b.Commit),
-				display.ShortDuration(took), display.Ago(b.CreatedAt), display.OneLine(note), baseText(b.Bases)})
+				display.ShortDuration(took), display.Ago(b.CreatedAt), api.OneLine(note), baseText(b.Bases)})
 		}
 		if len(rows) == 0 {
 			o.Notef("No builds yet.\n")
@@ -68,7 +69,7 @@ func baseText(bases []cluster.Base) string {
 	if more := len(bases) - 1; more > 0 {
 		text += fmt.Sprintf(" +%d", more)
 	}
-	return display.OneLine(text)
+	return api.OneLine(text)
 }
 
 func buildState(s cluster.BuildState) (display.Glyph, string) {

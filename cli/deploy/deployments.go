@@ -44,9 +44,9 @@ func listDeployments(ctx context.Context, in *command.Invocation) error {
 			if !d.FinishedAt.IsZero() {
 				took = d.FinishedAt.Sub(d.CreatedAt)
 			}
-			why := display.OneLine(d.Canary)
+			why := api.OneLine(d.Canary)
 			if d.Failure != nil {
-				why = display.OneLine(d.Failure.Message)
+				why = api.OneLine(d.Failure.Message)
 			}
 			rows = append(rows, []string{string(d.ID), o.State(deploymentState(d.State)), display.VersionText(d.From),
 				display.VersionText(d.Release), display.ShortDuration(took), display.Ago(d.CreatedAt), why})

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // gitHead is the hash of the work tree's commit, and whether files differ from it.
@@ -119,11 +119,11 @@ func helperCommand(in *command.Invocation) (string, error) {
 	}
 	helper := "!"
 	if files, err := command.OpenSettings(in.Env); err == nil && in.Env("PAAS_HOME") != "" {
-		helper += "PAAS_HOME=" + display.ShellQuote(files.Dir) + " "
+		helper += "PAAS_HOME=" + format.ShellQuote(files.Dir) + " "
 	}
-	helper += display.ShellQuote(exe) + " git-credential"
+	helper += format.ShellQuote(exe) + " git-credential"
 	if in.Target.Name != "" {
-		helper += " --context " + display.ShellQuote(in.Target.Name)
+		helper += " --context " + format.ShellQuote(in.Target.Name)
 	}
 	return helper, nil
 }

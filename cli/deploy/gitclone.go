@@ -139,10 +139,10 @@ func createCloneDir(dir string) (made bool, err error) {
 	case err == nil:
 		return false, nil
 	case !errors.Is(err, os.ErrNotExist):
-		return false, cluster.Invalid("folder", "%s cannot be used", dir).Because("%v", display.Innermost(err))
+		return false, cluster.Invalid("folder", "%s cannot be used", dir).Because("%v", api.RootCause(err))
 	}
 	if err := os.MkdirAll(dir, 0o777); err != nil {
-		return false, cluster.Invalid("folder", "%s cannot be made", dir).Because("%v", display.Innermost(err))
+		return false, cluster.Invalid("folder", "%s cannot be made", dir).Because("%v", api.RootCause(err))
 	}
 	return true, nil
 }

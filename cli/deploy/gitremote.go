@@ -40,7 +40,7 @@ var remoteNameRE = cluster.Pattern(`^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$`)
 func RemoteName(in *command.Invocation) (string, error) {
 	name := in.String("remote")
 	if !remoteNameRE().MatchString(name) {
-		return "", cluster.Invalid("remote", "remote name %q is not valid", display.OneLine(name)).
+		return "", cluster.Invalid("remote", "remote name %q is not valid", api.OneLine(name)).
 			Because("a name is 1 to 63 letters, digits, '_' and '-', and starts with a letter or digit")
 	}
 	return name, nil

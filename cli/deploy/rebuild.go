@@ -139,7 +139,7 @@ func printRebuilt(o *display.Output, all []rebuildResult) {
 				note += ": " + one.Error.Reason
 			}
 		}
-		rows = append(rows, []string{string(one.App), o.State(glyphs[one.State], one.State), release, display.OneLine(note)})
+		rows = append(rows, []string{string(one.App), o.State(glyphs[one.State], one.State), release, api.OneLine(note)})
 	}
 	o.Table([]string{"APP", "STATE", "RELEASE", "NOTE"}, rows)
 }

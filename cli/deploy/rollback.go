@@ -76,7 +76,7 @@ func showRollback(ctx context.Context, in *command.Invocation, to *cluster.Relea
 // rollbackLines describes the changes from release now, which may be nil, to release to. It names config keys but not
 // their secret values.
 func rollbackLines(now, to *cluster.Release) []string {
-	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, display.OneLine(to.Description), to.CreatedBy,
+	lines := []string{fmt.Sprintf("to      %s  %s  by %s, %s", to.Version, api.OneLine(to.Description), to.CreatedBy,
 		display.Ago(to.CreatedAt))}
 	if now == nil {
 		return lines

@@ -1,16 +1,15 @@
 package display
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
 
-	"paas/api"
 	"paas/builder/plain"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Age formats a duration in its largest unit.
@@ -53,9 +52,6 @@ func Join[T ~string](items []T) string {
 	return strings.Join(out, ", ")
 }
 
-// ShellQuote makes s one word of a POSIX shell.
-func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
-
 // ShellWord returns s as a shell word, quoted only if necessary.
 func ShellWord(s string) string {
 	plain := func(r rune) bool {
@@ -64,22 +60,8 @@ func ShellWord(s string) string {
 	if s != "" && !strings.ContainsFunc(s, func(r rune) bool { return !plain(r) }) {
 		return s
 	}
-	return ShellQuote(s)
+	return format.ShellQuote(s)
 }
-
-// Innermost is the cause without the layers of verbs and addresses around it.
-func Innermost(err error) error {
-	for {
-		inner := errors.Unwrap(err)
-		if inner == nil {
-			return err
-		}
-		err = inner
-	}
-}
-
-// OneLine is text that an app or a server made up, on one line.
-func OneLine(s string) string { return api.OneLine(s) }
 
 // ShortDuration formats d with a precision that suits its size.
 func ShortDuration(d time.Duration) string {
@@ -92,14 +74,6 @@ func ShortDuration(d time.Duration) string {
 		return d.Round(100 * time.Millisecond).String()
 	}
 	return d.Round(time.Second).String()
-}
-
-// Counted is n of noun, whose plural has an s.
-func Counted(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // IsAre returns the verb that agrees with a count of n.

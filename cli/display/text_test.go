@@ -1,10 +1,14 @@
 package display
 
-import "testing"
+import (
+	"testing"
+
+	"paas/cluster/format"
+)
 
 func TestShellQuote(t *testing.T) {
 	for in, want := range map[string]string{"/a b": `'/a b'`, "it's": `'it'\''s'`, "$(x)": `'$(x)'`} {
-		if got := ShellQuote(in); got != want {
+		if got := format.ShellQuote(in); got != want {
 			t.Errorf("%q became %s", in, got)
 		}
 	}

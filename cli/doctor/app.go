@@ -34,7 +34,7 @@ func checkApps(ctx context.Context, in *command.Invocation, t *command.Target, c
 	i := slices.IndexFunc(apps, func(a api.AppInfo) bool { return a.Name == found.App })
 	if i < 0 {
 		return []display.Finding{display.Warning("app", "see which there are: paas apps",
-			"there is no app %s in the cluster, or not for you; %s names it", display.OneLine(string(found.App)), found.Source),
+			"there is no app %s in the cluster, or not for you; %s names it", api.OneLine(string(found.App)), found.Source),
 			probeApps(ctx, apps, s)}
 	}
 	out := []display.Finding{probeApps(ctx, apps[i:i+1], s)}
@@ -75,7 +75,7 @@ func probeApps(ctx context.Context, infos []api.AppInfo, s *api.ClusterStatus) d
 		res, err := apps.EdgeClient(s.EdgeCA).Do(req)
 		if err != nil {
 			return display.Broken("apps", cluster.Errorf(cluster.KindUnavailable, "app", "%s does not answer", a.URL).
-				Because("%v", display.Innermost(err)).
+				Because("%v", api.RootCause(err)).
 				WithHint("see: paas status -a "+string(a.Name)+"\nand whether its name leads to a router of the cluster"))
 		}
 		_ = res.Body.Close() // a response to HEAD has no body

@@ -18,6 +18,7 @@ import (
 	"paas/cli/host"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // Verb returns the command "paas doctor".
@@ -50,7 +51,7 @@ func doctor(ctx context.Context, in *command.Invocation) error {
 			if g == display.Warn {
 				mark = o.OutStyle.Yellow(string(g))
 			}
-			o.Printf("  %s %s\n", mark, display.OneLine(f.Text))
+			o.Printf("  %s %s\n", mark, api.OneLine(f.Text))
 			if f.Do != "" {
 				o.Printf("      %s\n", strings.ReplaceAll(f.Do, "\n", "\n      "))
 			}
@@ -179,7 +180,7 @@ func checkServer(ctx context.Context, in *command.Invocation, t *command.Target,
 	}
 	if s.NodesUp < s.Nodes {
 		out = append(out, display.Warning("nodes", "see which: paas nodes", "%s %s down",
-			display.Counted(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
+			format.Count(s.Nodes-s.NodesUp, "node"), display.IsAre(s.Nodes-s.NodesUp)))
 	}
 	if all, err := c.Volumes(ctx, ""); err == nil { // else the token may see none
 		out = append(out, apps.JudgeVolumes(all)...)

@@ -131,7 +131,7 @@ func judgeDomain(host cluster.Hostname, record string, found []netip.Addr, err e
 	if err != nil || len(found) == 0 {
 		why := "it has no A or AAAA record"
 		if err != nil {
-			why = fmt.Sprint(display.Innermost(err))
+			why = fmt.Sprint(api.RootCause(err))
 		}
 		return display.Broken("domains", cluster.Errorf(cluster.KindUnavailable, "dns", "%s leads nowhere", host).
 			Because("%s", why).

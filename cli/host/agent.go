@@ -214,7 +214,7 @@ func hostLabels(words []string) (map[string]string, error) {
 	for _, w := range words {
 		key, value, found := strings.Cut(w, "=")
 		if !found {
-			return nil, cluster.Invalid("label", "--label %s has no value", display.OneLine(w)).
+			return nil, cluster.Invalid("label", "--label %s has no value", api.OneLine(w)).
 				WithHint("write it as --label disk=ssd")
 		}
 		if err := errors.Join(cluster.ValidateLabel("label", key), cluster.ValidateLabel("label value", value)); err != nil {

@@ -14,6 +14,7 @@ import (
 	"paas/cli/display"
 	"paas/cli/storage"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/server"
 )
 
@@ -96,7 +97,7 @@ func withImages(v *server.Verified) string {
 	if v.Images+v.Repositories == 0 {
 		return ""
 	}
-	text := ", with " + display.Counted(v.Images, "image") + " and "
+	text := ", with " + format.Count(v.Images, "image") + " and "
 	if v.Repositories == 1 {
 		return text + "1 git repository"
 	}
@@ -153,7 +154,7 @@ func verifyBackup(ctx context.Context, in *command.Invocation) error {
 		if !h.NewestEvent.IsZero() {
 			newest = ", newest event of " + h.NewestEvent.Local().Format(time.DateTime)
 		}
-		o.Done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, display.Counted(h.Apps, "app"),
+		o.Done("whole: cluster %s, %s%s, state at index %d, %d bytes%s", h.Cluster, format.Count(h.Apps, "app"),
 			newest, h.Index, h.Bytes, withImages(h))
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/server"
 )
@@ -90,7 +91,7 @@ func verifyBucket(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(b, func(o *display.Output) {
-		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, display.Counted(b.Apps, "app"),
+		o.Done("whole: backup %s of cluster %s, %s%s", b.Backup.ID, b.Cluster, format.Count(b.Apps, "app"),
 			withImages(b.Verified))
 		printBucketContents(o, b)
 	})
@@ -128,7 +129,7 @@ func restoreBucket(ctx context.Context, in *command.Invocation, dir, url string)
 		Data string `json:"data"`
 		*server.BucketBackup
 	}{dir, b}, func(o *display.Output) {
-		o.Done("%s holds backup %s, %s%s", dir, b.Backup.ID, display.Counted(b.Apps, "app"), withImages(b.Verified))
+		o.Done("%s holds backup %s, %s%s", dir, b.Backup.ID, format.Count(b.Apps, "app"), withImages(b.Verified))
 		printBucketContents(o, b)
 		if len(b.Volumes) > 0 {
 			o.Notef("The server waits %s for hosts that still have these volumes, and then restores the others from the bucket.\n", from.Wait)

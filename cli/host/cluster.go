@@ -133,7 +133,7 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 		return fmt.Errorf("find %s: %w", in.String("data"), err)
 	}
 	if !command.IsDataDir(dir) {
-		return cluster.NotFound("data", "%s holds no server", display.OneLine(dir)).
+		return cluster.NotFound("data", "%s holds no server", api.OneLine(dir)).
 			WithHint("name the data directory of one that is left: --data DIR")
 	}
 	lock, err := command.LockData(dir)
@@ -146,7 +146,7 @@ func recoverCluster(ctx context.Context, in *command.Invocation) error {
 			return err
 		}
 	}
-	if err := in.Confirm(ctx, "The server in "+display.OneLine(dir)+
+	if err := in.Confirm(ctx, "The server in "+api.OneLine(dir)+
 		" becomes the only one; all others are removed. Go on?"); err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	dockerapi "github.com/docker/docker/api"
 	"github.com/docker/docker/client"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -154,7 +155,7 @@ func (f *engineFacts) trouble() *cluster.Error {
 		return unusable("Docker Engine is not installed").Because("there is no dockerd, and no %s", f.Socket).
 			WithHint("install it: sudo apt-get install docker.io").Wrap(f.Dial)
 	case f.Dial != nil:
-		return unusable("Docker Engine does not run").Because("%s: %v", f.Socket, display.Innermost(f.Dial)).
+		return unusable("Docker Engine does not run").Because("%s: %v", f.Socket, api.RootCause(f.Dial)).
 			WithHint("start it: sudo systemctl start docker\nif it does not stay: sudo journalctl -u docker").Wrap(f.Dial)
 	case f.Ask != nil:
 		return unusable("Docker Engine does not answer").Because("%v", f.Ask).

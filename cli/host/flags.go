@@ -11,10 +11,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/builder"
 	"paas/builder/plain"
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cluster"
 	"paas/router"
 )
@@ -28,7 +28,7 @@ func useHTTP3(in *command.Invocation, addr string) (bool, error) {
 	if err == nil {
 		return true, c.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", display.Innermost(err)).
+	e := cluster.Conflict("port", "cannot listen for HTTP/3 on %s/udp", addr).Because("%v", api.RootCause(err)).
 		WithHint("choose another address: --https ADDRESS\nor go without HTTP/3: leave --http3 out").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
@@ -73,7 +73,7 @@ func buildLimits(in *command.Invocation) (builder.Limits, error) {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < leastBuildMemory {
 			return l, cluster.Invalid("build-memory", "--build-memory %s is no amount of memory from 64M",
-				display.OneLine(text)).WithHint("write it as 2G or 512M")
+				api.OneLine(text)).WithHint("write it as 2G or 512M")
 		}
 		l.MemoryBytes = n
 	}
@@ -95,7 +95,7 @@ func offeredPorts(in *command.Invocation) ([]uint16, error) {
 		part = strings.TrimSpace(part)
 		n, err := strconv.ParseUint(part, 10, 16)
 		if err != nil || n == 0 {
-			return nil, cluster.Invalid("offer", "--offer %q is no port", display.OneLine(part)).
+			return nil, cluster.Invalid("offer", "--offer %q is no port", api.OneLine(part)).
 				WithHint("write ports with commas between: --offer 3128,5432")
 		}
 		out = append(out, uint16(n))

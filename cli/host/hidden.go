@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/agent/carrier"
+	"paas/api"
 	"paas/builder/site"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -39,7 +40,7 @@ func ServeStaticVerb() *command.Verb {
 				dir = "."
 			}
 			if info, err := os.Stat(dir); err != nil || !info.IsDir() {
-				return cluster.Invalid("folder", "there is no folder %q to serve", display.OneLine(dir))
+				return cluster.Invalid("folder", "there is no folder %q to serve", api.OneLine(dir))
 			}
 			if at := in.String("listen"); at != "" {
 				if _, err := cluster.ParseAddress("listen", everywhere(at)); err != nil {

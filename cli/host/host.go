@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"paas/agent"
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -76,7 +77,7 @@ func claimed(dir string, err error) error {
 func stopHolder(c *agent.ClaimedError) string {
 	switch {
 	case c.Data != "":
-		return "stop it first: paas down --data " + display.ShellWord(display.OneLine(c.Data))
+		return "stop it first: paas down --data " + display.ShellWord(api.OneLine(c.Data))
 	case c.PID != 0:
 		return fmt.Sprintf("stop it first: kill %d", c.PID)
 	}
@@ -91,7 +92,7 @@ func holder(c *agent.ClaimedError) string {
 		who = fmt.Sprintf("process %d", c.PID)
 	}
 	if c.Data != "" {
-		who += " (state in " + display.OneLine(c.Data) + ")"
+		who += " (state in " + api.OneLine(c.Data) + ")"
 	}
 	return who
 }
@@ -183,7 +184,7 @@ func newLogger(in *command.Invocation) (*slog.Logger, error) {
 
 func logLevel(in *command.Invocation) (level slog.Level, err error) {
 	if err := level.UnmarshalText([]byte(in.String("log-level"))); err != nil {
-		return 0, cluster.Invalid("log-level", "--log-level %s is not known", display.OneLine(in.String("log-level"))).
+		return 0, cluster.Invalid("log-level", "--log-level %s is not known", api.OneLine(in.String("log-level"))).
 			WithHint("use: debug, info, warn or error")
 	}
 	return level, nil

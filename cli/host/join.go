@@ -164,7 +164,7 @@ func needsJoin(in *command.Invocation, j *identity.JoinString, dir string, role 
 			Because("its certificate ended at %s, while it was off", n.NotAfter().UTC().Format(time.RFC3339)).
 			WithHint("let it join anew, from an empty directory: --data DIR, and remove its old name: paas nodes remove")
 	}
-	in.Out.Notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, display.OneLine(dir))
+	in.Out.Notef("This host is in the cluster already, as node %s: --join is not needed any more.\nIf it was removed, it joins anew only once its data directory is empty: %s\n", n.ID, api.OneLine(dir))
 	return false, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // NodesVerb returns the command "paas nodes".
@@ -184,7 +185,7 @@ func nodeRows(o *display.Output, n *api.NodeDetail, now time.Time) [][]string {
 			up = display.Age(now.Sub(r.Observed.StartedAt))
 		}
 		rows = append(rows, []string{string(r.App), r.Instance, r.Release.String(),
-			o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, display.OneLine(strings.Join(r.Stays, "; "))})
+			o.State(display.ReplicaState(r.Desired, r.Observed.State)), up, api.OneLine(strings.Join(r.Stays, "; "))})
 	}
 	return rows
 }
@@ -246,7 +247,7 @@ func uncordonNode(ctx context.Context, in *command.Invocation) error {
 	return setNodeSchedule(ctx, in, cluster.ScheduleOpen, func(o *display.Output, n *api.NodeDetail) { o.Done("%s takes new replicas", n.Name) })
 }
 
-func replicaCount(n int) string { return display.Counted(n, "replica") }
+func replicaCount(n int) string { return format.Count(n, "replica") }
 
 // setNodeSchedule changes a node's scheduling mode and prints the result.
 func setNodeSchedule(ctx context.Context, in *command.Invocation, s cluster.NodeSchedule,

@@ -14,7 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"paas/cli/display"
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -67,7 +67,7 @@ func CheckFree(flag, addr string) error {
 	if err == nil {
 		return l.Close()
 	}
-	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", display.Innermost(err)).
+	e := cluster.Conflict("port", "cannot listen on %s", addr).Because("%v", api.RootCause(err)).
 		WithHint("choose another address: --" + flag + " ADDRESS").Wrap(err)
 	switch {
 	case errors.Is(err, os.ErrPermission):
@@ -105,7 +105,7 @@ func PortOwner(root string, port int) string {
 		if err != nil {
 			continue
 		}
-		return fmt.Sprintf("%s (pid %s)", display.OneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
+		return fmt.Sprintf("%s (pid %s)", api.OneLine(strings.TrimSpace(string(name))), filepath.Base(dir))
 	}
 	return ""
 }

@@ -16,9 +16,9 @@ import (
 	"paas/agent"
 	"paas/api/mesh"
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cli/routing"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/server"
 )
@@ -348,7 +348,7 @@ func showJoins(ctx context.Context, in *command.Invocation, h *host) error {
 		return err
 	}
 	in.Out.Printf("  Let other hosts join, each with a string of its own (these are good once, for an hour; more: paas join create):\n\n    %s\n\n    %s\n\n",
-		joinCommand(&forServer.Join, display.ShellQuote(forServer.Text)),
-		joinCommand(&forAgent.Join, display.ShellQuote(forAgent.Text)))
+		joinCommand(&forServer.Join, format.ShellQuote(forServer.Text)),
+		joinCommand(&forAgent.Join, format.ShellQuote(forAgent.Text)))
 	return nil
 }

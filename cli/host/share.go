@@ -12,11 +12,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"paas/agent"
+	"paas/api"
 	"paas/builder"
 	"paas/builder/cgroup"
 	"paas/builder/plain"
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cluster"
 )
 
@@ -44,7 +44,7 @@ func hostShare(in *command.Invocation) (agent.Share, error) {
 		n, ok := plain.ParseBytes(text)
 		if !ok || n < minHostMemory {
 			return s, cluster.Invalid("host-memory", "--host-memory %s is no amount of memory from %s",
-				display.OneLine(text), plain.Bytes(minHostMemory)).WithHint("write it as 2G or 512M")
+				api.OneLine(text), plain.Bytes(minHostMemory)).WithHint("write it as 2G or 512M")
 		}
 		s.MemoryBytes = n
 	}
@@ -52,7 +52,7 @@ func hostShare(in *command.Invocation) (agent.Share, error) {
 		n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if err != nil || !(n >= minHostCPUs && n < math.MaxInt32) { // also rejects NaN
 			return s, cluster.Invalid("host-cpus", "--host-cpus %s is no number of processors from %g",
-				display.OneLine(text), minHostCPUs).WithHint("write it as 2 or 1.5")
+				api.OneLine(text), minHostCPUs).WithHint("write it as 2 or 1.5")
 		}
 		s.CPUMilli = int64(math.Round(n * 1000))
 	}

@@ -10,6 +10,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // TrustVerb returns the command "paas trust".
@@ -49,7 +50,7 @@ func trust(ctx context.Context, in *command.Invocation) error {
 	return in.Print(struct {
 		File string `json:"file"`
 	}{name}, func(o *display.Output) {
-		file := display.ShellQuote(name)
+		file := format.ShellQuote(name)
 		o.Done("the authority of private host names is in %s", name)
 		o.Printf("  Debian, Ubuntu  sudo install -m 0644 %s /usr/local/share/ca-certificates/paas-%s.crt && sudo update-ca-certificates\n", file, s.ID)
 		o.Printf("  Firefox, Chrome certutil -d sql:$HOME/.pki/nssdb -A -t C,, -n paas-%s -i %s\n", s.ID, file)

@@ -52,12 +52,12 @@ func listTargets(ctx context.Context, in *command.Invocation) error {
 		}
 		var rows [][]string
 		for _, t := range list {
-			rows = append(rows, []string{string(t.Name), string(t.Kind), display.OneLine(t.Shown), display.Ago(t.CreatedAt)})
+			rows = append(rows, []string{string(t.Name), string(t.Kind), api.OneLine(t.Shown), display.Ago(t.CreatedAt)})
 		}
 		o.Table([]string{"TARGET", "KIND", "ADDRESS", "ADDED"}, rows)
 		for _, t := range list {
 			if t.Problem != "" {
-				o.Warnf("%s did not take the last message, which is sent again: %s", t.Name, display.OneLine(t.Problem))
+				o.Warnf("%s did not take the last message, which is sent again: %s", t.Name, api.OneLine(t.Problem))
 			}
 		}
 	})
@@ -91,13 +91,13 @@ func addTarget(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(t, func(o *display.Output) {
 		if t.Replaced != "" {
-			o.Notef("%s took the place of a target of that name (%s).\n", t.Name, display.OneLine(t.Replaced))
+			o.Notef("%s took the place of a target of that name (%s).\n", t.Name, api.OneLine(t.Replaced))
 		}
 		if t.Key == "" {
-			o.Done("%s is told of alerts (%s, %s)", t.Name, t.Kind, display.OneLine(t.Shown))
+			o.Done("%s is told of alerts (%s, %s)", t.Name, t.Kind, api.OneLine(t.Shown))
 		} else { // the key alone goes to stdout, so that it can be piped
 			o.Notef("%s is told of alerts (%s, %s). Its messages are signed with this key, which is shown only now:\n",
-				t.Name, t.Kind, display.OneLine(t.Shown))
+				t.Name, t.Kind, api.OneLine(t.Shown))
 			o.Printf("%s\n", t.Key)
 		}
 		o.Next("paas alerts test " + string(t.Name))
@@ -144,7 +144,7 @@ func testAlerts(ctx context.Context, in *command.Invocation) error {
 				g, word = display.Bad, "not taken"
 			}
 			rows = append(rows, []string{string(a.Target), string(a.Kind), o.State(g, word),
-				a.Took.Round(time.Millisecond).String(), display.OneLine(a.Answer)})
+				a.Took.Round(time.Millisecond).String(), api.OneLine(a.Answer)})
 		}
 		o.Table([]string{"TARGET", "KIND", "TEST", "TOOK", "ANSWER"}, rows)
 	}); err != nil {

@@ -72,7 +72,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 			for _, a := range list.Alerts {
 				rows = append(rows,
 					[]string{o.State(severityGlyph(a.Severity), string(a.Severity)), string(a.Rule),
-						display.Age(time.Since(a.Since)), display.OneLine(a.Summary)})
+						display.Age(time.Since(a.Since)), api.OneLine(a.Summary)})
 			}
 			o.Table([]string{"FIRES", "RULE", "FOR", "WHAT"}, rows)
 		}
@@ -85,7 +85,7 @@ func listAlerts(ctx context.Context, in *command.Invocation) error {
 		o.Table([]string{"RULE", "STATE", "SEVERITY", "AFTER", "QUERY"}, rows)
 		for _, r := range list.Rules {
 			if r.Problem != "" {
-				o.Warnf("rule %s cannot fire: %s", r.Name, display.OneLine(r.Problem))
+				o.Warnf("rule %s cannot fire: %s", r.Name, api.OneLine(r.Problem))
 			}
 		}
 	})
@@ -108,7 +108,7 @@ func ruleState(o *display.Output, r *api.AlertRuleInfo, silences []cluster.Silen
 			if s.Reason != "" {
 				text += ": " + s.Reason
 			}
-			return o.State(display.Idle, display.OneLine(text))
+			return o.State(display.Idle, api.OneLine(text))
 		}
 	}
 	return o.State(display.Good, "on")
@@ -116,7 +116,7 @@ func ruleState(o *display.Output, r *api.AlertRuleInfo, silences []cluster.Silen
 
 // queryText returns the query, truncated on a terminal.
 func queryText(o *display.Output, query string) string {
-	text := []rune(display.OneLine(query))
+	text := []rune(api.OneLine(query))
 	if o.OutTTY && len(text) > queryWidth {
 		return string(text[:queryWidth-1]) + "…"
 	}
@@ -145,7 +145,7 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(r, func(o *display.Output) {
-		o.Done("%s fires when this has an answer: %s", r.Name, display.OneLine(r.Query))
+		o.Done("%s fires when this has an answer: %s", r.Name, api.OneLine(r.Query))
 		if found != nil { // nil from servers that cannot check rules
 			warnUnknownMetrics(o, found.Unmeasured)
 		}
@@ -156,13 +156,13 @@ func addAlert(ctx context.Context, in *command.Invocation) error {
 func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 	switch {
 	case c.Problem != "":
-		o.Warnf("what the rule would find is not known: %s", display.OneLine(c.Problem))
+		o.Warnf("what the rule would find is not known: %s", api.OneLine(c.Problem))
 	case c.Total == 0:
 		o.Notef("It finds nothing now.\n")
 	default:
 		var rows [][]string
 		for _, a := range c.Found {
-			rows = append(rows, []string{display.OneLine(a.Summary), display.OneLine(cluster.LabelText(a.Labels))})
+			rows = append(rows, []string{api.OneLine(a.Summary), api.OneLine(cluster.LabelText(a.Labels))})
 		}
 		o.Table([]string{"WOULD FIRE", "LABELS"}, rows)
 		if more := c.Total - len(c.Found); more > 0 {
@@ -175,7 +175,7 @@ func printAlertMatches(o *display.Output, c *api.AlertCheck) {
 // warnUnknownMetrics warns of metrics without data, which may be new or misspelt.
 func warnUnknownMetrics(o *display.Output, all []cluster.UnknownMetric) {
 	for _, m := range all {
-		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", display.OneLine(m.Name))
+		text := fmt.Sprintf("no data yet: nothing was ever measured as %s", api.OneLine(m.Name))
 		if len(m.Near) > 0 {
 			text += "; nearest: " + strings.Join(m.Near, ", ")
 		}
@@ -216,7 +216,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 	for _, word := range in.Args[1:] {
 		name, value, ok := strings.Cut(word, "=")
 		if !ok || name == "" {
-			return cluster.Invalid("label", "%q is no label with a value", display.OneLine(word)).
+			return cluster.Invalid("label", "%q is no label with a value", api.OneLine(word)).
 				WithHint("for example: paas alerts silence node-down node=h4 --for 2h")
 		}
 		body.Labels[name] = value
@@ -231,7 +231,7 @@ func silenceAlerts(ctx context.Context, in *command.Invocation) error {
 			return
 		}
 		o.Done("no target is told of new alerts of %s until %s",
-			strings.TrimSpace(string(s.Rule)+" "+display.OneLine(cluster.LabelText(s.Labels))),
+			strings.TrimSpace(string(s.Rule)+" "+api.OneLine(cluster.LabelText(s.Labels))),
 			s.Until.Local().Format(time.DateTime))
 	})
 }
@@ -243,7 +243,7 @@ func parseSilence(text string) (time.Duration, error) {
 	}
 	d, err := command.ParseDays(text)
 	if err != nil {
-		return 0, cluster.Invalid("for", "--for %s is not a time", display.OneLine(text)).
+		return 0, cluster.Invalid("for", "--for %s is not a time", api.OneLine(text)).
 			WithHint("write it as 30m, 2h or 7d; 0 ends a silence")
 	}
 	return d, nil
@@ -256,7 +256,7 @@ func AlertFields(o *display.Output, alerts []cluster.Alert) (fields [][2]string)
 			return append(fields, [2]string{"", fmt.Sprintf("and %d more: paas alerts", len(alerts)-i)})
 		}
 		fields = append(fields, [2]string{"Alert",
-			o.State(severityGlyph(a.Severity), display.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
+			o.State(severityGlyph(a.Severity), api.OneLine(a.Summary)+", for "+display.Age(time.Since(a.Since)))})
 	}
 	return fields
 }

@@ -81,9 +81,9 @@ func drainError(o *display.Output, d *api.DrainInfo) string {
 	case d.Error == "":
 		return "none"
 	case o.OutTTY:
-		return d.ErrorAt.Local().Format(time.DateTime) + " " + display.OneLine(d.Error)
+		return d.ErrorAt.Local().Format(time.DateTime) + " " + api.OneLine(d.Error)
 	}
-	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + display.OneLine(d.Error)
+	return d.ErrorAt.UTC().Format(time.RFC3339) + " " + api.OneLine(d.Error)
 }
 
 func addDrain(ctx context.Context, in *command.Invocation) error {
@@ -160,7 +160,7 @@ func testDrain(ctx context.Context, in *command.Invocation) error {
 	}
 	return in.Print(t, func(o *display.Output) {
 		o.Done("the target of %s took a line in %v: %s", t.Name, max(t.Took.Round(time.Millisecond), time.Millisecond),
-			display.OneLine(t.Answer))
+			api.OneLine(t.Answer))
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
@@ -68,9 +69,9 @@ func PrintEvents(o *display.Output, list []cluster.Event) {
 	for _, e := range list {
 		at := e.At.UTC().Format(time.RFC3339)
 		if !o.OutTTY {
-			o.Printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, display.OneLine(e.Text))
+			o.Printf("%s\t%s\t%s\t%s\t%s\n", at, e.Actor, e.Action, e.App, api.OneLine(e.Text))
 			continue
 		}
-		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(e.At.Local().Format(time.DateTime)), e.Actor, display.OneLine(e.Text))
+		o.Printf("%s  %-14s %s\n", o.OutStyle.Dim(e.At.Local().Format(time.DateTime)), e.Actor, api.OneLine(e.Text))
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -143,7 +144,7 @@ func logSubject(in *command.Invocation) (cluster.ProcessType, string, error) {
 	}
 	if process != "" || instance != "" {
 		return "", "", cluster.Invalid("process", "no output is shown").
-			Because("a process type or replica is named twice: %s, and with a flag", display.OneLine(arg)).
+			Because("a process type or replica is named twice: %s, and with a flag", api.OneLine(arg)).
 			WithHint("name it once: paas logs web.1")
 	}
 	kind, _, replica := strings.Cut(arg, ".")

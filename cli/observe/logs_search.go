@@ -12,10 +12,11 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
-	"paas/cli/display"
 	"paas/cluster"
+	"paas/wait"
 )
 
 const (
@@ -57,7 +58,7 @@ func parseSearch(in *command.Invocation, process cluster.ProcessType, instance s
 	}
 	for _, s := range in.StringSlice("source") {
 		if !slices.Contains(cluster.OutputSources(), cluster.OutputSource(s)) {
-			return q, cluster.Invalid("source", "--source %q is not known", display.OneLine(s)).
+			return q, cluster.Invalid("source", "--source %q is not known", api.OneLine(s)).
 				WithHint("use: app, router, build, platform or audit")
 		}
 		q.Sources = append(q.Sources, cluster.OutputSource(s))
@@ -104,7 +105,7 @@ func ParseTime(flag, text string, now time.Time) (time.Time, error) {
 		}
 		return t, nil
 	}
-	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, display.OneLine(text)).
+	return time.Time{}, cluster.Invalid(flag, "--%s %s is no time", flag, api.OneLine(text)).
 		WithHint("write 30m, 2d, 15:04 (today), 2026-01-02 or \"2026-01-02 15:04\"")
 }
 
@@ -179,9 +180,7 @@ func searchLogs(ctx context.Context, in *command.Invocation, q cluster.OutputSea
 		return followReplicas(ctx, in, q, f)
 	}
 	for {
-		select {
-		case <-time.After(searchInterval):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, searchInterval) != nil {
 			return ctx.Err()
 		}
 		q.Since = f.newest.Add(-searchDelay)

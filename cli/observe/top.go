@@ -12,6 +12,7 @@ import (
 	"paas/builder/plain"
 	"paas/cli/command"
 	"paas/cli/display"
+	"paas/wait"
 )
 
 const (
@@ -55,9 +56,7 @@ func top(ctx context.Context, in *command.Invocation) error {
 		if err := in.Print(u, func(o *display.Output) { printUsage(o, u, live) }); err != nil || !live {
 			return err
 		}
-		select {
-		case <-time.After(topEvery):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, topEvery) != nil {
 			return display.ExitStatus(display.ExitInterrupted)
 		}
 	}

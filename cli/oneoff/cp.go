@@ -10,10 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // CopyVerb returns the command "paas cp".
@@ -39,13 +41,13 @@ func parseCopyPath(word string) (copyPath, error) {
 	m := remoteRE().FindStringSubmatch(word)
 	switch {
 	case word == "" || strings.ContainsRune(word, 0):
-		return copyPath{}, cluster.Invalid("path", "%q is no path", display.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "%q is no path", api.OneLine(word))
 	case m == nil:
 		return copyPath{path: word}, nil
 	case !strings.HasPrefix(m[2], "/"):
-		return copyPath{}, cluster.Invalid("path", "%s is no whole path", display.OneLine(word)).
-			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + display.OneLine(m[2]) +
-				"; a file here that is named so: ./" + display.OneLine(word))
+		return copyPath{}, cluster.Invalid("path", "%s is no whole path", api.OneLine(word)).
+			WithHint("in a replica it begins with a slash: " + m[1] + ":/" + api.OneLine(m[2]) +
+				"; a file here that is named so: ./" + api.OneLine(word))
 	}
 	return copyPath{m[1], m[2]}, nil
 }
@@ -74,7 +76,7 @@ func runCopy(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(done, func(o *display.Output) {
-		o.Done("%s, %s → %s", display.Counted(done.Files, "file"), display.BytesUsed(float64(done.Bytes)), in.Arg(1))
+		o.Done("%s, %s → %s", format.Count(done.Files, "file"), display.BytesUsed(float64(done.Bytes)), in.Arg(1))
 	})
 }
 
@@ -88,7 +90,7 @@ type copyResult struct {
 func copyIn(ctx context.Context, in *command.Invocation, source string, to copyPath) (copyResult, error) {
 	if _, err := os.Stat(source); err != nil {
 		return copyResult{}, cluster.NotFound("path", "nothing was copied").
-			Because("%s: %v", display.OneLine(source), display.Innermost(err))
+			Because("%s: %v", api.OneLine(source), api.RootCause(err))
 	}
 	r, w := io.Pipe()
 	p := &packer{}

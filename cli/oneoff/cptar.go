@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"paas/cli/display"
+	"paas/api"
 	"paas/cluster"
 )
 
@@ -109,7 +109,7 @@ func (u *unpacker) unpack(r io.Reader) error {
 		switch {
 		case below && u.root == nil || below && !filepath.IsLocal(name):
 			return cluster.Invalid("path", "the copy was stopped").
-				Because("the replica sends %q, which is outside of what was asked for", display.OneLine(h.Name))
+				Because("the replica sends %q, which is outside of what was asked for", api.OneLine(h.Name))
 		case below:
 			err = u.inside(filepath.Clean(name), h, in)
 		default:

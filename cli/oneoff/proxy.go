@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/cli/command"
 	"paas/cli/display"
@@ -42,7 +43,7 @@ func parsePorts(text string) (local, remote int, err error) {
 	}
 	local, remote = parse(here), parse(there)
 	if local < 0 || remote < 1 {
-		return 0, 0, cluster.Invalid("port", "%q names no port", display.OneLine(text)).
+		return 0, 0, cluster.Invalid("port", "%q names no port", api.OneLine(text)).
 			WithHint("write a port, or the one here and the one there: paas proxy 15432:5432")
 	}
 	return local, remote, nil
@@ -72,7 +73,7 @@ func proxy(ctx context.Context, in *command.Invocation) error {
 			WithHint("choose another one here: paas proxy 0:" + strconv.Itoa(remote))
 	}
 	if err != nil {
-		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", display.Innermost(err))
+		return cluster.Invalid("port", "port %d cannot be opened on this machine", local).Because("%v", api.RootCause(err))
 	}
 	if in.Out.JSON {
 		if err := in.Out.Line(map[string]any{"address": l.Addr().String(), "instance": instance, "port": remote}); err != nil {
@@ -101,7 +102,7 @@ func checkReplica(ctx context.Context, in *command.Invocation, name string) erro
 		}
 		there = append(there, a.Instance)
 	}
-	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, display.OneLine(name)).
+	e := cluster.NotFound("instance", "app %s has no running replica %q", in.App, api.OneLine(name)).
 		WithHint("see what runs with: paas ps -a " + string(in.App))
 	if len(there) > 0 {
 		slices.Sort(there)

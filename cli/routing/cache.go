@@ -14,6 +14,7 @@ import (
 	"paas/cli/command"
 	"paas/cli/display"
 	"paas/cluster"
+	"paas/cluster/format"
 )
 
 // CacheVerb returns the command "paas cache".
@@ -92,7 +93,7 @@ func purgeCache(ctx context.Context, in *command.Invocation) error {
 		return err
 	}
 	return in.Print(done, func(o *display.Output) {
-		what := display.Counted(done.Answers, "answer") + " of " + string(in.App)
+		what := format.Count(done.Answers, "answer") + " of " + string(in.App)
 		if len(in.Args) > 0 {
 			what += " for " + strings.Join(in.Args, " ")
 		}
@@ -101,7 +102,7 @@ func purgeCache(ctx context.Context, in *command.Invocation) error {
 		} else if done.Copies > 0 {
 			what += fmt.Sprintf(", and %d on disk", done.Copies)
 		}
-		o.Done("%s forgot %s", display.Counted(done.Routers, "router"), what)
+		o.Done("%s forgot %s", format.Count(done.Routers, "router"), what)
 		warnSilentRouters(o, done.Silent, "may be served again. Purge once more when it is back")
 		switch {
 		case quoted != "":

@@ -146,7 +146,7 @@ func JudgeCertificate(c CertFacts, now time.Time) display.Finding {
 	left, life := c.NotAfter.Sub(now), c.NotAfter.Sub(c.NotBefore)
 	switch {
 	case c.Err != nil:
-		return bad("%v", c.Do, display.Innermost(c.Err))
+		return bad("%v", c.Do, api.RootCause(c.Err))
 	case now.Before(c.NotBefore):
 		return bad("it begins at %s, and this clock says %s", "set the clock: sudo timedatectl set-ntp true",
 			day(c.NotBefore), day(now))

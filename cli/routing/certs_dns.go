@@ -63,7 +63,7 @@ func printDNSAccount(o *display.Output, a *api.DNSAccountInfo) {
 		[][]string{{"provider", a.Provider}, {"key", cmp.Or(a.KeyID, "-")}, {"for", cmp.Or(string(a.Host), "-")},
 			{"certificate", state}, {"next order", day(a.NextTry)}})
 	if a.LastError != "" {
-		o.Warnf("the last order failed: %s%s", display.OneLine(a.LastError), nextTry(a.NextTry, time.Now()))
+		o.Warnf("the last order failed: %s%s", api.OneLine(a.LastError), nextTry(a.NextTry, time.Now()))
 	}
 }
 

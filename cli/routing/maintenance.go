@@ -88,7 +88,7 @@ func readPage(in *command.Invocation, name string) (string, error) {
 	defer func() { _ = r.Close() }()
 	data, err := io.ReadAll(io.LimitReader(r, cluster.MaxPageBytes+1))
 	if err != nil {
-		return "", cluster.Invalid("page", "%s cannot be read", display.OneLine(name)).Because("%v", err)
+		return "", cluster.Invalid("page", "%s cannot be read", api.OneLine(name)).Because("%v", err)
 	}
 	return string(data), cluster.ValidatePage(string(data))
 }

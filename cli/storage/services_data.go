@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"paas/api"
 	"paas/api/mesh"
 	"paas/builder/plain"
 	"paas/cli/command"
@@ -78,13 +79,13 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 	if err := command.ValidatePath("file", name); err != nil {
 		return err
 	}
-	unsaved := cluster.Invalid("file", "no dump was saved in %s", display.OneLine(name)).WithHint("choose another file")
+	unsaved := cluster.Invalid("file", "no dump was saved in %s", api.OneLine(name)).WithHint("choose another file")
 	if _, err := os.Lstat(name); err == nil {
 		return unsaved.Because("it exists already")
 	}
 	f, err := os.CreateTemp(filepath.Dir(name), ".dump-*")
 	if err != nil {
-		return unsaved.Because("%v", display.Innermost(err))
+		return unsaved.Because("%v", api.RootCause(err))
 	}
 	defer os.Remove(f.Name())
 	defer f.Close()
@@ -96,13 +97,13 @@ func exportService(ctx context.Context, in *command.Invocation, s service) error
 		err = os.Rename(f.Name(), name)
 	}
 	if err != nil {
-		return unsaved.Because("%v", display.Innermost(err))
+		return unsaved.Because("%v", api.RootCause(err))
 	}
 	return in.Print(map[string]any{"service": s.Name, "file": name, "bytes": size}, func(o *display.Output) { o.Done("%s is saved in %s (%s)", s.Name, name, plain.Bytes(size)) })
 }
 
 func importService(ctx context.Context, in *command.Invocation, s service) error {
-	refused := cluster.Invalid("file", "%s was not imported", display.OneLine(in.Arg(1))).
+	refused := cluster.Invalid("file", "%s was not imported", api.OneLine(in.Arg(1))).
 		WithHint("name a dump, such as that of paas services export")
 	if !s.recipe.Has(services.Load) {
 		return refused.Because("a running %s cannot load a dump", s.Service.Kind).
@@ -112,7 +113,7 @@ func importService(ctx context.Context, in *command.Invocation, s service) error
 	if in.Arg(1) != "-" {
 		f, err := os.Open(in.Arg(1))
 		if err != nil {
-			return refused.Because("%v", display.Innermost(err))
+			return refused.Because("%v", api.RootCause(err))
 		}
 		defer f.Close()
 		source = f
@@ -167,7 +168,7 @@ func loadDump(ctx context.Context, in *command.Invocation, s service, d *dump.Du
 
 func unreadableDump(refused *cluster.Error, err error) error {
 	if e, ok := errors.AsType[*dump.Error](err); ok {
-		return refused.Because("%s", display.OneLine(e.Reason)).WithHint(e.Hint)
+		return refused.Because("%s", api.OneLine(e.Reason)).WithHint(e.Hint)
 	}
-	return refused.Because("%v", display.Innermost(err))
+	return refused.Because("%v", api.RootCause(err))
 }

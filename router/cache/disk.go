@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/wait"
 )
 
 // Disk stores copies of entries, one per file, so that they survive eviction from memory and restarts. One goroutine
@@ -235,14 +236,7 @@ func (d *Disk) save(scope Scope, key string, e *Entry) {
 		return
 	}
 	d.queue, d.queuedBytes = append(d.queue, c), d.queuedBytes+size
-	d.rouse()
-}
-
-func (d *Disk) rouse() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
+	wait.Notify(d.wake)
 }
 
 // read returns the entry for a request, or nil if there is no intact file.
@@ -324,7 +318,7 @@ func (d *Disk) forgetLocked(scope Scope, name string) {
 	d.used -= f.bytes
 	delete(d.scopes[scope], name)
 	d.toRemove = append(d.toRemove, scopeDir(scope)+"/"+name)
-	d.rouse()
+	wait.Notify(d.wake)
 }
 
 // setLive sets the scopes that are being served, and removes all others.
@@ -363,7 +357,7 @@ func (d *Disk) retain(keep func(Scope) bool) (n int) {
 		n += len(shelf)
 		delete(d.scopes, scope)
 		d.toRemove = append(d.toRemove, scopeDir(scope))
-		d.rouse()
+		wait.Notify(d.wake)
 	}
 	return n
 }

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"paas/cluster"
+	"paas/identity"
 )
 
 // Folder is the Place on this server's disk.
@@ -74,15 +75,7 @@ func (f Folder) write(id cluster.ArchiveID, p *Piece, fill func(io.Writer) error
 	if err := errors.Join(file.Sync(), os.MkdirAll(dir, 0o700)); err != nil {
 		return 0, err
 	}
-	return w.written, errors.Join(os.Rename(file.Name(), f.path(id, *p)), syncDir(dir), syncDir(f.Dir))
-}
-
-func syncDir(name string) error {
-	dir, err := os.Open(name)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return w.written, errors.Join(os.Rename(file.Name(), f.path(id, *p)), identity.SyncDir(dir), identity.SyncDir(f.Dir))
 }
 
 // reservingWriter leaves 10 % of the disk free, up to reserveBytes, because the cluster state is on the same disk.

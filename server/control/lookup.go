@@ -4,19 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"paas/api"
 	"paas/cluster"
 )
-
-// Earlier returns the earlier of two times.
-func Earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
-}
 
 // NodeName returns a node's name, or its ID if the name is unknown.
 func NodeName(st *cluster.State, id cluster.NodeID) string {
@@ -97,22 +88,6 @@ func ReplicaStatus(st *cluster.State, a *cluster.Allocation) api.InstanceNews {
 // ReplicaText formats the status of a replica as one line.
 func ReplicaText(n api.InstanceNews) string {
 	return fmt.Sprintf("%s %s %s on %s", n.Name, n.Release, n.Word(), n.Node)
-}
-
-// BoolValue returns 1 for true and 0 for false, as the value of a metric.
-func BoolValue(is bool) float64 {
-	if is {
-		return 1
-	}
-	return 0
-}
-
-// Plural formats n with the singular or plural form of a noun.
-func Plural(n int, one, many string) string {
-	if n == 1 {
-		return "1 " + one
-	}
-	return fmt.Sprintf("%d %s", n, many)
 }
 
 // NodeState returns the state of n. Only the leader receives heartbeats, so other nodes are unknown while the cluster

@@ -146,7 +146,7 @@ func (a *Backups) openBucket(b *cluster.Bucket, secret cluster.Redacted) (*archi
 func (a *Backups) readings() (all []cluster.Reading) {
 	if state := a.state.Load(); state != nil {
 		all = append(all, cluster.Reading{})
-		all[0].Add(cluster.MetricBackupFailed, control.BoolValue(state.Failure != ""))
+		all[0].Add(cluster.MetricBackupFailed, cluster.BoolValue(state.Failure != ""))
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()

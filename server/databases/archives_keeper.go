@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/services"
@@ -250,15 +251,15 @@ func (k *archiveKeeper) measure(now time.Time) *cluster.Reading {
 		every, logs := k.schedule()
 		if spans := has.Spans; len(spans) > 0 {
 			if due = has.Full.Time().Add(every); logs {
-				due = control.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
+				due = scheduler.Earlier(due.Add(BackupTimeLimit), spans[len(spans)-1].To.Add(idleLogEvery))
 			}
 		}
 		r.Add(cluster.MetricArchiveOverdue, max(0, now.Sub(due).Seconds()))
 		if logs {
-			r.Add(cluster.MetricArchiveGap, control.BoolValue(recentGap(has, now)))
+			r.Add(cluster.MetricArchiveGap, cluster.BoolValue(recentGap(has, now)))
 		}
 	}
-	r.Add(cluster.MetricArchiveUnreadable, control.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
-	r.Add(cluster.MetricArchiveUncopied, control.BoolValue(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool { return c.Failure != nil })))
+	r.Add(cluster.MetricArchiveUnreadable, cluster.BoolValue(x.Rehearsal != nil && x.Rehearsal.Failed))
+	r.Add(cluster.MetricArchiveUncopied, cluster.BoolValue(slices.ContainsFunc(k.shelf.Copies(), func(c archive.Copy) bool { return c.Failure != nil })))
 	return r
 }

@@ -12,6 +12,7 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/identity"
+	"paas/scheduler"
 	"paas/server/archive"
 	"paas/server/control"
 	"paas/services"
@@ -123,7 +124,7 @@ func (k *archiveKeeper) choose(moment time.Time) (*restoration, error) {
 			FormatUTC(spans[0].From.Add(time.Second-1)), FormatUTC(newest)).
 			WithHint("choose a time that this lists: paas volumes backups -a " + string(k.record().App))
 	}
-	return &restoration{k, pieces, control.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
+	return &restoration{k, pieces, scheduler.Earlier(moment, pieces[len(pieces)-1].Time())}, nil
 }
 
 // FormatUTC formats a time for messages.

@@ -7,7 +7,6 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
-	"paas/server/control"
 )
 
 // checkWrites starts the test writes to both members of a service.
@@ -50,10 +49,10 @@ func (s *Manager) healthReadings(st *cluster.State) (all []cluster.Reading) {
 		r := cluster.Reading{Labels: []string{"app", string(app.Name)}}
 		primary := st.Member(app.Name, app.Service.Process())
 		runs := primary != nil && primary.Observed.State == cluster.AllocationHealthy
-		r.Add(cluster.MetricServiceWritable, control.BoolValue(runs && s.WriteError(st, app) == ""))
+		r.Add(cluster.MetricServiceWritable, cluster.BoolValue(runs && s.WriteError(st, app) == ""))
 		if p := app.Pair; p != nil {
-			r.Add(cluster.MetricServiceStandby, control.BoolValue(p.Phase == cluster.PairInStep))
-			r.Add(cluster.MetricServicePaused, control.BoolValue(p.Paused))
+			r.Add(cluster.MetricServiceStandby, cluster.BoolValue(p.Phase == cluster.PairInStep))
+			r.Add(cluster.MetricServicePaused, cluster.BoolValue(p.Paused))
 			if p.Failover != nil {
 				r.Add(cluster.MetricServiceFailover, float64(p.Failover.At.Unix()))
 			}

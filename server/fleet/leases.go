@@ -6,6 +6,7 @@ import (
 
 	"paas/api/mesh"
 	"paas/cluster"
+	"paas/scheduler"
 	"paas/server/control"
 	"paas/store/command"
 	"paas/wait"
@@ -65,7 +66,7 @@ func leaseDuration(timeout, calm time.Duration) time.Duration {
 func leaseEnd(heard, awake time.Time, lease time.Duration) time.Time {
 	ends := heard.Add(lease)
 	if chance := awake.Add(mesh.HeartbeatInterval); chance.After(ends) {
-		return control.Earlier(chance, ends.Add(maxLeaseExtension))
+		return scheduler.Earlier(chance, ends.Add(maxLeaseExtension))
 	}
 	return ends
 }
@@ -79,14 +80,14 @@ func (f *Fleet) checkLeases(ctx context.Context, begun termStart, now time.Time)
 	for n := range st.Nodes() {
 		ends := leaseEnd(f.lastHeard(n, begun), begun.awake, lease)
 		if arrives := n.StateAt.Add(mesh.NodeLease); n.State == cluster.NodeUnknown && ends.Before(arrives) && now.Before(arrives) {
-			next = control.Earlier(next, arrives) // the node has just joined and is still connecting
+			next = scheduler.Earlier(next, arrives) // the node has just joined and is still connecting
 			continue
 		}
 		state := cluster.NodeDown
 		if now.Before(ends) {
-			state, next = cluster.NodeUp, control.Earlier(next, ends)
+			state, next = cluster.NodeUp, scheduler.Earlier(next, ends)
 			if check := ends.Add(-leaseCheck); now.Before(check) {
-				next = control.Earlier(next, check)
+				next = scheduler.Earlier(next, check)
 			}
 		}
 		if n.State == state {
@@ -126,7 +127,7 @@ func (f *Fleet) newTermStart(now time.Time) termStart {
 	if earliest := now.Add(-headStart); heard.Before(earliest) {
 		heard = earliest
 	}
-	return termStart{at: now, predecessor: id, heard: control.Earlier(heard, now)}
+	return termStart{at: now, predecessor: id, heard: scheduler.Earlier(heard, now)}
 }
 
 // assumedHeartbeat returns the heartbeat time that is assumed for a node that was up when the term began.

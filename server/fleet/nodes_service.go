@@ -8,6 +8,7 @@ import (
 
 	"paas/api"
 	"paas/cluster"
+	"paas/cluster/format"
 	"paas/identity"
 	"paas/server/control"
 	"paas/store"
@@ -260,7 +261,7 @@ func (w *drainWatch) tell(st *cluster.State, d *api.NodeDetail) {
 
 func (w *drainWatch) end(n *cluster.Node) {
 	if c := w.fleet.oneOffs.on(n.ID); c > 0 {
-		w.r.Warn(control.Plural(c, "one-off process", "one-off processes") + " that somebody runs there will be cut off when the node goes")
+		w.r.Warn(format.Count(c, "one-off process") + " that somebody runs there will be cut off when the node goes")
 	}
 	w.r.Done("Node "+n.Name+" is empty", nil)
 }
@@ -297,7 +298,7 @@ func unmoved(st *cluster.State, d *api.NodeDetail) error {
 	case len(held) > 0:
 		hint += "; to move those with a volume:\n" + strings.Join(held, "\n")
 	}
-	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s can go nowhere", control.Plural(len(d.Replicas), "replica", "replicas"), d.Name).
+	return cluster.Errorf(cluster.KindUnplaceable, "drain", "%s of node %s can go nowhere", format.Count(len(d.Replicas), "replica"), d.Name).
 		Because("%s", whyEach(d.Replicas)).
 		WithHint(hint + "\ngive up with: paas nodes uncordon " + d.Name)
 }

@@ -9,7 +9,6 @@ import (
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scheduler"
-	"paas/server/control"
 )
 
 // VolumeReports holds the lists of volumes that nodes have reported to the leader. The zero value is ready for use,
@@ -108,7 +107,7 @@ func (vr *VolumeReports) samples(st *cluster.State) (all []cluster.Reading) {
 	for v := range st.Volumes() {
 		if v.Written && !v.Destroyed {
 			r := cluster.Reading{Labels: []string{"app", string(v.App), "volume", string(v.Name)}}
-			r.Add(cluster.MetricVolumeMissing, control.BoolValue(vr.Missing(st, v)))
+			r.Add(cluster.MetricVolumeMissing, cluster.BoolValue(vr.Missing(st, v)))
 			all = append(all, r)
 		}
 	}

@@ -13,8 +13,8 @@ import (
 // TestASmallPackCannotTakeTheHostsMemory sends git a delta of some 48,000 equal bytes
 // that stands for 3 GiB.
 func TestASmallPackCannotTakeTheHostsMemory(t *testing.T) {
-	r := &Repositories{Dir: t.TempDir(), Hooks: t.TempDir()}
-	repo := filepath.Join(r.Dir, "blog.git")
+	r := New(t.TempDir(), t.TempDir(), nil)
+	repo := filepath.Join(r.dir, "blog.git")
 	if out, err := r.Command(t.Context(), nil, "init", "--quiet", "--bare", "--", repo).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -22,7 +22,7 @@ const gitStop = 5 * time.Second
 // settings returns the configuration of every git process. The host's configuration is not read.
 func (r *Repositories) settings() []string {
 	return []string{
-		"core.hooksPath=" + r.Hooks,
+		"core.hooksPath=" + r.hooks,
 		"safe.directory=*", // the data directory may belong to another user than root
 		"init.defaultBranch=main",
 		"receive.fsckObjects=true",
@@ -54,9 +54,9 @@ func (r *Repositories) Command(ctx context.Context, env []string, args ...string
 		full = append(full, "-c", s)
 	}
 	cmd := exec.CommandContext(ctx, "git", append(full, args...)...)
-	cmd.Dir = r.Dir
+	cmd.Dir = r.dir
 	cmd.Env = append([]string{
-		"PATH=" + os.Getenv("PATH"), "HOME=" + r.Hooks, "LC_ALL=C", "TZ=UTC",
+		"PATH=" + os.Getenv("PATH"), "HOME=" + r.hooks, "LC_ALL=C", "TZ=UTC",
 		"GIT_CONFIG_NOSYSTEM=1", "GIT_CONFIG_GLOBAL=/dev/null", "GIT_ATTR_NOSYSTEM=1", "GIT_TERMINAL_PROMPT=0",
 		"GIT_NO_REPLACE_OBJECTS=1", // refs/replace can be pushed, and would put other content under a commit's name
 	}, env...)

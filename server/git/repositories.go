@@ -20,11 +20,16 @@ import (
 
 // Repositories are the bare repositories of one server, one for each app. It is safe for concurrent use.
 type Repositories struct {
-	Dir   string // holds KEY.git for each app
-	Hooks string // git's core.hooksPath, see LinkHook
-	Log   *slog.Logger
+	dir   string
+	hooks string
+	log   *slog.Logger
 
 	mu sync.Mutex // held while repositories are made or removed
+}
+
+// New returns the repositories in dir, which holds KEY.git for each app. hooks is git's core.hooksPath; see LinkHook.
+func New(dir, hooks string, log *slog.Logger) *Repositories {
+	return &Repositories{dir: dir, hooks: hooks, log: log}
 }
 
 // bornFile holds the creation time of a repository's app, so that a new app with the same name inherits no objects.
@@ -68,7 +73,7 @@ func (r *Repositories) Initialize(ctx context.Context, dir string, app *cluster.
 
 // Path returns the path of an app's repository, which need not exist. The key must be valid.
 func (r *Repositories) Path(app cluster.AppKey) string {
-	return filepath.Join(r.Dir, string(app)+".git")
+	return filepath.Join(r.dir, string(app)+".git")
 }
 
 // Belongs reports whether repo exists and belongs to the app that was created at born.
@@ -91,7 +96,7 @@ func (r *Repositories) repairHead(dir, branch string) error {
 		return nil
 	}
 	if len(now) == 0 {
-		r.Log.Warn("a repository had lost its HEAD", "app", strings.TrimSuffix(filepath.Base(dir), ".git"))
+		r.log.Warn("a repository had lost its HEAD", "app", strings.TrimSuffix(filepath.Base(dir), ".git"))
 	}
 	if err := identity.WriteFile(file, []byte(want)); err != nil {
 		return fmt.Errorf("mend repository: %w", err)
@@ -114,14 +119,14 @@ func syncTree(dir string) error {
 func (r *Repositories) Sweep(gone func(cluster.AppKey) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	entries, err := os.ReadDir(r.Dir)
+	entries, err := os.ReadDir(r.dir)
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for _, e := range entries {
 		if gone(cluster.AppKey(strings.TrimSuffix(e.Name(), ".git"))) {
-			errs = append(errs, os.RemoveAll(filepath.Join(r.Dir, e.Name())))
+			errs = append(errs, os.RemoveAll(filepath.Join(r.dir, e.Name())))
 		}
 	}
 	return errors.Join(errs...)
@@ -137,7 +142,7 @@ func (r *Repositories) Replace(repo, fresh, old string) error {
 	if err := os.Rename(fresh, repo); err != nil {
 		return fmt.Errorf("put a copied repository in its place: %w", err)
 	}
-	return identity.SyncDir(r.Dir)
+	return identity.SyncDir(r.dir)
 }
 
 // ManyPacks is git's own limit: gc --auto does nothing below.

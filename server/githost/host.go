@@ -30,7 +30,7 @@ func New(p *control.Plane, c Config) (*Host, error) {
 	}
 	g := &Host{
 		Plane: p, deployer: c.Deployer, hook: path, tmp: c.TempDir, pushes: map[string]*push{},
-		repos: &git.Repositories{Dir: c.Dir, Hooks: c.HookDir, Log: p.Log},
+		repos: git.New(c.Dir, c.HookDir, p.Log),
 	}
 	g.copies = &copier{Plane: p, git: g, peers: c.Peers, turns: deploy.NewQueue()}
 	g.hooks = &hookServer{git: g, listen: listener, remove: remove}

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"paas/cluster"
-	"paas/server/control"
 )
 
 // stateSamples derives the metrics of nodes, servers, certificates and replicas from the cluster state.
@@ -14,11 +13,11 @@ func stateSamples(st *cluster.State, leader cluster.NodeID) []cluster.Reading {
 	servers, up := 0, 0
 	for n := range st.Nodes() {
 		r := cluster.Reading{Labels: []string{"node", n.Name, "zone", string(n.Zone)}}
-		r.Add(cluster.MetricNodeUp, control.BoolValue(n.State == cluster.NodeUp))
+		r.Add(cluster.MetricNodeUp, cluster.BoolValue(n.State == cluster.NodeUp))
 		if n.Server {
-			r.Add(cluster.MetricRaftLeader, control.BoolValue(n.ID == leader))
+			r.Add(cluster.MetricRaftLeader, cluster.BoolValue(n.ID == leader))
 			servers++
-			up += int(control.BoolValue(n.State == cluster.NodeUp))
+			up += int(cluster.BoolValue(n.State == cluster.NodeUp))
 		}
 		all = append(all, r)
 	}
@@ -107,7 +106,7 @@ func appSamples(st *cluster.State, app *cluster.App) []cluster.Reading {
 		r := cluster.Reading{Labels: []string{"app", string(app.Name), "process", string(a.Type),
 			"instance", a.Instance(), "release", a.Release.String()}}
 		r.Add(cluster.MetricInstanceRestarts, float64(a.Observed.Restarts))
-		r.Add(cluster.MetricInstanceOutOfMemory, control.BoolValue(a.Observed.OOM))
+		r.Add(cluster.MetricInstanceOutOfMemory, cluster.BoolValue(a.Observed.OOM))
 		all = append(all, r)
 	}
 	for t := range release.Processes {

@@ -9,6 +9,7 @@ import (
 	"paas/cluster"
 	"paas/services"
 	"paas/services/failover"
+	"paas/wait"
 )
 
 const (
@@ -56,11 +57,11 @@ func (r *Results) Watch(ctx context.Context, state func() *cluster.State, name c
 			r.of.Delete(container)
 			container, failures = tested, 0
 		}
-		wait := retryInterval
+		delay := retryInterval
 		if result.Error == "" {
 			failures = 0
 			if result.Disk == failover.DiskOK {
-				wait = interval
+				delay = interval
 			}
 		} else if failures++; failures < failuresToReport {
 			result.Error = ""
@@ -68,9 +69,7 @@ func (r *Results) Watch(ctx context.Context, state func() *cluster.State, name c
 		if container != "" {
 			r.of.Store(container, result)
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if wait.Sleep(ctx, delay) != nil {
 			return
 		}
 	}
