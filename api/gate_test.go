@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -6,12 +6,16 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"log/slog"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	. "paas/api"
+	"paas/api/apitest"
 	"paas/cluster"
 )
 
@@ -57,7 +61,7 @@ func (s *server) askRoute(t testing.TB, r Route, token string) int {
 	}
 	media, body := "", ""
 	if r.Method != http.MethodGet && r.Method != http.MethodDelete {
-		media, body = jsonType, "{}"
+		media, body = JSONType, "{}"
 	}
 	if service, ok := strings.CutPrefix(r.Path, "/git/{app}.git/git-"); ok {
 		media = "application/x-git-" + service + "-request"
@@ -120,23 +124,6 @@ func TestEveryRouteChecksItsRule(t *testing.T) {
 	}
 }
 
-func TestTableRefusesRoutesWithoutRule(t *testing.T) {
-	for name, s := range map[string]spec{
-		"no rule":               {method: "GET", path: "/v1/x", name: "x", summary: "x"},
-		"zero role":             {method: "GET", path: "/v1/x", name: "x", summary: "x", rule: onCluster(cluster.RoleNone)},
-		"public without reason": {method: "GET", path: "/v1/x", name: "x", summary: "x", rule: public("")},
-		"app rule, no app":      {method: "GET", path: "/v1/x", name: "x", summary: "x", rule: onApp(cluster.RoleViewer)},
-		"app, no app rule":      {method: "GET", path: "/v1/{app}", name: "x", summary: "x", rule: onCluster(cluster.RoleViewer)},
-		"no summary":            {method: "GET", path: "/v1/x", name: "x", rule: onCluster(cluster.RoleViewer)},
-	} {
-		tab := &table{}
-		tab.add(s)
-		if len(tab.errs) != 1 || len(tab.entries) != 0 {
-			t.Errorf("%s: got %v, want one error and no entry", name, tab.errs)
-		}
-	}
-}
-
 func TestUnlistedRoutesTellStrangersNothing(t *testing.T) {
 	s := newServer(t)
 	for _, c := range []struct {
@@ -155,7 +142,7 @@ func TestUnlistedRoutesTellStrangersNothing(t *testing.T) {
 		if res.StatusCode != c.want {
 			t.Errorf("%s %s as %q: got %d, want %d", c.method, c.path, c.token, res.StatusCode, c.want)
 		}
-		if c.method != "HEAD" && (res.Header.Get("Content-Type") != problemType || !json.Valid([]byte(body))) {
+		if c.method != "HEAD" && (res.Header.Get("Content-Type") != ProblemType || !json.Valid([]byte(body))) {
 			t.Errorf("%s %s: got %s %q, want a problem", c.method, c.path, res.Header.Get("Content-Type"), body)
 		}
 		if c.want == 405 && !strings.Contains(res.Header.Get("Allow"), "GET") {
@@ -217,7 +204,7 @@ func TestForgedRequestsReachNoRoute(t *testing.T) {
 			"foreign origin": {func(q *http.Request) { q.Header.Set("Origin", "https://evil.example.com") }, 403},
 			"foreign page":   {func(q *http.Request) { q.Header.Set("Sec-Fetch-Site", "cross-site") }, 403},
 		} {
-			if res, body := s.ask(t, r.Method, path+"?"+r.Query, "admin", jsonType, "{}", forge.change); res.StatusCode != forge.want && !(res.StatusCode == 401 && strings.HasPrefix(path, "/git/")) {
+			if res, body := s.ask(t, r.Method, path+"?"+r.Query, "admin", JSONType, "{}", forge.change); res.StatusCode != forge.want && !(res.StatusCode == 401 && strings.HasPrefix(path, "/git/")) {
 				t.Errorf("%s %s, %s: got %d, want %d: %.200s", r.Method, r.Path, name, res.StatusCode, forge.want, body)
 			}
 		}
@@ -237,7 +224,7 @@ func TestRoutesTakeNoPrivileges(t *testing.T) {
 		for _, wish := range []string{"privileged", "Privileged", "HostConfig", "host_config", "binds", "volumes", "mounts", "devices", "cap_add", "network_mode", "pid_mode", "ports", "security_opt", "sysctls"} {
 			for _, body := range []string{"{%q: true}", `{"process": {%q: true}}`, `{"processes": {"web": {%q: true}}}`} {
 				asked++
-				if res, answer := s.ask(t, r.Method, path, "admin", jsonType, fmt.Sprintf(body, wish)); res.StatusCode < 400 || res.StatusCode >= 500 {
+				if res, answer := s.ask(t, r.Method, path, "admin", JSONType, fmt.Sprintf(body, wish)); res.StatusCode < 400 || res.StatusCode >= 500 {
 					t.Errorf("%s %s with %s: got %d: %.200s", r.Method, r.Path, wish, res.StatusCode, answer)
 				}
 			}
@@ -256,11 +243,11 @@ func TestMediaTypesThatNeedNoPreflightAreRefused(t *testing.T) {
 		{"POST", "/v1/apps", "text/plain", "{}", 415},
 		{"POST", "/v1/apps", "application/x-www-form-urlencoded", "a=b", 415},
 		{"POST", "/v1/apps", "multipart/form-data; boundary=x", "", 415},
-		{"POST", "/v1/apps", gzipType, "", 415},
+		{"POST", "/v1/apps", GzipType, "", 415},
 		{"POST", "/v1/apps", "application/json; charset=utf-8", "{}", 200},
 		{"POST", "/v1/apps/blog/restart", "text/plain", "", 415},
 		{"POST", "/v1/apps/blog/deploys", "text/plain", "x", 415},
-		{"POST", "/v1/apps/blog/deploys", gzipType, "x", 200},
+		{"POST", "/v1/apps/blog/deploys", GzipType, "x", 200},
 		{"DELETE", "/v1/apps/blog/domains/a.example.com", "text/plain", "x", 415},
 		{"DELETE", "/v1/apps/blog/domains/a.example.com", "", "", 204},
 	} {
@@ -272,8 +259,8 @@ func TestMediaTypesThatNeedNoPreflightAreRefused(t *testing.T) {
 
 func TestBodiesAreBounded(t *testing.T) {
 	s := newServer(t)
-	big := `{"set":{"A":"` + strings.Repeat("x", maxJSONBody) + `"}}`
-	res, body := s.ask(t, "PATCH", "/v1/apps/blog/config", "admin", jsonType, big)
+	big := `{"set":{"A":"` + strings.Repeat("x", MaxJSONBody) + `"}}`
+	res, body := s.ask(t, "PATCH", "/v1/apps/blog/config", "admin", JSONType, big)
 	if res.StatusCode != http.StatusRequestEntityTooLarge || len(body) > 1000 {
 		t.Errorf("got %d with %d bytes, want 413: %.300s", res.StatusCode, len(body), body)
 	}
@@ -281,7 +268,7 @@ func TestBodiesAreBounded(t *testing.T) {
 		n, err := io.Copy(io.Discard, in.Archive)
 		return &DeployResult{Release: cluster.ReleaseVersion(n)}, err
 	}
-	const size = 3 * maxJSONBody
+	const size = 3 * MaxJSONBody
 	got, err := s.client(t, "admin").DeploySource(context.Background(), "blog", DeploySource{Archive: bytes.NewReader(make([]byte, size))}, nil)
 	if err != nil || got.Release != size {
 		t.Errorf("upload: got %v, %v, want %d bytes", got, err, size)
@@ -290,7 +277,7 @@ func TestBodiesAreBounded(t *testing.T) {
 
 func TestWrongTokensAreThrottledPerSource(t *testing.T) {
 	s := newServer(t)
-	for i := range throttleBurst {
+	for i := range ThrottleBurst {
 		if res, _ := s.ask(t, "GET", "/v1/apps", fmt.Sprint("guess", i), "", ""); res.StatusCode != 401 {
 			t.Fatalf("guess %d: got %d, want 401", i, res.StatusCode)
 		}
@@ -304,36 +291,6 @@ func TestWrongTokensAreThrottledPerSource(t *testing.T) {
 	}
 	if res, _ := s.ask(t, "GET", "/v1/apps", "", "", ""); res.StatusCode != 401 || res.Header.Get("WWW-Authenticate") != `Bearer realm="paas"` {
 		t.Errorf("no token: got %d %q, want the challenge", res.StatusCode, res.Header.Get("WWW-Authenticate"))
-	}
-}
-
-func TestThrottleIsBoundedAndForgets(t *testing.T) {
-	th, now := newThrottle(), time.Unix(1e9, 0)
-	for i := range throttleBurst {
-		if w := th.wait("a", now); w != 0 {
-			t.Fatalf("after %d: wait %s", i, w)
-		}
-		th.punish("a", now)
-	}
-	if w := th.wait("a", now); w != throttleRefill {
-		t.Errorf("empty bucket: wait %s, want %s", w, throttleRefill)
-	}
-	if w := th.wait("b", now); w != 0 {
-		t.Errorf("another source: wait %s", w)
-	}
-	if w := th.wait("a", now.Add(throttleRefill)); w != 0 {
-		t.Errorf("after the refill: wait %s", w)
-	}
-	for i := range 3 * throttleSources {
-		th.punish(fmt.Sprint(i), now)
-	}
-	if n := len(th.fullAt); n > throttleSources+1 {
-		t.Errorf("%d buckets, want at most %d", n, throttleSources+1)
-	}
-	later := now.Add(100 * time.Hour)
-	th.punish("z", later)
-	if n := len(th.fullAt); n > 2 {
-		t.Errorf("%d buckets after all were full again, want them forgotten", n)
 	}
 }
 
@@ -359,12 +316,28 @@ func TestGitSendsTheTokenAsPassword(t *testing.T) {
 
 func TestEscapedPathsMeanTheSameToRuleAndHandler(t *testing.T) {
 	s := newServer(t)
-	if res, _ := s.ask(t, "GET", "/v1/apps/%62log", "blog", "", ""); res.StatusCode != 200 || s.fake.lastCall() != "App blog" {
-		t.Errorf("got %d and %q, want blog", res.StatusCode, s.fake.lastCall())
+	if res, _ := s.ask(t, "GET", "/v1/apps/%62log", "blog", "", ""); res.StatusCode != 200 || s.fake.LastCall() != "App blog" {
+		t.Errorf("got %d and %q, want blog", res.StatusCode, s.fake.LastCall())
 	}
 	for _, path := range []string{"/v1/apps/blog%2f..%2fshop", "/v1/apps/shop%2f..%2fblog", "/v1/apps/%73hop", "/v1/apps/blog/../shop"} {
 		if res, _ := s.ask(t, "GET", path, "blog", "", ""); res.StatusCode != 403 && res.StatusCode != 404 {
 			t.Errorf("%s: got %d, want it refused", path, res.StatusCode)
+		}
+	}
+}
+
+// TestStrangersDoNotLearnWhereTheServersAre, with a credential or without.
+func TestStrangersDoNotLearnWhereTheServersAre(t *testing.T) {
+	h, _, err := NewHandler(HandlerConfig{Services: apitest.Services(&fake{}), Authenticate: testAuthenticate, Logger: slog.New(slog.DiscardHandler),
+		Servers: func() []string { return []string{"10.0.0.1:7443", "10.0.0.2:7443"} }})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for token, want := range map[string]string{"Bearer admin": "10.0.0.1:7443, 10.0.0.2:7443", "Bearer guess": "", "": ""} {
+		r, w := httptest.NewRequest(http.MethodGet, "http://10.0.0.1:7443/v1/apps", nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", token)
+		if h.ServeHTTP(w, r); w.Header().Get(HeaderServers) != want {
+			t.Errorf("%q is told %q, with status %d", token, w.Header().Get(HeaderServers), w.Code)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	. "paas/api"
 	"paas/cluster"
 	"paas/identity"
 )
@@ -65,7 +66,7 @@ func TestClientDistinguishesExpiredAndForeignCertificates(t *testing.T) {
 	_, err = c.Status(context.Background())
 	var e *cluster.Error
 	if !errors.As(err, &e) || e.Code != "tls_expired" || e.Hint != "see which of them is wrong: paas doctor" ||
-		!strings.Contains(e.Reason, "to "+minute(node.NotAfter())) {
+		!strings.Contains(e.Reason, "to "+Minute(node.NotAfter())) {
 		t.Errorf("got %#v", err)
 	}
 }

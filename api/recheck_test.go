@@ -19,10 +19,10 @@ func TestRequestsEndWithTheirToken(t *testing.T) {
 		ends  bool
 		kind  cluster.Kind
 	}{
-		"still good":     {actor: testActors["deploy"]},
+		"still good":     {actor: Actor{Scope: cluster.ScopeDeploy}},
 		"server is busy": {err: cluster.Errorf(cluster.KindUnavailable, "starting", "later")},
 		"revoked":        {err: cluster.Errorf(cluster.KindUnauthenticated, "token", "no such token"), ends: true, kind: cluster.KindUnauthenticated},
-		"for other apps": {actor: testActors["shop"], ends: true, kind: cluster.KindForbidden},
+		"for other apps": {actor: Actor{Scope: cluster.ScopeAdmin, Apps: []cluster.AppName{"shop"}}, ends: true, kind: cluster.KindForbidden},
 	} {
 		t.Run(what, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

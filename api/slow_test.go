@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bufio"
@@ -13,6 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	. "paas/api"
+	"paas/api/apitest"
 	"paas/cluster"
 )
 
@@ -48,7 +50,7 @@ func (patient) Rollback(ctx context.Context, _ cluster.AppName, _ Rollback) (*De
 
 // TestLongWorkIsNotCutOverHTTP1: what a change waits for may take longer than its body.
 func TestLongWorkIsNotCutOverHTTP1(t *testing.T) {
-	services := servicesOf(&fake{})
+	services := apitest.Services(&fake{})
 	services.Releases = patient{services.Releases}
 	h, _, err := NewHandler(HandlerConfig{Services: services, Authenticate: func(context.Context, string) (Actor, error) {
 		return Actor{Name: "root", Scope: cluster.ScopeAdmin}, nil

@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bufio"
@@ -18,6 +18,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	. "paas/api"
+	"paas/api/apitest"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -121,13 +123,13 @@ func TestStreamsEndWithTheirError(t *testing.T) {
 // must tell that what came is not the whole.
 func TestHalfABackupIsAnError(t *testing.T) {
 	s := newServer(t)
-	s.fake.err = errors.New("disk gone")
+	s.fake.Err = errors.New("disk gone")
 	var got bytes.Buffer
 	err := s.client(t, "admin").Backup(context.Background(), MakeBackup{Passphrase: "pass"}, &got)
 	if cluster.KindOf(err) != cluster.KindUnavailable || got.String() != "backup with pass" {
 		t.Errorf("got %q and %v, want half of it and an error", got.String(), err)
 	}
-	s.fake.err = nil
+	s.fake.Err = nil
 	got.Reset()
 	if err := s.client(t, "admin").Backup(context.Background(), MakeBackup{Passphrase: "pass"}, &got); err != nil || got.String() != "backup with pass" {
 		t.Errorf("got %q and %v", got.String(), err)
@@ -307,7 +309,7 @@ func TestQuietStreamsBeat(t *testing.T) {
 			<-ctx.Done()
 			return nil
 		}
-		h, _, err := NewHandler(HandlerConfig{Services: servicesOf(f), Authenticate: testAuthenticate, Logger: slog.New(slog.DiscardHandler)})
+		h, _, err := NewHandler(HandlerConfig{Services: apitest.Services(f), Authenticate: testAuthenticate, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -326,7 +328,7 @@ func TestQuietStreamsBeat(t *testing.T) {
 			if err != nil || res.StatusCode != 200 {
 				t.Fatalf("%s: got %v, %v", path, res, err)
 			}
-			if d := time.Since(began); d > streamGrace {
+			if d := time.Since(began); d > StreamGrace {
 				t.Errorf("%s: the header took %s", path, d)
 			}
 			got := make([]byte, len(want))
@@ -335,7 +337,7 @@ func TestQuietStreamsBeat(t *testing.T) {
 					t.Fatalf("%s: got %q, %v, want %q", path, got, err, want)
 				}
 			}
-			if d := time.Since(began); d != 3*streamHeartbeat {
+			if d := time.Since(began); d != 3*StreamHeartbeat {
 				t.Errorf("%s: three heartbeats took %s", path, d)
 			}
 			_ = conn.Close()
@@ -355,7 +357,7 @@ func TestStalledReadersAreCutOff(t *testing.T) {
 			ended <- time.Since(began)
 			return ctx.Err()
 		}
-		h, _, err := NewHandler(HandlerConfig{Services: servicesOf(f), Authenticate: testAuthenticate, Logger: slog.New(slog.DiscardHandler)})
+		h, _, err := NewHandler(HandlerConfig{Services: apitest.Services(f), Authenticate: testAuthenticate, Logger: slog.New(slog.DiscardHandler)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -369,8 +371,8 @@ func TestStalledReadersAreCutOff(t *testing.T) {
 		}
 		defer conn.Close()
 		go fmt.Fprintf(conn, "GET /v1/apps/blog/logs HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer admin\r\n\r\n")
-		if d := <-ended; d > streamStall+time.Second {
-			t.Errorf("cut off after %s, want %s", d, streamStall)
+		if d := <-ended; d > StreamStall+time.Second {
+			t.Errorf("cut off after %s, want %s", d, StreamStall)
 		}
 	})
 }

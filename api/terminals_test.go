@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"bytes"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/coder/websocket"
 
+	. "paas/api"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
@@ -90,7 +91,7 @@ func TestExecIsHeldToTheAuthorisedApp(t *testing.T) {
 		return 0, nil
 	}
 	c := s.client(t, "blog")
-	code, err := c.attach(context.Background(), appPath("blog", "exec"), mesh.ExecRequest{App: "shop", Instance: "web.1", Allocation: "a-1"}, &console{})
+	code, err := c.Attach(context.Background(), "/v1/apps/blog/exec", mesh.ExecRequest{App: "shop", Instance: "web.1", Allocation: "a-1"}, &console{})
 	if err != nil || code != 0 || got.App != "blog" || got.Allocation != "" || got.Instance != "web.1" {
 		t.Errorf("got %+v, %d, %v", got, code, err)
 	}
@@ -112,7 +113,7 @@ func TestCopiesAndConnectionsAreHeldToTheAuthorisedApp(t *testing.T) {
 		"connect": mesh.ConnectRequest{App: "shop", Instance: "web.1", Port: 5432, Allocation: "a-1"},
 	} {
 		var out bytes.Buffer
-		code, err := c.attach(context.Background(), appPath("blog", path), in, &mesh.Bytes{In: strings.NewReader("bytes"), Out: &out})
+		code, err := c.Attach(context.Background(), "/v1/apps/blog/"+path, in, &mesh.Bytes{In: strings.NewReader("bytes"), Out: &out})
 		if err != nil || code != 7 || got.App != "blog" || got.Allocation != "" || got.Instance != "web.1" || out.String() != "bytes" {
 			t.Errorf("%s: got %+v, %d, %v, %q", path, got, code, err, out.String())
 		}
@@ -199,10 +200,8 @@ func TestTerminalsRefuseWhatIsNoRequest(t *testing.T) {
 	for name, send := range map[string]struct {
 		kind websocket.MessageType
 		body string
-	}{"text": {websocket.MessageText, "{}"}, "garbage": {websocket.MessageBinary, "\xff\xff"}, "too long": {websocket.MessageBinary, strings.Repeat("x", maxRequestFrame+1)}} {
-		h := make(map[string][]string)
-		c.identify(h)
-		conn, _, err := websocket.Dial(t.Context(), c.base.String()+"/v1/apps/blog/run", &websocket.DialOptions{HTTPClient: c.upgrade, HTTPHeader: h})
+	}{"text": {websocket.MessageText, "{}"}, "garbage": {websocket.MessageBinary, "\xff\xff"}, "too long": {websocket.MessageBinary, strings.Repeat("x", MaxRequestFrame+1)}} {
+		conn, err := c.DialWebSocket(t.Context(), "/v1/apps/blog/run")
 		if err != nil {
 			t.Fatal(err)
 		}

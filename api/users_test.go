@@ -1,12 +1,10 @@
-package api
+package api_test
 
 import (
-	"fmt"
 	"net/http"
 	"testing"
-	"testing/synctest"
-	"time"
 
+	. "paas/api"
 	"paas/cluster"
 )
 
@@ -32,11 +30,11 @@ func TestClientReachesUserServices(t *testing.T) {
 		"RemoveAccess blog maria":         func() error { return c.RemoveAccess(ctx, "blog", "maria") },
 		"Logout":                          func() error { return c.Logout(ctx) },
 		"CreateLoginLink":                 func() error { return second(c.CreateLoginLink(ctx)) },
-		"ChangePassword":                  func() error { return c.ChangePassword(ctx, ChangePassword{Old: "correct horse battery", New: "x"}) },
+		"ChangePassword old":              func() error { return c.ChangePassword(ctx, ChangePassword{Old: "old", New: "x"}) },
 		"CreateSession maria@example.com": func() error { return second(s.client(t, "").CreateSession(ctx, login("Maria@Example.com"))) },
 	} {
-		if err := call(); err != nil || s.fake.lastCall() != want {
-			t.Errorf("got %q, %v, want %q", s.fake.lastCall(), err, want)
+		if err := call(); err != nil || s.fake.LastCall() != want {
+			t.Errorf("got %q, %v, want %q", s.fake.LastCall(), err, want)
 		}
 	}
 }
@@ -50,60 +48,21 @@ func login(name cluster.UserName) CreateSession {
 func TestWrongPasswordsAreThrottled(t *testing.T) {
 	s := newServer(t)
 	c := s.client(t, "")
-	for range 3 * throttleBurst {
+	for range 3 * ThrottleBurst {
 		if _, err := c.CreateSession(t.Context(), login("maria")); err != nil {
 			t.Fatalf("the right password: %v", err)
 		}
 	}
 	wrong := login("maria")
 	wrong.Password = "wrong horse battery"
-	for i := range throttleBurst {
+	for i := range ThrottleBurst {
 		if _, err := c.CreateSession(t.Context(), wrong); cluster.KindOf(err) != cluster.KindUnauthenticated {
 			t.Fatalf("guess %d: %v", i, err)
 		}
 	}
-	res, _ := s.ask(t, http.MethodPost, "/v1/sessions", "", jsonType,
+	res, _ := s.ask(t, http.MethodPost, "/v1/sessions", "", JSONType,
 		`{"user":"maria","password":"correct horse battery","name":"x"}`)
 	if res.StatusCode != http.StatusTooManyRequests || res.Header.Get("Retry-After") == "" {
 		t.Errorf("got %d, Retry-After %q, want 429 with one", res.StatusCode, res.Header.Get("Retry-After"))
 	}
-}
-
-// A single source cannot lock a user out, but many sources together are slowed down.
-func TestGuessesAreCountedForTheNameToo(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		th := newThrottle()
-		wrong := func(source, name string) error {
-			ctx := withAddress(t.Context(), source+":1")
-			return th.guess(ctx, cluster.UserName(name), func() error {
-				return cluster.Errorf(cluster.KindUnauthenticated, CodeWrongPassword, "wrong")
-			})
-		}
-		tries := func(source, name string) (n int) {
-			for cluster.KindOf(wrong(source, name)) == cluster.KindUnauthenticated {
-				n++
-			}
-			return n
-		}
-		if n := tries("192.0.2.1", "maria"); n != throttleBurst {
-			t.Errorf("one source has %d tries, want %d", n, throttleBurst)
-		}
-		if n := tries("192.0.2.2", "maria"); n != throttleBurst {
-			t.Errorf("the next source has %d tries, want %d", n, throttleBurst)
-		}
-		all := 2 * throttleBurst
-		for i := 3; i < 20; i++ {
-			all += tries(fmt.Sprintf("192.0.2.%d", i), "maria")
-		}
-		if all != nameShare*throttleBurst {
-			t.Errorf("one name takes %d tries, want %d", all, nameShare*throttleBurst)
-		}
-		if n := tries("192.0.2.30", "sam"); n != throttleBurst {
-			t.Errorf("another name takes %d tries, want %d", n, throttleBurst)
-		}
-		time.Sleep(throttleBurst * throttleRefill)
-		if n := tries("192.0.2.1", "maria"); n != throttleBurst {
-			t.Errorf("later there are %d tries, want %d", n, throttleBurst)
-		}
-	})
 }

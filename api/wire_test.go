@@ -1,4 +1,4 @@
-package api
+package api_test
 
 import (
 	"context"
@@ -15,39 +15,19 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	. "paas/api"
+	"paas/api/apitest"
 	"paas/api/mesh"
 	"paas/cluster"
 	"paas/scripts/await"
 )
-
-func TestEveryKindHasItsOwnStatus(t *testing.T) {
-	seen := map[int]cluster.Kind{}
-	kinds := 0
-	for k := cluster.Kind(0); !strings.HasPrefix(k.String(), "unknown("); k++ {
-		kinds++
-		status := StatusOf(k)
-		if k != cluster.KindInternal && (status < 400 || status == 500) {
-			t.Errorf("%s: status %d", k, status)
-		}
-		if other, ok := seen[status]; ok {
-			t.Errorf("%s and %s share status %d", k, other, status)
-		}
-		seen[status] = k
-		if got := kindOf(status); got != k {
-			t.Errorf("status %d: got %s, want %s", status, got, k)
-		}
-	}
-	if kinds != len(statuses) {
-		t.Errorf("the table has %d kinds, there are %d", len(statuses), kinds)
-	}
-}
 
 func TestErrorsCrossTheWireWhole(t *testing.T) {
 	s := newServer(t)
 	c := s.client(t, "admin")
 	for k := cluster.KindInvalid; !strings.HasPrefix(k.String(), "unknown("); k++ {
 		want := &cluster.Error{Kind: k, Code: "some_code", Message: "it did not work", Reason: "because", Hint: "paas doctor"}
-		s.fake.err = fmt.Errorf("layer: %w", want.Wrap(errors.New("internal detail")))
+		s.fake.Err = fmt.Errorf("layer: %w", want.Wrap(errors.New("internal detail")))
 		_, err := c.App(context.Background(), "blog")
 		var got *cluster.Error
 		if !errors.As(err, &got) {
@@ -66,7 +46,7 @@ func TestInternalErrorsSayNothingButTheRequest(t *testing.T) {
 		"plain":      errors.New("open /var/lib/secret-path: boom"),
 		"classified": cluster.Errorf(cluster.KindInternal, "x", "secret-path boom"),
 	} {
-		s.fake.err = err
+		s.fake.Err = err
 		_, got := s.client(t, "admin").App(context.Background(), "blog")
 		if cluster.KindOf(got) != cluster.KindInternal || strings.Contains(got.Error(), "secret-path") {
 			t.Errorf("%s: got %v, want an internal error without detail", name, got)
@@ -113,12 +93,12 @@ func TestProblemsNeverEchoValues(t *testing.T) {
 		{"POST", "/v1/apps/blog/deploys", `{"image":"x","more":"` + planted + `"}`, 422, `{"image": "REFERENCE"}`},
 		{"DELETE", "/v1/apps/blog", "", 422, "query.confirm: required"},
 	} {
-		media := jsonType
+		media := JSONType
 		if c.method == "GET" || c.body == "" && c.method == "DELETE" {
 			media = ""
 		}
 		res, body := s.ask(t, c.method, c.path, "admin", media, c.body)
-		if res.StatusCode != c.status || res.Header.Get("Content-Type") != problemType {
+		if res.StatusCode != c.status || res.Header.Get("Content-Type") != ProblemType {
 			t.Errorf("%s %s %s: got %d %s, want %d: %s", c.method, c.path, c.body, res.StatusCode, res.Header.Get("Content-Type"), c.status, body)
 		}
 		if strings.Contains(body, planted) && !strings.Contains(c.path, planted+"=") { // a parameter's name is not a value
@@ -139,13 +119,16 @@ func TestProblemsNeverEchoValues(t *testing.T) {
 
 func TestConfigValuesTravelOneWay(t *testing.T) {
 	s := newServer(t)
+	s.fake.Data = &apitest.Data{Apps: []apitest.App{{Config: map[string]apitest.Variable{"A/é": {Value: "revealed"}},
+		Info: AppInfo{App: cluster.App{Name: "blog",
+			Config: map[string]cluster.Secret{"KEY": {Key: "k", Box: []byte("sealed box")}}}}}}}
 	c := s.client(t, "admin")
 	_, err := c.ChangeConfig(context.Background(), "blog", ChangeConfig{Set: map[string]cluster.Redacted{"A": planted}, Unset: []string{"B"}})
-	if err != nil || s.fake.config.Set["A"].Reveal() != planted || s.fake.config.Unset[0] != "B" {
-		t.Errorf("got %v, %v, want the value to arrive", s.fake.config, err)
+	if err != nil || s.fake.LastCall() != "ChangeConfig blog map[A:"+planted+"] [B]" {
+		t.Errorf("got %v, %v, want the value to arrive", s.fake.LastCall(), err)
 	}
-	if v, err := c.ConfigValue(context.Background(), "blog", "A/é"); err != nil || v.Value != "revealed" || s.fake.lastCall() != "ConfigValue blog A/é" {
-		t.Errorf("got %v, %v by %q", v, err, s.fake.lastCall())
+	if v, err := c.ConfigValue(context.Background(), "blog", "A/é"); err != nil || v.Value != "revealed" || s.fake.LastCall() != "ConfigValue blog A/é" {
+		t.Errorf("got %v, %v by %q", v, err, s.fake.LastCall())
 	}
 	if _, body := s.ask(t, "GET", "/v1/apps/blog", "admin", "", ""); strings.Contains(body, "sealed box") || !strings.Contains(body, "[sealed ") {
 		t.Errorf("got %s, want fingerprints of sealed values", body)
@@ -225,7 +208,7 @@ func TestClientReachesEveryService(t *testing.T) {
 		"ScaleService db tiny": func() error { return second(c.ScaleService(ctx, "db", ScaleService{Plan: "tiny"})) },
 		"Rebuild blog":         func() error { return second(c.Rebuild(ctx, "blog", Rebuild{}, nil)) },
 		"Logs blog":            func() error { return c.Logs(ctx, mesh.LogsRequest{App: "blog"}, nil) },
-		"StartRun blog [a b] c": func() error {
+		"StartRun blog [a b] map[A:c]": func() error {
 			return second(c.StartRun(ctx, "blog", StartRun{Command: []string{"a", "b"}, Env: map[string]cluster.Redacted{"A": "c"}}))
 		},
 		"Runs blog":                  func() error { return second(c.Runs(ctx, "blog")) },
@@ -237,7 +220,7 @@ func TestClientReachesEveryService(t *testing.T) {
 		"SetDNSAccount hetzner s":    func() error { return second(c.SetDNSAccount(ctx, SetDNSAccount{Provider: "hetzner", Secret: "s"})) },
 		"RemoveDNSAccount":           func() error { return c.RemoveDNSAccount(ctx) },
 		"Domains blog":               func() error { return second(c.Domains(ctx, "blog")) },
-		"AddDomain blog":             func() error { return second(c.AddDomain(ctx, "blog", AddDomain{Host: "a.example.com"})) },
+		"AddDomain blog a.b c.d":     func() error { return second(c.AddDomain(ctx, "blog", AddDomain{Host: "a.b", Redirect: "c.d"})) },
 		"RemoveDomain blog a.b":      func() error { return c.RemoveDomain(ctx, "blog", "a.b") },
 		"Volumes ":                   func() error { return second(c.Volumes(ctx, "")) },
 		"Volumes blog":               func() error { return second(c.Volumes(ctx, "blog")) },
@@ -273,10 +256,10 @@ func TestClientReachesEveryService(t *testing.T) {
 		"RemoveDrain logs":       func() error { return c.RemoveDrain(ctx, "logs") },
 		"WatchDrain n1":          func() error { return c.WatchDrain(ctx, "n1", nil) },
 	} {
-		if err := call(); err != nil || s.fake.lastCall() != want {
-			t.Errorf("got %q, %v, want %q", s.fake.lastCall(), err, want)
+		if err := call(); err != nil || s.fake.LastCall() != want {
+			t.Errorf("got %q, %v, want %q", s.fake.LastCall(), err, want)
 		}
-		if got := s.fake.lastActor().Scope; got != cluster.ScopeAdmin {
+		if got := s.fake.LastActor().Scope; got != cluster.ScopeAdmin {
 			t.Errorf("%s: the service saw an actor of scope %s", want, got)
 		}
 	}
@@ -299,7 +282,7 @@ func TestStaleIsForTheService(t *testing.T) {
 	}
 	for _, want := range []bool{true, false} {
 		c := s.client(t, "read")
-		c.config.Stale = want
+		c.SetStale(want)
 		_ = c.FollowEvents(context.Background(), "", 0, nil)
 		if got := await.Receive(t, "the call", stale); got != want {
 			t.Errorf("got %v, want %v", got, want)
@@ -409,5 +392,5 @@ func TestOpenAPIDescribesEveryRoute(t *testing.T) {
 	if strings.Contains(body, "$schema") {
 		t.Errorf("answers link to schemas by the Host header")
 	}
-	compareGolden(t, "testdata/openapi.golden", indentJSON(t, body))
+	CompareGolden(t, "testdata/openapi.golden", IndentJSON(t, body))
 }

@@ -1,0 +1,120 @@
+package apitest
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+func (f *Fake) Status(ctx context.Context) (*api.ClusterStatus, error) {
+	d, err := f.read(ctx, "Status")
+	d.Status.Apps, d.Status.Nodes, d.Status.Alerts = len(d.Apps), len(d.Nodes), d.Alerts.Alerts
+	d.Status.NodesUp = len(filter(d.Nodes, func(n api.NodeDetail) bool { return n.State == cluster.NodeUp }))
+	return &d.Status, err
+}
+
+// Export writes only the index.
+func (f *Fake) Export(ctx context.Context, w io.Writer) error {
+	_, err := fmt.Fprintf(w, "{\"index\":%d}\n", f.Snapshot().Status.Index)
+	return cmp.Or(f.record(ctx, "Export"), err)
+}
+
+// Backup writes "backup with" and the passphrase, even if it then returns Err.
+func (f *Fake) Backup(ctx context.Context, in api.MakeBackup, w io.Writer) error {
+	_, err := io.WriteString(w, "backup with "+in.Passphrase.Reveal())
+	return cmp.Or(f.record(ctx, "Backup"), err)
+}
+
+func (f *Fake) Nodes(ctx context.Context) ([]api.NodeInfo, error) {
+	d, err := f.read(ctx, "Nodes")
+	var all []api.NodeInfo
+	for i := range d.Nodes {
+		all = append(all, d.Nodes[i].NodeInfo)
+	}
+	return all, err
+}
+
+// node records a call and returns a node, given by name or ID, with its replicas.
+func (f *Fake) node(ctx context.Context, method, node string, args ...any) (*api.NodeDetail, error) {
+	d, err := f.read(ctx, append(call{method, node}, args...)...)
+	found, missing := find(d.Nodes, func(n api.NodeDetail) bool { return n.Name == node || string(n.ID) == node },
+		cluster.NotFound("node", "no node %.60q", node))
+	n := *found
+	for i := range d.Apps {
+		for _, x := range d.Apps[i].Allocations {
+			if x.Node == n.ID {
+				n.Replicas = append(n.Replicas, api.NodeReplica{AllocationInfo: x})
+			}
+		}
+	}
+	return &n, cmp.Or(err, f.refuse(missing))
+}
+
+func (f *Fake) Node(ctx context.Context, node string) (*api.NodeDetail, error) {
+	return f.node(ctx, "Node", node)
+}
+
+func (f *Fake) UpdateNode(ctx context.Context, node string, in api.UpdateNode) (*api.NodeDetail, error) {
+	return f.node(ctx, "UpdateNode", node, in.Schedule, in.SetLabels, in.UnsetLabels)
+}
+
+func (f *Fake) RemoveNode(ctx context.Context, node string, in api.RemoveNode) (*api.NodeInfo, error) {
+	n, err := f.node(ctx, "RemoveNode", node, in.Force)
+	return &n.NodeInfo, err
+}
+
+func (f *Fake) WatchDrain(ctx context.Context, node string, _ func(api.Progress)) error {
+	return f.record(ctx, "WatchDrain", node)
+}
+
+func (f *Fake) CreateJoin(ctx context.Context, _ api.CreateJoin) (*api.NewJoin, error) {
+	return &api.NewJoin{}, f.record(ctx, "CreateJoin")
+}
+
+func (f *Fake) Joins(ctx context.Context) ([]cluster.Join, error) { return nil, f.record(ctx, "Joins") }
+
+func (f *Fake) RevokeJoin(ctx context.Context, id cluster.TokenID) error {
+	return f.record(ctx, "RevokeJoin", id)
+}
+
+func (f *Fake) Join(ctx context.Context, in api.JoinRequest) (*api.Joined, error) {
+	return &api.Joined{}, f.record(ctx, "Join", in.Name)
+}
+
+// Events returns App.Events for an app, and Data.Events for the cluster.
+func (f *Fake) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
+	d, err := f.read(ctx, "Events", app)
+	if a, _ := d.App(app); app != "" {
+		d.Events = a.Events
+	}
+	all := filter(d.Events, func(e cluster.Event) bool { return api.ActorFrom(ctx).May(cluster.RoleViewer, e.App) })
+	return all[max(0, len(all)-cmp.Or(limit, 50)):], err
+}
+
+func (f *Fake) FollowEvents(ctx context.Context, app cluster.AppName, _ uint64, _ func(cluster.Event) error) error {
+	return f.record(ctx, "FollowEvents", app)
+}
+
+// FollowChanges reports each update as a change of everything. Without a dataset, it returns after the first report.
+func (f *Fake) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
+	if err := f.record(ctx, "FollowChanges", since); err != nil {
+		return err
+	}
+	for {
+		changed := f.nextChange() // before the snapshot, so that no update is missed
+		index := f.Snapshot().Status.Index
+		if err := send(cluster.Changes{Index: index, All: index != since}); err != nil || f.Data == nil {
+			return err
+		}
+		since = index
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}

@@ -1,0 +1,87 @@
+package apitest
+
+import (
+	"cmp"
+	"context"
+
+	"paas/api"
+	"paas/cluster"
+)
+
+func (f *Fake) Domains(ctx context.Context, app cluster.AppName) ([]api.DomainInfo, error) {
+	a, err := f.readApp(ctx, "Domains", app)
+	return a.Domains, err
+}
+
+func (f *Fake) AddDomain(ctx context.Context, app cluster.AppName, in api.AddDomain) (*api.DomainInfo, error) {
+	return &api.DomainInfo{Domain: cluster.Domain{Host: in.Host, App: app, Redirect: in.Redirect}, TLS: "acme"},
+		cmp.Or(f.record(ctx, "AddDomain", app, in.Host, in.Redirect), f.refuse(in.Host.ValidateRoute()))
+}
+
+func (f *Fake) RemoveDomain(ctx context.Context, app cluster.AppName, host cluster.Hostname) error {
+	return f.record(ctx, "RemoveDomain", app, host)
+}
+
+func (f *Fake) Certificates(ctx context.Context) ([]cluster.Certificate, error) {
+	return nil, f.record(ctx, "Certificates")
+}
+
+func (f *Fake) AddCertificate(ctx context.Context, _ api.AddCertificate) (*api.AddedCertificate, error) {
+	return &api.AddedCertificate{}, f.record(ctx, "AddCertificate")
+}
+
+func (f *Fake) RemoveCertificate(ctx context.Context, id cluster.CertificateID) error {
+	return f.record(ctx, "RemoveCertificate", id)
+}
+
+func (f *Fake) DNSAccount(ctx context.Context) (*api.DNSAccountInfo, error) {
+	return &api.DNSAccountInfo{}, f.record(ctx, "DNSAccount")
+}
+
+func (f *Fake) SetDNSAccount(ctx context.Context, in api.SetDNSAccount) (*api.DNSAccountInfo, error) {
+	return &api.DNSAccountInfo{}, f.record(ctx, "SetDNSAccount", in.Provider, in.Secret.Reveal())
+}
+
+func (f *Fake) RemoveDNSAccount(ctx context.Context) error { return f.record(ctx, "RemoveDNSAccount") }
+
+func (f *Fake) Traffic(ctx context.Context, app cluster.AppName) (*api.TrafficInfo, error) {
+	a, err := f.readApp(ctx, "Traffic", app)
+	return &a.Traffic, err
+}
+
+// ChangeTraffic returns the password MADEBYTHESERVER for a user without one.
+func (f *Fake) ChangeTraffic(ctx context.Context, app cluster.AppName, in api.ChangeTraffic) (*api.TrafficInfo, error) {
+	a, err := f.writeApp(ctx, app, call{"ChangeTraffic", app, in.Password.Reveal()}, func(a *App) (err error) {
+		assign(&a.Traffic.User, in.User)
+		assign(&a.Traffic.Allow, in.Allow)
+		if a.Traffic.Allow, err = cluster.ParsePrefixes("allow", a.Traffic.Allow); err == nil && in.Rate != nil {
+			err = a.Traffic.Rate.UnmarshalText([]byte(*in.Rate))
+		}
+		return cmp.Or(err, a.Traffic.Validate())
+	})
+	if in.User != nil && *in.User != "" && in.Password == "" {
+		a.Traffic.Password = "MADEBYTHESERVER"
+	}
+	return &a.Traffic, err
+}
+
+func (f *Fake) SetMaintenance(ctx context.Context, app cluster.AppName, in api.SetMaintenance) (*api.AppInfo, error) {
+	var m *cluster.Maintenance
+	if in.On {
+		m = &cluster.Maintenance{Since: f.Snapshot().Now, By: actor(ctx), Page: in.Page, Own: in.Page != ""}
+	}
+	a, err := f.writeApp(ctx, app, call{"SetMaintenance", app}, func(a *App) error {
+		a.Info.Maintenance = m
+		return nil
+	})
+	return &a.Info, err
+}
+
+func (f *Fake) Caches(ctx context.Context) (*api.CacheReport, error) {
+	d, err := f.read(ctx, "Caches")
+	return &d.Caches, err
+}
+
+func (f *Fake) PurgeCache(ctx context.Context, app cluster.AppName, in api.PurgeCache) (*api.CachePurge, error) {
+	return &api.CachePurge{App: app}, f.record(ctx, "PurgeCache", app, in.Paths)
+}
