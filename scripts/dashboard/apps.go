@@ -1,161 +1,163 @@
 package main
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"paas/api"
-	"paas/api/mesh"
+	"paas/api/apitest"
 	"paas/cluster"
 )
 
-func (m *fakeCluster) Config(_ context.Context, app cluster.AppName) (*api.ConfigList, error) {
-	return &api.ConfigList{App: app,
-		Keys: []api.ConfigKey{{Key: "DATABASE_URL", Since: 2}, {Key: "LOG_LEVEL", Since: 1}, {Key: "STRIPE_KEY", Since: 2}}}, nil
+// names holds the names of the first apps. One has the maximum length.
+var names = []string{"shop", "checkout", "search-api", "blog", "accounts", "image-resizer",
+	"partner-feed-importer-for-legacy-suppliers-eu-central", "docs",
+	"mailer", "reports", "status", "db"}
+
+// addApp adds app i of apps.
+func (m *fakeCluster) addApp(i, apps, replicas int) {
+	d, a := m.Data, m.newApp(i, replicas)
+	m.addReplicas(&a, i, replicas)
+	name, version := a.Info.Name, a.Info.Current
+	switch i {
+	case 0:
+		a.Autoscales = []api.AutoscaleInfo{{Type: "web", Autoscale: cluster.Autoscale{Min: 2, Max: 12, CPUPercent: 60},
+			Replicas: 4, Why: "CPU is at 55 %, the target is 60 %"}}
+		a.Traffic.TrafficRules = cluster.TrafficRules{User: "staging", Deny: []string{"192.0.2.0/24", "2001:db8::/32"},
+			Rate: cluster.Rate{Requests: 20, Per: time.Second}, Sticky: true}
+	case 1: // the newest release does not start
+		a.Info.Latest++
+		a.Info.Last = &cluster.Deployment{ID: "d-9", App: name, Release: a.Info.Latest, From: version,
+			State: cluster.DeploymentFailed, CreatedAt: m.now.Add(-15 * time.Minute),
+			FinishedAt: m.now.Add(-14 * time.Minute), Failure: &cluster.Failure{Code: "rollout.crashed",
+				Message: "web.1 ended with exit code 1: PAYMENTS_URL is not set", Instance: "web.1", ExitCode: 1}}
+	case 3: // a rollout is in progress
+		a.Info.Deployment = &cluster.Deployment{ID: "d-12", App: name, Release: version,
+			State: cluster.DeploymentRolling, CreatedAt: m.now.Add(-40 * time.Second)}
+	case 8:
+		a.Info.Stopped = []cluster.ProcessType{"web", "worker"}
+	case 9:
+		a.Info.Maintenance = &cluster.Maintenance{Since: m.now.Add(-25 * time.Minute), By: string(me)}
+	case 11:
+		m.makeService(&a)
+	}
+	a.CountReplicas()
+	m.addHistory(&a)
+	released := cluster.Event{Index: uint64(i + 1), At: m.now.Add(time.Duration(i-apps) * time.Minute), Actor: "ci",
+		Action: "release.created", App: name, Text: fmt.Sprintf("%s created: %s", version, a.Info.Release.Description)}
+	a.Events = append([]cluster.Event{released}, m.pastRuns(name)...)
+	d.Apps, d.Events = append(d.Apps, a), append(d.Events, released)
+	d.Volumes = append(d.Volumes, api.VolumeInfo{NodeName: d.Nodes[0].Name, UsedBy: "web.1",
+		Volume: cluster.Volume{ID: "v-1", App: name, Name: "uploads", Process: "web", Path: "/data", CreatedAt: m.now}})
+	for k, x := range a.Allocations {
+		d.Usage.Replicas = append(d.Usage.Replicas, api.ReplicaUsageNow{App: name, Instance: x.Instance,
+			Node: x.NodeName, CPUMilli: int64(100 + k*37%400), MemoryBytes: int64(200+k*13%200) << 20,
+			LimitBytes: 512 << 20})
+	}
 }
 
-// ChangeConfig records the change for tests, and deploys nothing.
-func (m *fakeCluster) ChangeConfig(_ context.Context, app cluster.AppName, in api.ChangeConfig) (*api.DeployResult, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.config = in
-	return &api.DeployResult{App: app}, nil
+// newApp returns app i with the records that all apps share.
+func (m *fakeCluster) newApp(i, replicas int) apitest.App {
+	name := cluster.AppName(fmt.Sprintf("app-%d", i))
+	if i < len(names) {
+		name = cluster.AppName(names[i])
+	}
+	version, host := cluster.ReleaseVersion(i%40+2), cluster.Hostname(name+".apps.example.com")
+	r := &cluster.Release{App: name, Version: version, CreatedAt: m.now.Add(-time.Duration(i+1) * 5 * time.Hour),
+		CreatedBy: "ci", Description: m.note(version),
+		State: cluster.ReleaseSucceeded, Commit: "4f2c9e1b2d3a", Build: cluster.BuildID(fmt.Sprintf("b-%d", i+1)),
+		Processes: map[cluster.ProcessType]cluster.Process{"web": {Port: 8080, MemoryBytes: 512 << 20},
+			"worker": {MemoryBytes: 256 << 20}}}
+	attached := api.OneOffRun{Instance: "run.4711", App: name, Release: 2, NodeName: m.Data.Nodes[0].Name,
+		StartedAt: m.now.Add(-4 * time.Minute), StartedBy: string(me)}
+	detached := attached
+	detached.Instance, detached.Detached = "run.1204", true
+	return apitest.App{
+		Info: api.AppInfo{URL: "https://" + string(host), Domains: []cluster.Hostname{host}, Release: r,
+			GitURL: "https://192.0.2.10:7443/git/" + string(name) + ".git",
+			App: cluster.App{Name: name, CreatedAt: m.now.Add(-90 * 24 * time.Hour), CreatedBy: "ci",
+				Current: version, Latest: version, Formation: map[cluster.ProcessType]int{"web": replicas}}},
+		Config: map[string]apitest.Variable{"DATABASE_URL": {Since: 2}, "LOG_LEVEL": {Since: 1},
+			"STRIPE_KEY": {Since: 2}},
+		Builds: []cluster.Build{{ID: r.Build, App: name, State: cluster.BuildSucceeded, Method: "dockerfile",
+			Reason: "Dockerfile", Commit: r.Commit, CreatedAt: r.CreatedAt.Add(-30 * time.Second), CreatedBy: "ci",
+			FinishedAt: r.CreatedAt.Add(-time.Second)}},
+		BuildLogs: map[cluster.BuildID]string{
+			r.Build: "#1 FROM alpine\n#2 RUN <script>alert(1)</script>\n#3 COPY . /app\nimage 8f3a61c2, 94 MB\n"},
+		Runs: []api.OneOffRun{attached, detached}, Domains: m.domains(name, host), Archives: m.archives(name)}
 }
 
-func (m *fakeCluster) Releases(_ context.Context, app cluster.AppName, limit int) ([]cluster.Release, error) {
-	a, err := m.app(app)
-	if err != nil {
-		return nil, err
-	}
-	var all []cluster.Release
-	if a.Latest > a.Current {
-		r := *a.Release
-		r.Version, r.State, r.CreatedAt, r.Description = a.Latest, cluster.ReleaseFailed, m.now.Add(-15*time.Minute),
-			"Read payment settings from one place"
-		all = append(all, r)
-	}
-	for v := a.Current; v > 0 && len(all) < 12; v-- {
-		r := *a.Release
-		r.Version, r.Description, r.CreatedAt = v, m.note(v), a.Release.CreatedAt.Add(-time.Duration(a.Current-v)*20*time.Hour)
-		all = append(all, r)
-	}
-	return all[:min(len(all), cmp.Or(limit, len(all)))], nil
-}
-
-func (m *fakeCluster) Release(ctx context.Context, app cluster.AppName, v cluster.ReleaseVersion) (*cluster.Release, error) {
-	all, err := m.Releases(ctx, app, 0)
-	for i := range all {
-		if all[i].Version == v {
-			return &all[i], nil
+// addReplicas spreads the replicas of app i over the nodes that are up.
+func (m *fakeCluster) addReplicas(a *apitest.App, i, replicas int) {
+	r := a.Info.Release
+	for k := range replicas {
+		n := &m.Data.Nodes[(i+k)%len(m.Data.Nodes)]
+		if n.State != cluster.NodeUp {
+			n = &m.Data.Nodes[0]
 		}
+		n.Allocations++
+		n.ReservedBytes += 512 << 20
+		healthy := r.CreatedAt.Add(time.Duration(4+k) * time.Second)
+		a.Allocations = append(a.Allocations, api.AllocationInfo{Instance: fmt.Sprint("web.", k+1), NodeName: n.Name,
+			Zone: n.Zone, Allocation: cluster.Allocation{ID: cluster.AllocationID(fmt.Sprintf("a-%d-%d", i, k)),
+				App: r.App, Type: "web", Slot: k + 1, Attempt: 1, Release: r.Version, Node: n.ID,
+				CreatedAt: r.CreatedAt.Add(time.Second), HealthyAt: healthy, Desired: cluster.DesiredRun,
+				Observed: cluster.Observation{State: cluster.AllocationHealthy, StartedAt: r.CreatedAt,
+					HealthySince: healthy}}})
 	}
-	return nil, errors.Join(err, cluster.NotFound("release", "no release %s", v))
 }
 
-func (m *fakeCluster) Deployments(_ context.Context, app cluster.AppName) ([]cluster.Deployment, error) {
-	a, err := m.app(app)
-	if err != nil {
-		return nil, err
+// addHistory replaces the app's releases and deployments with ones that match its Info.
+func (m *fakeCluster) addHistory(a *apitest.App) {
+	current := *a.Info.Release
+	a.Releases, a.Deployments = nil, nil
+	if failed := a.Info.Last; failed != nil {
+		r := current
+		r.Version, r.State, r.CreatedAt = failed.Release, cluster.ReleaseFailed, failed.CreatedAt
+		r.Description = "Read payment settings from one place"
+		a.Releases, a.Deployments = append(a.Releases, r), append(a.Deployments, *failed)
 	}
-	all := []cluster.Deployment{}
-	for _, d := range []*cluster.Deployment{a.Deployment, a.Last} {
-		if d != nil {
-			all = append(all, *d)
-		}
+	for r := current; r.Version > 0 && len(a.Releases) < 12; r.Version-- {
+		r.Description = m.note(r.Version)
+		a.Releases = append(a.Releases, r)
+		r.CreatedAt = r.CreatedAt.Add(-20 * time.Hour)
 	}
-	if a.Deployment == nil {
-		all = append(all, cluster.Deployment{ID: "d-5", App: app, Release: a.Current, State: cluster.DeploymentSucceeded,
-			CreatedAt: a.Release.CreatedAt, FinishedAt: a.Release.CreatedAt.Add(18 * time.Second)})
+	deployment := cluster.Deployment{ID: "d-5", App: current.App, Release: current.Version,
+		State: cluster.DeploymentSucceeded, CreatedAt: current.CreatedAt,
+		FinishedAt: current.CreatedAt.Add(18 * time.Second)}
+	if a.Info.Deployment != nil {
+		deployment = *a.Info.Deployment
 	}
-	return all, nil
+	a.Deployments = append(a.Deployments, deployment)
 }
 
-func (m *fakeCluster) Builds(_ context.Context, app cluster.AppName) ([]cluster.Build, error) {
-	a, err := m.app(app)
-	if err != nil {
-		return nil, err
+// makeService turns an app into a database with a standby, and links the first app to it.
+func (m *fakeCluster) makeService(a *apitest.App) {
+	a.Info.Service = &cluster.Service{Kind: "postgres", Version: "17", Port: 5432}
+	a.Info.Pair = &cluster.Pair{Phase: cluster.PairInStep, Sync: true}
+	host := a.Info.Name.PrivateHost()
+	a.Info.URL = string(host) + ":5432"
+	a.Allocations = a.Allocations[:min(2, len(a.Allocations))]
+	for i := range a.Allocations {
+		a.Allocations[i].Instance = []string{"postgres.1", "postgres-b.1"}[i]
 	}
-	at := a.Release.CreatedAt
-	return []cluster.Build{{ID: a.Release.Build, App: app, State: cluster.BuildSucceeded, Method: "dockerfile",
-		Reason: "Dockerfile", Commit: a.Release.Commit, CreatedAt: at.Add(-30 * time.Second), CreatedBy: "ci", FinishedAt: at.Add(-time.Second)}}, nil
+	m.Data.Apps[0].Info.Links = []cluster.Link{{To: a.Info.Name, Host: host, Variable: "DATABASE_URL"}}
 }
 
-func (m *fakeCluster) BuildLog(_ context.Context, _ cluster.AppName, _ cluster.BuildID, w io.Writer) error {
-	_, err := w.Write([]byte("#1 FROM alpine\n#2 RUN <script>alert(1)</script>\n#3 COPY . /app\nimage 8f3a61c2, 94 MB\n"))
-	return err
+// archives returns a week of backups whose upload to the bucket fails.
+func (m *fakeCluster) archives(app cluster.AppName) []api.ArchiveInfo {
+	return []api.ArchiveInfo{{
+		Archive: cluster.Archive{App: app, Scheduled: true,
+			Rehearsal: &cluster.Rehearsal{At: m.now.Add(-50 * time.Hour),
+				Result: "48211 rows in 14 tables; indexes agree with them"}},
+		Spans: []api.BackupSpan{{From: m.now.Add(-cluster.BackupsKept), To: m.now.Add(-8 * time.Second)}},
+		Copies: []api.BackupCopy{{Place: m.Data.Nodes[0].Name, Bytes: 412 << 20},
+			{Place: "https://s3.example.com/backups", Bytes: 398 << 20, Failure: "write an object: access denied"}},
+	}}
 }
 
-func (m *fakeCluster) SearchOutput(_ context.Context, q cluster.OutputSearch, send func(mesh.LogLine) error) error {
-	if q.Process == "run" {
-		for i, text := range []string{"12 migrations to do", "0012_taxes: done in 4.1 s", "PAYMENTS_URL is not set"} {
-			for _, name := range []string{"run.2000", "run.2002", "run.1204"}[i/2:] {
-				ago := map[string]time.Duration{"run.2000": 50 * time.Minute, "run.2002": 30 * time.Minute,
-					"run.1204": 4 * time.Minute}[name]
-				if err := send(mesh.LogLine{At: m.now.Add(time.Duration(i)*time.Second - ago), Instance: name,
-					Source: "app", Text: text + m.remark, App: q.Apps[0]}); err != nil {
-					return err
-				}
-			}
-		}
-		return nil
-	}
-	if q.Release != 0 { // a release that did not start
-		for i, text := range []string{"reading settings", "connected to the database after 14 ms",
-			"no setting for the bank", "PAYMENTS_URL is not set"} {
-			level := map[bool]string{true: "error"}[i == 3]
-			if err := send(mesh.LogLine{At: m.now.Add(time.Duration(i)*17*time.Millisecond - 14*time.Minute),
-				Instance: "web.1", Source: "app", Level: level, Text: text + m.remark, App: q.Apps[0]}); err != nil {
-				return err
-			}
-		}
-		return nil
-	}
-	for i := range min(120, cmp.Or(q.Last, 120)) {
-		l := mesh.LogLine{At: m.now.Add(time.Duration(i-120) * time.Second), Instance: fmt.Sprintf("web.%d", i%4+1),
-			Source: "app", Text: fmt.Sprintf("GET /orders/%d 200 12 ms%s", i, m.remark), App: q.Apps[0]}
-		switch {
-		case i%17 == 3:
-			l.Level, l.Text = "warn", "the bank answered after 4812 ms"
-		case i%29 == 7:
-			l.Level, l.Text = "error", "charge failed \x1b[31mtimeout\x1b[0m after 5000 ms"
-		}
-		if err := send(l); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// Logs sends m.printed lines a second until ctx ends.
-func (m *fakeCluster) Logs(ctx context.Context, q mesh.LogsRequest, send func(mesh.LogLine) error) error {
-	if !q.Follow {
-		return nil
-	}
-	m.followers.Add(1)
-	defer m.followers.Add(-1)
-	const tick = 20 * time.Millisecond
-	for at, n := time.Now(), 0; ctx.Err() == nil; {
-		for due := int(time.Since(at) * time.Duration(m.printed) / time.Second); n < due; n++ {
-			if err := send(mesh.LogLine{At: at.Add(time.Duration(n) * time.Second / time.Duration(m.printed)),
-				Instance: "web.1", Source: "app", Text: fmt.Sprintf("GET /orders/%d 200 12 ms", n)}); err != nil {
-				return err
-			}
-		}
-		select {
-		case <-time.After(tick):
-		case <-ctx.Done():
-		}
-	}
-	return nil
-}
-
-func (m *fakeCluster) Domains(_ context.Context, app cluster.AppName) ([]api.DomainInfo, error) {
-	return []api.DomainInfo{{Domain: cluster.Domain{Host: cluster.Hostname(string(app) + ".apps.example.com"), App: app},
-		Default: true, TLS: "acme",
+func (m *fakeCluster) domains(app cluster.AppName, host cluster.Hostname) []api.DomainInfo {
+	return []api.DomainInfo{{Domain: cluster.Domain{Host: host, App: app}, Default: true, TLS: "acme",
 		DNS: api.DNSHere, Issuer: "Let's Encrypt R11", Expires: m.now.Add(71 * 24 * time.Hour),
 		NextTry: m.now.Add(41 * 24 * time.Hour)},
 		{Domain: cluster.Domain{Host: "shop.example.com", App: app, CreatedAt: m.now.Add(-40 * time.Hour)}, TLS: "acme",
@@ -165,59 +167,17 @@ func (m *fakeCluster) Domains(_ context.Context, app cluster.AppName) ([]api.Dom
 			TLS: "acme", DNS: api.DNSHere, Issuer: "Let's Encrypt R11", Expires: m.now.Add(71 * 24 * time.Hour),
 			NextTry: m.now.Add(41 * 24 * time.Hour)},
 		{Domain: cluster.Domain{Host: "new.example.com", App: app, CreatedAt: m.now}, TLS: "internal",
-			DNS: api.DNSNowhere, Record: "an A record to 192.0.2.10", Expires: m.now.Add(89 * 24 * time.Hour)}}, nil
+			DNS: api.DNSNowhere, Record: "an A record to 192.0.2.10", Expires: m.now.Add(89 * 24 * time.Hour)}}
 }
 
-// AddDomain validates the host name, and records the domain for tests.
-func (m *fakeCluster) AddDomain(_ context.Context, app cluster.AppName, in api.AddDomain) (*api.DomainInfo, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.domain = in
-	return &api.DomainInfo{Domain: cluster.Domain{Host: in.Host, App: app}}, in.Host.ValidateRoute()
-}
-
-func (m *fakeCluster) Volumes(_ context.Context, app cluster.AppName) ([]api.VolumeInfo, error) {
-	return []api.VolumeInfo{{Volume: cluster.Volume{ID: "v-1", App: app, Name: "uploads", Process: "web", Path: "/data",
-		CreatedAt: m.now}, NodeName: m.nodes[0].Name, UsedBy: "web.1"}}, nil
-}
-
-// Events returns a release of each app, the newest last, followed by the firing alert.
-func (m *fakeCluster) Events(ctx context.Context, app cluster.AppName, limit int) ([]cluster.Event, error) {
-	var all []cluster.Event
-	for i, a := range m.apps {
-		if (app == "" || app == a.Name) && api.ActorFrom(ctx).May(cluster.RoleViewer, a.Name) {
-			all = append(all, cluster.Event{Index: uint64(i + 1),
-				At: m.now.Add(time.Duration(i-len(m.apps)) * time.Minute), Actor: "ci", Action: "release.created",
-				App: a.Name, Text: fmt.Sprintf("%s created: %s", a.Current, a.Release.Description)})
-		}
+// pastRuns returns the events of three finished commands: one succeeded, one never started, and one failed.
+func (m *fakeCluster) pastRuns(app cluster.AppName) (all []cluster.Event) {
+	for i, end := range []string{"exited with code 0", "did not run: the image has no such program", "exited with code 1"} {
+		name, at := fmt.Sprintf("run.%d", 2000+i), m.now.Add(time.Duration(i-5)*10*time.Minute)
+		all = append(all, cluster.Event{Index: uint64(100 + 2*i), At: at, Actor: string(me), Action: "run.started",
+			App: app, Target: name, Text: "the command rake in " + name},
+			cluster.Event{Index: uint64(101 + 2*i), At: at.Add(time.Minute), Actor: "paas", Action: "run.ended", App: app,
+				Target: name, Text: name + " " + end})
 	}
-	if app != "" {
-		all = append(all, m.pastRuns(app)...)
-	}
-	for _, a := range m.alerts() {
-		if app == "" && api.ActorFrom(ctx).May(cluster.RoleViewer, "") {
-			all = append(all, cluster.Event{Index: uint64(len(all) + 1), At: m.now, Actor: "alerts",
-				Action: "alert.fires", Target: string(a.Rule), Text: a.Summary})
-		}
-	}
-	return all[max(0, len(all)-cmp.Or(limit, len(all))):], nil
-}
-
-func (m *fakeCluster) FollowChanges(ctx context.Context, since uint64, send func(cluster.Changes) error) error {
-	for first := true; ; first = false {
-		m.mu.Lock()
-		index, changed := m.index, m.changed
-		m.mu.Unlock()
-		if first || index > since {
-			if err := send(cluster.Changes{Index: index, All: index != since}); err != nil {
-				return err
-			}
-			since = index
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
+	return all
 }

@@ -4,10 +4,9 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
-
-	"paas/api"
 )
 
 // The test submits the forms of an app, and reads the resulting pages.
@@ -67,7 +66,7 @@ func TestChangesOfAnAppShowOnItsPages(t *testing.T) {
 			}
 		}
 	}
-	if want := (api.AddDomain{Host: "www.shop.example", Redirect: "shop.example.com"}); m.domain != want {
-		t.Errorf("added %+v", m.domain)
+	if want := "AddDomain shop www.shop.example shop.example.com"; !slices.Contains(m.Calls(), want) {
+		t.Errorf("no call %q in %q", want, m.Calls())
 	}
 }

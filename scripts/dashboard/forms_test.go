@@ -4,6 +4,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -48,16 +49,11 @@ func TestConfigChangesAreMadeTogether(t *testing.T) {
 	s.checkAccessibility("changes that wait")
 	do(t, s.tab, chromedp.SetValue(chromedp.CSS(`[name="set.LOG_LEVEL"]`), "warn"))
 	s.press("See what changes", "Five keys change")
-	s.press("Apply", "Three keys")
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	got := map[string]string{}
-	for k, v := range s.config.Set {
-		got[k] = v.Reveal()
-	}
-	if want := "map[EMPTY: LOG_LEVEL:warn TAXES:on WORKERS:4]"; fmt.Sprint(got) != want ||
-		fmt.Sprint(s.config.Unset) != "[STRIPE_KEY]" {
-		t.Errorf("set %v, unset %v", got, s.config.Unset)
+	do(t, s.tab, chromedp.Click(`//main//button[contains(., "Apply")]`),
+		chromedp.WaitReady(`//h1[starts-with(., "Five keys") and not(contains(., "change"))]`))
+	want := "ChangeConfig shop map[EMPTY: LOG_LEVEL:warn TAXES:on WORKERS:4] [STRIPE_KEY]"
+	if !slices.Contains(s.Calls(), want) {
+		t.Errorf("no call %q in %q", want, s.Calls())
 	}
 }
 
@@ -66,7 +62,7 @@ func TestFormResponsesAreAccessible(t *testing.T) {
 	s := newSite(t, 3, 4, 8)
 	s.open("/drains", "dark", 1280)
 	do(t, s.tab, chromedp.SendKeys(chromedp.CSS(`[name=url]`), "https://logs.example.com"))
-	s.press("Add", "logs sends lines on")
+	s.press("Add", "https sends lines on")
 	if !strings.Contains(evaluate[string](s, `document.querySelector("main").innerText`), "a-key-that-is-shown-once") {
 		t.Error("the key is not shown")
 	}

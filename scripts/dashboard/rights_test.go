@@ -3,7 +3,6 @@ package main
 import (
 	"html"
 	"io"
-	"log"
 	"net"
 	"net/http"
 	"net/url"
@@ -43,8 +42,7 @@ func TestPagesOfferOnlyPermittedActions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			srv.ErrorLog = log.New(io.Discard, "", 0) // the fake cluster implements few of the forms
-			go func() { _ = srv.Serve(l) }()          // Close ends it
+			go func() { _ = srv.Serve(l) }() // Close ends it
 			t.Cleanup(func() { _ = srv.Close() })
 			v := &visitor{t: t, name: name, base: "http://" + l.Addr().String(), seen: map[string]bool{"/logout": true},
 				web: &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}

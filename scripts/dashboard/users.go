@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -46,61 +47,38 @@ func authenticate(_ context.Context, bearer string) (api.Actor, error) {
 	return api.Actor{}, cluster.Errorf(cluster.KindUnauthenticated, "token", "the token is not valid")
 }
 
-// Users returns one user of each kind: with a password and TOTP, invited, and limited to one app.
-func (m *fakeCluster) Users(context.Context) ([]api.UserInfo, error) {
-	person := func(name cluster.UserName, full string, r cluster.Rights) api.UserInfo {
+// addUsers adds one user of each kind (with a password and TOTP, invited, limited to one app), two tokens and an
+// identity provider. Every login with a password asks for the second factor.
+func (m *fakeCluster) addUsers() {
+	user := func(name cluster.UserName, full string, r cluster.Rights) api.UserInfo {
 		return api.UserInfo{User: cluster.User{Name: name, FullName: full, Rights: r, CreatedAt: m.now,
 			CreatedBy: "console"}, HasPassword: true, Browsers: 1}
 	}
-	maria, invited := person(me, "Maria Silva", cluster.Rights{Role: cluster.RoleOwner}),
-		person(sam, "", cluster.Rights{Role: cluster.RoleViewer})
+	d, maria, invited := m.Data, user(me, "Maria Silva", rightsOf(me)), user(sam, "", rightsOf(sam))
 	maria.SecondFactor, maria.Passkeys = true, 2
 	invited.HasPassword, invited.InvitedUntil = false, m.now.Add(70*time.Hour)
-	return []api.UserInfo{maria, invited,
-		person("a.very.long.name.of.a.person@partner.example.com", "Maximiliane Oberhuber-Schönfelder",
-			cluster.Rights{Apps: map[cluster.AppName]cluster.Role{"shop": cluster.RoleDeveloper}})}, nil
-}
-
-func (m *fakeCluster) Access(context.Context, cluster.AppName) ([]api.Access, error) {
-	return []api.Access{{User: me, Name: "Maria Silva", Role: cluster.RoleOwner, Everywhere: true},
-		{User: sam, Name: "sam", Role: cluster.RoleDeveloper}, {Name: "ci", Role: cluster.RoleDeveloper}}, nil
-}
-
-func (m *fakeCluster) Whoami(ctx context.Context) (*api.Actor, error) {
-	a := api.ActorFrom(ctx)
-	return &a, nil
-}
-
-// CreateSession always asks for the second factor.
-func (m *fakeCluster) CreateSession(context.Context, api.CreateSession) (*api.NewSession, error) {
-	return &api.NewSession{SecondFactor: &api.SecondFactor{Ticket: "ticket", User: me,
-		ExpiresAt: m.now.Add(5 * time.Minute)}}, nil
-}
-
-func (m *fakeCluster) Factors(ctx context.Context) (*api.Factors, error) {
-	f := &api.Factors{Password: true}
-	if api.ActorFrom(ctx).User == kim {
-		return &api.Factors{ProviderOnly: true}, nil
-	}
-	if api.ActorFrom(ctx).User == me {
-		f.CodesSince, f.RecoveryCodes = m.now.Add(-50*time.Hour), 9
-		f.Passkeys = []api.PasskeyInfo{{ID: "AAAA", Name: "Phone", Host: "apps.example.com",
-			CreatedAt: m.now.Add(-90 * time.Hour), UsedAt: m.now.Add(-3 * time.Hour)},
-			{ID: "BBBB", Name: "the old notebook that stays at home", Host: "localhost", CreatedAt: m.now.Add(-60 * time.Hour)}}
-	}
-	return f, nil
-}
-
-func (m *fakeCluster) StartCodes(context.Context) (*api.StartedCodes, error) {
-	key := strings.Repeat("JBSWY3DP", 4)
-	return &api.StartedCodes{Key: cluster.Redacted(key),
-		URL: cluster.Redacted("otpauth://totp/paas%20apps.example.com:maria@example.com?issuer=paas%20apps.example.com&secret=" + key), Ticket: "ticket"}, nil
-}
-
-func (m *fakeCluster) RenewRecoveryCodes(context.Context, api.Code) (*api.RecoveryCodes, error) {
-	all := &api.RecoveryCodes{}
-	for range 10 {
-		all.Codes = append(all.Codes, "abcd-efgh-ijkl-mnop")
-	}
-	return all, nil
+	d.Users = []api.UserInfo{maria, invited,
+		user("a.very.long.name.of.a.person@partner.example.com", "Maximiliane Oberhuber-Schönfelder", rightsOf(kim))}
+	d.Tokens = []cluster.Token{{ID: "000000000000", Name: "Firefox on Linux", Scope: cluster.ScopeAdmin, Session: true,
+		CreatedBy: "console", ExpiresAt: m.now.Add(20 * 24 * time.Hour)},
+		{ID: "000000000001", Name: "ci", Scope: cluster.ScopeDeploy, Apps: []cluster.AppName{"shop"},
+			CreatedBy: "console", ExpiresAt: m.now.Add(80 * 24 * time.Hour)}}
+	d.SecondFactor = &api.SecondFactor{Ticket: "ticket", User: me, ExpiresAt: m.now.Add(5 * time.Minute)}
+	d.Factors = map[cluster.UserName]api.Factors{kim: {ProviderOnly: true},
+		me: {Password: true, CodesSince: m.now.Add(-50 * time.Hour), RecoveryCodes: 9, Passkeys: []api.PasskeyInfo{
+			{ID: "AAAA", Name: "Phone", Host: "apps.example.com", CreatedAt: m.now.Add(-90 * time.Hour),
+				UsedAt: m.now.Add(-3 * time.Hour)},
+			{ID: "BBBB", Name: "the old notebook that stays at home", Host: "localhost",
+				CreatedAt: m.now.Add(-60 * time.Hour)}}}}
+	key := cluster.Redacted(strings.Repeat("JBSWY3DP", 4))
+	d.StartedCodes = api.StartedCodes{Key: key, Ticket: "ticket",
+		URL: "otpauth://totp/paas%20apps.example.com:maria@example.com?issuer=paas%20apps.example.com&secret=" + key}
+	d.RecoveryCodes.Codes = slices.Repeat([]cluster.Redacted{"abcd-efgh-ijkl-mnop"}, 10)
+	d.Provider = api.ProviderInfo{HasSecret: true,
+		Redirects: []string{"https://apps.example.com" + api.SignInPath, "https://192.0.2.10:7443" + api.SignInPath},
+		Provider: cluster.Provider{Issuer: "https://id.example.com/realms/main", Name: "Example ID", ClientID: "paas",
+			GroupsClaim: "groups", Session: cluster.DefaultProviderSession,
+			Groups: []cluster.GroupRole{{Group: "ops", Role: cluster.RoleOperator},
+				{Group: "shop-team", Role: cluster.RoleDeveloper, App: "shop"}}, Default: cluster.RoleViewer,
+			Domains: []string{"example.com"}}}
 }
